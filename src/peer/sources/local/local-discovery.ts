@@ -7,10 +7,10 @@ import {
   parseLocalAnnounce,
 } from '../../../bittorrent/local-announce.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { type LocalInterface, type LocalPlace, localInterfaces } from '../../../net/discovery/local-interfaces.ts';
 import { type MulticastSocket, openMulticastSocket } from '../../../net/discovery/multicast-socket.ts';
 import type { AnnouncedContent, AnnounceEvents, Announcing } from '../announcement.ts';
 import { NOBODY_TO_ASK } from '../composite-announcer.ts';
-import { type LocalInterface, type LocalPlace, localInterfaces } from './local-interfaces.ts';
 
 /** The groups of BEP 14. */
 export const IPV4_GROUP: PeerEndpoint = { host: '239.192.152.143', port: 6771 };

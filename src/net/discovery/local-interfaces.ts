@@ -1,6 +1,6 @@
 import { BlockList } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { withoutZone } from '../../../net/address.ts';
+import { withoutZone } from '../address.ts';
 
 /** Maximum number of interfaces on which peers are looked for. */
 export const MAX_INTERFACES = 32;

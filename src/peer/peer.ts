@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { formatInfoHash, parseInfoHash } from '../bittorrent/info-hash.ts';
 import { formatMagnet, type PeerEndpoint, parseMagnet } from '../bittorrent/magnet.ts';
 import { AddressWatch } from '../net/address-watch.ts';
+import type { MdnsSocket } from '../net/discovery/mdns-socket.ts';
 import type { ContentWatch } from './content-registry.ts';
 import type { HashMemory } from './create-torrent/hash-memory.ts';
 import { type MakeTorrentOptions, makeTorrent } from './create-torrent/make-torrent.ts';
@@ -15,7 +16,7 @@ import type { PlaceKeys } from './place-keys.ts';
 import type { Remembered, RememberedContents } from './remembered-contents.ts';
 import type { ClusterPlace } from './sources/cluster/cluster-lanes.ts';
 import type { LinkEvent } from './sources/cluster/cluster-link.ts';
-import { LocalDiscovery } from './sources/local/local-discovery.ts';
+import { Neighbourhood } from './sources/local/neighbourhood.ts';
 import { TrackerClient } from './sources/trackers/tracker-client.ts';
 import { readMetainfo } from './store/local-metainfo.ts';
 import type { DownloadChoices } from './swarm/download.ts';
@@ -116,7 +117,7 @@ export class Peer {
   /** Undefined unless contents resume automatically. */
   readonly #memory: RememberedContents | undefined;
   readonly #addresses: AddressWatch;
-  readonly #neighbours: LocalDiscovery | undefined;
+  readonly #neighbours: Neighbourhood | undefined;
   readonly #hashes: HashMemory | undefined;
   readonly #sources: PeerSources;
   readonly #listeners: Set<(event: PeerEvent) => void>;
@@ -128,7 +129,7 @@ export class Peer {
     const transport = openPeerTransport(options.transport ?? 'both');
     const manager = new DownloadManager({ ...options, transport, keepsEdits: options.remembers });
     let requester: PeerInfoRequester | undefined;
-    let neighbours: LocalDiscovery | undefined;
+    let neighbours: Neighbourhood | undefined;
     const listeners = new Set<(event: PeerEvent) => void>();
     const onEvent = (event: LinkEvent) => {
       for (const listener of listeners) listener(event);
@@ -138,7 +139,7 @@ export class Peer {
       const remembered = await manager.savedContents();
       await listen(manager, options);
       const { host, localDiscovery = true } = options;
-      if (localDiscovery) neighbours = new LocalDiscovery({ host, interfaces: options.cluster.interfaces });
+      if (localDiscovery) neighbours = new Neighbourhood({ ...options.cluster, host, transport });
       const sources = { neighbours, places: options.places, hashes: options.hashes };
       if (!options.remembers) return new Peer(requester, manager, remembered, undefined, listeners, sources);
       const { RememberedContents } = await import('./remembered-contents.ts');
@@ -162,7 +163,7 @@ export class Peer {
     remembered: readonly Content[],
     memory: RememberedContents | undefined,
     listeners: Set<(event: PeerEvent) => void>,
-    { neighbours, places, hashes }: { neighbours: LocalDiscovery | undefined } & Pick<PeerOptions, 'places' | 'hashes'>,
+    { neighbours, places, hashes }: { neighbours: Neighbourhood | undefined } & Pick<PeerOptions, 'places' | 'hashes'>,
   ) {
     this.#neighbours = neighbours;
     this.#hashes = hashes;
@@ -199,6 +200,16 @@ export class Peer {
   /** The port that this peer listens on. */
   get port(): number {
     return this.#manager.address?.port ?? 0;
+  }
+
+  /** The socket for questions and answers in the local network; undefined without local discovery. */
+  get mdns(): MdnsSocket | undefined {
+    return this.#neighbours?.mdns;
+  }
+
+  /** See `Neighbourhood.admit`. Does nothing without local discovery. */
+  admit(endpoint: PeerEndpoint): void {
+    this.#neighbours?.admit(endpoint);
   }
 
   /** Limits for all contents together, in bytes per second; Infinity for no limit. */

@@ -1,4 +1,5 @@
-import dns, { type Answer, type DecodedPacket, type Question } from 'dns-packet';
+import dns, { type Answer, type Question } from 'dns-packet';
+import { isSameName, readDnsMessage } from './dns-message.ts';
 import { type MulticastSocket, openMulticastSocket } from './multicast-socket.ts';
 
 // Announces and finds services in the local network by multicast DNS (RFC 6762, RFC 6763). Its group is link-local, so even switches
@@ -10,8 +11,6 @@ const TTL_SECONDS = 120;
 const UNICAST_TTL_SECONDS = 10;
 /** A record is sent to the group at most once in this time (section 6). */
 export const REPEAT_MS = 1_000;
-/** Questions and records of one message. The decoder allocates as many as the header claims. */
-const MAX_ENTRIES = 200;
 
 export interface Service {
   /** For example `_http._tcp`. */
@@ -30,7 +29,7 @@ export function encodeServiceQuery(type: string): Uint8Array {
 
 /** Returns the services of a type in a reply. They run on the machine that sent it. Any other datagram has none. */
 export function parseServices(datagram: Uint8Array, type: string): Service[] {
-  const message = read(datagram);
+  const message = readDnsMessage(datagram);
   if (message?.type !== 'response') return [];
   const records = [...(message.answers ?? []), ...(message.additionals ?? [])];
   const suffix = `.${type}.local`;
@@ -100,7 +99,7 @@ export class ServiceResponder {
    * @param isUnicast true if the reply goes to a plain DNS client, which needs its ID and questions back
    */
   answer(datagram: Uint8Array, isUnicast: boolean, nowMs: number): Uint8Array | undefined {
-    const query = read(datagram);
+    const query = readDnsMessage(datagram);
     if (query?.type !== 'query' || ((query.flags ?? 0) & OPCODE_AND_RCODE) !== 0) return undefined;
     const { id, questions = [], answers: known = [] } = query;
     const isDue = (record: OwnRecord) => isUnicast || nowMs - (this.#sentMs.get(record) ?? -REPEAT_MS) >= REPEAT_MS;
@@ -143,32 +142,13 @@ function isKnown(record: OwnRecord, known: readonly Answer[]): boolean {
   );
 }
 
-/** Only ASCII letters have a case (section 16). */
-function isSameName(a: string, b: string): boolean {
-  const lower = (name: string) => name.replaceAll(/[A-Z]/g, (letter) => letter.toLowerCase());
-  return a.length === b.length && lower(a) === lower(b);
-}
-
 /** Keeps the whole characters that fit into this number of bytes. */
 function shortened(text: string, maxBytes: number): string {
   return text.slice(0, new TextEncoder().encodeInto(text, new Uint8Array(maxBytes)).read);
 }
 
-function read(datagram: Uint8Array): DecodedPacket | undefined {
-  const bytes = Buffer.from(datagram.buffer, datagram.byteOffset, datagram.length);
-  try {
-    const entries = COUNT_OFFSETS.reduce((sum, at) => sum + bytes.readUInt16BE(at), 0);
-    return entries > MAX_ENTRIES ? undefined : dns.decode(bytes);
-  } catch {
-    // Anybody can send anything to the group.
-    return undefined;
-  }
-}
-
 /** Lists the types of all services (RFC 6763, section 9). */
 const ALL_TYPES = '_services._dns-sd._udp.local';
-/** Where the header has the number of entries in each section. */
-const COUNT_OFFSETS = [4, 6, 8, 10];
 /** Messages with any of these flags must be ignored (sections 18.3 and 18.11). */
 const OPCODE_AND_RCODE = 0x780f;
 const LONGEST_LABEL = 63;

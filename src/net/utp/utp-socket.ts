@@ -136,6 +136,14 @@ export class UtpSocket implements StreamOwner {
     return stream;
   }
 
+  /** Sends a datagram that is too short for a packet, so that nobody answers it. @param host an IP address of the socket's family */
+  knock(host: string, port: number): void {
+    const endpoint = new Uint8Array(ENDPOINT_BYTES);
+    writeEndpoint(endpoint, 0, this.family, host, port);
+    this.#socket.outgoing[0] = 0;
+    this.#socket.send(endpoint, 0, 1, 1, false);
+  }
+
   /** Ends everything immediately. Only for a socket without connections; otherwise unset `accept`. */
   close(): void {
     this.#accept = undefined;

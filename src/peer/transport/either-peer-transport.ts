@@ -12,6 +12,8 @@ import {
 
 /** How long to wait for the more likely transport before trying the other one too. */
 const HEAD_START_MS = 1_000;
+/** The same for a neighbour whose firewall may admit only uTP. An open one accepts TCP well within this time. */
+const ADMITTED_HEAD_START_MS = 100;
 /** Peers for which we remember the transport that worked. */
 const MAX_REMEMBERED = 1_000;
 /** Free TCP ports to try until the UDP port of the same number is free too. */
@@ -24,6 +26,7 @@ const PORT_TRIES = 10;
 export class EitherPeerTransport implements PeerTransport {
   readonly #transports: Readonly<Record<TransportName, PeerTransport>>;
   readonly #worked = new Map<string, TransportName>();
+  readonly #admitted = new Set<string>();
 
   constructor(transports: Readonly<Record<TransportName, PeerTransport>>) {
     this.#transports = transports;
@@ -44,7 +47,8 @@ export class EitherPeerTransport implements PeerTransport {
     };
     const first = attempt(likely);
     const second = async () => {
-      await Promise.race([first, delay(HEAD_START_MS, undefined, { signal })]).catch(() => {});
+      const headStartMs = this.#admitted.has(name) ? ADMITTED_HEAD_START_MS : HEAD_START_MS;
+      await Promise.race([first, delay(headStartMs, undefined, { signal })]).catch(() => {});
       signal.throwIfAborted();
       return await attempt(likely === 'tcp' ? 'utp' : 'tcp');
     };
@@ -55,6 +59,12 @@ export class EitherPeerTransport implements PeerTransport {
       // That a peer refused is better to know than that it did not answer.
       throw errors.find(({ code }) => code !== 'TIMED_OUT') ?? errors[0];
     }
+  }
+
+  admit(endpoint: PeerEndpoint): void {
+    this.#transports.utp.admit?.(endpoint);
+    this.#admitted.add(formatEndpoint(endpoint));
+    if (this.#admitted.size > MAX_REMEMBERED) this.#admitted.delete(this.#admitted.values().next().value!);
   }
 
   async listen(host: string, wanted: number, onLink: (link: PeerLink) => void): Promise<PeerListener> {

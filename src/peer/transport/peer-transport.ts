@@ -17,6 +17,12 @@ export interface PeerTransport {
    * @throws {PeerTransportError} ADDRESS_IN_USE, CANNOT_LISTEN
    */
   listen(host: string, port: number, onLink: (link: PeerLink) => void): Promise<PeerListener>;
+  /**
+   * Sends one datagram from the port that listens to the port on which a peer listens. A firewall on this machine then takes that
+   * peer's uTP packets for replies, and admits them for at least 30 s. Missing if the transport has no UDP.
+   * @param endpoint its host is an IP address
+   */
+  admit?(endpoint: PeerEndpoint): void;
 }
 
 /** How bytes travel between peers. */

@@ -65,6 +65,10 @@ export class UtpPeerTransport implements PeerTransport {
     };
   }
 
+  admit({ host, port }: PeerEndpoint): void {
+    for (const socket of this.#sockets) if (socket.accept && socket.family === familyOf(host)) socket.knock(host, port);
+  }
+
   async #request({ host, port }: PeerEndpoint, signal: AbortSignal): Promise<UtpStream> {
     signal.throwIfAborted();
     const address = familyOf(host) ? host : (await untilAborted(lookup(host), signal)).address;

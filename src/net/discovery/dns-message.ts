@@ -1,0 +1,24 @@
+import dns, { type DecodedPacket } from 'dns-packet';
+
+/** Questions and records of one message. The decoder allocates as many as the header claims. */
+const MAX_ENTRIES = 200;
+/** Where the header has the number of entries in each section. */
+const COUNT_OFFSETS = [4, 6, 8, 10];
+
+/** Decodes a DNS message; undefined for any other datagram. */
+export function readDnsMessage(datagram: Uint8Array): DecodedPacket | undefined {
+  const bytes = Buffer.from(datagram.buffer, datagram.byteOffset, datagram.length);
+  try {
+    const entries = COUNT_OFFSETS.reduce((sum, at) => sum + bytes.readUInt16BE(at), 0);
+    return entries > MAX_ENTRIES ? undefined : dns.decode(bytes);
+  } catch {
+    // Anybody can send anything to the group.
+    return undefined;
+  }
+}
+
+/** Only ASCII letters have a case (RFC 6762, section 16). */
+export function isSameName(a: string, b: string): boolean {
+  const lower = (name: string) => name.replaceAll(/[A-Z]/g, (letter) => letter.toLowerCase());
+  return a.length === b.length && lower(a) === lower(b);
+}

@@ -1,0 +1,224 @@
+import { randomBytes } from 'node:crypto';
+import dns, { type DecodedPacket } from 'dns-packet';
+import { familyOf, isWildcard, withoutZone } from '../address.ts';
+import { isSameName, readDnsMessage } from './dns-message.ts';
+import { type LocalInterface, type LocalPlace, localInterfaces } from './local-interfaces.ts';
+import { encodeNotice, NOTICE_ID_BYTES, type Notice, parseNotice, SENDER_BYTES } from './mdns-notice.ts';
+import { type MulticastSocket, openMulticastSocket } from './multicast-socket.ts';
+import { MDNS_GROUP } from './service-discovery.ts';
+
+const GROUPS = { IPv4: MDNS_GROUP.host, IPv6: 'ff02::fb' } as const;
+/** Datagrams that are read per second, of one address and of all; the rest are ignored. */
+export const MAX_HEARD_OF_HOST = 200;
+const MAX_HEARD = 2_000;
+/** Messages whose copies from other links are recognized. */
+const MAX_SEEN = 1_000;
+/** When to ask for the address of a `.local` name, in milliseconds from the start, and when to give up. */
+const RESOLVE_AT_MS = [0, 250, 1_000];
+const RESOLVE_MS = 2_000;
+
+/** A question or an answer of another socket, on this machine or another one. Anybody in the network can forge all of it. */
+export interface Heard {
+  readonly kind: 'question' | 'answer';
+  readonly data: Uint8Array;
+  /** The sender's address, on a link of this machine. A link-local IPv6 address has its zone. */
+  readonly host: string;
+  /** Identifies the sending socket, whichever of its addresses it uses. */
+  readonly sender: string;
+  /** Sends an answer of the same topic, only on the link where this arrived. All sockets there hear it. */
+  answer(data: Uint8Array): void;
+}
+
+export interface MdnsSocketOptions extends LocalPlace {
+  /** For example `_swarmkeeper._udp.local`. Only sockets with the same domain hear each other. */
+  readonly domain: string;
+  /** For tests: the links, and what opens their sockets. */
+  readonly network?: { readonly interfaces: typeof localInterfaces; readonly open: typeof openMulticastSocket };
+}
+
+interface Link {
+  readonly on: LocalInterface;
+  readonly socket: MulticastSocket;
+}
+
+/**
+ * Asks and answers in the local network by multicast DNS (RFC 6762), over IPv4 and IPv6. Default firewalls admit it. Everything goes
+ * to the whole group, because only one of a machine's programs would receive a datagram to its port 5353. So keep it rare.
+ *
+ * ```ts
+ * mdns.on('time', (heard) => heard.kind === 'question' && heard.answer(now()));
+ * mdns.ask('time', new Uint8Array());
+ * ```
+ */
+export class MdnsSocket {
+  readonly #options: MdnsSocketOptions;
+  readonly #sender = randomBytes(SENDER_BYTES);
+  readonly #listeners = new Map<string, Set<(heard: Heard) => void>>();
+  readonly #resolvers = new Set<(message: DecodedPacket, link: Link, from: string) => void>();
+  /** The IDs of the last messages, oldest first. */
+  readonly #seen = new Set<string>();
+  /** Datagrams by address since `#heardSinceMs`. */
+  readonly #heard = new Map<string, number>();
+  #heardInAll = 0;
+  #heardSinceMs = 0;
+  #links: Link[] = [];
+  #opening: Promise<void>;
+  #sent = 0;
+  #isClosed = false;
+
+  /** Never fails: interfaces without multicast are left out. */
+  constructor(options: MdnsSocketOptions) {
+    this.#options = options;
+    this.#opening = this.#open();
+  }
+
+  /** Resolves when the socket hears the network. What is sent earlier waits for that. */
+  get ready(): Promise<void> {
+    return this.#opening;
+  }
+
+  /**
+   * Calls the listener once for each question and answer of a topic, except for those of this socket.
+   * @returns a function that removes the listener
+   */
+  on(topic: string, listener: (heard: Heard) => void): () => void {
+    const listeners = this.#listeners.get(topic) ?? new Set();
+    this.#listeners.set(topic, listeners.add(listener));
+    return () => listeners.delete(listener);
+  }
+
+  /** Sends a question on all links. It may be lost. @throws {RangeError} if the data exceeds MAX_NOTICE_BYTES */
+  ask(topic: string, data: Uint8Array): void {
+    this.#sendEverywhere(this.#encode('question', topic, data));
+  }
+
+  /** Sends an answer on all links, without a question. @throws as `ask` */
+  tell(topic: string, data: Uint8Array): void {
+    this.#sendEverywhere(this.#encode('answer', topic, data));
+  }
+
+  /** Returns whether a machine with this address is on one of the links. */
+  reaches(host: string): boolean {
+    return familyOf(host) !== undefined && this.#links.some(({ on }) => on.reaches(host));
+  }
+
+  /** Returns the addresses of a name such as `pc-3.local` in the first answer that has any on its link; none after two seconds. */
+  async resolve(name: string, signal?: AbortSignal): Promise<string[]> {
+    const questions = (['A', 'AAAA'] as const).map((type) => ({ type, name }));
+    const query = dns.encode({ type: 'query', questions });
+    const found = Promise.withResolvers<string[]>();
+    const resolver = ({ answers = [], additionals = [] }: DecodedPacket, { on }: Link, from: string) => {
+      const addresses = [...answers, ...additionals]
+        .flatMap((each) =>
+          (each.type === 'A' || each.type === 'AAAA') && isSameName(each.name, name) ? each.data : [],
+        )
+        .filter((address) => on.reaches(address))
+        .map((address) => withZoneOf(address, from));
+      if (addresses.length > 0) found.resolve(addresses);
+    };
+    const giveUp = () => found.resolve([]);
+    const timers = RESOLVE_AT_MS.map((ms) => setTimeout(() => this.#sendEverywhere(query), ms));
+    timers.push(setTimeout(giveUp, signal?.aborted ? 0 : RESOLVE_MS));
+    signal?.addEventListener('abort', giveUp);
+    this.#resolvers.add(resolver);
+    try {
+      return await found.promise;
+    } finally {
+      this.#resolvers.delete(resolver);
+      signal?.removeEventListener('abort', giveUp);
+      for (const timer of timers) clearTimeout(timer);
+    }
+  }
+
+  /** Call this when the machine has new addresses. */
+  moved(): void {
+    this.#opening = this.#opening.then(() => {
+      this.#closeLinks();
+      return this.#open();
+    });
+  }
+
+  /** Can be called twice. */
+  close(): void {
+    this.#isClosed = true;
+    this.#closeLinks();
+  }
+
+  async #open(): Promise<void> {
+    const { interfaces = localInterfaces, open = openMulticastSocket } = this.#options.network ?? {};
+    const opened = interfaces(this.#options).map(async (on) => {
+      let link: Link | undefined;
+      const onDatagram = (datagram: Uint8Array, host: string) => link && this.#hear(datagram, host, link);
+      const options = { group: GROUPS[on.family], port: MDNS_GROUP.port, host: on.address, onDatagram };
+      const socket = await open(options).catch(() => undefined);
+      link = socket && { on, socket };
+      return link ?? [];
+    });
+    // In the order of the interfaces, where IPv4 comes first. Receivers use the copy that arrives first.
+    this.#links = (await Promise.all(opened)).flat();
+    if (this.#isClosed) this.#closeLinks();
+  }
+
+  #closeLinks(): void {
+    for (const { socket } of this.#links.splice(0)) socket.close();
+  }
+
+  #encode(kind: Notice['kind'], topic: string, data: Uint8Array): Uint8Array {
+    const { domain, host = '::' } = this.#options;
+    const id = Buffer.concat([this.#sender], NOTICE_ID_BYTES);
+    id.writeUInt32BE(this.#sent++ >>> 0, SENDER_BYTES);
+    const address = familyOf(host) === 6 && !isWildcard(host) ? withoutZone(host) : undefined;
+    return encodeNotice({ kind, topic, id, data, address }, domain);
+  }
+
+  #sendEverywhere(datagram: Uint8Array): void {
+    void this.#opening.then(() => {
+      for (const { socket } of this.#links) socket.send(datagram);
+    });
+  }
+
+  #hear(datagram: Uint8Array, from: string, link: Link): void {
+    // The system passes datagrams of all interfaces to each socket of the group. Only the interface's own counts.
+    if (!link.on.reaches(from) || !this.#mayRead(from)) return;
+    const message = readDnsMessage(datagram);
+    if (!message) return;
+    if (message.type === 'response') for (const resolver of this.#resolvers) resolver(message, link, from);
+    const notice = parseNotice(message, this.#options.domain);
+    const listeners = notice && this.#listeners.get(notice.topic);
+    if (!listeners) return;
+    const { kind, topic, data, address } = notice;
+    const id = Buffer.from(notice.id);
+    const sender = id.subarray(0, SENDER_BYTES);
+    if (sender.equals(this.#sender) || (address !== undefined && !link.on.reaches(address))) return;
+    if (!this.#isNew(id.toString('hex'))) return;
+    const host = address === undefined ? from : withZoneOf(address, from);
+    const answer = (reply: Uint8Array) => link.socket.send(this.#encode('answer', topic, reply));
+    for (const listener of listeners) listener({ kind, data, host, sender: sender.toString('hex'), answer });
+  }
+
+  #mayRead(host: string): boolean {
+    const now = performance.now();
+    if (now - this.#heardSinceMs >= 1_000) {
+      this.#heardSinceMs = now;
+      this.#heardInAll = 0;
+      this.#heard.clear();
+    }
+    const count = this.#heard.get(host) ?? 0;
+    if (count >= MAX_HEARD_OF_HOST || this.#heardInAll >= MAX_HEARD) return false;
+    this.#heard.set(host, count + 1);
+    this.#heardInAll++;
+    return true;
+  }
+
+  #isNew(id: string): boolean {
+    if (this.#seen.has(id)) return false;
+    this.#seen.add(id);
+    if (this.#seen.size > MAX_SEEN) this.#seen.delete(this.#seen.values().next().value!);
+    return true;
+  }
+}
+
+/** A link-local address in a message is on the same link as the sender of that message. */
+function withZoneOf(address: string, sender: string): string {
+  return /^fe[89ab].:/.test(address) ? address + sender.slice(withoutZone(sender).length) : address;
+}

@@ -8,11 +8,12 @@ import type { Target } from '../target.ts';
 /** HTTP announces and scrapes, from the raw request to the parsed fields. */
 export const httpQueries: Target = {
   name: 'http-queries',
-  covers: ['bittorrent/http-query.ts', 'tracker/front-ends/http-request-head.ts'],
+  covers: ['bittorrent/http-query.ts', 'bittorrent/tracker-target.ts', 'tracker/front-ends/http-request-head.ts'],
   refusals: [TrackerRequestError],
   known: ['GET /scrape?\n HTTP/1.1\r\n\r\n'],
   tokens: [
     '&info_hash=',
+    '.php',
     '&left=',
     '&event=stopped',
     '&ip=',

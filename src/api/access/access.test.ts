@@ -168,19 +168,27 @@ test('lets pages of other members open event streams, but not pages of other sit
   for (const [headers, status] of cases) assert.equal(await listen(headers), status, JSON.stringify(headers));
 });
 
-test('refuses announces from browsers', async (t) => {
+test('refuses announces from browsers, but not from clients that resemble one', async (t) => {
+  const firefox = 'Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0';
   const tracker = new MemoryTracker();
   const { ask } = await startApp(t, {}, tracker);
   for (const headers of [
     { 'sec-fetch-site': 'cross-site' },
     { 'sec-fetch-dest': 'image' },
-    { 'accept-language': 'en-GB,en;q=0.9' },
+    { 'accept-language': 'en-GB,en;q=0.9', 'user-agent': firefox },
+    { 'accept-language': '*', 'user-agent': firefox },
     { origin: 'http://evil.example' },
   ]) {
     assert.equal((await ask('GET', '/announce?info_hash=x', headers as Headers)).status, 403);
   }
   assert.deepEqual(tracker.asked, []);
-  assert.equal((await ask('GET', '/announce?info_hash=x', { 'accept-language': '*' })).status, 200);
+  for (const headers of [
+    { 'accept-language': '*' },
+    { 'accept-language': 'en-US,*', 'user-agent': 'Mozilla/5.0' },
+    { 'user-agent': firefox },
+  ]) {
+    assert.equal((await ask('GET', '/announce.php?info_hash=x', headers as Headers)).status, 200);
+  }
 });
 
 test('gives backups only to those who may make changes', async (t) => {

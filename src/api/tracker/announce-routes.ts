@@ -1,8 +1,9 @@
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { FastifyPluginAsync } from 'fastify';
+import { parseTrackerTarget } from '../../bittorrent/tracker-target.ts';
 import type { TrustedProxies } from '../../net/proxies/trusted-proxies.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import { senderOf } from '../access/client-address.ts';
-import { isBrowser } from '../access/foreign-pages.ts';
 import { ApiError } from '../api-errors.ts';
 
 /**
@@ -12,11 +13,10 @@ import { ApiError } from '../api-errors.ts';
  */
 export function announceRoutes(tracker: Tracker, proxies: TrustedProxies): FastifyPluginAsync {
   return async (app) => {
-    for (const url of ['/announce', '/announce/', '/scrape', '/scrape/'] as const) {
-      const path = url.startsWith('/announce') ? '/announce' : '/scrape';
+    for (const path of ['/announce', '/scrape'] as const) {
       app.route({
         method: 'GET',
-        url,
+        url: path,
         exposeHeadRoute: false,
         schema: { hide: true },
         handler: async (request, reply) => {
@@ -38,6 +38,21 @@ export function announceRoutes(tracker: Tracker, proxies: TrustedProxies): Fasti
       });
     }
   };
+}
+
+/** Returns the URL by which a request is routed. All paths of announces and scrapes lead to the two routes above. */
+export function routedUrl({ url = '/' }: IncomingMessage): string {
+  const target = parseTrackerTarget(url);
+  return target === undefined ? url : `${target.path}?${target.query}`;
+}
+
+/**
+ * Browsers send Origin and Sec-Fetch-* only with some requests, but always languages and their name, which a page cannot remove.
+ * Each of these two alone proves nothing: some clients use a library that sends languages, and others borrow a browser's name.
+ */
+function isBrowser(headers: IncomingHttpHeaders): boolean {
+  if ('origin' in headers || 'sec-fetch-site' in headers || 'sec-fetch-dest' in headers) return true;
+  return 'accept-language' in headers && (headers['user-agent']?.startsWith('Mozilla/5.0 (') ?? false);
 }
 
 function rawQuery(url: string): string {

@@ -14,7 +14,7 @@ import { LazyPages } from '../lazy-pages.ts';
 import { metricsRoute } from '../metrics/metrics.ts';
 import { OPENAPI } from '../openapi.ts';
 import { admissionRoutes } from './admission-routes.ts';
-import { announceRoutes } from './announce-routes.ts';
+import { announceRoutes, routedUrl } from './announce-routes.ts';
 import { backupRoute } from './backup-route.ts';
 import { clusterRoutes } from './cluster-routes.ts';
 import { contentsRoutes } from './contents-routes.ts';
@@ -86,6 +86,7 @@ export async function buildApp(tracker: Tracker, options: AppOptions): Promise<F
       headersTimeout: timeouts.headersMs,
       connectionsCheckingInterval: timeouts.checkMs,
     },
+    rewriteUrl: routedUrl,
     clientErrorHandler: answerUnreadable,
     // For URLs that cannot be decoded, and methods or paths that the router refuses.
     frameworkErrors: (error, request, reply) => void sendError(error, request, reply),

@@ -1,10 +1,8 @@
+import { parseTrackerTarget, type TrackerTarget } from '../../bittorrent/tracker-target.ts';
 import { HEAD_BYTES } from '../../net/tcp/tcp-acceptor.ts';
 
 /** A request that the fast path serves: a complete GET for an announce or a scrape, with no data after it. */
-export interface TrackerRequestHead {
-  readonly path: '/announce' | '/scrape';
-  /** The query string without the question mark, one character per byte. */
-  readonly query: string;
+export interface TrackerRequestHead extends TrackerTarget {
   readonly httpVersion: '1.0' | '1.1';
   /** The header lines, each after a line break, if something suggests that a proxy sent the request; otherwise ''. */
   readonly proxied: string;
@@ -20,21 +18,22 @@ export function parseRequestHead(head: Uint8Array): TrackerRequestHead | undefin
   if (end < 16 || head[end - 1] !== LF || head[end - 2] !== CR || head[end - 3] !== LF) return undefined;
   if (head[0] !== 0x47 || head[1] !== 0x45 || head[2] !== 0x54 || head[3] !== SPACE) return undefined;
   const text = Buffer.from(head.buffer, head.byteOffset, head.length).toString('latin1');
-  const path = text.startsWith('/announce?', 4) ? '/announce' : text.startsWith('/scrape?', 4) ? '/scrape' : undefined;
-  if (path === undefined) return undefined;
-  const start = 4 + path.length + 1;
+  const start = 4;
   const space = text.indexOf(' ', start);
   if (!text.startsWith(' HTTP/1.', space)) return undefined;
   // The first line must not end before the HTTP version.
   if (text.indexOf('\r', start) < space || text.indexOf('\n', start) < space) return undefined;
   if (text.indexOf('\r\n\r\n', space) !== end - 4) return undefined;
+  const target = parseTrackerTarget(text.slice(start, space));
+  // The general server has the full scrape, which is a request without a query.
+  if (target === undefined || target.query === '') return undefined;
   const headers = text.slice(space);
   const isNotable = NOTABLE_HEADER.test(headers);
   if (isNotable && UNUSUAL_HEADER.test(headers)) return undefined;
   const isOld = headers.charCodeAt(HTTP_VERSION_END) === ZERO;
   return {
-    path,
-    query: text.slice(start, space),
+    path: target.path,
+    query: target.query,
     httpVersion: isOld ? '1.0' : '1.1',
     proxied: isNotable || isOld ? headers : '',
   };
@@ -52,9 +51,9 @@ export function mayBeUnfinished(head: Uint8Array): boolean {
 
 const REQUEST_START = /^(?:[A-Z]{0,16}$|[A-Z]{1,16} )/;
 const EMPTY_LINE = /\n\r?\n/;
-/** Headers that require more than a single reply, and headers that only browsers send, whose announces are refused. */
+/** Headers that require more than a single reply, and headers that suggest a browser, whose announces are refused. */
 const UNUSUAL_HEADER =
-  /\r\n(?:content-length:|transfer-encoding:|expect:|upgrade:|origin:|sec-fetch-(?:site|dest):|accept-language: *[a-z])/i;
+  /\r\n(?:content-length:|transfer-encoding:|expect:|upgrade:|origin:|sec-fetch-(?:site|dest):|user-agent: *mozilla\/5\.0 \()/i;
 /** The same and the headers of proxies in one pattern, because nearly all requests have neither. */
 const NOTABLE_HEADER = new RegExp(
   `${UNUSUAL_HEADER.source}|\\r\\n(?:forwarded:|via:|x-forwarded-for:|x-real-ip:)`,

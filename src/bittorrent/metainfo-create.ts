@@ -3,7 +3,7 @@
 
 import { type BencodeInput, encode } from './bencode.ts';
 import { type ContentFile, type ContentLayout, layOut, pathsOnDisk } from './content-layout.ts';
-import { MetainfoError, PIECE_HASH_BYTES } from './metainfo.ts';
+import { MetainfoError, PIECE_HASH_BYTES, SENT_KEY, type Sent } from './metainfo.ts';
 import { checkPaths, type PathRules, PORTABLE_PATHS } from './torrent-paths.ts';
 
 /** The piece length is the smallest power of two that gives no more pieces than this. */
@@ -64,7 +64,7 @@ export function planContent(name: string, files: readonly SourceFile[], options:
 export function encodeInfo(
   layout: ContentLayout,
   pieceHashes: Uint8Array,
-  options: { readonly isPrivate?: boolean } = {},
+  options: { readonly isPrivate?: boolean; readonly sent?: Sent | undefined } = {},
 ): Uint8Array {
   if (pieceHashes.length !== layout.pieceCount * PIECE_HASH_BYTES) {
     throw new MetainfoError(
@@ -76,7 +76,8 @@ export function encodeInfo(
     name: layout.name,
     'piece length': layout.pieceLength,
     pieces: pieceHashes,
-    private: options.isPrivate ? 1 : undefined,
+    private: options.isPrivate || options.sent ? 1 : undefined,
+    [SENT_KEY]: options.sent && { ...options.sent },
     ...(layout.isFolder
       ? { files: layout.files.map((file) => ({ ...fileFields(file), path: file.path.slice(1) })) }
       : fileFields(layout.files[0])),

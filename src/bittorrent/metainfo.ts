@@ -40,7 +40,21 @@ export interface TorrentInfo extends ContentLayout {
   readonly pieceHashes: Uint8Array;
   /** Use only peers from its trackers: no PEX, no multicast among peers (BEP 27). */
   readonly isPrivate: boolean;
+  /** Only in a content that was sent to chosen machines. It is private too. */
+  readonly sent?: Sent;
 }
+
+/** What `swarmkeeper send` adds to an info dictionary. The info-hash covers it, so nobody can guess that from the files. */
+export interface Sent {
+  /** The name of the sending machine, as it claims. */
+  readonly from: string;
+  /** SENT_SECRET_BYTES that only the sender and the recipients know. Peers must prove them before they get anything. */
+  readonly secret: Uint8Array;
+}
+
+export const SENT_KEY = 'swarmkeeper sent';
+export const SENT_SECRET_BYTES = 32;
+const MAX_SENDER_CHARACTERS = 200;
 
 export interface Metainfo {
   readonly info: TorrentInfo;
@@ -157,7 +171,16 @@ function readInfo(
   if (infoHash.length !== INFO_HASH_BYTES) throw invalid('info', 'has no SHA-1 of 20 bytes');
   const secrecy = info.get('private');
   const isPrivate = typeof secrecy === 'number' && secrecy !== 0;
-  return { ...withValidPaths(layout, paths), infoHash, infoBytes, pieceHashes, isPrivate };
+  const sent = readSent(info.get(SENT_KEY));
+  const isSent = sent && { isPrivate: true, sent };
+  return { ...withValidPaths(layout, paths), infoHash, infoBytes, pieceHashes, isPrivate, ...isSent };
+}
+
+function readSent(value: BencodeValue | undefined): Sent | undefined {
+  if (!(value instanceof BencodeDictionary)) return undefined;
+  const secret = value.get('secret');
+  if (!(secret instanceof Uint8Array) || secret.length !== SENT_SECRET_BYTES) return undefined;
+  return { from: text(value, 'from')?.slice(0, MAX_SENDER_CHARACTERS) ?? '', secret };
 }
 
 /** Repairs the paths if necessary. @throws {TorrentPathError} if that is impossible */

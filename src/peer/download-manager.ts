@@ -1,11 +1,13 @@
 import { formatInfoHash } from '../bittorrent/info-hash.ts';
 import type { Magnet, PeerEndpoint } from '../bittorrent/magnet.ts';
+import type { Sent } from '../bittorrent/metainfo.ts';
 import { encodeMetainfo } from '../bittorrent/metainfo-create.ts';
 import { addressKind, isOwnAddress } from '../net/address-kind.ts';
 import { boundByDescriptors } from '../net/descriptor-limit.ts';
 import { ContentRegistry } from './content-registry.ts';
 import type { Content } from './database.ts';
 import { EncryptingTransport, type EncryptionMode } from './encryption/encrypting-transport.ts';
+import { TlsDoors, type TlsKey, tlsKey } from './encryption/tls-doors.ts';
 import { RateLimiter } from './exchange/rate-limiter.ts';
 import { SpeedMeter } from './exchange/speed-meter.ts';
 import { newPeerId } from './new-peer-id.ts';
@@ -84,11 +86,17 @@ export class DownloadManager implements ContentHost {
     downMeter: new SpeedMeter(performance.now()),
     upMeter: new SpeedMeter(performance.now()),
   };
+  /** Encrypted connections for sent contents and their offers. */
+  readonly doors: TlsDoors;
   readonly #options: DownloadManagerOptions;
   readonly #transport: PeerTransport;
   readonly #storage: Storage;
   /** Active contents that found all places for connections taken, in the order of their arrival. */
   readonly #crowdedOut = new Set<PeerContent>();
+  /** The incoming links that have proven the secret of a sent content. */
+  readonly #proven = new WeakMap<PeerLink, PeerContent>();
+  /** For each sent content, the function that closes its door. */
+  readonly #closeDoor = new Map<PeerContent, () => void>();
   readonly #incomingHandshakes: IncomingHandshakes;
   readonly #handshakes = new Handshakes();
   readonly #uploadLimiter: RateLimiter;
@@ -101,11 +109,13 @@ export class DownloadManager implements ContentHost {
 
   constructor(options: DownloadManagerOptions) {
     this.#options = options;
-    this.#transport = new EncryptingTransport(options.transport ?? new TcpPeerTransport(), {
+    const transport = options.transport ?? new TcpPeerTransport();
+    this.doors = new TlsDoors(transport);
+    this.#transport = new EncryptingTransport(transport, {
       mode: options.encryption ?? 'allow',
       findInfoHash: (hidden) => {
         const download = this.contents.getHidden(hidden)?.download;
-        return download?.connections.acceptsPeers ? download.info.infoHash : undefined;
+        return download?.connections.acceptsPeers && !download.info.sent ? download.info.infoHash : undefined;
       },
     });
     this.#storage = options.storage ?? new Storage(options.dataFolder);
@@ -116,10 +126,12 @@ export class DownloadManager implements ContentHost {
     this.#downloadLimiter = new RateLimiter(options.downloadRate ?? Number.POSITIVE_INFINITY, performance.now());
     this.#incomingHandshakes = new IncomingHandshakes((infoHash, link) => {
       const content = this.contents.get(formatInfoHash(infoHash));
+      // A sent content needs its secret, and that secret opens no other content.
+      if (this.#proven.get(link) !== (content?.sent && content)) return undefined;
       if (!content?.download || !this.#hasRoomFor(link)) return undefined;
       this.contents.wake(content);
       return content.download.connections.open(link);
-    });
+    }, this.doors);
     this.#timer = setInterval(() => this.#tick(), TICK_MS);
   }
 
@@ -172,12 +184,13 @@ export class DownloadManager implements ContentHost {
     if (there) return there;
     const content = new PeerContent(this, sources, options);
     this.contents.add(content);
+    if (content.sent) this.#openDoor(content, content.sent);
     try {
       await content.start(mode);
     } catch (error) {
       if (onFailure === 'pause') content.failed((error as Error).message);
       else {
-        this.contents.delete(content);
+        this.#delete(content);
         throw error;
       }
     }
@@ -233,7 +246,7 @@ export class DownloadManager implements ContentHost {
     const infoBytes = await fetchMetadata({
       infoHash: magnet.infoHash,
       peerId: this.peerId,
-      transport: this.#transport,
+      transport: this.#transportFor(this.contents.get(formatInfoHash(magnet.infoHash))?.sent),
       candidates,
       handshakes: this.#handshakes,
       now: () => performance.now(),
@@ -259,7 +272,7 @@ export class DownloadManager implements ContentHost {
   async remove(sha1: string, deletesFiles = false): Promise<void> {
     const content = this.contents.get(sha1);
     if (!content) return;
-    this.contents.delete(content);
+    this.#delete(content);
     content.download?.close();
     const isSaved = content.wanted.metainfo !== undefined;
     await Promise.all([content.close(), isSaved && this.#storage.remove(sha1, deletesFiles)]);
@@ -278,6 +291,25 @@ export class DownloadManager implements ContentHost {
     for (const { download } of this.contents.all) download?.close();
     await this.#listener?.close();
     await this.#storage.close();
+  }
+
+  #openDoor(content: PeerContent, sent: Sent): void {
+    const close = this.doors.open(keyOf(sent), (link) => {
+      this.#proven.set(link, content);
+      this.#incomingHandshakes.enter(link);
+    });
+    this.#closeDoor.set(content, close);
+  }
+
+  #delete(content: PeerContent): void {
+    this.contents.delete(content);
+    this.#closeDoor.get(content)?.();
+    this.#closeDoor.delete(content);
+  }
+
+  #transportFor(sent: Sent | undefined): Pick<PeerTransport, 'connect'> {
+    if (!sent) return this.#transport;
+    return { connect: (endpoint, options) => this.doors.connect(endpoint, keyOf(sent), options) };
   }
 
   get #connections(): number {
@@ -338,8 +370,8 @@ export class DownloadManager implements ContentHost {
     const over = this.#handshakes.begin(endpoint);
     let greeted: Promise<void> | undefined;
     try {
-      const { infoHash } = connections.download.info;
-      const link = await this.#transport.connect(endpoint, { infoHash, signal: this.#stop.signal });
+      const { infoHash, sent } = connections.download.info;
+      const link = await this.#transportFor(sent).connect(endpoint, { infoHash, signal: this.#stop.signal });
       const session = connections.open(link);
       greeted = session?.greeted;
       if (session) session.start();
@@ -355,4 +387,8 @@ export class DownloadManager implements ContentHost {
     over();
     this.#connectCrowdedOut();
   }
+}
+
+function keyOf({ secret }: Sent): TlsKey {
+  return tlsKey(secret, 'sent content');
 }

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { formatInfoHash } from '../bittorrent/info-hash.ts';
 import type { Magnet, PeerEndpoint } from '../bittorrent/magnet.ts';
-import type { Metainfo } from '../bittorrent/metainfo.ts';
+import type { Metainfo, Sent } from '../bittorrent/metainfo.ts';
 import type { Bitfield } from './picking/bitfield.ts';
 import type { Fault } from './picking/trust.ts';
 import type { PlaceKeys } from './place-keys.ts';
@@ -87,6 +87,8 @@ export interface PeerContentOptions extends Omit<AddOptions, 'metainfo'> {
   /** Its name and its size in bytes, if known without a torrent file. */
   readonly name?: string | undefined;
   readonly size?: number | undefined;
+  /** For a content that another machine sends to this one. Its torrent file must have the same secret. */
+  readonly sent?: Sent | undefined;
   /** Trackers from a magnet link. */
   readonly trackers?: readonly string[] | undefined;
   /** When the user shared it in this run, Unix time in milliseconds. */
@@ -231,7 +233,17 @@ export class PeerContent implements AnnouncedContent {
   }
 
   get isPrivate(): boolean {
-    return this.#metainfo?.info.isPrivate ?? false;
+    return this.#metainfo?.info.isPrivate ?? this.#options.sent !== undefined;
+  }
+
+  /** Defined if it was sent to chosen machines. It is then announced nowhere, and only links that prove the secret may carry it. */
+  get sent(): Sent | undefined {
+    return this.#metainfo?.info.sent ?? this.#options.sent;
+  }
+
+  /** The name of the machine that sent it; undefined if it is not a sent content. */
+  get sentBy(): string | undefined {
+    return this.sent?.from;
   }
 
   /** The latest replies of the trackers; undefined while it is not announced. */
@@ -362,7 +374,12 @@ export class PeerContent implements AnnouncedContent {
 
   /** @throws the errors of `parseMetainfo` */
   #learn(torrent: Uint8Array): void {
-    readMetainfo(torrent);
+    const { sent } = readMetainfo(torrent).info;
+    const promised = this.#options.sent;
+    // After a restart, only the torrent file keeps it private.
+    if (promised && !(sent && Buffer.from(sent.secret).equals(promised.secret))) {
+      throw new Error(`what ${promised.from} sends is not private, although it said so; remove it`);
+    }
     this.#torrent = torrent;
   }
 
@@ -430,6 +447,7 @@ export class PeerContent implements AnnouncedContent {
   }
 
   #announce(): void {
+    if (this.sent) return;
     const { tiers } = this;
     const everyTier = this.#options.metainfo === undefined;
     const areTyped = this.#options.areTrackersTyped ?? false;

@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatInfoHash, parseInfoHash } from '../bittorrent/info-hash.ts';
 import { formatMagnet, type PeerEndpoint, parseMagnet } from '../bittorrent/magnet.ts';
+import type { Sent } from '../bittorrent/metainfo.ts';
 import { AddressWatch } from '../net/address-watch.ts';
 import type { MdnsSocket } from '../net/discovery/mdns-socket.ts';
 import type { ContentWatch } from './content-registry.ts';
@@ -10,6 +11,7 @@ import { type MakeTorrentOptions, makeTorrent } from './create-torrent/make-torr
 import { SourceError } from './create-torrent/source-files.ts';
 import type { Content } from './database.ts';
 import { DownloadManager, type DownloadManagerOptions, type TransferRates } from './download-manager.ts';
+import type { TlsDoors } from './encryption/tls-doors.ts';
 import type { PeerContent, PeerContentOptions, PeerSources, StartMode } from './peer-content.ts';
 import { PeerInfoRequester } from './peer-info-requester.ts';
 import type { PlaceKeys } from './place-keys.ts';
@@ -71,6 +73,8 @@ export interface GetOptions {
   readonly choices?: DownloadChoices;
   /** By default the download starts immediately. */
   readonly start?: StartMode;
+  /** For a content that another machine sends to this one. */
+  readonly sent?: Sent | undefined;
 }
 
 /** The user's decision about files that are in the way of a content. */
@@ -187,6 +191,10 @@ export class Peer {
     return this.#manager.contents.get(sha1);
   }
 
+  get doors(): TlsDoors {
+    return this.#manager.doors;
+  }
+
   watch(): ContentWatch {
     return this.#manager.contents.watch();
   }
@@ -274,7 +282,7 @@ export class Peer {
    * @throws {StoreError} {@link WantedError} BAD_NAME
    */
   async get(wanted: WantedContent, getOptions: GetOptions): Promise<PeerContent> {
-    const { folder, peers = [], choices, start } = getOptions;
+    const { folder, peers = [], choices, start, sent } = getOptions;
     if (wanted.saveAs !== undefined) checkedName(wanted.saveAs);
     const sha1 = formatInfoHash(wanted.infoHash);
     const metainfo = wanted.metainfo ?? this.#remembered.get(sha1)?.metainfo;
@@ -284,6 +292,7 @@ export class Peer {
       folder: resolve(folder),
       peers: [...wanted.peers, ...peers].map((peer) => ({ ...peer, isNamed: true })),
       choices,
+      ...(sent && { sent }),
     };
     return this.#add(options, start);
   }
@@ -363,7 +372,8 @@ export class Peer {
 
   async #remember(): Promise<void> {
     if (!this.#memory || !this.#isRestored) return;
-    const magnets = this.contents.filter(({ download }) => !download);
+    // As a magnet link, a sent content would be announced after a restart. Its sender offers it again instead.
+    const magnets = this.contents.filter(({ download, sent }) => !download && !sent);
     await this.#memory.save({
       paused: this.contents.filter(({ isPausedByHand }) => isPausedByHand).map(({ sha1 }) => sha1),
       magnets: magnets.map(({ infoHash, name, tiers, folder, saveAs }) => {

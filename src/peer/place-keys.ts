@@ -1,6 +1,7 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import { linkSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import type { Sent } from '../bittorrent/metainfo.ts';
 import { PUBLICATION_SIGNATURE, signedText, unsignedPublication } from '../bittorrent/publication.ts';
 import { signingKey } from '../runtime/ed25519.ts';
 import type { Logger } from '../runtime/logger.ts';
@@ -34,6 +35,18 @@ export class PlaceKeys {
     const publication = unsignedPublication(key.publicKey, atMs);
     publication.set(key.sign(signedText(publication, infoHash)), PUBLICATION_SIGNATURE);
     return publication;
+  }
+
+  /**
+   * Returns what makes a content a sent one. The same files get the same secret and sha1 in every run, so that sending them again
+   * continues an interrupted delivery.
+   * @param from the name of this machine
+   * @param info the info dictionary without this
+   */
+  sent(from: string, info: Uint8Array): Sent {
+    this.#secret ??= readOrCreate(this.#path, this.#logger);
+    // No path begins with a zero byte, so no place has the same key.
+    return { from, secret: createHmac('sha256', this.#secret).update(`\0${from}\0`).update(info).digest() };
   }
 }
 

@@ -55,6 +55,9 @@ export const PeerContentSchema = z
         'The reason as a code. FILE_EXISTS or FOLDER_EXISTS: a file or folder of the user has the same name; resume with `overwrite`, `folder` or `saveAs`',
     }),
     isPrivate: z.boolean(),
+    sentBy: z.string().optional().meta({
+      description: 'Only for a content that was sent privately: the name of the sending machine, as it claims',
+    }),
     added: z
       .number()
       .nullable()

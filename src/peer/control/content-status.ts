@@ -46,6 +46,7 @@ export function contentStatus(content: PeerContent): ContentStatus {
     reason: reason ?? null,
     reasonCode: reasonCode ?? null,
     isPrivate,
+    ...(content.sentBy === undefined ? {} : { sentBy: content.sentBy }),
     added: content.addedMs ?? null,
     bytesDone: download?.bytesDone ?? 0,
     bytesLeft: download?.picker.bytesLeft ?? null,

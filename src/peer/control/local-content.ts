@@ -125,6 +125,7 @@ export class LocalContent {
   }
 
   torrent(): Uint8Array {
+    if (this.#content.sent) throw new PeerError('PRIVATE', 'a content that was sent privately has no torrent file');
     const { metainfo } = this.#content.wanted;
     if (metainfo === undefined) throw notNow();
     return Uint8Array.from(metainfo);

@@ -63,6 +63,8 @@ export interface ContentStatus {
   /** FILE_EXISTS and FOLDER_EXISTS mean that something of the user is in the way; see `ResumeOptions`. */
   readonly reasonCode: string | null;
   readonly isPrivate: boolean;
+  /** Only for a content of `send`: the name of the machine that sent it, as that machine claims. */
+  readonly sentBy?: string | undefined;
   /** Unix time in milliseconds; null if an earlier release added it. */
   readonly added: number | null;
   /** Present and verified. */

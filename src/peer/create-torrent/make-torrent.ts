@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import type { ContentLayout } from '../../bittorrent/content-layout.ts';
-import { MAX_METAINFO_BYTES, PIECE_HASH_BYTES } from '../../bittorrent/metainfo.ts';
+import { MAX_METAINFO_BYTES, PIECE_HASH_BYTES, type Sent } from '../../bittorrent/metainfo.ts';
 import { encodeInfo, encodeMetainfo, planContent, type SourceFile } from '../../bittorrent/metainfo-create.ts';
 import type { ThreadCalls } from '../../runtime/thread-calls.ts';
 import { LOCAL_PATHS } from '../store/local-paths.ts';
@@ -22,6 +22,8 @@ export interface MakeTorrentOptions {
   /** Starts each file at a new piece, by means of pad files (BEP 47). */
   readonly padFiles?: boolean;
   readonly isPrivate?: boolean;
+  /** Makes it a content that is sent to chosen machines. Receives the info dictionary as it would be without that. */
+  readonly sent?: ((info: Uint8Array) => Sent) | undefined;
   /** Tiers of URLs (BEP 12). */
   readonly trackers?: readonly (readonly string[])[];
   readonly comment?: string;
@@ -57,7 +59,10 @@ export async function makeTorrent(path: string, options: MakeTorrentOptions = {}
   const plan = { paths: LOCAL_PATHS, padFiles, ...(pieceLength === undefined ? {} : { pieceLength }) };
   const layout = planContent(source.name, source.files, plan);
   const hashes = new Uint8Array(layout.pieceCount * PIECE_HASH_BYTES);
-  const encode = () => encodeMetainfo(encodeInfo(layout, hashes, { isPrivate }), options);
+  const encode = () => {
+    const sent = options.sent?.(encodeInfo(layout, hashes));
+    return encodeMetainfo(encodeInfo(layout, hashes, { isPrivate, sent }), options);
+  };
   // The hashes do not change the length, so it is known before the long work.
   if (encode().length > MAX_METAINFO_BYTES) throw listTooLong(path);
 

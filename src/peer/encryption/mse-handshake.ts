@@ -3,6 +3,7 @@ import { KeyExchange, PUBLIC_KEY_BYTES, type RandomBytes } from './key-exchange.
 import { MseError } from './mse-error.ts';
 import { endOfPadding, hiddenInfoHash, makeCiphers, masked } from './mse-keys.ts';
 import { type Negotiation, Received } from './negotiation.ts';
+import { TLS_START } from './tls-doors.ts';
 
 // The handshake of Message Stream Encryption, which hides that a connection is BitTorrent. It has no BEP; most clients document it
 // as MSE or PE. README.md has its messages.
@@ -62,11 +63,14 @@ export interface ResponderOptions {
   readonly random: RandomBytes;
 }
 
-/** The handshake of the side that accepted the connection. Also accepts peers that start without encryption. */
+/** The handshake of the side that accepted the connection. Also accepts peers that start without encryption, or with TLS. */
 export function* respond({ requiresRc4, findInfoHash, mayExchangeKeys, random }: ResponderOptions): Negotiation {
   const received = new Received();
   if (yield* received.startsWith(HANDSHAKE_START)) {
     if (requiresRc4) throw new MseError('NOT_ENCRYPTED', 'the peer does not encrypt the connection');
+    return { encrypt: undefined, decrypt: undefined, encryptedBytes: 0, rest: received.rest };
+  }
+  if (yield* received.startsWith(TLS_START)) {
     return { encrypt: undefined, decrypt: undefined, encryptedBytes: 0, rest: received.rest };
   }
   const theirKey = yield* received.take(PUBLIC_KEY_BYTES);

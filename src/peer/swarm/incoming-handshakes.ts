@@ -1,6 +1,7 @@
 import { HANDSHAKE_BYTES, mayBeHandshake, readHandshake } from '../../bittorrent/peer-wire.ts';
 import { boundByDescriptors } from '../../net/descriptor-limit.ts';
 import { SilentConnections } from '../../net/tcp/silent-connections.ts';
+import { TLS_START, type TlsDoors } from '../encryption/tls-doors.ts';
 import type { PeerLink, PeerLinkEvents } from '../transport/peer-transport.ts';
 import { HANDSHAKE_MS } from './peer-session.ts';
 
@@ -9,17 +10,19 @@ export const MAX_INCOMING_HANDSHAKES = boundByDescriptors(100, 1 / 10);
 /** The limit per IPv4 address or IPv6 /64. It is high because many peers may connect at the same time from behind one router. */
 export const MAX_INCOMING_HANDSHAKES_PER_SOURCE = Math.ceil(MAX_INCOMING_HANDSHAKES / 2);
 
-/** Holds incoming links until their handshake names the content. */
+/** Holds incoming links until their handshake names the content, or proves a key of TLS. */
 export class IncomingHandshakes {
   readonly #find: (infoHash: Uint8Array, link: PeerLink) => PeerLinkEvents | undefined;
+  readonly #doors: TlsDoors | undefined;
   readonly #waiting = new SilentConnections<PeerLink>(
     { total: MAX_INCOMING_HANDSHAKES, perSource: MAX_INCOMING_HANDSHAKES_PER_SOURCE },
     (link) => link.close(),
   );
 
   /** @param find returns the session that takes over the link; undefined closes the link */
-  constructor(find: (infoHash: Uint8Array, link: PeerLink) => PeerLinkEvents | undefined) {
+  constructor(find: (infoHash: Uint8Array, link: PeerLink) => PeerLinkEvents | undefined, doors?: TlsDoors) {
     this.#find = find;
+    this.#doors = doors;
   }
 
   get size(): number {
@@ -31,6 +34,10 @@ export class IncomingHandshakes {
     const timer = setTimeout(() => this.#dismiss(link), HANDSHAKE_MS);
     let session: PeerLinkEvents | undefined;
     let held = new Uint8Array(0);
+    const leave = () => {
+      clearTimeout(timer);
+      this.#waiting.leave(link);
+    };
     link.start({
       chunk: (bytes) => {
         if (session) {
@@ -41,10 +48,13 @@ export class IncomingHandshakes {
         all.set(held, 0);
         all.set(bytes, held.length);
         held = all;
+        if (held[0] === TLS_START[0] && !link.isEncrypted) {
+          session = this.#doors?.answer(link, leave);
+          return session ? session.chunk(held) : this.#dismiss(link);
+        }
         if (!mayBeHandshake(held, 0, Math.min(held.length, HANDSHAKE_BYTES))) return this.#dismiss(link);
         if (held.length < HANDSHAKE_BYTES) return;
-        clearTimeout(timer);
-        this.#waiting.leave(link);
+        leave();
         session = this.#find(readHandshake(held, 0).infoHash, link);
         if (session) session.chunk(held);
         else link.close();
@@ -53,8 +63,7 @@ export class IncomingHandshakes {
       placed: (count) => session?.placed?.(count),
       drained: () => session?.drained(),
       closed: (error) => {
-        clearTimeout(timer);
-        this.#waiting.leave(link);
+        leave();
         session?.closed(error);
       },
     });

@@ -45,7 +45,7 @@ export interface MetadataFetchOptions {
   /** 20 bytes. */
   readonly infoHash: Uint8Array;
   readonly peerId: Uint8Array;
-  readonly transport: PeerTransport;
+  readonly transport: Pick<PeerTransport, 'connect'>;
   /** Addresses may be added during the fetch, as trackers return them. */
   readonly candidates: Candidates;
   readonly handshakes: Handshakes;

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { pieceBytes } from '../../../bittorrent/content-layout.ts';
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
-import { parseInfo, type TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import { parseInfo, type Sent, type TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import { encodeInfo, encodeMetainfo, planContent, type SourceFile } from '../../../bittorrent/metainfo-create.ts';
 import type { FileLayer } from '../file-layer.ts';
 import type { SealedStates } from '../ownership/sealed-files.ts';
@@ -33,6 +33,7 @@ export function testContent(
     readonly pieceLength: number;
     readonly padFiles?: boolean;
     readonly isPrivate?: boolean;
+    readonly sent?: Sent;
     readonly seed?: number;
   },
 ): TestContent {
@@ -51,6 +52,7 @@ export function testContent(
   const hashes = Array.from({ length: layout.pieceCount }, (_, at) => sha1(piece(at)));
   const infoBytes = encodeInfo(layout, new Uint8Array(Buffer.concat(hashes)), {
     isPrivate: options.isPrivate ?? false,
+    sent: options.sent,
   });
   const info = parseInfo(infoBytes, sha1);
   return {

@@ -1,0 +1,94 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { waitFor } from '../../../test/harness/wait-for.ts';
+import { encodeHandshake } from '../../bittorrent/peer-wire.ts';
+import { testContent } from '../store/testing/test-content.ts';
+import { IncomingHandshakes } from '../swarm/incoming-handshakes.ts';
+import { assertFiles, KIB, peer, reached, seeder } from '../testing/test-managers.ts';
+import { openPeerTransport } from '../transport/open-peer-transport.ts';
+import { peerTransportConformance } from '../transport/peer-transport.conformance.ts';
+import type { PeerLink, PeerTransport } from '../transport/peer-transport.ts';
+import { TcpPeerTransport } from '../transport/tcp-peer-transport.ts';
+import { EncryptingTransport } from './encrypting-transport.ts';
+import { TlsDoors, tlsKey } from './tls-doors.ts';
+
+const KEY = tlsKey(randomBytes(32), 'test');
+const HOST = '127.0.0.1';
+
+function withTls(inner: PeerTransport): PeerTransport {
+  const doors = new TlsDoors(inner);
+  return {
+    connect: (endpoint, options) => doors.connect(endpoint, KEY, options),
+    listen(host, port, onLink) {
+      doors.open(KEY, onLink);
+      const incoming = new IncomingHandshakes(() => undefined, doors);
+      return inner.listen(host, port, (link) => incoming.enter(link));
+    },
+  };
+}
+
+for (const mode of ['tcp', 'utp'] as const) {
+  peerTransportConformance(`Peers over TLS and ${mode}`, () => ({
+    near: withTls(openPeerTransport(mode)),
+    far: withTls(openPeerTransport(mode)),
+    host: HOST,
+  }));
+}
+
+describe('A sent content', () => {
+  const files = [{ path: [], length: 600 * KIB }];
+  const sent = { from: 'pc-1', secret: randomBytes(32) };
+  const content = testContent(files, { pieceLength: 32 * KIB, sent });
+  const { infoHash } = content.info;
+
+  /** Asks for a content, and returns the number of bytes that arrive before the link closes or the reply begins. */
+  async function replyBytes(link: PeerLink, wanted = infoHash): Promise<number> {
+    const { promise, resolve } = Promise.withResolvers<number>();
+    const features = { extended: true, fast: true, dht: false };
+    link.write([encodeHandshake({ infoHash: wanted, peerId: randomBytes(20), features })]);
+    link.start({ chunk: ({ length }) => resolve(length), drained: () => {}, closed: () => resolve(0) });
+    return await promise.finally(() => link.close());
+  }
+
+  async function receive(t: TestContext, from: { port: number }, wanted = content, options = {}) {
+    const { manager, folder } = await peer(t, options);
+    const peers = [{ host: HOST, port: from.port }];
+    const place = { infoHash: wanted.info.infoHash, folder: join(folder, 'files'), peers, sent };
+    return await manager.enter(place, {});
+  }
+
+  for (const mode of ['tcp', 'utp'] as const) {
+    it(`arrives over ${mode} at a peer that has the secret`, async (t) => {
+      const options = () => ({ transport: openPeerTransport(mode), encryption: 'require' as const });
+      const { manager } = await seeder(t, content, options());
+      const received = await receive(t, manager.address!, content, options());
+      await waitFor('the metadata', () => received.download !== undefined);
+      await reached(received.download!, 'seeding');
+      assertFiles(received.folder, content);
+      assert.equal(received.announcing, undefined);
+    });
+  }
+
+  it('is refused to a peer that knows only its sha1, or the secret of another content', async (t) => {
+    const { manager, folder } = await seeder(t, content);
+    const other = testContent(files, { pieceLength: 32 * KIB, sent: { from: 'pc-1', secret: randomBytes(32) } });
+    await reached(await manager.add({ metainfo: other.metainfo, folder: join(folder, 'other') }), 'downloading');
+    const address = manager.address!;
+    const tcp = new TcpPeerTransport();
+    const mse = new EncryptingTransport(tcp, { mode: 'require', findInfoHash: () => undefined });
+    const withSecret = (secret: Uint8Array) => new TlsDoors(tcp).connect(address, tlsKey(secret, 'sent content'));
+
+    assert.equal(await replyBytes(await tcp.connect(address)), 0);
+    assert.equal(await replyBytes(await mse.connect(address, { infoHash })), 0);
+    assert.equal(await replyBytes(await withSecret(other.info.sent!.secret)), 0);
+    await assert.rejects(withSecret(infoHash), { code: 'BROKEN' });
+    const overheard = { identity: tlsKey(sent.secret, 'sent content').identity, psk: randomBytes(32) };
+    await assert.rejects(new TlsDoors(tcp).connect(address, overheard), { code: 'BROKEN' });
+    assert.ok((await replyBytes(await withSecret(sent.secret))) > 0);
+
+    await manager.remove(content.sha1);
+    await assert.rejects(withSecret(sent.secret), { code: 'BROKEN' });
+  });
+});

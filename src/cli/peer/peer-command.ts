@@ -34,6 +34,7 @@ import { DEFAULT_API_PORT, peerOptionsOf, peerRunningCommand } from './peer-opti
 import { type PeerSettings, peerSettings } from './peer-settings.ts';
 import { renamedLines, warningOf } from './peer-warning.ts';
 import { remotePagesOf } from './remote-pages.ts';
+import { returnSpareMemory } from './spare-memory.ts';
 
 function declare() {
   return peerRunningCommand('peer')
@@ -79,6 +80,7 @@ export function peerCommand() {
   return declare().action(async (options, command) => {
     const key = readMemberKey(options.keyFile, process.env) ?? null;
     const signalled = stopSignal();
+    returnSpareMemory();
     const logger = openLog(options.logLevel, 'peer');
     const data = lastingFolder(options.data);
     const remotePages = await remotePagesOf(options, command, data);

@@ -35,12 +35,16 @@ export function formatInfoHash(bytes: Uint8Array, offset = 0): string {
   if (!Number.isInteger(offset) || offset < 0 || offset + INFO_HASH_BYTES > bytes.length) {
     throw new InfoHashError(`an info-hash has ${INFO_HASH_BYTES} bytes, got ${bytes.length} at offset ${offset}`);
   }
-  let hex = '';
-  for (let i = 0; i < INFO_HASH_BYTES; i++) hex += HEX_PAIRS[bytes[offset + i]];
-  return hex;
+  // A string made with `+=` keeps all its parts, which take ten times the memory.
+  for (let i = 0; i < INFO_HASH_BYTES; i++) {
+    digitCodes[2 * i] = DIGITS.charCodeAt(bytes[offset + i] >> 4);
+    digitCodes[2 * i + 1] = DIGITS.charCodeAt(bytes[offset + i] & 0xf);
+  }
+  return String.fromCharCode(...digitCodes);
 }
 
-const HEX_PAIRS: readonly string[] = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));
+const DIGITS = '0123456789abcdef';
+const digitCodes: number[] = Array.from({ length: INFO_HASH_DIGITS }, () => 0);
 
 function digitValue(hex: string, at: number): number {
   const code = hex.charCodeAt(at);

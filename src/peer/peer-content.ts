@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { formatInfoHash } from '../bittorrent/info-hash.ts';
 import type { Magnet, PeerEndpoint } from '../bittorrent/magnet.ts';
 import type { Metainfo, Sent } from '../bittorrent/metainfo.ts';
+import { LazySet } from '../runtime/lazy-collections.ts';
 import type { Bitfield } from './picking/bitfield.ts';
 import type { Fault } from './picking/trust.ts';
 import type { PlaceKeys } from './place-keys.ts';
@@ -113,8 +114,8 @@ export class PeerContent implements AnnouncedContent {
   readonly #options: PeerContentOptions;
   readonly #manager: ContentHost;
   readonly #askable: PeerSources;
-  readonly #listeners = new Set<(event: ContentEvent) => void>();
-  readonly #warnings = new Set<string>();
+  readonly #listeners = new LazySet<(event: ContentEvent) => void>();
+  readonly #warnings = new LazySet<string>();
   /** Its torrent file, once that is known. */
   #torrent: Uint8Array | undefined;
   #download: Download | undefined;

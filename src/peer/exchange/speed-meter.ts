@@ -5,8 +5,8 @@ const SLOTS = SPEED_WINDOW_MS / SLOT_MS;
 
 /** Measures the recent speed in bytes per second. The caller passes the time, which must never go back. */
 export class SpeedMeter {
-  /** Bytes in each time slot, as a ring buffer. */
-  readonly #slots = new Float64Array(SLOTS);
+  /** Bytes in each time slot, as a ring buffer. Undefined before the first bytes, because idle contents have meters too. */
+  #slots: Float64Array | undefined;
   #sum = 0;
   #slot: number;
   readonly #startMs: number;
@@ -27,6 +27,7 @@ export class SpeedMeter {
 
   add(nowMs: number, bytes: number): void {
     this.#advance(nowMs);
+    this.#slots ??= new Float64Array(SLOTS);
     this.#slots[this.#slot % SLOTS] += bytes;
     this.#sum += bytes;
     this.#total += bytes;
@@ -42,15 +43,20 @@ export class SpeedMeter {
 
   #advance(nowMs: number): void {
     const slot = Math.floor(nowMs / SLOT_MS);
+    const slots = this.#slots;
+    if (!slots) {
+      this.#slot = Math.max(this.#slot, slot);
+      return;
+    }
     if (slot - this.#slot >= SLOTS) {
-      this.#slots.fill(0);
+      slots.fill(0);
       this.#sum = 0;
       this.#slot = slot;
     }
     while (this.#slot < slot) {
       this.#slot++;
-      this.#sum -= this.#slots[this.#slot % SLOTS];
-      this.#slots[this.#slot % SLOTS] = 0;
+      this.#sum -= slots[this.#slot % SLOTS];
+      slots[this.#slot % SLOTS] = 0;
     }
   }
 }

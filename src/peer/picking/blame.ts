@@ -1,4 +1,5 @@
 import { BLOCK_BYTES } from '../../bittorrent/peer-wire.ts';
+import { LazyMap } from '../../runtime/lazy-collections.ts';
 
 /** Maximum number of suspect blocks, from wrong pieces with several senders. The oldest piece is dropped first. */
 export const MAX_SUSPECT_BLOCKS = 32_768;
@@ -13,7 +14,7 @@ export const MAX_SUSPECT_BLOCKS = 32_768;
 export class Blame<Peer> {
   readonly #hash: (block: Uint8Array) => string;
   /** The blocks and senders of failed attempts, by piece, oldest first. */
-  readonly #suspects = new Map<number, Suspect<Peer>[]>();
+  readonly #suspects = new LazyMap<number, Suspect<Peer>[]>();
   #blocks = 0;
 
   /** @param hash a collision-resistant hash function for blocks */

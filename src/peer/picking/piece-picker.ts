@@ -1,5 +1,6 @@
 import { type ContentLayout, pieceBytes } from '../../bittorrent/content-layout.ts';
 import type { Block } from '../../bittorrent/peer-wire.ts';
+import { LazyMap } from '../../runtime/lazy-collections.ts';
 import { ActivePiece, type PeerNumber } from './active-piece.ts';
 import { Availability, NO_PIECE, type Random } from './availability.ts';
 import { Bitfield } from './bitfield.ts';
@@ -59,7 +60,7 @@ export class PiecePicker {
   readonly #have: Bitfield;
   readonly #unwanted: Bitfield;
   /** How often pieces have failed their hash check, for those that are still missing. */
-  readonly #failures = new Map<number, number>();
+  readonly #failures = new LazyMap<number, number>();
   readonly #maxActive: number;
   readonly #sequential: boolean;
   /** In the order in which they were started. Those with all blocks are being verified. */

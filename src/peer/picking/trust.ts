@@ -1,5 +1,6 @@
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { sourceNetwork } from '../../net/source-network.ts';
+import { LazyMap } from '../../runtime/lazy-collections.ts';
 
 /** A peer with this many wrong pieces is banned. */
 export const MAX_FAULTS = 3;
@@ -54,8 +55,8 @@ export interface Fault {
  */
 export class Trust {
   /** By key, the latest to connect last. */
-  readonly #peers = new Map<string, JudgedPeer>();
-  readonly #networks = new Map<string, NetworkRecord>();
+  readonly #peers = new LazyMap<string, JudgedPeer>();
+  readonly #networks = new LazyMap<string, NetworkRecord>();
 
   /** Records that a peer has connected. @param key identifies it beyond this connection */
   enter(key: string, endpoint: PeerEndpoint): JudgedPeer {
@@ -132,7 +133,7 @@ export class Trust {
   }
 }
 
-function remember<Record>(records: Map<string, Record>, key: string, record: Record): void {
+function remember<Record>(records: LazyMap<string, Record>, key: string, record: Record): void {
   records.delete(key);
   records.set(key, record);
   if (records.size > MAX_REMEMBERED) records.delete(records.keys().next().value as string);

@@ -1,6 +1,7 @@
 import { fileSpans, pieceBytes, piecesOf } from '../../bittorrent/content-layout.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
+import { LazySet } from '../../runtime/lazy-collections.ts';
 import type { FileStamp, KnownFiles, PeerDatabase } from '../database.ts';
 import { Bitfield } from '../picking/bitfield.ts';
 import { wantedPieces } from '../picking/file-choice.ts';
@@ -65,27 +66,27 @@ export class ChunkStore {
   #group: number[] = [];
   #groupSize = 0;
   /** Indexes of the files that `#group` touches. */
-  readonly #dirty = new Set<number>();
+  readonly #dirty = new LazySet<number>();
   /** The previous group, whose rows are in TAIL. */
   #tail: number[] = [];
   readonly #verified: VerifiedFiles;
   /** Chunks whose files another program changed since they were verified. They stay in TAIL. */
-  readonly #suspects = new Set<number>();
+  readonly #suspects = new LazySet<number>();
   /** Indexes of the files that another program changed after they were verified. */
-  readonly #edited = new Set<number>();
+  readonly #edited = new LazySet<number>();
   /** Files of `#edited` that changed while the store was open, and since the last re-check. */
-  readonly #editedMeanwhile = new Set<number>();
+  readonly #editedMeanwhile = new LazySet<number>();
   /** Files of `#edited` in which a verified chunk has become wrong. */
-  readonly #spoiled = new Set<number>();
+  readonly #spoiled = new LazySet<number>();
   #restored: readonly number[] = [];
   /** Files that a write found changed, until `takeNews`. */
-  readonly #untoldEdits = new Set<number>();
+  readonly #untoldEdits = new LazySet<number>();
   /** Files that were found to have their full length. */
   readonly #whole = new Set<number>();
   /** Files of `#whole` that this peer may write to. */
-  readonly #ready = new Set<number>();
+  readonly #ready = new LazySet<number>();
   /** Correct chunks in files that are still too short. They get rows only once the files have their full length. */
-  readonly #early = new Set<number>();
+  readonly #early = new LazySet<number>();
   /** Indexes of the files that the user does not want. */
   #unwanted: Bitfield;
   /** True while the database says that the last stop was clean. A complete content keeps that until it loses a row. */

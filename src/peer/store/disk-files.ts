@@ -16,6 +16,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { resolve, sep } from 'node:path';
+import { LazySet } from '../../runtime/lazy-collections.ts';
 import { makeFolder } from '../../runtime/make-folder.ts';
 import { syncFile, syncFolder } from '../../runtime/sync-to-disk.ts';
 import { fileError, missing, requireFile, requireFolder } from './disk-errors.ts';
@@ -69,7 +70,7 @@ export class DiskFiles implements FileLayer {
   /** Descriptors by path, least recently used first. */
   readonly #open = new Map<string, OpenFile>();
   /** Folders with new entries that a power cut could still lose. */
-  readonly #changedFolders = new Set<string>();
+  readonly #changedFolders = new LazySet<string>();
   /** The last path looked up, cached because several calls in a row usually use the same file. */
   #last: Located | undefined;
 

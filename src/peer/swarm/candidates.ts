@@ -1,4 +1,5 @@
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
+import { LazyMap } from '../../runtime/lazy-collections.ts';
 
 /** Peer addresses kept for one content. */
 export const MAX_CANDIDATES = 2000;
@@ -39,7 +40,7 @@ interface Candidate {
  */
 export class Candidates {
   /** Least recently tried first. */
-  readonly #byName = new Map<string, Candidate>();
+  readonly #byName = new LazyMap<string, Candidate>();
   #hearsay = 0;
   /** Whose turn it is. */
   #isHearsayNext = false;

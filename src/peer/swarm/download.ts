@@ -1,6 +1,7 @@
 import { type ContentFile, pieceBytes } from '../../bittorrent/content-layout.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
+import { LazySet } from '../../runtime/lazy-collections.ts';
 import { SpeedMeter } from '../exchange/speed-meter.ts';
 import { Bitfield } from '../picking/bitfield.ts';
 import { wantedPieces } from '../picking/file-choice.ts';
@@ -94,7 +95,7 @@ export class Download implements DownloadStatus {
   readonly #storage: Storage;
   readonly #intake: PieceIntake;
   /** Complete pieces being written to disk. These promises never reject. */
-  readonly #takes = new Set<Promise<void>>();
+  readonly #takes = new LazySet<Promise<void>>();
   readonly #listeners = new Set<(event: DownloadEvent) => void>();
   #doubtful: Bitfield;
   #unwanted: Bitfield;

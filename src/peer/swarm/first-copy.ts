@@ -1,3 +1,4 @@
+import { LazySet } from '../../runtime/lazy-collections.ts';
 import { InitialSeeding } from '../exchange/initial-seeding.ts';
 import type { DownloadStatus } from './download-status.ts';
 import type { PeerSession } from './peer-session.ts';
@@ -16,7 +17,7 @@ export class FirstCopy {
   readonly #download: DownloadStatus;
   readonly #seeding: () => InitialSeeding<PeerSession>;
   /** Sessions that do not know of all our pieces. */
-  readonly #receivers = new Set<PeerSession>();
+  readonly #receivers = new LazySet<PeerSession>();
   #started: InitialSeeding<PeerSession> | undefined;
   #isOver = false;
 

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { formatEndpoint } from '../../bittorrent/magnet.ts';
+import { LazyMap } from '../../runtime/lazy-collections.ts';
 import type { PeerNumber } from '../picking/active-piece.ts';
 import { Blame } from '../picking/blame.ts';
 import { type Fault, type JudgedPeer, Trust } from '../picking/trust.ts';
@@ -22,7 +23,7 @@ export class Judge {
   readonly #trust = new Trust();
   readonly #blame = new Blame<JudgedPeer>((block) => createHash('sha1').update(block).digest('base64'));
   /** The peer of each session, most recent last. */
-  readonly #peers = new Map<PeerNumber, JudgedPeer>();
+  readonly #peers = new LazyMap<PeerNumber, JudgedPeer>();
   /** See `enterWatched`. */
   #watched: { number: PeerNumber; peer: JudgedPeer; wrong: (piece: number) => void }[] | undefined;
 

@@ -1,3 +1,4 @@
+import { LazySet } from '../../runtime/lazy-collections.ts';
 import type { RateLimiter } from '../exchange/rate-limiter.ts';
 
 /** A link to a peer, or the connections to a web seed. */
@@ -10,7 +11,7 @@ export interface Pausable {
 export class ReceiveBrake {
   readonly #limiter: RateLimiter;
   readonly #now: () => number;
-  readonly #heldBack = new Set<Pausable>();
+  readonly #heldBack = new LazySet<Pausable>();
   #timer: NodeJS.Timeout | undefined;
 
   constructor(limiter: RateLimiter, now: () => number) {

@@ -1,4 +1,5 @@
 import { pieceBytes } from '../../bittorrent/content-layout.ts';
+import { LazySet } from '../../runtime/lazy-collections.ts';
 import { requestBudget } from '../exchange/request-budget.ts';
 import type { SpeedMeter } from '../exchange/speed-meter.ts';
 import type { PeerNumber } from '../picking/active-piece.ts';
@@ -24,7 +25,7 @@ export class RequestPlanner {
   readonly #downMeter: SpeedMeter;
   #blockedMs = FIRST_BLOCKED_MS;
   /** Slow peers whose pieces were given up. After another short wait, they might lose the next ones too. */
-  readonly #overtaken = new Set<PeerNumber>();
+  readonly #overtaken = new LazySet<PeerNumber>();
 
   /** @param downMeter measures the data from all peers */
   constructor(

@@ -1,6 +1,7 @@
 import { familyOf } from '../../net/address.ts';
 import { addressKind } from '../../net/address-kind.ts';
 import { sourceNetwork } from '../../net/source-network.ts';
+import { LazyMap } from '../../runtime/lazy-collections.ts';
 import type { PeerSession } from './peer-session.ts';
 
 /**
@@ -11,7 +12,7 @@ import type { PeerSession } from './peer-session.ts';
 export class TwinConnections {
   readonly #peerId: Uint8Array;
   /** Pairs that the peer may decide about: our connection, then its own. There are never more than sessions. */
-  readonly #undecided = new Map<PeerSession, PeerSession>();
+  readonly #undecided = new LazyMap<PeerSession, PeerSession>();
 
   /** @param peerId our own peer ID */
   constructor(peerId: Uint8Array) {

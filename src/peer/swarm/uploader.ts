@@ -1,4 +1,5 @@
 import { BLOCK_HEADER_BYTES, type Block, writeBlockHeader } from '../../bittorrent/peer-wire.ts';
+import { LazySet } from '../../runtime/lazy-collections.ts';
 import type { RateLimiter } from '../exchange/rate-limiter.ts';
 import { SharedBuffers } from '../store/threads/shared-buffers.ts';
 import { type FileRange, WANTED_UNSENT_BYTES } from '../transport/peer-transport.ts';
@@ -64,9 +65,9 @@ export class Uploader {
   readonly #buffers = new SharedBuffers(UPLOAD_READ_BYTES, UPLOAD_MEMORY_BYTES / UPLOAD_READ_BYTES);
   readonly #reading = new Set<PeerSession>();
   /** Sessions that have a buffer of their own. */
-  readonly #extra = new Set<PeerSession>();
+  readonly #extra = new LazySet<PeerSession>();
   /** Sessions that wait for the rate limit, in the order in which they began to wait. */
-  readonly #waiting = new Set<PeerSession>();
+  readonly #waiting = new LazySet<PeerSession>();
   #timer: NodeJS.Timeout | undefined;
 
   constructor(options: UploaderOptions) {

@@ -1,5 +1,6 @@
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import { LazyMap, LazySet } from '../../../runtime/lazy-collections.ts';
 import type { PeerDatabase } from '../../database.ts';
 import type { Bitfield } from '../../picking/bitfield.ts';
 import { isNumber } from '../file-identity.ts';
@@ -36,15 +37,15 @@ export class OwnFiles {
   readonly #evidence: FileEvidence;
   readonly #isEdited: (place: number) => boolean;
   /** By file index. */
-  readonly #made = new Map<number, MadeRecord>();
+  readonly #made = new LazyMap<number, MadeRecord>();
   /** Indexes of files with a number as identity that changed after their chunks were hashed, so that these prove nothing. */
-  readonly #stale = new Set<number>();
+  readonly #stale = new LazySet<number>();
   /** True once a file was found to have a time of birth. */
   #hasBirthTimes = false;
   /** Indexes of files in `#made` whose identity is not in the database yet. */
-  readonly #unsaved = new Set<number>();
+  readonly #unsaved = new LazySet<number>();
   /** Identities of the user's files that may be replaced, by file index. */
-  readonly #givenUp = new Map<number, string>();
+  readonly #givenUp = new LazyMap<number, string>();
   /** True if the content was shared from the user's own files, so that all of them belong to the user. */
   readonly isShared: boolean;
 

@@ -1,5 +1,6 @@
 import { lstatSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { LazySet } from '../../../runtime/lazy-collections.ts';
 import { requireFolder } from '../disk-errors.ts';
 import type { FilePath } from '../file-layer.ts';
 
@@ -22,9 +23,9 @@ interface FileInFolder {
 export class RealFolders {
   readonly #top: string;
   /** Folders that were checked since `#lookedAtMs` and are not links. */
-  readonly #seen = new Set<string>();
+  readonly #seen = new LazySet<string>();
   /** Folders that were found missing since then, or whose parent was. */
-  readonly #missing = new Set<string>();
+  readonly #missing = new LazySet<string>();
   #lookedAtMs = 0;
 
   constructor(top: string) {
@@ -59,7 +60,7 @@ export class RealFolders {
   }
 
   /** Creates the missing folders of the file's path. @param changed receives the folders that have new entries */
-  make(file: FileInFolder, changed: Set<string>): void {
+  make(file: FileInFolder, changed: Pick<LazySet<string>, 'add'>): void {
     // A path that was missing may be a link by now, so check again before creating anything.
     this.#missing.clear();
     if (this.has(file)) return;

@@ -1,4 +1,5 @@
 import type { ContentFile } from '../../../bittorrent/content-layout.ts';
+import { LazySet } from '../../../runtime/lazy-collections.ts';
 import type { FileStamp } from '../../database.ts';
 import { type FileLayer, type FileState, isSameState } from '../file-layer.ts';
 import type { FileStates, SealedStates } from './sealed-files.ts';
@@ -18,11 +19,11 @@ export class VerifiedFiles {
   /** By file index; undefined if there was no file. */
   readonly #states = new Map<number, FileState | undefined>();
   /** Indexes of files whose state is not in the database yet. */
-  readonly #unsaved = new Set<number>();
+  readonly #unsaved = new LazySet<number>();
   /** Indexes of files whose state the readers do not know yet. */
-  readonly #untold = new Set<number>();
+  readonly #untold = new LazySet<number>();
   /** Indexes of files that another program changed, until the store has decided whether they belong to the user now. */
-  readonly #edited = new Set<number>();
+  readonly #edited = new LazySet<number>();
 
   constructor(all: readonly ContentFile[], layer: Pick<FileLayer, 'stat'>) {
     this.#all = all;

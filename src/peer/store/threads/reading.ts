@@ -1,4 +1,5 @@
 import { hasBatchedCalls } from '../../../net/platform.ts';
+import { LazyMap } from '../../../runtime/lazy-collections.ts';
 import { type LogSettings, SILENT } from '../../../runtime/logger.ts';
 import { ThreadCalls } from '../../../runtime/thread-calls.ts';
 import { workerUrl } from '../../../runtime/worker-url.ts';
@@ -17,7 +18,7 @@ interface Readable {
   /** The states in which its files may be read, by file index. */
   readonly states: Map<number, FileState | undefined>;
   /** The number of unfinished writes to each file that has any. */
-  readonly writes: Map<number, number>;
+  readonly writes: LazyMap<number, number>;
   /** Seals that the thread does not know yet. They travel with the next call, so that a write costs it no message. */
   untold: Map<number, Seal>;
   /** Settles once the thread has opened the content; undefined if it has not been asked to. */
@@ -45,7 +46,7 @@ export class Reading {
       content,
       cached: null,
       states: new Map(),
-      writes: new Map(),
+      writes: new LazyMap(),
       untold: new Map(),
       opened: undefined,
     };

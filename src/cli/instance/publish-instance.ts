@@ -1,4 +1,3 @@
-import { isIPv4 } from 'node:net';
 import { noteInstance, publishToken } from '../../api/access/local-token.ts';
 import { groupText, TRACKER_SERVICE } from '../../bittorrent/tracker-service.ts';
 import { isLoopback } from '../../net/address.ts';
@@ -33,7 +32,8 @@ export async function publishInstance(tracker: Tracker, group: MulticastGroup, t
   let isClosed = false;
   const follow = async () => {
     await tokens.follow(tracker.clientHosts);
-    await services.follow(tracker.clientHosts.filter((host) => isIPv4(host) && !isLoopback(host)));
+    // A link-local address, which has a zone, cannot be part of a URL.
+    await services.follow(tracker.clientHosts.filter((host) => !isLoopback(host) && !host.includes('%')));
     if (!isClosed) timer = setTimeout(follow, FOLLOW_MS).unref();
   };
   await tokens.follow(tracker.clientHosts);

@@ -45,12 +45,16 @@ export function localInterfaces(
       const [{ address, internal }] = own;
       const links = new BlockList();
       for (const each of own) {
-        const bits = Number(each.cidr?.split('/')[1] ?? (family === 'IPv4' ? 32 : 128));
+        // DHCPv6 gives out single addresses, although the link has a /64 network.
+        const most = family === 'IPv4' ? 32 : each.internal ? 128 : 64;
+        const bits = Math.min(most, Number(each.cidr?.split('/')[1] ?? most));
         links.addSubnet(each.address, bits, family === 'IPv4' ? 'ipv4' : 'ipv6');
       }
       const reaches = (other: string) => {
         const [plain, zone] = other.split('%');
-        return links.check(plain, family === 'IPv4' ? 'ipv4' : 'ipv6') && (zone === undefined || zone === name);
+        // Windows writes a zone as the number of the interface.
+        const isHere = zone === undefined || zone === name || own.some(({ scopeid }) => String(scopeid) === zone);
+        return isHere && links.check(plain, family === 'IPv4' ? 'ipv4' : 'ipv6');
       };
       return [{ family, address, reaches, internal }];
     });

@@ -1,13 +1,13 @@
 import { randomBytes } from 'node:crypto';
-import dns, { type DecodedPacket } from 'dns-packet';
+import dns from 'dns-packet';
 import { familyOf, isWildcard, withoutZone } from '../address.ts';
 import { isSameName, readDnsMessage } from './dns-message.ts';
 import { type LocalInterface, type LocalPlace, localInterfaces } from './local-interfaces.ts';
 import { encodeNotice, NOTICE_ID_BYTES, type Notice, parseNotice, SENDER_BYTES } from './mdns-notice.ts';
 import { type MulticastSocket, openMulticastSocket } from './multicast-socket.ts';
-import { MDNS_GROUP } from './service-discovery.ts';
+import { MDNS_GROUP, MDNS_IPV6_GROUP } from './service-discovery.ts';
 
-const GROUPS = { IPv4: MDNS_GROUP.host, IPv6: 'ff02::fb' } as const;
+const GROUPS = { IPv4: MDNS_GROUP.host, IPv6: MDNS_IPV6_GROUP } as const;
 /** Datagrams that are read per second, of one address and of all; the rest are ignored. */
 export const MAX_HEARD_OF_HOST = 200;
 const MAX_HEARD = 2_000;
@@ -36,6 +36,9 @@ export interface MdnsSocketOptions extends LocalPlace {
   readonly network?: { readonly interfaces: typeof localInterfaces; readonly open: typeof openMulticastSocket };
 }
 
+/** @param on the interface on which it arrived */
+export type ResponseListener = (datagram: Uint8Array, from: string, on: LocalInterface) => void;
+
 interface Link {
   readonly on: LocalInterface;
   readonly socket: MulticastSocket;
@@ -54,7 +57,7 @@ export class MdnsSocket {
   readonly #options: MdnsSocketOptions;
   readonly #sender = randomBytes(SENDER_BYTES);
   readonly #listeners = new Map<string, Set<(heard: Heard) => void>>();
-  readonly #resolvers = new Set<(message: DecodedPacket, link: Link, from: string) => void>();
+  readonly #responseListeners = new Set<ResponseListener>();
   /** The IDs of the last messages, oldest first. */
   readonly #seen = new Set<string>();
   /** Datagrams by address since `#heardSinceMs`. */
@@ -89,12 +92,25 @@ export class MdnsSocket {
 
   /** Sends a question on all links. It may be lost. @throws {RangeError} if the data exceeds MAX_NOTICE_BYTES */
   ask(topic: string, data: Uint8Array): void {
-    this.#sendEverywhere(this.#encode('question', topic, data));
+    this.send(this.#encode('question', topic, data));
   }
 
   /** Sends an answer on all links, without a question. @throws as `ask` */
   tell(topic: string, data: Uint8Array): void {
-    this.#sendEverywhere(this.#encode('answer', topic, data));
+    this.send(this.#encode('answer', topic, data));
+  }
+
+  /** Sends any DNS message on all links. */
+  send(datagram: Uint8Array): void {
+    void this.#opening.then(() => {
+      for (const { socket } of this.#links) socket.send(datagram);
+    });
+  }
+
+  /** Calls the listener with every DNS response on the links. @returns a function that removes the listener */
+  onResponse(listener: ResponseListener): () => void {
+    this.#responseListeners.add(listener);
+    return () => this.#responseListeners.delete(listener);
   }
 
   /** Returns whether a machine with this address is on one of the links. */
@@ -107,7 +123,8 @@ export class MdnsSocket {
     const questions = (['A', 'AAAA'] as const).map((type) => ({ type, name }));
     const query = dns.encode({ type: 'query', questions });
     const found = Promise.withResolvers<string[]>();
-    const resolver = ({ answers = [], additionals = [] }: DecodedPacket, { on }: Link, from: string) => {
+    const resolver = (datagram: Uint8Array, from: string, on: LocalInterface) => {
+      const { answers = [], additionals = [] } = readDnsMessage(datagram) ?? {};
       const addresses = [...answers, ...additionals]
         .flatMap((each) =>
           (each.type === 'A' || each.type === 'AAAA') && isSameName(each.name, name) ? each.data : [],
@@ -117,14 +134,14 @@ export class MdnsSocket {
       if (addresses.length > 0) found.resolve(addresses);
     };
     const giveUp = () => found.resolve([]);
-    const timers = RESOLVE_AT_MS.map((ms) => setTimeout(() => this.#sendEverywhere(query), ms));
+    const timers = RESOLVE_AT_MS.map((ms) => setTimeout(() => this.send(query), ms));
     timers.push(setTimeout(giveUp, signal?.aborted ? 0 : RESOLVE_MS));
     signal?.addEventListener('abort', giveUp);
-    this.#resolvers.add(resolver);
+    const stopListening = this.onResponse(resolver);
     try {
       return await found.promise;
     } finally {
-      this.#resolvers.delete(resolver);
+      stopListening();
       signal?.removeEventListener('abort', giveUp);
       for (const timer of timers) clearTimeout(timer);
     }
@@ -171,18 +188,12 @@ export class MdnsSocket {
     return encodeNotice({ kind, topic, id, data, address }, domain);
   }
 
-  #sendEverywhere(datagram: Uint8Array): void {
-    void this.#opening.then(() => {
-      for (const { socket } of this.#links) socket.send(datagram);
-    });
-  }
-
   #hear(datagram: Uint8Array, from: string, link: Link): void {
     // The system passes datagrams of all interfaces to each socket of the group. Only the interface's own counts.
     if (!link.on.reaches(from) || !this.#mayRead(from)) return;
     const message = readDnsMessage(datagram);
     if (!message) return;
-    if (message.type === 'response') for (const resolver of this.#resolvers) resolver(message, link, from);
+    if (message.type === 'response') for (const listener of this.#responseListeners) listener(datagram, from, link.on);
     const notice = parseNotice(message, this.#options.domain);
     const listeners = notice && this.#listeners.get(notice.topic);
     if (!listeners) return;

@@ -1,11 +1,11 @@
 import { isIPv4 } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { withoutZone } from '../address.ts';
+import { formatIpv6, parseIp, withoutZone } from '../address.ts';
 import { SocketError } from '../udp/udp-socket.ts';
 
 /**
  * Returns the IPv4 address of the interface that has the address `host`, for joining a group and sending to it. So an instance on
- * an IPv6 address can use IPv4 groups. Groups are always IPv4, because the loopback interface supports no others.
+ * an IPv6 address can use IPv4 groups. Groups are given as IPv4, because the loopback interface supports no others.
  * @throws {SocketError} EINVAL if `group` is not an IPv4 multicast address, `host` is a wildcard, or its interface has no IPv4
  *   address; ENODEV if no interface has the IPv6 address `host` (for an IPv4 address, joining the group fails instead)
  */
@@ -39,6 +39,17 @@ export function multicastScope(host: string, group: string): string {
     }
   }
   throw new SocketError('ENODEV', `cannot join ${group} on ${host}: no interface has that address`);
+}
+
+/**
+ * Returns the group to use on the interface of `host`. If that has only IPv6, an IPv4 group is replaced by the IPv6 group that ends with
+ * its address, as in BEP 14: 239.255.77.69 becomes ff15::efff:4d45.
+ */
+export function groupOn(host: string, group: string): string {
+  if (isIPv4(host) || !isMulticast(group)) return group;
+  const beside = Object.values(networkInterfaces()).find((all) => all?.some(({ address }) => address === host));
+  if (!beside || beside.some(({ family }) => family === 'IPv4')) return group;
+  return formatIpv6(parseIp(`ff15::${group}`)!);
 }
 
 export function isMulticast(address: string): boolean {

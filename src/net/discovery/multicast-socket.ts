@@ -2,9 +2,9 @@ import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { isIPv6 } from 'node:net';
 import { SocketError } from '../udp/udp-socket.ts';
-import { listeningAddress, senderFilter } from './group-binding.ts';
+import { bindsToGroups, listeningAddress, senderFilter } from './group-binding.ts';
 import { keepJoined } from './keep-joined.ts';
-import { multicastInterface, multicastScope } from './multicast-interface.ts';
+import { groupOn, multicastInterface, multicastScope } from './multicast-interface.ts';
 
 /**
  * A socket that joins a multicast group, for a few datagrams a second. Any number of sockets on one machine can share a group and
@@ -25,7 +25,7 @@ export interface MulticastSocket {
 }
 
 export interface MulticastSocketOptions {
-  /** An IPv4 or IPv6 group. */
+  /** An IPv4 or IPv6 group. On an interface that has only IPv6, an IPv4 group stands for its counterpart: see `groupOn`. */
   readonly group: string;
   readonly port: number;
   /**
@@ -54,10 +54,13 @@ export async function openMulticastSocket(options: MulticastSocketOptions): Prom
 interface Member {
   readonly socket: Socket;
   readonly host: string;
+  /** The group that it has joined there. */
+  readonly group: string;
   join(): void;
 }
 
-async function joinGroup(group: string, port: number, host: string): Promise<Member> {
+async function joinGroup(wanted: string, port: number, host: string): Promise<Member> {
+  const group = groupOn(host, wanted);
   const isV6 = isIPv6(group);
   const address = isV6 ? multicastScope(host, group) : multicastInterface(host, group);
   const socket = createSocket({ type: isV6 ? 'udp6' : 'udp4', reuseAddr: true, ...(isV6 && { ipv6Only: true }) });
@@ -66,7 +69,9 @@ async function joinGroup(group: string, port: number, host: string): Promise<Mem
     socket.setMulticastInterface(address);
   };
   try {
-    socket.bind({ port, address: listeningAddress(group), exclusive: true });
+    // Linux binds to a link-local group only together with its interface.
+    const zone = group.startsWith('ff02:') && bindsToGroups() ? address.slice('::'.length) : '';
+    socket.bind({ port, address: listeningAddress(group) + zone, exclusive: true });
     await once(socket, 'listening');
     join();
     socket.setMulticastTTL(TTL);
@@ -78,7 +83,7 @@ async function joinGroup(group: string, port: number, host: string): Promise<Mem
   }
   // After binding, an error only means that a datagram could not be sent; the callback of `send` counts it.
   socket.on('error', () => {});
-  return { socket, host, join };
+  return { socket, host, group, join };
 }
 
 class DgramMulticastSocket implements MulticastSocket {
@@ -101,7 +106,7 @@ class DgramMulticastSocket implements MulticastSocket {
     this.#stopJoining = keepJoined(() => (hostNow() === this.#member.host ? this.#member.join() : replace()), replace);
   }
 
-  send(datagram: Uint8Array, to = { host: this.group, port: this.port }): void {
+  send(datagram: Uint8Array, to = { host: this.#member.group, port: this.port }): void {
     if (this.#closed || this.#underWay >= MAX_UNSENT_DATAGRAMS) {
       this.unsent++;
       return;

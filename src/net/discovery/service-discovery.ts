@@ -6,6 +6,7 @@ import { type MulticastSocket, openMulticastSocket } from './multicast-socket.ts
 // that drop other multicast forward it. A query from port 5353 is answered to the group, any other to its sender (section 6.7).
 
 export const MDNS_GROUP = { host: '224.0.0.251', port: 5353 };
+export const MDNS_IPV6_GROUP = 'ff02::fb';
 /** Seconds for which others may cache an answer (section 10), and one that was sent by unicast (section 6.7). */
 const TTL_SECONDS = 120;
 const UNICAST_TTL_SECONDS = 10;
@@ -22,13 +23,18 @@ export interface Service {
   readonly text: readonly string[];
 }
 
+export interface FoundService extends Service {
+  /** Its IPv6 address, if it has one. The reply itself comes from a link-local address then. */
+  readonly address?: string;
+}
+
 /** Returns a query for all services of a type. */
 export function encodeServiceQuery(type: string): Uint8Array {
   return dns.encode({ type: 'query', questions: [{ type: 'PTR', name: `${type}.local` }] });
 }
 
 /** Returns the services of a type in a reply. They run on the machine that sent it. Any other datagram has none. */
-export function parseServices(datagram: Uint8Array, type: string): Service[] {
+export function parseServices(datagram: Uint8Array, type: string): FoundService[] {
   const message = readDnsMessage(datagram);
   if (message?.type !== 'response') return [];
   const records = [...(message.answers ?? []), ...(message.additionals ?? [])];
@@ -37,16 +43,18 @@ export function parseServices(datagram: Uint8Array, type: string): Service[] {
     if (record.type !== 'SRV' || !record.name.endsWith(suffix) || record.data.port === 0) return [];
     const texts = records.find((each) => each.type === 'TXT' && each.name === record.name);
     const text = texts?.type === 'TXT' ? [texts.data].flat().map(String) : [];
-    return [{ type, name: record.name.slice(0, -suffix.length), port: record.data.port, text }];
+    const { port, target } = record.data;
+    const [address] = records.flatMap((each) => (each.type === 'AAAA' && each.name === target ? each.data : []));
+    return [{ type, name: record.name.slice(0, -suffix.length), port, text, ...(address && { address }) }];
   });
 }
 
-/** Answers queries for a service on the interfaces with these IPv4 addresses. Interfaces without multicast are left out. */
+/** Announces a service on the interfaces with these addresses, and answers queries for it. Interfaces without multicast are left out. */
 export async function advertise(service: Service, hosts: readonly string[]): Promise<{ close(): void }> {
   const opened = hosts.map(async (host) => {
     const responder = new ServiceResponder(service, host);
     const socket: MulticastSocket = await openMulticastSocket({
-      group: MDNS_GROUP.host,
+      group: host.includes(':') ? MDNS_IPV6_GROUP : MDNS_GROUP.host,
       port: MDNS_GROUP.port,
       host,
       onDatagram: (datagram, from, port) => {
@@ -55,6 +63,8 @@ export async function advertise(service: Service, hosts: readonly string[]): Pro
         if (answer) socket.send(answer, isUnicast ? { host: from, port } : undefined);
       },
     });
+    // Section 8.3. Those who have waited long for the service ask for it only rarely.
+    socket.send(new ServiceResponder(service, host).answer(encodeServiceQuery(service.type), false, 0)!);
     return socket;
   });
   const sockets = (await Promise.allSettled(opened)).flatMap((each) => (each.status === 'fulfilled' ? each.value : []));
@@ -67,7 +77,7 @@ export async function advertise(service: Service, hosts: readonly string[]): Pro
 
 type OwnRecord = Exclude<Answer, { type: 'OPT' }>;
 
-/** Answers queries for one service at one IPv4 address. */
+/** Answers queries for one service at one address. */
 export class ServiceResponder {
   /** Each record, and those that whoever asks for it needs next (RFC 6763, section 12). */
   readonly #records: ReadonlyMap<OwnRecord, readonly OwnRecord[]>;
@@ -78,9 +88,9 @@ export class ServiceResponder {
     // A dot would begin another label.
     const instance = `${shortened(name.replaceAll('.', '-'), LONGEST_LABEL) || '-'}.${service}`;
     // We do not probe whether a host name is free, so use one that nobody else has.
-    const target = `swarmkeeper-${host.replaceAll('.', '-')}.local`;
-    const a: OwnRecord = { name: target, type: 'A', data: host };
-    const nsec: OwnRecord = { name: target, type: 'NSEC', data: { nextDomain: target, rrtypes: ['A'] } };
+    const target = `swarmkeeper-${host.replaceAll(/[.:]/g, '-')}.local`;
+    const a: OwnRecord = { name: target, type: host.includes(':') ? 'AAAA' : 'A', data: host };
+    const nsec: OwnRecord = { name: target, type: 'NSEC', data: { nextDomain: target, rrtypes: [a.type] } };
     const srv: OwnRecord = { name: instance, type: 'SRV', data: { port, target } };
     const data = (text.length > 0 ? text : ['']).map((each) => Buffer.from(shortened(each, LONGEST_TEXT)));
     const txt: OwnRecord = { name: instance, type: 'TXT', data };
@@ -125,8 +135,8 @@ export class ServiceResponder {
 
 function asksFor({ name, type }: Question, record: OwnRecord): boolean {
   if (!isSameName(name, record.name)) return false;
-  // This says that there is no IPv6 address, so that the client need not wait for one (section 6.1).
-  if (record.type === 'NSEC') return type === 'AAAA';
+  // This says that there is no address of the other family, so that the client need not wait for one (section 6.1).
+  if (record.type === 'NSEC') return (type === 'A' || type === 'AAAA') && !record.data.rrtypes.includes(type);
   return type === record.type || (type as string) === 'ANY';
 }
 

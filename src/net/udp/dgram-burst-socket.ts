@@ -1,11 +1,12 @@
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { type AddressFamily, authority, familyOf } from '../address.ts';
-import { endpointHost, endpointPort, writeEndpoint } from '../linux/socket-address.ts';
+import { endpointPort } from '../linux/socket-address.ts';
 import { type BurstEvents, type BurstSocket, HEADERS_BYTES, MAX_BURST_BYTES } from './burst-socket.ts';
 import { ENDPOINT_BYTES } from './datagram-slots.ts';
 import { enlargeBuffers } from './socket-buffers.ts';
 import { SocketError, type UdpSocketOptions } from './udp-socket.ts';
+import { writeZonedEndpoint, zonedHost } from './zoned-endpoint.ts';
 
 /** Every path carries packets of this length (RFC 8200). Node cannot forbid splitting longer ones, so nobody would notice that. */
 const LEAST_PATH_BYTES = 1_280;
@@ -55,7 +56,7 @@ class DgramBurstSocket implements BurstSocket {
     this.#events = events;
     this.#socket.on('message', (message, from) => {
       if (this.#isClosed) return;
-      writeEndpoint(this.#endpoint, 0, this.family, from.address, from.port);
+      writeZonedEndpoint(this.#endpoint, 0, this.family, from.address, from.port);
       events.arrived(message, 0, message.length, message.length, this.#endpoint, 0);
       if (this.#isReading) return;
       // Several messages arrive in one turn of the event loop.
@@ -70,7 +71,7 @@ class DgramBurstSocket implements BurstSocket {
   send(endpoint: Uint8Array, at: number, length: number, datagramBytes: number): void {
     const port = endpointPort(endpoint, 0);
     if (this.#isClosed || port === 0) return;
-    const host = endpointHost(endpoint, 0, this.family);
+    const host = zonedHost(endpoint, 0, this.family);
     for (let from = at; from < at + length; from += datagramBytes) {
       // dgram sends asynchronously, so it needs its own copy.
       const datagram = this.outgoing.slice(from, Math.min(from + datagramBytes, at + length));
@@ -92,7 +93,7 @@ class DgramBurstSocket implements BurstSocket {
       probe.close();
       if (!this.#isClosed) this.#events?.unreachable(endpoint, 0);
     });
-    probe.connect(endpointPort(endpoint, 0), endpointHost(endpoint, 0, this.family), () => probe.send(''));
+    probe.connect(endpointPort(endpoint, 0), zonedHost(endpoint, 0, this.family), () => probe.send(''));
   }
 
   keepAlive(isNeeded: boolean): void {

@@ -1,11 +1,12 @@
 import { randomInt } from 'node:crypto';
 import type { AddressFamily } from '../address.ts';
 import { addressKind } from '../address-kind.ts';
-import { endpointHost, endpointPort, writeEndpoint } from '../linux/socket-address.ts';
+import { endpointPort } from '../linux/socket-address.ts';
 import { SilentConnections } from '../tcp/silent-connections.ts';
 import { type BurstSocket, ETHERNET_BYTES, HEADERS_BYTES } from '../udp/burst-socket.ts';
 import { ENDPOINT_BYTES, ENDPOINT_USED_WORDS } from '../udp/datagram-slots.ts';
 import { openBurstSocket } from '../udp/open-udp-socket.ts';
+import { writeZonedEndpoint, zonedHost } from '../udp/zoned-endpoint.ts';
 import { Connection } from './connection.ts';
 import { HEADER_BYTES, Packet, RESET, readPacket, STATE, SYN, writeHeader } from './packet.ts';
 import { PacketBursts } from './packet-bursts.ts';
@@ -21,6 +22,7 @@ export const MAX_STREAMS = 1_000;
 const MAX_CLOSING = MAX_STREAMS / 2;
 /** Resets for unknown packets. More would only help those who forge packets. */
 const MAX_RESETS_PER_SECOND = 200;
+const KNOCK_BYTES = 1;
 const WRAP = 0x10000;
 
 /**
@@ -36,6 +38,8 @@ const WRAP = 0x10000;
  * The socket closes itself when it neither accepts connections nor has any.
  */
 export class UtpSocket implements StreamOwner {
+  /** Is told of each `knock` that arrives. */
+  knocked: ((host: string, port: number) => void) | undefined;
   readonly #socket: BurstSocket;
   readonly #streams = new Map<string, UtpStream>();
   /** Streams to flush at the end of this turn. */
@@ -83,7 +87,7 @@ export class UtpSocket implements StreamOwner {
       read: () => this.#flush(),
       unreachable: (endpoints, endpointAt) => {
         const port = endpointPort(endpoints, endpointAt);
-        const host = endpointHost(endpoints, endpointAt, this.family);
+        const host = zonedHost(endpoints, endpointAt, this.family);
         for (const stream of this.#streams.values()) {
           if (stream.port !== port || stream.host !== host) continue;
           stream.connection.unreachable(this.now());
@@ -124,9 +128,9 @@ export class UtpSocket implements StreamOwner {
   /** Connects to a peer. The stream must be closed, even if connecting fails. @param host an IP address of the socket's family */
   connect(host: string, port: number): UtpStream {
     const endpoint = new Uint8Array(ENDPOINT_BYTES);
-    writeEndpoint(endpoint, 0, this.family, host, port);
+    writeZonedEndpoint(endpoint, 0, this.family, host, port);
     const peer = this.#nameOf(endpoint, 0);
-    const stream = new UtpStream(this, endpointHost(endpoint, 0, this.family), port, false);
+    const stream = new UtpStream(this, zonedHost(endpoint, 0, this.family), port, false);
     let id = randomInt(WRAP);
     while (this.#streams.has(keyOf(peer, id))) id = randomInt(WRAP);
     const options = this.#optionsFor(stream, endpoint, id, (id + 1) % WRAP);
@@ -139,9 +143,9 @@ export class UtpSocket implements StreamOwner {
   /** Sends a datagram that is too short for a packet, so that nobody answers it. @param host an IP address of the socket's family */
   knock(host: string, port: number): void {
     const endpoint = new Uint8Array(ENDPOINT_BYTES);
-    writeEndpoint(endpoint, 0, this.family, host, port);
+    writeZonedEndpoint(endpoint, 0, this.family, host, port);
     this.#socket.outgoing[0] = 0;
-    this.#socket.send(endpoint, 0, 1, 1, false);
+    this.#socket.send(endpoint, 0, KNOCK_BYTES, KNOCK_BYTES, false);
   }
 
   /** Ends everything immediately. Only for a socket without connections; otherwise unset `accept`. */
@@ -192,7 +196,11 @@ export class UtpSocket implements StreamOwner {
 
   #receive(bytes: Uint8Array, from: number, to: number, peer: string, endpoints: Uint8Array, endpointAt: number): void {
     const packet = this.#packet;
-    if (!readPacket(bytes, from, to, packet)) return;
+    if (!readPacket(bytes, from, to, packet)) {
+      if (to - from === KNOCK_BYTES)
+        this.knocked?.(zonedHost(endpoints, endpointAt, this.family), endpointPort(endpoints, endpointAt));
+      return;
+    }
     const { connectionId: id, type } = packet;
     if (type === SYN) {
       this.#answer(peer, endpoints, endpointAt);
@@ -253,7 +261,7 @@ export class UtpSocket implements StreamOwner {
       return;
     }
     const endpoint = endpoints.slice(endpointAt, endpointAt + ENDPOINT_BYTES);
-    const stream = new UtpStream(this, endpointHost(endpoint, 0, this.family), endpointPort(endpoint, 0), true);
+    const stream = new UtpStream(this, zonedHost(endpoint, 0, this.family), endpointPort(endpoint, 0), true);
     const id = packet.connectionId;
     const options = this.#optionsFor(stream, endpoint, id, (id + WRAP - 1) % WRAP);
     stream.attach(Connection.accept(options, numbers.ours, numbers.theirs, this.now()));

@@ -67,6 +67,10 @@ export class EitherPeerTransport implements PeerTransport {
     if (this.#admitted.size > MAX_REMEMBERED) this.#admitted.delete(this.#admitted.values().next().value!);
   }
 
+  onAdmitted(listener: (by: PeerEndpoint) => void): void {
+    this.#transports.utp.onAdmitted?.(listener);
+  }
+
   async listen(host: string, wanted: number, onLink: (link: PeerLink) => void): Promise<PeerListener> {
     for (let tries = 1; ; tries++) {
       const tcp = await this.#transports.tcp.listen(host, wanted, onLink);

@@ -23,6 +23,8 @@ export interface PeerTransport {
    * @param endpoint its host is an IP address
    */
   admit?(endpoint: PeerEndpoint): void;
+  /** Calls the listener when such a datagram of another peer arrives. There is one listener at a time. */
+  onAdmitted?(listener: (by: PeerEndpoint) => void): void;
 }
 
 /** How bytes travel between peers. */

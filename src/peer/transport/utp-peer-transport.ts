@@ -24,6 +24,7 @@ const PORT_TRIES = 10;
 export class UtpPeerTransport implements PeerTransport {
   readonly #sockets = new Set<UtpSocket>();
   readonly #opening = new Map<AddressFamily, Promise<UtpSocket>>();
+  #onAdmitted: ((by: PeerEndpoint) => void) | undefined;
 
   async connect(endpoint: PeerEndpoint, options: ConnectOptions = {}): Promise<PeerLink> {
     const { timeoutMs = CONNECT_TIMEOUT_MS, signal } = options;
@@ -54,6 +55,7 @@ export class UtpPeerTransport implements PeerTransport {
     const sockets = await this.#bind(host, port);
     for (const socket of sockets) {
       socket.accept = accept;
+      socket.knocked = (host, port) => this.#onAdmitted?.({ host, port });
       this.#sockets.add(socket);
     }
     return {
@@ -67,6 +69,10 @@ export class UtpPeerTransport implements PeerTransport {
 
   admit({ host, port }: PeerEndpoint): void {
     for (const socket of this.#sockets) if (socket.accept && socket.family === familyOf(host)) socket.knock(host, port);
+  }
+
+  onAdmitted(listener: (by: PeerEndpoint) => void): void {
+    this.#onAdmitted = listener;
   }
 
   async #request({ host, port }: PeerEndpoint, signal: AbortSignal): Promise<UtpStream> {

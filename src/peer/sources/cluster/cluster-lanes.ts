@@ -2,7 +2,9 @@ import { networkInterfaces } from 'node:os';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { groupText, TRACKER_SERVICE } from '../../../bittorrent/tracker-service.ts';
 import { familyOf, isLoopback } from '../../../net/address.ts';
+import { isOwnAddress } from '../../../net/address-kind.ts';
 import { broadcastOf } from '../../../net/discovery/broadcast-address.ts';
+import type { MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
 import { openRequestSocket, type RequestSocket } from '../trackers/request-socket.ts';
 import { addressesOf, LOOKUP_TIMEOUT_MS } from '../trackers/tracker-address.ts';
 import { TrackerError } from '../trackers/tracker-error.ts';
@@ -30,6 +32,8 @@ export interface ClusterPlace {
   /** True if the user chose the group or the interfaces. Like `name` and `instances`, this rules out a move to a cluster of another name. */
   readonly isChosen?: boolean | undefined;
   readonly lastCluster?: LastCluster | undefined;
+  /** Leaves a cluster that only this machine can reach as soon as the network has one, unless the user chose the cluster. */
+  readonly prefersNetwork?: boolean | undefined;
 }
 
 /** Remembers the peer's own cluster for the next start. */
@@ -69,6 +73,10 @@ export class ClusterLanes {
   readonly #advertised = new Set<string>();
   #targets: readonly PeerEndpoint[] = [];
   #services: typeof import('../../../net/discovery/service-discovery.ts') | undefined;
+  #mdns: Promise<MdnsSocket> | undefined;
+  #news = Promise.withResolvers<true>();
+  /** Whether the search has become wide. Until then, a machine with IPv4 ignores IPv6 instances, which know only IPv6 peers. */
+  #isWide = false;
   #closed = false;
 
   constructor(
@@ -89,6 +97,11 @@ export class ClusterLanes {
 
   get isByAddress(): boolean {
     return this.#place.instances !== undefined;
+  }
+
+  /** Resolves when multicast DNS has named another instance, and a lane to it is open. */
+  get news(): Promise<true> {
+    return this.#news.promise;
   }
 
   /** Returns the addresses of instances that the lane can reach, as of the last lookup. */
@@ -126,6 +139,7 @@ export class ClusterLanes {
 
   close(): void {
     this.#closed = true;
+    this.endSearch();
     for (const { socket } of this.#lanes.values()) socket.close();
     this.#lanes.clear();
   }
@@ -139,21 +153,55 @@ export class ClusterLanes {
     const { interfaces, memory } = this.#place;
     if (this.isByAddress) return;
     if (memory && !interfaces) this.learn(memory.trackers);
-    // Loaded here, because almost no search needs it.
-    this.#services ??= await import('../../../net/discovery/service-discovery.ts');
-    const query = this.#services.encodeServiceQuery(TRACKER_SERVICE);
-    for (const { socket, group } of this.all) if (group) socket.send(query, this.#services.MDNS_GROUP);
+    this.#isWide = true;
+    const { encodeServiceQuery, MDNS_GROUP } = await this.askByMdns();
+    // These get their replies by unicast, which also works where the port of multicast DNS cannot be shared.
+    for (const { socket, group } of this.all) if (group) socket.send(encodeServiceQuery(TRACKER_SERVICE), MDNS_GROUP);
     await this.#lookUp(signal);
   }
 
-  #hearService(datagram: Uint8Array, host: string): void {
+  /**
+   * Asks for instances by multicast DNS, and listens for them until `endSearch`. A firewall admits these replies, but not those to the
+   * group, which come from another address than the one that was asked.
+   */
+  async askByMdns() {
+    // Loaded here, because a search that the group answers does not need it.
+    this.#services ??= await import('../../../net/discovery/service-discovery.ts');
+    if (!this.#closed) this.#mdns ??= this.#listenToMdns();
+    const mdns = await this.#mdns;
+    mdns?.send(this.#services.encodeServiceQuery(TRACKER_SERVICE));
+    return this.#services;
+  }
+
+  endSearch(): void {
+    void this.#mdns?.then((mdns) => mdns.close());
+    this.#mdns = undefined;
+    this.#isWide = false;
+  }
+
+  async #listenToMdns(): Promise<MdnsSocket> {
+    const { MdnsSocket } = await import('../../../net/discovery/mdns-socket.ts');
+    const mdns = new MdnsSocket({ interfaces: this.#place.interfaces, domain: `${TRACKER_SERVICE}.local` });
+    mdns.onResponse((datagram, from, on) => this.#hearService(datagram, from, on.reaches));
+    return mdns;
+  }
+
+  /** @param mayName whether the sender may name this address instead of its own */
+  #hearService(datagram: Uint8Array, from: string, mayName = (_address: string) => false): void {
+    const isIpv6 = familyOf(from) === 6;
+    if (isIpv6 && !this.#isWide && this.all.some((lane) => lane.group && !staysHere(lane))) return;
     const group = groupText(this.#place.group);
-    for (const { port, text } of this.#services?.parseServices(datagram, TRACKER_SERVICE) ?? []) {
-      if (!text.includes(group)) continue;
+    for (const { port, text, address } of this.#services?.parseServices(datagram, TRACKER_SERVICE) ?? []) {
+      const host = isIpv6 ? address : from;
+      if (!text.includes(group) || host === undefined || (isIpv6 && !mayName(host))) continue;
+      const key = endpointKey({ host, port });
+      if (this.#advertised.has(key) || this.#advertised.size >= MAX_INSTANCES) continue;
+      this.#advertised.add(key);
       this.learn([{ host, port }]);
-      if (this.#advertised.size < MAX_INSTANCES) this.#advertised.add(endpointKey({ host, port }));
-      // The next attempt of the search asks it.
-      void this.#lookUp(AbortSignal.timeout(LOOKUP_TIMEOUT_MS));
+      void this.#lookUp(AbortSignal.timeout(LOOKUP_TIMEOUT_MS)).then(() => {
+        this.#news.resolve(true);
+        this.#news = Promise.withResolvers();
+      });
     }
   }
 
@@ -184,7 +232,12 @@ export class ClusterLanes {
       this.#lanes.delete(host);
     }
     const failures: Error[] = [];
-    for (const host of hosts) failures.push(...(await this.#open(host, group)));
+    for (const host of hosts) {
+      const failed = await this.#open(host, group);
+      // An interface without IPv4 has no group. Multicast DNS finds the instances there, and they are asked by address.
+      const isIpv6Only = failed.length > 0 && familyOf(host) === 6 && isOwnAddress(host);
+      failures.push(...(isIpv6Only ? await this.#open('::', undefined) : failed));
+    }
     return failures;
   }
 

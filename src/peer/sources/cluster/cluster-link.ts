@@ -7,6 +7,7 @@ import {
 } from '../../../bittorrent/bep15.ts';
 import { formatContentQuery } from '../../../bittorrent/content-query.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { isLoopback } from '../../../net/address.ts';
 import type { AnnounceAnswer, AnnounceFields } from '../announcement.ts';
 import { ConcurrencyLimit } from '../trackers/concurrency-limit.ts';
 import { stopped, TrackerError } from '../trackers/tracker-error.ts';
@@ -66,7 +67,7 @@ export class ClusterLink {
   #hasFoundAny = false;
   #searching: Promise<void> | undefined;
   #renewing: Promise<void> | undefined;
-  /** Ends the search for the peer's own cluster, which runs while it uses another one. */
+  /** Ends the search for a better cluster, which runs while the peer uses another one than its own, or one on loopback. */
   #returning: AbortController | undefined;
   /** Why the current search has not taken a tracker that answered. */
   #objection: string | undefined;
@@ -275,7 +276,7 @@ export class ClusterLink {
       this.#onEvent({ type: 'cluster ignored', tracker, cluster: identity.name ?? null, message });
       return false;
     };
-    this.#use(await this.#finder.find({ signal, accepts }));
+    this.#use(await this.#finder.find({ signal, accepts, isFirst: !this.#hasFoundAny }));
   }
 
   /** Sends all requests to this instance from now on. */
@@ -293,6 +294,7 @@ export class ClusterLink {
       this.#finder.ownConnection = master;
       if (!staysHere(lane)) this.#memory?.add(endpoint, this.#lanes.isByAddress);
       if (identity.name === undefined) this.#inBackground(this.#learnName(master));
+      if (this.#own.prefersNetwork && isLoopback(endpoint.host)) this.#inBackground(this.#leaveLoopback(master));
     } else {
       this.#inBackground(this.#returnFrom(master));
     }
@@ -313,6 +315,19 @@ export class ClusterLink {
     const accepts = (each: Candidate) => this.#own.isOwn(each.identity) && this.#own.objection(each, 0) === undefined;
     const found = await this.#finder.find({ signal, accepts, except });
     if (!signal.aborted) this.#use(found);
+  }
+
+  /** Searches for a cluster that other machines reach too. It becomes the peer's own, as it would for a peer that starts now. */
+  async #leaveLoopback({ endpoint: except }: Candidate): Promise<void> {
+    this.#returning = new AbortController();
+    const signal = AbortSignal.any([this.#closing.signal, this.#returning.signal]);
+    const accepts = (each: Candidate) => !isLoopback(each.endpoint.host) && this.#own.mayMoveTo(each);
+    const found = await this.#finder.find({ signal, accepts, except, isFirst: true });
+    if (signal.aborted) return;
+    const change = this.#own.moveTo(found);
+    this.#use(found);
+    this.#outages++;
+    if (change) this.#onEvent(change);
   }
 
   #inBackground(work: Promise<void>): void {

@@ -15,10 +15,14 @@ import type { OwnCluster, Responder } from './own-cluster.ts';
 /** First retry interval of a search. It doubles each time. It starts low because an election takes a fraction of a second. */
 export const FIRST_SEARCH_MS = 100;
 export const LONGEST_SEARCH_MS = 2_000;
-/** After this much silence of the group, a search also uses broadcast, multicast DNS and remembered instances. */
+/** After this much silence of the group, a search also uses broadcast and remembered instances, and repeats its query of multicast DNS. */
 export const GROUP_ALONE_MS = 1_000;
 /** Then it does so less and less often, because broadcast disturbs every machine in the network. */
 export const LONGEST_WIDE_MS = 30_000;
+/** A network that has had no tracker for this long probably never has one. It is asked more rarely, as a new tracker announces itself. */
+export const RARELY_AFTER_MS = 60_000;
+export const RARE_SEARCH_MS = 15_000;
+export const RARE_WIDE_MS = 120_000;
 /** How long the first reply waits for a better one: from an older cluster, or over a network instead of loopback. */
 export const CHOICE_MS = 50;
 /** How long a tracker gets to show that it accepts a connection ID of the peer's own cluster. */
@@ -45,6 +49,8 @@ export interface FindOptions {
   accepts(candidate: Candidate): boolean;
   /** A tracker whose replies do not count. */
   readonly except?: PeerEndpoint;
+  /** True if no such tracker has ever answered. */
+  readonly isFirst?: boolean;
 }
 
 /** `group`: by multicast. `elsewhere`: by broadcast, or by address. */
@@ -57,6 +63,7 @@ export class ClusterSearch {
   readonly #lanes: ClusterLanes;
   readonly #transactions: UdpTransactions;
   readonly #own: OwnCluster;
+  #searches = 0;
 
   constructor(lanes: ClusterLanes, transactions: UdpTransactions, own: OwnCluster) {
     this.#lanes = lanes;
@@ -65,7 +72,7 @@ export class ClusterSearch {
   }
 
   /** Searches until a tracker is accepted. @throws {TrackerError} STOPPED */
-  async find({ signal: outer, accepts, except }: FindOptions): Promise<Candidate> {
+  async find({ signal: outer, accepts, except, isFirst = false }: FindOptions): Promise<Candidate> {
     const ending = new AbortController();
     const signal = AbortSignal.any([outer, ending.signal]);
     const checks = new Map<string, Promise<void>>();
@@ -92,14 +99,16 @@ export class ClusterSearch {
       group: this.#transactions.begin('connect', (answer) => heard(answer, true)),
       elsewhere: this.#transactions.begin('connect', (answer) => heard(answer, this.#lanes.namesGroup(answer.from))),
     };
+    this.#searches++;
     try {
-      const found = await Promise.race([first.promise, this.#keepAsking(ways, signal)]);
+      const found = await Promise.race([first.promise, this.#keepAsking(ways, isFirst, signal)]);
       if (!this.#mayFindBetter(found)) return found;
       await pause(Math.max(0, found.connectedAtMs + CHOICE_MS - performance.now()), signal);
       await Promise.all(checks.values());
       return accepted.toSorted((a, b) => this.#compare(a, b))[0];
     } finally {
       ending.abort();
+      if (--this.#searches === 0) this.#lanes.endSearch();
       ways.group.end();
       ways.elsewhere.end();
     }
@@ -140,21 +149,28 @@ export class ClusterSearch {
   }
 
   /** @throws {TrackerError} STOPPED */
-  async #keepAsking(ways: Ways, signal: AbortSignal): Promise<never> {
+  async #keepAsking(ways: Ways, isFirst: boolean, signal: AbortSignal): Promise<never> {
     let widePauseMs = GROUP_ALONE_MS;
     let wideAtMs = performance.now() + widePauseMs;
-    for (let everyMs = FIRST_SEARCH_MS; ; everyMs = Math.min(2 * everyMs, LONGEST_SEARCH_MS)) {
+    let rarelyFromMs = isFirst ? performance.now() + RARELY_AFTER_MS : Number.POSITIVE_INFINITY;
+    for (let round = 1, everyMs = FIRST_SEARCH_MS; ; round++) {
+      const { news } = this.#lanes;
       // Without a network, no socket can be opened. Keep trying until it is back.
       await this.#lanes.refresh(signal).catch(() => {});
       const startedAtMs = performance.now();
-      const isWide = startedAtMs >= wideAtMs;
+      const isRare = startedAtMs >= rarelyFromMs;
+      const isWide = startedAtMs >= wideAtMs && !signal.aborted;
       if (isWide) {
         await this.#lanes.widen(signal);
-        widePauseMs = Math.min(2 * widePauseMs, LONGEST_WIDE_MS);
+        widePauseMs = Math.min(2 * widePauseMs, isRare ? RARE_WIDE_MS : LONGEST_WIDE_MS);
         wideAtMs = startedAtMs + widePauseMs;
+      } else if (isFirst && round === 2 && !this.#lanes.isByAddress && !signal.aborted) {
+        await this.#lanes.askByMdns();
       }
       if (!signal.aborted) for (const lane of this.#lanes.all) this.#askOn(lane, ways, isWide);
-      await pause(everyMs, signal);
+      const hasNews = await withTimeout(everyMs, signal, news);
+      everyMs = hasNews ? FIRST_SEARCH_MS : Math.min(2 * everyMs, isRare ? RARE_SEARCH_MS : LONGEST_SEARCH_MS);
+      if (hasNews) rarelyFromMs = Math.max(rarelyFromMs, startedAtMs + RARELY_AFTER_MS);
     }
   }
 

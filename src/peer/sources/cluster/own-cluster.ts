@@ -53,6 +53,26 @@ export class OwnCluster {
     return this.#adopted?.message;
   }
 
+  /** Whether to look for the network's cluster while only one on loopback answers. */
+  get prefersNetwork(): boolean {
+    const { prefersNetwork = false, isChosen, instances, name } = this.#place;
+    return prefersNetwork && !isChosen && instances === undefined && name === undefined;
+  }
+
+  /** Returns whether a peer without a cluster would take this tracker. */
+  mayMoveTo(responder: Responder): boolean {
+    return new OwnCluster({ ...this.#place, lastCluster: undefined }).objection(responder, 0) === undefined;
+  }
+
+  /** Makes the cluster of this tracker the peer's own. Returns the news, unless it was so already. */
+  moveTo({ endpoint: tracker, identity }: Responder): ClusterEvent | undefined {
+    if (this.isOwn(identity)) return undefined;
+    this.#own = undefined;
+    this.#settle(identity);
+    const message = `only this machine reaches its own tracker, so this peer now uses ${called(identity)} at ${formatEndpoint(tracker)}, which the network reaches`;
+    return { type: 'cluster adopted', tracker, cluster: identity.name ?? null, message };
+  }
+
   isOwn(identity: ClusterIdentity): boolean {
     return this.#own === undefined || kinship(this.#own, identity) === 'same';
   }

@@ -402,7 +402,7 @@ test('contents lists what clients have announced', async () => {
   await using client = await UdpClient.open('127.0.0.1', instance.clientPort);
   const infoHash = newInfoHash();
   const reply = await client.announce({ infoHash, left: 0n, urlData: '/announce?name=a%20film&size=2048' });
-  assert.equal(reply.intervalSeconds, 60);
+  assert.ok(Math.abs(reply.intervalSeconds - 60) <= 6, `${reply.intervalSeconds}`);
   const { stdout } = await runSwarmkeeper(['contents', '--json', '--tracker', `127.0.0.1:${instance.clientPort}`]);
   const { sharedAt, ...content } = JSON.parse(stdout);
   assert.ok(Math.abs(Date.now() - sharedAt) < 60_000, `${sharedAt}`);

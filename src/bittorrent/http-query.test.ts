@@ -4,9 +4,7 @@ import fc from 'fast-check';
 import { formatContentQuery, MAX_CONTENT_NAME_BYTES } from './content-query.ts';
 import {
   type AnnounceQuery,
-  MAX_ANNOUNCE_QUERY_LENGTH,
   MAX_HTTP_SCRAPE_HASHES,
-  MAX_SCRAPE_QUERY_LENGTH,
   parseAnnounceQuery,
   parseScrapeQuery,
   TrackerRequestError,
@@ -51,13 +49,12 @@ function failure(query: string): string {
   return assert.fail(`no failure: ${query}`);
 }
 
-test('an announce needs only an info-hash, a peer ID and a port', () => {
+test('an announce needs only an info-hash', () => {
   assert.deepEqual(parseAnnounceQuery(REQUIRED), DEFAULTS);
   assert.deepEqual(parseAnnounceQuery(`/announce?${REQUIRED}`, 10), DEFAULTS);
-  for (const missing of ['info_hash', 'peer_id', 'port']) {
-    const rest = REQUIRED.split('&').filter((field) => !field.startsWith(missing));
-    assert.equal(failure(rest.join('&')), `${missing} is missing`);
-  }
+  const [infoHash, ...rest] = REQUIRED.split('&');
+  assert.deepEqual(parseAnnounceQuery(infoHash), { ...DEFAULTS, peerId: new Uint8Array(20), port: 0 });
+  assert.equal(failure(rest.join('&')), 'info_hash is missing');
   assert.match(failure(''), /missing/);
 });
 
@@ -169,13 +166,9 @@ test('requires info-hash and peer ID to decode to exactly 20 bytes', () => {
   assert.deepEqual(plus.infoHash, new Uint8Array(20).fill(0x2b));
 });
 
-test('refuses a duplicate of a required or important field', () => {
-  const keys = ['uploaded=1', 'left=2', 'event='];
-  for (const field of [...REQUIRED.split('&'), ...keys]) {
-    const name = field.slice(0, field.indexOf('='));
-    const query = keys.includes(field) ? `${REQUIRED}&${field}&${field}` : `${REQUIRED}&${field}`;
-    assert.equal(failure(query), `${name} is given more than once`);
-  }
+test('takes the last of repeated fields, but refuses two contents', () => {
+  assert.deepEqual(parse(`left=1&${REQUIRED}&port=7&left=2`), { ...DEFAULTS, port: 7, left: 2 });
+  assert.match(failure(`${REQUIRED}&info_hash=${'a'.repeat(20)}`), /^info_hash is given more than once/);
 });
 
 test("prefers the client's own optional fields, which follow those of the tracker's URL", () => {
@@ -189,14 +182,18 @@ test("prefers the client's own optional fields, which follow those of the tracke
   );
 });
 
-test('reads plain decimal numbers and limits them to the largest safe integer', () => {
+test('reads numbers in any clear form, ignores others, and limits them to the largest safe integer', () => {
   for (const key of ['uploaded', 'downloaded', 'left']) {
-    for (const bad of ['', '-', '--1', '+1', '1.0', '0x1', '%31', ' 1', '1'.repeat(21)]) {
-      assert.match(failure(`${REQUIRED}&${key}=${bad}`), new RegExp(`^${key} must be a whole number`));
+    for (const odd of ['', '-', '--1', '0x1', 'null', 'NaN', 'Infinity', '%', '1e-3']) {
+      assert.deepEqual(parse(`${key}=${odd}`), DEFAULTS, odd);
     }
+    for (const ten of ['010', '+10', '10.0', '9.5', '1e1', '1.0E%2B1', '%31%30']) {
+      assert.equal(parse(`${key}=${ten}`)[key as 'left'], 10, ten);
+    }
+    assert.equal(parse(`${key}=${'9'.repeat(400)}`)[key as 'left'], Number.MAX_SAFE_INTEGER);
     assert.equal(parse(`${key}=18446744073709551615`)[key as 'left'], Number.MAX_SAFE_INTEGER);
   }
-  assert.match(failure(`${REQUIRED.slice(0, -4)}65536`), /port is above 65535/);
+  assert.match(failure(`${REQUIRED.slice(0, -4)}65536`), /port must be a number from 0 to 65535/);
   assert.equal(parseAnnounceQuery(`${REQUIRED.slice(0, -4)}65535`).port, 65535);
   assert.equal(parseAnnounceQuery(`${REQUIRED.slice(0, -4)}0`).port, 0);
 });
@@ -210,11 +207,11 @@ test('a negative numwant lets the tracker decide, and other negative numbers mea
   assert.match(failure(`${REQUIRED.replace('port=', 'port=-')}`), /port/);
 });
 
-test('accepts the events of BEP 3, and treats paused (BEP 21) as no event', () => {
+test('accepts the events of BEP 3, and treats paused (BEP 21) and unknown ones as no event', () => {
   for (const event of ['started', 'stopped', 'completed'] as const) assert.equal(parse(`event=${event}`).event, event);
   for (const none of ['event=', 'event=paused', 'event=empty', 'event']) assert.equal(parse(none).event, 'none');
   for (const unknown of ['Started', 'start', 'startedx', 'xxxxxxx', 'xxxxxx', 'xxxxxxxxx']) {
-    assert.match(failure(`${REQUIRED}&event=${unknown}`), /^event must be/);
+    assert.equal(parse(`event=${unknown}`).event, 'none');
   }
 });
 
@@ -222,7 +219,7 @@ test('flags are 0 or 1, and compact is the default', () => {
   assert.equal(parse('compact=0').compact, false);
   assert.equal(parse('compact=1').compact, true);
   for (const bad of ['compact=', 'compact=2', 'no_peer_id=true', 'compact=11']) {
-    assert.match(failure(`${REQUIRED}&${bad}`), /must be 0 or 1/);
+    assert.deepEqual(parse(bad), DEFAULTS);
   }
 });
 
@@ -230,10 +227,8 @@ test('ignores an invalid content name or size', () => {
   assert.deepEqual(parse('name=%ff&size=-1'), DEFAULTS);
 });
 
-test('refuses a query or a text value that is too long', () => {
-  assert.match(failure(`${REQUIRED}&key=${'a'.repeat(256)}`), /key has more than 255 bytes/);
-  assert.match(failure(`${REQUIRED}&x=${'a'.repeat(MAX_ANNOUNCE_QUERY_LENGTH)}`), /at most 4096/);
-  assert.throws(() => parseScrapeQuery('a'.repeat(MAX_SCRAPE_QUERY_LENGTH + 1)), TrackerRequestError);
+test('ignores a text value that is malformed or too long', () => {
+  assert.deepEqual(parse(`key=${'a'.repeat(256)}&ip=%f&x=${'a'.repeat(10_000)}`), DEFAULTS);
 });
 
 test('returns the info-hashes of a scrape in order', () => {
@@ -252,11 +247,11 @@ test('returns the info-hashes of a scrape in order', () => {
   );
 });
 
-test('accepts the longest scrape with every byte escaped, and refuses one more info-hash', () => {
+test('answers as much of a long scrape as fits', () => {
   const field = `info_hash=${'%ff'.repeat(20)}`;
   const most = Array(MAX_HTTP_SCRAPE_HASHES).fill(field);
   assert.equal(parseScrapeQuery(most.join('&')).length, MAX_HTTP_SCRAPE_HASHES);
-  assert.throws(() => parseScrapeQuery([...most, field].join('&')), /at most 100 info-hashes/);
+  assert.equal(parseScrapeQuery([...most, field].join('&')).length, MAX_HTTP_SCRAPE_HASHES);
 });
 
 test('refuses a scrape without an info-hash or with a malformed one', () => {

@@ -4,16 +4,15 @@
 // This runs for each request, so it reads the text in a single pass by character codes and creates no intermediate strings.
 // The text is a byte string, like Node's `request.url`. Keys are not unescaped, since no client escapes them. They may have any
 // order. Unknown keys are skipped. Clients append their fields to the tracker's URL, which may have some of its own, such as `key`. So
-// the last value of an optional field counts.
+// the last value of a field counts.
+//
+// A request is refused only if its meaning is unclear. An odd value of an optional field counts as if the field were missing.
 
 import { decodeContentName, decodeContentSize } from './content-query.ts';
 import { INFO_HASH_BYTES } from './info-hash.ts';
 import { BAD_ESCAPE, NO_ROOM, percentDecode } from './percent-encoding.ts';
 
-/** Longer queries are refused. A name of 255 bytes takes up to 765 characters. */
-export const MAX_ANNOUNCE_QUERY_LENGTH = 4096;
-/** Enough for MAX_HTTP_SCRAPE_HASHES info-hashes with every byte escaped. */
-export const MAX_SCRAPE_QUERY_LENGTH = 8192;
+/** Further info-hashes of a scrape are ignored. */
 export const MAX_HTTP_SCRAPE_HASHES = 100;
 /** For each of `key`, `trackerid`, `ip` and `ipv6`. */
 export const MAX_TEXT_VALUE_BYTES = 255;
@@ -23,13 +22,14 @@ export type AnnounceEvent = 'none' | 'started' | 'completed' | 'stopped';
 export interface AnnounceQuery {
   /** 20 bytes. */
   infoHash: Uint8Array;
-  /** 20 bytes. */
+  /** 20 bytes; zeros if absent. */
   peerId: Uint8Array;
+  /** 0 if the client accepts no connections, or names no port. */
   port: number;
-  /** Bytes; 0 if absent or negative. Like all numbers here, values above 2^53 - 1 become 2^53 - 1. */
+  /** Bytes; 0 if absent or unreadable. Like all numbers here, values above 2^53 - 1 become 2^53 - 1. */
   uploaded: number;
   downloaded: number;
-  /** Bytes. UNKNOWN_LEFT if absent or negative, which makes the peer a leecher. */
+  /** Bytes. UNKNOWN_LEFT if absent or unreadable, which makes the peer a leecher. */
   left: number;
   event: AnnounceEvent;
   /** False only for `compact=0`, since BEP 23 suggests the compact form as the default. */
@@ -59,14 +59,13 @@ export class TrackerRequestError extends Error {
 
 /**
  * Parses an announce. `start` is the offset after the '?'.
- * @throws {TrackerRequestError} if info_hash, peer_id or port is missing, or a field is malformed, or one before `compact` is repeated
+ * @throws {TrackerRequestError} if there is not exactly one info-hash, or if it, the peer ID or the port is malformed
  */
 export function parseAnnounceQuery(text: string, start = 0): AnnounceQuery {
-  requireLength(text, start, MAX_ANNOUNCE_QUERY_LENGTH);
   const query: AnnounceQuery = {
     infoHash: NO_BYTES,
     peerId: NO_BYTES,
-    port: -1,
+    port: 0,
     uploaded: 0,
     downloaded: 0,
     left: UNKNOWN_LEFT,
@@ -81,41 +80,28 @@ export function parseAnnounceQuery(text: string, start = 0): AnnounceQuery {
     name: undefined,
     size: undefined,
   };
-  let seen = 0;
   for (let at = start; at < text.length; ) {
     const end = endOfField(text, at);
     const equals = endOfKey(text, at, end);
     const key = knownKey(text, at, equals);
-    if (key !== UNKNOWN_KEY) {
-      const bit = 1 << key;
-      if ((seen & bit) !== 0 && key < COMPACT) {
-        throw new TrackerRequestError(`${text.slice(at, equals)} is given more than once`);
-      }
-      readField(query, key, text, Math.min(equals + 1, end), end);
-      seen |= bit;
-    }
+    if (key !== UNKNOWN_KEY) readField(query, key, text, Math.min(equals + 1, end), end);
     at = end + 1;
   }
-  requireField(seen, INFO_HASH);
-  requireField(seen, PEER_ID);
-  requireField(seen, PORT);
+  if (query.infoHash === NO_BYTES) throw new TrackerRequestError('info_hash is missing');
+  if (query.peerId === NO_BYTES) query.peerId = new Uint8Array(INFO_HASH_BYTES);
   return query;
 }
 
 /**
- * Returns the info-hashes of a scrape in order: 1 to MAX_HTTP_SCRAPE_HASHES, of 20 bytes each. Skips other keys.
- * @throws {TrackerRequestError} if there are none or too many, or if one is malformed
+ * Returns the first MAX_HTTP_SCRAPE_HASHES info-hashes of a scrape in order, of 20 bytes each. Skips other keys.
+ * @throws {TrackerRequestError} if there are none, or if one is malformed
  */
 export function parseScrapeQuery(text: string, start = 0): Uint8Array[] {
-  requireLength(text, start, MAX_SCRAPE_QUERY_LENGTH);
   const infoHashes: Uint8Array[] = [];
-  for (let at = start; at < text.length; ) {
+  for (let at = start; at < text.length && infoHashes.length < MAX_HTTP_SCRAPE_HASHES; ) {
     const end = endOfField(text, at);
     const equals = endOfKey(text, at, end);
     if (knownKey(text, at, equals) === INFO_HASH) {
-      if (infoHashes.length === MAX_HTTP_SCRAPE_HASHES) {
-        throw new TrackerRequestError(`a scrape names at most ${MAX_HTTP_SCRAPE_HASHES} info-hashes; split it`);
-      }
       infoHashes.push(readId('info_hash', text, Math.min(equals + 1, end), end));
     }
     at = end + 1;
@@ -124,7 +110,6 @@ export function parseScrapeQuery(text: string, start = 0): Uint8Array[] {
   return infoHashes;
 }
 
-// Known keys are small numbers, so that a bit set can record which were seen. Those from COMPACT on may be repeated.
 const INFO_HASH = 0;
 const PEER_ID = 1;
 const PORT = 2;
@@ -168,59 +153,64 @@ const KEYS_BY_LENGTH: readonly (readonly number[] | undefined)[] = Array.from({ 
 
 const NO_BYTES = new Uint8Array(0);
 const EQUALS = 0x3d;
-const MINUS = 0x2d;
 const ZERO = 0x30;
 const NINE = 0x39;
-/** The length of 2^64 - 1. */
-const MAX_DIGITS = 20;
+const ONE = 0x31;
+/** Other ways to write a number, in which clients that calculate with floating point send their amounts. */
+const DECIMAL = /^\+?\d+(?:\.\d*)?(?:e\+?\d+)?$/i;
 /** Used within one call only; never returned. */
 const idBytes = new Uint8Array(INFO_HASH_BYTES);
 const textBytes = new Uint8Array(MAX_TEXT_VALUE_BYTES);
 
 function readField(query: AnnounceQuery, key: number, text: string, start: number, end: number): void {
   switch (key) {
-    case INFO_HASH:
-      query.infoHash = readId('info_hash', text, start, end);
+    case INFO_HASH: {
+      const infoHash = readId('info_hash', text, start, end);
+      if (query.infoHash !== NO_BYTES && query.infoHash.some((byte, at) => byte !== infoHash[at])) {
+        throw new TrackerRequestError('info_hash is given more than once; announce one content at a time');
+      }
+      query.infoHash = infoHash;
       break;
+    }
     case PEER_ID:
       query.peerId = readId('peer_id', text, start, end);
       break;
     case PORT:
-      query.port = readNumber(key, text, start, end);
-      if (query.port > 0xffff) throw new TrackerRequestError('port is above 65535');
+      query.port = readNumber(text, start, end) ?? Number.NaN;
+      if (!(query.port <= 0xffff)) throw new TrackerRequestError('port must be a number from 0 to 65535');
       break;
     case UPLOADED:
-      query.uploaded = isNegative(key, text, start, end) ? 0 : readNumber(key, text, start, end);
+      query.uploaded = readNumber(text, start, end) ?? 0;
       break;
     case DOWNLOADED:
-      query.downloaded = isNegative(key, text, start, end) ? 0 : readNumber(key, text, start, end);
+      query.downloaded = readNumber(text, start, end) ?? 0;
       break;
     case LEFT:
-      if (!isNegative(key, text, start, end)) query.left = readNumber(key, text, start, end);
+      query.left = readNumber(text, start, end) ?? UNKNOWN_LEFT;
       break;
     case EVENT:
       query.event = readEvent(text, start, end);
       break;
     case COMPACT:
-      query.compact = readFlag(key, text, start, end);
+      query.compact = end - start !== 1 || text.charCodeAt(start) !== ZERO;
       break;
     case NO_PEER_ID:
-      query.noPeerId = readFlag(key, text, start, end);
+      query.noPeerId = end - start === 1 && text.charCodeAt(start) === ONE;
       break;
     case NUM_WANT:
-      query.numWant = isNegative(key, text, start, end) ? undefined : readNumber(key, text, start, end);
+      query.numWant = readNumber(text, start, end);
       break;
     case KEY:
-      query.key = readText(key, text, start, end);
+      query.key = readText(text, start, end);
       break;
     case TRACKER_ID:
-      query.trackerId = readText(key, text, start, end);
+      query.trackerId = readText(text, start, end);
       break;
     case IP:
-      query.ip = readText(key, text, start, end);
+      query.ip = readText(text, start, end);
       break;
     case IPV6:
-      query.ipv6 = readText(key, text, start, end);
+      query.ipv6 = readText(text, start, end);
       break;
     case NAME:
       query.name = decodeContentName(text, start, end);
@@ -259,71 +249,36 @@ function readId(name: string, text: string, start: number, end: number): Uint8Ar
   return idBytes.slice();
 }
 
-function readNumber(key: number, text: string, start: number, end: number): number {
+/** Returns undefined for anything but a number that is not negative. Faulty clients send -1, `null` or nothing for an unknown value. */
+function readNumber(text: string, start: number, end: number): number | undefined {
+  if (start === end) return undefined;
   let value = 0;
   for (let at = start; at < end; at++) {
     const code = text.charCodeAt(at);
-    if (code < ZERO || code > NINE) throw notANumber(key);
+    if (code < ZERO || code > NINE) {
+      const decoded = readText(text, start, end) ?? '';
+      if (!DECIMAL.test(decoded)) return undefined;
+      value = Math.ceil(Number(decoded));
+      break;
+    }
     value = value * 10 + (code - ZERO);
   }
-  if (start === end || end - start > MAX_DIGITS) throw notANumber(key);
   return Math.min(value, Number.MAX_SAFE_INTEGER);
 }
 
-function notANumber(key: number): TrackerRequestError {
-  return new TrackerRequestError(`${KEYS[key]} must be a whole number of 1 to ${MAX_DIGITS} digits`);
-}
-
-/** Whether this is a negative number. Faulty clients send them for values that they do not know. */
-function isNegative(key: number, text: string, start: number, end: number): boolean {
-  if (text.charCodeAt(start) !== MINUS) return false;
-  readNumber(key, text, start + 1, end);
-  return true;
-}
-
+/** Other events are none. That includes `paused` (BEP 21): a partial seed stays in the swarm like any other peer. */
 function readEvent(text: string, start: number, end: number): AnnounceEvent {
-  switch (end - start) {
-    case 0:
-      return 'none';
-    case 5:
-      if (text.startsWith('empty', start)) return 'none';
-      break;
-    case 6:
-      // BEP 21: a partial seed. It stays in the swarm like any other peer.
-      if (text.startsWith('paused', start)) return 'none';
-      break;
-    case 7:
-      if (text.startsWith('started', start)) return 'started';
-      if (text.startsWith('stopped', start)) return 'stopped';
-      break;
-    case 9:
-      if (text.startsWith('completed', start)) return 'completed';
-      break;
-  }
-  throw new TrackerRequestError('event must be started, completed, stopped, paused or empty');
+  for (const event of EVENTS) if (end - start === event.length && text.startsWith(event, start)) return event;
+  return 'none';
 }
 
-function readFlag(key: number, text: string, start: number, end: number): boolean {
-  const digit = text.charCodeAt(start) - ZERO;
-  if (end - start !== 1 || (digit !== 0 && digit !== 1)) throw new TrackerRequestError(`${KEYS[key]} must be 0 or 1`);
-  return digit === 1;
-}
+const EVENTS = ['started', 'stopped', 'completed'] as const;
 
-function readText(key: number, text: string, start: number, end: number): string {
+/** Returns undefined if the value is malformed or too long. */
+function readText(text: string, start: number, end: number): string | undefined {
   const length = percentDecode(text, start, end, textBytes);
-  if (length === BAD_ESCAPE) throw new TrackerRequestError(`${KEYS[key]} has a bad percent-escape`);
-  if (length === NO_ROOM) throw new TrackerRequestError(`${KEYS[key]} has more than ${MAX_TEXT_VALUE_BYTES} bytes`);
+  if (length === BAD_ESCAPE || length === NO_ROOM) return undefined;
   let value = '';
   for (let i = 0; i < length; i++) value += String.fromCharCode(textBytes[i]);
   return value;
-}
-
-function requireLength(text: string, start: number, most: number): void {
-  if (text.length - start > most) {
-    throw new TrackerRequestError(`the query has ${text.length - start} characters; at most ${most} are allowed`);
-  }
-}
-
-function requireField(seen: number, key: number): void {
-  if ((seen & (1 << key)) === 0) throw new TrackerRequestError(`${KEYS[key]} is missing`);
 }

@@ -1,5 +1,6 @@
 import type { ReplicatedLog } from '../cluster/replicated-log.ts';
 import type { UdpSocket } from '../net/udp/udp-socket.ts';
+import { LocalPeers } from './answering/local-peers.ts';
 import { LogGroups } from './answering/log-group.ts';
 import { PeerInfoSender, type PeerInfoSenderOptions } from './answering/peer-info-sender.ts';
 import { countLatency, LATENCY_COMMIT } from './counters.ts';
@@ -18,6 +19,7 @@ export class ClientService {
   readonly groups: LogGroups;
   readonly http: ForwardedHttp;
   readonly requests: Requests;
+  readonly localPeers: LocalPeers;
   readonly #forwarder: RequestForwarder;
   readonly #httpFrontEnd: HttpFrontEnd;
   readonly #gate: LeaseGate;
@@ -29,20 +31,29 @@ export class ClientService {
     groups.onSettled((group, error) => {
       if (!error) countLatency(counters, LATENCY_COMMIT, performance.now() - groups.proposedAt(group), 1);
     });
-    const common = { state, sender: new PeerInfoSender({ ...options, groups }), groups, counters, intervalSeconds };
-    const frontEnd = new HttpFrontEnd({ ...common, log });
+    const localPeers = new LocalPeers(options.publicAddresses);
+    localPeers.follow(log.status);
+    log.on('members', (status) => localPeers.follow(status));
+    this.localPeers = localPeers;
+    const common = { state, sender: new PeerInfoSender({ ...options, groups, localPeers }), groups, counters };
+    const frontEnd = new HttpFrontEnd({ ...common, log, intervalSeconds });
     const forwarder = new RequestForwarder(log, counters);
     const receiver = new ForwardReceiver(log, forwarder, (request) => this.requests.answer(request));
     this.groups = groups;
-    this.http = new ForwardedHttp(log, frontEnd, forwarder);
+    this.http = new ForwardedHttp(log, frontEnd, forwarder, localPeers);
     this.requests = new Requests({ log, state, applied, frontEnd, http: this.http, forwarder });
     this.#forwarder = forwarder;
     this.#httpFrontEnd = frontEnd;
     this.#gate = new LeaseGate(log, groups, () => receiver.answerHeld());
-    this.#udp = { ...common, gate: this.#gate };
+    this.#udp = { ...common, localPeers, gate: this.#gate };
     // These come first, and so hand back first: they also answer this instance's held requests, which are older than all others.
     for (const socket of receiver.sockets) {
-      new UdpFrontEnd({ ...this.#udp, socket, hold: (slots, count) => receiver.hold(socket, slots, count) }).start();
+      new UdpFrontEnd({
+        ...this.#udp,
+        socket,
+        isForwarded: true,
+        hold: (slots, count) => receiver.hold(socket, slots, count),
+      }).start();
     }
   }
 
@@ -97,7 +108,8 @@ export class ClientService {
   }
 }
 
-export interface ClientServiceOptions extends Omit<PeerInfoSenderOptions, 'groups'> {
+export interface ClientServiceOptions extends Omit<PeerInfoSenderOptions, 'groups' | 'localPeers'> {
+  readonly publicAddresses?: readonly string[] | undefined;
   readonly log: ReplicatedLog;
   readonly applied: AppliedIndex;
 }

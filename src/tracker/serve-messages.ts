@@ -14,6 +14,8 @@ export interface ServeOptions {
   readonly group: MulticastGroup | undefined;
   readonly intervalSeconds: number;
   readonly sourceLimits: SourceLimits;
+  /** Where the internet reaches the peers in the tracker's own network. */
+  readonly publicAddresses?: readonly string[] | undefined;
   /** Addresses and networks (CIDR) of reverse proxies. */
   readonly trustedProxies: readonly string[];
   /** How long to wait for a master before reporting that this instance is listening, in milliseconds. */

@@ -72,9 +72,11 @@ async function main(options: ServeOptions): Promise<void> {
     counters,
     intervalSeconds,
     sourceLimits,
+    publicAddresses: options.publicAddresses,
     tablesAreBehind: () => applied.value - tables.appliedIndex > MAX_TABLES_LAG_ENTRIES,
   });
   const { groups, http, requests } = service;
+  service.localPeers.hosts = options.hosts;
   const duties = new MasterDuties(log, state, new Expiry(state.table, groups, counters, intervalSeconds));
 
   log.subscribe(applied.value, {
@@ -122,7 +124,10 @@ async function main(options: ServeOptions): Promise<void> {
         logger.info(`listening for clients on port ${sockets.port} of ${options.hosts.join(', ')}`);
         return sockets.port;
       },
-      follow: (hosts) => sockets.follow(hosts),
+      follow(hosts) {
+        service.localPeers.hosts = hosts;
+        return sockets.follow(hosts);
+      },
       limit: (limits) => void Object.assign(sourceLimits, limits),
       ask: (request) => requests.ask(request),
     },

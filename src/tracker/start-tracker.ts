@@ -98,6 +98,8 @@ export interface TrackerOptions {
   readonly intervalSeconds: number;
   /** Limits per client address that override DEFAULT_SOURCE_LIMITS. */
   readonly sourceLimits?: Partial<SourceLimits> | undefined;
+  /** Clients on the internet get these addresses, one of each family, for peers with private or loopback addresses. */
+  readonly publicAddresses?: readonly string[] | undefined;
   /** Addresses and networks (CIDR) of reverse proxies that may name the clients of HTTP requests; none by default. */
   readonly trustedProxies?: readonly string[] | undefined;
   /** How the threads of the instance log. By default they do not. */
@@ -138,6 +140,7 @@ export async function startTracker(options: TrackerOptions): Promise<Tracker> {
         group,
         intervalSeconds,
         sourceLimits: { ...DEFAULT_SOURCE_LIMITS, ...options.sourceLimits },
+        publicAddresses: options.publicAddresses,
         trustedProxies,
         patienceMs,
         tables,

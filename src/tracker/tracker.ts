@@ -233,7 +233,7 @@ export const COUNTERS = {
   udpAnnounces: 'UDP announces answered',
   udpScrapes: 'UDP scrapes answered',
   udpErrors: 'UDP error replies sent',
-  udpMalformed: 'UDP datagrams ignored: too short, too long or with an unknown action',
+  udpMalformed: 'UDP datagrams ignored: too short or with an unknown action',
   udpBadConnectionId: 'UDP datagrams ignored: invalid or expired connection ID',
   udpUnsent: 'UDP replies that the kernel could not send',
   announcesDropped: 'announces dropped: too many were waiting for the log',

@@ -30,7 +30,9 @@ onBothWays(
     test('an announce adds the sender as a peer, with its own address and the announced port', async () => {
       const infoHash = newInfoHash();
       const reply = await announce(infoHash, 51_413, { left: 7, event: 'started' }, '127.0.0.8');
-      assert.deepEqual(reply, { intervalSeconds: INTERVAL_SECONDS, seeders: 0, leechers: 1, completed: 0, peers: [] });
+      const { intervalSeconds, ...rest } = reply;
+      assert.ok(Math.abs(intervalSeconds - INTERVAL_SECONDS) <= INTERVAL_SECONDS / 10);
+      assert.deepEqual(rest, { seeders: 0, leechers: 1, completed: 0, peers: [] });
       const content = await new TrackerApi(tracker()).content(infoHash);
       assert.deepEqual(
         content?.peers.map(({ host, port, left }) => ({ host, port, left })),
@@ -56,15 +58,28 @@ onBothWays(
         const infoHash = newInfoHash();
         await rawAnnounce(infoHash, 1, { left: 0 }, host);
         const body = await rawAnnounce(infoHash, 2, {}, host);
-        assert.deepEqual(
-          [body.get('interval'), body.get('complete'), body.get('incomplete'), body.get('downloaded')],
-          [INTERVAL_SECONDS, 1, 1, 0],
-        );
+        assert.deepEqual([body.get('complete'), body.get('incomplete'), body.get('downloaded')], [1, 1, 0]);
         const minimum = body.get('min interval') as number;
-        assert.ok(minimum > 0 && minimum <= INTERVAL_SECONDS);
+        assert.ok(minimum > 0 && minimum <= (body.get('interval') as number));
         assert.equal(hex(body, 'external ip'), ip);
         assert.equal(hex(body, peersKey), `${ip}0001`);
       }
+    });
+
+    test('a reply has peers of both IP versions, together as many as requested', async () => {
+      const infoHash = newInfoHash();
+      const counts = async (host: string, numwant: number) => {
+        const body = await rawAnnounce(infoHash, 0, { numwant }, host);
+        return [hex(body, 'peers').length / 12, body.has('peers6') ? hex(body, 'peers6').length / 36 : 0];
+      };
+      for (let port = 1; port <= 10; port++) await rawAnnounce(infoHash, port);
+      assert.deepEqual(await counts('::1', 8), [8, 0]);
+      assert.deepEqual(await counts('::1', 1), [1, 0]);
+      for (let port = 1; port <= 10; port++) await rawAnnounce(infoHash, port, {}, '::1');
+      assert.deepEqual(await counts('127.0.0.1', 8), [6, 2]);
+      assert.deepEqual(await counts('::1', 8), [4, 4]);
+      assert.deepEqual(await counts('127.0.0.1', 16), [10, 6]);
+      assert.deepEqual(await counts('::1', 50), [10, 10]);
     });
 
     test('a reply to compact=0 lists peers as dictionaries, without peer IDs', async () => {
@@ -92,7 +107,7 @@ onBothWays(
       assert.deepEqual(await ports(11, 0), [1, 2]);
     });
 
-    test('a seeder gets other seeders only if it has just started and the swarm has no leechers', async () => {
+    test('a seeder gets other seeders only if it has just started', async () => {
       const infoHash = newInfoHash();
       const given = async (port: number, event?: string) =>
         (await announce(infoHash, port, { left: 0, event })).peers.map((peer) => peer.port).sort((a, b) => a - b);
@@ -102,7 +117,7 @@ onBothWays(
       assert.deepEqual(await given(3), []);
       assert.deepEqual(await given(3, 'completed'), []);
       await announce(infoHash, 11);
-      assert.deepEqual(await given(3, 'started'), [11]);
+      assert.deepEqual(await given(3, 'started'), [1, 2, 11]);
     });
 
     test('a peer that stops disappears, and one that completes is counted once', async () => {
@@ -120,7 +135,7 @@ onBothWays(
     });
 
     test('a peer with unknown `left`, as with a magnet link, is a leecher', async () => {
-      for (const left of [undefined, -1, '18446744073709551615']) {
+      for (const left of [undefined, '', 'null', -1, '18446744073709551615']) {
         const { leechers, seeders } = await announce(newInfoHash(), 1, { left });
         assert.deepEqual({ leechers, seeders }, { leechers: 1, seeders: 0 });
       }

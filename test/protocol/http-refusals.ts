@@ -7,8 +7,7 @@ import type { SwarmkeeperInstance } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
 
-/** The maximum lengths of a query and of a request head, in bytes. */
-const MAX_QUERY = 4_096;
+/** The maximum length of a request head, in bytes. */
 const MAX_HEAD = 16 * 1_024;
 
 export function httpRefusalsTests(tracker: () => SwarmkeeperInstance): void {
@@ -30,24 +29,11 @@ export function httpRefusalsTests(tracker: () => SwarmkeeperInstance): void {
       [{ info_hash: `${'x'.repeat(19)}%4` }, /^info_hash has a bad percent-escape$/],
       [{ info_hash: `${'x'.repeat(19)}%zz` }, /^info_hash has a bad percent-escape$/],
       [{ info_hash: `${'x'.repeat(19)}%%41` }, /^info_hash has a bad percent-escape$/],
-      [{ peer_id: undefined }, /^peer_id is missing$/],
       [{ peer_id: 'short' }, /^peer_id must be 20 bytes/],
-      [{ port: undefined }, /^port is missing$/],
-      [{ port: 0 }, /^port 0 cannot be reached: announce the port you listen on$/],
-      [{ port: 65_536 }, /^port is above 65535$/],
-      [{ port: '' }, /^port must be a whole number/],
-      [{ port: '80x' }, /^port must be a whole number/],
-      [{ port: '-1' }, /^port must be a whole number/],
-      [{ port: '%38%30' }, /^port must be a whole number/],
-      [{ left: '1.5' }, /^left must be a whole number/],
-      [{ left: '9'.repeat(21) }, /^left must be a whole number/],
-      [{ uploaded: 'x' }, /^uploaded must be a whole number/],
-      [{ event: 'Started' }, /^event must be started, completed, stopped, paused or empty$/],
-      [{ compact: 2 }, /^compact must be 0 or 1$/],
-      [{ no_peer_id: 'yes' }, /^no_peer_id must be 0 or 1$/],
-      [{ numwant: '1e3' }, /^numwant must be a whole number/],
-      [{ key: '%f' }, /^key has a bad percent-escape$/],
-      [{ key: 'x'.repeat(256) }, /^key has more than 255 bytes$/],
+      [{ port: 65_536 }, /^port must be a number from 0 to 65535$/],
+      [{ port: '' }, /^port must be a number/],
+      [{ port: '80x' }, /^port must be a number/],
+      [{ port: '-1' }, /^port must be a number/],
     ];
     const infoHash = newInfoHash();
     for (const [fields, reason] of cases) {
@@ -57,13 +43,10 @@ export function httpRefusalsTests(tracker: () => SwarmkeeperInstance): void {
     assert.equal(await new TrackerApi(tracker()).content(infoHash), undefined, 'a refused announce must not be stored');
   });
 
-  test('an announce with a duplicate key is refused, even if both values are the same', async () => {
+  test('an announce of two contents is refused', async () => {
     const query = announceQuery(newInfoHash(), 1);
-    for (const key of ['info_hash', 'peer_id', 'port', 'left', 'uploaded', 'downloaded']) {
-      const again = new RegExp(`${key}=[^&]*`).exec(query)![0];
-      assert.equal(await reasonFor(`${query}&${again}`), `${key} is given more than once`);
-    }
-    assert.equal(await reasonFor(`${query}&event=started&event=stopped`), 'event is given more than once');
+    assert.equal(await reasonFor(`${query}&${query}`), 'none');
+    assert.match(await reasonFor(`${query}&${announceQuery(newInfoHash(), 1)}`), /^info_hash is given more than once/);
   });
 
   test('an announce without a query is refused with a failure reason', async () => {
@@ -72,16 +55,10 @@ export function httpRefusalsTests(tracker: () => SwarmkeeperInstance): void {
     }
   });
 
-  test('a query of the maximum length is accepted, and a longer one is refused', async () => {
+  test('a query may be as long as the head allows', async () => {
     const query = announceQuery(newInfoHash(), 1);
     const padded = (length: number) => `${query}&pad=${'x'.repeat(length - query.length - 5)}`;
-    assert.equal(await reasonFor(padded(MAX_QUERY)), 'none');
-    for (const length of [MAX_QUERY + 1, 8_000, 8_192, 9_000, MAX_HEAD - 1_000]) {
-      assert.equal(
-        await reasonFor(padded(length)),
-        `the query has ${length} characters; at most ${MAX_QUERY} are allowed`,
-      );
-    }
+    for (const length of [8_000, 8_192, 9_000, MAX_HEAD - 1_000]) assert.equal(await reasonFor(padded(length)), 'none');
   });
 
   test('a request head that is too long gets status 431, whichever part is long', async () => {

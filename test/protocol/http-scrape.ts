@@ -41,13 +41,11 @@ export function httpScrapeTests(tracker: () => SwarmkeeperInstance): void {
     );
   });
 
-  test('a scrape may name at most 100 contents', async () => {
-    const infoHashes = Array.from({ length: 101 }, () => newInfoHash().fill(0xee, 3));
+  test('a long scrape is answered for its first 100 contents', async () => {
+    const infoHashes = Array.from({ length: 150 }, () => newInfoHash().fill(0xee, 3));
     for (const [i, infoHash] of infoHashes.entries()) infoHash[2] = i;
-    assert.equal((await scrape(infoHashes.slice(0, 100))).size, 100);
-    assert.match(failureReason(await ask(`?${scrapeQuery(infoHashes)}`))!, /the query has \d+ characters|at most 100/);
-    const short = infoHashes.map((_, i) => `info_hash=${'x'.repeat(17)}${i + 100}`).join('&');
-    assert.match(failureReason(await ask(`?${short}`))!, /at most 100 info-hashes; split it/);
+    assert.deepEqual(await scrape(infoHashes), await scrape(infoHashes.slice(0, 100)));
+    assert.equal((await scrape(infoHashes)).size, 100);
   });
 
   test('a scrape without a valid info-hash is refused with a failure reason', async () => {

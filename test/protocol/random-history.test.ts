@@ -80,14 +80,14 @@ class ContentModel {
     return this.peers.size - this.seeders;
   }
 
-  /** The peers that the reply to this step must contain. */
+  /** The peers of the client's own IP version that the reply to this step must contain. */
   told({ host, port, event, left }: Step): string[] {
     if (event === 'stopped') return [];
     const others = [...this.peers.values()]
       .filter((peer) => isIpv6(peer.host) === isIpv6(host))
       .filter((peer) => peer.host !== host || peer.port !== port);
     const leechers = others.filter((peer) => peer.left !== 0);
-    const isGivenAll = left !== 0 || (event === 'started' && leechers.length === 0);
+    const isGivenAll = left !== 0 || event === 'started';
     return (isGivenAll ? others : leechers).map((peer) => `${peer.host} ${peer.port}`).sort();
   }
 }

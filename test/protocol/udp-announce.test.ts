@@ -21,10 +21,8 @@ onBothWays(
       await using client = await open('127.0.0.1', '127.0.0.7');
       const infoHash = newInfoHash();
       const reply = await client.announce({ infoHash, port: 51_413, left: 2n ** 40n, event: EVENT_STARTED });
-      assert.deepEqual(
-        { ...reply, transactionId: 0 },
-        { action: 'announce', transactionId: 0, intervalSeconds: INTERVAL_SECONDS, leechers: 1, seeders: 0, peers: [] },
-      );
+      assert.deepEqual([reply.leechers, reply.seeders, reply.peers], [1, 0, []]);
+      assert.ok(Math.abs(reply.intervalSeconds - INTERVAL_SECONDS) <= INTERVAL_SECONDS / 10);
       const content = await new TrackerApi(tracker()).content(infoHash);
       assert.deepEqual(
         content?.peers.map(({ host, port, left }) => ({ host, port, left })),
@@ -59,17 +57,15 @@ onBothWays(
       }
     });
 
-    test('an announce with port 0 is refused with a reason and adds no peer', async () => {
+    test('a client with port 0 gets peers, but is not listed', async () => {
       await using client = await open();
       const infoHash = newInfoHash();
+      await client.announce({ infoHash, port: 1, left: 5n });
       for (const event of [EVENT_NONE, EVENT_STARTED, EVENT_COMPLETED]) {
-        await assert.rejects(
-          client.announce({ infoHash, port: 0, event }),
-          /port 0 cannot be reached: announce the port/,
-        );
+        const { peers } = await client.announce({ infoHash, port: 0, event });
+        assert.deepEqual(peers, [{ host: '127.0.0.1', port: 1 }]);
       }
-      assert.deepEqual((await client.scrape([infoHash])).entries, [{ seeders: 0, completed: 0, leechers: 0 }]);
-      // A peer that leaves does not need a port.
+      assert.deepEqual((await client.scrape([infoHash])).entries, [{ seeders: 0, completed: 0, leechers: 1 }]);
       assert.deepEqual((await client.announce({ infoHash, port: 0, event: EVENT_STOPPED })).peers, []);
     });
 
@@ -120,7 +116,7 @@ onBothWays(
       assert.deepEqual([asSeeder.leechers, asSeeder.seeders], [3, 2]);
     });
 
-    test('a seeder gets other seeders only if it has just started and the swarm has no leechers', async () => {
+    test('a seeder gets other seeders only if it has just started', async () => {
       await using client = await open();
       const infoHash = newInfoHash();
       const given = async (port: number, event: number) =>
@@ -131,7 +127,7 @@ onBothWays(
       assert.deepEqual(await given(3, EVENT_NONE), []);
       assert.deepEqual(await given(3, EVENT_COMPLETED), []);
       await client.announce({ infoHash, port: 11, left: 5n });
-      assert.deepEqual(await given(3, EVENT_STARTED), [11]);
+      assert.deepEqual(await given(3, EVENT_STARTED), [1, 2, 11]);
     });
 
     test('a leecher that requests few peers gets both seeders and leechers', async () => {

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { randomBytes, randomInt } from 'node:crypto';
 import { test } from 'node:test';
-import { encodeScrapeRequest, PROTOCOL_ID } from '../../src/bittorrent/bep15.ts';
+import { PROTOCOL_ID } from '../../src/bittorrent/bep15.ts';
 import type { SwarmkeeperInstance } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash, newTransactionId, UdpClient } from '../harness/udp-client.ts';
+import { waitFor } from '../harness/wait-for.ts';
 import { staysUnanswered } from './unanswered.ts';
 
 const MAX_UDP_PAYLOAD_BYTES = 65_507;
@@ -25,29 +26,16 @@ export function udpMalformedTests(tracker: () => SwarmkeeperInstance): void {
     assert.deepEqual((await client.scrape([infoHash])).entries, [{ seeders: 0, completed: 0, leechers: 0 }]);
   });
 
-  test('datagrams that are longer than any request get no reply, even if they start with a valid one', async () => {
+  test('an announce is answered however much padding follows it', async () => {
     await using client = await open();
     const connectionId = await client.connect();
     const infoHash = newInfoHash();
-    const announce = client.encodeAnnounce({ infoHash, connectionId });
-    const scrape = encodeScrapeRequest({ connectionId, transactionId: newTransactionId(), infoHashes: [infoHash] });
-    const lengths = [2_112, 2_113, 3_000, 4_096, 16_384, 65_000, MAX_UDP_PAYLOAD_BYTES];
-    await staysUnanswered(
-      tracker(),
-      {},
-      lengths.flatMap((length) => [padded(announce, length), padded(scrape, length), Buffer.alloc(length)]),
-    );
-    assert.deepEqual((await client.scrape([infoHash])).entries, [{ seeders: 0, completed: 0, leechers: 0 }]);
-  });
-
-  test('an announce that is padded to the maximum length is answered', async () => {
-    await using client = await open();
-    const connectionId = await client.connect();
-    const infoHash = newInfoHash();
-    const transactionId = newTransactionId();
-    await client.send(padded(client.encodeAnnounce({ infoHash, connectionId }, transactionId), 2_111));
-    await client.announce({ infoHash });
-    assert.equal(client.replyTo(transactionId)?.action, 'announce');
+    for (const length of [2_111, 2_112, 2_113, 16_384, MAX_UDP_PAYLOAD_BYTES]) {
+      const transactionId = newTransactionId();
+      await client.send(padded(client.encodeAnnounce({ infoHash, connectionId }, transactionId), length));
+      assert.equal((await waitFor('the reply', () => client.replyTo(transactionId))).action, 'announce');
+      await staysUnanswered(tracker(), {}, [Buffer.alloc(length)]);
+    }
   });
 
   test('actions that BEP 15 does not define get no reply, even with a valid connection ID', async () => {

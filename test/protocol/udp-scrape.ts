@@ -13,6 +13,8 @@ import { waitFor } from '../harness/wait-for.ts';
 import { staysUnanswered } from './unanswered.ts';
 
 const NOTHING = { seeders: 0, completed: 0, leechers: 0 };
+/** Further info-hashes are beyond the part of a datagram that the tracker reads. */
+const MOST_ANSWERED = 104;
 
 export function udpScrapeTests(tracker: () => SwarmkeeperInstance): void {
   const open = () => UdpClient.open('127.0.0.1', tracker().clientPort);
@@ -63,17 +65,19 @@ export function udpScrapeTests(tracker: () => SwarmkeeperInstance): void {
       request.set(one.subarray(0, request.length));
       return request;
     };
-    for (const hashes of [1.05, 1.95, 73.95, 74.05, 75, 104.75]) {
+    for (const hashes of [1.05, 1.95, 73.95, 74.05, 75, 104.75, 105, 150]) {
       const transactionId = newTransactionId();
       await client.send(ofHashes(hashes, transactionId));
       const reply = await waitFor('the reply to the scrape', () => client.replyTo(transactionId));
-      assert.deepEqual(reply.action === 'scrape' && reply.entries, Array(Math.floor(hashes)).fill(NOTHING));
+      assert.deepEqual(
+        reply.action === 'scrape' && reply.entries,
+        Array(Math.min(Math.floor(hashes), MOST_ANSWERED)).fill(NOTHING),
+      );
     }
-    // The last three are longer than any datagram that the tracker reads.
     await staysUnanswered(
       tracker(),
       {},
-      [0, 0.05, 0.95, 104.8, 105, 150].map((hashes) => ofHashes(hashes)),
+      [0, 0.05, 0.95].map((hashes) => ofHashes(hashes)),
     );
   });
 }

@@ -32,6 +32,7 @@ import {
   pagesAddress,
   port,
   positiveCount,
+  publicAddresses,
   replaceAfterSeconds,
 } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';
@@ -54,6 +55,11 @@ export function instanceCommand(name: string) {
     .option('--port <n>', 'UDP and HTTP port for clients; 0 picks a free one', port, 6969)
     .option('--data <folder>', 'Data folder (default: ~/.local/share/swarmkeeper/CLUSTER)')
     .option('--interval <seconds>', 'How often clients announce themselves', intervalSeconds, 1_800)
+    .option(
+      '--public-address <address>',
+      "Address at which the internet reaches peers on this machine and in its private network, such as your router's; may be given once for IPv4 and once for IPv6",
+      publicAddresses,
+    )
     .option(
       '--address-peers <n>',
       'Maximum number of peers to list from one IPv4 address or IPv6 /64 network; further peers get replies but are not listed (default: 300000)',

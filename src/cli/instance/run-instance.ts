@@ -82,6 +82,7 @@ export async function runInstance(
     dataDir,
     intervalSeconds: options.interval,
     sourceLimits: sourceLimitsOf(options),
+    publicAddresses: options.publicAddress,
     trustedProxies: options.trustedProxy,
     logging: logger.settings,
   }).catch((error: unknown) => {

@@ -8,7 +8,7 @@ import { DEFAULT_GROUP } from '../../bittorrent/tracker-service.ts';
 import { isClusterName, MAX_CLUSTER_NAME } from '../../cluster/cluster-name.ts';
 import { DEFAULT_ELECTION_TIMEOUT_MS, LONGEST_ELECTION_TIMEOUT_MS } from '../../cluster/consensus/config.ts';
 import { parseBroker } from '../../cluster/transport/jms/broker-address.ts';
-import { isWildcard } from '../../net/address.ts';
+import { isLoopback, isWildcard } from '../../net/address.ts';
 import { isMulticast } from '../../net/discovery/multicast-interface.ts';
 import { isNetwork } from '../../net/proxies/network-list.ts';
 import type { LogLevel } from '../../runtime/logger.ts';
@@ -123,6 +123,14 @@ export function hostAddresses(value: string, previous: readonly string[] | undef
   if (isIP(value) === 0) throw new InvalidArgumentError('Give an IP address, such as 127.0.0.1 or ::1.');
   if (isWildcard(value) || isMulticast(value)) throw new InvalidArgumentError(UNREACHABLE_HOST);
   return previous?.includes(value) ? previous : [...(previous ?? []), value];
+}
+
+/** Collects at most one address of each family. */
+export function publicAddresses(value: string, previous: readonly string[] | undefined): readonly string[] {
+  const all = hostAddresses(value, previous);
+  if (isLoopback(value)) throw new InvalidArgumentError('Give an address that other machines can reach.');
+  if (new Set(all.map(isIP)).size < all.length) throw new InvalidArgumentError('Give only one for each IP version.');
+  return all;
 }
 
 /** Collects the values of a repeatable option: addresses, and networks in CIDR notation. */

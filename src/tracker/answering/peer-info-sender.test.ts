@@ -148,6 +148,20 @@ test('a peer that stops before its start is committed is removed', async () => {
   assert.equal(swarm.state.table.peers, 0);
 });
 
+test('the interval is spread by a tenth, over the contents of one peer and over the peers of one content', () => {
+  const { sender } = new Swarm();
+  const ofPeers = Array.from({ length: MANY }, (_, port) => sender.intervalFor(announceOf(port)));
+  const ofContents = Array.from({ length: MANY }, (_, content) => {
+    const announce = announceOf(1);
+    announce.infoHashWords.fill(content);
+    return sender.intervalFor(announce);
+  });
+  for (const intervals of [ofPeers, ofContents]) {
+    assert.ok(intervals.every((seconds) => seconds >= 1_620 && seconds <= 1_980));
+    assert.ok(new Set(intervals).size > 250);
+  }
+});
+
 describe('a peer that starts with nothing left', () => {
   const started = { event: 'started', left: 0 } as const;
   for (const family of [4, 6] as const) {
@@ -165,11 +179,11 @@ describe('a peer that starts with nothing left', () => {
       assert.deepEqual(await swarm.given(2, { ...started, family }), [1, 3, 9]);
     });
 
-    test(`gets only leechers if there is one, over IPv${family}`, async () => {
+    test(`gets the seeders next to a leecher, which may be unreachable, over IPv${family}`, async () => {
       const swarm = new Swarm();
       await swarm.enter([1, 2, 3], seeder);
       await swarm.enter([11], leecher);
-      assert.deepEqual(await swarm.given(9, { ...started, family }), [11]);
+      assert.deepEqual(await swarm.given(9, { ...started, family }), [1, 2, 3, 11]);
       await swarm.enter([11], { ...leecher, event: 'stopped' });
       assert.deepEqual(await swarm.given(9, { ...started, family }), [1, 2, 3]);
     });

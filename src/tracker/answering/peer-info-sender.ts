@@ -6,6 +6,7 @@ import type { TrackerState } from '../state/tracker-state.ts';
 import type { PeerStore } from '../swarms/peer-store.ts';
 import { DEFAULT_LIMITS, type SwarmTableLimits } from '../swarms/swarm-table.ts';
 import type { Announce } from './announce.ts';
+import { LocalPeers } from './local-peers.ts';
 import type { LogGroups } from './log-group.ts';
 import { Newcomers } from './newcomers.ts';
 import { Publications } from './publications.ts';
@@ -31,6 +32,10 @@ export class PeerInfoSender {
   readonly #downloads = new RecentDownloads();
   readonly #publications = new Publications();
   readonly #newcomers = new Newcomers();
+  readonly #localPeers: LocalPeers;
+  readonly #intervalSeconds: number;
+  /** The largest difference between the interval in a reply and the setting. */
+  readonly #spreadSeconds: number;
   readonly #touchAfterSeconds: number;
   readonly #confirmAfterSeconds: number;
   readonly #tablesAreBehind: () => boolean;
@@ -44,6 +49,9 @@ export class PeerInfoSender {
     this.#counters = options.counters;
     this.#limits = options.limits ?? DEFAULT_LIMITS;
     this.#quota = new SourceQuota(options.groups, options.sourceLimits ?? DEFAULT_SOURCE_LIMITS);
+    this.#localPeers = options.localPeers ?? new LocalPeers();
+    this.#intervalSeconds = options.intervalSeconds;
+    this.#spreadSeconds = Math.floor(options.intervalSeconds * SPREAD_SHARE_OF_INTERVAL);
     this.#touchAfterSeconds = options.intervalSeconds * TOUCH_SHARE_OF_INTERVAL;
     this.#confirmAfterSeconds = options.intervalSeconds * CONFIRM_SHARE_OF_INTERVAL;
     this.#tablesAreBehind = options.tablesAreBehind;
@@ -68,6 +76,9 @@ export class PeerInfoSender {
       const isKnown = slot >= 0 || underWay.hasPeer(announce.addressWords, 0, store.stride);
       return isKnown ? this.#logStop(announce, store) : ANSWER;
     }
+
+    // Port 0 means that the client accepts no connections. It can connect to others, but they need not know of it.
+    if (announce.addressWords[store.stride - 1] === 0) return ANSWER;
 
     const isUnderWay = underWay.hasPeer(announce.addressWords, 0, store.stride);
     const isNew = slot < 0;
@@ -142,31 +153,49 @@ export class PeerInfoSender {
   }
 
   /**
-   * Copies as many compact peers as the announce asks for, from its IP version. A leecher gets seeders and leechers. A seeder
-   * gets leechers, or seeders if it has just started and there are no leechers. A peer never gets itself. Call this after
-   * `receive` or `locate`.
+   * Returns the seconds until the next announce. They differ from peer to peer and from content to content, so that a burst, such as that of a
+   * restarted seedbox, does not return every interval.
+   */
+  intervalFor({ infoHashWords, addressWords, family }: Announce): number {
+    const port = family === 4 ? 2 : 8;
+    const mixed = Math.imul(infoHashWords[4] ^ (addressWords[port - 1] << 16) ^ addressWords[port], 0x9e37_79b1);
+    const spread = this.#spreadSeconds;
+    return this.#intervalSeconds - spread + (((mixed >>> 16) * (2 * spread + 1)) >>> 16);
+  }
+
+  /** Returns how many peers the client asks for, up to `limit`. */
+  wantedBy({ numWant }: Announce, limit: number): number {
+    return Math.min(numWant < 0 ? DEFAULT_NUM_WANT : numWant, limit);
+  }
+
+  /**
+   * Copies as many compact peers as the announce asks for. A leecher gets seeders and leechers. A seeder gets leechers, and also seeders if
+   * it has just started. A peer never gets itself. Call this after `receive` or `locate`.
    * @param limit maximum number of peers to copy
+   * @param family the IP version of the peers
    * @returns the number of peers copied
    */
-  copyPeers(announce: Announce, out: Uint16Array, at: number, limit: number): number {
+  copyPeers(announce: Announce, out: Uint16Array, at: number, limit: number, family = announce.family): number {
     if (this.swarm < 0 || announce.event === EVENT_STOPPED) return 0;
     const { table } = this.#state;
-    const store = announce.family === 4 ? table.peers4 : table.peers6;
-    const wanted = Math.min(announce.numWant < 0 ? DEFAULT_NUM_WANT : announce.numWant, limit);
+    const store = family === 4 ? table.peers4 : table.peers6;
+    const own = family === announce.family ? this.slot : -1;
+    const wanted = this.wantedBy(announce, limit);
     const seeders = store.seedersOf(this.swarm);
     const leechers = store.countOf(this.swarm) - seeders;
-    if (announce.left === 0) {
-      const copied = this.#copyWindow(store, seeders, leechers, wanted, out, at);
-      if (copied > 0 || announce.event !== EVENT_STARTED) return copied;
-      // With a magnet link, clients such as aria2 also announce zero bytes left until they have the metadata. They need a peer
-      // that has it.
-      return this.#copyWindow(store, 0, seeders, wanted, out, at);
+    let copied: number;
+    // With a magnet link, clients such as aria2 also start with zero bytes left. They need a peer that has the metadata.
+    if (announce.left === 0 && announce.event !== EVENT_STARTED) {
+      copied = this.#copyWindow(store, own, seeders, leechers, wanted, out, at);
+    } else if (seeders + leechers <= wanted) {
+      copied = this.#copyWindow(store, own, 0, seeders + leechers, wanted, out, at);
+    } else {
+      // Return half of each kind, and more of one if there are too few of the other.
+      const fromSeeders = Math.min(seeders, Math.max(wanted >> 1, wanted - leechers));
+      copied = this.#copyWindow(store, own, 0, seeders, fromSeeders, out, at);
+      copied += this.#copyWindow(store, own, seeders, leechers, wanted - copied, out, at + copied * store.stride);
     }
-    if (seeders + leechers <= wanted) return this.#copyWindow(store, 0, seeders + leechers, wanted, out, at);
-    // Return half of each kind, and more of one if there are too few of the other.
-    const fromSeeders = Math.min(seeders, Math.max(wanted >> 1, wanted - leechers));
-    const copied = this.#copyWindow(store, 0, seeders, fromSeeders, out, at);
-    return copied + this.#copyWindow(store, seeders, leechers, wanted - copied, out, at + copied * store.stride);
+    return this.#localPeers.adapt(announce, store, this.swarm, out, at, copied);
   }
 
   #locateIn(swarm: number, announce: Announce): PeerStore {
@@ -187,8 +216,16 @@ export class PeerInfoSender {
     return ofOldest <= this.#touchAfterSeconds ? ofOldest : now - store.seen[store.startOf(swarm) + this.slot];
   }
 
-  /** Copies `wanted` consecutive peers, from a random slot in the range on, wrapping at its end. Omits the announcing peer. */
-  #copyWindow(store: PeerStore, first: number, count: number, wanted: number, out: Uint16Array, at: number): number {
+  /** Copies `wanted` consecutive peers, from a random slot in the range on, wrapping at its end. Omits the slot `own`. */
+  #copyWindow(
+    store: PeerStore,
+    own: number,
+    first: number,
+    count: number,
+    wanted: number,
+    out: Uint16Array,
+    at: number,
+  ): number {
     if (count === 0 || wanted <= 0) return 0;
     const { stride } = store;
     const start = this.#below(count);
@@ -197,7 +234,7 @@ export class PeerInfoSender {
     store.copy(this.swarm, first + start, upToEnd, out, at);
     if (upToEnd < copied) store.copy(this.swarm, first, copied - upToEnd, out, at + upToEnd * stride);
 
-    const self = this.slot - first;
+    const self = own - first;
     if (self < 0 || self >= count) return copied;
     const distance = self < start ? self - start + count : self - start;
     if (distance >= copied) return copied;
@@ -298,6 +335,7 @@ export interface PeerInfoSenderOptions {
   readonly counters: Counters;
   /** Seconds between a peer's announces. */
   readonly intervalSeconds: number;
+  readonly localPeers?: LocalPeers;
   readonly limits?: SwarmTableLimits;
   readonly sourceLimits?: SourceLimits | undefined;
   /** Returns true if the SQLite tables are so far behind the log that new peers must wait. */
@@ -319,6 +357,8 @@ export const UNLISTED = 4;
 /** Number of peers for a client that does not request a number. */
 export const DEFAULT_NUM_WANT = 50;
 
+/** The intervals in replies differ from the setting by up to this share. */
+const SPREAD_SHARE_OF_INTERVAL = 1 / 10;
 /** An unchanged announce is logged only if the peer was last seen longer ago than this share of the interval. */
 const TOUCH_SHARE_OF_INTERVAL = 1 / 4;
 /** Peers expire after two intervals. After this many intervals of silence, reply only once the log has the announce. */

@@ -7,7 +7,7 @@ function completed(content: number, peer: number, ip: readonly number[], port = 
   const announce = new Announce();
   announce.family = ip.length === 4 ? 4 : 6;
   announce.infoHash.fill(content);
-  new DataView(announce.peerId.buffer).setUint32(0, peer);
+  new DataView(announce.peerId.buffer).setUint32(0, peer + 1);
   announce.address.set([...ip, 0, port]);
   return announce;
 }

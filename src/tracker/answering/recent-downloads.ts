@@ -14,6 +14,8 @@ export class RecentDownloads {
 
   /** Returns true if a `completed` announce counts. A repeated one from the same address does too: its first copy may be lost. */
   counts({ infoHash, peerId, address, family }: Announce): boolean {
+    // Clients that send no peer ID cannot be told apart.
+    if (peerId.every((byte) => byte === 0)) return true;
     const ipBytes = family === 4 ? 4 : 16;
     const ip = text(address.subarray(0, ipBytes));
     const download = text(infoHash) + text(peerId) + text(address.subarray(ipBytes, ipBytes + 2));

@@ -1,4 +1,5 @@
 import type { ReplicatedLog } from '../../cluster/replicated-log.ts';
+import type { LocalPeers } from '../answering/local-peers.ts';
 import type { HttpFrontEnd, HttpRequests, RespondHttp } from '../front-ends/http-front-end.ts';
 import { STATUS_REFUSED } from './forward-messages.ts';
 import type { RequestForwarder } from './request-forwarder.ts';
@@ -14,6 +15,7 @@ export class ForwardedHttp implements HttpRequests {
   readonly #log: ReplicatedLog;
   readonly #frontEnd: HttpFrontEnd;
   readonly #forwarder: RequestForwarder;
+  readonly #localPeers: LocalPeers;
   #held: Request[] = [];
   /** For each announce that has no reply yet, the later ones of the same peer and content. See `subjectOf`. */
   readonly #later = new Map<string, Request[]>();
@@ -21,13 +23,15 @@ export class ForwardedHttp implements HttpRequests {
   #isClosed = false;
   #turns: NodeJS.Timeout | undefined;
 
-  constructor(log: ReplicatedLog, frontEnd: HttpFrontEnd, forwarder: RequestForwarder) {
+  constructor(log: ReplicatedLog, frontEnd: HttpFrontEnd, forwarder: RequestForwarder, localPeers: LocalPeers) {
+    this.#localPeers = localPeers;
     this.#log = log;
     this.#frontEnd = frontEnd;
     this.#forwarder = forwarder;
   }
 
-  announce(query: string, ip: Uint8Array, respond: RespondHttp): void {
+  announce(query: string, sender: Uint8Array, respond: RespondHttp): void {
+    const ip = this.#localPeers.listedAs(sender);
     const request: Request = { path: '/announce', query, ip: ip.slice(), respond, until: performance.now() + HOLD_MS };
     const later = this.#later.size === 0 ? undefined : this.#later.get(subjectOf(request));
     if (later === undefined) {

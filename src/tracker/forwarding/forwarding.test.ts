@@ -4,7 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { waitFor } from '../../../test/harness/wait-for.ts';
 import { EVENT_STARTED, EVENT_STOPPED } from '../../bittorrent/bep15.ts';
 import { MAX_MESSAGES_QUEUED_BYTES } from '../../cluster/engine/message-flow.ts';
-import { BATCH_SLOTS, RECEIVE_STRIDE } from '../../net/udp/udp-socket.ts';
+import { BATCH_SLOTS } from '../../net/udp/udp-socket.ts';
 import { COUNTER } from '../counters.ts';
 import { bundleCount } from './datagram-bundle.ts';
 import { KIND_DATAGRAMS, KIND_OUTCOME, KIND_REPLIES, KIND_REQUEST } from './forward-messages.ts';
@@ -111,10 +111,10 @@ describe('datagrams that clients send to slaves', () => {
     assert.deepEqual(other.sockets[0].sent, answered([sent[1]]));
   });
 
-  test('are counted but not forwarded if they are too short or too long for a request', () => {
+  test('are counted but not forwarded if they are too short for a request', () => {
     const [master, slave] = threeInstances();
     elect(master, [master, slave]);
-    const bytes = [0, 1, 15, RECEIVE_STRIDE, RECEIVE_STRIDE + 1].map((length) => new Uint8Array(length));
+    const bytes = [0, 1, 15].map((length) => new Uint8Array(length));
     slave.sockets[0].arrive(...bytes.map((bytes) => ({ host: '10.0.0.1', port: 1, bytes })));
     assert.equal(slave.counters[COUNTER.udpMalformed], bytes.length);
     assert.equal(slave.counters[COUNTER.udpForwarded], 0);

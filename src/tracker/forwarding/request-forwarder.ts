@@ -266,7 +266,7 @@ interface Waiting {
 }
 
 function mayBeRequest(bytes: number): boolean {
-  return bytes >= SHORTEST_REQUEST && bytes < RECEIVE_STRIDE;
+  return bytes >= SHORTEST_REQUEST;
 }
 
 /** Marks the tag of a request to the multicast group. The reply has only the low byte of a tag. */

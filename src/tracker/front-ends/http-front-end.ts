@@ -45,7 +45,8 @@ export class HttpFrontEnd implements HttpRequests {
   readonly #announce = new Announce();
   /** For each group of the log, the announces whose replies wait for it. */
   readonly #waiting: Waiting[][] = Array.from({ length: GROUPS }, () => []);
-  readonly #peers = new Uint16Array(MAX_PEERS * 9);
+  /** The peers of the client's own IP version, and from OTHER_FAMILY on those of the other. */
+  readonly #peers = new Uint16Array(2 * OTHER_FAMILY);
   readonly #peerBytes = new Uint8Array(this.#peers.buffer);
   readonly #body = new Uint8Array(MAX_BODY_BYTES);
 
@@ -70,10 +71,6 @@ export class HttpFrontEnd implements HttpRequests {
     } catch (error) {
       if (!(error instanceof TrackerRequestError)) throw error;
       this.#fail(respond, error.message);
-      return;
-    }
-    if (request.port === 0 && request.event !== 'stopped') {
-      this.#fail(respond, 'port 0 cannot be reached: announce the port you listen on');
       return;
     }
     const at = performance.now();
@@ -161,19 +158,29 @@ export class HttpFrontEnd implements HttpRequests {
     const announce = this.#announce;
     const sender = this.#sender;
     const isIpv4 = announce.family === 4;
-    const peers = sender.copyPeers(announce, this.#peers, 0, MAX_PEERS);
-    const bytes = this.#peerBytes.subarray(0, peers * (isIpv4 ? 6 : 18));
+    // Some clients announce by one IP version although they have both (BEP 7). Others have only one, so their own comes first.
+    const wanted = sender.wantedBy(announce, MAX_PEERS);
+    const copyOthers = (limit: number) => sender.copyPeers(announce, this.#peers, OTHER_FAMILY, limit, isIpv4 ? 6 : 4);
+    const share = Math.floor(wanted * SHARE_OF_OTHER_FAMILY[announce.family]);
+    let others = copyOthers(share);
+    const own = sender.copyPeers(announce, this.#peers, 0, wanted - others);
+    if (others === share && own + others < wanted) others = copyOthers(wanted - own);
+    const ownBytes = this.#peerBytes.subarray(0, own * (isIpv4 ? 6 : 18));
+    const otherBytes =
+      others === 0
+        ? NO_PEERS
+        : this.#peerBytes.subarray(2 * OTHER_FAMILY, 2 * OTHER_FAMILY + others * (isIpv4 ? 18 : 6));
     const end = encodeAnnounceReply(
       this.#body,
       0,
       {
-        intervalSeconds: this.#intervalSeconds,
+        intervalSeconds: sender.intervalFor(announce),
         minIntervalSeconds: Math.max(1, Math.floor(this.#intervalSeconds * MIN_SHARE_OF_INTERVAL)),
         complete: sender.seeders,
         incomplete: sender.leechers,
         downloaded: sender.completed,
-        peers: isIpv4 ? bytes : NO_PEERS,
-        peers6: isIpv4 ? NO_PEERS : bytes,
+        peers: isIpv4 ? ownBytes : otherBytes,
+        peers6: isIpv4 ? otherBytes : ownBytes,
         externalIp: announce.address.subarray(0, isIpv4 ? 4 : 16),
         warning,
       },
@@ -240,7 +247,11 @@ const EVENTS: Readonly<Record<AnnounceEvent, number>> = {
 
 /** Maximum number of peers in a reply. */
 const MAX_PEERS = 200;
-/** Enough for MAX_PEERS in the non-compact form, and for a scrape of as many contents as fit into a query. */
+/** Words for that many peers of either IP version. */
+const OTHER_FAMILY = MAX_PEERS * 9;
+/** The part of a full reply that is for the other IP version. Nearly all clients with IPv6 have IPv4, but not the reverse. */
+const SHARE_OF_OTHER_FAMILY = { 4: 1 / 4, 6: 1 / 2 } as const;
+/** Enough for MAX_PEERS in the non-compact form, and for the longest scrape. */
 const MAX_BODY_BYTES = 32 << 10;
 /** Maximum number of requests that wait for one group of the log. */
 const MAX_WAITING = 4096;

@@ -1,6 +1,7 @@
 import {
   ANNOUNCE_EVENT,
   ANNOUNCE_INFO_HASH,
+  ANNOUNCE_IP,
   ANNOUNCE_LEFT,
   ANNOUNCE_NUM_WANT,
   ANNOUNCE_OPTIONS,
@@ -14,7 +15,6 @@ import {
   PEER_ID_BYTES,
   REQUEST_ANNOUNCE,
   REQUEST_CONNECT,
-  REQUEST_MALFORMED,
   REQUEST_SCRAPE,
   REQUEST_TRANSACTION_ID,
   SCRAPE_INFO_HASHES,
@@ -36,6 +36,7 @@ import {
 } from '../../net/udp/datagram-slots.ts';
 import { BATCH_SLOTS, RECEIVE_STRIDE, type UdpSocket } from '../../net/udp/udp-socket.ts';
 import { Announce } from '../answering/announce.ts';
+import type { LocalPeers } from '../answering/local-peers.ts';
 import { GROUPS, type LogGroups } from '../answering/log-group.ts';
 import { ANSWER, type PeerInfoSender, REFUSED, UNLISTED, WAIT } from '../answering/peer-info-sender.ts';
 import { COUNTER, type Counters, countLatency, LATENCY_ANSWER } from '../counters.ts';
@@ -60,7 +61,8 @@ export class UdpFrontEnd {
   readonly #sender: PeerInfoSender;
   readonly #groups: LogGroups;
   readonly #counters: Counters;
-  readonly #intervalSeconds: number;
+  readonly #localPeers: LocalPeers;
+  readonly #isForwarded: boolean;
   readonly #announce = new Announce();
   /** For each group of the log, the announces whose replies wait for it. */
   readonly #waiting: readonly BundleWriter[];
@@ -89,7 +91,8 @@ export class UdpFrontEnd {
     this.#sender = options.sender;
     this.#groups = options.groups;
     this.#counters = options.counters;
-    this.#intervalSeconds = options.intervalSeconds;
+    this.#localPeers = options.localPeers;
+    this.#isForwarded = options.isForwarded ?? false;
     this.#hold = options.hold;
     this.#isResponsible = options.isResponsible;
     this.#announce.family = options.socket.family;
@@ -114,6 +117,7 @@ export class UdpFrontEnd {
   #receive(count: number): void {
     if (this.#isResponsible?.() === false) return;
     const { received } = this.#socket;
+    if (!this.#isForwarded) this.#localPeers.stamp(received, count, this.#socket.family);
     // Only the master answers clients, and only while it holds its lease.
     if (!this.#gate.mayAnswer()) {
       this.#gate.close();
@@ -181,7 +185,8 @@ export class UdpFrontEnd {
     for (let slot = 0; slot < count; slot++) {
       const at = slot * received.stride;
       const length = received.lengths[slot];
-      const request = length < RECEIVE_STRIDE ? classifyRequest(received.view, at, length) : REQUEST_MALFORMED;
+      // A longer datagram was cut to its slot. The part that fits is answered.
+      const request = classifyRequest(received.view, at, length);
       this.#requests[slot] = request;
       if (request === REQUEST_ANNOUNCE) {
         this.#hashes[slot] = table.swarms.hashOf(received.words32, (at + ANNOUNCE_INFO_HASH) >> 2);
@@ -213,10 +218,6 @@ export class UdpFrontEnd {
     if (!this.#hasValidId(slot, at, now)) return;
     const announce = this.#announce;
     this.#readAnnounce(received, slot);
-    if (received.words16[(at + ANNOUNCE_PORT) >> 1] === 0 && announce.event !== EVENT_STOPPED) {
-      this.#refuse(slot, PORT_0);
-      return;
-    }
     if (announce.event === EVENT_COMPLETED) {
       const peerIdAt = at + ANNOUNCE_PEER_ID;
       announce.peerId.set(received.bytes.subarray(peerIdAt, peerIdAt + PEER_ID_BYTES));
@@ -254,6 +255,7 @@ export class UdpFrontEnd {
     const ipAt = (slot * ENDPOINT_BYTES + ENDPOINT_ADDRESS[announce.family]) >> 1;
     for (let word = 0; word < ipWords; word++) announce.addressWords[word] = requests.endpointWords16[ipAt + word];
     announce.addressWords[ipWords] = requests.words16[(at + ANNOUNCE_PORT) >> 1];
+    if (this.#localPeers.spansMachines) this.#localPeers.readStamp(announce, view.getUint32(at + ANNOUNCE_IP));
     const leftHigh = view.getUint32(at + ANNOUNCE_LEFT);
     announce.left = Math.min(leftHigh * 2 ** 32 + view.getUint32(at + ANNOUNCE_LEFT + 4), Number.MAX_SAFE_INTEGER);
     announce.numWant = view.getInt32(at + ANNOUNCE_NUM_WANT);
@@ -317,7 +319,7 @@ export class UdpFrontEnd {
       outgoing.view,
       at,
       requests.view.getInt32(slot * requests.stride + REQUEST_TRANSACTION_ID),
-      this.#intervalSeconds,
+      sender.intervalFor(this.#announce),
       sender.leechers,
       sender.seeders,
     );
@@ -397,7 +399,9 @@ export interface UdpFrontEndOptions {
   readonly sender: PeerInfoSender;
   readonly groups: LogGroups;
   readonly counters: Counters;
-  readonly intervalSeconds: number;
+  readonly localPeers: LocalPeers;
+  /** True if the socket's datagrams were received by another front end first. */
+  readonly isForwarded?: boolean;
   /**
    * Takes the first `count` datagrams, which this instance may not answer now.
    * @param hadLease true if it had the lease when it received them
@@ -415,5 +419,4 @@ const MOST_WAITING_BYTES = 2 << 20;
 const MAX_REPLY_BYTES = 1200;
 
 const QUESTION_MARK = 0x3f;
-const PORT_0 = new TextEncoder().encode('port 0 cannot be reached: announce the port you listen on');
 const NOT_ADMITTED = new TextEncoder().encode('this tracker does not serve that content');

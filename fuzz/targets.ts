@@ -37,6 +37,7 @@ import { udpRequests } from './targets/udp-requests.ts';
 import { urlData } from './targets/url-data.ts';
 import { utpForgeries } from './targets/utp-forgeries.ts';
 import { utpPackets } from './targets/utp-packets.ts';
+import { websocketMessages } from './targets/websocket-messages.ts';
 
 export const TARGETS: readonly Target[] = [
   addresses,
@@ -77,4 +78,5 @@ export const TARGETS: readonly Target[] = [
   urlData,
   utpForgeries,
   utpPackets,
+  websocketMessages,
 ];

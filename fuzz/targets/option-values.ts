@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { InvalidArgumentError } from 'commander';
+import { websocketOrigins } from '../../src/cli/instance/websocket-options.ts';
 import * as values from '../../src/cli/options/option-values.ts';
 import { trackerUrls } from '../../src/cli/peer/peer-options.ts';
 import { visibleText } from '../../src/runtime/visible-text.ts';
@@ -25,6 +26,7 @@ const PARSERS: readonly ((value: string) => unknown)[] = [
   (value) => values.machineNames(value, undefined),
   (value) => values.etcdUrls(value, undefined),
   (value) => values.brokerUrls(value, undefined),
+  (value) => websocketOrigins(value, undefined),
   (value) => trackerUrls(value, undefined),
   (value) => assert.equal(visibleText(values.instanceName(value)), value),
   (value) => {

@@ -14,6 +14,8 @@ export const LEVELS = {
   sharingDates: 2,
   /** Release 0.3.0: private trackers, with their operations and tables (users/README.md). */
   privateTracker: 3,
+  /** Release 0.3.0: messages about browsers, which go only to members that support this level (front-ends/websocket/README.md). */
+  browsers: 3,
 } as const;
 
 /** The highest level that this program supports. */

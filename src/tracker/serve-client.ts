@@ -8,6 +8,7 @@ import type { ThrownError } from '../runtime/thread-messages.ts';
 import { workerUrl } from '../runtime/worker-url.ts';
 import type { SourceLimits } from './answering/source-quota.ts';
 import { type ForwardedRequest, type Problem, STATUS_DONE } from './forwarding/forward-messages.ts';
+import type { Verdict } from './front-ends/websocket/admission.ts';
 import type { ServeCalls, ServeNotice, ServeOptions } from './serve-messages.ts';
 import type { AdmissionChange, HandedConnection, TrackerHttpReply, TrackerHttpRequest } from './tracker.ts';
 
@@ -78,6 +79,10 @@ export class ServeClient {
   /** @throws {ServeError} if the master refuses the change; `code` is the master's */
   changeAdmission(change: AdmissionChange): Promise<void> {
     return this.#askToDo({ type: 'change-admission', change });
+  }
+
+  judge(infoHashes: readonly string[]): Promise<Verdict> {
+    return this.#thread.call('judge', infoHashes);
   }
 
   follow(hosts: readonly string[]): Promise<OpenFailure[]> {

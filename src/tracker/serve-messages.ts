@@ -4,6 +4,7 @@ import type { LogSettings } from '../runtime/logger.ts';
 import type { SourceLimits } from './answering/source-quota.ts';
 import type { Counters } from './counters.ts';
 import type { ForwardedRequest, Outcome } from './forwarding/forward-messages.ts';
+import type { Verdict } from './front-ends/websocket/admission.ts';
 import type { HandedConnection, MulticastGroup } from './tracker.ts';
 
 /** Worker data of the serve thread. */
@@ -39,6 +40,8 @@ export interface ServeCalls {
   limit(limits: SourceLimits): void;
   /** Answers a request that did not come from a client socket. */
   ask(request: ForwardedRequest): Outcome;
+  /** Tells which of these contents browsers may announce. @param infoHashes with one character for each byte */
+  judge(infoHashes: readonly string[]): Verdict;
 }
 
 /** What the serve thread reports without being asked. */

@@ -21,6 +21,7 @@ import {
 } from './counters.ts';
 import { GroupGate } from './front-ends/group-gate.ts';
 import { serveHttp } from './front-ends/http-fast-path.ts';
+import { verdictOf } from './front-ends/websocket/admission.ts';
 import type { ServeCalls, ServeNotice, ServeOptions } from './serve-messages.ts';
 import { AppliedIndex } from './state/applied-index.ts';
 import { ClusterClock } from './state/cluster-clock.ts';
@@ -130,6 +131,7 @@ async function main(options: ServeOptions): Promise<void> {
       },
       limit: (limits) => void Object.assign(sourceLimits, limits),
       ask: (request) => requests.ask(request),
+      judge: (infoHashes) => verdictOf(state, infoHashes),
     },
     stop,
   );

@@ -35,6 +35,7 @@ import {
 } from './counters.ts';
 import { NEWEST_LEVEL } from './feature-levels.ts';
 import { listenForClients, type TcpListener } from './front-ends/tcp-listener.ts';
+import { WebSocketFrontEnd, type WebSocketSettings } from './front-ends/websocket/websocket-front-end.ts';
 import { findDelay, findObstacle, type Obstacle } from './health.ts';
 import { ListingClient } from './listing/listing-client.ts';
 import { ServeClient } from './serve-client.ts';
@@ -49,6 +50,7 @@ import type {
   MulticastGroup,
   Tracker,
   TrackerMetrics,
+  WebSocketRequest,
 } from './tracker.ts';
 
 export type { MulticastGroup };
@@ -102,6 +104,8 @@ export interface TrackerOptions {
   readonly publicAddresses?: readonly string[] | undefined;
   /** Addresses and networks (CIDR) of reverse proxies that may name the clients of HTTP requests; none by default. */
   readonly trustedProxies?: readonly string[] | undefined;
+  /** Which browsers may announce, and how many; by default those of every site. */
+  readonly webSockets?: WebSocketSettings | undefined;
   /** How the threads of the instance log. By default they do not. */
   readonly logging?: LogSettings | undefined;
 }
@@ -236,6 +240,7 @@ class TrackerInstance implements Tracker {
   readonly stopped: Promise<Error | undefined>;
   readonly #parts: Parts;
   readonly #listing: ListingClient;
+  readonly #webSockets: WebSocketFrontEnd;
   #backups: Backups | undefined;
   readonly #closed = Promise.withResolvers<undefined>();
   #closing: Promise<void> | undefined;
@@ -259,6 +264,8 @@ class TrackerInstance implements Tracker {
     };
     this.#listing = new ListingClient(parts.tables, { logging: parts.options.logging });
     const { log, client, database, serve } = parts;
+    const { options, counters } = parts;
+    this.#webSockets = new WebSocketFrontEnd({ ...options.webSockets, log: client, judge: serve, counters });
     this.stopped = Promise.race([this.#closed.promise, log.failed, client.failed, database.failed, serve.failed]);
   }
 
@@ -316,6 +323,8 @@ class TrackerInstance implements Tracker {
       swarms: counters[GAUGE_SWARMS],
       peers: counters[GAUGE_PEERS],
       seeders: counters[GAUGE_SEEDERS],
+      websockets: this.#webSockets.sockets,
+      websocketPeers: this.#webSockets.peers,
       answerLatency: readLatency(counters, LATENCY_ANSWER),
       commitLatency: readLatency(counters, LATENCY_COMMIT),
       httpLatency: readLatency(counters, LATENCY_HTTP),
@@ -402,6 +411,10 @@ class TrackerInstance implements Tracker {
     for (const server of servers) server.onConnection(listener);
   }
 
+  acceptWebSocket(request: WebSocketRequest): void {
+    void this.#webSockets.accept(request);
+  }
+
   /** Queries the tables. The answer includes every change acknowledged before the call. */
   #askTables<Question extends TablesQuestion>(
     question: Question,
@@ -433,6 +446,7 @@ class TrackerInstance implements Tracker {
   async #close(): Promise<void> {
     const { addresses, servers, serve, database, client, log } = this.#parts;
     addresses.close();
+    this.#webSockets.close();
     // Do this first, so that clients hardly notice. Continue even if no member can take over.
     if (client.status.role === 'master') await client.transferMastership().catch(() => {});
     for (const server of servers) server.close();

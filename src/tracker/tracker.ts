@@ -1,3 +1,4 @@
+import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 import type { ClusterEvent } from '../cluster/cluster-event.ts';
@@ -71,6 +72,8 @@ export interface Tracker {
   answerHttp(request: TrackerHttpRequest): Promise<TrackerHttpReply>;
   /** Passes on connections that the fast path for announces leaves to the general HTTP server. */
   onConnection(listener: (connection: HandedConnection) => void): void;
+  /** Serves a WebTorrent client, or refuses it. Takes ownership of its socket. */
+  acceptWebSocket(request: WebSocketRequest): void;
   /** Resolves when the instance has stopped: with undefined after `close`, or with the error after a failure. */
   readonly stopped: Promise<Error | undefined>;
   /** Stops the instance. Rejects with the code DISK_HANGS if some threads still wait for the disk; all others have stopped. */
@@ -200,12 +203,24 @@ export type HandedConnection = {
   readonly client?: string | undefined;
 } & ({ readonly fd: number } | { readonly socket: Socket });
 
+/** A request for a WebSocket, with its connection and the data already read after it. */
+export interface WebSocketRequest {
+  readonly request: IncomingMessage;
+  readonly socket: Socket;
+  readonly head: Buffer;
+  /** The client's address; undefined if a trusted proxy does not name it. */
+  readonly client: string | undefined;
+}
+
 /** Counters only grow; gauges are current values. */
 export interface TrackerMetrics {
   readonly counters: Readonly<Record<CounterName, number>>;
   readonly swarms: number;
   readonly peers: number;
   readonly seeders: number;
+  /** The WebSockets of this instance, and their peers. `peers` does not include them. */
+  readonly websockets: number;
+  readonly websocketPeers: number;
   /** Histogram of the time to answer UDP announces, in the buckets of runtime/latency.ts. A counter per bucket. */
   readonly answerLatency: Float64Array;
   /** The same for batches of changes, from the proposal until they are durable on a quorum and applied. */
@@ -251,6 +266,13 @@ export const COUNTERS = {
   batchesApplied: 'batches applied to the swarm table',
   udpForwarded: 'UDP datagrams from clients forwarded to the master',
   httpForwarded: 'HTTP requests from clients forwarded to the master',
+  websocketAnnounces: 'WebSocket announces answered',
+  websocketScrapes: 'WebSocket scrapes answered',
+  websocketFailures: 'WebSocket messages answered with a failure reason',
+  websocketOffers: 'WebRTC offers passed to browsers',
+  websocketAnswers: 'WebRTC answers passed to browsers',
+  websocketDropped: 'WebRTC offers and answers dropped: their receiver does not keep up',
+  websocketRefused: 'WebSockets refused because of their origin or a limit',
 } as const;
 
 export type CounterName = keyof typeof COUNTERS;

@@ -80,13 +80,14 @@ const DISABLED_FEATURES = [
 export class TestBrowser implements AsyncDisposable {
   readonly #browser: Browser;
 
-  static async start(): Promise<TestBrowser> {
+  /** @param without further features of Chromium to turn off */
+  static async start(without: readonly string[] = []): Promise<TestBrowser> {
     // Chromium's sandbox does not work for root. It is not necessary, because the tests open only our own pages.
     const args = process.getuid?.() === 0 ? ['--no-sandbox'] : [];
     const executablePath = findProgram('chromium')!;
     const options = {
       executablePath,
-      args: [...args, '--disable-dev-shm-usage', `--disable-features=${DISABLED_FEATURES}`],
+      args: [...args, '--disable-dev-shm-usage', `--disable-features=${[DISABLED_FEATURES, ...without].join()}`],
       timeout: DEADLINE_MS,
     };
     return new TestBrowser(await chromium.launch(options));

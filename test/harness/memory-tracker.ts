@@ -124,6 +124,10 @@ export class MemoryTracker implements Tracker {
     this.#listener(connection);
   }
 
+  acceptWebSocket({ socket }: Parameters<Tracker['acceptWebSocket']>[0]): void {
+    socket.destroy();
+  }
+
   async limitSources(): Promise<void> {}
 
   /** There is no database to copy, so this only has the form of a backup. */
@@ -222,6 +226,8 @@ export class MemoryTracker implements Tracker {
       swarms: this.#contents.size,
       peers: peers.length,
       seeders: peers.filter((peer) => peer.left === 0).length,
+      websockets: 0,
+      websocketPeers: 0,
       answerLatency: this.answerLatency.slice(),
       commitLatency: this.commitLatency.slice(),
       httpLatency: this.httpLatency.slice(),

@@ -45,6 +45,9 @@ export function limitRequests(addressOf: AddressOf): (request: FastifyRequest, r
   };
 }
 
+/** The event of a server when a connection has become a WebSocket. The limits of the server then no longer count it. */
+export const TAKEN_OVER = 'taken-over';
+
 /** Closes idle connections before they take the place of others. */
 export function limitIdleConnections(server: Server, limits = MAX_IDLE): void {
   const idle = new SilentConnections<Socket>(limits, (socket) => socket.destroy());
@@ -56,6 +59,7 @@ export function limitIdleConnections(server: Server, limits = MAX_IDLE): void {
     isIdle(socket);
     socket.once('close', () => idle.leave(socket));
   });
+  server.on(TAKEN_OVER, (socket: Socket) => idle.leave(socket));
   server.on('request', ({ socket }, response) => {
     idle.leave(socket);
     response.once('close', () => isIdle(socket));

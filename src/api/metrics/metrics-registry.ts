@@ -187,6 +187,8 @@ const GAUGES: readonly { name: string; help: string; value: (metrics: TrackerMet
   { name: 'swarms', help: 'contents that have peers', value: (m) => m.swarms },
   { name: 'peers', help: 'all peers, including seeders', value: (m) => m.peers },
   { name: 'seeders', help: 'peers with the complete content', value: (m) => m.seeders },
+  { name: 'websockets', help: 'open WebSockets at this instance', value: (m) => m.websockets },
+  { name: 'websocket_peers', help: 'peers of the WebSockets at this instance', value: (m) => m.websocketPeers },
   { name: 'cluster_time_seconds', help: 'time since the cluster was formed', value: (m) => m.clusterTimeMs / 1_000 },
   { name: 'commit_index', help: 'last log entry known to be committed', value: (m) => safeNumber(m.commitIndex) },
   { name: 'log_entries', help: 'log entries kept for members that were offline', value: (m) => m.logEntries },

@@ -24,6 +24,7 @@ import { identityRoute } from './identity-route.ts';
 import { InstanceEvents } from './instance-events.ts';
 import { isMemberOrigin, memberOrigins } from './member-origins.ts';
 import { settingsRoutes } from './settings-routes.ts';
+import { passWebSockets } from './websocket-upgrades.ts';
 
 export interface AppOptions extends AccessSettings {
   /** Receives starts, stops and faults, but no requests. */
@@ -111,6 +112,9 @@ export async function buildApp(tracker: Tracker, options: AppOptions): Promise<F
   app.removeContentTypeParser('text/plain');
   limitIdleConnections(app.server);
   const proxies = new TrustedProxies(options.trustedProxies ?? [], (message) => options.logger.warn(message));
+  if (!passWebSockets(app.server, tracker, proxies)) {
+    options.logger.warn(`browsers cannot announce with Node ${process.version}; use 24.9 or later`);
+  }
   const clientOf = clientBehind(proxies);
   const addressOf = addressBehind(clientOf);
   const clientHosts = () => tracker.clientHosts;

@@ -3,6 +3,7 @@ import type { Server } from 'node:http';
 import { Socket } from 'node:net';
 import type { HandedConnection } from '../../tracker/tracker.ts';
 import { actFor } from '../access/client-address.ts';
+import { TAKEN_OVER } from '../access/request-limits.ts';
 import { type TlsHandshakes, wantsTls } from '../tls/tls-handshakes.ts';
 
 /** Maximum number of open connections; further ones are closed immediately. */
@@ -36,12 +37,15 @@ export interface HandedConnectionsOptions {
 export function handedConnections(server: Server, options: HandedConnectionsOptions): HandedConnections {
   const maxConnections = options.maxConnections ?? MAX_CONNECTIONS;
   const sockets = new Set<Socket>();
+  /** For each socket that the server has, the one that carries it. They differ with TLS. */
+  const carriers = new WeakMap<Socket, Socket>();
   let closed: Promise<void> | undefined;
 
   // The server starts to check its header and request timeouts at the `listening` event, which otherwise never occurs here.
   server.emit('listening');
   // A client may close its sending side after the request. By default Node would then drop a reply that is not finished yet.
   Object.assign(server, { httpAllowHalfOpen: true });
+  server.on(TAKEN_OVER, (served: Socket) => sockets.delete(carriers.get(served)!));
 
   function accept(connection: HandedConnection): void {
     const socket = socketOf(connection);
@@ -52,6 +56,7 @@ export function handedConnections(server: Server, options: HandedConnectionsOpti
     if (connection.head.length > 0) socket.unshift(connection.head);
     const serve = (served: Socket) => {
       if (connection.client !== undefined) actFor(served, connection.client);
+      carriers.set(served, socket);
       server.emit('connection', served);
     };
     if (options.tls !== undefined && wantsTls(connection.head)) options.tls.start(socket, serve);

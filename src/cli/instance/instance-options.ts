@@ -37,6 +37,7 @@ import {
 } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';
 import { ETCD_LOGIN_VARIABLE } from './etcd-access.ts';
+import { websocketOrigins } from './websocket-options.ts';
 
 /** Help text of `--allow-host`. */
 export const ALLOW_HOST =
@@ -158,6 +159,16 @@ export function instanceCommand(name: string) {
       '--trusted-proxy <address>',
       'Address or network (CIDR) of your reverse proxy, which may then name the clients by X-Forwarded-For, Forwarded or the PROXY protocol; may be repeated',
       networks,
+    )
+    .option(
+      '--websocket-origin <origin>',
+      'Site whose pages may announce by WebSocket (WebTorrent), such as https://films.example; may be repeated. `none` turns WebSocket off (default: every site)',
+      websocketOrigins,
+    )
+    .option(
+      '--address-sockets <n>',
+      'Maximum number of WebSockets from one address or network at each instance; its limits on peers and messages grow with it (default: 256)',
+      positiveCount,
     )
     .option('--log-level <level>', `One of ${LOG_LEVELS.join(', ')}; the log goes to stderr`, logLevel, 'warn')
     .option('--json', 'Print one JSON object per line instead of text');

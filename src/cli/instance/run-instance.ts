@@ -25,6 +25,7 @@ import {
 import { publishInstance } from './publish-instance.ts';
 import { Reload } from './reload.ts';
 import { reportInstance } from './service-report.ts';
+import { webSocketSettingsOf } from './websocket-options.ts';
 
 /** A running instance, for the command that shows it. */
 export interface RunningInstance {
@@ -84,6 +85,7 @@ export async function runInstance(
     sourceLimits: sourceLimitsOf(options),
     publicAddresses: options.publicAddress,
     trustedProxies: options.trustedProxy,
+    webSockets: webSocketSettingsOf(options),
     logging: logger.settings,
   }).catch((error: unknown) => {
     throw startError(error as NodeJS.ErrnoException, { hosts, port: options.port, memberPort, dataDir });

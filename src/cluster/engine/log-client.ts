@@ -179,6 +179,15 @@ export class LogClient implements ReplicatedLog {
   }
 
   /**
+   * Calls the listener with the messages from other instances whose first byte is `kind`. No other client gets them, and the rest is not
+   * copied to this thread. Call it once, and not together with `onMessage`.
+   */
+  claimMessages(kind: number, listener: MessageListener): void {
+    this.#messageListeners.add(listener);
+    if (!this.#end && !this.#closing) this.#post({ type: 'claim', kind });
+  }
+
+  /**
    * Calls the listener with the last events of the cluster, oldest first, then with each new one. Returns a function that removes the
    * listener.
    */

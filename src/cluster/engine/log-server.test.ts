@@ -39,6 +39,19 @@ async function setting(t: TestContext, commitIndex: number) {
   return { engine, server, client: await LogClient.connect(port2) };
 }
 
+it('gives a claimed kind of messages to its client alone, and that client no others', async (t) => {
+  const { server, client } = await setting(t, 0);
+  const { port1, port2 } = new MessageChannel();
+  server.connect(port1);
+  t.after(() => port1.close());
+  const other = await LogClient.connect(port2);
+  const claimed = new Promise((resolve) => client.claimMessages(7, (_from, message) => resolve([...message])));
+  const rest = new Promise((resolve) => other.onMessage((_from, message) => resolve([...message])));
+  server.drain();
+  for (const kind of [7, 1]) server.message('b', Uint8Array.of(kind));
+  assert.deepEqual(await Promise.all([claimed, rest]), [[7], [1]]);
+});
+
 describe('a subscriber to the log of a new member', () => {
   it('waits for a snapshot that is being written to disk, and begins with it', async (t) => {
     for (const commitIndex of [0, 7]) {

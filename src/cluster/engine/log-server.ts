@@ -61,6 +61,7 @@ export class LogServer {
       snapshots: false,
       flows,
       listens: false,
+      claims: undefined,
       watches: false,
     };
     this.#connections.add(connection);
@@ -178,6 +179,11 @@ export class LogServer {
   /** Delivers a message from another instance. Takes ownership of the bytes. */
   message(from: MemberId, bytes: Uint8Array): void {
     if (this.#ended) return;
+    for (const connection of this.#connections) {
+      if (connection.claims === undefined || connection.claims !== bytes[0]) continue;
+      if (connection.flows.in.admits(bytes.length)) this.#postMessage(connection, from, ownBytes(bytes));
+      return;
+    }
     let last: Connection | undefined;
     for (const connection of this.#connections) {
       if (!connection.listens || !connection.flows.in.admits(bytes.length)) continue;
@@ -277,6 +283,9 @@ export class LogServer {
         return;
       case 'listen':
         connection.listens = message.on;
+        return;
+      case 'claim':
+        connection.claims = message.kind;
         return;
       case 'watch':
         connection.watches = true;
@@ -444,6 +453,8 @@ interface Connection {
   readonly flows: { readonly out: MessageFlow; readonly in: MessageFlow };
   /** True if the client wants messages from other instances. */
   listens: boolean;
+  /** The first byte of the messages that only this client gets. */
+  claims: number | undefined;
   /** True if the client wants events. */
   watches: boolean;
 }

@@ -23,6 +23,8 @@ export const KIND_REQUEST = 3;
 export const KIND_OUTCOME = 4;
 export const KIND_RELAY_DATAGRAMS = 5;
 export const KIND_RELAY_REQUEST = 6;
+/** Between the main threads of any two instances, see front-ends/websocket/instance-messages.ts. */
+export const KIND_BROWSERS = 7;
 
 /** A request that is not a datagram. */
 export type ForwardedRequest =

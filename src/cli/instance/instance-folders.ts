@@ -25,15 +25,21 @@ export function instanceFolders(data: string, count: number): string[] {
   }
   const last = used.at(-1) ?? 0;
   if (last > count) {
-    const enough = last + 1 - (last % 2);
     throw new CommandError(
       'FEWER_INSTANCES',
-      `${data} holds a cluster of more than ${count} ${count === 1 ? 'instance' : 'instances'}, which needs a majority of them to work: use --instances ${enough}, or another --data`,
+      `${data} holds a cluster of more than ${count} ${count === 1 ? 'instance' : 'instances'}, which needs a majority of them to work: use --instances ${instancesIn(data)}, or another --data`,
     );
   }
   return numbers
     .slice(0, count)
     .map((n) => (n === 1 && (alone || (count === 1 && last === 0)) ? data : join(data, String(n))));
+}
+
+/** Returns the fewest instances that `instanceFolders` accepts for this folder. */
+export function instancesIn(data: string): number {
+  const last =
+    Array.from({ length: MOST_FOLDERS }, (_, i) => i + 1).findLast((n) => isUsed(join(data, String(n)))) ?? 0;
+  return last + 1 - (last % 2);
 }
 
 /**

@@ -223,10 +223,15 @@ export function requiredKey(options: InstanceOptions, command: CommandUnknownOpt
   if (key === null && open !== undefined) {
     command.error(
       `error: ${open} is not a loopback address, and without a cluster key an instance serves only this machine. ` +
-        `Make a key with \`swarmkeeper keygen --out FILE\` and start every instance of the cluster with --key-file FILE, or use 127.0.0.1.`,
+        `Make a key with \`swarmkeeper keygen --out FILE\` and start every instance of the cluster with --key-file FILE, or use ${hasLan(command) ? '--lan, which makes one' : '127.0.0.1'}.`,
     );
   }
   return key;
+}
+
+/** A hint may name only options that the command has. */
+export function hasLan(command: CommandUnknownOpts): boolean {
+  return command.options.some(({ long }) => long === '--lan');
 }
 
 /** Returns the options given on the command line as arguments for another command. @param except attribute names to leave out */

@@ -7,7 +7,7 @@ import { fileProblem } from '../../runtime/file-problem.ts';
 import { readUserText } from '../../runtime/user-text.ts';
 import { CommandError } from '../command-error.ts';
 import { UNREACHABLE_HOST } from '../options/option-values.ts';
-import { hostsOf, type InstanceOptions, memberPortOf, type SingleInstanceOptions } from './instance-options.ts';
+import { hasLan, hostsOf, type InstanceOptions, memberPortOf, type SingleInstanceOptions } from './instance-options.ts';
 
 /**
  * Returns how this instance reaches the others.
@@ -37,9 +37,8 @@ export function checkAddresses(
   const { host = [], member = [], advertise, transport } = options;
   const wildcard = host.find(isWildcard);
   if (wildcard !== undefined && advertise === undefined) {
-    command.error(
-      `error: --host ${wildcard}: ${UNREACHABLE_HOST} Or add the address of this machine with --advertise.`,
-    );
+    const other = hasLan(command) ? 'Or let --lan choose one.' : 'Or add the address of this machine with --advertise.';
+    command.error(`error: --host ${wildcard}: ${UNREACHABLE_HOST} ${other}`);
   }
   if (transport !== 'lan') {
     if (member.length > 0) {

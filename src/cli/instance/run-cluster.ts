@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isLoopback } from '../../net/address.ts';
 import { readableLogLine } from '../../runtime/logger.ts';
 import type { MulticastGroup } from '../../tracker/tracker.ts';
 import { CommandError } from '../command-error.ts';
@@ -9,7 +10,8 @@ import { printError, printJson, printLine, watchedTerminal } from '../terminal/o
 import { type ChildEnd, formatCommand, howItEnded } from './child-command.ts';
 import { type ClusterView, ClusterWatch } from './cluster-watch.ts';
 import { InstanceProcess } from './instance-process.ts';
-import { announceUrls, pagesUrl, printReach } from './listening.ts';
+import { type Invitation, invitationLines, joiningCommand } from './lan-cluster.ts';
+import { announceUrls, pagesUrl } from './listening.ts';
 import { PeerProcess } from './peer-process.ts';
 
 export interface ClusterPlan {
@@ -17,6 +19,10 @@ export interface ClusterPlan {
   readonly group: MulticastGroup;
   readonly instances: readonly InstancePlan[];
   readonly peer: PeerPlan | undefined;
+  /** HOST:PORT of members on other machines, whose cluster the instances join. */
+  readonly joins: readonly string[];
+  /** Undefined without --lan. */
+  readonly invitation: Invitation | undefined;
   readonly json: boolean;
 }
 
@@ -38,6 +44,8 @@ export interface InstancePlan {
 }
 
 const WATCH_MS = 500;
+/** Instances that have not joined the cluster of another machine after this time need help. */
+const JOINING_MS = 10_000;
 
 /**
  * Runs each instance in a separate process until SIGINT or SIGTERM, and shows the state of the cluster. Instances that die are
@@ -143,14 +151,25 @@ class ClusterRun {
   }
 
   async #keepWatching(): Promise<void> {
+    let warnAtMs = this.#plan.joins.length > 0 ? performance.now() + JOINING_MS : Number.POSITIVE_INFINITY;
     while (!this.#stopping) {
       const view = await this.#watch.look();
       if (this.#stopping) return;
       this.#tellMaster(view);
-      this.#view?.show(viewLines(this.#seen, view, this.#deadInstances(view)));
+      if (performance.now() > warnAtMs) {
+        warnAtMs = Number.POSITIVE_INFINITY;
+        if (view?.awaited) this.#tellNotJoined();
+      }
+      // The advice about awaited instances is for those who start each of them, and names an option of `tracker`.
+      this.#view?.show(viewLines(this.#seen, view && { ...view, awaited: 0 }, this.#deadInstances(view)));
       this.#seen = view;
       await sleep(WATCH_MS, undefined, { ref: false });
     }
+  }
+
+  #tellNotJoined(): void {
+    const message = `no cluster answers at ${this.#plan.joins.join(', ')}; check that it runs, that its key and --cluster are the same, and that its firewall admits that TCP port`;
+    this.#tell({ event: 'not-joined', message }, `Still trying to join: ${message}`);
   }
 
   #deadInstances(view: ClusterView | undefined) {
@@ -217,13 +236,24 @@ class ClusterRun {
 
   /** Prints the tracker addresses to put into torrents and where the pages are. */
   #welcome(): void {
-    if (this.#plan.json) return;
-    const { cluster, group, instances } = this.#plan;
+    const { cluster, group, instances, joins, invitation, json } = this.#plan;
+    const listening = this.#instances.map((each) => each.listening!);
+    if (json && invitation) {
+      const command = joiningCommand(invitation, listening[0]) ?? null;
+      printJson({ event: 'lan', keyFile: invitation.keyFile ?? null, command });
+    }
+    if (json) return;
     const count = this.#instances.length;
-    printLine(
-      `Cluster ${cluster} is running with ${count === 1 ? '1 instance' : `${count} instances`} on this machine.`,
-    );
+    const counted = count === 1 ? '1 instance' : `${count} instances`;
+    if (joins.length === 0) printLine(`Cluster ${cluster} is running with ${counted} on this machine.`);
+    else printLine(`Joining cluster ${cluster} at ${joins.join(', ')} with ${counted} on this machine.`);
     printLine();
+    const peerPages = this.#peer?.listening?.url;
+    if (peerPages !== undefined) {
+      printLine('Start here, in your browser:');
+      printLine(`Share and download: ${peerPages}`);
+      printLine();
+    }
     printLine('Tracker addresses for your torrents:');
     for (const { listening } of this.#instances) {
       printLine(`  ${announceUrls(listening!.hosts[0], listening!.clientPort)}`);
@@ -232,11 +262,12 @@ class ClusterRun {
     printLine();
     const { hosts, clientPort } = this.#instances[0].listening!;
     printLine(`Cluster pages:      ${pagesUrl(hosts[0], clientPort)}`);
-    const peerPages = this.#peer?.listening?.url;
-    if (peerPages !== undefined) printLine(`Share and download: ${peerPages}`);
     printLine(`Data:               ${instances.map(({ dataDir }) => dataDir).join(', ')}`);
     printLine();
-    printReach(hosts);
+    if (hosts.every(isLoopback)) {
+      const how = process.env.npm_lifecycle_event === 'start' ? 'run `npm start -- --lan`' : 'add --lan';
+      printLine(`Only this machine can connect. To serve your network, ${how}.`);
+    } else if (invitation) for (const line of invitationLines(invitation, listening)) printLine(line);
     printLine(`Press Ctrl-C to stop.${count === 1 ? '' : ' Kill one of the instances to see another take over.'}`);
   }
 }

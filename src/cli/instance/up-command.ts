@@ -1,11 +1,13 @@
 import { isIPv4 } from 'node:net';
+import { join, resolve } from 'node:path';
 import { type CommandUnknownOpts, Option } from '@commander-js/extra-typings';
-import { isLoopback } from '../../net/address.ts';
-import { formatGroup, instanceCount, port } from '../options/option-values.ts';
+import { KEY_VARIABLE } from '../../cluster/transport/member-key.ts';
+import { authority, isLoopback } from '../../net/address.ts';
+import { formatGroup, instanceCount, memberAddresses, port } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';
 import { DEFAULT_API_PORT } from '../peer/peer-options.ts';
 import { checkEtcd } from './etcd-access.ts';
-import { instanceFolders } from './instance-folders.ts';
+import { instanceFolders, instancesIn } from './instance-folders.ts';
 import {
   dataFolderOf,
   givenArguments,
@@ -14,17 +16,36 @@ import {
   instanceNameOf,
   requiredKey,
 } from './instance-options.ts';
+import { freeMemberPort, type Invitation, lanHost, ownKeyFile } from './lan-cluster.ts';
 import { checkAddresses, checkBrokers } from './member-network.ts';
 import { type ClusterPlan, type PeerPlan, runCluster } from './run-cluster.ts';
 
 /** Options of `up` that `tracker` does not have, or that differ for each instance. */
-const NOT_PASSED_ON = ['name', 'port', 'data', 'instances', 'peer', 'peerPort', 'json', 'config'];
+const NOT_PASSED_ON = ['name', 'port', 'data', 'instances', 'lan', 'member', 'peer', 'peerPort', 'json', 'config'];
+/** Options that another machine needs too, to join the cluster. */
+const SAME_EVERYWHERE = ['cluster', 'group', 'memberGroup', 'interval', 'electionTimeout', 'replaceAfter'];
 const HIGHEST_PORT = 65_535;
 
 function declare() {
   return instanceCommand('up')
     .description('Run a whole cluster on this machine and watch it')
-    .option('--instances <n>', 'Number of instances: 1, 3, 5 or 7; each is a separate process', instanceCount, 3)
+    .option(
+      '--lan',
+      'Serve your network: choose an address, keep a key in the data folder, and print how to add another machine',
+    )
+    .addOption(
+      new Option(
+        '--member <host:port>',
+        'Join the cluster that `up --lan` runs on another machine; may be repeated; implies --lan',
+      )
+        .argParser(memberAddresses)
+        .implies({ lan: true }),
+    )
+    .option(
+      '--instances <n>',
+      'Number of instances: 1, 3, 5 or 7; each is a separate process (default: 3; with --lan 1, or as many as the data folder has)',
+      instanceCount,
+    )
     .option('--peer', 'Also run a peer, so that you can share and download files in the browser')
     .addOption(
       new Option('--peer-port <n>', "Port of the peer's pages on 127.0.0.1; 0 picks a free one; implies --peer")
@@ -36,39 +57,71 @@ function declare() {
       'after',
       '\nInstance n uses the client port PORT + n - 1 and the data folder DATA/n; a single instance uses DATA itself.\n' +
         'The peer uses the folders of `swarmkeeper peer`, or DATA/peer if you give --data.\n' +
-        'If this machine fails, the whole cluster fails. To survive that, run `swarmkeeper tracker` on three machines.\n' +
-        '\nExample:\n  swarmkeeper up --instances 3 --port 6969',
+        'If this machine fails, the whole cluster fails. To survive that, use --lan and add two more machines.\n' +
+        '\nExample:\n  swarmkeeper up --lan\n  swarmkeeper up --instances 3 --port 6969',
     );
 }
 
 type UpOptions = OptionsOf<typeof declare>;
 
 export function upCommand() {
-  return declare().action(async (options, command) => {
+  return declare().action(async (_, command) => {
+    if (command.opts().lan) prepareLan(command.opts(), command);
+    const options = command.opts();
     checkAddresses(options, command);
     const key = requiredKey(options, command);
     checkBrokers(options, key !== null, command);
     checkEtcd(options, command);
-    await runCluster(planOf(options, command));
+    await runCluster(await planOf(options, command));
   });
 }
 
-function planOf(options: UpOptions, command: CommandUnknownOpts): ClusterPlan {
-  const { cluster, group, instances: count, json = false } = options;
+/** Sets the options that --lan stands for, unless the user gave them. @throws {CommandError} NO_NETWORK, UNWRITABLE */
+function prepareLan(options: UpOptions, command: CommandUnknownOpts): void {
+  const hasKey = options.keyFile !== undefined || Boolean(process.env[KEY_VARIABLE]);
+  if (options.member && !hasKey) {
+    command.error(
+      'error: --member needs the key of that cluster; copy it from the other machine, and give --key-file FILE',
+    );
+  }
+  if (options.host === undefined) command.setOptionValueWithSource('host', [lanHost()], 'cli');
+  if (!hasKey) command.setOptionValueWithSource('keyFile', ownKeyFile(dataFolderOf(options)), 'cli');
+}
+
+async function planOf(options: UpOptions, command: CommandUnknownOpts): Promise<ClusterPlan> {
+  const { cluster, group, lan, member, json = false } = options;
+  // An earlier `up` may have left a cluster of its own in the default folder, and such an instance never joins another.
+  const data = member && options.data === undefined ? join(dataFolderOf(options), 'joined') : dataFolderOf(options);
+  const count = options.instances ?? (lan ? instancesIn(data) : 3);
   if (options.port > 0 && options.port + count - 1 > HIGHEST_PORT) {
     command.error(
       `error: ${count} instances starting at port ${options.port} need ports above ${HIGHEST_PORT}; choose a lower --port`,
     );
   }
   const common = givenArguments(command, NOT_PASSED_ON);
-  const instances = instanceFolders(dataFolderOf(options), count).map((dataDir, i) => {
+  const [host] = hostsOf(options);
+  const firstPort = lan && options.transport === 'lan' ? await freeMemberPort(host) : 0;
+  // Instances that cannot reach the cluster must not found another, not even with those of a second new machine.
+  const expected = member ? Math.min(2 * count + 1, 7) : count;
+  const others = (member ?? []).map((each) => authority(each.host, each.port));
+  const instances = instanceFolders(data, count).map((dataDir, i) => {
     const name = count === 1 ? instanceNameOf(options) : `${instanceNameOf(options).slice(0, LONGEST_STEM)}-${i + 1}`;
-    const own = ['--name', name, '--data', dataDir, '--expect', String(count)];
+    const own = ['--name', name, '--data', dataDir, '--expect', String(expected)];
     // Only one instance per machine can listen on the fixed member port.
-    const memberPort = options.host === undefined ? [] : ['--member-port', '0'];
-    return { name, dataDir, port: options.port === 0 ? 0 : options.port + i, args: [...common, ...own, ...memberPort] };
+    const memberPort = options.host === undefined ? [] : ['--member-port', String(i === 0 ? firstPort : 0)];
+    // Without an IPv4 address, the instances cannot find each other by multicast.
+    const known = i > 0 && firstPort > 0 ? [...others, authority(host, firstPort)] : others;
+    const args = [...common, ...own, ...memberPort, ...known.flatMap((each) => ['--member', each])];
+    return { name, dataDir, port: options.port === 0 ? 0 : options.port + i, args };
   });
-  return { cluster, group, instances, peer: options.peer && peerPlanOf(options), json };
+  const invitation = lan && invitationOf(options, command);
+  return { cluster, group, instances, peer: options.peer && peerPlanOf(options), joins: others, invitation, json };
+}
+
+function invitationOf({ keyFile, transport, engine }: UpOptions, command: CommandUnknownOpts): Invitation {
+  const others = command.options.map((each) => each.attributeName()).filter((name) => !SAME_EVERYWHERE.includes(name));
+  const isDirect = transport === 'lan' && engine === 'raft';
+  return { keyFile: keyFile && resolve(keyFile), args: isDirect ? givenArguments(command, others) : undefined };
 }
 
 /** Makes the peer search only on the instances' own interfaces: another cluster on the network may use the same group. */

@@ -1,0 +1,87 @@
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { formatMemberKey, generateMemberKey, KEY_VARIABLE } from '../../cluster/transport/member-key.ts';
+import { authority } from '../../net/address.ts';
+import { lanAddresses } from '../../net/lan-addresses.ts';
+import { systemReason } from '../../runtime/file-problem.ts';
+import { makeFolder } from '../../runtime/make-folder.ts';
+import { PRIVATE_FOLDER } from '../../runtime/private-files.ts';
+import { replaceFileSync } from '../../runtime/replace-file.ts';
+import { CommandError } from '../command-error.ts';
+import { FIXED_MEMBER_PORT } from '../options/option-values.ts';
+import { formatCommand } from './child-command.ts';
+import type { Listening } from './listening-line.ts';
+
+const KEY_FILE = 'cluster.key';
+
+/** What another machine needs to join the cluster of `up --lan`. */
+export interface Invitation {
+  /** Undefined if the key is in the environment. */
+  readonly keyFile: string | undefined;
+  /** Options that must be the same on every machine. Undefined with a broker or etcd, which need files of their own. */
+  readonly args: readonly string[] | undefined;
+}
+
+/** Returns the address on which other machines most probably reach this one. @throws {CommandError} NO_NETWORK */
+export function lanHost(): string {
+  const [host] = lanAddresses();
+  if (host !== undefined) return host;
+  throw new CommandError('NO_NETWORK', 'this machine has no address in a network; connect it, or leave out --lan');
+}
+
+/** Returns the path of the key in a data folder, and creates the key if there is none. @throws {CommandError} UNWRITABLE */
+export function ownKeyFile(data: string): string {
+  const file = join(data, KEY_FILE);
+  if (existsSync(file)) return file;
+  try {
+    makeFolder(data, PRIVATE_FOLDER);
+    replaceFileSync(file, formatMemberKey(generateMemberKey()), { hasOtherWriters: true });
+    return file;
+  } catch (cause) {
+    const message = `cannot write the key to ${file}: ${systemReason(cause as Error)}; choose another folder with --data`;
+    throw new CommandError('UNWRITABLE', message, { cause });
+  }
+}
+
+/** Returns the usual port for members, which a firewall may admit already; 0, for any free one, if it is taken. */
+export async function freeMemberPort(host: string): Promise<number> {
+  const probe = createServer();
+  try {
+    await once(probe.listen({ host, port: FIXED_MEMBER_PORT }), 'listening');
+    await once(probe.close(), 'close');
+    return FIXED_MEMBER_PORT;
+  } catch {
+    return 0;
+  }
+}
+
+/** Returns the command that makes another machine a member, once it has the key; undefined if there is no such command. */
+export function joiningCommand({ keyFile, args }: Invitation, { hosts, memberPort }: Listening): string[] | undefined {
+  const key = keyFile === undefined ? [] : ['--key-file', KEY_FILE];
+  return args && ['swarmkeeper', 'up', '--lan', '--member', authority(hosts[0], memberPort), ...key, ...args];
+}
+
+/** Tells people how other machines use this cluster, and how they join it. */
+export function invitationLines(invitation: Invitation, instances: readonly Listening[]): string[] {
+  const [first] = instances;
+  const { keyFile } = invitation;
+  const command = joiningCommand(invitation, first);
+  const ports = (key: 'clientPort' | 'memberPort') => instances.map((each) => each[key]).join(', ');
+  const key =
+    keyFile === undefined
+      ? `Set the same ${KEY_VARIABLE} there.`
+      : `Copy the secret key ${keyFile} there, as ${KEY_FILE}`;
+  return [
+    '`swarmkeeper share` and `get` find this tracker from every machine in your network.',
+    `From other networks, give them --tracker ${authority(first.hosts[0], first.clientPort)}`,
+    '',
+    'To add another machine to the cluster (three machines survive the loss of one):',
+    `  1. ${key}`,
+    `  2. ${command ? `Run there: ${formatCommand(command)}` : 'Run the same command there, with the same key.'}`,
+    '',
+    `A firewall must admit TCP and UDP port ${ports('clientPort')} for clients${command ? `, and ${ports('memberPort')} for other machines of the cluster` : ''}.`,
+    '',
+  ];
+}

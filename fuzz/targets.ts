@@ -15,6 +15,7 @@ import { forwardedMessages } from './targets/forwarded-messages.ts';
 import { httpQueries } from './targets/http-queries.ts';
 import { httpReplies } from './targets/http-replies.ts';
 import { infoHashLists } from './targets/info-hash-lists.ts';
+import { linkPaths } from './targets/link-paths.ts';
 import { localAnnounces } from './targets/local-announces.ts';
 import { logBatches } from './targets/log-batches.ts';
 import { logFiles } from './targets/log-files.ts';
@@ -56,6 +57,7 @@ export const TARGETS: readonly Target[] = [
   httpQueries,
   httpReplies,
   infoHashLists,
+  linkPaths,
   localAnnounces,
   logBatches,
   logFiles,

@@ -32,6 +32,7 @@ const PACKAGES = {
   'transmission-cli': 'transmission-cli',
   'transmission-create': 'transmission-cli',
   'transmission-daemon': 'transmission-daemon',
+  unzip: 'unzip',
   zsh: 'zsh',
 } as const;
 

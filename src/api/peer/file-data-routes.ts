@@ -1,28 +1,17 @@
 import { Readable } from 'node:stream';
-import { create as contentDisposition } from 'content-disposition';
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
-import mime from 'mime';
 import { z } from 'zod';
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
 import type { PeerService } from '../../peer/control/service/peer-service.ts';
 import { ApiError } from '../api-errors.ts';
 import { Sha1Schema } from '../schemas.ts';
 import { parseRange } from './byte-range.ts';
+import { fileHeaders } from './file-headers.ts';
 import { refuse } from './peer-errors.ts';
 import { readableContent } from './peer-routes.ts';
 
 /** A reader may pause for this long, or wait this long for a missing piece, before the connection is closed. */
 const SILENCE_MS = 10 * 60 * 1_000;
-
-/**
- * A file may be a page made by a stranger. This keeps it from running scripts, from loading anything, and from counting as a page
- * of this peer, which could use the API.
- */
-const UNTRUSTED = "sandbox; default-src 'none'; img-src data:; style-src 'unsafe-inline'; frame-ancestors 'none'";
-/** For types that cannot contain scripts of this origin. Browsers show them only without a sandbox. */
-const HARMLESS =
-  "default-src 'none'; img-src 'self'; media-src 'self'; object-src 'self'; style-src 'unsafe-inline'; frame-ancestors 'none'";
-const HARMLESS_TYPE = /^(audio\/|video\/|image\/(?!svg)|application\/pdf$)/;
 
 /** Sends the files of a content to the browser, also while they are being downloaded. */
 export function fileDataRoutes(peer: LocalPeer, service: PeerService): FastifyPluginAsyncZod {
@@ -49,17 +38,9 @@ export function fileDataRoutes(peer: LocalPeer, service: PeerService): FastifyPl
           reply.header('content-range', `bytes */${length}`);
           throw new ApiError(416, 'BAD_RANGE', `the file has only ${length} bytes`);
         }
-        const name = path.slice(path.lastIndexOf('/') + 1);
-        const found = mime.getType(name) ?? 'application/octet-stream';
-        // Browsers run no script that comes as plain text, so a downloaded one can never be used against the pages of this peer.
-        const type = /(java|ecma)script$/.test(found) ? 'text/plain' : found;
         reply.headers({
+          ...fileHeaders(path, save === undefined ? 'inline' : 'attachment'),
           'accept-ranges': 'bytes',
-          'content-type': type === 'text/plain' ? 'text/plain; charset=utf-8' : type,
-          'content-disposition': contentDisposition(name, { type: save === undefined ? 'inline' : 'attachment' }),
-          'content-security-policy': HARMLESS_TYPE.test(type) ? HARMLESS : UNTRUSTED,
-          'cross-origin-resource-policy': 'same-origin',
-          'referrer-policy': 'no-referrer',
           etag: tag,
         });
         const { start, end } = range ?? { start: 0, end: length };

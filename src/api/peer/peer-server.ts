@@ -19,6 +19,8 @@ import { contentRoutes } from './content-routes.ts';
 import { downloadFolderRoutes } from './download-folder-routes.ts';
 import { EventStreams } from './event-stream.ts';
 import { fileDataRoutes } from './file-data-routes.ts';
+import { linkRoutes } from './links/link-routes.ts';
+import { Links, type LinksOptions } from './links/links.ts';
 import { offerRoutes } from './offer-routes.ts';
 import { peerAccess } from './peer-access.ts';
 import { withStatus } from './peer-errors.ts';
@@ -39,6 +41,8 @@ export interface PeerApiOptions {
   readonly remote?: RemoteOptions | undefined;
   /** Host names that browsers may use in addition to those of this machine. */
   readonly allowHosts?: readonly string[] | undefined;
+  /** Where links are served and saved. */
+  readonly links?: LinksOptions | undefined;
   readonly logger: FastifyBaseLogger;
 }
 
@@ -65,11 +69,14 @@ export async function startPeerApi(peer: LocalPeer, service: PeerService, option
   const run = randomUUID();
   const streams = new EventStreams();
   const events = new PeerEvents({ peer, shares, history, offers: () => service.offers, status: () => service.status });
-  const stop = () => {
+  const links = new Links(peer, { onWarning: (message) => options.logger.warn(message), ...options.links });
+  const stop = async () => {
     events.close();
     streams.close();
+    await links.close();
   };
   try {
+    await links.restore();
     const app = await buildPeerApp(options, [
       peerRoutes(peer, service),
       contentRoutes(peer, streams),
@@ -77,6 +84,7 @@ export async function startPeerApi(peer: LocalPeer, service: PeerService, option
       downloadFolderRoutes(service.folders),
       fileDataRoutes(peer, service),
       shareRoutes(service),
+      linkRoutes(peer, service, links),
       offerRoutes(peer, service),
       statusRoutes(service, run, (response) => events.listen(streams.open(response))),
     ]);
@@ -97,13 +105,12 @@ export async function startPeerApi(peer: LocalPeer, service: PeerService, option
         return listener?.hosts ?? [];
       },
       async close() {
-        stop();
         listener?.close();
-        await app.close();
+        await Promise.all([stop(), app.close()]);
       },
     };
   } catch (error) {
-    stop();
+    await stop();
     throw error;
   }
 }

@@ -4,8 +4,8 @@ import { open, readFile, rename, rm } from 'node:fs/promises';
 import { join, parse, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pagesAddress } from '../../api/access/local-token.ts';
+import type { ConnectedPeer } from '../../api/peer/client/connected-peer.ts';
 import { findPeer, type RunningPeer } from '../../api/peer/client/find-peer.ts';
-import type { PeerControl } from '../../peer/control/peer-control.ts';
 import { lastingFolder, peerFolder } from '../../peer/control/peer-folder.ts';
 import { makeFolder } from '../../runtime/make-folder.ts';
 import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../runtime/private-files.ts';
@@ -36,7 +36,7 @@ interface BackgroundOptions extends WhichPeer {
 export async function withBackgroundPeer(
   options: BackgroundOptions,
   wanted: PeerSettings,
-  work: (peer: PeerControl, view: TransferView, port: number) => Promise<void>,
+  work: (peer: ConnectedPeer, view: TransferView, port: number) => Promise<void>,
 ): Promise<void> {
   const view = new TransferView(options.json === true);
   let running: RunningPeer | undefined;

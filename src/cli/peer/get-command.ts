@@ -1,4 +1,4 @@
-import { Option } from '@commander-js/extra-typings';
+import { type CommandUnknownOpts, Option } from '@commander-js/extra-typings';
 import { hasFailed } from '../../peer/control/completion.ts';
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
 import type { ContentStatus, PeerControl } from '../../peer/control/peer-control.ts';
@@ -13,6 +13,7 @@ import { stillPaused } from './chosen-contents.ts';
 import { nothingIsShared } from './nothing-is-shared.ts';
 import { peerAddresses, peerRunningCommand } from './peer-options.ts';
 import { peerSettings } from './peer-settings.ts';
+import { PIPE } from './standard-input.ts';
 import { checkTargetFolder, isSameFolder } from './target-folder.ts';
 import { averageRate } from './transfer-lines.ts';
 import type { TransferView } from './transfer-view.ts';
@@ -25,9 +26,9 @@ function declare() {
     .description('Download files and keep sharing them until Ctrl-C. Interrupted downloads resume')
     .argument(
       '<content...>',
-      'Name or beginning of a name as listed by `swarmkeeper contents`, sha1, magnet link, or path or URL of a torrent file',
+      'Name or beginning of a name as listed by `swarmkeeper contents`, sha1, magnet link, link of `share --link`, or path or URL of a torrent file',
     )
-    .option('-o, --output <folder>', 'Download folder', '.')
+    .option('-o, --output <folder>', 'Download folder; - writes a single file to the standard output, and exits', '.')
     .option('--peer <host:port>', 'Address of a peer that has the content; may be repeated', peerAddresses)
     .option(
       '--files <pattern...>',
@@ -41,15 +42,24 @@ function declare() {
         'seed',
       ),
     )
-    .addHelpText('after', '\nExample:\n  swarmkeeper get big.iso -o ./downloads --no-seed');
+    .addHelpText(
+      'after',
+      '\nExample:\n  swarmkeeper get big.iso -o ./downloads --no-seed\n  swarmkeeper get backup.tar -o - | tar x',
+    );
 }
 
 type GetOptions = OptionsOf<typeof declare>;
 
 export function getCommand() {
   return declare().action(async (contents, options, command) => {
-    checkTargetFolder(options.output);
     const wanted = [...new Set(contents)];
+    if (options.output === PIPE) {
+      checkPipe(wanted, options, command);
+      const { getToPipe } = await import('./get-to-pipe.ts');
+      await getToPipe(wanted[0], options, { peers: options.peer, files: options.files });
+      return;
+    }
+    checkTargetFolder(options.output);
     if (options.background) {
       const { withBackgroundPeer } = await import('./background-peer.ts');
       await withBackgroundPeer(options, peerSettings(command, null, 'given'), (peer, view) =>
@@ -62,6 +72,15 @@ export function getCommand() {
       getAll(peer, wanted, options, view, signalled),
     );
   });
+}
+
+/** @throws {CommanderError} for wrong usage of `-o -` */
+function checkPipe(wanted: readonly string[], { json, background }: GetOptions, command: CommandUnknownOpts): void {
+  if (wanted.length > 1) command.error('error: -o - writes a single file; name only one content');
+  if (json) command.error('error: -o - does not work with --json, because both use the standard output');
+  if (background) command.error('error: -o - does not work with --background; give -o a folder');
+  // A stranger's bytes could control the terminal.
+  if (process.stdout.isTTY) command.error('error: -o - does not write to a terminal; add `> FILE` or `| PROGRAM`');
 }
 
 async function getAll(

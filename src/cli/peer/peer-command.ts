@@ -30,7 +30,7 @@ import { openLog } from '../terminal/log.ts';
 import { printJson, printLine } from '../terminal/output.ts';
 import { defaultDownloadFolders } from './download-folders.ts';
 import { PeerNews } from './peer-news.ts';
-import { DEFAULT_API_PORT, peerOptionsOf, peerRunningCommand } from './peer-options.ts';
+import { DEFAULT_API_PORT, LINK_PORT, peerOptionsOf, peerRunningCommand } from './peer-options.ts';
 import { type PeerSettings, peerSettings } from './peer-settings.ts';
 import { renamedLines, warningOf } from './peer-warning.ts';
 import { remotePagesOf } from './remote-pages.ts';
@@ -69,6 +69,7 @@ function declare() {
       '--key-file <file>',
       `Key of the cluster (or set ${KEY_VARIABLE}): accept files that its holders send with \`share --to\`. Without one, you are asked`,
     )
+    .option('--link-port <n>', LINK_PORT, port)
     .option('--allow-host <name>', ALLOW_HOST, hostNames)
     .option('--log-level <level>', `One of ${LOG_LEVELS.join(', ')}; the log goes to stderr`, logLevel, 'warn')
     .addHelpText('after', '\nExample:\n  swarmkeeper peer --downloads /srv/downloads --share-folder /srv/films');
@@ -133,7 +134,8 @@ async function serve(peer: LocalPeer, options: DaemonOptions, serving: Serving):
   });
   const { downloads, uploads } = service.status;
   const token = newToken();
-  const api = await startPeerApi(peer, service, { port: apiPort, token, allowHosts, remote, logger }).catch(
+  const links = { host: options.host, port: options.linkPort, file: join(data, 'links.json') };
+  const api = await startPeerApi(peer, service, { port: apiPort, token, allowHosts, remote, links, logger }).catch(
     (cause: NodeJS.ErrnoException) => {
       if (cause.code !== 'EADDRINUSE') throw cause;
       const message = `port ${apiPort} is already in use by another program or peer; choose another with --api-port (0 picks a free one)`;

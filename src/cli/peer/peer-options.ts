@@ -1,5 +1,6 @@
 import { isIP } from 'node:net';
 import { InvalidArgumentError, Option } from '@commander-js/extra-typings';
+import { DEFAULT_LINK_PORT } from '../../peer/control/limits.ts';
 import { type OpenPeerOptions, TRANSPORT_MODES } from '../../peer/control/open-peer.ts';
 import { peerFolder } from '../../peer/control/peer-folder.ts';
 import { clusterChoice, trackerClientCommand } from '../instance/tracker-options.ts';
@@ -8,6 +9,8 @@ import type { OptionsOf } from '../options/options-of.ts';
 
 /** Port of the pages and the API of `peer`. */
 export const DEFAULT_API_PORT = 7070;
+/** Help text of `--link-port`. */
+export const LINK_PORT = `TCP port for links, which a firewall must admit; 0 picks a free one (default: ${DEFAULT_LINK_PORT}, or a free one if that is taken)`;
 const BYTES_OF_RATE = 1_024;
 
 /** Creates a command that runs a peer, with the options that all of them have. */

@@ -1,33 +1,44 @@
 import { basename, dirname, join, resolve } from 'node:path';
-import { Option } from '@commander-js/extra-typings';
+import { type CommandUnknownOpts, Option } from '@commander-js/extra-typings';
+import type { LinkView } from '../../api/peer/links/link-schemas.ts';
 import { parseMagnet } from '../../bittorrent/magnet.ts';
 import { KEY_VARIABLE, readMemberKey } from '../../cluster/transport/member-key.ts';
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
-import type { PeerControl, SharedContent } from '../../peer/control/peer-control.ts';
+import type { PeerControl, SharedContent, ShareOptions as TorrentOptions } from '../../peer/control/peer-control.ts';
 import { peerFolder } from '../../peer/control/peer-folder.ts';
+import { withWebSeed } from '../../peer/control/served-content.ts';
 import { systemReason } from '../../runtime/file-problem.ts';
 import { makeFolder } from '../../runtime/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../runtime/private-files.ts';
 import { replaceFileSync } from '../../runtime/replace-file.ts';
 import { CommandError } from '../command-error.ts';
 import { formatCommand } from '../instance/child-command.ts';
-import { machineNames } from '../options/option-values.ts';
+import { machineNames, port as portNumber } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';
+import { START_ENVIRONMENT } from '../start-environment.ts';
 import { stopSignal } from '../stop-signal.ts';
 import { printJson, shownPath } from '../terminal/output.ts';
 import { formatBytes } from '../terminal/table.ts';
 import { allOrReport } from './all-or-report.ts';
 import { nothingIsShared } from './nothing-is-shared.ts';
-import { peerRunningCommand, trackerUrls } from './peer-options.ts';
+import { LINK_PORT, peerRunningCommand, trackerUrls } from './peer-options.ts';
 import { peerSettings } from './peer-settings.ts';
+import { withPrivateFolder } from './private-folder.ts';
 import { SendToMachines } from './send-to-machines.ts';
+import { PIPE, pipeName, saveStandardInput } from './standard-input.ts';
 import type { TransferView } from './transfer-view.ts';
 import { withPeer } from './with-peer.ts';
 
 function declare() {
   return peerRunningCommand('share')
     .description('Share files and folders until Ctrl-C')
-    .argument('<path...>', 'Files and folders; a folder is shared as a whole')
+    .argument('<path...>', 'Files and folders; a folder is shared as a whole. - reads the standard input')
+    .option('--name <name>', 'File name for what - reads', pipeName)
+    .option(
+      '--link',
+      'Also serve it by HTTP at a secret address, for phones and machines without Swarmkeeper, and print a QR code',
+    )
+    .addOption(new Option('--link-port <n>', LINK_PORT).argParser(portNumber).implies({ link: true }))
     .option('--torrents <folder>', 'Folder for the torrent files (default: "torrents" in the --data folder)')
     .option(
       '--announce <url>',
@@ -57,7 +68,7 @@ function declare() {
     .addHelpText(
       'after',
       '\nOn other machines, `swarmkeeper get` downloads them by name, sha1, magnet link or torrent file.\n' +
-        '\nExample:\n  swarmkeeper share big.iso ./photos\n  swarmkeeper share big.iso --to all --wait',
+        '\nExample:\n  swarmkeeper share big.iso ./photos\n  swarmkeeper share ./photos --link\n  tar c photos | swarmkeeper share - --name photos.tar\n  swarmkeeper share big.iso --to all --wait',
     );
 }
 
@@ -77,27 +88,67 @@ export function shareCommand() {
       );
     }
     if (options.wait && !options.to) command.error('error: --wait needs --to: say which machines to wait for');
-    const key = options.to === undefined ? null : (readMemberKey(options.keyFile, process.env) ?? null);
-    const signalled = stopSignal();
-    const resolved = [...new Set(paths.map((path) => resolve(path)))];
-    const stop = new AbortController();
-    void signalled.then(() => stop.abort());
-    if (options.background) {
-      const { withBackgroundPeer } = await import('./background-peer.ts');
-      await withBackgroundPeer(options, peerSettings(command, key, 'given'), (peer, view, port) =>
-        handOver(resolved, { peer, view, port, options, signal: stop.signal }),
-      );
-      return;
-    }
-    // Torrents are created anew each time, so the peer keeps nothing about them.
-    await withPeer(options, { keeps: 'nothing', downloads: '.', key }, async (peer, view) => {
-      const machines = options.to && new SendToMachines(peer, options.to, view, options.json === true);
-      try {
-        await shareAll(resolved, { peer, view, port: peer.port, options, signal: stop.signal }, machines, signalled);
-      } finally {
-        machines?.close();
-      }
+    checkPipe(paths, options, command);
+    if (!paths.includes(PIPE)) return await run(paths, undefined, options, command);
+    await withPrivateFolder((folder) => run(paths, join(folder, options.name!), options, command));
+  });
+}
+
+/** @throws {CommanderError} for wrong usage of `-` and --name */
+function checkPipe(paths: readonly string[], options: ShareOptions, command: CommandUnknownOpts): void {
+  const isPiped = paths.includes(PIPE);
+  if (isPiped && options.name === undefined) command.error('error: - needs --name: say what to call the file');
+  // The variable may be meant for a tracker.
+  if (!isPiped && options.name !== undefined && options.name !== START_ENVIRONMENT.SWARMKEEPER_NAME) {
+    command.error('error: --name is only for -; files and folders are shared under their own names');
+  }
+  if (isPiped && options.background && options.announce) {
+    command.error('error: - with --background does not work with --announce; save the input, and share that file');
+  }
+}
+
+/** @param piped the temporary file that stands for `-` */
+async function run(
+  paths: readonly string[],
+  piped: string | undefined,
+  options: ShareOptions,
+  command: CommandUnknownOpts,
+): Promise<void> {
+  const key = options.to === undefined ? null : (readMemberKey(options.keyFile, process.env) ?? null);
+  const signalled = stopSignal();
+  const resolved = [...new Set(paths.map((path) => (path === PIPE ? piped! : resolve(path))))];
+  const stop = new AbortController();
+  void signalled.then(() => stop.abort());
+  const common = { options, piped, signal: stop.signal };
+  if (options.background) {
+    const { withBackgroundPeer } = await import('./background-peer.ts');
+    await withBackgroundPeer(options, peerSettings(command, key, 'given'), async (peer, view, port) => {
+      if (piped) await saveStandardInput(piped, stop.signal);
+      await handOver(resolved, {
+        ...common,
+        peer,
+        view,
+        port,
+        // The temporary file ends with this command, so the peer needs a copy.
+        share: (path, choices) => (path === piped ? peer.upload(path, choices) : peer.share(path, choices)),
+        link: options.link && ((sha1) => peer.link(sha1, options.linkPort)),
+      });
     });
+    return;
+  }
+  // Torrents are created anew each time, so the peer keeps nothing about them.
+  await withPeer(options, { keeps: 'nothing', downloads: '.', key }, async (peer, view) => {
+    if (piped) await saveStandardInput(piped, stop.signal);
+    const { Links } = options.link ? await import('../../api/peer/links/links.ts') : {};
+    const links = Links && new Links(peer, { host: options.host, port: options.linkPort });
+    const [share, link] = [peer.share.bind(peer), links?.create.bind(links)];
+    const machines = options.to && new SendToMachines(peer, options.to, view, options.json === true);
+    try {
+      await shareAll(resolved, { ...common, peer, view, port: peer.port, share, link }, machines, signalled);
+    } finally {
+      machines?.close();
+      await links?.close();
+    }
   });
 }
 
@@ -108,6 +159,11 @@ interface Sharing<Peer extends PeerControl = PeerControl> {
   readonly port: number;
   readonly view: TransferView;
   readonly options: ShareOptions;
+  /** The temporary file that stands for `-`, if any. */
+  readonly piped: string | undefined;
+  readonly share: (path: string, options: TorrentOptions) => Promise<SharedContent>;
+  /** Undefined without --link. */
+  readonly link: ((sha1: string) => Promise<LinkView>) | undefined;
   /** Cancels hashing. */
   readonly signal: AbortSignal;
 }
@@ -182,10 +238,10 @@ function getHint({ name }: SharedContent): string {
   return `Next: run \`${formatCommand(['swarmkeeper', 'get', name])}\` on another machine`;
 }
 
-async function hash(path: string, { peer, view, options, signal }: Sharing): Promise<SharedContent> {
+async function hash(path: string, { share, view, options, signal }: Sharing): Promise<SharedContent> {
   const row = view.hashing(basename(path));
   const choices = { trackers: options.announce, isPrivate: options.private };
-  const content = await peer.share(path, { ...choices, onProgress: row.progress, signal }).finally(row.end);
+  const content = await share(path, { ...choices, onProgress: row.progress, signal }).finally(row.end);
   const { skipped } = content;
   if (skipped.length > 0) {
     if (options.json) printJson({ event: 'skipped', path, names: skipped });
@@ -195,16 +251,26 @@ async function hash(path: string, { peer, view, options, signal }: Sharing): Pro
 }
 
 /** Writes the torrent file of a shared content, and tells the user how others get it. @throws {CommandError} UNWRITABLE */
-async function publish(path: string, content: SharedContent, { peer, port, view, options }: Sharing): Promise<void> {
+async function publish(path: string, content: SharedContent, sharing: Sharing): Promise<void> {
+  const { peer, port, view, options, piped } = sharing;
   const { sha1, name, size, magnet } = content;
   const { torrents, data } = options;
   const folder = torrents === undefined ? join(peerFolder(data), 'torrents') : resolve(torrents);
   const torrent = join(folder, `${sha1}.torrent`);
-  writeWhole(torrent, await peer.torrent(sha1), torrents === undefined);
+  const link = await sharing.link?.(sha1);
+  const lines = link && (await import('./link-lines.ts'));
+  const bytes = await peer.torrent(sha1);
+  writeWhole(torrent, link ? withWebSeed(bytes, link.url) : bytes, torrents === undefined);
   view.say(
-    [`${shownPath(path)}  ${formatBytes(size)}`, `  sha1     ${sha1}`, `  magnet   ${magnet}`, `  torrent  ${torrent}`],
-    { event: 'seeding', sha1, name, size, path, magnet, torrent, port },
+    [
+      `${path === piped ? name : shownPath(path)}  ${formatBytes(size)}`,
+      `  sha1     ${sha1}`,
+      `  magnet   ${magnet}`,
+      `  torrent  ${torrent}`,
+    ],
+    { event: 'seeding', sha1, name, size, path: path === piped ? PIPE : path, magnet, torrent, port },
   );
+  if (link) lines?.printLink(sha1, link, view);
 }
 
 const MAX_SKIPPED_SHOWN = 3;

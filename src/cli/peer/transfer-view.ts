@@ -32,6 +32,7 @@ export interface HashingRow {
  */
 export class TransferView {
   readonly #json: boolean;
+  readonly #to: NodeJS.WriteStream;
   readonly #terminal: ReturnType<typeof watchedTerminal>;
   readonly #live: LiveView | undefined;
   readonly #rows = new Set<() => Transfer>();
@@ -45,9 +46,11 @@ export class TransferView {
   readonly #timer: NodeJS.Timeout | undefined;
   #hasNoTracker = false;
 
-  constructor(json: boolean) {
+  /** @param to `stderr` if the standard output carries data. No progress is drawn then: it would erase what the reader prints */
+  constructor(json: boolean, to: 'stdout' | 'stderr' = 'stdout') {
     this.#json = json;
-    this.#terminal = json ? undefined : watchedTerminal();
+    this.#to = process[to];
+    this.#terminal = json || to === 'stderr' ? undefined : watchedTerminal();
     this.#live = this.#terminal && new LiveView(this.#terminal);
     if (this.#live) this.#timer = setInterval(() => this.#draw(), DRAW_MS);
     else if (json) this.#timer = setInterval(() => this.#report(), REPORT_MS);
@@ -167,14 +170,21 @@ export class TransferView {
   /** Prints permanent lines, or one JSON object for programs. */
   say(lines: readonly string[], json: object): void {
     if (this.#json) printJson(json);
-    else for (const line of lines) this.#live ? this.#live.print(line) : printLine(line);
+    else for (const line of lines) this.#live ? this.#live.print(line) : printLine(line, this.#to);
   }
 
   /** Prints what the user can do next; nothing for programs. */
   hint(line: string): void {
     if (this.#json) return;
     if (this.#live) this.#live.print(line);
-    else printLine(line);
+    else printLine(line, this.#to);
+  }
+
+  /** Lets `print` write a picture above the progress lines; nothing for programs. */
+  picture(print: () => void): void {
+    if (this.#json) return;
+    this.#live?.show([]);
+    print();
   }
 
   /** Prints a warning on stderr. @param more further lines */

@@ -11,8 +11,8 @@ export async function withPeer(
   options: PeerCommandOptions,
   purpose: PeerPurpose,
   work: (peer: LocalPeer, view: TransferView) => Promise<void>,
+  view = new TransferView(options.json === true),
 ): Promise<void> {
-  const view = new TransferView(options.json === true);
   try {
     const peer = await openPeer(peerOptionsOf(options, purpose));
     view.follow(peer);

@@ -7,6 +7,9 @@ export const SAMPLE_MS = 1_000;
 /** Maximum number of transfer samples: the last ten minutes. */
 export const MAX_SAMPLES = 600;
 
+/** TCP port of links, unless it is taken or the user chooses another. */
+export const DEFAULT_LINK_PORT = 7071;
+
 /** Byte in a piece map for a piece that the peer has. */
 export const PIECE_HERE = 255;
 /** Byte for a piece that is being downloaded. */

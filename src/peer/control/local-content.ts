@@ -11,6 +11,7 @@ import { bytesThere, type FilesPage, fileViews } from './file-views.ts';
 import type { ContentStatus } from './peer-control.ts';
 import { PeerError } from './peer-error.ts';
 import { mapPieces } from './piece-states.ts';
+import { type ServedContent, servedContent } from './served-content.ts';
 
 /** A file or folder whose name the disk cannot store. `from` is its path in the torrent, with slashes. */
 export interface RenamedPath {
@@ -73,6 +74,19 @@ export class LocalContent {
   get layout(): { readonly pieceLength: number; readonly pieceCount: number } | undefined {
     const info = this.#content.download?.info;
     return info && { pieceLength: info.pieceLength, pieceCount: info.pieceCount };
+  }
+
+  /** Its name in the torrent, and whether it is a folder. Undefined until the metadata is known. */
+  get naming(): { readonly name: string; readonly isFolder: boolean } | undefined {
+    const info = this.#content.download?.info;
+    return info && { name: info.name, isFolder: info.isFolder };
+  }
+
+  /** Its files for a web server. Undefined unless all of them are complete and being shared. */
+  get served(): ServedContent | undefined {
+    const { download, state, wanted } = this.#content;
+    const isWhole = state === 'seeding' && download !== undefined && download.have.count === download.info.pieceCount;
+    return isWhole && wanted.metainfo ? servedContent(download, wanted.metainfo) : undefined;
   }
 
   /** Empty until the metadata is known. */

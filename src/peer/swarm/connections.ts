@@ -81,6 +81,7 @@ export class Connections implements SessionOwner {
   readonly firstCopy: FirstCopy;
   readonly uploadSlots: UploadSlots;
   readonly uploader: Uploader;
+  readonly uploadLimiter: RateLimiter;
   readonly brake: ReceiveBrake;
   readonly #port: () => number | undefined;
   readonly #parts: ConnectedParts;
@@ -109,6 +110,7 @@ export class Connections implements SessionOwner {
       slots: options.uploadSlots,
       hasRoomForAll: () => this.firstCopy.isUnderWay,
     });
+    this.uploadLimiter = options.uploadLimiter;
     this.brake = new ReceiveBrake(options.downloadLimiter, now);
     this.uploader = new Uploader({
       content: parts.uploaded,

@@ -1,4 +1,5 @@
-import { existsSync } from 'node:fs';
+import { createReadStream, existsSync } from 'node:fs';
+import { stat } from 'node:fs/promises';
 import { basename, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { contentHandle, sharedContent } from '../../../peer/control/completion.ts';
@@ -20,6 +21,7 @@ import type {
 import { PeerError, unknownContent } from '../../../peer/control/peer-error.ts';
 import { isTorrentPath } from '../../../peer/control/torrent-path.ts';
 import { FilesSchema, type FilesView, MAX_FILES_PAGE } from '../file-schemas.ts';
+import { LinkSchema, type LinkView } from '../links/link-schemas.ts';
 import {
   AddedContentSchema,
   MachinesSchema,
@@ -36,6 +38,8 @@ const FIRST_LOOK_MS = 10;
 const LONGEST_LOOK_MS = 250;
 /** A snapshot has these fields too. */
 const ContentNewsSchema = PeerChangesSchema.pick({ contents: true, removedContents: true });
+
+type HashingOptions = Pick<ShareOptions, 'onProgress' | 'signal'>;
 
 /** `PeerControl` over the API of a peer in another process of this machine. */
 export class ConnectedPeer implements PeerControl {
@@ -55,6 +59,24 @@ export class ConnectedPeer implements PeerControl {
     const { id } = await this.#json('POST', '/shares', ShareSchema, {
       body: { path: resolve(path), trackers, isPrivate },
     });
+    return await this.#shared(id, path, { onProgress, signal });
+  }
+
+  /** Copies a file into the peer's upload folder, and shares the copy. */
+  async upload(path: string, { onProgress, signal }: HashingOptions = {}): Promise<SharedContent> {
+    const { size } = await stat(path);
+    const asking = { file: { size, bytes: createReadStream(path) }, signal, isSlow: true };
+    const { id } = await this.#json('POST', `/uploads?name=${encodeURIComponent(basename(path))}`, ShareSchema, asking);
+    return await this.#shared(id, path, { onProgress, signal });
+  }
+
+  /** Returns the link of a complete content, and creates it if there is none. @param port by default the peer's choice */
+  async link(sha1: string, port?: number): Promise<LinkView> {
+    return await this.#json('PUT', `${at(sha1)}/link`, LinkSchema, { body: { port } });
+  }
+
+  /** Waits until a share is hashed, or cancels it. */
+  async #shared(id: number, path: string, { onProgress, signal }: HashingOptions): Promise<SharedContent> {
     for (let waitMs = FIRST_LOOK_MS; !signal?.aborted; waitMs = Math.min(2 * waitMs, LONGEST_LOOK_MS)) {
       const share = await this.#json('GET', `/shares/${id}`, ShareDetailsSchema);
       const { sha1, magnet, error, size } = share;

@@ -1,4 +1,5 @@
 import { Agent, type IncomingMessage, request } from 'node:http';
+import { pipeline, type Readable } from 'node:stream';
 import type { z } from 'zod';
 import { closedError, PeerError } from '../../../peer/control/peer-error.ts';
 import { ErrorSchema } from '../../schemas.ts';
@@ -14,6 +15,8 @@ const MAX_REPLY_BYTES = 256 * 1024 * 1024;
 export interface Asking {
   /** Sent as JSON. */
   readonly body?: object;
+  /** Sent as it is, instead of JSON. */
+  readonly file?: { readonly bytes: Readable; readonly size: number };
   readonly signal?: AbortSignal | undefined;
   /** The peer may take any time to reply. */
   readonly isSlow?: boolean;
@@ -83,12 +86,18 @@ export class PeerConnection {
   }
 
   /** Resolves with a successful reply. It uses no `fetch`, which refuses some port numbers. */
-  async #open(method: string, path: string, { body, isSlow }: Asking, signal: AbortSignal): Promise<IncomingMessage> {
+  async #open(
+    method: string,
+    path: string,
+    { body, file, isSlow }: Asking,
+    signal: AbortSignal,
+  ): Promise<IncomingMessage> {
     signal.throwIfAborted();
     const json = body && Buffer.from(JSON.stringify(body));
     const headers = {
       ...(this.#token !== undefined && { authorization: `Bearer ${this.#token}` }),
       ...(json && { 'content-type': 'application/json', 'content-length': json.length }),
+      ...(file && { 'content-type': 'application/octet-stream', 'content-length': file.size }),
     };
     const target = { host: '127.0.0.1', port: this.#port, path: `/api/v1${path}` };
     const reply = await new Promise<IncomingMessage>((resolve, reject) => {
@@ -97,7 +106,9 @@ export class PeerConnection {
         const message = `the peer on port ${this.#port} has not answered for ${SILENCE_MS / 1_000} seconds; restart it`;
         asked.destroy(new PeerError('NO_ANSWER', message));
       });
-      asked.on('error', reject).end(json);
+      asked.on('error', reject);
+      if (file) pipeline(file.bytes, asked, (error) => error && reject(error));
+      else asked.end(json);
     });
     if (reply.statusCode! < 300) return reply;
     const { code, message } = parsed(ErrorSchema, (await whole(reply)).toString()).error;

@@ -7,6 +7,8 @@ import { statusError, WebError } from './web-error.ts';
 /** The server may be silent this long, and may take this long in all. */
 export const SILENCE_MS = 30_000;
 export const LONGEST_FETCH_MS = 10 * 60_000;
+/** A link of `share --link` then sends its torrent instead of its file or page. */
+const ACCEPT = 'application/x-bittorrent, */*;q=0.1';
 
 /**
  * Downloads a torrent file from a URL that the user typed.
@@ -20,7 +22,7 @@ export async function fetchTorrent(url: URL, cancel?: AbortSignal): Promise<Uint
   const silence = giveUp(SILENCE_MS, `it sent nothing for ${SILENCE_MS / 1_000} seconds`);
   const deadline = giveUp(LONGEST_FETCH_MS, `it takes more than ${LONGEST_FETCH_MS / 60_000} minutes`);
   try {
-    const { response } = await client.get({ url, namedBy: 'user' }, { signal });
+    const { response } = await client.get({ url, namedBy: 'user' }, { signal, accept: ACCEPT });
     if (response.statusCode !== 200) throw statusError(response.statusCode ?? 0);
     const chunks: Uint8Array[] = [];
     let bytes = 0;

@@ -23,6 +23,8 @@ export interface WebRequest {
   readonly signal: AbortSignal;
   /** The value of the `Range` header. */
   readonly range?: string;
+  /** The value of the `Accept` header. */
+  readonly accept?: string;
   /** Follows redirects from HTTPS to HTTP. Only for data that is verified by its hash. */
   readonly mayDowngrade?: boolean;
 }
@@ -125,11 +127,16 @@ function checkAddresses({ url, namedBy }: WebTarget, { addresses }: Origin): voi
 }
 
 function send(url: URL, origin: Origin, request: WebRequest): Promise<IncomingMessage> {
-  const { signal, range } = request;
+  const { signal, range, accept = '*/*' } = request;
   const { agent, addresses } = origin;
   const options: RequestOptions & Record<string, unknown> = {
     agent,
-    headers: { 'user-agent': 'Swarmkeeper', 'accept-encoding': 'identity', ...(range !== undefined && { range }) },
+    headers: {
+      'user-agent': 'Swarmkeeper',
+      accept,
+      'accept-encoding': 'identity',
+      ...(range !== undefined && { range }),
+    },
     lookup: (_name, { all }, found) =>
       all ? found(null, [...addresses]) : found(null, addresses[0].address, addresses[0].family),
     autoSelectFamilyAttemptTimeout: ATTEMPT_MS,

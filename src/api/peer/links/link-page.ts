@@ -1,0 +1,69 @@
+import { createHash } from 'node:crypto';
+import type { ServedContent, ServedFile } from '../../../peer/control/served-content.ts';
+import { formatBytes } from '../../../runtime/format-bytes.ts';
+import { visibleText } from '../../../runtime/visible-text.ts';
+import { formatLinkPath } from './link-path.ts';
+
+export const FILES_PER_PAGE = 500;
+
+const STYLE = `
+:root { color-scheme: light dark; font: 1rem/1.4 system-ui, sans-serif; }
+body { max-width: 44rem; margin: 0 auto; padding: 1rem; }
+h1 { font-size: 1.4rem; margin-bottom: 0; }
+h1, li a { overflow-wrap: anywhere; }
+ul { list-style: none; padding: 0; }
+li { display: flex; gap: 1rem; align-items: baseline; border-top: 1px solid #8884; }
+li a { flex: 1; padding: 0.7rem 0; }
+li span { white-space: nowrap; }
+.button { display: inline-block; padding: 0.7rem 1.2rem; border-radius: 0.5rem; background: #1d5fd1; color: #fff; text-decoration: none; }
+`;
+
+/** The page has no script, and its style is the only thing that it may use. */
+export const PAGE_HEADERS = {
+  'content-type': 'text/html; charset=utf-8',
+  'content-security-policy': `default-src 'none'; style-src 'sha256-${createHash('sha256').update(STYLE).digest('base64')}'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'`,
+} as const;
+
+/** Returns the page that lists the files of a content. @param after the number of files to skip */
+export function linkPage(
+  { name, isFolder, files }: Pick<ServedContent, 'name' | 'isFolder'> & { readonly files: readonly ListedFile[] },
+  token: string,
+  after: number,
+): string {
+  const href = (path: string, query = '') => `href="${formatLinkPath(token, path)}${query}"`;
+  const size = formatBytes(files.reduce((sum, file) => sum + file.size, 0));
+  const end = after + FILES_PER_PAGE;
+  const rows = files.slice(after, end).map(({ path, size }) => {
+    const shown = isFolder ? path.slice(path.indexOf('/') + 1) : path;
+    return `<li><a ${href(path)}><bdi>${text(shown)}</bdi></a> <span>${formatBytes(size)}</span></li>`;
+  });
+  const turns = [
+    ...(after > 0 ? [`<a ${href('', `?after=${Math.max(0, after - FILES_PER_PAGE)}`)}>Previous files</a>`] : []),
+    ...(end < files.length ? [`<a ${href('', `?after=${end}`)}>Next files</a>`] : []),
+  ];
+  const all = isFolder ? `${href(`${name}.zip`)}>Download all as ZIP` : `${href(name, '?save')}>Download`;
+  return `<!doctype html>
+<html lang="en">
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<title>${text(name)}</title>
+<style>${STYLE}</style>
+<main>
+<h1><bdi>${text(name)}</bdi></h1>
+<p>${files.length === 1 ? '1 file' : `${files.length} files`}, ${size}</p>
+<p><a class="button" ${all}</a></p>
+<ul>
+${rows.join('\n')}
+</ul>
+${turns.map((turn) => `<p>${turn}</p>`).join('\n')}
+<p>For BitTorrent clients: <a ${href(`${name}.torrent`)}>torrent file</a></p>
+</main>
+</html>
+`;
+}
+
+type ListedFile = Pick<ServedFile, 'path' | 'size'>;
+
+function text(untrusted: string): string {
+  return visibleText(untrusted).replaceAll(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);
+}

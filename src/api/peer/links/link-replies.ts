@@ -1,0 +1,99 @@
+import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
+import { pipeline } from 'node:stream/promises';
+import { authority, unmapped, withoutZone } from '../../../net/address.ts';
+import type { ServedContent, ServedFile } from '../../../peer/control/served-content.ts';
+import { parseRange } from '../byte-range.ts';
+import { fileHeaders } from '../file-headers.ts';
+import { linkPage, PAGE_HEADERS } from './link-page.ts';
+import type { LinkPath } from './link-path.ts';
+import { zipStream } from './zip-stream.ts';
+
+/** The files of all archives that are being sent. Each takes about 500 bytes of memory meanwhile. */
+export const MAX_ZIPPED_FILES = 400_000;
+const TORRENT_TYPE = 'application/x-bittorrent';
+const HOST = /^(?:[\w.-]{1,253}|\[[\da-f:.]{2,45}\])(?::\d{1,5})?$/i;
+
+/** A request for something below a valid link. */
+export interface Visit {
+  readonly request: IncomingMessage;
+  readonly response: ServerResponse;
+  readonly asked: LinkPath;
+  readonly content: ServedContent;
+  /** Aborted when the reply has ended, in whatever way. */
+  readonly signal: AbortSignal;
+}
+
+let zippedFiles = 0;
+
+/** Sends the page, a file, the archive or the torrent of a content. @throws if the reply breaks off */
+export async function reply(visit: Visit): Promise<void> {
+  const { request, response, asked, content } = visit;
+  const { name, isFolder, files } = content;
+  const { path = isFolder ? '' : files[0].path } = asked;
+  const isWhole = path === '' || path === name || path === `${name}/`;
+  // This is how `swarmkeeper get LINK` asks.
+  const wantsTorrent = isWhole && request.headers.accept?.startsWith(TORRENT_TYPE);
+  const file = content.find(path);
+  if (wantsTorrent || path === `${name}.torrent`) {
+    const torrent = content.torrent(`http://${hostOf(request)}/${asked.token}/`);
+    sendWhole(response, 200, fileHeaders(`${name}.torrent`, 'attachment'), torrent);
+  } else if (file) await sendFile(visit, file);
+  else if (isWhole) sendWhole(response, 200, PAGE_HEADERS, linkPage(content, asked.token, asked.after));
+  else if (path === `${name}.zip`) await sendZip(visit);
+  else sendText(response, 404, 'This link has no such file.');
+}
+
+export function sendText(response: ServerResponse, status: number, text: string, more: OutgoingHttpHeaders = {}): void {
+  sendWhole(response, status, { 'content-type': 'text/plain; charset=utf-8', ...more }, `${text}\n`);
+}
+
+function sendWhole(response: ServerResponse, status: number, headers: OutgoingHttpHeaders, body: string | Uint8Array) {
+  response.writeHead(status, { ...headers, 'content-length': Buffer.byteLength(body) }).end(body);
+}
+
+async function sendFile({ request, response, asked, content, signal }: Visit, file: ServedFile): Promise<void> {
+  const { size, place, path } = file;
+  const etag = `"${content.sha1}-${place}"`;
+  const { range: wanted, 'if-range': known = etag } = request.headers;
+  const range = known === etag ? parseRange(wanted, size) : undefined;
+  if (range === 'unsatisfiable') {
+    sendText(response, 416, `The file has only ${size} bytes.`, { 'content-range': `bytes */${size}` });
+    return;
+  }
+  const { start, end } = range ?? { start: 0, end: size };
+  response.writeHead(range ? 206 : 200, {
+    // Node rewrites a Content-Disposition that follows the length, so the length comes last.
+    ...fileHeaders(path, asked.saves ? 'attachment' : 'inline'),
+    ...(range && { 'content-range': `bytes ${start}-${end - 1}/${size}` }),
+    'accept-ranges': 'bytes',
+    etag,
+    'content-length': end - start,
+  });
+  // The first bytes may wait for the rate limit.
+  response.flushHeaders();
+  if (request.method === 'HEAD') response.end();
+  else await pipeline(file.read(start, end, signal), response);
+}
+
+async function sendZip({ request, response, content: { name, files }, signal }: Visit): Promise<void> {
+  if (zippedFiles + files.length > MAX_ZIPPED_FILES) {
+    sendText(response, 503, 'Too many archives are being downloaded. Try again in a minute.', { 'retry-after': '60' });
+    return;
+  }
+  zippedFiles += files.length;
+  try {
+    const isHead = request.method === 'HEAD';
+    const { size, bytes } = zipStream(files, isHead ? AbortSignal.abort() : signal);
+    const headers = fileHeaders(`${name}.zip`, 'attachment');
+    response.writeHead(200, { ...headers, 'accept-ranges': 'none', 'content-length': size });
+    if (isHead) response.end();
+    else await pipeline(bytes, response);
+  } finally {
+    zippedFiles -= files.length;
+  }
+}
+
+/** Returns where the client has reached this server. Behind a forwarded port, only the client knows that. */
+function hostOf({ headers: { host = '' }, socket }: IncomingMessage): string {
+  return HOST.test(host) ? host : authority(withoutZone(unmapped(socket.localAddress ?? '')), socket.localPort ?? 0);
+}

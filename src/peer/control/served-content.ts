@@ -1,0 +1,105 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { encodeMetainfo } from '../../bittorrent/metainfo-create.ts';
+import { readMetainfo } from '../store/local-metainfo.ts';
+import type { StoreError } from '../store/threads/storage-messages.ts';
+import { StreamEndedError, streamContent } from '../swarm/content-stream.ts';
+import type { Download } from '../swarm/download.ts';
+
+/** A complete content as a web server offers it. It has the names of the torrent, whatever the files are called on this disk. */
+export interface ServedContent {
+  readonly sha1: string;
+  readonly name: string;
+  readonly isFolder: boolean;
+  readonly files: readonly ServedFile[];
+  /** @param path with slashes, beginning with `name`, as a client asks a web seed for it (BEP 19) */
+  find(path: string): ServedFile | undefined;
+  /** Returns a torrent file that names this web seed, and no trackers: their URLs may contain the user's passkey. */
+  torrent(webSeed: string): Uint8Array;
+}
+
+export interface ServedFile {
+  /** Its index in the torrent. */
+  readonly place: number;
+  /** With slashes, beginning with the name of the content. Names that are unsafe to unpack are changed. */
+  readonly path: string;
+  readonly size: number;
+  readonly isExecutable: boolean;
+  /**
+   * Yields verified bytes in order. They count as uploads, also for the peer's rate limit.
+   * @param end exclusive
+   * @throws {StreamEndedError} once the content is no longer shared; {@link StoreError}; the reason of the signal
+   */
+  read(start: number, end: number, signal: AbortSignal): AsyncGenerator<Buffer, void>;
+}
+
+/** The user may raise the rate limit during a wait. */
+const LONGEST_WAIT_MS = 1_000;
+
+/** A folder may have 200,000 files, and a web seed gets a request for each. */
+const known = new WeakMap<Download, ServedContent>();
+
+export function servedContent(download: Download, metainfo: Uint8Array): ServedContent {
+  const content = known.get(download) ?? indexed(download, metainfo);
+  known.set(download, content);
+  return content;
+}
+
+/** Returns the same torrent with one more web seed. */
+export function withWebSeed(metainfo: Uint8Array, url: string): Uint8Array {
+  const { info, trackers, webSeeds, createdBy } = readMetainfo(metainfo);
+  return encodeMetainfo(info.infoBytes, { trackers, webSeeds: [...webSeeds, url], ...(createdBy && { createdBy }) });
+}
+
+function indexed(download: Download, metainfo: Uint8Array): ServedContent {
+  const { name, isFolder, infoBytes, files: all } = readMetainfo(metainfo).info;
+  const files: ServedFile[] = [];
+  const byPath = new Map<string, ServedFile>();
+  for (const [place, { kind, path, torrentPath, offset, length, executable }] of all.entries()) {
+    if (kind !== 'file') continue;
+    const file: ServedFile = {
+      place,
+      path: path.join('/'),
+      size: length,
+      isExecutable: executable,
+      read: (start, end, signal) => upload(download, offset + start, offset + end, signal),
+    };
+    files.push(file);
+    byPath.set(file.path, file);
+    if (torrentPath) byPath.set(torrentPath.join('/'), file);
+  }
+  return {
+    sha1: download.sha1,
+    name,
+    isFolder,
+    files,
+    find: (path) => byPath.get(path),
+    torrent: (webSeed) => encodeMetainfo(infoBytes, { webSeeds: [webSeed] }),
+  };
+}
+
+async function* upload(download: Download, start: number, end: number, signal: AbortSignal) {
+  const { uploadLimiter: limiter, upMeter } = download.connections;
+  const isShared = () => download.state === 'seeding' && !download.isClosed;
+  try {
+    for await (let rest of streamContent(download, start, end, signal)) {
+      while (rest.length > 0) {
+        // Waits only for the bytes that others took before. Otherwise the fastest reader would get the whole rate.
+        const dueMs = download.now() + limiter.waitMs(download.now());
+        while (isShared() && download.now() < dueMs && !limiter.mayTake(download.now())) {
+          await sleep(Math.min(dueMs - download.now(), LONGEST_WAIT_MS), undefined, { signal });
+        }
+        signal.throwIfAborted();
+        if (!isShared()) throw new StreamEndedError(`${download.savedAs} is no longer shared`);
+        const part = rest.subarray(0, Math.min(rest.length, Math.floor(limiter.burstBytes)));
+        limiter.take(download.now(), part.length);
+        upMeter.add(download.now(), part.length);
+        rest = rest.subarray(part.length);
+        yield part;
+      }
+    }
+  } catch (error) {
+    // As for any upload: the content is paused, and its user learns why.
+    if (isShared() && (error as Error).name === 'StoreError') download.filesFailed(error as StoreError);
+    throw error;
+  }
+}

@@ -38,6 +38,7 @@ const COMMANDS = [
   'status',
   'events',
   'contents',
+  'machines',
   'service',
   'password',
   'step-down',

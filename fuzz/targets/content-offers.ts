@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { decodeMessage, encodeMessage } from '../../src/peer/sending/offer-messages.ts';
+import { decodeMessage, encodeMessage, MAX_TEXT_BYTES } from '../../src/peer/sending/offer-messages.ts';
 import { anyList, anyNumber, anyText, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
-/** Offers of contents to other machines, and their reports. Without a key, anybody can send them. */
+/** Offers of contents to other machines, their reports, and what machines say about themselves. Without a key, anybody can send them. */
 export const contentOffers: Target = {
   name: 'content-offers',
   covers: ['peer/sending/offer-messages.ts'],
@@ -12,8 +12,15 @@ export const contentOffers: Target = {
     const infoHash = exactBytes(random, 20);
     const [run, challenge, machine] = [exactBytes(random, 8), exactBytes(random, 8), exactBytes(random, 8)];
     const name = anyText(random);
+    if (random.chance(0.1))
+      return encodeMessage(random.pick([{ kind: 'knock' }, { kind: 'call', run, port: 1 }] as const));
+    const texts = () => anyList(random, 5, () => anyText(random));
+    if (random.chance(0.3)) {
+      const about = { name, labels: texts(), addresses: texts(), version: anyText(random), hasKey: random.chance(0.5) };
+      return encodeMessage({ kind: 'hello', run, machine, instance: challenge, ...about });
+    }
     if (random.chance(0.5)) {
-      const to = anyList(random, 5, () => anyText(random));
+      const to = texts();
       const echo = random.pick([undefined, challenge]);
       return encodeMessage({
         kind: 'offer',
@@ -25,14 +32,29 @@ export const contentOffers: Target = {
         from: name,
         to,
         echo,
+        isInvitation: random.pick([undefined, true] as const),
       });
     }
     const state = random.pick(['asked', 'done', 'paused'] as const);
     const progress = { state, bytesDone: anyNumber(random), bytesPerSecond: 0, reason: random.pick([undefined, name]) };
-    return encodeMessage({ kind: 'report', infoHash, run, challenge, machine, name, calledAs: 'all', ...progress });
+    const newer = random.chance(0.5) && { instance: run, port: 1, alsoCalled: texts() };
+    return encodeMessage({
+      kind: 'report',
+      infoHash,
+      run,
+      challenge,
+      machine,
+      name,
+      calledAs: 'all',
+      ...progress,
+      ...newer,
+    });
   },
   check(input) {
     const message = decodeMessage(input);
+    for (const value of Object.values(message ?? {}).flat()) {
+      if (typeof value === 'string') assert.ok(Buffer.byteLength(value) <= MAX_TEXT_BYTES);
+    }
     // Long and invalid texts change when they are encoded, but only once.
     const written = message && decodeMessage(encodeMessage(message));
     if (written) assert.deepEqual(decodeMessage(encodeMessage(written)), written);

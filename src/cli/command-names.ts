@@ -5,6 +5,7 @@ export const COMMAND_NAMES = [
   'status',
   'events',
   'contents',
+  'machines',
   'share',
   'get',
   'list',

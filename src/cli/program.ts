@@ -14,6 +14,7 @@ export const COMMANDS = {
   status: async () => (await import('./admin/status-command.ts')).statusCommand(),
   events: async () => (await import('./admin/events-command.ts')).eventsCommand(),
   contents: async () => (await import('./peer/contents-command.ts')).contentsCommand(),
+  machines: async () => (await import('./peer/machines-command.ts')).machinesCommand(),
   share: async () => (await import('./peer/share-command.ts')).shareCommand(),
   get: async () => (await import('./peer/get-command.ts')).getCommand(),
   list: async () => (await import('./peer/list-command.ts')).listCommand(),

@@ -130,6 +130,11 @@ export class PeerInfoRequester {
     return announcer;
   }
 
+  /** Returns how many peers a swarm has, without joining it. @throws {TrackerError} NO_ANSWER, REFUSED, STOPPED */
+  async count(infoHash: Uint8Array, signal: AbortSignal): Promise<{ readonly leechers: number } | undefined> {
+    return (await this.#link.scrape([infoHash], signal))[0];
+  }
+
   /**
    * Lists all contents page by page, ordered by sha1. If the instance fails meanwhile, another one takes over.
    * @throws {TrackerError} NO_TRACKER, UNREACHABLE, NO_ANSWER, MALFORMED_REPLY, STOPPED

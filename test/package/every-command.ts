@@ -105,6 +105,7 @@ export async function runEveryCommand({ program, env = process.env, folder }: In
   const peer = start('peer', '--api-port', '0', '--downloads', path('in'), ...asPeer);
   await assertPage(String((await eventOf(peer, 'listening')).url));
   const tell = (...args: string[]) => run(...args, '--data', path('peers'));
+  await run('machines', ...asPeer);
   await tell('share', path('from/film'), '--background');
   assert.match(await tell('pause', 'film'), /paused/);
   assert.match(await tell('list'), /paused .*film$/m);

@@ -83,6 +83,12 @@ test('each command does its job', async (t) => {
       });
       await stage.assertSame('lesson', 'in/lesson');
     },
+    async machines() {
+      await waitFor('the peer in the list', async () => {
+        const { stdout } = await stage.run('machines').ended();
+        return stdout.includes('"accepts":true');
+      });
+    },
     async pause() {
       assert.match(await tell('pause', 'lesson'), /lesson {2}paused\n$/);
     },

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
 import type { PeerService } from '../../peer/control/service/peer-service.ts';
 import { ErrorSchema, Sha1ParamsSchema } from '../schemas.ts';
+import { NearbyMachinesSchema } from './machine-schemas.ts';
 import { isOwnProgram } from './peer-access.ts';
 import { refuse } from './peer-errors.ts';
 import { AcceptOfferSchema, MachinesSchema, PeerContentSchema, SendSchema } from './peer-schemas.ts';
@@ -10,6 +11,17 @@ import { AcceptOfferSchema, MachinesSchema, PeerContentSchema, SendSchema } from
 /** Routes for contents that other machines offer to this one, and for offering contents to them. */
 export function offerRoutes(peer: LocalPeer, service: PeerService): FastifyPluginAsyncZod {
   return async (app) => {
+    app.route({
+      method: 'GET',
+      url: '/api/v1/machines',
+      schema: {
+        operationId: 'listNearbyMachines',
+        summary: 'List the other machines where a peer runs; the first request after a pause takes a few seconds',
+        response: { 200: NearbyMachinesSchema },
+      },
+      handler: async () => ({ machines: await peer.machines() }),
+    });
+
     app.route({
       method: 'POST',
       url: '/api/v1/offers/:sha1/accept',

@@ -2,7 +2,7 @@
 // nothing but zod, other schemas and the peer's limits here, so that the pages can bundle this file.
 
 import { z } from 'zod';
-import { MAX_ENTRIES, MAX_SAMPLES, PIECE_ACTIVE, PIECE_HERE } from '../../peer/control/limits.ts';
+import { MAX_ENTRIES, MAX_SAMPLES, PIECE_ACTIVE, PIECE_HERE, TARGET_PATTERN } from '../../peer/control/limits.ts';
 import { ContentsSchema, Sha1Schema } from '../schemas.ts';
 
 export * from '../../peer/control/limits.ts';
@@ -334,11 +334,9 @@ export const AcceptOfferSchema = z.strictObject({ folder: newFolder }).nullish()
 /** Maximum number of names in a request. */
 const MAX_TARGETS = 1_000;
 export const SendSchema = z.strictObject({
-  to: z
-    .array(z.string().regex(/^[\w.-]{1,100}$/))
-    .min(1)
-    .max(MAX_TARGETS)
-    .meta({ description: 'Names of machines, labels that they were given with `peer --label`, or `all`' }),
+  to: z.array(z.string().regex(TARGET_PATTERN)).min(1).max(MAX_TARGETS).meta({
+    description: 'Names or IP addresses of machines, labels that they were given with `peer --label`, or `all`',
+  }),
 });
 
 export const MachinesSchema = z
@@ -355,6 +353,10 @@ export const MachinesSchema = z
         bytesDone: bytes,
         bytesPerSecond: bytes,
         reason: z.string().nullable().meta({ description: 'Why it does not continue' }),
+        code: z
+          .string()
+          .optional()
+          .meta({ description: 'For both users to compare, if it is sent privately without a key' }),
       }),
     ),
   })

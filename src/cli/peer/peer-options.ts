@@ -62,7 +62,7 @@ export function peerOptionsOf(options: PeerCommandOptions, purpose: PeerPurpose)
   };
 }
 
-function hostAddress(value: string): string {
+export function hostAddress(value: string): string {
   if (isIP(value) === 0) throw new InvalidArgumentError('Give an address of this machine, such as 127.0.0.1.');
   return value;
 }

@@ -13,18 +13,19 @@ import { PRIVATE_FOLDER } from '../../runtime/private-files.ts';
 import { replaceFileSync } from '../../runtime/replace-file.ts';
 import { CommandError } from '../command-error.ts';
 import { formatCommand } from '../instance/child-command.ts';
-import { machineNames, port as portNumber } from '../options/option-values.ts';
+import { port as portNumber } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';
 import { START_ENVIRONMENT } from '../start-environment.ts';
 import { stopSignal } from '../stop-signal.ts';
 import { printJson, shownPath } from '../terminal/output.ts';
 import { formatBytes } from '../terminal/table.ts';
 import { allOrReport } from './all-or-report.ts';
+import { machineTargets } from './machine-targets.ts';
 import { nothingIsShared } from './nothing-is-shared.ts';
 import { LINK_PORT, peerRunningCommand, trackerUrls } from './peer-options.ts';
 import { peerSettings } from './peer-settings.ts';
 import { withPrivateFolder } from './private-folder.ts';
-import { SendToMachines } from './send-to-machines.ts';
+import { interrupted, SendToMachines } from './send-to-machines.ts';
 import { PIPE, pipeName, saveStandardInput } from './standard-input.ts';
 import type { TransferView } from './transfer-view.ts';
 import { withPeer } from './with-peer.ts';
@@ -48,8 +49,8 @@ function declare() {
     .option('--private', 'Make the torrent private: peers find each other only through the trackers of --announce')
     .option(
       '--to <machine>',
-      'Start the download on other machines that run `swarmkeeper peer`: `all`, a name, or a --label; may be repeated',
-      machineNames,
+      'Start the download on other machines that run `swarmkeeper peer`: `all`, a name, an address or a --label; may be repeated. Everybody else can get the files too; `send` keeps them private',
+      machineTargets,
     )
     .option(
       '--wait',
@@ -57,7 +58,7 @@ function declare() {
     )
     .option(
       '--key-file <file>',
-      `Key of the cluster (or set ${KEY_VARIABLE}): machines with the same key accept what --to sends without asking`,
+      `Key for sending (or set ${KEY_VARIABLE}), which need not be the tracker's: machines with the same key accept what --to sends without asking`,
     )
     .addOption(
       new Option(
@@ -142,7 +143,8 @@ async function run(
     const { Links } = options.link ? await import('../../api/peer/links/links.ts') : {};
     const links = Links && new Links(peer, { host: options.host, port: options.linkPort });
     const [share, link] = [peer.share.bind(peer), links?.create.bind(links)];
-    const machines = options.to && new SendToMachines(peer, options.to, view, options.json === true);
+    const machines =
+      options.to && new SendToMachines(peer, options.to, view, options.json === true, options.wait === true);
     try {
       await shareAll(resolved, { ...common, peer, view, port: peer.port, share, link }, machines, signalled);
     } finally {
@@ -193,14 +195,15 @@ async function shareAll(
   await allOrReport(jobs, (error) => report(error, sharing)).catch((error: Error) => {
     failure = error;
   });
+  if (signal.aborted && options.wait) throw interrupted();
   if (signal.aborted) return;
   // Keep sharing what succeeded; the exit code reports the failures.
   const [first] = shared.values();
   if (first) {
     // Machines named by --to need no command.
     if (!options.private && !machines) view.hint(getHint(first));
-    const isEverywhere = options.wait && failure === undefined ? [machines!.everywhere()] : [];
-    await Promise.race([signalled, nothingIsShared(peer), ...isEverywhere]);
+    if (machines) view.hint(PUBLIC_HINT);
+    await Promise.race([options.wait ? machines!.everywhere(signalled) : signalled, nothingIsShared(peer)]);
   }
   if (failure) throw failure;
 }
@@ -225,7 +228,7 @@ async function handOver(paths: readonly string[], sharing: Sharing): Promise<voi
     if (!signal.aborted) throw error;
     throw new CommandError('INTERRUPTED', 'not everything is shared; `swarmkeeper list` shows what is');
   });
-  if (first && !options.private && !options.to) view.hint(getHint(first));
+  if (first && !options.private) view.hint(options.to ? PUBLIC_HINT : getHint(first));
 }
 
 function report(error: Error & { code?: string }, { view, options, signal }: Sharing): void {
@@ -233,6 +236,9 @@ function report(error: Error & { code?: string }, { view, options, signal }: Sha
   view.warn(error.message);
   if (options.json) printJson({ event: 'error', code: error.code ?? 'INTERNAL', message: error.message });
 }
+
+const PUBLIC_HINT =
+  'Everybody in the network can list and get this. To give it only to some machines, use `swarmkeeper send`.';
 
 function getHint({ name }: SharedContent): string {
   return `Next: run \`${formatCommand(['swarmkeeper', 'get', name])}\` on another machine`;

@@ -5,10 +5,10 @@ import type { Delivery, MachineStatus, WaitOptions } from './peer-control.ts';
 import { PeerError } from './peer-error.ts';
 
 const LOOK_MS = 200;
-/** How long to wait for machines that do not answer. */
-const PATIENCE_MS = 30_000;
+/** How long to wait for a machine from the moment that it counts as silent. */
+export const PATIENCE_MS = 30_000;
 /** Nobody knows how many machines have a label. No new one may have answered for this long before the wait ends. */
-const LATECOMERS_MS = 3_000;
+export const LATECOMERS_MS = 3_000;
 
 /** Some machines do not have what was offered to them. */
 export class NotEverywhereError<Machine extends MachineStatus = MachineStatus> extends PeerError {
@@ -41,24 +41,42 @@ export async function everywhere<Machine extends MachineStatus>(
   machines: () => Promise<Machine[]>,
   { signal, onProgress }: WaitOptions<Machine[]> = {},
 ): Promise<Machine[]> {
-  const startedAtMs = performance.now();
-  let known = 0;
-  let latestAtMs = startedAtMs;
+  const wait = new DeliveryWait(performance.now());
   for (;;) {
     signal?.throwIfAborted();
     const all = await machines();
     onProgress?.(all);
-    const now = performance.now();
-    if (all.length !== known) latestAtMs = now;
-    known = all.length;
-    const failed = all.filter(({ state }) => state === 'declined' || state === 'paused');
-    const silent = all.filter(({ state }) => state === 'silent');
-    const isBusy = all.some(({ state }) => state === 'asked' || state === 'downloading');
-    const mayAnswer = now - startedAtMs < PATIENCE_MS && (silent.length > 0 || known === 0);
-    if (!isBusy && !mayAnswer && now - latestAtMs >= LATECOMERS_MS) {
-      if (failed.length + silent.length === 0 && known > 0) return all;
-      throw new NotEverywhereError([...failed, ...silent], known);
+    if (wait.isOver(all, performance.now())) {
+      const missing = all.filter(({ state }) => state !== 'done');
+      if (missing.length === 0 && all.length > 0) return all;
+      throw new NotEverywhereError(missing, all.length);
     }
     await sleep(LOOK_MS);
+  }
+}
+
+/** Decides when nothing more can be expected of the machines. */
+export class DeliveryWait {
+  readonly #startedAtMs: number;
+  /** Since when each silent machine has been so, by id. */
+  #silentAtMs = new Map<string, number>();
+  #answering = 0;
+  #latestAtMs: number;
+
+  constructor(nowMs: number) {
+    this.#startedAtMs = nowMs;
+    this.#latestAtMs = nowMs;
+  }
+
+  /** Must be called with every look at the machines. */
+  isOver(all: readonly MachineStatus[], nowMs: number): boolean {
+    const answering = all.filter(({ host }) => host !== null).length;
+    if (answering !== this.#answering) this.#latestAtMs = nowMs;
+    this.#answering = answering;
+    const silent = all.filter(({ state }) => state === 'silent');
+    this.#silentAtMs = new Map(silent.map(({ id }) => [id, this.#silentAtMs.get(id) ?? nowMs]));
+    if (all.some(({ state }) => state === 'asked' || state === 'downloading')) return false;
+    const waitingSince = all.length === 0 ? [this.#startedAtMs] : [...this.#silentAtMs.values()];
+    return waitingSince.every((atMs) => nowMs - atMs >= PATIENCE_MS) && nowMs - this.#latestAtMs >= LATECOMERS_MS;
   }
 }

@@ -16,3 +16,6 @@ export const PIECE_HERE = 255;
 export const PIECE_ACTIVE = 254;
 /** Largest byte for a missing piece, which is the number of connected peers that have it. */
 export const MAX_AVAILABILITY = 253;
+
+/** A target of sending: `all`, a name or label of machines, or an IP address, which may have a zone. */
+export const TARGET_PATTERN = /^[\w.:%-]{1,100}$/;

@@ -18,6 +18,7 @@ import type {
   Delivery,
   FileStatus,
   GetOptions,
+  NearbyMachine,
   PeerControl,
   PeerEvent,
   RemoveOptions,
@@ -41,6 +42,8 @@ export interface LocalPeerOptions {
   readonly key: MemberKey | null;
   /** The folder of this peer's state. */
   readonly dataFolder: string;
+  /** See `SentOffersOptions`. */
+  readonly userFolder?: string | undefined;
   /** The default download folder. */
   readonly downloads: string;
   /** Called last, when the peer has closed. */
@@ -94,7 +97,7 @@ export class LocalPeer implements PeerControl {
   constructor(peer: Peer, options: LocalPeerOptions) {
     this.#peer = peer;
     this.#options = options;
-    this.sentOffers = new SentOffers({ place: options.place, key: options.key, port: peer.port });
+    this.sentOffers = new SentOffers(peer, options);
     for (const content of peer.contents) this.#watch(content);
   }
 
@@ -179,6 +182,10 @@ export class LocalPeer implements PeerControl {
 
   async torrent(sha1: string): Promise<Uint8Array> {
     return this.content(sha1).torrent();
+  }
+
+  machines(): Promise<NearbyMachine[]> {
+    return this.sentOffers.machines();
   }
 
   async offer(sha1: string, to: readonly string[]): Promise<Delivery> {

@@ -93,7 +93,14 @@ async function assemble(options: OpenPeerOptions, { path: dataFolder, release }:
     ...(downloadRate === undefined ? {} : { downloadRate }),
   });
   const place = { group: cluster.group, interfaces: cluster.interfaces };
-  return new LocalPeer(peer, { place, key, dataFolder, downloads: resolve(options.downloads), release });
+  return new LocalPeer(peer, {
+    place,
+    key,
+    dataFolder,
+    userFolder: data,
+    downloads: resolve(options.downloads),
+    release,
+  });
 }
 
 async function stateFolder({ data, keeps, downloads }: OpenPeerOptions): Promise<StateFolder> {

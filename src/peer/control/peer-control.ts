@@ -32,9 +32,12 @@ export interface PeerControl extends AsyncDisposable {
   choose(sha1: string, paths: readonly string[], isWanted: boolean): Promise<void>;
   /** Returns the torrent file of a content. */
   torrent(sha1: string): Promise<Uint8Array>;
+  /** Lists the other machines that run `swarmkeeper peer`. The first call after a pause takes a few seconds. */
+  machines(): Promise<NearbyMachine[]>;
   /**
    * Asks other machines that run `swarmkeeper peer` to download a complete content, for as long as this peer has it and runs.
-   * @param to names of machines, their labels, or `all`
+   * Each call makes them check again that they have it.
+   * @param to names of machines, their labels or IP addresses, or `all`
    */
   offer(sha1: string, to: readonly string[]): Promise<Delivery>;
   remove(sha1: string, options?: RemoveOptions): Promise<void>;
@@ -224,4 +227,22 @@ export interface MachineStatus {
   readonly bytesPerSecond: number;
   /** Why it does not continue. */
   readonly reason: string | null;
+  /** For both users to compare, if the content is sent privately and there is no key. */
+  readonly code?: string | undefined;
+}
+
+/** Another machine that runs `swarmkeeper peer`. Anybody in the network can claim to be one. */
+export interface NearbyMachine {
+  /** Distinguishes machines of the same name. */
+  readonly id: string;
+  readonly name: string;
+  /** Its IP address, which also names it as a target. */
+  readonly host: string;
+  readonly labels: string[];
+  /** Of its program. */
+  readonly version: string;
+  /** Its key for sending, compared with this peer's. */
+  readonly key: 'none' | 'same' | 'other';
+  /** Whether it reads this peer's offers: both have the same key, or none. */
+  readonly accepts: boolean;
 }

@@ -1,27 +1,44 @@
+import { join } from 'node:path';
+import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
+import type { Peer } from '../peer.ts';
 import type { PeerContent } from '../peer-content.ts';
 import type { ContentOffers, ContentOffersOptions } from '../sending/content-offers.ts';
+import type { PrivateCarrier } from '../sending/private-way.ts';
 import type { Recipients } from '../sending/recipients.ts';
-import type { MachineStatus } from './peer-control.ts';
-import { PeerError } from './peer-error.ts';
+import type { MachineStatus, NearbyMachine } from './peer-control.ts';
+import { closedError, PeerError } from './peer-error.ts';
+
+const SEEN_FILE = 'machines.json';
+
+export interface SentOffersOptions extends Pick<ContentOffersOptions, 'place' | 'key'> {
+  /** The folder for the data of all peers of the user, where the machines that were seen are remembered. */
+  readonly userFolder?: string | undefined;
+}
 
 /** The contents that this peer offers to other machines. The sockets open with the first offer, which most peers never make. */
 export class SentOffers {
-  readonly #options: ContentOffersOptions;
+  readonly #peer: Peer;
+  readonly #options: SentOffersOptions;
   #offers: Promise<ContentOffers> | undefined;
   /** By sha1. */
   readonly #sent = new Map<string, { readonly to: readonly string[]; readonly recipients: Recipients }>();
+  #isClosed = false;
 
-  constructor(options: ContentOffersOptions) {
+  constructor(peer: Peer, options: SentOffersOptions) {
+    this.#peer = peer;
     this.#options = options;
   }
 
-  /** @throws {PeerError} NOT_COMPLETE, PRIVATE; {@link TrackerError} BAD_INTERFACE */
-  async offer(content: PeerContent, to: readonly string[]): Promise<void> {
+  /**
+   * Offers a content. If it is offered already, that is a new offer: the machines check it again, and ask again.
+   * @param carrier for a private content
+   * @throws {PeerError} NOT_COMPLETE, PRIVATE, CLOSED
+   */
+  async offer(content: PeerContent, to: readonly string[], carrier?: PrivateCarrier): Promise<void> {
     const { infoHash, sha1, name = sha1, size = 0, download, isPrivate } = content;
     if (!download?.have.isFull) throw new PeerError('NOT_COMPLETE', 'only a complete content can be sent');
-    if (isPrivate) throw new PeerError('PRIVATE', 'peers of a private torrent meet only at its trackers');
-    this.#offers ??= this.#open();
-    this.#sent.set(sha1, { to, recipients: (await this.#offers).offer({ infoHash, name, size }, to) });
+    if (isPrivate && !carrier) throw new PeerError('PRIVATE', 'peers of a private torrent meet only at its trackers');
+    this.#sent.set(sha1, { to, recipients: (await this.#opened()).offer({ infoHash, name, size }, to, carrier) });
   }
 
   /** Returns whom a content is offered to, and how far the machines are; nobody if it is not offered. */
@@ -35,22 +52,66 @@ export class SentOffers {
     return { to: [...to], machines };
   }
 
+  /** See `PeerControl.machines`. */
+  async machines(): Promise<NearbyMachine[]> {
+    return await (await this.#opened()).machines().catch((error) => {
+      throw this.#isClosed ? closedError() : error;
+    });
+  }
+
   /** Ends an offer. Machines that have begun to download continue. */
   async withdraw(sha1: string): Promise<void> {
     if (this.#sent.delete(sha1)) (await this.#offers)?.withdraw(sha1);
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
     // If opening failed, the call that caused it has reported that.
     await this.#offers?.then((offers) => offers.close()).catch(() => {});
   }
 
+  async #opened(): Promise<ContentOffers> {
+    if (!this.#isClosed) this.#offers ??= this.#open();
+    const offers = await this.#offers;
+    if (offers === undefined || this.#isClosed) throw closedError();
+    return offers;
+  }
+
   async #open(): Promise<ContentOffers> {
-    const { ContentOffers } = await import('../sending/content-offers.ts');
-    return await ContentOffers.open(this.#options).catch((error) => {
+    const [{ ContentOffers }, { meetingsOf }] = await Promise.all([
+      import('../sending/content-offers.ts'),
+      import('../sending/meetings-of.ts'),
+    ]);
+    const { place, key, userFolder } = this.#options;
+    const peer = this.#peer;
+    return await ContentOffers.open({
+      place,
+      key,
+      port: peer.port,
+      meetings: meetingsOf(peer),
+      seenFile: userFolder && join(userFolder, SEEN_FILE),
+      tracker: () => peer.requester.tracker?.host,
+      onStalled: (sha1, machine) => this.#connect(sha1, machine),
+    }).catch((error) => {
       // The machine may have a network at the next attempt.
       this.#offers = undefined;
       throw error;
     });
   }
+
+  /** Connects to a machine that cannot connect to this one. */
+  #connect(sha1: string, machine: PeerEndpoint): void {
+    const content = this.#peer.content(sha1);
+    if (content?.download?.connections.isConnectedTo(machine) === false) content.addPeers([machine]);
+  }
+}
+
+/**
+ * Forgets the machines that a target includes, so that they are no longer missed.
+ * @returns their names
+ * @throws the system's error
+ */
+export async function forgetMachines(userFolder: string, target: string): Promise<string[]> {
+  const { SeenMachines } = await import('../sending/seen-machines.ts');
+  return new SeenMachines(join(userFolder, SEEN_FILE), '').forget(target);
 }

@@ -1,17 +1,24 @@
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
-import type { MemberKey } from '../../cluster/transport/member-key.ts';
-import { ClusterLanes } from '../sources/cluster/cluster-lanes.ts';
-import { type OfferPlace, OfferSeal, offerGroup } from './offer-datagrams.ts';
-import { MAX_TARGETS_BYTES, type Offer, TOKEN_BYTES } from './offer-messages.ts';
+import { deriveKey } from '../../cluster/transport/member-key.ts';
+import { type ListedMachine, MachineRoll } from './machine-roll.ts';
+import { type FoundMachine, MachineSearch, type MachineSearchOptions } from './machine-search.ts';
+import { ENTRY_BYTES, MAX_TARGETS_BYTES, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
+import type { PrivateCarrier } from './private-way.ts';
 import { Recipients } from './recipients.ts';
+import { SeenMachines } from './seen-machines.ts';
+import { isAddress, sentAs } from './targets.ts';
 
 /** How often an offer is repeated. Each repetition asks the machines for a report, and reaches those that were just started. */
 const REPEAT_MS = 1_000;
-/** How often to look for new network interfaces. */
-const REFRESH_MS = 10_000;
+/** How long a new search for machines takes in one network, and how long it continues after the last request for the list. */
+const LIST_MS = 1_500;
+const LISTING_MS = 30_000;
+/** A machine that receives nothing for this long may be unable to connect, so the sender tries it from its side. */
+const STALLED_MS = 2_000;
 
 export interface OfferedContent {
   /** 20 bytes. */
@@ -21,18 +28,24 @@ export interface OfferedContent {
   readonly size: number;
 }
 
-export interface ContentOffersOptions {
-  readonly place: OfferPlace;
-  /** With a key, only machines that have it receive the offers, and they start without asking their users. */
-  readonly key: MemberKey | null;
-  /** TCP port of the peer that has the contents. */
-  readonly port: number;
+export interface ContentOffersOptions extends MachineSearchOptions {
+  /** The file of the machines that were seen before. Without it, none is missed. */
+  readonly seenFile?: string | undefined;
+  /** Returns the host of the tracker, if one answers. */
+  readonly tracker?: (() => string | undefined) | undefined;
+  /** Called with the port for peers of a machine that has accepted a public content, and receives nothing. */
+  readonly onStalled?: ((sha1: string, peer: PeerEndpoint) => void) | undefined;
 }
 
 interface Offered {
   readonly content: OfferedContent;
+  /** As they are sent. */
   readonly to: readonly string[];
+  readonly run: Uint8Array;
   readonly recipients: Recipients;
+  readonly carrier: PrivateCarrier | undefined;
+  /** Since when each machine has received nothing, by id. */
+  readonly stalledAtMs: Map<string, number>;
 }
 
 /**
@@ -46,20 +59,24 @@ interface Offered {
  */
 export class ContentOffers {
   readonly #options: ContentOffersOptions;
-  readonly #seal: OfferSeal;
-  readonly #run: Uint8Array = randomBytes(TOKEN_BYTES);
-  readonly #lanes: ClusterLanes;
-  readonly #group: PeerEndpoint;
+  readonly #search: MachineSearch;
+  readonly #roll: MachineRoll;
+  /** By sha1. */
   readonly #offered = new Map<string, Offered>();
+  /** By the hash in their datagrams, which is not the sha1 for private contents. */
+  readonly #announced = new Map<string, Offered>();
   readonly #closing = new AbortController();
   readonly #timer: NodeJS.Timeout;
-  #refreshedAtMs = performance.now();
+  /** When the search began; undefined while it rests. */
+  #searchesSinceMs: number | undefined;
+  #listedAtMs = Number.NEGATIVE_INFINITY;
+  #begunAtMs = Number.NEGATIVE_INFINITY;
 
-  /** @throws {TrackerError} BAD_INTERFACE if no network interface can be used */
+  /** @throws the system's error if no UDP socket can be opened */
   static async open(options: ContentOffersOptions): Promise<ContentOffers> {
     const offers = new ContentOffers(options);
     try {
-      await offers.#lanes.refresh(offers.#closing.signal);
+      await offers.#search.open();
       return offers;
     } catch (error) {
       offers.close();
@@ -69,76 +86,163 @@ export class ContentOffers {
 
   private constructor(options: ContentOffersOptions) {
     this.#options = options;
-    this.#seal = new OfferSeal(options.key);
-    this.#group = offerGroup(options.place);
-    const { interfaces } = options.place;
-    this.#lanes = new ClusterLanes({ group: this.#group, interfaces }, (socket, datagram, from) => {
-      this.#receive(datagram, from, (answer) => socket.send(answer, from));
+    const { seenFile, tracker = () => undefined } = options;
+    this.#search = new MachineSearch(options, {
+      report: (report, host, reply) => this.#receive(report, host, reply),
+      found: (machine) => {
+        this.#roll.found(machine);
+        for (const offered of this.#offered.values()) this.#sendTo(machine, offered);
+      },
     });
+    const seen = seenFile === undefined ? undefined : new SeenMachines(seenFile, circleOf(options));
+    this.#roll = new MachineRoll({ search: this.#search, seen, tracker });
     this.#timer = setInterval(() => this.#repeat(), REPEAT_MS);
   }
 
-  /** @param to names of machines and labels, or `all` */
-  offer(content: OfferedContent, to: readonly string[]): Recipients {
-    const recipients = new Recipients(to);
-    const offered = { content, to, recipients };
-    this.#offered.set(formatInfoHash(content.infoHash), offered);
+  /**
+   * Offers a content, in place of an earlier offer of it. Machines that already have it check it again.
+   * @param to names of machines, labels, addresses, or `all`
+   * @param carrier for a private content
+   */
+  offer(content: OfferedContent, to: readonly string[], carrier?: PrivateCarrier): Recipients {
+    const sha1 = formatInfoHash(content.infoHash);
+    if (this.#offered.get(sha1)?.carrier !== carrier) this.withdraw(sha1);
+    const recipients = new Recipients(to, { ids: this.#roll.ids, known: () => this.#roll.known });
+    const [run, targets] = [randomBytes(TOKEN_BYTES), [...new Set(to.map(sentAs))]];
+    const offered = { content, to: targets, run, recipients, carrier, stalledAtMs: new Map() };
+    this.#offered.set(sha1, offered);
+    this.#announced.set(formatInfoHash(carrier?.id ?? content.infoHash), offered);
+    if (carrier) carrier.onReport = (report, host, code, reply) => this.#heard(offered, report, host, code, reply);
+    // Once is enough for the many files of one command.
+    if (performance.now() - this.#begunAtMs >= REPEAT_MS) {
+      this.#begunAtMs = performance.now();
+      this.#roll.begin();
+      this.#search.hurry();
+      this.#seek();
+    }
     this.#announce(offered);
     return recipients;
   }
 
   /** Ends an offer. Machines that have begun to download continue. */
   withdraw(sha1: string): void {
+    const { carrier } = this.#offered.get(sha1) ?? {};
     this.#offered.delete(sha1);
+    this.#announced.delete(carrier ? formatInfoHash(carrier.id) : sha1);
+    carrier?.close();
+  }
+
+  /** Returns the machines that answer. It waits for them if nobody has asked lately. Rejects if this is closed meanwhile. */
+  async machines(): Promise<ListedMachine[]> {
+    this.#listedAtMs = performance.now();
+    const sinceMs = this.#searchesSinceMs ?? this.#seek();
+    for (;;) {
+      const leftMs = sinceMs + LIST_MS + this.#search.slownessMs - performance.now();
+      if (leftMs <= 0) return this.#roll.listed;
+      await sleep(leftMs, undefined, { signal: this.#closing.signal });
+    }
   }
 
   /** Can be called twice. */
   close(): void {
     clearInterval(this.#timer);
     this.#closing.abort();
-    this.#lanes.close();
+    for (const sha1 of this.#offered.keys()) this.withdraw(sha1);
+    this.#roll.save();
+    this.#search.close();
   }
 
   #repeat(): void {
+    this.#roll.tick();
+    if (this.#offered.size > 0 || performance.now() - this.#listedAtMs < LISTING_MS) this.#seek();
+    else if (this.#searchesSinceMs !== undefined) {
+      this.#searchesSinceMs = undefined;
+      this.#search.rest();
+    }
     for (const offered of this.#offered.values()) this.#announce(offered);
-    if (performance.now() - this.#refreshedAtMs < REFRESH_MS) return;
-    this.#refreshedAtMs = performance.now();
-    // If the machine has no network now, the next attempt may succeed.
-    this.#lanes.refresh(this.#closing.signal).catch(() => {});
   }
 
-  #announce({ content, to }: Offered): void {
-    for (const targets of inDatagrams(to)) {
-      const datagram = this.#seal.seal(this.#offerOf(content, targets));
-      for (const { socket } of this.#lanes.all) socket.send(datagram, this.#group);
+  /** @returns when the search began */
+  #seek(): number {
+    this.#search.tick(new Set(this.#offered.values().flatMap(({ to }) => to.filter(isAddress))));
+    this.#searchesSinceMs ??= performance.now();
+    return this.#searchesSinceMs;
+  }
+
+  #announce(offered: Offered): void {
+    const names = offered.to.filter((target) => !isAddress(target));
+    for (const targets of inDatagrams(names)) this.#search.send(this.#datagramOf(offered, targets));
+    for (const machine of this.#search.present) this.#sendTo(machine, offered);
+    offered.carrier?.ask((calledAs) => this.#offerOf(offered, this.#targetsBeside(offered, calledAs)));
+  }
+
+  #sendTo(machine: FoundMachine, offered: Offered): void {
+    if (!machine.accepts) return;
+    const own = offered.to.filter((target) => this.#search.includes(machine, target));
+    for (const targets of inDatagrams(own)) this.#search.send(this.#datagramOf(offered, targets), machine);
+  }
+
+  /** Returns the target by which a machine answered an invitation, and the others that include the same single machine. */
+  #targetsBeside({ to }: Offered, calledAs: string): readonly string[] {
+    const meant = this.#search.present.filter((each) => each.accepts && this.#search.includes(each, calledAs));
+    const addresses = meant.length === 1 ? to.filter((each) => this.#search.includes(meant[0], each)) : [];
+    return inDatagrams([...new Set([calledAs, ...addresses])])[0];
+  }
+
+  #receive(report: Report, host: string, reply: (offer: Offer) => void): void {
+    const offered = this.#announced.get(formatInfoHash(report.infoHash));
+    if (offered === undefined || Buffer.compare(report.run, offered.run) !== 0) return;
+    if (!offered.carrier) this.#heard(offered, report, host, undefined, reply);
+    else if (report.port) offered.carrier.invited({ host, port: report.port });
+  }
+
+  #heard(offered: Offered, report: Report, host: string, code: string | undefined, reply: (offer: Offer) => void) {
+    if (Buffer.compare(report.run, offered.run) !== 0) return;
+    // With a key, no user is asked. The machine only waits for the answer to its challenge.
+    const isChallenge = report.state === 'asked' && this.#options.key !== null;
+    const state = isChallenge ? 'downloading' : report.state;
+    const now = performance.now();
+    const id = offered.recipients.heard({ ...report, state }, host, now, code);
+    if (id === undefined) return;
+    this.#roll.reported(id, report, host);
+    if (isChallenge) reply({ ...this.#offerOf(offered, [report.calledAs]), echo: report.challenge });
+    const { stalledAtMs, content, carrier } = offered;
+    if (report.state !== 'downloading' || report.bytesPerSecond > 0 || carrier) stalledAtMs.delete(id);
+    else if (now - stalledAtMs.getOrInsert(id, now) >= STALLED_MS && report.port) {
+      stalledAtMs.delete(id);
+      this.#options.onStalled?.(formatInfoHash(content.infoHash), { host, port: report.port });
     }
   }
 
-  #receive(datagram: Uint8Array, { host }: PeerEndpoint, reply: (datagram: Uint8Array) => void): void {
-    const report = this.#seal.open(datagram);
-    if (report?.kind !== 'report' || Buffer.compare(report.run, this.#run) !== 0) return;
-    const offered = this.#offered.get(formatInfoHash(report.infoHash));
-    if (offered === undefined) return;
-    offered.recipients.heard(report, host, performance.now());
-    if (report.state !== 'asked') return;
-    reply(this.#seal.seal({ ...this.#offerOf(offered.content, [report.calledAs]), echo: report.challenge }));
+  #datagramOf(offered: Offered, to: readonly string[]): Offer {
+    const offer = this.#offerOf(offered, to);
+    const { carrier } = offered;
+    return carrier ? { ...offer, infoHash: carrier.id, name: '', size: 0, isInvitation: true } : offer;
   }
 
-  #offerOf(content: OfferedContent, to: readonly string[]): Offer {
-    return { kind: 'offer', ...content, to, port: this.#options.port, from: hostname(), run: this.#run };
+  #offerOf({ content, run }: Offered, to: readonly string[]): Offer {
+    const { infoHash, name, size } = content;
+    return { kind: 'offer', infoHash, name, size, to, port: this.#options.port, from: hostname(), run };
   }
+}
+
+/** Returns a text that stands for the group and the key, and does not reveal the key. */
+function circleOf({ place: { group }, key }: MachineSearchOptions): string {
+  const print = key === null ? '' : deriveKey(key, '', 'seen machines').toString('hex', 0, TOKEN_BYTES);
+  return `${group.host}:${group.port} ${print}`;
 }
 
 /** Divides the targets among as many datagrams as they need. */
 function inDatagrams(to: readonly string[]): readonly (readonly string[])[] {
-  const datagrams: string[][] = [[]];
-  let bytes = 0;
+  const datagrams: string[][] = [];
+  let bytes = Number.POSITIVE_INFINITY;
   for (const name of to) {
-    bytes += Buffer.byteLength(name) + 4;
-    if (bytes > MAX_TARGETS_BYTES && datagrams.at(-1)!.length > 0) {
+    const length = Buffer.byteLength(name) + ENTRY_BYTES;
+    if (bytes + length > MAX_TARGETS_BYTES) {
       datagrams.push([]);
-      bytes = Buffer.byteLength(name) + 4;
+      bytes = 0;
     }
+    bytes += length;
     datagrams.at(-1)!.push(name);
   }
   return datagrams;

@@ -1,7 +1,8 @@
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { DatagramSeal } from '../../cluster/transport/datagram-seal.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
-import { decodeMessage, encodeMessage, type Offer, type Report } from './offer-messages.ts';
+import { isLoopback } from '../../net/address.ts';
+import { decodeMessage, encodeMessage, type Message } from './offer-messages.ts';
 
 /** Where machines offer contents to each other. */
 export interface OfferPlace {
@@ -9,6 +10,11 @@ export interface OfferPlace {
   readonly group: PeerEndpoint;
   /** Addresses of the interfaces to use; all by default. */
   readonly interfaces?: readonly string[] | undefined;
+}
+
+/** Returns true if the user chose only loopback interfaces. Such a peer is there for others on the same machine. */
+export function isForThisMachine({ interfaces }: OfferPlace): boolean {
+  return interfaces?.every(isLoopback) ?? false;
 }
 
 const PORT_DISTANCE = 2;
@@ -27,12 +33,12 @@ export class OfferSeal {
     this.#seal = new DatagramSeal(key, '', 'offers');
   }
 
-  seal(message: Offer | Report): Uint8Array {
+  seal(message: Message): Uint8Array {
     return this.#seal.seal(encodeMessage(message));
   }
 
   /** Returns undefined if it is not a message, or not sealed with the same key. */
-  open(datagram: Uint8Array): Offer | Report | undefined {
+  open(datagram: Uint8Array): Message | undefined {
     const opened = this.#seal.open(datagram);
     return typeof opened === 'string' ? undefined : decodeMessage(opened.content);
   }

@@ -15,10 +15,12 @@ export interface Offer {
   readonly from: string;
   /** Machines and labels that should download it, or ALL_MACHINES. */
   readonly to: readonly string[];
-  /** Identifies this run of the offering program. Reports repeat it, so that older ones cannot be replayed. */
+  /** New each time that the user sends. Machines then check the content again, and reports repeat it against replays. */
   readonly run: Uint8Array;
   /** Repeats the `challenge` of a report, which proves that this offer is not a replay. Missing in offers to the group. */
   readonly echo?: Uint8Array | undefined;
+  /** It only asks the machines to connect, for a private content. `infoHash` is random then, and there is no name or size. */
+  readonly isInvitation?: true | undefined;
 }
 
 /** A machine tells the sender of an offer how far it is. */
@@ -27,11 +29,17 @@ export interface Report {
   readonly infoHash: Uint8Array;
   readonly run: Uint8Array;
   readonly challenge: Uint8Array;
-  /** Identifies the peer on that machine, also after a restart. */
+  /** Identifies the peer on that machine, also after a restart. Cloned machines have the same. */
   readonly machine: Uint8Array;
+  /** Identifies the process of that peer. Release 0.2.0 does not send it, nor `port` and `alsoCalled`. */
+  readonly instance?: Uint8Array | undefined;
+  /** Its port for other peers. */
+  readonly port?: number | undefined;
   readonly name: string;
   /** The entry of `to` that includes this machine. */
   readonly calledAs: string;
+  /** Further entries that include it. */
+  readonly alsoCalled?: readonly string[] | undefined;
   readonly state: ReportState;
   /** Bytes downloaded and verified. */
   readonly bytesDone: number;
@@ -39,6 +47,38 @@ export interface Report {
   /** Why it does not continue. */
   readonly reason?: string | undefined;
 }
+
+/** Asks a machine who it is. */
+export interface Call {
+  readonly kind: 'call';
+  /** The answer repeats it. */
+  readonly run: Uint8Array;
+  /** The caller's port for other peers, by which a peer recognizes its own calls. */
+  readonly port: number;
+}
+
+/** Asks for a call, and opens the sender's firewall for it. */
+export interface Knock {
+  readonly kind: 'knock';
+}
+
+/** The answer to a call. */
+export interface Hello {
+  readonly kind: 'hello';
+  readonly run: Uint8Array;
+  /** See `Report`. */
+  readonly machine: Uint8Array;
+  readonly instance: Uint8Array;
+  readonly name: string;
+  readonly labels: readonly string[];
+  /** Its IP addresses. */
+  readonly addresses: readonly string[];
+  /** Of its program, such as `0.3.0`. */
+  readonly version: string;
+  readonly hasKey: boolean;
+}
+
+export type Message = Offer | Report | Call | Knock | Hello;
 
 /**
  * `asked`: the user of that machine has not decided yet, and may be looking at the list of files.
@@ -48,83 +88,119 @@ export type ReportState = (typeof STATES)[number];
 const STATES = ['asked', 'declined', 'downloading', 'paused', 'done'] as const;
 
 export const ALL_MACHINES = 'all';
-/** Length of `run`, `challenge`, `echo` and `machine`, in bytes. */
+/** Length of `run`, `challenge`, `echo`, `machine` and `instance`, in bytes. */
 export const TOKEN_BYTES = 8;
 /** Longest name or reason, in bytes of UTF-8. Longer ones are cut, so that a message fits into a datagram. */
 export const MAX_TEXT_BYTES = 200;
-/** Longest `to` of one message, in bytes. More targets need several messages. */
+/** Longest `to` of one message, in bytes; more targets need several messages. Other lists are cut to it. */
 export const MAX_TARGETS_BYTES = 400;
 /** Messages of another version are ignored. New keys need no new version, because unknown ones are ignored too. */
 const VERSION = 1;
+const MAX_VERSION_BYTES = 32;
+const MAX_ADDRESSES_BYTES = 250;
+/** What bencoding adds to an entry of a list. */
+export const ENTRY_BYTES = 4;
 
 /** Encodes a message as a bencoded dictionary with keys of one letter. */
-export function encodeMessage(message: Offer | Report): Uint8Array {
-  const { infoHash: h, run: r } = message;
-  if (message.kind === 'offer') {
-    const { name, size: l, port: p, from, to: t, echo: e } = message;
-    return encode({ v: VERSION, y: 'o', h, r, n: cut(name), l, p, f: cut(from), t, e });
-  }
-  const { challenge: c, machine: m, name, calledAs: t, state, bytesDone: d, bytesPerSecond: b, reason } = message;
-  const w = reason === undefined ? undefined : cut(reason);
-  return encode({ v: VERSION, y: 'r', h, r, c, m, n: cut(name), t, s: STATES.indexOf(state), d, b, w });
+export function encodeMessage(message: Message): Uint8Array {
+  return encode({ v: VERSION, ...fieldsOf(message) });
 }
 
-/** Returns undefined if the bytes are not a message of this version. */
-export function decodeMessage(bytes: Uint8Array): Offer | Report | undefined {
+/** Returns undefined if the bytes are not a message of this version. Texts and lists are cut to their limits. */
+export function decodeMessage(bytes: Uint8Array): Message | undefined {
   let fields: BencodeDictionary;
   try {
-    fields = decodeDictionary(bytes, { maxDepth: 2, maxValues: 200 });
+    fields = decodeDictionary(bytes, { maxDepth: 2, maxValues: 300 });
   } catch (error) {
     if (error instanceof BencodeError) return undefined;
     throw error;
   }
   if (fields.get('v') !== VERSION) return undefined;
-  const infoHash = bytesOf(fields, 'h', INFO_HASH_BYTES);
-  const run = bytesOf(fields, 'r', TOKEN_BYTES);
-  const name = textOf(fields.get('n'));
-  if (!infoHash || !run || name === undefined) return undefined;
-  if (textOf(fields.get('y')) === 'o') {
-    const [size, port, from, to] = [
-      numberOf(fields, 'l'),
-      numberOf(fields, 'p'),
-      textOf(fields.get('f')),
-      fields.get('t'),
-    ];
-    if (size === undefined || port === undefined || port > 65_535 || from === undefined) return undefined;
-    const targets = Array.isArray(to) ? to.map(textOf) : [undefined];
-    if (!targets.every((each) => each !== undefined)) return undefined;
-    return {
-      kind: 'offer',
-      infoHash,
-      run,
-      name,
-      size,
-      port,
-      from,
-      to: targets,
-      echo: bytesOf(fields, 'e', TOKEN_BYTES),
-    };
+  switch (textOf(fields.get('y'))) {
+    case 'o':
+      return offerOf(fields);
+    case 'i': {
+      const offer = offerOf(fields);
+      return offer && { ...offer, isInvitation: true };
+    }
+    case 'r':
+      return reportOf(fields);
+    case 'c':
+      return callOf(fields);
+    case 'k':
+      return { kind: 'knock' };
+    case 'h':
+      return helloOf(fields);
+    default:
+      return undefined;
   }
-  const challenge = bytesOf(fields, 'c', TOKEN_BYTES);
-  const machine = bytesOf(fields, 'm', TOKEN_BYTES);
-  const [calledAs, reason] = [textOf(fields.get('t')), textOf(fields.get('w'))];
+}
+
+function fieldsOf(message: Message) {
+  switch (message.kind) {
+    case 'offer': {
+      const { infoHash: h, run: r, name, size: l, port: p, from, to: t, echo: e } = message;
+      return { y: message.isInvitation ? 'i' : 'o', h, r, n: cut(name), l, p, f: cut(from), t, e };
+    }
+    case 'report': {
+      const { infoHash: h, run: r, challenge: c, machine: m, instance: i, port: p, calledAs: t, alsoCalled } = message;
+      const { name, state, bytesDone: d, bytesPerSecond: b, reason } = message;
+      const [w, a] = [reason === undefined ? undefined : cut(reason), alsoCalled && cutList(alsoCalled)];
+      return { y: 'r', h, r, c, m, i, p, n: cut(name), t, a, s: STATES.indexOf(state), d, b, w };
+    }
+    case 'call':
+      return { y: 'c', r: message.run, p: message.port };
+    case 'knock':
+      return { y: 'k' };
+    case 'hello': {
+      const { run: r, machine: m, instance: i, name, labels, addresses, version, hasKey } = message;
+      const [a, u] = [cutList(addresses, MAX_ADDRESSES_BYTES), cut(version, MAX_VERSION_BYTES)];
+      return { y: 'h', r, m, i, n: cut(name), g: cutList(labels), a, u, k: hasKey ? 1 : 0 };
+    }
+  }
+}
+
+function offerOf(fields: BencodeDictionary): Offer | undefined {
+  const [infoHash, run] = [bytesOf(fields, 'h', INFO_HASH_BYTES), bytesOf(fields, 'r', TOKEN_BYTES)];
+  const [name, from, to] = [textOf(fields.get('n')), textOf(fields.get('f')), textsOf(fields, 't')];
+  const [size, port] = [numberOf(fields, 'l'), portOf(fields)];
+  if (!infoHash || !run || !to || name === undefined || from === undefined) return undefined;
+  if (size === undefined || port === undefined) return undefined;
+  return { kind: 'offer', infoHash, run, name, size, port, from, to, echo: bytesOf(fields, 'e', TOKEN_BYTES) };
+}
+
+function reportOf(fields: BencodeDictionary): Report | undefined {
+  const infoHash = bytesOf(fields, 'h', INFO_HASH_BYTES);
+  const [run, challenge, machine, instance] = [...'rcmi'].map((key) => bytesOf(fields, key, TOKEN_BYTES));
+  const [name, calledAs, reason] = [...'ntw'].map((key) => textOf(fields.get(key)));
   const state = STATES[numberOf(fields, 's') ?? -1];
   const [bytesDone, bytesPerSecond] = [numberOf(fields, 'd'), numberOf(fields, 'b')];
-  if (!challenge || !machine || calledAs === undefined || state === undefined) return undefined;
-  if (bytesDone === undefined || bytesPerSecond === undefined) return undefined;
-  return {
-    kind: 'report',
-    infoHash,
-    run,
-    challenge,
-    machine,
-    name,
-    calledAs,
-    state,
-    bytesDone,
-    bytesPerSecond,
-    reason,
+  if (!infoHash || !run || !challenge || !machine || name === undefined || calledAs === undefined) return undefined;
+  if (state === undefined || bytesDone === undefined || bytesPerSecond === undefined) return undefined;
+  const [port, others] = [portOf(fields), textsOf(fields, 'a')];
+  const newer = {
+    ...(instance && { instance }),
+    ...(port && { port }),
+    ...(others && { alsoCalled: cutList(others) }),
   };
+  const progress = { state, bytesDone, bytesPerSecond, reason };
+  return { kind: 'report', infoHash, run, challenge, machine, name, calledAs, ...progress, ...newer };
+}
+
+function callOf(fields: BencodeDictionary): Call | undefined {
+  const [run, port] = [bytesOf(fields, 'r', TOKEN_BYTES), portOf(fields)];
+  return run && port !== undefined ? { kind: 'call', run, port } : undefined;
+}
+
+function helloOf(fields: BencodeDictionary): Hello | undefined {
+  const [run, machine, instance] = [...'rmi'].map((key) => bytesOf(fields, key, TOKEN_BYTES));
+  const [name, version] = [textOf(fields.get('n')), textOf(fields.get('u'), MAX_VERSION_BYTES)];
+  const [labels, addresses] = [textsOf(fields, 'g'), textsOf(fields, 'a')];
+  if (!run || !machine || !instance || !labels || !addresses || name === undefined || version === undefined) {
+    return undefined;
+  }
+  const lists = { labels: cutList(labels), addresses: cutList(addresses, MAX_ADDRESSES_BYTES) };
+  return { kind: 'hello', run, machine, instance, name, ...lists, version, hasKey: fields.get('k') === 1 };
 }
 
 function bytesOf(fields: BencodeDictionary, key: string, length: number): Uint8Array | undefined {
@@ -132,8 +208,28 @@ function bytesOf(fields: BencodeDictionary, key: string, length: number): Uint8A
   return value instanceof Uint8Array && value.length === length ? Uint8Array.from(value) : undefined;
 }
 
-function textOf(value: unknown): string | undefined {
-  return value instanceof Uint8Array ? Buffer.from(value).toString('utf8') : undefined;
+function textOf(value: unknown, maxBytes = MAX_TEXT_BYTES): string | undefined {
+  return value instanceof Uint8Array ? cut(Buffer.from(value).toString('utf8'), maxBytes) : undefined;
+}
+
+function textsOf(fields: BencodeDictionary, key: string): string[] | undefined {
+  const value = fields.get(key);
+  const texts = Array.isArray(value) ? value.map((each) => textOf(each)) : [undefined];
+  return texts.every((each) => each !== undefined) ? texts : undefined;
+}
+
+function portOf(fields: BencodeDictionary): number | undefined {
+  const port = numberOf(fields, 'p');
+  return port !== undefined && port <= 65_535 ? port : undefined;
+}
+
+/** Keeps the first entries that fit. */
+function cutList(texts: readonly string[], maxBytes = MAX_TARGETS_BYTES): string[] {
+  let bytes = 0;
+  return texts.filter((text) => {
+    bytes += Buffer.byteLength(text) + ENTRY_BYTES;
+    return bytes <= maxBytes;
+  });
 }
 
 /** Returns a whole number that is not negative. */
@@ -143,12 +239,12 @@ function numberOf(fields: BencodeDictionary, key: string): number | undefined {
 }
 
 /** Cuts a text between two characters. */
-function cut(text: string): string {
+function cut(text: string, maxBytes = MAX_TEXT_BYTES): string {
   let bytes = 0;
   let end = 0;
   for (const character of text) {
     bytes += Buffer.byteLength(character);
-    if (bytes > MAX_TEXT_BYTES) return text.slice(0, end);
+    if (bytes > maxBytes) return text.slice(0, end);
     end += character.length;
   }
   return text;

@@ -1,48 +1,44 @@
-import { createHash, randomBytes } from 'node:crypto';
-import { createSocket, type Socket } from 'node:dgram';
-import { once } from 'node:events';
-import { networkInterfaces } from 'node:os';
-import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
+import { randomBytes } from 'node:crypto';
+import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
-import { isLoopback } from '../../net/address.ts';
-import { isOwnAddress } from '../../net/address-kind.ts';
-import { type MulticastSocket, openMulticastSocket } from '../../net/discovery/multicast-socket.ts';
 import type { Peer } from '../peer.ts';
 import type { PeerContent } from '../peer-content.ts';
-import { type OfferPlace, OfferSeal, offerGroup } from './offer-datagrams.ts';
-import { ALL_MACHINES, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
+import type { Meeting } from './meeting.ts';
+import type { OfferPlace } from './offer-datagrams.ts';
+import { type Machine, OfferListener } from './offer-listener.ts';
+import { type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
+import type { PrivateWay } from './private-way.ts';
+import { checkAgain, NOTHING, type Progress, progressOf } from './received-content.ts';
+import { answersTo, isAddress } from './targets.ts';
 
 /** Offers without a key may come from anybody, so keep only a few that the user has not decided about. */
 const MAX_UNDECIDED = 20;
 /** Maximum number of offers to remember. */
 export const MAX_OFFERS = 1_000;
+/** Targets of one offer that include this machine. */
+const MAX_NAMES = 32;
 /** An undecided offer that was not repeated for this long is gone. */
 const EXPIRED_MS = 10_000;
-/** The same offer arrives once through each interface. */
+/** The same offer arrives once through each interface, and once directly. */
 const LEAST_REPORT_GAP_MS = 300;
-/** How often to look for new network interfaces. */
-const REFRESH_MS = 10_000;
-
-/** The machine that receives offers. */
-export interface Machine {
-  readonly name: string;
-  /** Names of groups that it belongs to, such as a room. */
-  readonly labels: readonly string[];
-  /** Distinguishes several peers of one machine: the data folder. */
-  readonly folder: string;
-}
+/** For this long after a direct offer, reports take the same path, which is known to pass the sender's firewall. */
+const DIRECT_MS = 2_500;
 
 export interface ReceivedOffersOptions {
   readonly peer: Pick<Peer, 'get' | 'content' | 'port'>;
   readonly place: OfferPlace;
-  /** The cluster's key. The peer accepts offers from others that have it without asking the user. */
+  /** The key for sending. The peer accepts offers from others that have it without asking the user. */
   readonly key: MemberKey | null;
   readonly machine: Machine;
+  /** Where senders find this machine, besides the multicast group. */
+  readonly meetings?: readonly Meeting[] | undefined;
   /** Where to save accepted contents, an absolute path. */
   readonly downloads: string;
   /** Called when an offer begins to wait for the user. */
   readonly onOffer?: ((offer: UndecidedOffer) => void) | undefined;
+  /** Called for each repetition of an invitation that includes this machine. The offer itself then comes through `hear`. */
+  readonly onInvitation?: ((invitation: Offer, host: string, calledAs: string) => void) | undefined;
 }
 
 /** An offer that the user has not decided about. */
@@ -54,80 +50,63 @@ export interface UndecidedOffer {
   /** Name of the offering machine, as it claims. */
   readonly from: string;
   readonly host: string;
+  /** True if only its recipients can get it. */
+  readonly isPrivate?: true;
+  /** For both users to compare, if it is private. */
+  readonly code?: string;
 }
 
+/** One run of an offer. When the user of the other machine sends again, that is another one. */
 interface Received {
+  readonly sha1: string;
   readonly offer: Offer;
-  readonly host: string;
   readonly challenge: Uint8Array;
+  /** The targets that include this machine. */
+  readonly names: Set<string>;
+  host: string;
+  way: PrivateWay | undefined;
+  /** Where to send the reports if there is no `way`. */
+  replyTo: PeerEndpoint | undefined;
   decision: 'none' | 'accepted' | 'declined';
-  /** True until the peer has added an accepted content, or failed to. */
-  isBeingAdded: boolean;
-  /** Why an accepted content could not be added. */
+  /** What the user is asked: whether to get the content, or to complete one that the peer has. */
+  question: 'get' | 'complete' | undefined;
+  /** True while the content is being added or checked, so that its state proves nothing. */
+  isBusy: boolean;
+  /** Why the content could not be added, or is not intact. */
   failure: string | undefined;
   heardAtMs: number;
+  heardDirectlyAtMs: number;
   reportedAtMs: number;
-  /** The latest offer to the group, which asks for reports. */
-  asking: Asking | undefined;
   /** The content whose changes are reported. */
-  watched: PeerContent | undefined;
-}
-
-interface Asking {
-  readonly offer: Offer;
-  /** See `Report`. */
-  readonly calledAs: string;
-  /** Where to send the reports. */
-  readonly port: number;
-  readonly host: string;
+  watched: { readonly content: PeerContent | undefined; readonly end: (() => void) | undefined } | undefined;
 }
 
 /**
- * Receives the offers of other machines. Offers sealed with the cluster's key are accepted immediately, others wait for the user.
+ * Receives the offers of other machines. Offers sealed with the key are accepted immediately, others wait for the user.
  * Every offer is answered with a report. More follow when the user decides, and when the download is complete or stops.
  */
 export class ReceivedOffers {
   readonly #options: ReceivedOffersOptions;
-  readonly #machine: Uint8Array;
-  readonly #seal: OfferSeal;
-  readonly #group: PeerEndpoint;
+  readonly #listener: OfferListener;
   readonly #offers = new Map<string, Received>();
-  readonly #groups = new Map<string, MulticastSocket>();
-  readonly #reports: Socket = createSocket('udp4');
-  readonly #timer: NodeJS.Timeout;
-  #closed = false;
 
   static async open(options: ReceivedOffersOptions): Promise<ReceivedOffers> {
     const offers = new ReceivedOffers(options);
-    await offers.#listen();
+    await offers.#listener.listen();
     return offers;
   }
 
   private constructor(options: ReceivedOffersOptions) {
     this.#options = options;
-    const { name, folder } = options.machine;
-    this.#machine = createHash('sha256').update(`${name}\n${folder}`).digest().subarray(0, TOKEN_BYTES);
-    this.#seal = new OfferSeal(options.key);
-    this.#group = offerGroup(options.place);
-    this.#timer = setInterval(() => void this.#joinGroups(), REFRESH_MS);
+    const { place, key, machine, peer, meetings = [] } = options;
+    const onOffer = (offer: Offer, from: PeerEndpoint, isDirect: boolean) => this.#receive(offer, from, isDirect);
+    this.#listener = new OfferListener({ place, key, machine, port: peer.port, meetings, onOffer });
   }
 
-  /** The offers that wait for the user, oldest first. */
+  /** The offers that wait for the user, oldest first. Of several for one content, only the oldest is listed. */
   get undecided(): readonly UndecidedOffer[] {
-    const now = performance.now();
-    const { peer } = this.#options;
-    return [...this.#offers]
-      .filter(([, { decision, heardAtMs }]) => decision === 'none' && now - heardAtMs < EXPIRED_MS)
-      .filter(([sha1]) => peer.content(sha1) === undefined)
-      .map(
-        ([
-          sha1,
-          {
-            offer: { name, size, from },
-            host,
-          },
-        ]) => ({ sha1, name, size, from, host }),
-      );
+    const waiting = [...this.#offers.values()].filter((each) => this.#waits(each));
+    return waiting.filter((each) => waiting.find(({ sha1 }) => sha1 === each.sha1) === each).map(shown);
   }
 
   /**
@@ -136,197 +115,246 @@ export class ReceivedOffers {
    * @returns undefined if there is no such offer
    * @throws as `Peer.get`
    */
-  async accept(sha1: string, folder = this.#options.downloads): Promise<PeerContent | undefined> {
-    const received = this.#offers.get(sha1);
-    if (received === undefined) return undefined;
-    received.decision = 'accepted';
-    received.failure = undefined;
-    received.isBeingAdded = true;
-    const { offer, host } = received;
-    const wanted = { infoHash: parseInfoHash(sha1), name: offer.name, size: offer.size, trackers: [] };
-    try {
-      return await this.#options.peer.get({ ...wanted, peers: [{ host, port: offer.port }] }, { folder });
-    } catch (error) {
-      received.failure = (error as Error).message;
-      throw error;
-    } finally {
-      received.isBeingAdded = false;
-      this.#watch(received, this.#options.peer.content(sha1));
-      this.#report(received);
-    }
+  async accept(sha1: string, folder?: string): Promise<PeerContent | undefined> {
+    const [first, ...others] = this.#meant(sha1);
+    if (first === undefined) return undefined;
+    const content = await this.#take(first, folder);
+    for (const other of others) this.#take(other, folder).catch(() => {});
+    return content;
   }
 
   /** @returns false if there is no such offer */
   decline(sha1: string): boolean {
-    const received = this.#offers.get(sha1);
-    if (received === undefined) return false;
-    received.decision = 'declined';
+    const meant = this.#meant(sha1);
+    for (const received of meant) {
+      received.decision = 'declined';
+      this.#report(received);
+    }
+    return meant.length > 0;
+  }
+
+  /** Takes the offer of a private content, which came through an encrypted connection. */
+  hear(offer: Offer, host: string, way: PrivateWay): void {
+    const received = this.#find(offer, host, this.#namesIn(offer, true), way);
+    if (received === undefined) return;
+    received.way = way;
+    received.host = host;
+    this.#consider(received, true);
     this.#report(received);
-    return true;
   }
 
   /** Can be called twice. */
   close(): void {
-    if (this.#closed) return;
-    this.#closed = true;
-    clearInterval(this.#timer);
-    this.#reports.close();
-    for (const socket of this.#groups.values()) socket.close();
+    this.#listener.close();
   }
 
-  async #listen(): Promise<void> {
-    this.#reports.on('error', () => {});
-    this.#reports.on('message', (datagram, { address: host }) => this.#receive(datagram, host, undefined));
-    this.#reports.bind(0);
-    await once(this.#reports, 'listening');
-    await this.#joinGroups();
-  }
-
-  /** Joins the group on new interfaces. An interface that cannot be used now is tried again later. */
-  async #joinGroups(): Promise<void> {
-    const { host: group, port } = this.#group;
-    const hosts = this.#options.place.interfaces ?? ipv4Addresses();
-    for (const [host, socket] of this.#groups) {
-      if (hosts.includes(host)) continue;
-      socket.close();
-      this.#groups.delete(host);
+  #receive(offer: Offer, from: PeerEndpoint, isDirect: boolean): void {
+    const names = this.#namesIn(offer, isDirect);
+    if (offer.isInvitation) {
+      if (names.length > 0) this.#invited(offer, from, names);
+      return;
     }
-    for (const host of hosts) {
-      if (this.#groups.has(host) || this.#closed) continue;
-      const onDatagram = (datagram: Uint8Array, from: string, fromPort: number) =>
-        this.#receive(datagram, from, fromPort);
-      const socket = await openMulticastSocket({ group, port, host, onDatagram }).catch(() => undefined);
-      if (this.#closed) socket?.close();
-      else if (socket) this.#groups.set(host, socket);
-    }
-  }
-
-  /** @param port where to send the report; undefined for a reply to a report, which needs none */
-  #receive(datagram: Uint8Array, host: string, port: number | undefined): void {
-    const offer = this.#seal.open(datagram);
-    if (offer?.kind !== 'offer') return;
-    const calledAs = this.#calledAs(offer);
-    if (calledAs === undefined || this.#isFromHere(offer, host)) return;
-    const sha1 = formatInfoHash(offer.infoHash);
-    const received = this.#offers.get(sha1) ?? this.#remember(sha1, offer, host);
+    if (this.#isPrivate(formatInfoHash(offer.infoHash))) return;
+    const received = this.#find(offer, from.host, names, undefined);
     if (received === undefined) return;
-    const isNews = performance.now() - received.heardAtMs >= EXPIRED_MS;
-    received.heardAtMs = performance.now();
-    const isFresh = offer.echo !== undefined && Buffer.compare(offer.echo, received.challenge) === 0;
-    const { key, peer, onOffer } = this.#options;
-    // With a key, the offer is accepted as soon as its sender has answered the challenge.
-    const waiting = isNews && key === null ? this.undecided.find((each) => each.sha1 === sha1) : undefined;
-    if (waiting) onOffer?.(waiting);
-    if (key !== null && isFresh && received.decision === 'none') {
-      // The failure is part of the next report.
-      if (peer.content(sha1) === undefined) this.accept(sha1).catch(() => {});
-      else received.decision = 'accepted';
-    }
-    if (port === undefined || received.heardAtMs - received.reportedAtMs < LEAST_REPORT_GAP_MS) return;
-    received.reportedAtMs = received.heardAtMs;
-    received.asking = { offer, calledAs, port, host };
-    this.#watch(received, peer.content(sha1));
+    const { echo } = offer;
+    const now = performance.now();
+    // An echo is the reply to a report, and needs none.
+    if (echo === undefined && isDirect) received.heardDirectlyAtMs = now;
+    if (echo === undefined && (isDirect || now - received.heardDirectlyAtMs > DIRECT_MS)) received.replyTo = from;
+    const isProven = echo !== undefined && Buffer.compare(echo, received.challenge) === 0;
+    if (isProven) received.host = from.host;
+    const isFirstDirect = isDirect && received.decision === 'none';
+    this.#consider(received, isProven);
+    if (echo !== undefined || (now - received.reportedAtMs < LEAST_REPORT_GAP_MS && !isFirstDirect)) return;
+    received.reportedAtMs = now;
     this.#report(received);
   }
 
-  /** Reports changes of the content immediately. The next offer may take a second. */
-  #watch(received: Received, content: PeerContent | undefined): void {
-    if (received.watched === content) return;
-    received.watched = content;
-    content?.on(({ type }) => {
-      if (type === 'state') this.#report(received);
-    });
+  #invited(invitation: Offer, from: PeerEndpoint, names: readonly string[]): void {
+    const { onInvitation } = this.#options;
+    if (!onInvitation) return;
+    const report = this.#reportOf(invitation, new Uint8Array(TOKEN_BYTES), names, { ...NOTHING, state: 'asked' });
+    this.#listener.send(report, from);
+    onInvitation(invitation, from.host, names[0]);
   }
 
-  #report(received: Received): void {
-    const { asking } = received;
-    if (asking === undefined || this.#closed) return;
-    const report = this.#reportOn(received, asking.offer, asking.calledAs);
-    this.#reports.send(this.#seal.seal(report), asking.port, asking.host);
+  /** Returns the targets that include this machine. A sender names an address only to the machine that has it. */
+  #namesIn({ to }: Offer, isDirect: boolean): string[] {
+    return to.filter((target) => answersTo(this.#options.machine, target) || (isDirect && isAddress(target)));
   }
 
-  /**
-   * Returns true for offers of this machine, which has the content already. A peer that uses only the loopback interface is there for
-   * others on the same machine, so it ignores only its own offers.
-   */
-  #isFromHere({ port }: Offer, host: string): boolean {
-    const { place, peer } = this.#options;
-    const isForThisMachine = place.interfaces?.every(isLoopback) ?? false;
-    return isOwnAddress(host) && (!isForThisMachine || port === peer.port);
+  /** Whoever guesses the sha1 of a private content must not learn that it is here. */
+  #isPrivate(sha1: string): boolean {
+    const content = this.#options.peer.content(sha1);
+    if (content?.isPrivate || content?.sentBy !== undefined) return true;
+    return this.#offers.values().some((each) => each.sha1 === sha1 && each.way !== undefined);
   }
 
-  #calledAs({ to }: Offer): string | undefined {
-    const { name, labels } = this.#options.machine;
-    const [shortName] = name.split('.');
-    const own = [ALL_MACHINES, name, shortName, ...labels].map((each) => each.toLowerCase());
-    return to.find((each) => own.includes(each.toLowerCase()));
-  }
-
-  #remember(sha1: string, offer: Offer, host: string): Received | undefined {
-    if (!makeRoom(this.#offers, performance.now())) return undefined;
-    const received: Received = {
-      offer,
-      host,
-      challenge: randomBytes(TOKEN_BYTES),
-      decision: 'none',
-      isBeingAdded: false,
-      failure: undefined,
-      heardAtMs: Number.NEGATIVE_INFINITY,
-      reportedAtMs: Number.NEGATIVE_INFINITY,
-      asking: undefined,
-      watched: undefined,
-    };
-    this.#offers.set(sha1, received);
+  #find(offer: Offer, host: string, names: readonly string[], way: PrivateWay | undefined): Received | undefined {
+    if (names.length === 0) return undefined;
+    const sha1 = formatInfoHash(offer.infoHash);
+    const key = `${sha1} ${Buffer.from(offer.run).toString('hex')} ${way ? `private ${way.code}` : ''}`;
+    let received = this.#offers.get(key);
+    if (received === undefined) {
+      if (!makeRoom(this.#offers, performance.now(), (gone) => gone.watched?.end?.())) return undefined;
+      received = { ...UNHEARD, sha1, offer, host, way, challenge: randomBytes(TOKEN_BYTES), names: new Set() };
+      this.#offers.set(key, received);
+    }
+    for (const name of names) if (received.names.size < MAX_NAMES) received.names.add(name);
     return received;
   }
 
-  #reportOn(received: Received, { infoHash, run }: Offer, calledAs: string): Report {
-    const { challenge, failure } = received;
-    const content = this.#options.peer.content(formatInfoHash(infoHash));
-    const progress = content ? progressOf(content) : { ...NOTHING, state: stateWithout(received) };
-    const { name } = this.#options.machine;
-    const about = { infoHash, run, challenge, machine: this.#machine, name, calledAs };
-    return { kind: 'report', ...about, reason: failure, ...progress };
+  /** @param isProven true if the offer is known not to be a replay */
+  #consider(received: Received, isProven: boolean): void {
+    const isNews = performance.now() - received.heardAtMs >= EXPIRED_MS;
+    received.heardAtMs = performance.now();
+    if (received.decision !== 'none' || received.isBusy) return;
+    if (this.#options.key !== null) {
+      // A failure is part of the next report.
+      if (isProven) this.#take(received, undefined).catch(() => {});
+      return;
+    }
+    const content = this.#options.peer.content(received.sha1);
+    if (received.question !== undefined) {
+      if (isNews) this.#ask(received, received.question);
+    } else if (content === undefined || content.isPreview || received.way) this.#ask(received, 'get');
+    else void this.#checkForStranger(received, content);
+  }
+
+  #ask(received: Received, question: Received['question']): void {
+    received.question = question;
+    if (this.#waits(received)) this.#options.onOffer?.(shown(received));
+  }
+
+  #waits(received: Received): boolean {
+    const { sha1, decision, question, heardAtMs, way } = received;
+    if (decision !== 'none' || question === undefined || performance.now() - heardAtMs >= EXPIRED_MS) return false;
+    return question === 'complete' || way !== undefined || this.#options.peer.content(sha1) === undefined;
+  }
+
+  /** Returns the offers that the user's decision about a content is meant for: the listed one, and those that look the same. */
+  #meant(sha1: string): Received[] {
+    const all = [...this.#offers.values()].filter((each) => each.sha1 === sha1);
+    const waiting = all.filter((each) => this.#waits(each));
+    return waiting.length > 0 ? waiting.filter(({ way }) => way?.code === waiting[0].way?.code) : all.slice(-1);
+  }
+
+  /** A content that is here and intact, or on its way, needs no question. */
+  async #checkForStranger(received: Received, content: PeerContent): Promise<void> {
+    received.isBusy = true;
+    const checked = await checkAgain(content, false).catch(({ message }: Error) => ({ failure: message }));
+    received.isBusy = false;
+    if (checked === 'needs consent') this.#ask(received, 'complete');
+    else {
+      received.decision = 'accepted';
+      received.failure = checked === 'checked' ? undefined : checked.failure;
+      if (content.state !== 'seeding') content.addPeers([{ host: received.host, port: received.offer.port }]);
+    }
+    this.#report(received);
+  }
+
+  /** Resolves once the content is in the peer's list. One that was there already is checked afterwards. */
+  async #take(received: Received, folder: string | undefined): Promise<PeerContent> {
+    const { peer, downloads } = this.#options;
+    const { sha1, offer, host, way } = received;
+    const end = (failure: string | undefined) => {
+      received.failure = failure;
+      received.isBusy = false;
+      this.#report(received);
+    };
+    received.decision = 'accepted';
+    received.isBusy = true;
+    const before = peer.content(sha1);
+    const sender = { host, port: offer.port };
+    const wanted = { infoHash: offer.infoHash, name: offer.name, size: offer.size, trackers: [], peers: [sender] };
+    const getting = way ? way.get(offer, folder) : peer.get(wanted, { folder: folder ?? downloads });
+    const content = await getting.catch((error: Error) => {
+      end(error.message);
+      throw error;
+    });
+    if (content !== before) end(undefined);
+    else {
+      checkAgain(content, true).then(
+        (checked) => {
+          // A content that was complete may have dropped the sender meanwhile.
+          if (!way && content.state !== 'seeding') content.addPeers([{ ...sender, isNamed: true }]);
+          end(typeof checked === 'string' ? undefined : checked.failure);
+        },
+        (error: Error) => end(error.message),
+      );
+    }
+    return content;
+  }
+
+  #report(received: Received): void {
+    const { sha1, offer, challenge, names, way, replyTo, watched } = received;
+    const content = this.#options.peer.content(sha1);
+    // Changes are reported immediately. The next offer may take a second.
+    if (watched?.content !== content) {
+      watched?.end?.();
+      const end = content?.on(({ type }) => {
+        if (type === 'state' && performance.now() - received.heardAtMs < EXPIRED_MS) this.#report(received);
+      });
+      received.watched = { content, end };
+    }
+    // The user has fetched it in another way, for example after a look at its files.
+    if (received.decision === 'none' && received.question === 'get' && !way && content?.isPreview === false) {
+      received.decision = 'accepted';
+    }
+    const report = this.#reportOf(offer, challenge, [...names], progressFor(received, content));
+    if (way) way.report(report);
+    else if (replyTo) this.#listener.send(report, replyTo);
+  }
+
+  #reportOf({ infoHash, run }: Offer, challenge: Uint8Array, names: readonly string[], progress: Progress): Report {
+    const [calledAs, ...alsoCalled] = names;
+    const about = { ...this.#listener.identity, port: this.#options.peer.port, calledAs, alsoCalled };
+    return { kind: 'report', infoHash, run, challenge, ...about, ...progress };
   }
 }
+
+const UNHEARD = {
+  replyTo: undefined,
+  decision: 'none',
+  question: undefined,
+  isBusy: false,
+  failure: undefined,
+  heardAtMs: Number.NEGATIVE_INFINITY,
+  heardDirectlyAtMs: Number.NEGATIVE_INFINITY,
+  reportedAtMs: Number.NEGATIVE_INFINITY,
+  watched: undefined,
+} as const;
 
 /**
  * Forgets an offer that nobody repeats any more if there are too many. A peer that runs for months would otherwise ignore new ones.
  * @returns false if there is no room for another offer
  */
-export function makeRoom(offers: Map<string, Pick<Received, 'decision' | 'heardAtMs'>>, nowMs: number): boolean {
+export function makeRoom<Entry extends Pick<Received, 'decision' | 'heardAtMs'>>(
+  offers: Map<string, Entry>,
+  nowMs: number,
+  onForgotten?: (offer: Entry) => void,
+): boolean {
   const all = [...offers];
   const undecided = all.filter(([, { decision }]) => decision === 'none');
   if (undecided.length < MAX_UNDECIDED && all.length < MAX_OFFERS) return true;
   const crowd = undecided.length >= MAX_UNDECIDED ? undecided : all;
   const silent = crowd.find(([, { heardAtMs }]) => nowMs - heardAtMs > EXPIRED_MS);
+  if (silent) onForgotten?.(silent[1]);
   return silent !== undefined && offers.delete(silent[0]);
 }
 
-const NOTHING = { bytesDone: 0, bytesPerSecond: 0 } as const;
-
-/** The state if the peer does not have the content. */
-function stateWithout({ decision, isBeingAdded, failure }: Received): Report['state'] {
-  if (decision === 'none') return 'asked';
-  if (isBeingAdded) return 'downloading';
-  // If the user removed an accepted content, it must not return.
-  return failure === undefined ? 'declined' : 'paused';
+function progressFor({ decision, isBusy, failure }: Received, content: PeerContent | undefined): Progress {
+  const present = content && progressOf(content);
+  const bytesDone = present?.bytesDone ?? 0;
+  if (isBusy) return { ...NOTHING, bytesDone, state: 'downloading' };
+  if (decision === 'none') return { ...NOTHING, state: 'asked' };
+  if (decision === 'declined') return { ...NOTHING, state: 'declined' };
+  if (failure !== undefined) return { ...NOTHING, bytesDone, state: 'paused', reason: failure };
+  // If the user removed an accepted content, it must not return before it is sent again.
+  return present ?? { ...NOTHING, state: 'declined' };
 }
 
-function progressOf(content: PeerContent): Pick<Report, 'state' | 'bytesDone' | 'bytesPerSecond' | 'reason'> {
-  const { download, reason } = content;
-  const bytesDone = download?.bytesDone ?? 0;
-  if (content.isPreview && reason === undefined) return { ...NOTHING, state: 'asked' };
-  const bytesPerSecond = Math.round(download?.connections.downMeter.bytesPerSecond(download.now()) ?? 0);
-  if (content.state === 'seeding' && !download?.have.isFull) {
-    return { state: 'paused', bytesDone, bytesPerSecond, reason: 'its user chose only some of the files' };
-  }
-  // The average speed falls for some seconds more, which nobody needs to hear.
-  if (content.state === 'seeding') return { state: 'done', bytesDone, bytesPerSecond: 0, reason };
-  return { state: content.state === 'paused' ? 'paused' : 'downloading', bytesDone, bytesPerSecond, reason };
-}
-
-function ipv4Addresses(): readonly string[] {
-  const all = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
-  return [...new Set(all.filter(({ family }) => family === 'IPv4').map(({ address }) => address))];
+function shown({ sha1, offer: { name, size, from }, host, way }: Received): UndecidedOffer {
+  return { sha1, name, size, from, host, ...(way && { isPrivate: true }), ...(way?.code && { code: way.code }) };
 }

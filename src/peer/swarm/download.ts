@@ -282,6 +282,13 @@ export class Download implements DownloadStatus {
     await this.start();
   }
 
+  /** Looks for files of a complete content that changed or vanished, and hashes only their pieces again. @throws {StoreError} */
+  async verify(): Promise<void> {
+    if (this.#state !== 'seeding' || this.#closed) return;
+    const changed = await this.#storage.finish(this.sha1, true);
+    if (changed.length > 0) await this.#checkAgain(changed);
+  }
+
   /** @param reason the problem, with its code; undefined if the user pauses it */
   pause(reason?: string, code?: string): void {
     if (this.#state === 'paused' || this.#closed) return;

@@ -1,4 +1,5 @@
 import type { DatabaseSync } from 'node:sqlite';
+import { MACHINES_SWARM } from '../../bittorrent/machines-swarm.ts';
 import { openSqliteReader } from '../../runtime/sqlite-file.ts';
 import { type ContentNumber, contentNumbers } from '../content.ts';
 import { ADMISSION_ALLOW, ADMISSION_DENY } from '../state/operations.ts';
@@ -64,7 +65,9 @@ export function preparePages(db: DatabaseSync, asArrays = false): ReadPage {
     return newest;
   });
   const prepare = (from: string, condition = '') => {
-    const page = db.prepare(`${selectContents(`> ? ${condition} AND ${IS_NEWEST}`, from)} LIMIT ?`);
+    const page = db.prepare(
+      `${selectContents(`> ? ${condition} AND sha1 <> '${MACHINES_SWARM}' AND ${IS_NEWEST}`, from)} LIMIT ?`,
+    );
     page.setReturnArrays(asArrays);
     return page;
   };

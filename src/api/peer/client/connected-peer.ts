@@ -11,6 +11,7 @@ import type {
   Delivery,
   FileStatus,
   GetOptions,
+  NearbyMachine,
   PeerControl,
   PeerEvent,
   RemoveOptions,
@@ -22,6 +23,7 @@ import { PeerError, unknownContent } from '../../../peer/control/peer-error.ts';
 import { isTorrentPath } from '../../../peer/control/torrent-path.ts';
 import { FilesSchema, type FilesView, MAX_FILES_PAGE } from '../file-schemas.ts';
 import { LinkSchema, type LinkView } from '../links/link-schemas.ts';
+import { NearbyMachinesSchema } from '../machine-schemas.ts';
 import {
   AddedContentSchema,
   MachinesSchema,
@@ -137,6 +139,10 @@ export class ConnectedPeer implements PeerControl {
 
   async torrent(sha1: string): Promise<Uint8Array> {
     return new Uint8Array(await this.#bytes('GET', `${at(sha1)}/torrent`));
+  }
+
+  async machines(): Promise<NearbyMachine[]> {
+    return (await this.#json('GET', '/machines', NearbyMachinesSchema)).machines;
   }
 
   async offer(sha1: string, to: readonly string[]): Promise<Delivery> {

@@ -3,6 +3,7 @@ import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { makeFolder } from '../../../runtime/make-folder.ts';
 import type { Peer } from '../../peer.ts';
 import type { PeerInfoRequester } from '../../peer-info-requester.ts';
+import { meetingsOf } from '../../sending/meetings-of.ts';
 import type { OfferPlace } from '../../sending/offer-datagrams.ts';
 import { ReceivedOffers, type UndecidedOffer } from '../../sending/received-offers.ts';
 import { PeerError } from '../peer-error.ts';
@@ -89,6 +90,7 @@ export class PeerService {
       place,
       key,
       machine: { ...machine, folder: dataFolder },
+      meetings: meetingsOf(peer),
       downloads,
       onOffer,
     }).catch(async (error) => {

@@ -1,0 +1,52 @@
+/** Anybody on the network can claim to be a machine. */
+export const MAX_MACHINES = 4_096;
+/** Addresses and earlier processes that are remembered of one machine. */
+const MAX_KEPT = 8;
+
+interface Known {
+  readonly id: string;
+  process: string;
+  readonly hosts: string[];
+  readonly earlier: string[];
+}
+
+/**
+ * Tells machines apart. Clones of one disk claim the same identity, so their processes and addresses decide:
+ *
+ * - the same process is the same machine, at any address;
+ * - a new process at a known address is that machine after a restart, unless the earlier one speaks again, as behind a NAT;
+ * - any other process is another machine. If it is not, its former self stays silent, and that fails on the safe side.
+ */
+export class MachineIds {
+  /** By claimed identity. */
+  readonly #known = new Map<string, Known[]>();
+  #count = 0;
+
+  /** Returns the claimed identity in hex, with `-2` and so on for clones; undefined if there are too many machines. */
+  of(machine: Uint8Array, instance: Uint8Array, host: string): string | undefined {
+    const [claimed, process] = [machine, instance].map((bytes) => Buffer.from(bytes).toString('hex'));
+    const clones = this.#known.get(claimed) ?? [];
+    let known =
+      clones.find((each) => each.process === process) ??
+      clones.find(({ hosts }) => hosts.includes(host) && !clones.some(({ earlier }) => earlier.includes(process)));
+    if (known === undefined) {
+      if (this.#count >= MAX_MACHINES) return undefined;
+      this.#count++;
+      known = {
+        id: clones.length === 0 ? claimed : `${claimed}-${clones.length + 1}`,
+        process,
+        hosts: [],
+        earlier: [],
+      };
+      this.#known.set(claimed, [...clones, known]);
+    }
+    if (known.process !== process) keep(known.earlier, known.process);
+    known.process = process;
+    keep(known.hosts, host);
+    return known.id;
+  }
+}
+
+function keep(list: string[], entry: string): void {
+  if (!list.includes(entry) && list.push(entry) > MAX_KEPT) list.shift();
+}

@@ -1,0 +1,135 @@
+import { localMinute } from '../../runtime/local-time.ts';
+import { MAX_MACHINES, MachineIds } from './machine-ids.ts';
+import type { FoundMachine, MachineSearch } from './machine-search.ts';
+import type { Report } from './offer-messages.ts';
+import { BY_NAME, type KnownMachine } from './recipients.ts';
+import { absentOf, labelsFrom, type SeenMachine, type SeenMachines } from './seen-machines.ts';
+
+/** The file of seen machines is written at most this often, unless the search ends. */
+const SAVE_MS = 5_000;
+/** A machine that keeps answering is noted again after this time. */
+const RENEW_MS = 3_600_000;
+
+/** A machine that answers, for lists. `NearbyMachine` describes the fields. */
+export interface ListedMachine {
+  readonly id: string;
+  readonly name: string;
+  readonly host: string;
+  readonly labels: string[];
+  readonly version: string;
+  readonly key: 'none' | 'same' | 'other';
+  readonly accepts: boolean;
+}
+
+export interface MachineRollOptions {
+  readonly search: Pick<MachineSearch, 'present' | 'isOnLink'>;
+  readonly seen: SeenMachines | undefined;
+  /** Returns the host of the tracker, if one answers. */
+  readonly tracker: () => string | undefined;
+}
+
+/** Who is there, and who was there before and is missing now. */
+export class MachineRoll {
+  /** Only machines that accept this peer's offers get their ids here. With a key, a stranger thus cannot confuse them. */
+  readonly ids = new MachineIds();
+  readonly #otherIds = new MachineIds();
+  readonly #options: MachineRollOptions;
+  /** The machines that have answered since `begin`, by id. */
+  readonly #answered = new Map<string, SeenMachine>();
+  #remembered: readonly SeenMachine[] = [];
+  #known: readonly KnownMachine[] | undefined;
+  #hasNews = false;
+  #savedAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(options: MachineRollOptions) {
+    this.#options = options;
+  }
+
+  get listed(): ListedMachine[] {
+    const byId = new Map<string, ListedMachine>();
+    for (const machine of this.#options.search.present) {
+      const { hello, mailbox, accepts } = machine;
+      const id = this.#idOf(machine);
+      const key = !hello.hasKey ? 'none' : accepts ? 'same' : 'other';
+      const about = { name: hello.name, host: mailbox.host, labels: [...hello.labels], version: hello.version };
+      if (id !== undefined) byId.set(id, { id, ...about, key, accepts });
+    }
+    return [...byId.values()].sort((a, b) => BY_NAME.compare(a.name, b.name) || BY_NAME.compare(a.host, b.host));
+  }
+
+  /** The machines that answer, and those that should. It changes at most once between two ticks, unless a machine is new. */
+  get known(): readonly KnownMachine[] {
+    this.#known ??= this.#collect();
+    return this.#known;
+  }
+
+  /** Call this when the user sends. Machines that have left since the last time are then missed, unless the user has forgotten them. */
+  begin(): void {
+    this.save();
+    this.#remembered = this.#options.seen?.read() ?? [];
+    const present = new Set(this.#options.search.present.map((machine) => this.#idOf(machine)));
+    // Those that still report are noted again within a second.
+    for (const id of this.#answered.keys()) if (!present.has(id)) this.#answered.delete(id);
+    this.#known = undefined;
+  }
+
+  found(machine: FoundMachine): void {
+    const id = this.#idOf(machine);
+    if (id !== undefined && machine.accepts) this.#note(id, machine.hello, machine.mailbox.host, machine.hello.labels);
+    this.#known = undefined;
+  }
+
+  reported(id: string, report: Report, host: string): void {
+    if (!this.#answered.has(id)) this.#note(id, report, host, labelsFrom(report.name, report.calledAs));
+  }
+
+  tick(): void {
+    this.#known = undefined;
+    for (const machine of this.#options.search.present) {
+      const seenAt = this.#answered.get(this.#idOf(machine) ?? '')?.seenAt ?? 0;
+      if (machine.accepts && Date.now() - seenAt > RENEW_MS) this.found(machine);
+    }
+    if (performance.now() - this.#savedAtMs >= SAVE_MS) this.save();
+  }
+
+  save(): void {
+    if (!this.#hasNews) return;
+    this.#hasNews = false;
+    this.#savedAtMs = performance.now();
+    this.#options.seen?.add([...this.#answered.values()]);
+  }
+
+  #idOf({ hello, mailbox, accepts }: FoundMachine): string | undefined {
+    return (accepts ? this.ids : this.#otherIds).of(hello.machine, hello.instance, mailbox.host);
+  }
+
+  #note(id: string, about: Pick<Report, 'machine' | 'name'>, host: string, labels: readonly string[]): void {
+    if (!this.#answered.has(id) && this.#answered.size >= MAX_MACHINES) return;
+    const { search, tracker } = this.#options;
+    const machine = Buffer.from(about.machine).toString('hex');
+    const through = search.isOnLink(host) ? undefined : tracker();
+    this.#answered.set(id, { machine, name: about.name, host, labels, tracker: through, seenAt: Date.now() });
+    this.#hasNews = true;
+    this.#known = undefined;
+  }
+
+  #collect(): KnownMachine[] {
+    const { search, tracker } = this.#options;
+    const present = this.listed.map(({ id, name, host, labels, key, accepts }) => {
+      const reason = accepts ? undefined : key === 'none' ? NO_KEY : OTHER_KEY;
+      return { id, name, host, labels, reason, isExpected: accepts };
+    });
+    // A laptop in another network does not miss the machines of the first.
+    const isHere = (each: SeenMachine) => (each.tracker ? each.tracker === tracker() : search.isOnLink(each.host));
+    const absent = absentOf(this.#remembered, [...this.#answered.values()]).filter(isHere);
+    const missed = absent.map(({ machine, name, host, labels, seenAt }) => {
+      const refuses = present.find((each) => each.id === machine && each.host === host)?.reason;
+      const reason = refuses ?? `it was last seen at ${localMinute(seenAt)}`;
+      return { id: `${machine}@${host}`, name, host, labels, reason, isExpected: true };
+    });
+    return [...present, ...missed];
+  }
+}
+
+const NO_KEY = 'it runs without a key, so it ignores what is sent with one';
+const OTHER_KEY = 'it accepts only what is sent with its key; give that key with --key-file';

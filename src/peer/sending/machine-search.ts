@@ -1,0 +1,202 @@
+import { randomBytes } from 'node:crypto';
+import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
+import type { MemberKey } from '../../cluster/transport/member-key.ts';
+import { isOwnAddress } from '../../net/address-kind.ts';
+import { type LocalInterface, localInterfaces } from '../../net/discovery/local-interfaces.ts';
+import { ClusterLanes } from '../sources/cluster/cluster-lanes.ts';
+import { MAX_MACHINES } from './machine-ids.ts';
+import { MACHINE_PORT, type Mailbox, openMailbox } from './mailbox.ts';
+import type { Meeting, Seeking } from './meeting.ts';
+import { type OfferPlace, OfferSeal, offerGroup } from './offer-datagrams.ts';
+import { type Hello, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
+import { answersTo, isAddress, isSameAddress } from './targets.ts';
+
+/** The first ticks all ask who is there, because datagrams get lost. Later, only one in EVERY_TICKS does. */
+const EAGER_TICKS = 4;
+const EVERY_TICKS = 5;
+/** A machine that has not answered for this long is not listed. It is still called until it is forgotten. */
+const PRESENT_MS = 12_000;
+const FORGOTTEN_MS = 120_000;
+/** Calls per tick in answer to knocks and introductions, whose sources can be forged. */
+const MAX_MET = 1_000;
+
+export interface MachineSearchOptions {
+  readonly place: OfferPlace;
+  /** With a key, only machines that have it receive the offers, and they start without asking their users. */
+  readonly key: MemberKey | null;
+  /** This peer's port for other peers. */
+  readonly port: number;
+  readonly meetings?: readonly Meeting[] | undefined;
+}
+
+export interface SearchEvents {
+  report(report: Report, host: string, reply: (offer: Offer) => void): void;
+  /** A machine has answered for the first time, or has proven that it has the key. */
+  found(machine: FoundMachine): void;
+}
+
+/** A machine that has answered a call. */
+export interface FoundMachine {
+  readonly hello: Hello;
+  readonly mailbox: PeerEndpoint;
+  /** Whether it reads this peer's offers: both have the same key, or none. */
+  readonly accepts: boolean;
+  readonly heardAtMs: number;
+}
+
+/** The sockets of a sender. They find the machines in all possible ways, and carry offers and reports. */
+export class MachineSearch {
+  readonly #options: MachineSearchOptions;
+  readonly #events: SearchEvents;
+  readonly #seal: OfferSeal;
+  readonly #plain = new OfferSeal(null);
+  readonly #run: Uint8Array = randomBytes(TOKEN_BYTES);
+  readonly #group: PeerEndpoint;
+  readonly #lanes: ClusterLanes;
+  readonly #closing = new AbortController();
+  /** By process. */
+  readonly #found = new Map<string, FoundMachine>();
+  /** The mailboxes that were called since the last tick for another reason than their hello. */
+  readonly #met = new Set<string>();
+  #links: readonly LocalInterface[] = [];
+  #mailbox: Mailbox | undefined;
+  #seekings: readonly Seeking[] = [];
+  #ticks = 0;
+
+  constructor(options: MachineSearchOptions, events: SearchEvents) {
+    this.#options = options;
+    this.#events = events;
+    this.#seal = new OfferSeal(options.key);
+    this.#group = offerGroup(options.place);
+    const { interfaces } = options.place;
+    this.#lanes = new ClusterLanes({ group: this.#group, interfaces }, (socket, datagram, from) => {
+      this.#receive(datagram, from, (answer) => socket.send(answer, from));
+    });
+  }
+
+  /** @throws the system's error if no UDP socket can be opened */
+  async open(): Promise<void> {
+    const { place, meetings = [] } = this.#options;
+    const mailbox = await openMailbox(place, 0, (datagram, from) => {
+      this.#receive(datagram, from, (answer) => mailbox.send(answer, from));
+    });
+    this.#mailbox = mailbox;
+    this.#seekings = meetings.map((meeting) => meeting.seek(mailbox.port, (machine) => this.#meet(machine)));
+    await this.#refresh();
+  }
+
+  /** The machines that answer. */
+  get present(): FoundMachine[] {
+    const now = performance.now();
+    return [...this.#found.values()].filter(({ heardAtMs }) => now - heardAtMs < PRESENT_MS);
+  }
+
+  /** Milliseconds that the slowest way needs to reach all machines. */
+  get slownessMs(): number {
+    return Math.max(0, ...this.#seekings.map(({ slownessMs }) => slownessMs));
+  }
+
+  isOnLink(host: string): boolean {
+    return this.#links.some((link) => link.reaches(host));
+  }
+
+  /** Returns whether a target includes the machine. */
+  includes({ hello, mailbox }: FoundMachine, target: string): boolean {
+    if (!isAddress(target)) return answersTo(hello, target);
+    if (isSameAddress(mailbox.host, target)) return true;
+    // Elsewhere, many machines have the same address, such as that of a bridge for containers.
+    const isUnique = this.isOnLink(target) && !isOwnAddress(target);
+    return isUnique && hello.addresses.some((address) => isSameAddress(address, target));
+  }
+
+  /** Call this every second while machines are wanted. @param addresses of machines to call in any case */
+  tick(addresses: Iterable<string>): void {
+    this.#met.clear();
+    const ticks = this.#ticks++;
+    if (ticks >= EAGER_TICKS && ticks % EVERY_TICKS !== 0) return;
+    if (ticks >= EAGER_TICKS) void this.#refresh();
+    for (const [process, { mailbox, heardAtMs }] of this.#found) {
+      if (performance.now() - heardAtMs > FORGOTTEN_MS) this.#found.delete(process);
+      else this.#meet(mailbox);
+    }
+    for (const host of addresses) this.#meet({ host, port: MACHINE_PORT });
+    this.#toGroup(this.#call());
+    for (const seeking of this.#seekings) seeking.ask();
+  }
+
+  /** Makes the next ticks ask who is there, as the first ones do. */
+  hurry(): void {
+    this.#ticks = 0;
+  }
+
+  /** Leaves the meetings until the next tick. */
+  rest(): void {
+    this.hurry();
+    for (const seeking of this.#seekings) seeking.rest();
+  }
+
+  /** @param to one machine; by default the multicast group, which machines of release 0.2.0 hear too */
+  send(offer: Offer, to?: FoundMachine): void {
+    if (to) this.#mailbox?.send(this.#seal.seal(offer), to.mailbox);
+    else this.#toGroup(this.#seal.seal(offer));
+  }
+
+  /** Can be called twice. */
+  close(): void {
+    this.#closing.abort();
+    for (const seeking of this.#seekings) seeking.close();
+    this.#lanes.close();
+    this.#mailbox?.close();
+  }
+
+  async #refresh(): Promise<void> {
+    this.#links = localInterfaces(this.#options.place);
+    // Without IPv4 there is no group, and the other ways remain.
+    await this.#lanes.refresh(this.#closing.signal).catch(() => {});
+  }
+
+  #toGroup(datagram: Uint8Array): void {
+    for (const { socket } of this.#lanes.all) socket.send(datagram, this.#group);
+  }
+
+  #call(): Uint8Array {
+    return this.#plain.seal({ kind: 'call', run: this.#run, port: this.#options.port });
+  }
+
+  /** @param hasKnocked true if an earlier call may have met a firewall that is open now */
+  #meet(mailbox: PeerEndpoint, hasKnocked = false): void {
+    const key = `${formatEndpoint(mailbox)} ${hasKnocked}`;
+    if (this.#met.has(key) || this.#met.size >= MAX_MET + this.#found.size) return;
+    this.#met.add(key);
+    this.#mailbox?.send(this.#call(), mailbox);
+  }
+
+  #receive(datagram: Uint8Array, from: PeerEndpoint, reply: (datagram: Uint8Array) => void): void {
+    const opened = this.#seal.open(datagram);
+    const message = opened ?? (this.#options.key === null ? undefined : this.#plain.open(datagram));
+    if (message?.kind === 'knock') this.#meet(from, true);
+    else if (message?.kind === 'hello') {
+      this.#greeted(message, from, opened !== undefined && message.hasKey === (this.#options.key !== null));
+    } else if (opened?.kind === 'report') {
+      this.#events.report(opened, from.host, (offer) => reply(this.#seal.seal(offer)));
+    }
+  }
+
+  #greeted(hello: Hello, mailbox: PeerEndpoint, accepts: boolean): void {
+    if (Buffer.compare(hello.run, this.#run) !== 0) return;
+    const process = Buffer.from(hello.instance).toString('hex');
+    const [known, heardAtMs] = [this.#found.get(process), performance.now()];
+    if (known ? known.accepts && !accepts : this.#found.size >= MAX_MACHINES) return;
+    // A machine with several addresses keeps the one that works.
+    const isElsewhere = known !== undefined && known.mailbox.host !== mailbox.host;
+    if (isElsewhere && known.accepts === accepts && heardAtMs - known.heardAtMs < PRESENT_MS / 2) return;
+    // The port is that of a new process now.
+    for (const [other, each] of known ? [] : this.#found) {
+      const isReplaced = each.mailbox.host === mailbox.host && each.mailbox.port === mailbox.port;
+      if (isReplaced && (accepts || !each.accepts)) this.#found.delete(other);
+    }
+    const machine = { hello, mailbox, accepts, heardAtMs };
+    this.#found.set(process, machine);
+    if (known?.accepts !== accepts) this.#events.found(machine);
+  }
+}

@@ -1,0 +1,49 @@
+import type { MdnsSocket } from '../../net/discovery/mdns-socket.ts';
+import type { Meeting } from './meeting.ts';
+
+const TOPIC = 'machines';
+/** Every seeker hears every answer, so one is enough for all that ask within this time. */
+const LEAST_ANSWER_GAP_MS = 500;
+
+/**
+ * A meeting by multicast DNS, which default firewalls admit. The question and the answer each hold the port of a mailbox in two bytes.
+ * Each side then sends to the other's mailbox, so that both firewalls take the other's datagrams for replies.
+ */
+export function mdnsMeeting(mdns: Pick<MdnsSocket, 'on' | 'ask'>): Meeting {
+  return {
+    seek(port, onMachine) {
+      let isWanted = false;
+      const close = mdns.on(TOPIC, ({ kind, data, host }) => {
+        const theirs = portOf(data);
+        if (isWanted && kind === 'answer' && theirs > 0) onMachine({ host, port: theirs });
+      });
+      const ask = () => {
+        isWanted = true;
+        mdns.ask(TOPIC, bytesOf(port));
+      };
+      const rest = () => {
+        isWanted = false;
+      };
+      return { slownessMs: 0, ask, rest, close };
+    },
+    wait(port, onSeeker) {
+      let answeredAtMs = Number.NEGATIVE_INFINITY;
+      return mdns.on(TOPIC, ({ kind, data, host, answer }) => {
+        const theirs = portOf(data);
+        if (kind !== 'question' || theirs === 0 || !onSeeker({ host, port: theirs })) return;
+        if (performance.now() - answeredAtMs < LEAST_ANSWER_GAP_MS) return;
+        answeredAtMs = performance.now();
+        answer(bytesOf(port));
+      });
+    },
+  };
+}
+
+function bytesOf(port: number): Uint8Array {
+  return Uint8Array.of(port >> 8, port & 0xff);
+}
+
+/** Returns 0 if there is none. Later releases may append more bytes. */
+function portOf(data: Uint8Array): number {
+  return data.length < 2 ? 0 : (data[0] << 8) | data[1];
+}

@@ -1,0 +1,74 @@
+// What a machine knows and does about a content that is offered to it, and that it already has in its list.
+
+import { stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { PeerContent } from '../peer-content.ts';
+import type { Report } from './offer-messages.ts';
+
+export type Progress = Pick<Report, 'state' | 'bytesDone' | 'bytesPerSecond' | 'reason'>;
+
+export const NOTHING = { bytesDone: 0, bytesPerSecond: 0 } as const;
+const FILES_AT_ONCE = 64;
+
+export function progressOf(content: PeerContent): Progress {
+  const { download, reason } = content;
+  const bytesDone = download?.bytesDone ?? 0;
+  if (content.isPreview && reason === undefined) return { ...NOTHING, state: 'asked' };
+  const bytesPerSecond = Math.round(download?.connections.downMeter.bytesPerSecond(download.now()) ?? 0);
+  if (content.state === 'seeding' && !download?.have.isFull) {
+    return { state: 'paused', bytesDone, bytesPerSecond, reason: 'its user chose only some of the files' };
+  }
+  // The average speed falls for some seconds more, which nobody needs to hear.
+  if (content.state === 'seeding') return { state: 'done', bytesDone, bytesPerSecond: 0, reason };
+  return { state: content.state === 'paused' ? 'paused' : 'downloading', bytesDone, bytesPerSecond, reason };
+}
+
+/** `needs consent`: only a download can make it complete, and it was left as it is. */
+export type Checked = 'checked' | 'needs consent' | { readonly failure: string };
+
+/** The last check of each content. Checks take turns, because anybody may cause one. */
+const turns = new WeakMap<PeerContent, Promise<unknown>>();
+
+/**
+ * Makes the state of a content true again: hashes files that changed, fetches deleted ones, and tries again after a problem such as
+ * a full disk. An edit is kept, and pauses the content with a reason. Unchanged files are not read.
+ * @param mayDownload false if the sender is a stranger and the user has not accepted
+ * @throws {StoreError}
+ */
+export function checkAgain(content: PeerContent, mayDownload: boolean): Promise<Checked> {
+  const checked = (turns.get(content) ?? Promise.resolve()).then(() => check(content, mayDownload));
+  turns.set(content, Promise.allSettled([checked]));
+  return checked;
+}
+
+async function check(content: PeerContent, mayDownload: boolean): Promise<Checked> {
+  const { download } = content;
+  await download?.settled();
+  if (content.isPausedByHand) return 'checked';
+  const { missing, longer } = await survey(content);
+  if (missing !== undefined && download?.isShared) {
+    return { failure: `its user shares the same content, but ${missing} no longer exists there` };
+  }
+  const isStopped = content.state === 'paused';
+  if (!mayDownload && (isStopped || (missing !== undefined && content.state === 'seeding'))) return 'needs consent';
+  await (isStopped ? content.resume() : download?.verify());
+  // Hashes say nothing about bytes that were appended.
+  const isUnnoticed = longer !== undefined && content.state !== 'paused';
+  return isUnnoticed ? { failure: `${longer} was changed there; move it away` } : 'checked';
+}
+
+/** Returns the first wanted file that is missing, and the first that is too long. */
+async function survey({ download, folder }: PeerContent) {
+  const found: { missing?: string; longer?: string } = {};
+  const files = download?.info.files.filter(({ kind }, place) => kind === 'file' && !download.unwanted.has(place));
+  const next = (files ?? []).values();
+  const look = async () => {
+    for (const { path, length } of next) {
+      const there = await stat(join(folder, ...path)).catch(() => undefined);
+      if (there === undefined) found.missing ??= path.join('/');
+      else if (there.size > length) found.longer ??= path.join('/');
+    }
+  };
+  await Promise.all(Array.from({ length: Math.min(FILES_AT_ONCE, files?.length ?? 0) }, look));
+  return found;
+}

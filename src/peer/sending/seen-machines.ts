@@ -1,0 +1,124 @@
+import { readFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { makeFolder } from '../../runtime/make-folder.ts';
+import { PRIVATE_FOLDER } from '../../runtime/private-files.ts';
+import { replaceFileSync } from '../../runtime/replace-file.ts';
+import { MAX_TEXT_BYTES } from './offer-messages.ts';
+import { answersTo, isSameAddress, type Named, sentAs } from './targets.ts';
+
+/** A machine that has not answered for this long is no longer missed. Eight days cover a weekly lesson. */
+export const REMEMBERED_MS = 8 * 24 * 3_600_000;
+export const MAX_SEEN = 1_000;
+const VERSION = 1;
+
+/** A machine that could be sent to. */
+export interface SeenMachine extends Named {
+  /** The identity that it claims, which its clones share. */
+  readonly machine: string;
+  readonly host: string;
+  /** HOST of the tracker at that time, if the machine was in another network than this one. */
+  readonly tracker?: string | undefined;
+  /** Unix time in milliseconds. */
+  readonly seenAt: number;
+}
+
+interface Entry extends SeenMachine {
+  readonly circle: string;
+}
+
+/** The machines that answered in earlier runs, in a file that all commands of a user share. */
+export class SeenMachines {
+  readonly #path: string;
+  readonly #circle: string;
+
+  /** @param circle stands for the group and the key; machines of other circles are kept, but not returned */
+  constructor(path: string, circle: string) {
+    this.#path = path;
+    this.#circle = circle;
+  }
+
+  read(): SeenMachine[] {
+    return (this.#entries() ?? []).filter(({ circle }) => circle === this.#circle);
+  }
+
+  /** Adds the machines, in place of their earlier entries. A failure is ignored: the memory is only an aid. */
+  add(present: readonly SeenMachine[]): void {
+    const entries = this.#entries();
+    if (entries === undefined || present.length === 0) return;
+    const circle = this.#circle;
+    const own = entries.filter((each) => each.circle === circle);
+    const kept = [...entries.filter((each) => each.circle !== circle), ...absentOf(own, present)];
+    try {
+      this.#write([...present.map((each) => ({ ...each, circle })), ...kept]);
+    } catch {
+      // For example on a full disk.
+    }
+  }
+
+  /**
+   * Forgets the machines that a target includes, in all circles.
+   * @returns their names
+   * @throws the system's error
+   */
+  forget(target: string): string[] {
+    const entries = this.#entries() ?? [];
+    const isMeant = (each: Entry) => answersTo(each, sentAs(target)) || isSameAddress(each.host, target);
+    const names = entries.filter(isMeant).map(({ name }) => name);
+    if (names.length > 0) this.#write(entries.filter((each) => !isMeant(each)));
+    return names;
+  }
+
+  /** Returns undefined if a newer release wrote the file. */
+  #entries(): Entry[] | undefined {
+    try {
+      const { version, machines } = JSON.parse(readFileSync(this.#path, 'utf8'));
+      if (version > VERSION) return undefined;
+      return (machines as unknown[]).filter(isEntry).filter(({ seenAt }) => Date.now() - seenAt < REMEMBERED_MS);
+    } catch {
+      // It is missing or damaged.
+      return [];
+    }
+  }
+
+  #write(entries: readonly Entry[]): void {
+    const machines = entries.toSorted((a, b) => b.seenAt - a.seenAt).slice(0, MAX_SEEN);
+    makeFolder(dirname(this.#path), PRIVATE_FOLDER);
+    const text = JSON.stringify({ version: VERSION, machines });
+    replaceFileSync(this.#path, text, { isSynced: false, hasOtherWriters: true });
+  }
+}
+
+/**
+ * Returns the remembered machines that none of the present ones stands for. Each present machine stands for one at most, so a missing
+ * clone is noticed. A new address or a new data folder does not make another machine.
+ */
+export function absentOf<Seen extends SeenMachine>(
+  remembered: readonly Seen[],
+  present: readonly SeenMachine[],
+): Seen[] {
+  let [absent, unpaired] = [[...remembered], [...present]];
+  const likenesses: ((each: SeenMachine) => string)[] = [
+    ({ machine, host }) => `${machine} ${host}`,
+    ({ machine }) => machine,
+    ({ name }) => name,
+  ];
+  for (const likeness of likenesses) {
+    const alike = Map.groupBy(unpaired, likeness);
+    absent = absent.filter((each) => alike.get(likeness(each))?.pop() === undefined);
+    unpaired = [...alike.values()].flat();
+  }
+  return absent;
+}
+
+/** Returns what a machine of release 0.2.0 tells about its labels: a target that it answered to, and that is not its name. */
+export function labelsFrom(name: string, calledAs: string): string[] {
+  return answersTo({ name, labels: [] }, calledAs) ? [] : [calledAs];
+}
+
+function isEntry(value: unknown): value is Entry {
+  const { machine, name, host, circle, labels, seenAt } = (value ?? {}) as Partial<Entry>;
+  if (!Array.isArray(labels) || typeof seenAt !== 'number') return false;
+  return [machine, name, host, circle, ...labels].every(
+    (text) => typeof text === 'string' && text.length <= MAX_TEXT_BYTES,
+  );
+}

@@ -1,0 +1,31 @@
+// The entries of `--to`: `all`, host names with or without `.local`, labels, and IP addresses.
+
+import { familyOf, formatIp, parseIp, withoutZone } from '../../net/address.ts';
+import { ALL_MACHINES } from './offer-messages.ts';
+
+export interface Named {
+  readonly name: string;
+  /** Names of groups that it belongs to, such as a room. */
+  readonly labels: readonly string[];
+}
+
+export function isAddress(target: string): boolean {
+  return familyOf(target) !== undefined;
+}
+
+/** Returns the form in which a target is sent. Machines know their names without `.local`. */
+export function sentAs(target: string): string {
+  return target.replace(/(?<=.)\.local\.?$/i, '');
+}
+
+/** Returns whether a target is `all`, or the name or a label of the machine. */
+export function answersTo({ name, labels }: Named, target: string): boolean {
+  const wanted = target.toLowerCase();
+  return [ALL_MACHINES, name, name.split('.')[0], ...labels].some((each) => sentAs(each).toLowerCase() === wanted);
+}
+
+/** Compares IP addresses in any notation, without their zones. */
+export function isSameAddress(a: string, b: string): boolean {
+  const [first, second] = [a, b].map((each) => parseIp(withoutZone(each)));
+  return first !== undefined && second !== undefined && formatIp(first) === formatIp(second);
+}

@@ -1,0 +1,91 @@
+import { parseInfoHash } from '../../bittorrent/info-hash.ts';
+import { MACHINES_SWARM } from '../../bittorrent/machines-swarm.ts';
+import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
+import { isLoopback } from '../../net/address.ts';
+import { newPeerId } from '../new-peer-id.ts';
+import type { PeerInfoRequester } from '../peer-info-requester.ts';
+import type { Announcing } from '../sources/announcement.ts';
+import type { Meeting } from './meeting.ts';
+
+/** How often a machine asks the tracker whether anybody seeks machines. That is one small datagram, and changes nothing there. */
+const LOOK_MS = 2_000;
+/** As many as a tracker gives. */
+const WANTED = 200;
+
+type Requester = Pick<PeerInfoRequester, 'tracker' | 'locate' | 'announce' | 'count'>;
+
+/**
+ * A meeting in a swarm of the cluster, for networks without multicast and for other networks. Seekers are its leechers. Machines join
+ * as seeders while it has a leecher, so an idle network leaves nothing in the tracker. A tracker on loopback knows no other machine.
+ */
+export function trackerMeeting(requester: Requester): Meeting {
+  const infoHash = parseInfoHash(MACHINES_SWARM);
+  const isUseful = () => requester.tracker !== undefined && !isLoopback(requester.tracker.host);
+  const member = (port: number, left: number, onPeer: (peer: PeerEndpoint) => void) => {
+    let announcing: Announcing | undefined;
+    return {
+      ask() {
+        announcing?.changed();
+        const progress = () => ({ uploaded: 0, downloaded: 0, left });
+        // A new id each time, because the last `stopped` may still be under way.
+        announcing ??= requester.announce(
+          { infoHash, peerId: newPeerId(), port, numWant: WANTED, progress },
+          { peers: (peers) => peers.forEach((peer) => void onPeer(peer)) },
+        );
+      },
+      leave() {
+        void announcing?.stop();
+        announcing = undefined;
+      },
+    };
+  };
+  return {
+    seek(port, onMachine) {
+      const { ask, leave } = member(port, 1, onMachine);
+      let [isWanted, isLocating] = [false, false];
+      const rest = () => {
+        isWanted = false;
+        leave();
+      };
+      const locate = async () => {
+        isLocating = true;
+        // Without a tracker, the next `ask` looks again.
+        await requester.locate().catch(() => {});
+        isLocating = false;
+        if (isWanted && isUseful()) ask();
+      };
+      return {
+        get slownessMs() {
+          return isUseful() ? LOOK_MS : 0;
+        },
+        ask() {
+          isWanted = true;
+          if (isUseful()) ask();
+          else if (requester.tracker === undefined && !isLocating) void locate();
+        },
+        rest,
+        close: rest,
+      };
+    },
+    wait(port, onSeeker) {
+      const { ask, leave } = member(port, 0, onSeeker);
+      const ended = new AbortController();
+      let isLooking = false;
+      const look = async () => {
+        if (isLooking || !isUseful()) return;
+        isLooking = true;
+        const counts = await requester.count(infoHash, ended.signal).catch(() => undefined);
+        isLooking = false;
+        if (ended.signal.aborted) return;
+        if (counts?.leechers) ask();
+        else leave();
+      };
+      const timer = setInterval(() => void look(), LOOK_MS);
+      return () => {
+        clearInterval(timer);
+        ended.abort();
+        leave();
+      };
+    },
+  };
+}

@@ -140,3 +140,31 @@ test('a peer sends a content through its API, and does not offer it to itself', 
   assert.equal(machines.length, 1);
   await stage.assertSame('big.iso', 'receiver/downloads/big.iso');
 });
+
+test('a machine that was seen before is named, a signal ends the wait with 1, and `machines --forget` forgets it', async (t) => {
+  const stage = await Stage.open(t, cluster);
+  const key = await writeKey(stage, 'key');
+  const { process: peer } = await startPeer(stage, 'one', ...key, '--label', 'lab-a');
+  await waitFor('the machine in the list', async () => {
+    const { stdout } = await stage.run('machines', ...key).ended();
+    return /"labels":\["lab-a"\],"version":"[\d.]+.*"key":"same"/.test(stdout);
+  });
+  peer.kill('SIGKILL');
+  await peer.ended();
+  await stage.write('notes.txt', 1_000);
+  const sharing = stage.run('share', stage.path('notes.txt'), '--to', 'all', '--wait', ...key);
+  await sharing.until('it misses the machine', () =>
+    sharing.jsonLines.some(({ state, reason }) => state === 'silent' && /last seen/.test(String(reason))),
+  );
+  sharing.kill('SIGINT');
+  assert.equal((await sharing.ended()).code, 1);
+  assert.deepEqual(
+    sharing.jsonLines.slice(-2).map(({ event, code, complete }) => [event, code ?? complete]),
+    [
+      ['machines', 0],
+      ['error', 'INTERRUPTED'],
+    ],
+  );
+  const forget = async () => (await stage.run('machines', '--forget', 'lab-a').ended()).code;
+  assert.deepEqual([await forget(), await forget()], [0, 1]);
+});

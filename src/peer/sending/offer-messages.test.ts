@@ -80,3 +80,18 @@ test('only a holder of the key can seal an offer that others with the key open',
   assert.equal(receiver.open(new OfferSeal(null).seal(offer)), undefined);
   assert.equal(receiver.open(new OfferSeal(generateMemberKey()).seal(offer)), undefined);
 });
+
+test('the longest hello and the longest report fit into a sealed datagram', () => {
+  const [token, long] = [new Uint8Array(8), 'é'.repeat(500)];
+  const many = Array.from({ length: 99 }, (_, i) => `label-${i}`);
+  const from = { run: token, machine: token, instance: token, name: long };
+  const progress = { state: 'paused', bytesDone: 2 ** 52, bytesPerSecond: 2 ** 52, reason: long } as const;
+  const about = { infoHash: new Uint8Array(20), challenge: token, port: 65_535, calledAs: 'x'.repeat(100) };
+  const key = generateMemberKey();
+  for (const message of [
+    { kind: 'hello', ...from, labels: many, addresses: many, version: long, hasKey: true },
+    { kind: 'report', ...from, ...about, ...progress, alsoCalled: many },
+  ] as const) {
+    assert.equal(new OfferSeal(key).open(new OfferSeal(key).seal(message))?.kind, message.kind);
+  }
+});

@@ -42,3 +42,31 @@ test('a flood of invented machines uses a limited amount of memory', () => {
   for (let i = 0; i < MAX_RECIPIENTS + 10; i++) recipients.heard(report(String(i)), '192.0.2.1', 0);
   assert.equal(recipients.at(0).length, MAX_RECIPIENTS);
 });
+
+test('one machine can answer to several targets, with or without .local', () => {
+  const recipients = new Recipients(['pc-1.local', 'lab-a', '192.0.2.1']);
+  recipients.heard(report('pc-1', { calledAs: 'pc-1', alsoCalled: ['lab-a', '192.0.2.1'] }), '192.0.2.1', 0);
+  assert.deepEqual(states(recipients, 0), ['pc-1 downloading']);
+});
+
+test('a known machine is missed if a target includes it', () => {
+  const machine = { id: 'x', name: 'pc-3', host: '192.0.2.3', labels: ['lab-a'], reason: 'seen', isExpected: true };
+  const missed = (to: string, isExpected = true) =>
+    new Recipients([to], { known: () => [{ ...machine, isExpected }] }).at(0).map((each) => [each.name, each.reason]);
+  for (const to of ['all', 'lab-a', 'PC-3.local']) assert.deepEqual(missed(to), [['pc-3', 'seen']], to);
+  assert.deepEqual(missed('lab-b'), [['lab-b', undefined]]);
+  assert.deepEqual(missed('all', false), []);
+  assert.deepEqual(missed('192.0.2.3', false), [['192.0.2.3', 'seen']]);
+});
+
+test('clones of release 0.2.0 are different machines, and what they had before is marked as unchecked', () => {
+  const recipients = new Recipients(['all']);
+  const second = { challenge: Buffer.from('another!') };
+  recipients.heard(report('lab', { state: 'done' }), '192.0.2.1', 0);
+  recipients.heard(report('lab', second), '192.0.2.2', 0);
+  recipients.heard(report('lab', { ...second, state: 'done' }), '192.0.2.2', 0);
+  assert.deepEqual(
+    recipients.at(0).map(({ reason }) => reason !== undefined),
+    [true, false],
+  );
+});

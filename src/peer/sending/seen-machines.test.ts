@@ -1,0 +1,51 @@
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { absentOf, MAX_SEEN, REMEMBERED_MS, type SeenMachine, SeenMachines } from './seen-machines.ts';
+
+const seen = (name: string, host: string, more: Partial<SeenMachine> = {}): SeenMachine => ({
+  machine: name,
+  name,
+  host,
+  labels: [],
+  seenAt: Date.now(),
+  ...more,
+});
+const hosts = (machines: readonly SeenMachine[]) => machines.map(({ host }) => host).sort();
+
+test('a missing clone is absent; a machine with a new address or data folder is not', () => {
+  const before = [seen('lab', '1'), seen('lab', '2'), seen('moved', '3'), seen('reinstalled', '4')];
+  const now = [seen('lab', '2'), seen('moved', '9'), seen('reinstalled', '8', { machine: 'new' })];
+  assert.deepEqual(hosts(absentOf(before, now)), ['1']);
+});
+
+test('machines are remembered for each key, until they are forgotten or too old', () => {
+  const path = join(temporaryFolder(), 'data', 'machines.json');
+  const [own, other] = ['own', 'other'].map((circle) => new SeenMachines(path, circle));
+  own.add([
+    seen('a', '1', { labels: ['lab'] }),
+    seen('b', '2'),
+    seen('c', '3', { seenAt: Date.now() - REMEMBERED_MS }),
+  ]);
+  other.add([seen('d', '4')]);
+  own.add([seen('b', '5')]);
+  assert.deepEqual([hosts(own.read()), hosts(other.read())], [['1', '5'], ['4']]);
+  assert.deepEqual([own.forget('lab'), own.forget('lab'), hosts(own.read())], [['a'], [], ['5']]);
+  own.add(Array.from({ length: MAX_SEEN + 1 }, (_, i) => seen(`${i}`, `${i}`)));
+  assert.ok(own.read().length <= MAX_SEEN);
+});
+
+test('a damaged file is replaced, and one of a newer release is left alone', () => {
+  const path = join(temporaryFolder(), 'machines.json');
+  const machines = new SeenMachines(path, '');
+  for (const text of ['{', 'null', '{"version":1,"machines":[null,{"name":7}]}']) {
+    writeFileSync(path, text);
+    machines.add([seen('a', '1')]);
+    assert.deepEqual(hosts(machines.read()), ['1']);
+  }
+  writeFileSync(path, '{"version":2}');
+  machines.add([seen('a', '1')]);
+  assert.equal(readFileSync(path, 'utf8'), '{"version":2}');
+});

@@ -4,6 +4,8 @@ const layer = (name) => `^src/${name}/`;
 const SCHEMAS = '^src/api/.*schemas\\.ts$';
 /** Declares the columns of the list of contents for all of them. It imports nothing. */
 const CONTENT = '^src/tracker/content\\.ts$';
+/** The records of a private tracker and their limits. It imports nothing. */
+const USER_RECORDS = '^src/tracker/users/records\\.ts$';
 /** The numbers that a peer shares with its API and its pages. It imports nothing. */
 const PEER_LIMITS = '^src/peer/control/limits\\.ts$';
 /** The types of the library. It imports nothing, so that the package needs no other declarations. */
@@ -39,12 +41,12 @@ module.exports = {
       name: 'schemas-import-declarations-only',
       severity: 'error',
       from: { path: SCHEMAS },
-      to: { pathNot: ['^node_modules/zod/', SCHEMAS, CONTENT, PEER_LIMITS] },
+      to: { pathNot: ['^node_modules/zod/', SCHEMAS, CONTENT, USER_RECORDS, PEER_LIMITS] },
     },
     {
       name: 'declarations-import-nothing',
       severity: 'error',
-      from: { path: [CONTENT, PEER_LIMITS, PEER_CONTROL] },
+      from: { path: [CONTENT, USER_RECORDS, PEER_LIMITS, PEER_CONTROL] },
       to: {},
     },
     {

@@ -39,8 +39,17 @@ const UNAVAILABLE = new Set([
   'IN_USE',
   'CLOSED',
 ]);
-/** Codes of errors of `Tracker.stepDown`, `removeMember` and `changeAdmission` that lead to status 409. */
-const CONFLICTS = new Set(['HANDOVER_FAILED', 'MEMBER_ALIVE', 'MEMBER_NEEDED', 'ADMISSION_LIST_FULL']);
+/** Codes of errors of `Tracker.stepDown`, `removeMember`, `changeAdmission` and `users` that lead to status 409. */
+const CONFLICTS = new Set([
+  'HANDOVER_FAILED',
+  'MEMBER_ALIVE',
+  'MEMBER_NEEDED',
+  'ADMISSION_LIST_FULL',
+  'OLD_MEMBERS',
+  'PASSKEY_TAKEN',
+  'TOO_MANY_USERS',
+  'FOREIGN_CURSOR',
+]);
 
 /** Sends an error that a route threw, as JSON. Only faults of this instance are logged. */
 export function sendError(error: FastifyError, request: FastifyRequest, reply: FastifyReply): FastifyReply {

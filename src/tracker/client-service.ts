@@ -13,6 +13,7 @@ import { LeaseGate } from './front-ends/lease-gate.ts';
 import { UdpFrontEnd, type UdpFrontEndOptions } from './front-ends/udp-front-end.ts';
 import { Requests } from './requests.ts';
 import type { AppliedIndex } from './state/applied-index.ts';
+import { PrivateGate } from './users/private-gate.ts';
 
 /** Connects the parts that answer, hold and forward the requests of clients. It opens no socket and starts no thread. */
 export class ClientService {
@@ -35,12 +36,14 @@ export class ClientService {
     localPeers.follow(log.status);
     log.on('members', (status) => localPeers.follow(status));
     this.localPeers = localPeers;
-    const common = { state, sender: new PeerInfoSender({ ...options, groups, localPeers }), groups, counters };
+    const sender = new PeerInfoSender({ ...options, groups, localPeers });
+    const privateGate = new PrivateGate({ ...options, users: state.users, sender, groups });
+    const common = { state, sender, privateGate, groups, counters };
     const frontEnd = new HttpFrontEnd({ ...common, log, intervalSeconds });
     const forwarder = new RequestForwarder(log, counters);
     const receiver = new ForwardReceiver(log, forwarder, (request) => this.requests.answer(request));
     this.groups = groups;
-    this.http = new ForwardedHttp(log, frontEnd, forwarder, localPeers);
+    this.http = new ForwardedHttp(log, frontEnd, forwarder, localPeers, state.users);
     this.requests = new Requests({ log, state, applied, frontEnd, http: this.http, forwarder });
     this.#forwarder = forwarder;
     this.#httpFrontEnd = frontEnd;
@@ -65,10 +68,12 @@ export class ClientService {
   /** Starts to serve the clients of a socket. Close the result with the socket. */
   serve(socket: UdpSocket): { close(): void } {
     const forwarder = this.#forwarder;
+    const { users } = this.#udp.state;
     forwarder.serve(socket);
     const stop = new UdpFrontEnd({
       ...this.#udp,
       socket,
+      isResponsible: () => !users.isWaiting,
       hold: (slots, count) => forwarder.forward(socket, count, slots),
     }).start();
     return {
@@ -89,7 +94,7 @@ export class ClientService {
     const close = new UdpFrontEnd({
       ...this.#udp,
       socket: groupSocket(group, own),
-      isResponsible,
+      isResponsible: () => isResponsible() && !this.#udp.state.users.isWaiting,
       // The other instances left a request to this one if it had the lease.
       hold: (slots, count, hadLease) =>
         hadLease ? forwarder.forward(own, count, slots) : forwarder.overhear(own, count, slots),
@@ -104,7 +109,9 @@ export class ClientService {
 
   /** Call this several times a second. */
   turn(): void {
+    const { users, clock } = this.#udp.state;
     this.#httpFrontEnd.refuseLate();
+    users.clients.sweep(Math.floor(clock.now() / 1000));
   }
 }
 

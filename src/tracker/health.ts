@@ -3,9 +3,21 @@ import { waitingText } from '../cluster/waiting-text.ts';
 
 /** Why an instance can neither answer clients nor forward their requests, or should not be relied on yet. */
 export interface Obstacle {
-  readonly code: 'NOT_SERVING' | 'ETCD_FULL' | 'NO_MASTER' | 'CATCHING_UP' | 'DISK_HANGS' | 'NOT_LISTENING';
+  readonly code:
+    | 'NOT_SERVING'
+    | 'ETCD_FULL'
+    | 'NO_MASTER'
+    | 'CATCHING_UP'
+    | 'DISK_HANGS'
+    | 'NOT_LISTENING'
+    | 'NOT_PRIVATE';
   readonly message: string;
 }
+
+export const NOT_PRIVATE: Obstacle = {
+  code: 'NOT_PRIVATE',
+  message: 'this instance has --private, and its cluster is not private yet; upgrade the other members',
+};
 
 /** Under load, an instance that has caught up is still a few entries behind the master at any moment. */
 const READY_LAG_ENTRIES = 1_000n;

@@ -5,7 +5,7 @@ import type { HttpFrontEnd, HttpRequests } from './front-ends/http-front-end.ts'
 import { changeAdmission } from './state/admission-change.ts';
 import type { AppliedIndex } from './state/applied-index.ts';
 import type { TrackerState } from './state/tracker-state.ts';
-import type { AdmissionChange } from './tracker.ts';
+import { levelProblem, PrivateChanges } from './users/private-changes.ts';
 
 /**
  * Handles requests that do not arrive by UDP: HTTP announces and administration. Any instance accepts them, and the master
@@ -18,6 +18,7 @@ export class Requests {
   readonly #frontEnd: HttpFrontEnd;
   readonly #http: HttpRequests;
   readonly #forwarder: RequestForwarder;
+  readonly #privateChanges: PrivateChanges;
 
   constructor({ log, state, applied, frontEnd, http, forwarder }: RequestsOptions) {
     this.#log = log;
@@ -26,15 +27,19 @@ export class Requests {
     this.#frontEnd = frontEnd;
     this.#http = http;
     this.#forwarder = forwarder;
+    this.#privateChanges = new PrivateChanges(log, state);
   }
 
   /** Returns the master's outcome, whether the master is this instance or another one. Never rejects. */
   async ask(request: ForwardedRequest): Promise<Outcome> {
     if (request.type === 'http') return byHttp(this.#http, request);
     if (this.#log.mayAnswer() || !this.#forwarder.canForward) return this.answer(request);
+    // A master of an earlier release cannot read this request.
+    const problem = request.type === 'change-private' && levelProblem(this.#log);
+    if (problem) return refused(problem);
     try {
       const outcome = await this.#forwarder.ask(request);
-      if (request.type === 'change-admission' && outcome.status === STATUS_DONE) {
+      if ('change' in request && outcome.status === STATUS_DONE) {
         // A client that reads from this instance next must see its own change.
         await this.#applied.reached(BigInt(JSON.parse(new TextDecoder().decode(outcome.body)).index));
       }
@@ -50,7 +55,9 @@ export class Requests {
       case 'http':
         return byHttp(this.#frontEnd, request);
       case 'change-admission':
-        return this.#change(request.change);
+        return this.#change(changeAdmission(request.change, this.#state.admission, this.#log, this.#state.clock));
+      case 'change-private':
+        return this.#change(this.#privateChanges.make(request.change));
       case 'step-down':
         return this.#stepDown();
       case 'remove-member':
@@ -58,9 +65,9 @@ export class Requests {
     }
   }
 
-  async #change(change: AdmissionChange): Promise<Outcome> {
+  async #change(made: Promise<bigint>): Promise<Outcome> {
     try {
-      const index = await changeAdmission(change, this.#state.admission, this.#log, this.#state.clock);
+      const index = await made;
       return { status: STATUS_DONE, body: new TextEncoder().encode(JSON.stringify({ index: String(index) })) };
     } catch (error) {
       return refused(error as Error);

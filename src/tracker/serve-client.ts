@@ -11,6 +11,7 @@ import { type ForwardedRequest, type Problem, STATUS_DONE } from './forwarding/f
 import type { Verdict } from './front-ends/websocket/admission.ts';
 import type { ServeCalls, ServeNotice, ServeOptions } from './serve-messages.ts';
 import type { AdmissionChange, HandedConnection, TrackerHttpReply, TrackerHttpRequest } from './tracker.ts';
+import type { PrivateChange } from './users/records.ts';
 
 /** The serve thread failed or refused a request; `code` is the code of the cause, e.g. NOT_MASTER. */
 export class ServeError extends Error {
@@ -83,6 +84,11 @@ export class ServeClient {
 
   judge(infoHashes: readonly string[]): Promise<Verdict> {
     return this.#thread.call('judge', infoHashes);
+  }
+
+  /** @throws {ServeError} if the master refuses the change; `code` is the master's */
+  changePrivate(change: PrivateChange): Promise<void> {
+    return this.#askToDo({ type: 'change-private', change });
   }
 
   follow(hosts: readonly string[]): Promise<OpenFailure[]> {

@@ -17,6 +17,8 @@ export interface ServeOptions {
   readonly sourceLimits: SourceLimits;
   /** Where the internet reaches the peers in the tracker's own network. */
   readonly publicAddresses?: readonly string[] | undefined;
+  /** See `TrackerOptions.isPrivate`. */
+  readonly isPrivate?: boolean | undefined;
   /** Addresses and networks (CIDR) of reverse proxies. */
   readonly trustedProxies: readonly string[];
   /** How long to wait for a master before reporting that this instance is listening, in milliseconds. */

@@ -15,6 +15,7 @@ import {
   COUNTER,
   GAUGE_CLUSTER_TIME_MS,
   GAUGE_PEERS,
+  GAUGE_PRIVATE,
   GAUGE_SEEDERS,
   GAUGE_SERVE_CPU_SECONDS,
   GAUGE_SWARMS,
@@ -32,6 +33,7 @@ import { TrackerState } from './state/tracker-state.ts';
 import { MAX_TABLES_LAG_ENTRIES } from './tables/database-client.ts';
 import { TablesProgress } from './tables/database-messages.ts';
 import { upgradeSnapshot } from './tables/tables-snapshot.ts';
+import { becomePrivate } from './users/become-private.ts';
 
 /**
  * The serve thread holds the swarm table and answers clients. It never waits for a disk: changes that must be durable go
@@ -43,6 +45,11 @@ async function main(options: ServeOptions): Promise<void> {
   const sourceLimits = { ...options.sourceLimits };
   const logger = new Logger(options.logging, 'serve');
   const state = new TrackerState(new ClusterClock());
+  const { users } = state;
+  users.isRequired = options.isPrivate ?? false;
+  users.onSite = () => {
+    counters[GAUGE_PRIVATE] = Number(users.site.isPrivate);
+  };
   const memory = new IdleMemory(await tuneMemory(state));
   notify<ServeNotice>({ type: 'loaded' });
   const log = await LogClient.connect(options.log);
@@ -79,6 +86,7 @@ async function main(options: ServeOptions): Promise<void> {
   const { groups, http, requests } = service;
   service.localPeers.hosts = options.hosts;
   const duties = new MasterDuties(log, state, new Expiry(state.table, groups, counters, intervalSeconds));
+  const askForPrivacy = becomePrivate(users, (request) => requests.ask(request), logger);
 
   log.subscribe(applied.value, {
     apply(index, batch) {
@@ -113,6 +121,7 @@ async function main(options: ServeOptions): Promise<void> {
     log.beat();
     duties.turn();
     service.turn();
+    void askForPrivacy();
     memory.turn(applied.value, tables.durableIndex);
     publish();
   }, EXPIRY_TURN_MS);
@@ -140,6 +149,8 @@ async function main(options: ServeOptions): Promise<void> {
   async function mayServe(): Promise<void> {
     for (const end = performance.now() + options.patienceMs; performance.now() < end; await pause(POLL_MS)) {
       duties.giveSecret();
+      void askForPrivacy();
+      if (users.isWaiting) continue;
       if (service.canForward || (log.mayAnswer() && groupGate.hasListened && state.connectionIds !== undefined)) return;
     }
   }

@@ -23,6 +23,7 @@ import {
   type Counters,
   GAUGE_CLUSTER_TIME_MS,
   GAUGE_PEERS,
+  GAUGE_PRIVATE,
   GAUGE_SEEDERS,
   GAUGE_SERVE_CPU_SECONDS,
   GAUGE_SWARMS,
@@ -36,7 +37,7 @@ import {
 import { NEWEST_LEVEL } from './feature-levels.ts';
 import { listenForClients, type TcpListener } from './front-ends/tcp-listener.ts';
 import { WebSocketFrontEnd, type WebSocketSettings } from './front-ends/websocket/websocket-front-end.ts';
-import { findDelay, findObstacle, type Obstacle } from './health.ts';
+import { findDelay, findObstacle, NOT_PRIVATE, type Obstacle } from './health.ts';
 import { ListingClient } from './listing/listing-client.ts';
 import { ServeClient } from './serve-client.ts';
 import type { ContentsReader } from './tables/contents-reader.ts';
@@ -52,6 +53,7 @@ import type {
   TrackerMetrics,
   WebSocketRequest,
 } from './tracker.ts';
+import type { PrivateApi } from './users/private-api.ts';
 
 export type { MulticastGroup };
 
@@ -98,6 +100,8 @@ export interface TrackerOptions {
   readonly dataDir: string;
   /** How often peers are asked to announce. */
   readonly intervalSeconds: number;
+  /** Makes the cluster private, and serves no clients until it is. A private cluster stays private without this option. */
+  readonly isPrivate?: boolean | undefined;
   /** Limits per client address that override DEFAULT_SOURCE_LIMITS. */
   readonly sourceLimits?: Partial<SourceLimits> | undefined;
   /** Clients on the internet get these addresses, one of each family, for peers with private or loopback addresses. */
@@ -146,6 +150,7 @@ export async function startTracker(options: TrackerOptions): Promise<Tracker> {
         sourceLimits: { ...DEFAULT_SOURCE_LIMITS, ...options.sourceLimits },
         publicAddresses: options.publicAddresses,
         trustedProxies,
+        isPrivate: options.isPrivate,
         patienceMs,
         tables,
         progress,
@@ -273,6 +278,19 @@ class TrackerInstance implements Tracker {
     return this.#parts.addresses.hosts;
   }
 
+  get isPrivate(): boolean {
+    return this.#parts.options.isPrivate === true || this.#parts.counters[GAUGE_PRIVATE] === 1;
+  }
+
+  readonly users: PrivateApi = {
+    change: (change) => this.#parts.serve.changePrivate(change),
+    ask: async (question, ...parameters) => {
+      const { serve, client, database } = this.#parts;
+      await serve.catchUp();
+      return (await database.askPrivate(client.status.commitIndex, question, parameters)) as never;
+    },
+  };
+
   status(): ClusterStatus {
     return this.#withOwn(this.#parts.client.status);
   }
@@ -307,12 +325,17 @@ class TrackerInstance implements Tracker {
 
   obstacle(): Obstacle | undefined {
     const { client } = this.#parts;
-    return findObstacle(client.status, client.mayAnswer());
+    return findObstacle(client.status, client.mayAnswer()) ?? this.#missingPrivacy();
   }
 
   delay(): Obstacle | undefined {
     const { client, addresses } = this.#parts;
-    return findDelay(this.status(), client.mayAnswer(), addresses.problems.length > 0);
+    return findDelay(this.status(), client.mayAnswer(), addresses.problems.length > 0) ?? this.#missingPrivacy();
+  }
+
+  #missingPrivacy(): Obstacle | undefined {
+    const { options, counters } = this.#parts;
+    return options.isPrivate && counters[GAUGE_PRIVATE] === 0 ? NOT_PRIVATE : undefined;
   }
 
   metrics(): TrackerMetrics {

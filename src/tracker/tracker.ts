@@ -9,6 +9,7 @@ import type { SourceLimits } from './answering/source-quota.ts';
 import type { BackupHeader } from './backup/backup-header.ts';
 import type { Content, ContentsSort } from './content.ts';
 import type { Obstacle } from './health.ts';
+import type { PrivateApi } from './users/private-api.ts';
 
 /**
  * The interface of a tracker instance for the rest of its process: the API, the web pages and the command line. The instance
@@ -23,6 +24,10 @@ export interface Tracker {
   readonly memberPort: number;
   /** The settings that the instance was started with. */
   readonly settings: InstanceSettings;
+  /** Whether clients need a passkey. Strangers must then not learn which contents the tracker has. */
+  readonly isPrivate: boolean;
+  /** The users of a private tracker, and their totals. */
+  readonly users: PrivateApi;
   status(): ClusterStatus;
   /**
    * Calls the listener when the role, the term, the master or the members change, and several times a second with the latest
@@ -273,6 +278,8 @@ export const COUNTERS = {
   websocketAnswers: 'WebRTC answers passed to browsers',
   websocketDropped: 'WebRTC offers and answers dropped: their receiver does not keep up',
   websocketRefused: 'WebSockets refused because of their origin or a limit',
+  reportsLogged: 'announces of a private tracker whose counters were logged',
+  refusedAsPrivate: 'requests refused by a private tracker: no valid passkey, or a rule for the user or client',
 } as const;
 
 export type CounterName = keyof typeof COUNTERS;

@@ -28,6 +28,7 @@ import {
   type TrackerHttpRequest,
   type TrackerMetrics,
 } from '../../src/tracker/tracker.ts';
+import { MemoryUsers } from '../../src/tracker/users/testing/memory-users.ts';
 
 interface StoredContent {
   name: string | null;
@@ -78,6 +79,8 @@ export class MemoryTracker implements Tracker {
   };
   readonly stopped: Promise<Error | undefined>;
   mayAnswer = true;
+  isPrivate = false;
+  readonly users = new MemoryUsers();
   readonly counters = Object.fromEntries(Object.keys(COUNTERS).map((name) => [name, 0])) as Record<CounterName, number>;
   readonly asked: TrackerHttpRequest[] = [];
   readonly #contents = new Map<string, StoredContent>();

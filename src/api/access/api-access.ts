@@ -25,6 +25,8 @@ export interface AccessPlace {
   /** Accepted like the admin token, for programs and pages of the same user (`local-token.ts`). */
   readonly localToken?: string | undefined;
   readonly clientOf?: ClientOf;
+  /** Returns true if the tracker is private. Strangers can then read nothing. */
+  readonly isPrivate?: () => boolean;
 }
 
 /** Decides who may use the API of an instance, and under which names. */
@@ -33,10 +35,10 @@ export class ApiAccess {
   readonly hosts: HostNames;
   readonly readers: ReadAccess;
 
-  constructor({ clientHosts, localToken, clientOf = senderOf }: AccessPlace, settings: AccessSettings) {
+  constructor({ clientHosts, localToken, clientOf = senderOf, isPrivate }: AccessPlace, settings: AccessSettings) {
     this.tokens = new TokenCheck({ local: localToken }, addressBehind(clientOf));
     this.hosts = new HostNames(clientHosts);
-    this.readers = new ReadAccess(this.tokens, clientOf);
+    this.readers = new ReadAccess(this.tokens, clientOf, isPrivate);
     this.change(settings);
   }
 

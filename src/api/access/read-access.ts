@@ -12,10 +12,13 @@ import type { TokenCheck } from './token-check.ts';
 export class ReadAccess {
   readonly #tokens: TokenCheck;
   readonly #clientOf: ClientOf;
+  readonly #isPrivate: () => boolean;
   #viewers = new NetworkList([]);
   #hasViewers = false;
 
-  constructor(tokens: TokenCheck, clientOf: ClientOf) {
+  /** @param isPrivate returns true if the tracker is private */
+  constructor(tokens: TokenCheck, clientOf: ClientOf, isPrivate = () => false) {
+    this.#isPrivate = isPrivate;
     this.#tokens = tokens;
     this.#clientOf = clientOf;
   }
@@ -28,7 +31,7 @@ export class ReadAccess {
 
   /** Whether strangers are refused. Otherwise they see everything but the addresses of peers. */
   get #isLimited(): boolean {
-    return this.#hasViewers || this.#tokens.hasViewerToken;
+    return this.#hasViewers || this.#tokens.hasViewerToken || this.#isPrivate();
   }
 
   /** Returns whether the client may see the addresses of peers. */
@@ -42,7 +45,12 @@ export class ReadAccess {
 
   /** Refuses strangers if access is limited. @throws {ApiError} UNAUTHORIZED or TOO_MANY_TRIES */
   async check(request: FastifyRequest): Promise<void> {
-    if (!this.#isLimited || (await this.isTrusted(request))) return;
+    if (this.#isLimited) await this.requireTrust(request);
+  }
+
+  /** Always refuses strangers. @throws {ApiError} UNAUTHORIZED or TOO_MANY_TRIES */
+  async requireTrust(request: FastifyRequest): Promise<void> {
+    if (await this.isTrusted(request)) return;
     const verdict = await this.#tokens.verdict(request);
     if (verdict === 'blocked') {
       throw new ApiError(429, 'TOO_MANY_TRIES', 'your address has sent too many wrong tokens; wait a minute');

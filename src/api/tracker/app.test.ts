@@ -242,10 +242,18 @@ test('describes every route of the API in the OpenAPI document', async () => {
     'GET /api/v1/events',
     'GET /api/v1/identity',
     'GET /api/v1/settings',
+    'GET /api/v1/site',
+    'GET /api/v1/site/contents',
+    'GET /api/v1/totals',
+    'GET /api/v1/users',
+    'GET /api/v1/users/{id}',
     'GET /healthz',
     'GET /readyz',
     'POST /api/v1/admission/{list}',
     'POST /api/v1/cluster/step-down',
+    'POST /api/v1/site',
+    'POST /api/v1/site/contents',
+    'POST /api/v1/users',
     'PUT /api/v1/admission/mode',
   ]);
   const limit = document.paths['/api/v1/contents'].get.parameters.find(

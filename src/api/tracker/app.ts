@@ -23,6 +23,7 @@ import { healthRoute } from './health-route.ts';
 import { identityRoute } from './identity-route.ts';
 import { InstanceEvents } from './instance-events.ts';
 import { isMemberOrigin, memberOrigins } from './member-origins.ts';
+import { privateRoutes } from './private-routes.ts';
 import { settingsRoutes } from './settings-routes.ts';
 import { passWebSockets } from './websocket-upgrades.ts';
 
@@ -118,7 +119,8 @@ export async function buildApp(tracker: Tracker, options: AppOptions): Promise<F
   const clientOf = clientBehind(proxies);
   const addressOf = addressBehind(clientOf);
   const clientHosts = () => tracker.clientHosts;
-  const access = new ApiAccess({ clientHosts, localToken: options.localToken, clientOf }, options);
+  const isPrivate = () => tracker.isPrivate;
+  const access = new ApiAccess({ clientHosts, localToken: options.localToken, clientOf, isPrivate }, options);
   const { tokens, hosts, readers } = access;
   /** The requests of open event streams. */
   const listeners = new Set<FastifyRequest>();
@@ -155,6 +157,7 @@ export async function buildApp(tracker: Tracker, options: AppOptions): Promise<F
     await api.register(eventRoutes(events, { addressOf, isMember, listeners }));
     await api.register(contentsRoutes(tracker, readers));
     await api.register(admissionRoutes(tracker, mayWrite));
+    await api.register(privateRoutes(tracker.users, readers, mayWrite));
     await api.register(backupRoute(tracker, mayWrite));
     await api.register(settingsRoutes(tracker, { mayWrite, tokens, peerPages: options.peerPages }));
     api.get('/api/v1/openapi.json', { schema: { hide: true } }, async () => app.swagger());

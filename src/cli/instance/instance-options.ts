@@ -188,6 +188,10 @@ export function singleInstanceCommand(name: string) {
       'TCP port for the other instances; 0 picks a free one (default: 6968, or 0 on loopback)',
       port,
     )
+    .option(
+      '--private',
+      'Make the cluster a private tracker, which serves only users with a passkey (see `swarmkeeper users`). It stays private without this option',
+    )
     .option('--check', 'Check the options, the configuration and the files that they name, then exit')
     .option(
       '--member <host:port>',

@@ -82,6 +82,7 @@ export async function runInstance(
     keepLogBytes: keepLog === undefined ? undefined : keepLog * BYTES_PER_MIB,
     dataDir,
     intervalSeconds: options.interval,
+    isPrivate: options.private,
     sourceLimits: sourceLimitsOf(options),
     publicAddresses: options.publicAddress,
     trustedProxies: options.trustedProxy,

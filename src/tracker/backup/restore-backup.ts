@@ -11,6 +11,7 @@ import { openSqliteFile } from '../../runtime/sqlite-file.ts';
 import { syncFolder } from '../../runtime/sync-to-disk.ts';
 import { TrackerDatabase } from '../database.ts';
 import { TABLES_FILE, TABLES_FORMAT } from '../tables/schema.ts';
+import { renewFeed } from '../users/private-tables.ts';
 import { BackupError, type BackupHeader } from './backup-header.ts';
 import { readBackupHeader, verifyBackup } from './read-backup.ts';
 
@@ -100,6 +101,7 @@ function restoreTables(path: string, copy: string, { appliedIndex, createdAt }: 
   const db = openSqliteFile(path, TABLES_FORMAT);
   try {
     db.prepare('UPDATE META SET cluster_time = cluster_time + ?').run(ageMs);
+    renewFeed(db);
   } finally {
     db.close();
   }

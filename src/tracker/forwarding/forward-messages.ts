@@ -16,6 +16,7 @@
  * Release 0.1.0 ignores both relay kinds.
  */
 import type { AdmissionChange } from '../tracker.ts';
+import type { PrivateChange } from '../users/records.ts';
 
 export const KIND_DATAGRAMS = 1;
 export const KIND_REPLIES = 2;
@@ -37,6 +38,8 @@ export type ForwardedRequest =
       readonly ip: readonly number[];
     }
   | { readonly type: 'change-admission'; readonly change: AdmissionChange }
+  /** Only from feature level 3 on. */
+  | { readonly type: 'change-private'; readonly change: PrivateChange }
   | { readonly type: 'step-down' }
   | { readonly type: 'remove-member'; readonly member: string };
 

@@ -1,6 +1,7 @@
 import type { ReplicatedLog } from '../../cluster/replicated-log.ts';
 import type { LocalPeers } from '../answering/local-peers.ts';
 import type { HttpFrontEnd, HttpRequests, RespondHttp } from '../front-ends/http-front-end.ts';
+import type { PrivateState } from '../users/private-state.ts';
 import { STATUS_REFUSED } from './forward-messages.ts';
 import type { RequestForwarder } from './request-forwarder.ts';
 
@@ -16,6 +17,7 @@ export class ForwardedHttp implements HttpRequests {
   readonly #frontEnd: HttpFrontEnd;
   readonly #forwarder: RequestForwarder;
   readonly #localPeers: LocalPeers;
+  readonly #users: PrivateState;
   #held: Request[] = [];
   /** For each announce that has no reply yet, the later ones of the same peer and content. See `subjectOf`. */
   readonly #later = new Map<string, Request[]>();
@@ -23,11 +25,18 @@ export class ForwardedHttp implements HttpRequests {
   #isClosed = false;
   #turns: NodeJS.Timeout | undefined;
 
-  constructor(log: ReplicatedLog, frontEnd: HttpFrontEnd, forwarder: RequestForwarder, localPeers: LocalPeers) {
+  constructor(
+    log: ReplicatedLog,
+    frontEnd: HttpFrontEnd,
+    forwarder: RequestForwarder,
+    localPeers: LocalPeers,
+    users: PrivateState,
+  ) {
     this.#localPeers = localPeers;
     this.#log = log;
     this.#frontEnd = frontEnd;
     this.#forwarder = forwarder;
+    this.#users = users;
   }
 
   announce(query: string, sender: Uint8Array, respond: RespondHttp): void {
@@ -82,7 +91,9 @@ export class ForwardedHttp implements HttpRequests {
 
   #serve(request: Request): void {
     const { path, query, ip, respond } = request;
-    if (this.#log.mayAnswer()) {
+    if (this.#users.isWaiting) {
+      this.#hold(request);
+    } else if (this.#log.mayAnswer()) {
       // A master that hands over accepts no more changes, a moment before its successor does.
       this.#frontEnd[path === '/announce' ? 'announce' : 'scrape'](query, ip, respond, () => this.#hold(request));
     } else if (this.#forwarder.canForward) {

@@ -15,6 +15,9 @@ import { ANSWER, DROP, type PeerInfoSender, REFUSED, UNLISTED } from '../answeri
 import { COUNTER, type Counters, countLatency, LATENCY_HTTP } from '../counters.ts';
 import { UNKNOWN_SIZE } from '../state/operations.ts';
 import type { TrackerState } from '../state/tracker-state.ts';
+import { passkeyInQuery } from '../users/passkeys.ts';
+import type { PrivateGate } from '../users/private-gate.ts';
+import type { User } from '../users/records.ts';
 
 /**
  * Sends the reply to one request.
@@ -38,6 +41,7 @@ export interface HttpRequests {
 export class HttpFrontEnd implements HttpRequests {
   readonly #log: ReplicatedLog;
   readonly #state: TrackerState;
+  readonly #privateGate: PrivateGate;
   readonly #sender: PeerInfoSender;
   readonly #groups: LogGroups;
   readonly #counters: Counters;
@@ -53,6 +57,7 @@ export class HttpFrontEnd implements HttpRequests {
   constructor(options: HttpFrontEndOptions) {
     this.#log = options.log;
     this.#state = options.state;
+    this.#privateGate = options.privateGate;
     this.#sender = options.sender;
     this.#groups = options.groups;
     this.#counters = options.counters;
@@ -65,6 +70,8 @@ export class HttpFrontEnd implements HttpRequests {
       onNoMaster();
       return;
     }
+    const user = this.#userOf(query, respond);
+    if (user === undefined) return;
     let request: AnnounceQuery;
     try {
       request = parseAnnounceQuery(query);
@@ -75,14 +82,17 @@ export class HttpFrontEnd implements HttpRequests {
     }
     const at = performance.now();
     this.#fill(request, ip);
-    const verdict = this.#sender.receive(this.#announce, Math.floor(this.#state.clock.now() / 1000));
+    const now = Math.floor(this.#state.clock.now() / 1000);
+    const verdict = user
+      ? this.#privateGate.receive(user, this.#announce, request, now)
+      : this.#sender.receive(this.#announce, now);
     if (verdict === ANSWER) {
       if (!this.#answer(request, respond, at)) onNoMaster();
     } else if (verdict === UNLISTED) {
       if (this.#answer(request, respond, at, this.#sender.warning)) this.#counters[COUNTER.peersNotListed]++;
       else onNoMaster();
     } else if (verdict === REFUSED) {
-      this.#fail(respond, 'this tracker does not serve that content');
+      this.#fail(respond, user ? this.#privateGate.refusal : 'this tracker does not serve that content');
     } else {
       const waiting = this.#waiting[this.#groups.group];
       if (verdict === DROP || waiting.length === MAX_WAITING) this.#fail(respond, OVERLOADED, 503);
@@ -96,6 +106,7 @@ export class HttpFrontEnd implements HttpRequests {
       onNoMaster();
       return;
     }
+    if (this.#userOf(query, respond) === undefined) return;
     let hashes: Uint8Array[];
     try {
       hashes = parseScrapeQuery(query);
@@ -135,6 +146,14 @@ export class HttpFrontEnd implements HttpRequests {
   /** Replies that there is currently no master, and when to retry (BEP 31). */
   refuse(respond: RespondHttp): void {
     this.#fail(respond, NO_MASTER, 503);
+  }
+
+  /** Returns who sent a request, or null if the tracker is open. Refuses the request and returns undefined without a valid passkey. */
+  #userOf(query: string, respond: RespondHttp): User | null | undefined {
+    if (!this.#state.users.isPrivate) return null;
+    const user = this.#privateGate.identify(passkeyInQuery(query));
+    if (user === undefined) this.#fail(respond, this.#privateGate.refusal);
+    return user;
   }
 
   #fill(request: AnnounceQuery, ip: Uint8Array): void {
@@ -223,6 +242,7 @@ export class HttpFrontEnd implements HttpRequests {
 export interface HttpFrontEndOptions {
   readonly log: ReplicatedLog;
   readonly state: TrackerState;
+  readonly privateGate: PrivateGate;
   readonly sender: PeerInfoSender;
   readonly groups: LogGroups;
   readonly counters: Counters;

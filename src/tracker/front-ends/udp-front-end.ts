@@ -45,6 +45,8 @@ import { KIND_DATAGRAMS } from '../forwarding/forward-messages.ts';
 import { KEEP_MS } from '../forwarding/unanswered-datagrams.ts';
 import { UNKNOWN_SIZE } from '../state/operations.ts';
 import type { TrackerState } from '../state/tracker-state.ts';
+import { receiveDatagram, SCRAPE_NEEDS_HTTP } from '../users/private-datagrams.ts';
+import type { PrivateGate } from '../users/private-gate.ts';
 import type { LeaseGate } from './lease-gate.ts';
 
 /**
@@ -58,6 +60,7 @@ export class UdpFrontEnd {
   readonly #socket: UdpSocket;
   readonly #gate: LeaseGate;
   readonly #state: TrackerState;
+  readonly #privateGate: PrivateGate;
   readonly #sender: PeerInfoSender;
   readonly #groups: LogGroups;
   readonly #counters: Counters;
@@ -88,6 +91,7 @@ export class UdpFrontEnd {
     this.#socket = options.socket;
     this.#gate = options.gate;
     this.#state = options.state;
+    this.#privateGate = options.privateGate;
     this.#sender = options.sender;
     this.#groups = options.groups;
     this.#counters = options.counters;
@@ -226,7 +230,10 @@ export class UdpFrontEnd {
     announce.publication = undefined;
     const readsWarnings = length > ANNOUNCE_OPTIONS && this.#readContent(at + ANNOUNCE_OPTIONS, at + length);
 
-    const verdict = this.#sender.receive(announce, now, this.#swarms[slot]);
+    const { isPrivate } = this.#state.users;
+    const verdict = isPrivate
+      ? receiveDatagram(this.#privateGate, announce, received, slot, now)
+      : this.#sender.receive(announce, now, this.#swarms[slot]);
     if (verdict === ANSWER) {
       this.#answer(received, slot);
     } else if (verdict === WAIT) {
@@ -238,7 +245,7 @@ export class UdpFrontEnd {
       this.#answer(received, slot, readsWarnings ? new TextEncoder().encode(this.#sender.warning) : undefined);
       this.#unlisted++;
     } else if (verdict === REFUSED) {
-      this.#refuse(slot, NOT_ADMITTED);
+      this.#refuse(slot, isPrivate ? new TextEncoder().encode(this.#privateGate.refusal) : NOT_ADMITTED);
     }
   }
 
@@ -283,7 +290,11 @@ export class UdpFrontEnd {
   #scrape(slot: number, at: number, length: number, now: number): void {
     const { received, outgoing } = this.#socket;
     if (!this.#hasValidId(slot, at, now)) return;
-    const { table } = this.#state;
+    const { table, users } = this.#state;
+    if (users.isPrivate) {
+      this.#refuse(slot, SCRAPE_NEEDS_HTTP);
+      return;
+    }
     const start = this.#reserve(received.endpointWords, slot * ENDPOINT_WORDS) * outgoing.stride;
     const transaction = received.view.getInt32(at + REQUEST_TRANSACTION_ID);
     let to = start + writeScrapeReplyHeader(outgoing.view, start, transaction);
@@ -396,6 +407,7 @@ export interface UdpFrontEndOptions {
   readonly socket: UdpSocket;
   readonly gate: LeaseGate;
   readonly state: TrackerState;
+  readonly privateGate: PrivateGate;
   readonly sender: PeerInfoSender;
   readonly groups: LogGroups;
   readonly counters: Counters;

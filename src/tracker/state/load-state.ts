@@ -46,6 +46,7 @@ function* loadPages(path: string, state: TrackerState): Generator<void, bigint> 
       admission.mode = meta.admissionMode;
       if (meta.secret) state.setSecret(meta.secret);
     },
+    users: (db) => state.users.load(db, now),
     admission: (list, infoHash) => admission.add(list, infoHash),
     swarm(infoHash, completed, name, size) {
       const swarm = open(infoHash);

@@ -18,6 +18,7 @@
  * | ADMISSION_REMOVE| list 1, info-hash 20                              | removes it from the list                          |
  * | SECRET          | key 16                                            | the key of connection IDs                         |
  * | SHARED          | info-hash 20, flags 1, then if published: place 32, time 8 | the date of the content, and the place where it is shared (tables/sharing-dates.ts) |
+ * | PRIVATE         | kind 1, length 4, the rest                        | users and their traffic (users/private-operations.ts) |
  *
  * Release 0.1.0 stops when it reads SHARED or an operation that is not in this list. Write a new one only from a new feature level
  * on, see feature-levels.ts.
@@ -42,6 +43,10 @@ export const OP_ADMISSION_ADD = 8;
 export const OP_ADMISSION_REMOVE = 9;
 export const OP_SECRET = 10;
 export const OP_SHARED = 11;
+export const OP_PRIVATE = 13;
+
+/** Bytes of PRIVATE up to the end of its length, which includes them. */
+export const PRIVATE_HEAD_BYTES = 6;
 
 /** Flags of the operations on peers. */
 export const FLAG_IPV6 = 1;
@@ -200,6 +205,12 @@ export class BatchWriter {
     if (publication) this.#copy(publication, 0, PUBLICATION_SIGNATURE);
   }
 
+  /** Writes an operation that is encoded already. The batch must have room for all `length` bytes. */
+  encoded(operation: Uint8Array, length: number): void {
+    this.#copy(operation, 0, length);
+    this.#operations++;
+  }
+
   /** Returns the finished batch, which now belongs to the caller, and starts the next one. */
   take(clusterTimeMs: number): Uint8Array {
     this.#view.setUint8(0, BATCH_VERSION);
@@ -268,6 +279,10 @@ function lengthByCode(batch: Uint8Array, at: number): number {
       return 17;
     case OP_SHARED:
       return batch[at + SHARED_FLAGS] & SHARED_PUBLISHED ? SHARED_PLACE + PUBLICATION_SIGNATURE : SHARED_PLACE;
+    case OP_PRIVATE: {
+      const length = batch[at + 2] | (batch[at + 3] << 8) | (batch[at + 4] << 16) | (batch[at + 5] << 24);
+      return Math.max(length >>> 0, PRIVATE_HEAD_BYTES);
+    }
     default:
       throw new BatchError(`operation ${batch[at]} at byte ${at} is unknown to this version; upgrade the program`);
   }

@@ -2,6 +2,7 @@ import type { StateMachine } from '../../cluster/replicated-log.ts';
 import { LEVELS } from '../feature-levels.ts';
 import { StateHash } from '../swarms/state-hash.ts';
 import { nameDigest, SwarmTable } from '../swarms/swarm-table.ts';
+import { PrivateState } from '../users/private-state.ts';
 import type { ClusterClock } from './cluster-clock.ts';
 import { ConnectionIds } from './connection-ids.ts';
 import { ContentAdmission } from './content-admission.ts';
@@ -19,6 +20,7 @@ import {
   OP_CONTENT,
   OP_EXPIRE,
   OP_FORGET,
+  OP_PRIVATE,
   OP_SECRET,
   OP_STOP,
   OP_TOUCH,
@@ -36,6 +38,7 @@ import {
 export class TrackerState implements StateMachine {
   readonly table: SwarmTable;
   readonly admission = new ContentAdmission();
+  readonly users = new PrivateState();
   readonly clock: ClusterClock;
   /** The cluster's feature level, see feature-levels.ts. */
   featureLevel: number = LEVELS.first;
@@ -56,17 +59,18 @@ export class TrackerState implements StateMachine {
   }
 
   /**
-   * A 64-bit hash, in hexadecimal, of the contents, their peers, the admission lists and the admission mode. Instances with the
+   * A 64-bit hash, in hexadecimal, of the contents, their peers, the admission lists and mode, and the users. Instances with the
    * same log position have the same hash, whether they applied the log or loaded a snapshot.
    */
   get stateHash(): string {
-    return StateHash.ofAll([this.table.hash, this.admission.hash]);
+    return StateHash.ofAll([this.table.hash, this.admission.hash, this.users.hash]);
   }
 
   /** Returns to the initial state, so that another state can be loaded. Keeps the memory for it. */
   reset(): void {
     this.table.clear();
     this.admission.clear();
+    this.users.clear();
     this.clock.reset();
     this.connectionIds = undefined;
   }
@@ -123,6 +127,9 @@ export class TrackerState implements StateMachine {
         return;
       case OP_ADMISSION_REMOVE:
         this.admission.remove(batch[at + 1], batch.subarray(at + 2, at + 22));
+        return;
+      case OP_PRIVATE:
+        this.users.apply(batch, at);
         return;
       case OP_SECRET:
         this.setSecret(batch.slice(at + 1, at + 17));

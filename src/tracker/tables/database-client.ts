@@ -2,6 +2,7 @@ import type { MessagePort } from 'node:worker_threads';
 import { SILENT } from '../../runtime/logger.ts';
 import { ThreadCalls } from '../../runtime/thread-calls.ts';
 import { workerUrl } from '../../runtime/worker-url.ts';
+import type { PrivateQuestion } from '../users/private-api.ts';
 import type { ContentsReader } from './contents-reader.ts';
 import {
   type DatabaseCalls,
@@ -87,12 +88,21 @@ export class DatabaseClient {
     question: Question,
     ...parameters: Parameters<ContentsReader[Question]>
   ): Promise<ReturnType<ContentsReader[Question]>> {
+    const answer = await this.#inTime(() => this.#thread.call('ask', index, question, parameters));
+    return answer as ReturnType<ContentsReader[Question]>;
+  }
+
+  /** The same for a method of PrivateReader. */
+  askPrivate(index: bigint, question: PrivateQuestion, parameters: readonly unknown[]): Promise<unknown> {
+    return this.#inTime(() => this.#thread.call('askPrivate', index, question, parameters));
+  }
+
+  async #inTime(ask: () => Promise<unknown>): Promise<unknown> {
     if (this.#thread.waiting >= MAX_WAITING_QUESTIONS) throw new DatabaseError('TABLES_BEHIND', BEHIND);
     const { promise: late, reject } = Promise.withResolvers<never>();
     const timer = setTimeout(() => reject(new DatabaseError('TABLES_BEHIND', BEHIND)), ANSWER_MS);
     try {
-      const answer = await Promise.race([this.#thread.call('ask', index, question, parameters), late]);
-      return answer as ReturnType<ContentsReader[Question]>;
+      return await Promise.race([ask(), late]);
     } finally {
       clearTimeout(timer);
     }

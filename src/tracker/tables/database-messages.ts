@@ -1,5 +1,6 @@
 import type { MessagePort } from 'node:worker_threads';
 import type { LogSettings } from '../../runtime/logger.ts';
+import type { PrivateQuestion } from '../users/private-api.ts';
 
 export interface DatabaseThreadOptions {
   /** The tables. */
@@ -29,6 +30,8 @@ export interface DatabaseCalls {
   backup(index: bigint, path: string): bigint;
   /** Reads the tables as soon as they include entry `index`. */
   ask(index: bigint, question: TablesQuestion, parameters: readonly unknown[]): unknown;
+  /** The same for the tables of a private tracker. */
+  askPrivate(index: bigint, question: PrivateQuestion, parameters: readonly unknown[]): unknown;
 }
 
 /** How far the tables are, for every thread to read without a message. */

@@ -5,12 +5,15 @@ import type { Subscription } from '../../cluster/engine/subscription.ts';
 import { answerCalls, reportFailure } from '../../runtime/answer-calls.ts';
 import { keepCompiledCode } from '../../runtime/compiled-code.ts';
 import { Logger } from '../../runtime/logger.ts';
+import { openSqliteReader } from '../../runtime/sqlite-file.ts';
 import { TrackerDatabase } from '../database.ts';
+import { PrivateReader } from '../users/private-reader.ts';
 import { removeSecret } from './backup-copy.ts';
 import { ContentsReader } from './contents-reader.ts';
 import { DatabaseFollower, FOLLOWER_WINDOW } from './database-follower.ts';
 import { type DatabaseCalls, type DatabaseThreadOptions, TablesProgress } from './database-messages.ts';
 import { requireSpace } from './require-space.ts';
+import { TABLES_FORMAT } from './schema.ts';
 
 // The thread that writes the tables: follows the log, and gives way to the threads that serve.
 
@@ -24,6 +27,7 @@ const db = TrackerDatabase.open(path);
 const client = await LogClient.connect(log);
 let subscription: Subscription | undefined;
 let reader: ContentsReader | undefined;
+let privateReader: PrivateReader | undefined;
 const follower = new DatabaseFollower(
   db,
   new TablesProgress(progress),
@@ -65,6 +69,11 @@ answerCalls<DatabaseCalls>(
       const read = reader[question] as (...parameters: readonly unknown[]) => unknown;
       return read.apply(reader, parameters as unknown[]);
     },
+    async askPrivate(index, question, parameters) {
+      await flush(index);
+      privateReader ??= new PrivateReader(openSqliteReader(path, TABLES_FORMAT));
+      return Reflect.apply(privateReader[question], privateReader, parameters);
+    },
   },
   async () => {
     follower.close();
@@ -86,5 +95,6 @@ function fail(error: unknown): void {
 
 function close(): void {
   reader?.close();
+  privateReader?.close();
   db.close();
 }

@@ -16,6 +16,7 @@ import {
   OP_CONTENT,
   OP_EXPIRE,
   OP_FORGET,
+  OP_PRIVATE,
   OP_SECRET,
   OP_SHARED,
   OP_STOP,
@@ -26,6 +27,7 @@ import {
   PEER_INFO_HASH,
   viewOf,
 } from '../state/operations.ts';
+import { PrivateWriter } from '../users/private-writer.ts';
 import { ipv4Locality, ipv4PeerId, ipv6Locality, ipv6PeerId } from './peer-id.ts';
 import { SharingDates } from './sharing-dates.ts';
 import { prepareWithBigInts } from './statement.ts';
@@ -45,6 +47,7 @@ export const MAX_OPERATIONS_PER_ROUND = 1 << 17;
 export class DatabaseWriter {
   readonly #statements: Statements;
   readonly #dates: SharingDates;
+  readonly #private: PrivateWriter;
   /** The operations of a round by sequence number: batch, offset in it, and number of rows added to CONTENTS (-1, 0 or 1). */
   readonly #batchOf = new Uint32Array(MAX_OPERATIONS_PER_ROUND);
   readonly #atOf = new Uint32Array(MAX_OPERATIONS_PER_ROUND);
@@ -69,6 +72,7 @@ export class DatabaseWriter {
   constructor(db: DatabaseSync) {
     this.#statements = prepare(db);
     this.#dates = new SharingDates(db);
+    this.#private = new PrivateWriter(db);
   }
 
   /**
@@ -95,6 +99,7 @@ export class DatabaseWriter {
       }
     }
     this.#finishRound();
+    this.#private.finish();
     this.#batches = [];
     return time;
   }
@@ -254,6 +259,9 @@ export class DatabaseWriter {
         break;
       case OP_ADMISSION_REMOVE:
         this.#statements.unlist.run(listOf(batch, at), formatInfoHash(batch, at + 2));
+        break;
+      case OP_PRIVATE:
+        this.#private.add(batch, at);
         break;
       case OP_SECRET:
         this.#statements.secret.run(batch.subarray(at + 1, at + 17));

@@ -1,4 +1,5 @@
 import type { SqliteFormat } from '../../runtime/sqlite-file.ts';
+import { NEWEST_LEVEL } from '../feature-levels.ts';
 
 export const TABLES_FILE = 'tracker.db';
 
@@ -38,6 +39,7 @@ export const TABLES_FORMAT: SqliteFormat = {
   what: 'the database',
   applicationId: 0x53575442, // "SWTB"
   version: 1,
+  level: NEWEST_LEVEL,
   migrations: MIGRATIONS.map(({ sql }) => sql),
   pragmas: `PRAGMA synchronous = NORMAL;
     PRAGMA wal_autocheckpoint = 0;

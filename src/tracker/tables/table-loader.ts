@@ -22,6 +22,8 @@ export interface TablesMeta {
 export interface TablesSink {
   /** Called first. */
   meta(meta: TablesMeta): void;
+  /** Reads the tables of a private tracker itself, with pauses. */
+  users?(db: DatabaseSync): Iterable<void>;
   admission(list: number, infoHash: Uint8Array): void;
   /** @param name UTF-8; undefined if the content has no name */
   swarm(infoHash: Uint8Array, completed: number, name: Uint8Array | undefined, size: number): void;
@@ -61,6 +63,7 @@ export function* loadTablesInPages(path: string, sink: TablesSink): Generator<vo
     db.exec(`PRAGMA mmap_size = ${MAPPED_BYTES}`);
     db.exec('BEGIN');
     sink.meta(readMeta(db));
+    yield* sink.users?.(db) ?? [];
     loadAdmission(db, sink);
     loadSwarms(db, sink);
     yield* loadIpv4Peers(db, sink);

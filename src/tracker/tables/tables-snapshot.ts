@@ -9,6 +9,7 @@ import {
   storageError,
   upgradeSqliteFile,
 } from '../../runtime/sqlite-file.ts';
+import { createPrivateTables, hasPrivateTables, PRIVATE_TABLES } from '../users/private-tables.ts';
 import { MIGRATIONS, TABLES_FORMAT } from './schema.ts';
 import { createSharingDates, hasSharingDates } from './sharing-dates.ts';
 import { readMeta } from './table-loader.ts';
@@ -46,7 +47,9 @@ function undoMigrations(copy: DatabaseSync, featureLevel: number): void {
   if (kept === MIGRATIONS.length) return;
   copy.exec('BEGIN');
   for (const { undo } of MIGRATIONS.slice(kept).reverse()) copy.exec(undo);
-  copy.exec(`PRAGMA user_version = ${TABLES_FORMAT.version + kept}; COMMIT`);
+  // The number also holds the feature level that the file requires.
+  const { user_version: version } = copy.prepare('PRAGMA user_version').get() as { user_version: number };
+  copy.exec(`PRAGMA user_version = ${version - MIGRATIONS.length + kept}; COMMIT`);
 }
 
 /**
@@ -88,9 +91,11 @@ function takeOver(db: DatabaseSync): void {
     db.exec('BEGIN IMMEDIATE');
     const hasDates = hasSharingDates(db, 'snapshot');
     if (hasDates) createSharingDates(db);
+    const hasUsers = hasPrivateTables(db, 'snapshot');
+    if (hasUsers) createPrivateTables(db);
     for (const { name } of db.prepare(`SELECT name FROM main.sqlite_schema WHERE type = 'table'`).all()) {
       db.exec(`DELETE FROM main."${name}"`);
-      if (name === 'SHARED' && !hasDates) continue;
+      if ((name === 'SHARED' && !hasDates) || (PRIVATE_TABLES.includes(name as string) && !hasUsers)) continue;
       // Between equal definitions SQLite copies b-trees row by row as they are stored, indexes too.
       db.exec(`INSERT INTO main."${name}" SELECT * FROM snapshot."${name}"`);
     }

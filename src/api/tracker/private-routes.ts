@@ -1,0 +1,181 @@
+import type { FastifyRequest } from 'fastify';
+import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
+import { z } from 'zod';
+import { hashPasskey } from '../../tracker/users/passkeys.ts';
+import type { PrivateApi } from '../../tracker/users/private-api.ts';
+import type { ReadAccess } from '../access/read-access.ts';
+import { WRITE_SECURITY } from '../access/write-access.ts';
+import { ApiError } from '../api-errors.ts';
+import {
+  ContentsChangeSchema,
+  FactorsPageSchema,
+  FeedQuerySchema,
+  FeedSchema,
+  Sha1PageQuerySchema,
+  SiteChangeSchema,
+  SiteSchema,
+  UserDetailSchema,
+  UserParamsSchema,
+  UsersChangeSchema,
+  UsersQuerySchema,
+  UsersSchema,
+} from '../private-schemas.ts';
+import { ErrorSchema } from '../schemas.ts';
+
+const tags = ['private'];
+const REFUSALS = { 400: ErrorSchema, 401: ErrorSchema, 503: ErrorSchema };
+const CHANGE_REPLIES = {
+  204: z.void().meta({ description: 'The whole change is durable' }),
+  403: ErrorSchema,
+  409: ErrorSchema,
+  ...REFUSALS,
+};
+/** Enough for the longest change, with indentation. */
+const bodyLimit = 512 << 10;
+
+/** The routes of a private tracker. Strangers may not read them, even before the cluster is made private. */
+export function privateRoutes(
+  users: PrivateApi,
+  readers: ReadAccess,
+  mayWrite: (request: FastifyRequest) => Promise<void>,
+): FastifyPluginAsyncZod {
+  const isTrusted = (request: FastifyRequest) => readers.requireTrust(request);
+  return async (app) => {
+    app.route({
+      method: 'GET',
+      url: '/api/v1/site',
+      onRequest: isTrusted,
+      schema: {
+        operationId: 'getSite',
+        tags,
+        summary: 'Get the settings of a private tracker',
+        response: { 200: SiteSchema, ...REFUSALS },
+      },
+      handler: async () => {
+        const site = await users.ask('site');
+        return { ...site, clientPrefixes: [...site.clientPrefixes] };
+      },
+    });
+
+    app.route({
+      method: 'POST',
+      url: '/api/v1/site',
+      onRequest: mayWrite,
+      schema: {
+        operationId: 'changeSite',
+        tags,
+        summary: 'Make the tracker private or open, or change its factors and rules; missing fields keep their values',
+        security: WRITE_SECURITY,
+        body: SiteChangeSchema,
+        response: CHANGE_REPLIES,
+      },
+      handler: async ({ body }, reply) => {
+        await users.change({ site: body });
+        return reply.status(204).send();
+      },
+    });
+
+    app.route({
+      method: 'GET',
+      url: '/api/v1/site/contents',
+      onRequest: isTrusted,
+      schema: {
+        operationId: 'listContentFactors',
+        tags,
+        summary: 'List the contents whose factors are not both 1',
+        querystring: Sha1PageQuerySchema,
+        response: { 200: FactorsPageSchema, ...REFUSALS },
+      },
+      handler: ({ query }) => users.ask('factors', query),
+    });
+
+    app.route({
+      method: 'POST',
+      url: '/api/v1/site/contents',
+      onRequest: mayWrite,
+      bodyLimit,
+      schema: {
+        operationId: 'changeSiteContents',
+        tags,
+        summary: 'Register and remove contents, and set their factors',
+        security: WRITE_SECURITY,
+        body: ContentsChangeSchema,
+        response: CHANGE_REPLIES,
+      },
+      handler: async ({ body: { contents, remove } }, reply) => {
+        await users.change({ contents, removeContents: remove });
+        return reply.status(204).send();
+      },
+    });
+
+    app.route({
+      method: 'GET',
+      url: '/api/v1/users',
+      onRequest: isTrusted,
+      schema: {
+        operationId: 'listUsers',
+        tags,
+        summary: 'List the users with their totals, ordered by ID',
+        querystring: UsersQuerySchema,
+        response: { 200: UsersSchema, ...REFUSALS },
+      },
+      handler: ({ query }) => users.ask('users', query),
+    });
+
+    app.route({
+      method: 'POST',
+      url: '/api/v1/users',
+      onRequest: mayWrite,
+      bodyLimit,
+      schema: {
+        operationId: 'changeUsers',
+        tags,
+        summary: 'Create, change and delete users, and set or revoke their passkeys',
+        security: WRITE_SECURITY,
+        body: UsersChangeSchema,
+        response: CHANGE_REPLIES,
+      },
+      handler: async ({ body }, reply) => {
+        const hashed = body.users?.map(({ passkey, ...user }) => ({
+          ...user,
+          keyHash: typeof passkey === 'string' ? hashPasskey(passkey) : passkey,
+        }));
+        await users.change({ users: hashed, removeUsers: body.remove });
+        return reply.status(204).send();
+      },
+    });
+
+    app.route({
+      method: 'GET',
+      url: '/api/v1/users/:id',
+      onRequest: isTrusted,
+      schema: {
+        operationId: 'getUser',
+        tags,
+        summary: 'Get one user, with the totals for each content',
+        params: UserParamsSchema,
+        querystring: Sha1PageQuerySchema,
+        response: { 200: UserDetailSchema, 404: ErrorSchema, ...REFUSALS },
+      },
+      handler: async ({ params: { id }, query }) => {
+        const user = await users.ask('user', id, query);
+        if (user === undefined) throw new ApiError(404, 'NOT_FOUND', `there is no user ${id}`);
+        return user;
+      },
+    });
+
+    app.route({
+      method: 'GET',
+      url: '/api/v1/totals',
+      onRequest: isTrusted,
+      schema: {
+        operationId: 'readTotals',
+        tags,
+        summary: 'Read the feed of the totals that have changed since a cursor',
+        querystring: FeedQuerySchema,
+        response: { 200: FeedSchema, 409: ErrorSchema, ...REFUSALS },
+      },
+      handler: ({ query }) => users.ask('feed', query),
+    });
+  };
+}

@@ -1,0 +1,21 @@
+import type { PrivateReader } from './private-reader.ts';
+import type { PrivateChange } from './records.ts';
+
+export type PrivateQuestion = Exclude<keyof PrivateReader, 'close'>;
+
+/** How the rest of the process manages a private tracker. Works on any instance, as long as the cluster has a master. */
+export interface PrivateApi {
+  /**
+   * Replicates the change and resolves once it is durable. Rejects with the codes of `ReplicatedLog.propose` and of
+   * `PrivateChangeError`, or with ADMISSION_LIST_FULL.
+   */
+  change(change: PrivateChange): Promise<void>;
+  /**
+   * Calls a method of `PrivateReader`. The answer includes every announce and change that was acknowledged before. Rejects with the
+   * codes NOT_MASTER and TABLES_BEHIND, or as the method throws.
+   */
+  ask<Question extends PrivateQuestion>(
+    question: Question,
+    ...parameters: Parameters<PrivateReader[Question]>
+  ): Promise<ReturnType<PrivateReader[Question]>>;
+}

@@ -1,0 +1,146 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { Random } from '../../../sim/random.ts';
+import { EVENT_COMPLETED, EVENT_STARTED } from '../../bittorrent/bep15.ts';
+import { openSqliteReader } from '../../runtime/sqlite-file.ts';
+import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { TrackerDatabase } from '../database.ts';
+import { ClusterClock } from '../state/cluster-clock.ts';
+import { loadState } from '../state/load-state.ts';
+import { TrackerState } from '../state/tracker-state.ts';
+import { TABLES_FORMAT } from '../tables/schema.ts';
+import { PrivateReader } from './private-reader.ts';
+import { batchOfReports, MemoryUsers, reportOf, SHA1 } from './testing/memory-users.ts';
+
+async function withUsers(...ids: string[]) {
+  const users = new MemoryUsers();
+  await users.change({ site: { isPrivate: true }, users: ids.map((id) => ({ id })) });
+  for (const user of ids) users.report({ user, event: EVENT_STARTED });
+  return users;
+}
+
+describe('totals', () => {
+  it('are multiplied by the factors that were in force at each report', async () => {
+    const users = await withUsers('ann');
+    const step = (n: number) => users.report({ user: 'ann', uploaded: n * 101, downloaded: n * 1_001 });
+    step(1);
+    await users.change({ site: { uploadFactor: 2 } });
+    step(2);
+    await users.change({ contents: [{ sha1: SHA1, uploadFactor: 3, downloadFactor: 0 }] });
+    step(3);
+    await users.change({ removeContents: [SHA1], users: [{ id: 'ann', uploadFactor: 0.25, downloadFactor: 0.5 }] });
+    step(4);
+    step(5);
+    const { uploaded, downloaded, creditedUpload, creditedDownload } = (await users.ask('user', 'ann', { limit: 9 }))!;
+    assert.deepEqual([uploaded, downloaded], [505, 5_005]);
+    assert.deepEqual([creditedUpload, creditedDownload], [101 * (1 + 2 + 6 + 1), 3_003]);
+  });
+
+  it('count the time once while two clients of a user seed', async () => {
+    const users = await withUsers('ann');
+    for (const time of [0, 100, 200]) {
+      users.report(...[1, 2].map((client) => ({ user: 'ann', client, isSeeder: true, time: time + client })));
+    }
+    assert.equal((await users.ask('user', 'ann', { limit: 9 }))?.seedingSeconds, 201);
+  });
+
+  it('stop at the highest exact number', async () => {
+    const users = await withUsers('ann');
+    await users.change({ site: { uploadFactor: 100 } });
+    for (const client of [1, 2, 3]) {
+      const fields = { user: 'ann', client, content: String(client % 2).repeat(20) };
+      users.report(fields, { ...fields, uploaded: Number.MAX_SAFE_INTEGER });
+    }
+    const user = (await users.ask('user', 'ann', { limit: 9 }))!;
+    for (const each of [user, ...(await users.ask('feed', { limit: 9 })).totals]) {
+      assert.deepEqual([each.uploaded, each.creditedUpload], [Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER]);
+    }
+  });
+
+  it('are deleted with their user, and reports that were on their way are ignored', async () => {
+    const users = await withUsers('ann', 'bob');
+    users.report({ user: 'ann', uploaded: 1 }, { user: 'bob', uploaded: 2 });
+    await users.change({ removeUsers: ['ann'] });
+    users.report({ user: 'ann' }, { user: 'ann', uploaded: 3 });
+    assert.deepEqual(
+      (await users.ask('feed', { limit: 9 })).totals.map(({ user }) => user),
+      ['bob'],
+    );
+  });
+});
+
+it('the feed returns the totals that changed after its cursor, and refuses the cursors of others', async () => {
+  const users = await withUsers('a', 'b', 'c');
+  const read = async (cursor: string, limit = 9) => {
+    const page = await users.ask('feed', { cursor, limit });
+    return { ...page, seen: page.totals.map(({ user, uploaded }) => `${user}${uploaded}`).join(' ') };
+  };
+  assert.equal((await read('0')).seen, '');
+  users.report({ user: 'c', uploaded: 1 }, { user: 'a', uploaded: 1 }, { user: 'b', uploaded: 1 });
+  const first = await read('0', 2);
+  assert.deepEqual([first.seen, first.hasMore], ['c1 a1', true]);
+  users.report({ user: 'c', uploaded: 2 }, { user: 'a', uploaded: 1 });
+  const second = await read(first.cursor);
+  assert.deepEqual([second.seen, second.hasMore], ['b1 c2', false]);
+  assert.deepEqual(await read(second.cursor), { totals: [], cursor: second.cursor, hasMore: false, seen: '' });
+  await assert.rejects(read('x'), { code: 'BAD_CURSOR' });
+  await assert.rejects((await withUsers()).ask('feed', { ...second, limit: 1 }), { code: 'FOREIGN_CURSOR' });
+});
+
+function tables(t: TestContext) {
+  const db = TrackerDatabase.open(join(temporaryFolder(), 'tracker.db'));
+  const connection = openSqliteReader(db.path, TABLES_FORMAT);
+  const reader = new PrivateReader(connection);
+  t.after(() => {
+    reader.close();
+    db.close();
+  });
+  return { db, reader, rows: () => connection.prepare('SELECT * FROM TOTALS').all() };
+}
+
+it('instances agree on totals and cursors, however they divide the log, and whether or not they copy a snapshot', async (t) => {
+  const random = new Random(1);
+  const ids = ['a', 'b', 'c'];
+  const users = new MemoryUsers();
+  await users.change({ site: { isPrivate: true, peersPerContent: 9 }, users: ids.map((id) => ({ id, keyHash: id })) });
+  const log = users.parts.log.proposed;
+  for (let time = 0; time < 60; time++) {
+    if (time % 10 === 9) await users.change({ users: [{ id: random.pick(ids), uploadFactor: time / 7 }] });
+    const reports = Array.from({ length: 5 }, () => ({
+      user: random.pick(ids),
+      content: random.pick(ids).repeat(20),
+      client: random.integer(0, 2),
+      address: time,
+      event: random.integer(0, 3),
+      isSeeder: random.integer(0, 1) === 1,
+      uploaded: random.integer(0, time),
+      time,
+    }));
+    log.push(batchOfReports(reports));
+    users.report(...reports);
+  }
+  log.push(batchOfReports([{ user: 'a', client: 77, address: 777, event: EVENT_COMPLETED, time: 60 }]));
+  const batches = log.map((batch, at) => ({ index: BigInt(at + 1), batch }));
+  const [together, single, copied] = [tables(t), tables(t), tables(t)];
+  assert.equal(copied.reader.site().isPrivate, false);
+  together.db.applyBatches(batches);
+  for (const [at, batch] of batches.entries()) {
+    single.db.applyBatches([batch]);
+    if (at !== 30) continue;
+    const snapshot = join(temporaryFolder(), 'snapshot');
+    copied.db.restore(single.db.snapshot(snapshot), snapshot);
+  }
+  copied.db.applyBatches(batches);
+  for (const { reader, rows } of [single, copied]) {
+    assert.deepEqual(rows(), together.rows());
+    assert.deepEqual(reader.feed({ limit: 5 }), together.reader.feed({ limit: 5 }));
+  }
+
+  const loaded = new TrackerState(new ClusterClock());
+  loadState(copied.db.path, loaded);
+  assert.equal(loaded.stateHash, users.parts.state.stateHash);
+  assert.ok(loaded.users.isPrivate);
+  assert.ok(loaded.users.clients.othersBeside(reportOf({ user: 'a', client: 78, address: 778, time: 60 })) > 0);
+  assert.throws(() => openSqliteReader(copied.db.path, { ...TABLES_FORMAT, level: 2 }), { code: 'NEWER_VERSION' });
+});

@@ -1,0 +1,66 @@
+import { DatabaseSync } from 'node:sqlite';
+import { MemoryLog } from '../../../../test/harness/memory-log.ts';
+import { ClusterClock } from '../../state/cluster-clock.ts';
+import { BATCH_HEADER_BYTES, BatchWriter, OP_PRIVATE, operationLength } from '../../state/operations.ts';
+import { TrackerState } from '../../state/tracker-state.ts';
+import { SwarmTable } from '../../swarms/swarm-table.ts';
+import type { PrivateApi } from '../private-api.ts';
+import { PrivateChanges } from '../private-changes.ts';
+import { Report, writeReport } from '../private-operations.ts';
+import { PrivateReader } from '../private-reader.ts';
+import { PrivateWriter } from '../private-writer.ts';
+import type { PrivateChange } from '../records.ts';
+
+/** The real parts of a private tracker on one thread, with its tables in memory. They are created when they are first used. */
+export class MemoryUsers implements PrivateApi {
+  #made: ReturnType<typeof makeParts> | undefined;
+
+  get parts(): ReturnType<typeof makeParts> {
+    this.#made ??= makeParts();
+    return this.#made;
+  }
+
+  async change(change: PrivateChange): Promise<void> {
+    await this.parts.changes.make(change);
+  }
+
+  readonly ask: PrivateApi['ask'] = async (question, ...parameters) => {
+    const { reader } = this.parts;
+    return Reflect.apply(reader[question], reader, parameters);
+  };
+
+  /** Applies reports as one batch. */
+  report(...reports: readonly Partial<Report>[]): void {
+    this.parts.apply(batchOfReports(reports));
+  }
+}
+
+/** The content of a report that names none. */
+export const SHA1 = '61'.repeat(20);
+
+export function reportOf(fields: Partial<Report>): Report {
+  return Object.assign(new Report(), { content: 'a'.repeat(20), until: (fields.time ?? 0) + 3_600 }, fields);
+}
+
+export function batchOfReports(reports: readonly Partial<Report>[]): Uint8Array {
+  const writer = new BatchWriter(128 * (reports.length + 1));
+  for (const fields of reports) writeReport(writer, reportOf(fields));
+  return writer.take(0);
+}
+
+function makeParts() {
+  const db = new DatabaseSync(':memory:');
+  const writer = new PrivateWriter(db);
+  const state = new TrackerState(new ClusterClock(), new SwarmTable({ swarms: 64, peers4: 16, peers6: 16 }));
+  const apply = (batch: Uint8Array) => {
+    state.apply(0n, batch);
+    for (let at = BATCH_HEADER_BYTES; at < batch.length; at += operationLength(batch, at)) {
+      if (batch[at] === OP_PRIVATE) writer.add(batch, at);
+    }
+    writer.finish();
+  };
+  const log = new MemoryLog('one');
+  log.setMaster('one');
+  log.decide = async () => apply(log.proposed[log.proposed.length - 1]);
+  return { db, state, log, apply, changes: new PrivateChanges(log, state), reader: new PrivateReader(db) };
+}

@@ -6,6 +6,7 @@ import { backupHeaders } from './targets/backup-headers.ts';
 import { bencode } from './targets/bencode.ts';
 import { brokerMessages } from './targets/broker-messages.ts';
 import { byteRanges } from './targets/byte-ranges.ts';
+import { channelMessages } from './targets/channel-messages.ts';
 import { consensusMessages } from './targets/consensus-messages.ts';
 import { contentOffers } from './targets/content-offers.ts';
 import { encryptedHandshakes } from './targets/encrypted-handshakes.ts';
@@ -51,6 +52,7 @@ export const TARGETS: readonly Target[] = [
   consensusMessages,
   encryptedHandshakes,
   contentOffers,
+  channelMessages,
   etcdValues,
   extendedMessages,
   forwardedMessages,

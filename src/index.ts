@@ -25,7 +25,7 @@ export interface PeerOptions {
   readonly port?: number | undefined;
   /** Whether to look for peers in the local network without a tracker. Default: true. */
   readonly localDiscovery?: boolean | undefined;
-  /** The text of a key file from `swarmkeeper keygen`. Machines with the same key accept an `offer` without asking their users. */
+  /** The text of a key file from `swarmkeeper keygen`. Machines with the same key accept `send` and `offer` without asking their users. */
   readonly key?: string | undefined;
 }
 

@@ -30,6 +30,8 @@ const COMMANDS = [
   'tracker',
   'share',
   'get',
+  'send',
+  'accept',
   'list',
   'pause',
   'resume',

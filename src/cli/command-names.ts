@@ -8,6 +8,8 @@ export const COMMAND_NAMES = [
   'machines',
   'share',
   'get',
+  'send',
+  'accept',
   'list',
   'pause',
   'resume',

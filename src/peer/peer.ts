@@ -86,7 +86,9 @@ export interface ResumeOptions {
   readonly saveAs?: string | undefined;
 }
 
-export interface ShareOptions extends MakeTorrentOptions {
+export interface ShareOptions extends Omit<MakeTorrentOptions, 'sent'> {
+  /** The name of this machine, to make it a sent content (`PeerContent.sent`). Needs `PeerOptions.places`. */
+  readonly sentBy?: string | undefined;
   /** See `AddOptions.areCopies`. */
   readonly areCopies?: boolean;
 }
@@ -246,7 +248,9 @@ export class Peer {
    * @throws as `makeTorrent`; {@link StoreError}
    */
   async share(path: string, options: ShareOptions = {}): Promise<SharedPath> {
-    const { metainfo, folder, states, skipped } = await makeTorrent(path, { ...options, memory: this.#hashes });
+    const { sentBy } = options;
+    const sent = sentBy === undefined ? undefined : (info: Uint8Array) => this.#sources.places!.sent(sentBy, info);
+    const { metainfo, folder, states, skipped } = await makeTorrent(path, { ...options, sent, memory: this.#hashes });
     const { infoHash, pieceHashes } = readMetainfo(metainfo).info;
     const isNew = !this.content(formatInfoHash(infoHash));
     const { areCopies } = options;

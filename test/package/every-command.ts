@@ -111,6 +111,11 @@ export async function runEveryCommand({ program, env = process.env, folder }: In
   assert.match(await tell('list'), /paused .*film$/m);
   await tell('resume', 'film');
   await tell('remove', 'film');
+  writeFileSync(path('from/answer'), film);
+  const sender = start('send', path('from/answer'), '--to', 'all', ...asPeer);
+  await tell('accept', String((await eventOf(peer, 'offer')).code), '-o', path('in'));
+  await outputOf(sender);
+  assert.ok(film.equals(readFileSync(path('in/answer'))));
   peer.kill('SIGTERM');
   await outputOf(peer);
 

@@ -35,6 +35,7 @@ test('each command does its job', async (t) => {
   /** The same for a command that talks to the running peer. */
   const tell = (...args) => run(...args, '--data', stage.path('peer'));
   let peer: SwarmkeeperProcess;
+  let sender: SwarmkeeperProcess;
 
   // They run in this order, and later ones use what earlier ones left.
   const smokeTests = {
@@ -88,6 +89,19 @@ test('each command does its job', async (t) => {
         const { stdout } = await stage.run('machines').ended();
         return stdout.includes('"accepts":true');
       });
+    },
+    async send() {
+      await stage.write('answer.txt', 1_000);
+      sender = stage.run('send', stage.path('answer.txt'), '--to', 'all');
+      await sender.until('it shows a code', () => sender.jsonLines.some(({ code }) => code));
+    },
+    async accept() {
+      const code = String(sender.jsonLines.findLast(({ code }) => code)!.code);
+      assert.match(await tell('accept'), new RegExp(` ${code} .* answer\\.txt$`, 'm'));
+      await tell('accept', code, '-o', stage.path('in'));
+      assert.equal((await sender.ended()).code, 0);
+      await stage.assertSame('answer.txt', 'in/answer.txt');
+      await tell('remove', 'answer.txt', '--delete-files');
     },
     async pause() {
       assert.match(await tell('pause', 'lesson'), /lesson {2}paused\n$/);

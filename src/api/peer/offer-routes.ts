@@ -6,7 +6,7 @@ import { ErrorSchema, Sha1ParamsSchema } from '../schemas.ts';
 import { NearbyMachinesSchema } from './machine-schemas.ts';
 import { isOwnProgram } from './peer-access.ts';
 import { refuse } from './peer-errors.ts';
-import { AcceptOfferSchema, MachinesSchema, PeerContentSchema, SendSchema } from './peer-schemas.ts';
+import { AcceptOfferSchema, MachinesSchema, OffersSchema, PeerContentSchema, SendSchema } from './peer-schemas.ts';
 
 /** Routes for contents that other machines offer to this one, and for offering contents to them. */
 export function offerRoutes(peer: LocalPeer, service: PeerService): FastifyPluginAsyncZod {
@@ -20,6 +20,17 @@ export function offerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugi
         response: { 200: NearbyMachinesSchema },
       },
       handler: async () => ({ machines: await peer.machines() }),
+    });
+
+    app.route({
+      method: 'GET',
+      url: '/api/v1/offers',
+      schema: {
+        operationId: 'listOffers',
+        summary: 'List the offers of other machines that the user has not decided about',
+        response: { 200: OffersSchema },
+      },
+      handler: async () => ({ offers: [...service.offers] }),
     });
 
     app.route({

@@ -224,7 +224,20 @@ export const PeersSchema = z.object({ peers: z.array(ConnectedPeerSchema) }).met
 
 // ---- Sharing ----
 
+/** Maximum number of names in a request. */
+const MAX_TARGETS = 1_000;
+export const SendSchema = z.strictObject({
+  to: z.array(z.string().regex(TARGET_PATTERN)).min(1).max(MAX_TARGETS).meta({
+    description: 'Names or IP addresses of machines, labels that they were given with `peer --label`, or `all`',
+  }),
+});
+
+const privatelyTo = SendSchema.shape.to
+  .optional()
+  .meta({ description: 'Sends it privately to these machines, labels or addresses, instead of sharing it' });
+
 const torrentChoices = {
+  to: privatelyTo,
   trackers: z
     .array(text.regex(/^(?:udp|https?):\/\/\S+$/i, 'must be the URL of a tracker'))
     .max(MAX_TRACKERS)
@@ -277,6 +290,7 @@ export const ShareParamsSchema = z.object({ id: z.coerce.number().int().positive
 
 export const UploadQuerySchema = z.object({
   name: z.string().min(1).max(MAX_NAME_BYTES).meta({ description: 'File name, without a path' }),
+  to: z.preprocess((to) => (typeof to === 'string' ? [to] : to), privatelyTo),
 });
 
 /** A folder that is being uploaded. The client chooses a new ID for each. */
@@ -286,6 +300,7 @@ export const FolderFileQuerySchema = z.object({
 });
 export const ShareUploadedSchema = z.strictObject({
   name: z.string().min(1).max(MAX_NAME_BYTES).meta({ description: 'Name of the folder' }),
+  to: privatelyTo,
 });
 
 export const FolderQuerySchema = z.object({
@@ -325,19 +340,15 @@ export const OfferSchema = z
     size: bytes,
     from: z.string().meta({ description: 'Name of the offering machine, as it claims' }),
     host: z.string().meta({ description: 'Address of the offering machine' }),
+    isPrivate: z.literal(true).optional().meta({ description: 'It is sent privately, with `send`' }),
+    code: z.string().optional().meta({ description: 'For a private offer: accept it only if the sender shows this' }),
   })
   .meta({ id: 'Offer' });
 export type OfferView = z.infer<typeof OfferSchema>;
 
-export const AcceptOfferSchema = z.strictObject({ folder: newFolder }).nullish();
+export const OffersSchema = z.object({ offers: z.array(OfferSchema) }).meta({ id: 'Offers' });
 
-/** Maximum number of names in a request. */
-const MAX_TARGETS = 1_000;
-export const SendSchema = z.strictObject({
-  to: z.array(z.string().regex(TARGET_PATTERN)).min(1).max(MAX_TARGETS).meta({
-    description: 'Names or IP addresses of machines, labels that they were given with `peer --label`, or `all`',
-  }),
-});
+export const AcceptOfferSchema = z.strictObject({ folder: newFolder }).nullish();
 
 export const MachinesSchema = z
   .object({

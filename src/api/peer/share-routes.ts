@@ -40,13 +40,15 @@ export function shareRoutes(service: PeerService): FastifyPluginAsyncZod {
       url: '/api/v1/shares',
       schema: {
         operationId: 'sharePath',
-        summary: 'Share a file or folder. It is hashed first; the list of shares and the events show the progress',
+        summary:
+          'Share a file or folder, or send it privately. It is hashed first; the list of shares and the events show the progress',
         body: SharePathSchema,
         response: { 202: ShareSchema, 400: ErrorSchema, 403: ErrorSchema, 404: ErrorSchema, 429: ErrorSchema },
       },
       handler: async ({ body }, reply) => {
         const path = 'entry' in body ? await service.browsed.resolve(body.entry) : await service.toShare(body.path);
-        return reply.status(202).send(shares.begin(path, { trackers: body.trackers, isPrivate: body.isPrivate }));
+        const { trackers, isPrivate, to } = body;
+        return reply.status(202).send(shares.begin(path, { trackers, isPrivate, to }));
       },
     });
 
@@ -102,8 +104,8 @@ export function shareRoutes(service: PeerService): FastifyPluginAsyncZod {
           querystring: UploadQuerySchema,
           response: { 202: ShareSchema, 400: ErrorSchema, 411: ErrorSchema, 429: ErrorSchema, 507: ErrorSchema },
         },
-        handler: async ({ query: { name }, headers, body }, reply) => {
-          const share = await receiving(reply, () => shares.receive(name, sizeOf(headers), body as Readable));
+        handler: async ({ query: { name, to }, headers, body }, reply) => {
+          const share = await receiving(reply, () => shares.receive(name, sizeOf(headers), body as Readable, to));
           return reply.status(202).send(share);
         },
       });
@@ -134,8 +136,8 @@ export function shareRoutes(service: PeerService): FastifyPluginAsyncZod {
         body: ShareUploadedSchema,
         response: { 202: ShareSchema, 400: ErrorSchema, 404: ErrorSchema, 409: ErrorSchema, 429: ErrorSchema },
       },
-      handler: async ({ params: { id }, body: { name } }, reply) =>
-        reply.status(202).send(await shares.shareFolder(id, name)),
+      handler: async ({ params: { id }, body: { name, to } }, reply) =>
+        reply.status(202).send(await shares.shareFolder(id, name, to)),
     });
 
     app.route({

@@ -62,12 +62,12 @@ function declare() {
     )
     .option(
       '--label <name>',
-      'Name of a group of machines that this one belongs to, such as a room, for `share --to`; may be repeated',
+      'Name of a group of machines that this one belongs to, such as a room, for `send` and `share --to`; may be repeated',
       machineNames,
     )
     .option(
       '--key-file <file>',
-      `Key of the cluster (or set ${KEY_VARIABLE}): accept files that its holders send with \`share --to\`. Without one, you are asked`,
+      `Key for sending (or set ${KEY_VARIABLE}), not the key of the tracker: accept what its holders send with \`send\` or \`share --to\`. Without one, you are asked`,
     )
     .option('--link-port <n>', LINK_PORT, port)
     .option('--allow-host <name>', ALLOW_HOST, hostNames)

@@ -19,9 +19,9 @@ export class PeerNews {
   }
 
   offerWaits(offer: UndecidedOffer): void {
-    const { name, size, from, host } = offer;
+    const { name, size, from, host, code } = offer;
     const text = (url: string) =>
-      `${from} (${host}) offers ${name} (${formatBytes(size)}). Accept or decline it at ${url}`;
+      `${from} (${host}) offers ${name} (${formatBytes(size)})${code === undefined ? '' : ` with the code ${code}, which the sender must show too`}. Accept or decline it at ${url} or with \`swarmkeeper accept\``;
     this.#print(text, { event: 'offer', ...offer });
   }
 

@@ -26,6 +26,7 @@ import { LINK_PORT, peerRunningCommand, trackerUrls } from './peer-options.ts';
 import { peerSettings } from './peer-settings.ts';
 import { withPrivateFolder } from './private-folder.ts';
 import { interrupted, SendToMachines } from './send-to-machines.ts';
+import { tellSkipped } from './skipped-names.ts';
 import { PIPE, pipeName, saveStandardInput } from './standard-input.ts';
 import type { TransferView } from './transfer-view.ts';
 import { withPeer } from './with-peer.ts';
@@ -248,11 +249,7 @@ async function hash(path: string, { share, view, options, signal }: Sharing): Pr
   const row = view.hashing(basename(path));
   const choices = { trackers: options.announce, isPrivate: options.private };
   const content = await share(path, { ...choices, onProgress: row.progress, signal }).finally(row.end);
-  const { skipped } = content;
-  if (skipped.length > 0) {
-    if (options.json) printJson({ event: 'skipped', path, names: skipped });
-    view.warn(skippedWarning(path, skipped));
-  }
+  tellSkipped(path, content.skipped, view);
   return content;
 }
 
@@ -277,15 +274,6 @@ async function publish(path: string, content: SharedContent, sharing: Sharing): 
     { event: 'seeding', sha1, name, size, path: path === piped ? PIPE : path, magnet, torrent, port },
   );
   if (link) lines?.printLink(sha1, link, view);
-}
-
-const MAX_SKIPPED_SHOWN = 3;
-
-function skippedWarning(path: string, skipped: readonly string[]): string {
-  const shown = skipped.slice(0, MAX_SKIPPED_SHOWN).map(shownPath);
-  const more = skipped.length - shown.length;
-  const names = `${shown.join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
-  return `not shared from ${shownPath(path)}: ${names}; rename them, because a torrent cannot contain names that are not UTF-8 or have backslashes`;
 }
 
 /** Warns if no tracker answers. The peer keeps looking for one. */

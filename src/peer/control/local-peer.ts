@@ -1,3 +1,4 @@
+import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import { formatEndpoint, formatMagnet } from '../../bittorrent/magnet.ts';
@@ -5,6 +6,7 @@ import type { MemberKey } from '../../cluster/transport/member-key.ts';
 import type { Peer, PeerEvent as PeerNotice } from '../peer.ts';
 import type { PeerContent } from '../peer-content.ts';
 import type { OfferPlace } from '../sending/offer-datagrams.ts';
+import type { CodeQuestion, PrivateSenderOptions } from '../sending/private/private-sender.ts';
 import { type WantedContent, wantedTorrent } from '../wanted-content.ts';
 import { contentHandle, sharedContent, untilAborted } from './completion.ts';
 import { ContentEvents } from './content-events.ts';
@@ -23,17 +25,19 @@ import type {
   PeerEvent,
   RemoveOptions,
   ResumeOptions,
+  SendOptions,
+  SentContent,
   SharedContent,
   ShareOptions,
 } from './peer-control.ts';
-import { closedError, unknownContent } from './peer-error.ts';
+import { closedError, PeerError, unknownContent } from './peer-error.ts';
 import { SentOffers } from './sent-offers.ts';
 import type { PeerService, ServiceOptions } from './service/peer-service.ts';
 import type { Hash } from './service/shares.ts';
 import { explainMissingDht } from './without-dht.ts';
 
 /** News about trackers, clusters and the network. */
-export type { PeerNotice };
+export type { CodeQuestion, PeerNotice };
 
 export interface LocalPeerOptions {
   /** Where offers to other machines travel. */
@@ -60,6 +64,8 @@ export interface LocalGetOptions extends GetOptions {
   /** With `givesUp`: is told if a link or torrent probably needs the DHT. */
   readonly onWarning?: (message: string) => void;
 }
+
+export type LocalSendOptions = SendOptions & Pick<PrivateSenderOptions, 'confirm'>;
 
 /** Follows the statuses of all contents at no cost for the idle ones. */
 export interface StatusWatch {
@@ -102,11 +108,13 @@ export class LocalPeer implements PeerControl {
   }
 
   async share(path: string, options: ShareOptions = {}): Promise<SharedContent> {
-    const hashed = await this.#hash(path, options).catch((error) => {
-      this.#signal(options.signal).throwIfAborted();
-      throw error;
-    });
-    return await sharedContent(this, path, hashed);
+    return await this.#share(path, options);
+  }
+
+  async send(path: string, to: readonly string[], options: LocalSendOptions = {}): Promise<SentContent> {
+    const { onProgress, signal, confirm } = options;
+    const { magnet: _, ...content } = await this.#share(path, { onProgress, signal, to, confirm });
+    return { ...content, ...this.#delivery(content.sha1) };
   }
 
   async get(what: string | TorrentBytes, options: LocalGetOptions = {}): Promise<ContentHandle> {
@@ -190,10 +198,7 @@ export class LocalPeer implements PeerControl {
 
   async offer(sha1: string, to: readonly string[]): Promise<Delivery> {
     await this.sentOffers.offer(this.#existing(sha1), to);
-    return delivery(async () => {
-      this.#existing(sha1);
-      return this.sentOffers.status(sha1).machines;
-    });
+    return this.#delivery(sha1);
   }
 
   async remove(sha1: string, { deleteFiles }: RemoveOptions = {}): Promise<void> {
@@ -266,13 +271,32 @@ export class LocalPeer implements PeerControl {
     return this.#service;
   }
 
-  readonly #hash: Hash = async (path, { trackers = [], isPrivate = false, areCopies = false, onProgress, signal }) => {
+  async #share(path: string, options: Parameters<Hash>[1]): Promise<SharedContent> {
+    const hashed = await this.#hash(path, options).catch((error) => {
+      this.#signal(options.signal).throwIfAborted();
+      throw error;
+    });
+    return await sharedContent(this, path, hashed);
+  }
+
+  #delivery(sha1: string): Delivery {
+    return delivery(async () => {
+      this.#existing(sha1);
+      return this.sentOffers.status(sha1).machines;
+    });
+  }
+
+  readonly #hash: Hash = async (path, options) => {
+    const { trackers = [], isPrivate = false, areCopies = false, onProgress, signal, to, confirm } = options;
+    if (to?.length === 0) throw new PeerError('BAD_REQUEST', 'name at least one machine to send to');
+    if (to && trackers.length > 0) throw new PeerError('BAD_REQUEST', 'what is sent privately can have no trackers');
     const stop = this.#signal(signal);
     stop.throwIfAborted();
     const sharing = this.#peer.share(path, {
       trackers: trackers.length > 0 ? [trackers] : [],
       isPrivate,
       areCopies,
+      sentBy: to && hostname(),
       createdBy: 'Swarmkeeper',
       signal: stop,
       ...(onProgress && { onProgress }),
@@ -281,6 +305,7 @@ export class LocalPeer implements PeerControl {
     const { content, skipped, replaced } = await sharing.finally(() => this.#hashing.delete(sharing));
     const { infoHash, sha1, name = '', size = 0, tiers } = content;
     for (const each of [sha1, ...replaced]) this.#follow(each);
+    if (to) await this.sentOffers.offer(content, to, confirm);
     return { sha1, skipped, magnet: formatMagnet({ infoHash, name, size, trackers: tiers.flat(), peers: [] }) };
   };
 

@@ -4,12 +4,13 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { hostname, tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { testNetwork } from '../../../test/harness/test-network.ts';
 import { waitFor } from '../../../test/harness/wait-for.ts';
 import { parseMagnet } from '../../bittorrent/magnet.ts';
+import { folderOfSender } from '../sending/private/private-receiver.ts';
 import type { LocalPeer } from './local-peer.ts';
 import { openPeer } from './open-peer.ts';
 import type { PeerControl, PeerEvent } from './peer-control.ts';
@@ -197,6 +198,34 @@ export function peerControlConformance(
       assert.deepEqual(offers, ['build']);
       await peer.remove(sha1);
       await assert.rejects(delivery.completed(), { code: 'NOT_FOUND' });
+    });
+
+    test('sends a path privately to a machine, which shows the same code', async () => {
+      const pupil = await open('pupil');
+      const service = await pupil.serve({ uploadFolder: path('up'), machine: { name: 'lab-2', labels: [] } });
+      const file = await write('own/marks');
+      const sent = await peer.send(relative('.', file), ['lab-2']);
+      const { sha1 } = sent;
+      assert.deepEqual([sent.name, sent.size, 'magnet' in sent], ['marks', 40_000, false]);
+      const code = await waitFor('the code', async () => (await sent.machines())[0].code);
+      assert.deepEqual(
+        service.offers.map((offer) => [offer.sha1, offer.code, offer.isPrivate]),
+        [[sha1, code, true]],
+      );
+      await service.acceptOffer(sha1);
+      await waitFor('the report', async () => (await sent.machines())[0].state === 'done');
+      assert.deepEqual(await readFile(path('downloads', folderOfSender(hostname()), 'marks')), await readFile(file));
+      for (const side of [peer, pupil]) {
+        const { isPrivate, sentBy } = await side.status(sha1);
+        assert.deepEqual([isPrivate, sentBy], [true, hostname()]);
+        await assert.rejects(side.torrent(sha1), { code: 'PRIVATE' });
+      }
+      // It is the same content, so the user is not asked again.
+      const again = await peer.send(file, ['lab-2']);
+      await waitFor('the second report', async () => (await again.machines())[0].state === 'done');
+      assert.deepEqual([again.sha1, service.offers], [sha1, []]);
+      assert.notEqual((await peer.share(file)).sha1, sha1);
+      await assert.rejects(peer.send(file, []), { code: 'BAD_REQUEST' });
     });
 
     test('refuses with the same codes', async () => {

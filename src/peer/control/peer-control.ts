@@ -30,7 +30,7 @@ export interface PeerControl extends AsyncDisposable {
    * @param paths of files as `files` lists them, or of folders with everything in them; an empty path means all files
    */
   choose(sha1: string, paths: readonly string[], isWanted: boolean): Promise<void>;
-  /** Returns the torrent file of a content. */
+  /** Returns the torrent file of a content. Rejects with PRIVATE for a content of `send`. */
   torrent(sha1: string): Promise<Uint8Array>;
   /** Lists the other machines that run `swarmkeeper peer`. The first call after a pause takes a few seconds. */
   machines(): Promise<NearbyMachine[]>;
@@ -40,6 +40,12 @@ export interface PeerControl extends AsyncDisposable {
    * @param to names of machines, their labels or IP addresses, or `all`
    */
   offer(sha1: string, to: readonly string[]): Promise<Delivery>;
+  /**
+   * Hashes a file or folder and sends it privately: only these machines learn its name and get its bytes. Resolves once it is offered.
+   * `offer` sends the same content to other machines, privately too.
+   * @param to as for `offer`
+   */
+  send(path: string, to: readonly string[], options?: SendOptions): Promise<SentContent>;
   remove(sha1: string, options?: RemoveOptions): Promise<void>;
   /** Calls the listener with each later event. Returns a function that removes it. */
   on(listener: (event: PeerEvent) => void): () => void;
@@ -147,6 +153,10 @@ export interface SharedContent {
   /** Files and folders that are left out because a torrent cannot contain their names. */
   readonly skipped: readonly string[];
 }
+
+export type SendOptions = Pick<ShareOptions, 'onProgress' | 'signal'>;
+
+export interface SentContent extends Omit<SharedContent, 'magnet'>, Delivery {}
 
 export interface GetOptions {
   /** Default: the download folder of the peer. */

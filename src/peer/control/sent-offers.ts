@@ -3,7 +3,7 @@ import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { Peer } from '../peer.ts';
 import type { PeerContent } from '../peer-content.ts';
 import type { ContentOffers, ContentOffersOptions } from '../sending/content-offers.ts';
-import type { PrivateCarrier } from '../sending/private-way.ts';
+import type { PrivateSenderOptions } from '../sending/private/private-sender.ts';
 import type { Recipients } from '../sending/recipients.ts';
 import type { MachineStatus, NearbyMachine } from './peer-control.ts';
 import { closedError, PeerError } from './peer-error.ts';
@@ -31,14 +31,19 @@ export class SentOffers {
 
   /**
    * Offers a content. If it is offered already, that is a new offer: the machines check it again, and ask again.
-   * @param carrier for a private content
+   * A sent content is offered privately.
+   * @param confirm see `PrivateSenderOptions`
    * @throws {PeerError} NOT_COMPLETE, PRIVATE, CLOSED
    */
-  async offer(content: PeerContent, to: readonly string[], carrier?: PrivateCarrier): Promise<void> {
-    const { infoHash, sha1, name = sha1, size = 0, download, isPrivate } = content;
+  async offer(content: PeerContent, to: readonly string[], confirm?: PrivateSenderOptions['confirm']): Promise<void> {
+    const { infoHash, sha1, name = sha1, size = 0, download, isPrivate, sent } = content;
     if (!download?.have.isFull) throw new PeerError('NOT_COMPLETE', 'only a complete content can be sent');
-    if (isPrivate && !carrier) throw new PeerError('PRIVATE', 'peers of a private torrent meet only at its trackers');
-    this.#sent.set(sha1, { to, recipients: (await this.#opened()).offer({ infoHash, name, size }, to, carrier) });
+    if (isPrivate && !sent) throw new PeerError('PRIVATE', 'peers of a private torrent meet only at its trackers');
+    const { PrivateSender } = await import('../sending/private/private-sender.ts');
+    const offers = await this.#opened();
+    const { key } = this.#options;
+    const carrier = sent && new PrivateSender({ peer: this.#peer, key, secret: sent.secret, to, confirm });
+    this.#sent.set(sha1, { to, recipients: offers.offer({ infoHash, name, size }, to, carrier) });
   }
 
   /** Returns whom a content is offered to, and how far the machines are; nobody if it is not offered. */

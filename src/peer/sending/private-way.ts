@@ -25,6 +25,8 @@ export interface PrivateCarrier {
 export interface PrivateWay {
   /** For both users to compare, if there is no key. */
   readonly code: string | undefined;
+  /** True if the peer has the content already, and the sender has proven that it knows its secret. */
+  readonly isKnown: boolean;
   report(report: Report): void;
   /**
    * Starts the download, or lets a content that the peer already has use this sender.

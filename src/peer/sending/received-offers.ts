@@ -218,7 +218,8 @@ export class ReceivedOffers {
     const content = this.#options.peer.content(received.sha1);
     if (received.question !== undefined) {
       if (isNews) this.#ask(received, received.question);
-    } else if (content === undefined || content.isPreview || received.way) this.#ask(received, 'get');
+    } else if (content === undefined || content.isPreview || received.way?.isKnown === false)
+      this.#ask(received, 'get');
     else void this.#checkForStranger(received, content);
   }
 

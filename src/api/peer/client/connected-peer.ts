@@ -16,6 +16,8 @@ import type {
   PeerEvent,
   RemoveOptions,
   ResumeOptions,
+  SendOptions,
+  SentContent,
   SharedContent,
   ShareOptions,
 } from '../../../peer/control/peer-control.ts';
@@ -27,6 +29,8 @@ import { NearbyMachinesSchema } from '../machine-schemas.ts';
 import {
   AddedContentSchema,
   MachinesSchema,
+  OffersSchema,
+  type OfferView,
   PeerChangesSchema,
   PeerContentSchema,
   PeerContentsSchema,
@@ -55,11 +59,21 @@ export class ConnectedPeer implements PeerControl {
     this.#connection = connection;
   }
 
-  async share(path: string, { trackers, isPrivate, onProgress, signal }: ShareOptions = {}): Promise<SharedContent> {
+  async share(path: string, options: ShareOptions = {}): Promise<SharedContent> {
+    return await this.#share(path, options, undefined);
+  }
+
+  async send(path: string, to: readonly string[], { onProgress, signal }: SendOptions = {}): Promise<SentContent> {
+    const { magnet: _, ...content } = await this.#share(path, { onProgress, signal }, to);
+    return { ...content, ...this.#delivery(content.sha1) };
+  }
+
+  async #share(path: string, options: ShareOptions, to: readonly string[] | undefined): Promise<SharedContent> {
+    const { trackers, isPrivate, onProgress, signal } = options;
     signal?.throwIfAborted();
     // This request is never cancelled: only its reply tells which share to cancel.
     const { id } = await this.#json('POST', '/shares', ShareSchema, {
-      body: { path: resolve(path), trackers, isPrivate },
+      body: { path: resolve(path), trackers, isPrivate, to },
     });
     return await this.#shared(id, path, { onProgress, signal });
   }
@@ -146,10 +160,28 @@ export class ConnectedPeer implements PeerControl {
   }
 
   async offer(sha1: string, to: readonly string[]): Promise<Delivery> {
-    const path = `${at(sha1)}/machines`;
-    await this.#bytes('PUT', path, { body: { to } });
+    await this.#bytes('PUT', `${at(sha1)}/machines`, { body: { to } });
+    return this.#delivery(sha1);
+  }
+
+  /** Returns the offers of other machines that wait for the user. */
+  async offers(): Promise<OfferView[]> {
+    return (await this.#json('GET', '/offers', OffersSchema)).offers;
+  }
+
+  /** Resolves when the download has begun. The sender's user may have to confirm the code first. */
+  async accept(sha1: string, folder?: string): Promise<ContentStatus> {
+    const body = { folder: folder === undefined ? undefined : resolve(folder) };
+    return await this.#json('POST', `/offers/${sha1}/accept`, PeerContentSchema, { body, isSlow: true });
+  }
+
+  async decline(sha1: string): Promise<void> {
+    await this.#bytes('POST', `/offers/${sha1}/decline`);
+  }
+
+  #delivery(sha1: string): Delivery {
     return delivery(async () => {
-      const offered = await this.#json('GET', path, MachinesSchema);
+      const offered = await this.#json('GET', `${at(sha1)}/machines`, MachinesSchema);
       // The offer has ended, perhaps because the content was removed.
       if (offered.to.length === 0) await this.status(sha1);
       return offered.machines;

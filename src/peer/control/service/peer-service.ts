@@ -5,6 +5,7 @@ import type { Peer } from '../../peer.ts';
 import type { PeerInfoRequester } from '../../peer-info-requester.ts';
 import { meetingsOf } from '../../sending/meetings-of.ts';
 import type { OfferPlace } from '../../sending/offer-datagrams.ts';
+import { PrivateReceiver } from '../../sending/private/private-receiver.ts';
 import { ReceivedOffers, type UndecidedOffer } from '../../sending/received-offers.ts';
 import { PeerError } from '../peer-error.ts';
 import { AllowedFolders, requireAbsolute } from './allowed-folders.ts';
@@ -76,6 +77,7 @@ export class PeerService {
   readonly #tracker: TrackerWatch;
   readonly #disk: DiskWatch;
   #received: ReceivedOffers | undefined;
+  #invitations: PrivateReceiver | undefined;
 
   /** @throws {ShareFolderError}; the system's error if a folder cannot be created */
   static async open(parts: ServiceParts, options: ServiceOptions): Promise<PeerService> {
@@ -85,6 +87,8 @@ export class PeerService {
     makeFolder(options.uploadFolder);
     const service = new PeerService(parts, options);
     if (machine === undefined) return service;
+    const hear: ReceivedOffers['hear'] = (...offer) => service.#received?.hear(...offer);
+    service.#invitations = new PrivateReceiver({ peer, get, key, downloads, hear });
     service.#received = await ReceivedOffers.open({
       peer: { get, content: (sha1) => peer.content(sha1), port: peer.port },
       place,
@@ -93,6 +97,7 @@ export class PeerService {
       meetings: meetingsOf(peer),
       downloads,
       onOffer,
+      onInvitation: (...invitation) => service.#invitations?.invited(...invitation),
     }).catch(async (error) => {
       await service.close();
       throw error;
@@ -180,6 +185,7 @@ export class PeerService {
   /** Cancels shares and uploads. May be called more than once. */
   async close(): Promise<void> {
     this.#received?.close();
+    this.#invitations?.close();
     this.#tracker.close();
     this.#disk.close();
     this.history.close();

@@ -1,4 +1,5 @@
 import type { Readable } from 'node:stream';
+import type { PrivateSenderOptions } from '../../sending/private/private-sender.ts';
 import type { SharedContent, ShareOptions } from '../peer-control.ts';
 import { PeerError } from '../peer-error.ts';
 import type { UploadFolder } from './upload-folder.ts';
@@ -27,7 +28,11 @@ export interface ShareView {
 
 type Hashed = Pick<SharedContent, 'sha1' | 'magnet' | 'skipped'>;
 
-export interface TorrentChoices extends Pick<ShareOptions, 'trackers' | 'isPrivate'> {
+export interface TorrentChoices
+  extends Pick<ShareOptions, 'trackers' | 'isPrivate'>,
+    Pick<PrivateSenderOptions, 'confirm'> {
+  /** Sends it privately to these machines, instead of sharing it with everybody. */
+  readonly to?: readonly string[] | undefined;
   /** True if the peer copied the files from an upload. */
   readonly areCopies?: boolean;
 }
@@ -89,11 +94,12 @@ export class Shares {
   /**
    * Receives a file and shares it. Resolves once the file is complete, before it is hashed.
    * @param size bytes
+   * @param to see `TorrentChoices`
    * @throws {PeerError} TOO_MANY, and as `UploadFolder.receive`
    */
-  async receive(name: string, size: number, body: Readable): Promise<ShareView> {
+  async receive(name: string, size: number, body: Readable, to?: readonly string[]): Promise<ShareView> {
     this.#requireRoom();
-    const job = this.#open(name, size, UPLOADED);
+    const job = this.#open(name, size, { ...UPLOADED, to });
     const { view, stop } = job;
     this.#receiving++;
     try {
@@ -123,8 +129,8 @@ export class Shares {
   }
 
   /** Shares an uploaded folder under this name. @throws {PeerError} as `UploadFolder.placeFolder` */
-  async shareFolder(id: string, name: string): Promise<ShareView> {
-    return this.begin(await this.#uploads.placeFolder(id, name), UPLOADED);
+  async shareFolder(id: string, name: string, to?: readonly string[]): Promise<ShareView> {
+    return this.begin(await this.#uploads.placeFolder(id, name), { ...UPLOADED, to });
   }
 
   async discardFolder(id: string): Promise<void> {

@@ -1,0 +1,41 @@
+import assert from 'node:assert/strict';
+import {
+  ChannelError,
+  type ChannelMessage,
+  ChannelParser,
+  encodeChannelMessage,
+  NONCE_BYTES,
+} from '../../src/peer/sending/private/channel-messages.ts';
+import { folderOfSender } from '../../src/peer/sending/private/private-receiver.ts';
+import { anyBytes, anyList, anyText, exactBytes } from '../odd-values.ts';
+import type { Target } from '../target.ts';
+
+/** What sender and recipient of `send` tell each other. Without a key, anybody can be either. */
+export const channelMessages: Target = {
+  name: 'channel-messages',
+  covers: ['peer/sending/private/channel-messages.ts'],
+  refusals: [ChannelError],
+  tokens: ['4:kind', '5:hello', '5:peers', '6:secret', '5:bytes', '4:port'],
+  sample(random) {
+    const port = random.integer(1, 65_535);
+    const messages: ChannelMessage[] = [
+      { kind: 'hello', calledAs: anyText(random), port },
+      {
+        kind: random.pick(['commitment', 'nonce', 'proof', 'secret'] as const),
+        bytes: exactBytes(random, NONCE_BYTES),
+      },
+      { kind: random.pick(['offer', 'report'] as const), bytes: anyBytes(random, 300) },
+      { kind: random.pick(['accept', 'joined', 'unknown'] as const) },
+      { kind: 'peers', peers: anyList(random, 5, () => ({ host: random.pick(['10.0.0.1', 'fe80::1%eth0']), port })) },
+    ];
+    return Buffer.concat(anyList(random, 4, () => encodeChannelMessage(random.pick(messages))));
+  },
+  check(input, random) {
+    const messages = new ChannelParser().push(input);
+    const [parser, cut] = [new ChannelParser(), random.integer(0, input.length)];
+    assert.deepEqual([...parser.push(input.subarray(0, cut)), ...parser.push(input.subarray(cut))], messages);
+    for (const message of messages) {
+      if (message.kind === 'hello') assert.match(folderOfSender(message.calledAs), /^from-[^/\\:\p{C}]{0,100}$/u);
+    }
+  },
+};

@@ -1,0 +1,92 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { describe, it, type TestContext } from 'node:test';
+import { generateMemberKey, type MemberKey } from '../../../cluster/transport/member-key.ts';
+import { TlsDoors } from '../../encryption/tls-doors.ts';
+import type { TlsLink } from '../../encryption/tls-link.ts';
+import { IncomingHandshakes } from '../../swarm/incoming-handshakes.ts';
+import { MemoryPeerNetwork } from '../../transport/memory-peer-transport.ts';
+import { Channel, channelKey } from './channel.ts';
+import { folderOfSender } from './private-receiver.ts';
+import { NEXT_PAIRING_MS, PAIRINGS_AT_ONCE, Pairings, pairAsRecipient, pairAsSender } from './short-code.ts';
+
+const INVITATION = randomBytes(20);
+
+/** Returns the sender's end of a new channel, and the recipient's. */
+async function channels(t: TestContext, senders: MemberKey | null = null, recipients = senders) {
+  const network = new MemoryPeerNetwork();
+  const transport = network.transport('sender');
+  const doors = new TlsDoors(transport);
+  const incoming = new IncomingHandshakes(() => undefined, doors);
+  const accepted = Promise.withResolvers<TlsLink>();
+  doors.open(channelKey(senders, INVITATION), accepted.resolve);
+  const listener = await transport.listen('sender', 0, (link) => incoming.enter(link));
+  const dialed = new TlsDoors(network.transport('recipient')).connect(listener, channelKey(recipients, INVITATION));
+  const ends = (await Promise.all([accepted.promise, dialed])).map((link) => new Channel(link, 600_000));
+  for (const end of ends) t.after(() => end.close());
+  return ends;
+}
+
+/** Passes every message on unchanged. */
+function relay(from: Channel, to: Channel): void {
+  void from.talk(async () => {
+    for (;;) to.send(await from.next());
+  });
+}
+
+describe('The short code', () => {
+  it('is the same at both ends of a channel, and new for each channel', async (t) => {
+    const codes = new Set<string>();
+    for (const [sender, recipient] of [await channels(t), await channels(t)]) {
+      const [ours, theirs] = await Promise.all([pairAsSender(sender), pairAsRecipient(recipient)]);
+      assert.match(ours, /^\d{4} \d{4}$/);
+      assert.equal(ours, theirs);
+      codes.add(ours);
+    }
+    assert.equal(codes.size, 2);
+  });
+
+  it('differs if a machine in the middle pairs with each side', async (t) => {
+    const [[sender, left], [right, recipient]] = [await channels(t), await channels(t)];
+    const pairings = [pairAsSender(sender), pairAsRecipient(recipient), pairAsRecipient(left), pairAsSender(right)];
+    const [senders, recipients] = await Promise.all(pairings);
+    assert.notEqual(senders, recipients);
+  });
+
+  it('is refused if a machine in the middle passes the messages on', async (t) => {
+    const [[sender, left], [right, recipient]] = [await channels(t), await channels(t)];
+    relay(left, right);
+    relay(right, left);
+    await Promise.all([pairAsSender(sender), assert.rejects(pairAsRecipient(recipient), { code: 'BAD_CHANNEL' })]);
+  });
+
+  it('is refused if the sender chooses its nonce after it has seen the other', async (t) => {
+    const [sender, recipient] = await channels(t);
+    const refused = assert.rejects(pairAsRecipient(recipient), /changed its nonce/);
+    sender.send({ kind: 'commitment', bytes: sender.proofOf(randomBytes(32)) });
+    await sender.expect('nonce');
+    sender.send({ kind: 'nonce', bytes: randomBytes(32) });
+    await refused;
+  });
+
+  it('can be tried only a limited number of times', () => {
+    const pairings = new Pairings();
+    const granted = (nowMs: number) => Array.from({ length: 1_000 }, () => pairings.take(nowMs)).filter(Boolean).length;
+    assert.deepEqual([0, 3 * NEXT_PAIRING_MS, 1e9].map(granted), [PAIRINGS_AT_ONCE, 3, PAIRINGS_AT_ONCE]);
+  });
+});
+
+it('A channel opens only if both sides have the same key, or none', async (t) => {
+  const key = generateMemberKey();
+  await channels(t, key);
+  for (const other of [generateMemberKey(), null]) {
+    await assert.rejects(channels(t, key, other), { code: 'BROKEN' });
+    await assert.rejects(channels(t, other, key), { code: 'BROKEN' });
+  }
+});
+
+it("A sender's name cannot lead out of its folder", () => {
+  const names = ['pc-07.lab', '../../.ssh', 'C:\\x', 'a\u202eb\n', 'end.', 'é'.repeat(200)];
+  const folders = ['pc-07.lab', '.._.._.ssh', 'C__x', 'a_b_', 'end_', 'é'.repeat(50)].map((name) => `from-${name}`);
+  assert.deepEqual(names.map(folderOfSender), folders);
+});

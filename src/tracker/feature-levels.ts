@@ -16,6 +16,8 @@ export const LEVELS = {
   privateTracker: 3,
   /** Release 0.3.0: messages about browsers, which go only to members that support this level (front-ends/websocket/README.md). */
   browsers: 3,
+  /** Release 0.3.0: more contents and peers than the tables of earlier releases can hold (`limitsAt`). */
+  largeTable: 3,
 } as const;
 
 /** The highest level that this program supports. */

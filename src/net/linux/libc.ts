@@ -166,6 +166,7 @@ export function attachFilter(fd: number, program: Uint32Array): boolean {
 /**
  * Asks the kernel to use huge pages for a large array that is read at random. With 4 KiB pages, most reads would also miss the
  * TLB, which costs more than the data access itself on a virtual machine. The kernel may refuse this, which is harmless.
+ * The request includes the room into which the array's buffer can grow. The buffer must not be empty.
  */
 export function adviseHugePages(array: ArrayBufferView): void {
   const PAGE_BYTES = 4096;
@@ -173,7 +174,7 @@ export function adviseHugePages(array: ArrayBufferView): void {
   const start = addressOf(new Uint8Array(array.buffer as ArrayBuffer));
   if (start < 0) return;
   const aligned = Math.ceil(start / PAGE_BYTES) * PAGE_BYTES;
-  const end = Math.floor((start + array.buffer.byteLength) / PAGE_BYTES) * PAGE_BYTES;
+  const end = Math.floor((start + array.buffer.maxByteLength) / PAGE_BYTES) * PAGE_BYTES;
   madvise(aligned, end - aligned, MADV_HUGEPAGE);
 }
 

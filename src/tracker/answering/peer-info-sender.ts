@@ -4,7 +4,7 @@ import { LEVELS } from '../feature-levels.ts';
 import { FLAG_COMPLETED, FLAG_IPV6, OP_ANNOUNCE, OP_TOUCH } from '../state/operations.ts';
 import type { TrackerState } from '../state/tracker-state.ts';
 import type { PeerStore } from '../swarms/peer-store.ts';
-import { DEFAULT_LIMITS, type SwarmTableLimits } from '../swarms/swarm-table.ts';
+import { limitsAt, type SwarmTableLimits } from '../swarms/swarm-table.ts';
 import type { Announce } from './announce.ts';
 import { LocalPeers } from './local-peers.ts';
 import type { LogGroups } from './log-group.ts';
@@ -27,7 +27,7 @@ export class PeerInfoSender {
   readonly #state: TrackerState;
   readonly #groups: LogGroups;
   readonly #counters: Counters;
-  readonly #limits: SwarmTableLimits;
+  readonly #fixedLimits: SwarmTableLimits | undefined;
   readonly #quota: SourceQuota;
   readonly #downloads = new RecentDownloads();
   readonly #publications = new Publications();
@@ -47,7 +47,7 @@ export class PeerInfoSender {
     this.#state = options.state;
     this.#groups = options.groups;
     this.#counters = options.counters;
-    this.#limits = options.limits ?? DEFAULT_LIMITS;
+    this.#fixedLimits = options.limits;
     this.#quota = new SourceQuota(options.groups, options.sourceLimits ?? DEFAULT_SOURCE_LIMITS);
     this.#localPeers = options.localPeers ?? new LocalPeers();
     this.#intervalSeconds = options.intervalSeconds;
@@ -308,6 +308,10 @@ export class PeerInfoSender {
     underWay.addPeer(announce.addressWords, 0, store.stride);
     underWay.addSwarm(announce.infoHashWords, 0);
     this.#counters[COUNTER.announcesLogged]++;
+  }
+
+  get #limits(): SwarmTableLimits {
+    return this.#fixedLimits ?? limitsAt(this.#state.featureLevel);
   }
 
   /**

@@ -47,6 +47,16 @@ test('an index grows to a hundred thousand info-hashes and finds each', () => {
   assert.equal(index.add(Int32Array.of(1, 2, 3, 4, 5), 0), -1);
 });
 
+test('no thousand new info-hashes rehash more than a small part of a large index', () => {
+  const index = new InfoHashIndex(1 << 20, STRIDE);
+  for (let key = 0; key < 450_000; ) {
+    const before = index.slots;
+    for (const end = key + 1_000; key < end; key++) index.add(hashOf(key), 0);
+    // About two of the 256 shards grow meanwhile.
+    if (key > 150_000) assert.ok(index.slots < before * 1.12, `${before} slots became ${index.slots}`);
+  }
+});
+
 /** Returns keys that differ in only one word. */
 function hashOf(key: number): Int32Array {
   const words = new Int32Array(HASH_WORDS);

@@ -1,4 +1,5 @@
 import { CountingSketch } from './counting-sketch.ts';
+import { bytesOf, grow, reserve } from './growing-array.ts';
 import { RegionAllocator, SMALLEST_ORDER } from './region-allocator.ts';
 import { SlotIndex } from './slot-index.ts';
 import { siteKey, sourceKey } from './source-key.ts';
@@ -17,11 +18,12 @@ import { COUNT, FIELDS_4, FIELDS_6, OLDEST, ORDERS, RECORD_WORDS, SEEDERS, START
 export class PeerStore {
   /** Words per address, which consists of the IP address and the port. */
   readonly stride: 3 | 9;
-  readonly words: Uint16Array;
+  /** The addresses. `add` may replace this array and the next two by longer ones on the same memory. */
+  words: Uint16Array;
   /** The same memory as bytes. */
-  readonly bytes: Uint8Array;
+  bytes: Uint8Array;
   /** When each peer was last seen, in seconds of cluster time. */
-  readonly seen: Int32Array;
+  seen: Int32Array;
   /** Values read by `touchRegion`. They have no meaning, but unused reads would be optimised away. */
   touched = 0;
   /** Number of peers in all swarms. */
@@ -34,27 +36,32 @@ export class PeerStore {
   readonly #sites = new CountingSketch(SOURCE_BITS);
 
   /** The records of the swarms, and the offset of this IP version's fields in them. */
-  readonly #records: Int32Array;
+  #records: Int32Array;
   readonly #fields: number;
   /** Bit offset of this IP version's order in the word that holds both. */
   readonly #orderShift: number;
   readonly #regions: RegionAllocator;
-  /** Indexes of the peers of large swarms; small swarms are scanned. */
-  readonly #indexes: (SlotIndex | undefined)[] = [];
+  /** The index of each swarm whose region has room for more than SCANNED_PEERS. Smaller swarms are scanned. */
+  readonly #indexes = new Map<number, SlotIndex>();
 
-  /** Reserves address space for all peers, but uses memory only when it is written. */
+  /** Reserves address space for all peers, but uses memory only as they arrive. */
   constructor(stride: 3 | 9, maxPeers: number, records: Int32Array) {
     this.stride = stride;
     this.#records = records;
     this.#fields = stride === 3 ? FIELDS_4 : FIELDS_6;
     this.#orderShift = stride === 3 ? 0 : 8;
-    this.words = new Uint16Array(maxPeers * stride);
-    this.bytes = new Uint8Array(this.words.buffer);
-    this.seen = new Int32Array(maxPeers);
+    this.words = grow(reserve(Uint16Array, maxPeers * stride), stride);
+    this.bytes = bytesOf(this.words);
+    this.seen = grow(reserve(Int32Array, maxPeers), 1);
     this.#regions = new RegionAllocator(maxPeers, {
       orderOf: (swarm) => this.#orderOf(swarm),
       move: (swarm, start) => this.#moveRegion(swarm, start),
     });
+  }
+
+  /** Call this when the array of records was replaced by a longer one. */
+  useRecords(records: Int32Array): void {
+    this.#records = records;
   }
 
   /** Returns the first position of the swarm's region. */
@@ -84,7 +91,7 @@ export class PeerStore {
 
   /** Returns the slot of the peer with this address, or -1. */
   find(swarm: number, words: Uint16Array, at: number): number {
-    const index = this.#indexes[swarm];
+    const index = this.#indexOf(swarm);
     if (index !== undefined) return index.find(words, at);
     const count = this.countOf(swarm);
     return this.stride === 3 ? this.#scan3(swarm, count, words, at) : this.#scan9(swarm, count, words, at);
@@ -102,7 +109,7 @@ export class PeerStore {
 
   /** Returns the number of peers in the swarm from this source. The result may be slightly too high. */
   countInSwarmFrom(swarm: number, source: number): number {
-    const index = this.#indexes[swarm];
+    const index = this.#indexOf(swarm);
     if (index !== undefined) return index.countFrom(source);
     let count = 0;
     for (let slot = this.countOf(swarm) - 1; slot >= 0; slot--) if (this.#sourceOf(swarm, slot) === source) count++;
@@ -130,15 +137,15 @@ export class PeerStore {
     this.#setCount(swarm, count + 1);
     this.peers++;
     this.#countSource(words, at, 1);
-    const index = this.#indexes[swarm];
+    const index = this.#indexOf(swarm);
     if (index !== undefined) index.add(slot);
-    else if (count + 1 > SCANNED_PEERS) this.#indexes[swarm] = new SlotIndex(this, swarm);
+    else if (count + 1 > SCANNED_PEERS) this.#indexes.set(swarm, new SlotIndex(this, swarm));
     return true;
   }
 
   remove(swarm: number, slot: number): void {
     this.#countSource(this.words, (this.startOf(swarm) + slot) * this.stride, -1);
-    this.#indexes[swarm]?.remove(slot);
+    this.#indexOf(swarm)?.remove(slot);
     let hole = slot;
     const last = this.countOf(swarm) - 1;
     if (hole < this.seedersOf(swarm)) {
@@ -156,7 +163,7 @@ export class PeerStore {
   /** Removes all peers. The caller must also clear the swarms. Keeps the memory for later peers. */
   clear(): void {
     this.#regions.clear();
-    this.#indexes.length = 0;
+    this.#indexes.clear();
     this.#sources.clear();
     this.#sites.clear();
     this.peers = 0;
@@ -182,6 +189,10 @@ export class PeerStore {
     this.#addSeeders(swarm, toSeeder ? 1 : -1);
     this.#swap(swarm, slot, border);
     return border;
+  }
+
+  #indexOf(swarm: number): SlotIndex | undefined {
+    return this.#orderOf(swarm) > SCANNED_ORDER ? this.#indexes.get(swarm) : undefined;
   }
 
   #countSource(words: Uint16Array, at: number, change: 1 | -1): void {
@@ -230,25 +241,32 @@ export class PeerStore {
     if (count === 0) {
       this.#regions.free(this.startOf(swarm), order);
       this.#setOrder(swarm, 0);
-      this.#indexes[swarm] = undefined;
     } else if (order > SMALLEST_ORDER && count <= 1 << (order - 2)) {
       this.#setOrder(swarm, order - 1);
       this.#regions.free(this.startOf(swarm) + 2 ** (order - 1), order - 1);
-      if (count <= SCANNED_PEERS / 2) this.#indexes[swarm] = undefined;
+      if (order - 1 === SCANNED_ORDER) this.#indexes.delete(swarm);
     }
   }
 
   #moveRegion(swarm: number, start: number): void {
+    const { room } = this.#regions;
+    if (room > this.seen.length) {
+      this.words = grow(this.words, room * this.stride);
+      this.bytes = bytesOf(this.words);
+      this.seen = grow(this.seen, room);
+    }
     const from = this.startOf(swarm);
     const count = this.countOf(swarm);
-    this.words.copyWithin(start * this.stride, from * this.stride, (from + count) * this.stride);
-    this.seen.copyWithin(start, from, from + count);
+    if (count > 0) {
+      this.words.copyWithin(start * this.stride, from * this.stride, (from + count) * this.stride);
+      this.seen.copyWithin(start, from, from + count);
+    }
     this.#records[swarm * RECORD_WORDS + this.#fields + START] = start;
   }
 
   #move(swarm: number, from: number, to: number): void {
     if (from === to || from >= this.countOf(swarm)) return;
-    this.#indexes[swarm]?.move(from, to);
+    this.#indexOf(swarm)?.move(from, to);
     const start = this.startOf(swarm);
     const { stride } = this;
     const source = (start + from) * stride;
@@ -259,7 +277,7 @@ export class PeerStore {
 
   #swap(swarm: number, a: number, b: number): void {
     if (a === b) return;
-    this.#indexes[swarm]?.swap(a, b);
+    this.#indexOf(swarm)?.swap(a, b);
     const start = this.startOf(swarm);
     const { stride, words, seen } = this;
     for (let word = 0; word < stride; word++) {
@@ -310,3 +328,4 @@ const SOURCE_BITS = 14;
 
 /** Swarms up to this size are scanned, since reading consecutive memory is faster than a hash lookup. */
 export const SCANNED_PEERS = 64;
+const SCANNED_ORDER = RegionAllocator.orderFor(SCANNED_PEERS);

@@ -1,3 +1,5 @@
+import { grow, reserve, roomFor } from './growing-array.ts';
+
 /**
  * A buddy allocator for regions of 2^order units in one arena. The peers of a swarm are stored in one region. A freed region is
  * merged with its free neighbour, so that the space of many small regions can be reused for large ones when swarms grow.
@@ -13,10 +15,10 @@ export class RegionAllocator {
   /** The first free region of each order, or NONE. */
   readonly #first = new Int32Array(ORDERS).fill(NONE);
   /** Links of the lists of free regions, indexed by the first granule of a region. `#next` of a region in use is its owner. */
-  readonly #next: Int32Array;
-  readonly #previous: Int32Array;
+  #next: Int32Array;
+  #previous: Int32Array;
   /** Order + 1 if a free region starts at this granule, otherwise 0. */
-  readonly #freeOrder: Uint8Array;
+  #freeOrder: Uint8Array;
   /** All lower units have been allocated at least once. */
   #end = 0;
 
@@ -25,9 +27,14 @@ export class RegionAllocator {
     this.#units = units;
     this.#owners = owners;
     const granules = units >> SMALLEST_ORDER;
-    this.#next = new Int32Array(granules);
-    this.#previous = new Int32Array(granules);
-    this.#freeOrder = new Uint8Array(granules);
+    this.#next = reserve(Int32Array, granules);
+    this.#previous = reserve(Int32Array, granules);
+    this.#freeOrder = reserve(Uint8Array, granules);
+  }
+
+  /** All regions lie below this position, so the caller's arrays need no more units. It never falls. */
+  get room(): number {
+    return this.#freeOrder.length << SMALLEST_ORDER;
   }
 
   /** Returns the order of the smallest region that holds `units`. */
@@ -78,15 +85,16 @@ export class RegionAllocator {
     const start = granule << SMALLEST_ORDER;
     while (found > order) {
       found--;
-      this.#link((start + 2 ** found) >> SMALLEST_ORDER, found);
+      this.#link((start + (1 << found)) >> SMALLEST_ORDER, found);
     }
     return start;
   }
 
   /** Takes 2^order units that were never allocated. If there are too few, frees the last ones for smaller regions. */
   #extend(order: number): number {
-    const size = 2 ** order;
+    const size = 1 << order;
     const start = Math.ceil(this.#end / size) * size;
+    this.#makeRoom(start + size);
     if (start + size > this.#units) {
       this.#freeUpTo(this.#units);
       return this.#take(order);
@@ -97,9 +105,17 @@ export class RegionAllocator {
     return start;
   }
 
+  #makeRoom(end: number): void {
+    const granules = roomFor(end, UNITS_A_STEP, this.#units) >> SMALLEST_ORDER;
+    if (granules <= this.#freeOrder.length) return;
+    this.#next = grow(this.#next, granules);
+    this.#previous = grow(this.#previous, granules);
+    this.#freeOrder = grow(this.#freeOrder, granules);
+  }
+
   /** Frees the units before `limit` that were never allocated. */
   #freeUpTo(limit: number): void {
-    while (this.#end + 2 ** SMALLEST_ORDER <= limit) {
+    while (this.#end + (1 << SMALLEST_ORDER) <= limit) {
       let order = SMALLEST_ORDER;
       while (this.#end % 2 ** (order + 1) === 0 && this.#end + 2 ** (order + 1) <= limit) order++;
       this.free(this.#end, order);
@@ -167,5 +183,7 @@ export interface RegionOwners {
 
 /** The smallest region holds four units. */
 export const SMALLEST_ORDER = 2;
+/** The room grows by this many units at a time. */
+const UNITS_A_STEP = 1 << 21;
 const ORDERS = 31;
 const NONE = -1;

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { RECORD_BYTES } from './swarm-record.ts';
 import { SwarmTable, TableFullError } from './swarm-table.ts';
 
 const LIMITS = { swarms: 256, peers4: 4096, peers6: 1024 };
@@ -166,6 +167,27 @@ test('no announce moves more than a few other swarms, however strangers scattere
     before = starts();
   }
   for (const swarm of swarms.slice(0, 20)) for (let peer = 1; peer < 12; peer++) announce(swarm, peer);
+});
+
+test('a table starts small, and keeps its peers while its arrays grow', () => {
+  const table = new SwarmTable();
+  const bytes = () => table.largeArrays.map(({ byteLength }) => byteLength);
+  const store = (key: number) => (key % 2 === 0 ? table.peers4 : table.peers6);
+  const announce = (key: number) =>
+    table.announce(table.open(hashOf(key), 0, 1), store(key), addressOf(key, key % 2 === 1), 0, true, false, key);
+  announce(0);
+  announce(1);
+  const first = bytes();
+  assert.ok(first.reduce((sum, each) => sum + each) < 100 << 20);
+  const keys = 600_000;
+  for (let key = 2; key < keys; key++) announce(key);
+  assert.ok(bytes().every((each, array) => each > first[array]));
+  for (let key = 0; key < keys; key += 97) {
+    const swarm = table.swarms.find(hashOf(key), 0);
+    assert.equal(store(key).find(swarm, addressOf(key, key % 2 === 1), 0), 0);
+    assert.deepEqual([table.seedersOf(swarm), store(key).seen[store(key).startOf(swarm)]], [1, key]);
+    assert.equal(table.swarms.bytes[swarm * RECORD_BYTES], key & 0xff);
+  }
 });
 
 test('a full table throws an error instead of losing a peer', () => {

@@ -1,3 +1,4 @@
+import { LEVELS } from '../feature-levels.ts';
 import { HASH_WORDS, InfoHashIndex } from './info-hash-index.ts';
 import { PeerStore } from './peer-store.ts';
 import { DIGEST_SEED, mix, StateHash } from './state-hash.ts';
@@ -15,7 +16,7 @@ export class SwarmTable {
   readonly peers6: PeerStore;
   readonly hash = new StateHash();
   /** The records of the swarms (see swarm-record.ts). */
-  readonly #records: Int32Array;
+  #records: Int32Array;
 
   constructor(limits: SwarmTableLimits = DEFAULT_LIMITS) {
     const { swarms, peers4, peers6 } = limits;
@@ -79,11 +80,17 @@ export class SwarmTable {
    * @throws {TableFullError} if there is no room
    */
   open(words: Int32Array, at: number, seen: number): number {
-    const found = this.swarms.find(words, at);
+    const hash = this.swarms.hashOf(words, at);
+    const found = this.swarms.findHashed(hash, words, at);
     if (found >= 0) return found;
-    const swarm = this.swarms.add(words, at);
+    const swarm = this.swarms.add(words, at, hash);
     if (swarm < 0) throw new TableFullError('swarms');
-    this.#records.fill(0, swarm * RECORD_WORDS + HASH_WORDS, (swarm + 1) * RECORD_WORDS);
+    if (this.#records !== this.swarms.records) {
+      this.#records = this.swarms.records;
+      this.peers4.useRecords(this.#records);
+      this.peers6.useRecords(this.#records);
+    }
+    for (let word = HASH_WORDS; word < RECORD_WORDS; word++) this.#records[swarm * RECORD_WORDS + word] = 0;
     this.#records[swarm * RECORD_WORDS + EMPTY_SINCE] = seen;
     this.#records[swarm * RECORD_WORDS + OLDEST] = NEVER;
     this.#toggleSwarm(swarm, 1);
@@ -204,7 +211,15 @@ export interface SwarmTableLimits {
 const NEVER = 0x7fff_ffff;
 
 /** Maximum size of a table. The master enforces it, so that no replica runs out of room while applying the log. */
-export const DEFAULT_LIMITS: SwarmTableLimits = { swarms: 4 << 20, peers4: 8 << 20, peers6: 2 << 20 };
+export const DEFAULT_LIMITS: SwarmTableLimits = { swarms: 12 << 20, peers4: 40 << 20, peers6: 12 << 20 };
+
+/** The tables of releases 0.1.0 and 0.2.0 hold no more than this. */
+const EARLIER_LIMITS: SwarmTableLimits = { swarms: 4 << 20, peers4: 8 << 20, peers6: 2 << 20 };
+
+/** Returns what every member of a cluster with this feature level can hold. */
+export function limitsAt(featureLevel: number): SwarmTableLimits {
+  return featureLevel >= LEVELS.largeTable ? DEFAULT_LIMITS : EARLIER_LIMITS;
+}
 
 /** After this many seconds without peers the master removes a swarm, including its name and its number of downloads. */
 export const FORGET_AFTER_SECONDS = 24 * 3600;

@@ -27,15 +27,16 @@ export async function loadStateInTurns(path: string, state: TrackerState, turn: 
 
 function* loadPages(path: string, state: TrackerState): Generator<void, bigint> {
   const { table, admission } = state;
-  const hash = new Int32Array(5);
-  const hashBytes = new Uint8Array(hash.buffer);
   const address = new Uint16Array(9);
   const addressBytes = new Uint8Array(address.buffer);
   let appliedIndex = 0n;
   let now = 0;
-  const open = (infoHash: Uint8Array) => {
-    hashBytes.set(infoHash);
-    return table.open(hash, 0, now);
+  // Swarms get their ids in the order in which their peers follow, so most need no lookup.
+  let next = 0;
+  const swarmOfPeers = (infoHash: Int32Array) => {
+    const swarm = table.swarms.isOf(next, infoHash, 0) ? next : table.open(infoHash, 0, now);
+    next = swarm + 1;
+    return swarm;
   };
   yield* loadTablesInPages(path, {
     meta(meta) {
@@ -49,12 +50,12 @@ function* loadPages(path: string, state: TrackerState): Generator<void, bigint> 
     users: (db) => state.users.load(db, now),
     admission: (list, infoHash) => admission.add(list, infoHash),
     swarm(infoHash, completed, name, size) {
-      const swarm = open(infoHash);
+      const swarm = table.open(infoHash, 0, now);
       if (completed > 0) table.setCompleted(swarm, completed);
       if (name) table.setName(swarm, nameDigest(name, 0, name.length, size));
     },
     peers(infoHash, family, count, addresses, lastSeen, seeders) {
-      const swarm = open(infoHash);
+      const swarm = swarmOfPeers(infoHash);
       const store = family === 4 ? table.peers4 : table.peers6;
       const bytes = store.stride * 2;
       for (let peer = 0; peer < count; peer++) {

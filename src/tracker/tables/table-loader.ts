@@ -1,9 +1,11 @@
 import type { DatabaseSync } from 'node:sqlite';
 import { IPV4_PEER_BYTES, IPV6_PEER_BYTES } from '../../bittorrent/compact-peers.ts';
-import { InfoHashError, parseInfoHash } from '../../bittorrent/info-hash.ts';
+import { formatInfoHash, INFO_HASH_BYTES, InfoHashError, parseInfoHash } from '../../bittorrent/info-hash.ts';
 import { IPV6_BYTES } from '../../net/address.ts';
 import { closeQuietly, corruption, openSqliteReader, storageError } from '../../runtime/sqlite-file.ts';
-import { FIRST_IPV6_ID, IPV4_ID_END } from './peer-id.ts';
+import { HASH_WORDS } from '../swarms/info-hash-index.ts';
+import { JoinedColumn, joined } from './joined-column.ts';
+import { IPV4_ID_END } from './peer-id.ts';
 import { TABLES_FORMAT } from './schema.ts';
 
 /** All state that does not belong to a swarm. */
@@ -18,7 +20,10 @@ export interface TablesMeta {
   readonly secret: Uint8Array | undefined;
 }
 
-/** Receives the tables, to load them into memory. Arrays are valid only during the call. */
+/**
+ * Receives the tables, to load them into memory. Arrays are valid only during the call. Swarms and their peers both
+ * come in the order of the info-hashes, which are given as five words.
+ */
 export interface TablesSink {
   /** Called first. */
   meta(meta: TablesMeta): void;
@@ -26,7 +31,7 @@ export interface TablesSink {
   users?(db: DatabaseSync): Iterable<void>;
   admission(list: number, infoHash: Uint8Array): void;
   /** @param name UTF-8; undefined if the content has no name */
-  swarm(infoHash: Uint8Array, completed: number, name: Uint8Array | undefined, size: number): void;
+  swarm(infoHash: Int32Array, completed: number, name: Uint8Array | undefined, size: number): void;
   /**
    * Peers of a swarm, after the call of `swarm` for it. A large swarm needs several calls.
    * @param addresses compact peers, 6 or 18 bytes each
@@ -34,7 +39,7 @@ export interface TablesSink {
    * @param seeders 1 for a seeder, 0 for a leecher
    */
   peers(
-    infoHash: Uint8Array,
+    infoHash: Int32Array,
     family: 4 | 6,
     count: number,
     addresses: Uint8Array,
@@ -46,9 +51,8 @@ export interface TablesSink {
 /**
  * Reads a consistent state of all tables while another connection writes them.
  *
- * One row per peer would mean one JavaScript call per peer. Instead, SQLite packs the peers of a swarm into a single value,
- * which is more than twice as fast. It does so in pages, so that a swarm with millions of peers needs no more memory than
- * others.
+ * Fetching a row costs several times as much as reading it in SQLite. So SQLite joins each column of thousands of rows into one
+ * value (joined-column.ts).
  * @throws {StorageError} if the file cannot be read or is damaged
  */
 export function loadTables(path: string, sink: TablesSink): void {
@@ -65,9 +69,8 @@ export function* loadTablesInPages(path: string, sink: TablesSink): Generator<vo
     sink.meta(readMeta(db));
     yield* sink.users?.(db) ?? [];
     loadAdmission(db, sink);
-    loadSwarms(db, sink);
-    yield* loadIpv4Peers(db, sink);
-    yield* loadIpv6Peers(db, sink);
+    yield* loadSwarms(db, sink);
+    yield* loadPeers(db, sink);
     db.exec('COMMIT');
   } catch (error) {
     // Pass on errors of the sink unchanged.
@@ -96,10 +99,8 @@ export function readMeta(db: DatabaseSync): TablesMeta {
 
 /** At most this much of the file is mapped; the rest is read as usual. */
 const MAPPED_BYTES = 1 << 30;
-/** Peers to read in one step. */
-const PAGE_PEERS = 1 << 16;
-/** A packed peer: 1 for a seeder, address and port, last seen; all in network order. */
-const PACKED_BYTES = 1 + IPV4_PEER_BYTES + 4;
+/** Rows to read in one step. */
+const PAGE_ROWS = 1 << 13;
 
 function loadAdmission(db: DatabaseSync, sink: TablesSink): void {
   for (const [list, sha1] of rows<[number, string]>(db, 'SELECT list, sha1 FROM ADMISSION')) {
@@ -107,79 +108,123 @@ function loadAdmission(db: DatabaseSync, sink: TablesSink): void {
   }
 }
 
-function loadSwarms(db: DatabaseSync, sink: TablesSink): void {
-  // Sizes are float64 in the log. As integers, those above 2^53 could not be read.
-  const sql = 'SELECT sha1, completed, CAST(name AS BLOB), CAST(size AS REAL) FROM SWARM';
-  for (const [sha1, completed, name, size] of rows<[string, number, Uint8Array | null, number | null]>(db, sql)) {
-    sink.swarm(parseInfoHash(sha1), completed, name ?? undefined, size ?? Number.NaN);
-  }
-}
-
-function* loadIpv4Peers(db: DatabaseSync, sink: TablesSink): Generator<void, void> {
+function* loadSwarms(db: DatabaseSync, sink: TablesSink): Generator<void, void> {
   const statement = db.prepare(
-    `SELECT sha1, unhex(group_concat(format('%014x%08x', (("left" = 0) << 48) + peer_id, last_seen), '')), max(peer_id)
-     FROM (SELECT sha1, peer_id, last_seen, "left" FROM CONTENTS
-           WHERE (sha1, peer_id) > (?, ?) AND peer_id < ${IPV4_ID_END}
-           ORDER BY sha1, peer_id LIMIT ${PAGE_PEERS})
-     GROUP BY sha1 ORDER BY sha1`,
+    `SELECT count(*), ${JOINED_HASHES}, ${joined('2 * completed + (name IS NOT NULL)')},
+       CAST(group_concat(name, '') FILTER (WHERE name IS NOT NULL) AS BLOB),
+       ${joined(`octet_length(name) || ',' || ${EXACT_SIZE}`, 'name IS NOT NULL')}
+     FROM (SELECT sha1, completed, name, size FROM SWARM WHERE sha1 > ? ORDER BY sha1 LIMIT ${PAGE_ROWS})`,
   );
   statement.setReturnArrays(true);
-  const addresses = new Uint8Array(PAGE_PEERS * IPV4_PEER_BYTES);
-  const lastSeen = new Uint32Array(PAGE_PEERS);
-  const seeders = new Uint8Array(PAGE_PEERS);
-  let after: [string, number] = ['', 0];
-  for (let peers = PAGE_PEERS; peers === PAGE_PEERS; ) {
-    peers = 0;
-    for (const row of statement.iterate(...after) as Iterable<unknown>) {
-      const [sha1, packed, last] = row as [string, Uint8Array, number];
-      const count = packed.length / PACKED_BYTES;
-      unpack(packed, count, addresses, lastSeen, seeders);
-      sink.peers(parseInfoHash(sha1), 4, count, addresses, lastSeen, seeders);
-      peers += count;
-      after = [sha1, last];
+  const infoHash = new Int32Array(HASH_WORDS);
+  for (let rows = PAGE_ROWS, after = ''; rows === PAGE_ROWS; after = sha1Of(infoHash)) {
+    const [count, ...columns] = statement.get(after) as unknown as Page;
+    rows = count;
+    const hashes = checkedHashes(columns[0], count);
+    const states = new JoinedColumn(columns[1]);
+    const names = columns[2] ?? new Uint8Array();
+    const lengthsAndSizes = new JoinedColumn(columns[3]);
+    for (let row = 0, nameAt = 0; row < count; row++) {
+      takeHash(hashes, row, infoHash);
+      const state = states.number();
+      const name = state & 1 ? names.subarray(nameAt, nameAt + lengthsAndSizes.number()) : undefined;
+      nameAt += name?.length ?? 0;
+      sink.swarm(infoHash, Math.floor(state / 2), name, name ? lengthsAndSizes.number() : Number.NaN);
     }
     yield;
   }
 }
 
-function unpack(packed: Uint8Array, count: number, addresses: Uint8Array, lastSeen: Uint32Array, seeders: Uint8Array) {
-  for (let i = 0, at = 0, to = 0; i < count; i++) {
-    seeders[i] = packed[at++];
-    for (let byte = 0; byte < IPV4_PEER_BYTES; byte++) addresses[to++] = packed[at++];
-    lastSeen[i] = (packed[at] << 24) | (packed[at + 1] << 16) | (packed[at + 2] << 8) | packed[at + 3];
-    at += 4;
-  }
-}
-
-function* loadIpv6Peers(db: DatabaseSync, sink: TablesSink): Generator<void, void> {
-  const sql = `SELECT sha1, host, port, last_seen, "left" = 0 FROM CONTENTS JOIN PEER_INFO ON id = peer_id
-    WHERE peer_id >= ${FIRST_IPV6_ID} ORDER BY sha1, peer_id`;
-  const addresses = new Uint8Array(PAGE_IPV6_PEERS * IPV6_PEER_BYTES);
-  const lastSeen = new Uint32Array(PAGE_IPV6_PEERS);
-  const seeders = new Uint8Array(PAGE_IPV6_PEERS);
-  let current = '';
-  let count = 0;
-  const flush = () => {
-    if (count > 0) sink.peers(parseInfoHash(current), 6, count, addresses, lastSeen, seeders);
-    count = 0;
-  };
-  for (const [sha1, host, port, seen, seeder] of rows<[string, string, number, number, number]>(db, sql)) {
-    if (sha1 !== current || count === PAGE_IPV6_PEERS) {
-      flush();
-      yield;
+/** The ID of an IPv4 peer is its address. That of an IPv6 peer needs a lookup. */
+function* loadPeers(db: DatabaseSync, sink: TablesSink): Generator<void, void> {
+  const endpoint = `(SELECT host || ',' || port FROM PEER_INFO WHERE id = peer_id)`;
+  const statement = db.prepare(
+    `SELECT count(*), ${JOINED_HASHES}, ${joined('peer_id')}, ${joined('state')},
+       ${joined(endpoint, `peer_id >= ${IPV4_ID_END}`)}
+     FROM (SELECT sha1, peer_id, 2 * last_seen + ("left" = 0) AS state FROM CONTENTS
+           WHERE (sha1, peer_id) > (?, ?) ORDER BY sha1, peer_id LIMIT ${PAGE_ROWS})`,
+  );
+  statement.setReturnArrays(true);
+  const infoHash = new Int32Array(HASH_WORDS);
+  const addresses = new Uint8Array(PAGE_ROWS * IPV6_PEER_BYTES);
+  const lastSeen = new Uint32Array(PAGE_ROWS);
+  const seeders = new Uint8Array(PAGE_ROWS);
+  let after: [string, bigint] = ['', 0n];
+  for (;;) {
+    const [count, ...columns] = statement.get(...after) as unknown as Page;
+    const hashes = checkedHashes(columns[0], count);
+    const [ids, states, endpoints] = [1, 2, 3].map((column) => new JoinedColumn(columns[column]));
+    // The peers that were read since the last call of the sink.
+    let peers = 0;
+    let family: 4 | 6 = 4;
+    for (let row = 0; row < count; row++) {
+      const id = ids.number();
+      const ownFamily = id < IPV4_ID_END ? 4 : 6;
+      if (peers > 0 && (ownFamily !== family || !isHash(hashes, row, infoHash))) {
+        sink.peers(infoHash, family, peers, addresses, lastSeen, seeders);
+        peers = 0;
+      }
+      if (peers === 0) takeHash(hashes, row, infoHash);
+      family = ownFamily;
+      if (family === 4) writeIpv4Peer(id, addresses, peers * IPV4_PEER_BYTES);
+      else writeIpv6Peer(endpoints, addresses, peers * IPV6_PEER_BYTES);
+      const state = states.number();
+      lastSeen[peers] = state / 2;
+      seeders[peers++] = state & 1;
     }
-    current = sha1;
-    const at = count * IPV6_PEER_BYTES;
-    readIpv6(host, addresses.subarray(at, at + IPV6_BYTES));
-    addresses[at + IPV6_BYTES] = port >>> 8;
-    addresses[at + IPV6_BYTES + 1] = port;
-    lastSeen[count] = seen;
-    seeders[count++] = seeder;
+    if (peers > 0) sink.peers(infoHash, family, peers, addresses, lastSeen, seeders);
+    if (count < PAGE_ROWS) return;
+    after = [sha1Of(infoHash), BigInt(ids.last)];
+    yield;
   }
-  flush();
 }
 
-const PAGE_IPV6_PEERS = 4_096;
+/** The number of rows, and their joined columns. */
+type Page = [number, ...(Uint8Array | null)[]];
+
+/** NULL if a sha1 is not hexadecimal. */
+const JOINED_HASHES = `unhex(group_concat(sha1, ''))`;
+
+/** Sizes are float64 in the log. SQLite keeps one as a REAL if it is no 64-bit integer, and by default prints only 15 digits of it. */
+const EXACT_SIZE = `iif(typeof(size) = 'real', format('%!.20e', size), ifnull(size, 'NaN'))`;
+
+function checkedHashes(column: Uint8Array | null, count: number): Int32Array {
+  const hashes = column ?? new Uint8Array();
+  if (hashes.length !== count * INFO_HASH_BYTES) throw corruption('a sha1 is not 40 hexadecimal digits');
+  return new Int32Array(hashes.buffer, hashes.byteOffset, count * HASH_WORDS);
+}
+
+function takeHash(hashes: Int32Array, row: number, infoHash: Int32Array): void {
+  for (let word = 0; word < HASH_WORDS; word++) infoHash[word] = hashes[row * HASH_WORDS + word];
+}
+
+function isHash(hashes: Int32Array, row: number, infoHash: Int32Array): boolean {
+  for (let word = 0; word < HASH_WORDS; word++) if (infoHash[word] !== hashes[row * HASH_WORDS + word]) return false;
+  return true;
+}
+
+function sha1Of(infoHash: Int32Array): string {
+  return formatInfoHash(new Uint8Array(infoHash.buffer));
+}
+
+function writeIpv4Peer(id: number, out: Uint8Array, at: number): void {
+  const host = Math.floor(id / 0x1_0000);
+  out[at] = host >>> 24;
+  out[at + 1] = host >>> 16;
+  out[at + 2] = host >>> 8;
+  out[at + 3] = host;
+  writePort(id - host * 0x1_0000, out, at + 4);
+}
+
+function writeIpv6Peer(endpoints: JoinedColumn, out: Uint8Array, at: number): void {
+  readIpv6(endpoints.text(), out.subarray(at, at + IPV6_BYTES));
+  writePort(endpoints.number(), out, at + IPV6_BYTES);
+}
+
+function writePort(port: number, out: Uint8Array, at: number): void {
+  out[at] = port >>> 8;
+  out[at + 1] = port;
+}
 
 /**
  * Parses the output of `formatIpv6`. `parseIp` accepts more forms, and for a million peers it takes as long as the query. It

@@ -172,7 +172,8 @@ export function dump(path: string) {
 /** What a sink gets, as sorted lines like those of the model. */
 export function reload(path: string): string[] {
   const lines: string[] = [];
-  const hex = (bytes: Uint8Array | undefined) => (bytes ? Buffer.from(bytes).toString('hex') : 'none');
+  const hex = (bytes: ArrayBufferView | undefined) =>
+    bytes ? Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('hex') : 'none';
   loadTables(path, {
     meta: (meta) => lines.push(`meta ${meta.clusterTimeMs} ${meta.admissionMode} ${hex(meta.secret)}`),
     admission: (list, infoHash) => lines.push(`listed ${list} ${hex(infoHash)}`),

@@ -7,7 +7,7 @@ import fc from 'fast-check';
 import { damagePage, smallDisk, temporaryFolder } from '../runtime/testing/storage-faults.ts';
 import { TrackerDatabase } from './database.ts';
 import { BatchWriter, FLAG_COMPLETED, FLAG_IPV6, OP_ADMISSION_ADD, OP_ANNOUNCE } from './state/operations.ts';
-import { MAX_OPERATIONS_PER_ROUND } from './tables/database-writer.ts';
+import { DatabaseWriter } from './tables/database-writer.ts';
 import { TABLES_FILE } from './tables/schema.ts';
 import { loadTables } from './tables/table-loader.ts';
 import { TablesModel } from './tables/testing/tables-model.ts';
@@ -117,9 +117,11 @@ describe('TrackerDatabase', () => {
 
   it('applies more operations than it sorts at a time', (t) => {
     const { path, db } = open(t);
-    const count = MAX_OPERATIONS_PER_ROUND + 1_000;
-    db.applyBatches([announces(1, count, 50), announces(2, 10, 50)]);
-    const reader = new DatabaseSync(path, { readOnly: true });
+    db.close();
+    const count = 2_500;
+    const reader = new DatabaseSync(path);
+    reader.exec('BEGIN');
+    new DatabaseWriter(reader, 1_000).apply([announces(1, count, 50).batch, announces(2, 10, 50).batch]);
     const { contents, peers, references } = reader
       .prepare(
         `SELECT (SELECT count(*) FROM CONTENTS) AS contents, (SELECT count(*) FROM PEER_INFO) AS peers,

@@ -5,7 +5,7 @@ import { NEWEST_LEVEL } from './feature-levels.ts';
 import { BatchError } from './state/operations.ts';
 import { createNameIndex } from './tables/contents-by-name.ts';
 import { DatabaseWriter } from './tables/database-writer.ts';
-import { TABLES_FORMAT } from './tables/schema.ts';
+import { CACHE_KIB, TABLES_FORMAT, WAL_KEPT_BYTES } from './tables/schema.ts';
 import { prepareWithBigInts, type Statement } from './tables/statement.ts';
 import { copyTables, replaceTables } from './tables/tables-snapshot.ts';
 
@@ -17,6 +17,13 @@ export interface IndexedBatch {
 
 /** How long a copy waits for readers of an older state. */
 const READER_WAIT_MS = 2_000;
+/**
+ * The page cache while a transaction with this many bytes of batches is written. Its rows come in the order of the tables, but not of
+ * the indexes of names and IPv6 addresses, where each row would otherwise read and write a page.
+ */
+const LARGE_CACHE_KIB = 128 << 10;
+const LARGE_TRANSACTION_BYTES = 16 << 20;
+const LONG_WAL_BYTES = 4 * WAL_KEPT_BYTES;
 
 /**
  * The DB Manager: keeps the SQLite tables PEER_INFO, CONTENTS and SWARM up to date from the log.
@@ -31,6 +38,7 @@ export class TrackerDatabase {
   readonly #saveMeta: Statement;
   #appliedIndex: bigint;
   #durableIndex: bigint;
+  #bytes: number;
   #closed = false;
 
   /**
@@ -57,6 +65,7 @@ export class TrackerDatabase {
     this.#appliedIndex = BigInt(applied_index);
     // After a crash of the process, data in the WAL may not have been synced. A power failure could still destroy it.
     this.#durableIndex = 0n;
+    this.#bytes = statSync(path).size;
   }
 
   /** The last log entry included in the tables. */
@@ -69,6 +78,11 @@ export class TrackerDatabase {
     return this.#durableIndex;
   }
 
+  /** The size of the file as of the last checkpoint. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   /**
    * Applies batches in one transaction. Many batches together cost less. Batches up to `appliedIndex` are skipped.
    * @param through the new `appliedIndex`, if entries without a batch follow the last batch
@@ -79,11 +93,14 @@ export class TrackerDatabase {
     const fresh = batches.filter(({ index }) => index > this.#appliedIndex);
     const index = through ?? fresh.at(-1)?.index ?? this.#appliedIndex;
     if (index <= this.#appliedIndex) return;
+    const isLarge = fresh.reduce((bytes, { batch }) => bytes + batch.length, 0) >= LARGE_TRANSACTION_BYTES;
     try {
+      if (isLarge) this.#db.exec(`PRAGMA cache_size = -${LARGE_CACHE_KIB}`);
       this.#db.exec('BEGIN IMMEDIATE');
       const time = this.#writer.apply(fresh.map(({ batch }) => batch));
       this.#saveMeta.run(Number(index), time ?? 0);
       this.#db.exec('COMMIT');
+      if (isLarge) this.#db.exec(`PRAGMA cache_size = -${CACHE_KIB}`);
     } catch (error) {
       this.#rollBack();
       if (error instanceof BatchError) throw error;
@@ -103,7 +120,10 @@ export class TrackerDatabase {
    * @throws {StorageError} if reading or writing fails
    */
   checkpoint(): boolean {
-    return this.#checkpoint('PASSIVE');
+    if (!this.#checkpoint('PASSIVE')) return false;
+    // SQLite would shorten the WAL only at the next change. After a rush it is as large as the tables.
+    if (this.walBytes > LONG_WAL_BYTES) this.#checkpoint('TRUNCATE');
+    return true;
   }
 
   /**
@@ -154,7 +174,7 @@ export class TrackerDatabase {
   }
 
   /** @param mode `FULL` waits for readers of an older state */
-  #checkpoint(mode: 'PASSIVE' | 'FULL'): boolean {
+  #checkpoint(mode: 'PASSIVE' | 'FULL' | 'TRUNCATE'): boolean {
     try {
       this.#db.exec(`PRAGMA busy_timeout = ${mode === 'FULL' ? READER_WAIT_MS : 0}`);
       const row = this.#db.prepare(`PRAGMA wal_checkpoint(${mode})`).get() as Record<
@@ -163,6 +183,7 @@ export class TrackerDatabase {
       >;
       const complete = row.busy === 0 && row.log === row.checkpointed;
       if (complete) this.#durableIndex = this.#appliedIndex;
+      this.#bytes = statSync(this.path).size;
       return complete;
     } catch (error) {
       throw storageError(this.path, TABLES_FORMAT.what, error);

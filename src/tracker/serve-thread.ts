@@ -30,8 +30,8 @@ import { IdleMemory } from './state/idle-memory.ts';
 import { LoadOrder } from './state/load-order.ts';
 import { loadState, loadStateInTurns } from './state/load-state.ts';
 import { TrackerState } from './state/tracker-state.ts';
-import { MAX_TABLES_LAG_ENTRIES } from './tables/database-client.ts';
 import { TablesProgress } from './tables/database-messages.ts';
+import { TablesLag } from './tables/tables-lag.ts';
 import { upgradeSnapshot } from './tables/tables-snapshot.ts';
 import { becomePrivate } from './users/become-private.ts';
 
@@ -61,6 +61,7 @@ async function main(options: ServeOptions): Promise<void> {
   });
   const groupGate = new GroupGate(log);
   const tables = new TablesProgress(options.progress);
+  const lag = new TablesLag(tables);
   const order = new LoadOrder(log, options.tables);
   const beganAt = performance.now();
   const applied = new AppliedIndex(await loadStateInTurns(options.tables, state, () => order.turn()));
@@ -81,7 +82,7 @@ async function main(options: ServeOptions): Promise<void> {
     intervalSeconds,
     sourceLimits,
     publicAddresses: options.publicAddresses,
-    tablesAreBehind: () => applied.value - tables.appliedIndex > MAX_TABLES_LAG_ENTRIES,
+    tablesAreBehind: () => lag.isTooLarge,
   });
   const { groups, http, requests } = service;
   service.localPeers.hosts = options.hosts;
@@ -91,6 +92,7 @@ async function main(options: ServeOptions): Promise<void> {
   log.subscribe(applied.value, {
     apply(index, batch) {
       state.apply(index, batch);
+      lag.add(index, batch);
       freeBuffer(batch);
     },
     restore(_index, path) {

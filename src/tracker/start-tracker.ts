@@ -491,7 +491,8 @@ class TrackerInstance implements Tracker {
     const { status } = this.#parts.client;
     const own = status.members.find(({ id }) => id === status.self);
     const hangs = own?.problems?.includes('disk-hangs') ?? false;
-    const until = performance.now() + (hangs ? HANGING_DISK_MS : SLOW_DISK_MS);
+    const slowMs = this.#parts.database.progress.isInRush ? RUSH_DISK_MS : SLOW_DISK_MS;
+    const until = performance.now() + (hangs ? HANGING_DISK_MS : slowMs);
     while (!ended && performance.now() < until) await pause(POLL_MS);
     return ended;
   }
@@ -501,4 +502,6 @@ class TrackerInstance implements Tracker {
 const SLOW_DISK_MS = 15_000;
 /** The same if the disk is known to hang. This leaves the log thread enough time to notify the other members. */
 const HANGING_DISK_MS = 3_000;
+/** The same while the tables may be writing a large transaction. */
+const RUSH_DISK_MS = 300_000;
 const POLL_MS = 10;

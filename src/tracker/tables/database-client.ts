@@ -11,9 +11,6 @@ import {
   type TablesQuestion,
 } from './database-messages.ts';
 
-/** Admit no new peers while the tables are more than this many entries behind the log. */
-export const MAX_TABLES_LAG_ENTRIES = 65_536n;
-
 /** An error of the database thread that is not caused by its file. */
 export class DatabaseError extends Error {
   override readonly name = 'DatabaseError';
@@ -98,14 +95,18 @@ export class DatabaseClient {
   }
 
   async #inTime(ask: () => Promise<unknown>): Promise<unknown> {
-    if (this.#thread.waiting >= MAX_WAITING_QUESTIONS) throw new DatabaseError('TABLES_BEHIND', BEHIND);
+    if (this.#thread.waiting >= MAX_WAITING_QUESTIONS) throw this.#behind();
     const { promise: late, reject } = Promise.withResolvers<never>();
-    const timer = setTimeout(() => reject(new DatabaseError('TABLES_BEHIND', BEHIND)), ANSWER_MS);
+    const timer = setTimeout(() => reject(this.#behind()), ANSWER_MS);
     try {
       return await Promise.race([ask(), late]);
     } finally {
       clearTimeout(timer);
     }
+  }
+
+  #behind(): DatabaseError {
+    return new DatabaseError('TABLES_BEHIND', this.progress.isInRush ? IN_RUSH : BEHIND);
   }
 
   /** Applies the entries received so far, closes the file and ends the thread. Can be called twice. */
@@ -119,3 +120,4 @@ export const ANSWER_MS = 10_000;
 /** Maximum number of questions that wait for the tables, also after their time limit. Further ones are refused. */
 const MAX_WAITING_QUESTIONS = 1_024;
 const BEHIND = 'the tables of this instance are out of date, because its disk is slow or hangs; ask another instance';
+const IN_RUSH = 'the tables of this instance are still storing a rush of announces; try again in a minute';

@@ -4,8 +4,10 @@ import { describe, it, type TestContext } from 'node:test';
 import { smallDisk, temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { type IndexedBatch, TrackerDatabase } from '../database.ts';
 import { NEWEST_LEVEL } from '../feature-levels.ts';
-import { DatabaseFollower } from './database-follower.ts';
+import { BatchWriter } from '../state/operations.ts';
+import { DatabaseFollower, GATHER_MS } from './database-follower.ts';
 import { TablesProgress } from './database-messages.ts';
+import { READER_MS, RUSH_BYTES_PER_SECOND, RUSH_GATHER_MS, RUSH_SAMPLE_MS, RUSH_TABLES_BYTES } from './rush.ts';
 import { TABLES_FILE } from './schema.ts';
 import { announces, dump } from './testing/test-tables.ts';
 
@@ -121,5 +123,87 @@ describe('DatabaseFollower', () => {
     const { follower } = following(t);
     follower.close();
     await assert.rejects(follower.snapshot(join(temporaryFolder(), 'snapshot')), /do not follow the log any more/);
+  });
+});
+
+describe('DatabaseFollower in a rush', () => {
+  /** A follower on a controlled clock, with tables that claim to have this size. Only the log entries of its transactions count. */
+  function rushing(t: TestContext, tablesBytes = RUSH_TABLES_BYTES) {
+    let nowMs = 0;
+    t.mock.timers.enable({ apis: ['setTimeout', 'setInterval'] });
+    t.mock.method(performance, 'now', () => nowMs);
+    const parts = following(t);
+    const { db, progress, deliver } = parts;
+    Object.defineProperty(db, 'bytes', { value: tablesBytes });
+    const applyBatches = db.applyBatches.bind(db);
+    db.applyBatches = (_batches, through) => applyBatches([], through);
+    const wait = (ms: number) => {
+      nowMs += ms;
+      t.mock.timers.tick(ms);
+    };
+    let index = 0n;
+    const lag = () => Number(index - progress.appliedIndex);
+    /** Delivers one entry a second. Returns the largest number of them that waited for the tables. */
+    const arrive = (seconds: number, bytes = RUSH_BYTES_PER_SECOND) => {
+      let most = 0;
+      for (let second = 0; second < seconds; second++) {
+        const batch = new Uint8Array(bytes);
+        batch.set(new BatchWriter(1_024).take(nowMs));
+        deliver({ index: ++index, batch });
+        wait(GATHER_MS);
+        most = Math.max(most, lag());
+      }
+      return most;
+    };
+    return { ...parts, wait, arrive, lag, last: () => index };
+  }
+
+  it('never lets small tables wait longer', (t) => {
+    assert.equal(rushing(t, RUSH_TABLES_BYTES - 1).arrive(30, 4 * RUSH_BYTES_PER_SECOND), 0);
+  });
+
+  it('does not gather for long under a moderate load', (t) => {
+    assert.equal(rushing(t).arrive(30, RUSH_BYTES_PER_SECOND - 1), 0);
+  });
+
+  it('gathers until the entries stop or become few, and lets the log trim none of them', (t) => {
+    const { arrive, wait, lag, last, told, progress } = rushing(t);
+    assert.ok(arrive(30) > 25);
+    assert.equal(told.acknowledged, last());
+    assert.ok(told.trimmable <= progress.appliedIndex && progress.isInRush);
+    wait(RUSH_SAMPLE_MS);
+    assert.deepEqual([lag(), progress.isInRush], [0, false]);
+    assert.ok(arrive(30) > 20);
+    arrive(5, 100);
+    assert.deepEqual([lag(), progress.isInRush], [0, false]);
+  });
+
+  it('limits the time and the memory of what it gathers', (t) => {
+    const { arrive, wait } = rushing(t);
+    const seconds = RUSH_GATHER_MS / 1_000;
+    assert.equal(arrive(seconds + 10), seconds - 1);
+    wait(RUSH_SAMPLE_MS);
+    assert.equal(arrive(20, 16 << 20), 7);
+  });
+
+  it('writes everything for a reader, and keeps up while it may read again', async (t) => {
+    const { arrive, wait, flush, last } = rushing(t);
+    arrive(10);
+    const flushed = flush(last());
+    wait(1);
+    assert.equal(await flushed, last());
+    assert.equal(arrive(10), 0);
+    wait(READER_MS);
+    assert.ok(arrive(10) > 5);
+  });
+
+  it('writes everything for a snapshot, but leaves it to the log when it closes', async (t) => {
+    const { arrive, follower, last, lag, told } = rushing(t);
+    arrive(10);
+    const copied = last();
+    assert.equal(await follower.snapshot(join(temporaryFolder(), 'snapshot')), copied);
+    arrive(10);
+    follower.close();
+    assert.deepEqual([lag(), told.trimmable, told.failures], [10, copied, []]);
   });
 });

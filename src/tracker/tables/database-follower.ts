@@ -1,10 +1,13 @@
 import type { CreditWindow } from '../../cluster/engine/log-messages.ts';
 import { freeBuffer } from '../../runtime/free-buffer.ts';
 import type { IndexedBatch, TrackerDatabase } from '../database.ts';
+import { batchTime } from '../state/operations.ts';
 import type { TablesProgress } from './database-messages.ts';
 import { requireSpace } from './require-space.ts';
+import { READER_MS, RUSH_GATHER_BYTES, RUSH_GATHER_MS, RUSH_SAMPLE_MS, RUSH_TABLES_BYTES, Rush } from './rush.ts';
+import { memoryOf } from './tables-lag.ts';
 
-/** Maximum number of entries that wait for the tables: about one round of DatabaseWriter. */
+/** Maximum number of entries that wait for the tables, except in a rush. */
 export const FOLLOWER_WINDOW: CreditWindow = { entries: 16_384, bytes: 6 << 20 };
 
 /**
@@ -34,7 +37,7 @@ export interface FollowedLog {
   commitIndex(): bigint;
   /** The feature level of the cluster. */
   featureLevel(): number;
-  /** Entries up to `index` are in the tables, so more may be delivered. */
+  /** Entries up to `index` are in the tables, or gathered in a rush, so more may be delivered. */
   acknowledge(index: bigint): void;
   /** Entries up to `index` are durable in the tables. */
   trimmable(index: bigint): void;
@@ -42,7 +45,7 @@ export interface FollowedLog {
 
 /**
  * Applies the log to the tables without slowing down the instance: it uses large transactions, and after each one it rests as
- * long as the transaction took. `flush` skips the rest.
+ * long as the transaction took. `flush` skips the rest. Large tables gather for minutes in a rush (rush.ts).
  */
 export class DatabaseFollower {
   readonly #db: TrackerDatabase;
@@ -50,7 +53,12 @@ export class DatabaseFollower {
   readonly #log: FollowedLog;
   readonly #fail: (error: unknown) => void;
   #pending: IndexedBatch[] = [];
+  /** The length of their batches, and all the memory that they take. */
   #pendingBytes = 0;
+  #pendingMemory = 0;
+  readonly #rush = new Rush();
+  /** Until when somebody is likely to read the tables again; `performance.now()`. */
+  #readUntil = 0;
   /** The last entry that was delivered. */
   #delivered: bigint;
   #flushes: { index: bigint; done: (index: bigint) => void }[] = [];
@@ -78,12 +86,18 @@ export class DatabaseFollower {
   apply(index: bigint, batch: Uint8Array): void {
     this.#pending.push({ index, batch });
     this.#pendingBytes += batch.length;
+    this.#pendingMemory += memoryOf(batch);
+    this.#guard(() => this.#rush.add(batchTime(batch), batch.length));
   }
 
   delivered(index: bigint): void {
     clearTimeout(this.#idleTimer);
     if (this.#delivered === this.#db.appliedIndex) this.#oldest = performance.now();
     this.#delivered = index;
+    if (this.#gathersLong) {
+      this.#progress.isInRush = true;
+      this.#log.acknowledge(index);
+    }
     this.#schedule();
   }
 
@@ -95,6 +109,7 @@ export class DatabaseFollower {
   restore(index: bigint, path: string): void {
     if (this.#stopped) return;
     for (const { batch } of this.#takePending()) freeBuffer(batch);
+    this.#progress.isInRush = false;
     this.#db.restore(index, path);
     this.#delivered = index;
     this.#progress.appliedIndex = index;
@@ -107,6 +122,8 @@ export class DatabaseFollower {
    * @throws {StorageError} if this fails; the file then does not exist
    */
   async snapshot(path: string): Promise<bigint> {
+    // The receiver needs the log from the copy on, and the log keeps only so much for it.
+    if (this.#progress.isInRush) this.#work();
     requireSpace(this.#db.path, path, 'snapshot');
     return this.copy(path);
   }
@@ -121,6 +138,7 @@ export class DatabaseFollower {
 
   /** Calls back once entry `index` is in the tables, without resting before. */
   flush(index: bigint, done: (index: bigint) => void): void {
+    this.#readUntil = performance.now() + READER_MS;
     if (this.#db.appliedIndex >= index) {
       done(this.#db.appliedIndex);
       return;
@@ -129,10 +147,10 @@ export class DatabaseFollower {
     this.#schedule();
   }
 
-  /** Applies all delivered entries and makes a checkpoint. */
+  /** Applies all delivered entries and makes a checkpoint. Those of a rush would take long, and remain in the log. */
   close(): void {
     if (this.#stopped) return;
-    this.#work();
+    if (!this.#progress.isInRush) this.#work();
     this.#guard(() => this.#checkpoint());
     this.#stop();
   }
@@ -155,10 +173,18 @@ export class DatabaseFollower {
     this.#timer = setTimeout(() => this.#work(), this.#pause());
   }
 
+  get #gathersLong(): boolean {
+    if (!this.#rush.isOn || this.#flushes.length > 0 || this.#db.bytes < RUSH_TABLES_BYTES) return false;
+    const now = performance.now();
+    return now >= this.#readUntil && now < this.#oldest + RUSH_GATHER_MS && this.#pendingMemory < RUSH_GATHER_BYTES;
+  }
+
   /** Milliseconds until the next transaction is due. */
   #pause(): number {
-    if (this.#flushes.length > 0 || this.#log.commitIndex() - this.#db.appliedIndex > NO_REST_LAG_ENTRIES) return 0;
     const now = performance.now();
+    if (this.#gathersLong) return Math.min(RUSH_SAMPLE_MS, this.#oldest + RUSH_GATHER_MS - now);
+    if (this.#flushes.length > 0 || this.#log.commitIndex() - this.#db.appliedIndex > NO_REST_LAG_ENTRIES) return 0;
+    if (this.#pendingMemory >= RUSH_GATHER_BYTES) return 0;
     const gathered =
       this.#pendingBytes >= GATHER_BYTES
         ? now
@@ -176,6 +202,7 @@ export class DatabaseFollower {
       this.#progress.appliedIndex = through;
       if (this.#db.walBytes > CHECKPOINT_WAL_BYTES) this.#checkpoint();
     });
+    this.#progress.isInRush = false;
     if (this.#stopped) return;
     const end = performance.now();
     this.#workMs = end - start;
@@ -191,6 +218,7 @@ export class DatabaseFollower {
     const batches = this.#pending;
     this.#pending = [];
     this.#pendingBytes = 0;
+    this.#pendingMemory = 0;
     return batches;
   }
 

@@ -39,7 +39,7 @@ export class TablesProgress {
   readonly buffer: SharedArrayBuffer;
   readonly #numbers: BigInt64Array;
 
-  constructor(buffer = new SharedArrayBuffer(2 * BigInt64Array.BYTES_PER_ELEMENT)) {
+  constructor(buffer = new SharedArrayBuffer(3 * BigInt64Array.BYTES_PER_ELEMENT)) {
     this.buffer = buffer;
     this.#numbers = new BigInt64Array(buffer);
   }
@@ -60,5 +60,14 @@ export class TablesProgress {
 
   set durableIndex(index: bigint) {
     Atomics.store(this.#numbers, 1, index);
+  }
+
+  /** True while they gather or write a large transaction of a rush (rush.ts). */
+  get isInRush(): boolean {
+    return Atomics.load(this.#numbers, 2) === 1n;
+  }
+
+  set isInRush(isInRush: boolean) {
+    Atomics.store(this.#numbers, 2, BigInt(isInRush));
   }
 }

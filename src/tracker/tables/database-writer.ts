@@ -1,6 +1,7 @@
 import type { DatabaseSync } from 'node:sqlite';
 import { formatInfoHash, INFO_HASH_BYTES } from '../../bittorrent/info-hash.ts';
 import { formatIpv4, formatIpv6 } from '../../net/address.ts';
+import { freeBuffer } from '../../runtime/free-buffer.ts';
 import {
   ADDRESS_BYTES_4,
   ADDRESS_BYTES_6,
@@ -33,7 +34,7 @@ import { SharingDates } from './sharing-dates.ts';
 import { prepareWithBigInts } from './statement.ts';
 
 /** Operations to sort and apply together. Further ones are applied in another round of the same transaction. */
-export const MAX_OPERATIONS_PER_ROUND = 1 << 17;
+export const MAX_OPERATIONS_PER_ROUND = 1 << 22;
 
 /**
  * Applies batches of operations to the tables (operations.ts says what each operation means).
@@ -48,17 +49,18 @@ export class DatabaseWriter {
   readonly #statements: Statements;
   readonly #dates: SharingDates;
   readonly #private: PrivateWriter;
+  readonly #maxOperations: number;
   /** The operations of a round by sequence number: batch, offset in it, and number of rows added to CONTENTS (-1, 0 or 1). */
-  readonly #batchOf = new Uint32Array(MAX_OPERATIONS_PER_ROUND);
-  readonly #atOf = new Uint32Array(MAX_OPERATIONS_PER_ROUND);
-  readonly #rowsOf = new Int8Array(MAX_OPERATIONS_PER_ROUND);
+  #batchOf = new Uint32Array();
+  #atOf = new Uint32Array();
+  #rowsOf = new Int8Array();
   /** IDs of IPv6 peers by sequence number. Each one costs a SHA-256, and both passes use it. */
-  readonly #ipv6IdOf = new BigInt64Array(MAX_OPERATIONS_PER_ROUND);
+  #ipv6IdOf = new BigInt64Array();
   /**
-   * Sort keys: the value to sort by, times MAX_OPERATIONS_PER_ROUND, plus the sequence number. Exact, since it has 33 + 17
+   * Sort keys: the value to sort by, times MAX_OPERATIONS_PER_ROUND, plus the sequence number. Exact, since it has 31 + 22
    * bits.
    */
-  readonly #keys = new Float64Array(MAX_OPERATIONS_PER_ROUND);
+  #keys = new Float64Array();
   #batches: readonly Uint8Array[] = [];
   #views: DataView[] = [];
   /** Cluster time of each batch, seconds. */
@@ -69,7 +71,9 @@ export class DatabaseWriter {
   #sortable = 0;
   readonly #swarm = new CurrentSwarm();
 
-  constructor(db: DatabaseSync) {
+  /** @param maxOperations of a round, at most MAX_OPERATIONS_PER_ROUND */
+  constructor(db: DatabaseSync, maxOperations = MAX_OPERATIONS_PER_ROUND) {
+    this.#maxOperations = maxOperations;
     this.#statements = prepare(db);
     this.#dates = new SharingDates(db);
     this.#private = new PrivateWriter(db);
@@ -83,6 +87,8 @@ export class DatabaseWriter {
     this.#count = 0;
     this.#sortable = 0;
     this.#batches = batches;
+    const bytes = batches.reduce((sum, batch) => sum + batch.length, 0);
+    this.#allocate(Math.min(Math.ceil(bytes / SHORTEST_OPERATION_BYTES), this.#maxOperations));
     this.#views = batches.map(viewOf);
     let time: number | undefined;
     this.#seen = batches.map((batch, i) => {
@@ -94,14 +100,28 @@ export class DatabaseWriter {
       for (let at = BATCH_HEADER_BYTES; at < batch.length; ) {
         const length = operationLength(batch, at);
         this.#add(batch, number, at);
-        if (this.#count === MAX_OPERATIONS_PER_ROUND) this.#finishRound();
+        if (this.#count === this.#maxOperations) this.#finishRound();
         at += length;
       }
     }
     this.#finishRound();
     this.#private.finish();
     this.#batches = [];
+    this.#views = [];
+    this.#allocate(0);
     return time;
+  }
+
+  /** Replaces the arrays of a round. */
+  #allocate(operations: number): void {
+    for (const { buffer } of [this.#batchOf, this.#atOf, this.#rowsOf, this.#ipv6IdOf, this.#keys]) {
+      freeBuffer(new Uint8Array(buffer));
+    }
+    this.#batchOf = new Uint32Array(operations);
+    this.#atOf = new Uint32Array(operations);
+    this.#rowsOf = new Int8Array(operations);
+    this.#ipv6IdOf = new BigInt64Array(operations);
+    this.#keys = new Float64Array(operations);
   }
 
   #add(batch: Uint8Array, number: number, at: number): void {
@@ -152,7 +172,7 @@ export class DatabaseWriter {
     if (batch[at] > OP_EXPIRE) return sequence;
     const ipv6 = batch[at + PEER_FLAGS] & FLAG_IPV6;
     const locality = ipv6 ? ipv6Locality(this.#ipv6IdOf[sequence]) : ipv4Locality(batch, at + PEER_ADDRESS);
-    return locality * MAX_OPERATIONS_PER_ROUND + sequence;
+    return Math.floor(locality / 4) * MAX_OPERATIONS_PER_ROUND + sequence;
   }
 
   #applyToSwarm(sequence: number): void {
@@ -270,6 +290,9 @@ export class DatabaseWriter {
   }
 }
 
+/** Of those on a swarm: FORGET. */
+const SHORTEST_OPERATION_BYTES = 1 + INFO_HASH_BYTES;
+
 /** Up to this many operations on a swarm are not sorted by peer, since they touch only a few pages. */
 const SMALL_SWARM = 64;
 
@@ -336,8 +359,9 @@ function infoHashAt(batch: Uint8Array, at: number): number {
   return code <= OP_FORGET || code === OP_SHARED ? at + 1 : -1;
 }
 
+/** Returns the first 31 bits of an info-hash. */
 function prefix(bytes: Uint8Array, at: number): number {
-  return ((bytes[at] << 24) | (bytes[at + 1] << 16) | (bytes[at + 2] << 8) | bytes[at + 3]) >>> 0;
+  return ((bytes[at] << 24) | (bytes[at + 1] << 16) | (bytes[at + 2] << 8) | bytes[at + 3]) >>> 1;
 }
 
 /** Converts `left` for its column, where 0 must mean a seeder. */

@@ -3,10 +3,10 @@ import { NEWEST_LEVEL } from '../feature-levels.ts';
 
 export const TABLES_FILE = 'tracker.db';
 
-/** Page cache of the writing connection. Apart from waiting operations, the tables use no other memory. */
-const CACHE_KIB = 2_048;
+/** Page cache of the writing connection, except during a large transaction. */
+export const CACHE_KIB = 2_048;
 /** After a checkpoint the WAL file is truncated to this size. */
-const WAL_KEPT_BYTES = 16 << 20;
+export const WAL_KEPT_BYTES = 16 << 20;
 
 /**
  * A change of the tables. Instances also send them to each other as snapshots (tables-snapshot.ts). An instance upgrades a

@@ -26,6 +26,11 @@ export function compileCopy(): string {
   return compile('copy', [join(HERE, 'transfer', 'copy.c')]);
 }
 
+/** @returns the path of the load that fills a tracker. */
+export function compileArrivals(): string {
+  return compile('arrivals', [join(HERE, 'capacity', 'arrivals.c')]);
+}
+
 function compile(name: string, files: string[]): string {
   const program = join(BUILD, name);
   const built = statSync(program, { throwIfNoEntry: false })?.mtimeMs ?? 0;

@@ -26,6 +26,8 @@ export interface ProgramOptions {
   cwd?: string;
   /** The processors that it may use; all by default. */
   cpus?: readonly number[];
+  /** How long it may take to become ready; START_DEADLINE_MS by default. */
+  deadlineMs?: number;
 }
 
 export class ProgramFailedError extends Error {
@@ -46,12 +48,12 @@ export function runningPids(): number[] {
 /**
  * Starts a program. `ready` resolves once it can be used.
  *
- * @throws ProgramFailedError if it ends or START_DEADLINE_MS pass before `ready` resolves
+ * @throws ProgramFailedError if it ends or its deadline passes before `ready` resolves
  */
 export async function startProgram<Ready>(
   command: readonly [string, ...string[]],
   ready: (child: ChildProcess) => Promise<Ready>,
-  { cwd, cpus }: ProgramOptions = {},
+  { cwd, cpus, deadlineMs = START_DEADLINE_MS }: ProgramOptions = {},
 ): Promise<Program<Ready>> {
   // taskset replaces itself with the program, so the process ID is that of the program.
   const [program, ...args] = cpus === undefined ? command : ['taskset', '-c', cpus.join(','), ...command];
@@ -74,7 +76,7 @@ export async function startProgram<Ready>(
   const outcome = await Promise.race([
     ready(child).then((value) => ({ value })),
     ended.then(() => ({ problem: `ended with ${child.exitCode ?? child.signalCode}` })),
-    delay(START_DEADLINE_MS, { problem: `was not ready within ${START_DEADLINE_MS} ms` }, { ref: false }),
+    delay(deadlineMs, { problem: `was not ready within ${deadlineMs} ms` }, { ref: false }),
   ]);
   if ('problem' in outcome) {
     await stop('SIGKILL');

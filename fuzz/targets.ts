@@ -25,6 +25,7 @@ import { magnet } from './targets/magnet.ts';
 import { memberFrames } from './targets/member-frames.ts';
 import { memberMessages } from './targets/member-messages.ts';
 import { metainfo } from './targets/metainfo.ts';
+import { neighbourMessages } from './targets/neighbour-messages.ts';
 import { optionValues } from './targets/option-values.ts';
 import { peerWire } from './targets/peer-wire.ts';
 import { proxiedClients } from './targets/proxied-clients.ts';
@@ -68,6 +69,7 @@ export const TARGETS: readonly Target[] = [
   memberFrames,
   memberMessages,
   metainfo,
+  neighbourMessages,
   optionValues,
   peerWire,
   proxiedClients,

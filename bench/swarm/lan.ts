@@ -56,7 +56,7 @@ export class Lan {
     ip(commands);
   }
 
-  /** @param mbits bandwidth of its link in each direction */
+  /** @param mbits bandwidth of its link in each direction; Infinity for as much as the processors can do */
   add(mbits: number): Machine {
     const number = this.#machines.length + 2;
     const host = `10.97.${number >> 8}.${number & 255}`;
@@ -71,7 +71,8 @@ export class Lan {
       `link add ${port} type veth peer name eth0 netns /proc/${process.pid}/fd/${namespace}`,
       `link set ${port} master switch up`,
     ]);
-    shape(port);
+    const isLimited = Number.isFinite(mbits);
+    if (isLimited) shape(port);
     const run = <Result>(start: () => Result): Result => {
       setns(namespace, CLONE_NEWNET);
       try {
@@ -84,10 +85,11 @@ export class Lan {
       ip([
         'link set lo up',
         `addr add ${host}/16 dev eth0`,
-        `link set eth0 ${SINGLE_PACKETS} up`,
+        `link set eth0 ${isLimited ? SINGLE_PACKETS : ''} up`,
         'route add default dev eth0',
         `route change ${NETWORK} dev eth0 proto kernel scope link src ${host} ${CONGESTION_CONTROL}`,
       ]);
+      if (!isLimited) return;
       shape('eth0');
       tc('eth0', ['parent', '1:1', 'pfifo', 'limit', OWN_QUEUE]);
     });

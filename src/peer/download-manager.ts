@@ -29,7 +29,7 @@ import { Download } from './swarm/download.ts';
 import { Handshakes } from './swarm/handshakes.ts';
 import { IncomingHandshakes } from './swarm/incoming-handshakes.ts';
 import { ROOM_NEEDED, sessionToEnd } from './swarm/make-room.ts';
-import { fetchMetadata } from './swarm/metadata-fetch.ts';
+import { fetchMetadata, type TakeLink } from './swarm/metadata-fetch.ts';
 import type { PeerLink, PeerListener, PeerTransport } from './transport/peer-transport.ts';
 import { TcpPeerTransport } from './transport/tcp-peer-transport.ts';
 
@@ -97,6 +97,8 @@ export class DownloadManager implements ContentHost {
   readonly #proven = new WeakMap<PeerLink, PeerContent>();
   /** For each sent content, the function that closes its door. */
   readonly #closeDoor = new Map<PeerContent, () => void>();
+  /** For each content without its torrent file, what takes over incoming links. */
+  readonly #searches = new WeakMap<PeerContent, TakeLink>();
   readonly #incomingHandshakes: IncomingHandshakes;
   readonly #handshakes = new Handshakes();
   readonly #uploadLimiter: RateLimiter;
@@ -114,8 +116,9 @@ export class DownloadManager implements ContentHost {
     this.#transport = new EncryptingTransport(transport, {
       mode: options.encryption ?? 'allow',
       findInfoHash: (hidden) => {
-        const download = this.contents.getHidden(hidden)?.download;
-        return download?.connections.acceptsPeers && !download.info.sent ? download.info.infoHash : undefined;
+        const content = this.contents.getHidden(hidden);
+        const accepts = content?.download?.connections.acceptsPeers ?? content?.state === 'metadata';
+        return accepts && !content?.sent ? content?.infoHash : undefined;
       },
     });
     this.#storage = options.storage ?? new Storage(options.dataFolder);
@@ -128,7 +131,8 @@ export class DownloadManager implements ContentHost {
       const content = this.contents.get(formatInfoHash(infoHash));
       // A sent content needs its secret, and that secret opens no other content.
       if (this.#proven.get(link) !== (content?.sent && content)) return undefined;
-      if (!content?.download || !this.#hasRoomFor(link)) return undefined;
+      if (!content || !this.#hasRoomFor(link)) return undefined;
+      if (!content.download) return this.#searches.get(content)?.(link);
       this.contents.wake(content);
       return content.download.connections.open(link);
     }, this.doors);
@@ -243,10 +247,12 @@ export class DownloadManager implements ContentHost {
    */
   async fetchMetainfo(magnet: Magnet, candidates: Candidates, signal?: AbortSignal): Promise<Uint8Array> {
     for (const peer of magnet.peers) candidates.add(peer);
+    const content = this.contents.get(formatInfoHash(magnet.infoHash));
     const infoBytes = await fetchMetadata({
       infoHash: magnet.infoHash,
       peerId: this.peerId,
-      transport: this.#transportFor(this.contents.get(formatInfoHash(magnet.infoHash))?.sent),
+      transport: this.#transportFor(content?.sent),
+      listen: (take) => content && this.#searches.set(content, take),
       candidates,
       handshakes: this.#handshakes,
       now: () => performance.now(),

@@ -199,11 +199,15 @@ export class PeerContent implements AnnouncedContent {
     return this.#download?.isShared ? join(this.folder, this.#download.savedAs) : undefined;
   }
 
+  /** When the user shared it, Unix time in milliseconds; undefined for a downloaded content. */
+  get sharedAt(): number | undefined {
+    return this.#download?.isShared ? (this.#options.sharedMs ?? this.#download.added ?? 0) : undefined;
+  }
+
   /** Undefined for a downloaded content. */
   get publication(): Uint8Array | undefined {
-    const { sharedPath } = this;
-    const sharedMs = this.#options.sharedMs ?? this.#download?.added ?? 0;
-    if (sharedPath) this.#publication ??= this.#askable.places?.publish(sharedPath, this.infoHash, sharedMs);
+    const { sharedPath, sharedAt = 0 } = this;
+    if (sharedPath) this.#publication ??= this.#askable.places?.publish(sharedPath, this.infoHash, sharedAt);
     return this.#publication;
   }
 
@@ -493,7 +497,9 @@ export class PeerContent implements AnnouncedContent {
 
   /** Waits for the first announce. If `stopped` overtook it, the tracker would list this peer until it expires. */
   async #takeLeave(announcing: Announcing, answered: Promise<void>): Promise<void> {
-    await withTimeout(FIRST_ANSWER_MS, NEVER_RAISED, answered);
+    // A cluster that has not answered since the start has had its time.
+    const spentMs = this.tiers.length === 0 ? (this.#askable.cluster?.aloneMs ?? 0) : 0;
+    await withTimeout(Math.max(0, FIRST_ANSWER_MS - spentMs), NEVER_RAISED, answered);
     await announcing.stop();
   }
 

@@ -1,9 +1,11 @@
+import { MAX_SCRAPE_HASHES, type ScrapeEntry } from '../bittorrent/bep15.ts';
 import { type ContentQuery, MAX_CONTENT_NAME_BYTES } from '../bittorrent/content-query.ts';
 import { formatEndpoint, type PeerEndpoint } from '../bittorrent/magnet.ts';
 import { clusterMayTellOf } from './named-by-strangers.ts';
 import type { AnnounceAnswer, AnnouncedContent, AnnounceEvents, Announcing } from './sources/announcement.ts';
 import { type AnnounceRound, Announcer } from './sources/announcer.ts';
 import type { ContentsPage, ContentsQuery, InstanceFinder, ListedContent } from './sources/cluster/cluster-api.ts';
+import { IDENTITY_TIMEOUT_MS } from './sources/cluster/cluster-identity.ts';
 import type { ClusterPlace } from './sources/cluster/cluster-lanes.ts';
 import { ClusterLink, type LinkEvent } from './sources/cluster/cluster-link.ts';
 import { type FoundContent, findContent } from './sources/cluster/find-content.ts';
@@ -11,7 +13,7 @@ import { type WatchedContent, watchSwarms } from './sources/cluster/swarm-watch.
 import { ContentReport } from './sources/content-report.ts';
 import { TrackerAccount } from './sources/trackers/tracker-account.ts';
 import { TrackerError } from './sources/trackers/tracker-error.ts';
-import { withTimeout } from './sources/trackers/with-timeout.ts';
+import { pause, withTimeout } from './sources/trackers/with-timeout.ts';
 
 /** How long to look for a cluster while the user waits. An election takes a fraction of a second, a start a few seconds. */
 export const PATIENCE_MS = 5_000;
@@ -22,6 +24,7 @@ export const LONELY_MS = 1_000;
 export const LONGEST_LONELY_MS = 30_000;
 /** How often to refresh the list of instances if the cluster was given by address. */
 const LEARN_EVERY_MS = 60_000;
+const LOOK_MS = 20;
 
 export interface RequesterOptions extends ClusterPlace {
   /** Returns a number from 0 to below 1. */
@@ -52,6 +55,7 @@ export class PeerInfoRequester {
     locate: () => this.locate(),
     forget: (instance) => this.#link.forget(instance),
   };
+  readonly #openedAtMs = performance.now();
   #learnedAtMs = Number.NEGATIVE_INFINITY;
 
   /**
@@ -80,6 +84,23 @@ export class PeerInfoRequester {
   /** Tells the user that this peer uses another cluster than its own, or why it ignores one; undefined if neither is so. */
   get notice(): string | undefined {
     return this.#link.notice;
+  }
+
+  /** Milliseconds since the start, if no tracker has ever answered; otherwise 0. */
+  get aloneMs(): number {
+    return this.#link.hasFoundAny ? 0 : performance.now() - this.#openedAtMs;
+  }
+
+  /**
+   * Returns whether there is a cluster, for callers that can do without. Beyond `patienceMs`, it waits only for a tracker that has
+   * answered already and is being checked.
+   */
+  async answersNow(patienceMs = 0): Promise<boolean> {
+    await this.locate(Math.max(0, patienceMs)).catch(() => {});
+    for (let ms = 0; ms <= IDENTITY_TIMEOUT_MS && !this.tracker && this.#link.isPromising; ms += LOOK_MS) {
+      await pause(LOOK_MS, this.#closing.signal);
+    }
+    return this.tracker !== undefined;
   }
 
   /**
@@ -157,6 +178,27 @@ export class PeerInfoRequester {
   async find(name: string): Promise<FoundContent> {
     const { listNamed } = await clusterApi();
     return await findContent(listNamed(this.#finder, name, this.#closing.signal), name);
+  }
+
+  /** Returns the contents of that name or, if there are none, those whose names start with it. @throws as `find` */
+  async named(name: string): Promise<ListedContent[]> {
+    // Without a cluster, the rest is never loaded.
+    await this.locate();
+    const { listNamed } = await clusterApi();
+    const [wanted, found] = [name.normalize(), [] as ListedContent[]];
+    for await (const page of listNamed(this.#finder, name, this.#closing.signal)) {
+      found.push(...page.filter((each) => each.name?.normalize().startsWith(wanted)));
+    }
+    return found;
+  }
+
+  /** Returns how many peers each content has in the cluster. @throws {TrackerError} as `ClusterLink.scrape` */
+  async count(infoHashes: readonly Uint8Array[], signal: AbortSignal): Promise<ScrapeEntry[]> {
+    const counts: ScrapeEntry[] = [];
+    for (let at = 0; at < infoHashes.length; at += MAX_SCRAPE_HASHES) {
+      counts.push(...(await this.#link.scrape(infoHashes.slice(at, at + MAX_SCRAPE_HASHES), signal)));
+    }
+    return counts;
   }
 
   /** Tells the cluster that this peer has left, for all contents, within this time. May be called more than once. */

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { formatInfoHash, parseInfoHash } from '../bittorrent/info-hash.ts';
 import { formatMagnet, type PeerEndpoint, parseMagnet } from '../bittorrent/magnet.ts';
 import type { Sent } from '../bittorrent/metainfo.ts';
+import { isLoopback } from '../net/address.ts';
 import { AddressWatch } from '../net/address-watch.ts';
 import type { MdnsSocket } from '../net/discovery/mdns-socket.ts';
 import type { ContentWatch } from './content-registry.ts';
@@ -18,6 +19,8 @@ import type { PlaceKeys } from './place-keys.ts';
 import type { Remembered, RememberedContents } from './remembered-contents.ts';
 import type { ClusterPlace } from './sources/cluster/cluster-lanes.ts';
 import type { LinkEvent } from './sources/cluster/cluster-link.ts';
+import { Directory, type LateNamesake } from './sources/directory.ts';
+import type { Blockage } from './sources/local/blockage.ts';
 import { Neighbourhood } from './sources/local/neighbourhood.ts';
 import { TrackerClient } from './sources/trackers/tracker-client.ts';
 import { readMetainfo } from './store/local-metainfo.ts';
@@ -36,6 +39,8 @@ const BETWEEN_ANNOUNCES_MS = 100;
 /** What changed around the peer. After an outage or a move, it has told the trackers immediately, or will when one answers. */
 export type PeerEvent =
   | LinkEvent
+  | Blockage
+  | LateNamesake
   /** A tracker has a message for the user, for example that it does not list this peer. */
   | {
       readonly type: 'tracker warning';
@@ -55,7 +60,7 @@ export interface PeerOptions extends Omit<DownloadManagerOptions, 'transport' | 
   readonly port?: number | undefined;
   /** Default: `both`. */
   readonly transport?: TransportMode | undefined;
-  /** Finds peers in the same network without a tracker (BEP 14). Default: true. */
+  /** Finds names and peers in the same network without a tracker, and opens firewalls for them. Default: true. */
   readonly localDiscovery?: boolean | undefined;
   /** Signs what the cluster learns of shared files, so that a new version of them replaces the older one in its list. */
   readonly places?: PlaceKeys | undefined;
@@ -103,6 +108,11 @@ export interface SharedPath {
   readonly replaced: readonly string[];
 }
 
+interface Sources extends Pick<PeerOptions, 'places' | 'hashes'> {
+  readonly neighbours: Neighbourhood | undefined;
+  readonly directory: Directory;
+}
+
 /**
  * A peer with the contents that it shares and downloads. It combines the Peer Info Requester, which finds contents and peers,
  * with the Download Manager, which transfers the data.
@@ -116,6 +126,7 @@ export interface SharedPath {
  */
 export class Peer {
   readonly requester: PeerInfoRequester;
+  readonly directory: Directory;
   readonly #manager: DownloadManager;
   readonly #trackers = new TrackerClient();
   /** Contents of earlier runs, by sha1. */
@@ -132,21 +143,26 @@ export class Peer {
 
   /** @throws {TrackerError} BAD_INTERFACE {@link PeerTransportError} {@link StoreError} */
   static async open(options: PeerOptions): Promise<Peer> {
-    const transport = openPeerTransport(options.transport ?? 'both');
-    const manager = new DownloadManager({ ...options, transport, keepsEdits: options.remembers });
-    let requester: PeerInfoRequester | undefined;
-    let neighbours: Neighbourhood | undefined;
+    const { host, cluster, localDiscovery = true } = options;
     const listeners = new Set<(event: PeerEvent) => void>();
-    const onEvent = (event: LinkEvent) => {
+    const onEvent = (event: PeerEvent) => {
       for (const listener of listeners) listener(event);
     };
+    const plain = openPeerTransport(options.transport ?? 'both');
+    const neighbours = localDiscovery
+      ? new Neighbourhood({ ...cluster, host, transport: plain, onBlockage: onEvent })
+      : undefined;
+    const transport = neighbours?.transport ?? plain;
+    const manager = new DownloadManager({ ...options, transport, keepsEdits: options.remembers });
+    let requester: PeerInfoRequester | undefined;
     try {
-      requester = await PeerInfoRequester.open({ ...options.cluster, onEvent });
+      const prefersNetwork = localDiscovery && !isLoopback(host ?? '');
+      requester = await PeerInfoRequester.open({ ...cluster, prefersNetwork, onEvent });
       const remembered = await manager.savedContents();
       await listen(manager, options);
-      const { host, localDiscovery = true } = options;
-      if (localDiscovery) neighbours = new Neighbourhood({ ...options.cluster, host, transport });
-      const sources = { neighbours, places: options.places, hashes: options.hashes };
+      // With --tracker, the user has said whose list counts.
+      const directory = new Directory(requester, cluster.instances ? undefined : neighbours, onEvent);
+      const sources = { neighbours, directory, places: options.places, hashes: options.hashes };
       if (!options.remembers) return new Peer(requester, manager, remembered, undefined, listeners, sources);
       const { RememberedContents } = await import('./remembered-contents.ts');
       const memory = new RememberedContents(options.dataFolder);
@@ -169,8 +185,9 @@ export class Peer {
     remembered: readonly Content[],
     memory: RememberedContents | undefined,
     listeners: Set<(event: PeerEvent) => void>,
-    { neighbours, places, hashes }: { neighbours: Neighbourhood | undefined } & Pick<PeerOptions, 'places' | 'hashes'>,
+    { neighbours, directory, places, hashes }: Sources,
   ) {
+    this.directory = directory;
     this.#neighbours = neighbours;
     this.#hashes = hashes;
     const warned = ({ sha1, name }: PeerContent, message: string) => {
@@ -240,7 +257,7 @@ export class Peer {
 
   /** Finds a content by its sha1, magnet link, torrent file path or name. @throws as `findWanted` */
   find(text: string, signal?: AbortSignal): Promise<WantedContent> {
-    return findWanted(text, this.requester, signal);
+    return findWanted(text, this.directory, signal);
   }
 
   /**
@@ -397,6 +414,7 @@ export class Peer {
 
   async #close(): Promise<void> {
     this.#addresses.close();
+    this.directory.close();
     this.#neighbours?.close();
     try {
       // Keep uploading until the trackers know that this peer leaves, which takes a few seconds at most.

@@ -6,8 +6,8 @@ import { type Magnet, type MagnetError, type PeerEndpoint, parseMagnet } from '.
 import { MAX_METAINFO_BYTES } from '../bittorrent/metainfo.ts';
 import { checkPath } from '../bittorrent/torrent-paths.ts';
 import { fileProblem } from '../runtime/file-problem.ts';
-import type { PeerInfoRequester } from './peer-info-requester.ts';
 import { peersOfLink } from './peers-of-link.ts';
+import type { Directory } from './sources/directory.ts';
 import { shownUrl } from './sources/web/web-error.ts';
 import { readMetainfo } from './store/local-metainfo.ts';
 import { LOCAL_PATHS } from './store/local-paths.ts';
@@ -28,6 +28,8 @@ export interface WantedContent {
   readonly peers: readonly PeerEndpoint[];
   /** How many other contents in the list have the same name. */
   readonly namesakes?: number;
+  /** Which machine of this network has it, if it was found by its name; see `NearbyContent`. */
+  readonly origin?: string | undefined;
   /** Peers in a magnet link that must not be contacted (see `peersOfLink`). */
   readonly refusedPeers?: readonly PeerEndpoint[];
 }
@@ -48,11 +50,11 @@ export class WantedError extends Error {
 /**
  * Finds a content by its sha1, its magnet link, the path or URL of its torrent file, or its name in the list of contents.
  * @param signal cancels the download of a torrent file
- * @throws {WantedError} {@link AmbiguousNameError} {@link TrackerError} as `PeerInfoRequester.find`
+ * @throws {WantedError} {@link AmbiguousNameError} {@link TrackerError} as `Directory.find`
  */
 export async function findWanted(
   text: string,
-  requester: PeerInfoRequester,
+  directory: Pick<Directory, 'find'>,
   signal?: AbortSignal,
 ): Promise<WantedContent> {
   const nothing = { trackers: [], peers: [] };
@@ -64,13 +66,14 @@ export async function findWanted(
   // Accept only names that end in .torrent: a partly downloaded file has the name of its content.
   const isTorrent = text.toLowerCase().endsWith('.torrent');
   if (text.includes('/') || text.includes(sep) || (isTorrent && existsSync(text))) return await fromFile(text);
-  const { sha1, name, size, namesakes } = await requester.find(text);
+  const { sha1, name, size, namesakes, origin } = await directory.find(text);
   return {
     infoHash: parseInfoHash(sha1),
     name: name ?? undefined,
     saveAs: askedName(text, name ?? ''),
     size: size ?? undefined,
     namesakes,
+    origin,
     ...nothing,
   };
 }

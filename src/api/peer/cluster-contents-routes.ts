@@ -4,7 +4,7 @@ import { ContentsQuerySchema, ErrorSchema } from '../schemas.ts';
 import { refuse } from './peer-errors.ts';
 import { ClusterContentsSchema } from './peer-schemas.ts';
 
-/** Lists what others share, by querying the cluster through the Peer Info Requester. */
+/** Lists what others share, from the cluster's list and the answers in the local network. */
 export function clusterContentsRoutes(service: PeerService): FastifyPluginAsyncZod {
   return async (app) => {
     app.route({
@@ -12,13 +12,21 @@ export function clusterContentsRoutes(service: PeerService): FastifyPluginAsyncZ
       url: '/api/v1/cluster/contents',
       schema: {
         operationId: 'listClusterContents',
-        summary: 'List the contents known to the cluster; search, sorting and paging work as in the API of the tracker',
+        summary:
+          'List the contents of the cluster and of the local network; search, sorting and paging work as in the API of the tracker',
         querystring: ContentsQuerySchema,
         response: { 200: ClusterContentsSchema, 400: ErrorSchema, 503: ErrorSchema },
       },
       handler: async ({ query }) => {
         const { contents, next, total } = await service.search(query).catch(refuse);
-        return { contents: [...contents], next, total };
+        return {
+          contents: contents.map(({ sharedBy, origin: _, ...content }) => ({
+            ...content,
+            ...(sharedBy && { sharedBy: [...sharedBy] }),
+          })),
+          next,
+          total,
+        };
       },
     });
   };

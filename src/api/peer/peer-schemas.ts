@@ -3,7 +3,7 @@
 
 import { z } from 'zod';
 import { MAX_ENTRIES, MAX_SAMPLES, PIECE_ACTIVE, PIECE_HERE, TARGET_PATTERN } from '../../peer/control/limits.ts';
-import { ContentsSchema, Sha1Schema } from '../schemas.ts';
+import { ContentSchema, ContentsSchema, Sha1Schema } from '../schemas.ts';
 
 export * from '../../peer/control/limits.ts';
 
@@ -169,7 +169,18 @@ export const AddTorrentQuerySchema = z.object({
 // ---- The list of the cluster ----
 
 /** The reply of an instance without its log index. */
-export const ClusterContentsSchema = ContentsSchema.omit({ appliedIndex: true }).meta({ id: 'ClusterContents' });
+export const ClusterContentsSchema = ContentsSchema.omit({ appliedIndex: true })
+  .extend({
+    contents: z.array(
+      ContentSchema.extend({
+        sharedBy: z.array(z.string()).optional().meta({
+          description:
+            'Machines in this network whose users shared it, as they call themselves; missing if no machine there has it',
+        }),
+      }),
+    ),
+  })
+  .meta({ id: 'ClusterContents' });
 export type ClusterContentsView = z.infer<typeof ClusterContentsSchema>;
 
 // ---- Pieces, peers and files of a content ----

@@ -27,7 +27,10 @@ export function peerRunningCommand(name: string) {
         .choices(TRANSPORT_MODES)
         .default('both' as const),
     )
-    .option('--no-local-discovery', 'Do not look for peers in the local network without a tracker')
+    .option(
+      '--no-local-discovery',
+      'Do not find or answer peers in the local network without a tracker, or pass firewalls',
+    )
     .option('--data <folder>', "Folder for the peer's own data (default: ~/.local/share/swarmkeeper-peer)")
     .addOption(
       new Option('--encryption <mode>', 'allow: encrypt if the other peer wants it; require: refuse everything else')

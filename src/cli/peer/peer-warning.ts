@@ -12,11 +12,15 @@ export interface PeerWarning {
   readonly json: { readonly event: string } & Record<string, unknown>;
 }
 
-/** Returns how every command that runs a peer reports a tracker's warning or news about clusters; undefined for other events. */
+/** Returns how every command that runs a peer reports a tracker's warning or news about clusters and the network; undefined for other events. */
 export function warningOf(event: PeerNotice): PeerWarning | undefined {
   if (event.type === 'tracker warning') {
     const { sha1, name = sha1, message } = event;
     return { text: `${name}: the tracker warns: ${message}`, json: { event: 'tracker-warning', sha1, message } };
+  }
+  if (event.type === 'blocked' || event.type === 'namesake') {
+    const { type, ...fields } = event;
+    return { text: event.message, json: { event: type, ...fields } };
   }
   if (!('cluster' in event)) return undefined;
   const { type, tracker, cluster, message } = event;

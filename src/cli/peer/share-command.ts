@@ -179,7 +179,7 @@ async function shareAll(
   signalled: Promise<undefined>,
 ): Promise<void> {
   const { peer, view, options, signal } = sharing;
-  if (!options.private) void warnOfNobody(peer, view);
+  if (!options.private) void warnOfNobody(peer, view, options);
   const shared = new Map<string, SharedContent>();
   const jobs = paths.map((path) => async () => {
     const content = await hash(path, sharing);
@@ -276,13 +276,16 @@ async function publish(path: string, content: SharedContent, sharing: Sharing): 
   if (link) lines?.printLink(sha1, link, view);
 }
 
-/** Warns if no tracker answers. The peer keeps looking for one. */
-async function warnOfNobody(peer: LocalPeer, view: TransferView): Promise<void> {
+/** Warns if no tracker answers although the user needs one, or has named one. The peer keeps looking for it. */
+async function warnOfNobody(peer: LocalPeer, view: TransferView, options: ShareOptions): Promise<void> {
+  const { localDiscovery, tracker, cluster } = options;
+  if (localDiscovery && !tracker && !cluster) return;
   try {
     await peer.locateTracker();
   } catch (error) {
     const { code, message } = error as Error & { code?: string };
-    if (code === 'NO_TRACKER') view.warn(`${message}; until a tracker answers, nobody can find what you share`);
+    const who = localDiscovery ? 'only this network' : 'nobody';
+    if (code === 'NO_TRACKER') view.warn(`${message}; until a tracker answers, ${who} can find what you share`);
   }
 }
 

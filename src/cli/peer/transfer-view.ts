@@ -81,7 +81,10 @@ export class TransferView {
       const at = formatEndpoint(tracker);
       if (this.#json) printJson({ event: type === 'tracker lost' ? 'tracker-lost' : 'tracker-found', tracker: at });
       else if (type === 'tracker found') this.say([`The tracker at ${at} answers, and is told what is here.`], {});
-      else this.warn(`the tracker at ${at} no longer answers; new peers find nothing here until one does`);
+      else
+        this.warn(
+          `the tracker at ${at} no longer answers; until one does, peers that need a tracker find nothing here`,
+        );
     });
   }
 

@@ -75,6 +75,11 @@ export class MdnsSocket {
     this.#opening = this.#open();
   }
 
+  /** What others see as `Heard.sender`. */
+  get sender(): string {
+    return this.#sender.toString('hex');
+  }
+
   /** Resolves when the socket hears the network. What is sent earlier waits for that. */
   get ready(): Promise<void> {
     return this.#opening;

@@ -10,12 +10,14 @@ export interface AnnouncedContent {
   readonly peerId: Uint8Array;
   /** The port on which other peers reach this one. */
   readonly port: number;
-  /** Shown in the list of contents. Sent only to a cluster, never to trackers of a torrent or magnet link. */
+  /** Shown in the list of contents. Sent only to a cluster and the local network, never to trackers of a torrent or magnet link. */
   readonly name?: string | undefined;
-  /** Size in bytes. Sent only to a cluster, like `name`. */
+  /** Size in bytes. Sent like `name`. */
   readonly size?: number | undefined;
-  /** Says from when on this peer shares it in place of earlier versions (publication.ts). Sent only to a cluster, like `name`. */
+  /** Says from when on this peer shares it in place of earlier versions (publication.ts). Sent only to a cluster. */
   readonly publication?: Uint8Array | undefined;
+  /** When the user shared it, Unix time in milliseconds; undefined for a download. Told only to the local network. */
+  readonly sharedAt?: number | undefined;
   /** True if only its own trackers may know of it (BEP 27). */
   readonly isPrivate?: boolean | undefined;
   /** Number of peers wanted per reply. By default, the tracker decides. */
@@ -36,7 +38,7 @@ export type PeerSource =
   | { readonly kind: 'cluster'; readonly tracker: PeerEndpoint }
   /** The URL may contain a passkey, so do not show it to others. */
   | { readonly kind: 'tracker'; readonly url: string }
-  /** A peer in the same network, by its own announce (BEP 14). */
+  /** A peer in the same network, by its own word: multicast DNS or BEP 14. */
   | { readonly kind: 'local' };
 
 export interface AnnounceEvents {

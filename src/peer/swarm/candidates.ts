@@ -22,6 +22,8 @@ export interface KnownPeer extends PeerEndpoint {
   readonly isNamed?: boolean;
   /** True if only another peer told us of it (BEP 11). It may be wrong, and one peer can tell of thousands. */
   readonly isHearsay?: boolean;
+  /** True if it has just asked for the content, so that earlier failures need not delay the next attempt. */
+  readonly isWaiting?: boolean;
 }
 
 interface Candidate {
@@ -39,6 +41,8 @@ interface Candidate {
  * all others, so that a hostile peer cannot keep us from trying the others for long.
  */
 export class Candidates {
+  /** Is called for each new address. */
+  onAdded: (() => void) | undefined;
   /** Least recently tried first. */
   readonly #byName = new LazyMap<string, Candidate>();
   #hearsay = 0;
@@ -55,10 +59,11 @@ export class Candidates {
   }
 
   /** @returns true if the address is new and was added */
-  add({ host, port, isNamed = false, isHearsay = false }: KnownPeer): boolean {
+  add({ host, port, isNamed = false, isHearsay = false, isWaiting = false }: KnownPeer): boolean {
     const name = formatEndpoint({ host, port });
     const there = this.#byName.get(name);
     if (there && isNamed) there.isNamed = true;
+    if (there && isWaiting) there.nextTryMs = 0;
     if (there?.isHearsay && !isHearsay) {
       there.isHearsay = false;
       this.#hearsay--;
@@ -66,6 +71,7 @@ export class Candidates {
     if (there || this.#byName.size >= MAX_CANDIDATES || (isHearsay && this.#hearsay >= MAX_HEARSAY)) return false;
     if (isHearsay) this.#hearsay++;
     this.#byName.set(name, { endpoint: { host, port }, isNamed, isHearsay, failures: 0, nextTryMs: 0, busy: false });
+    this.onAdded?.();
     return true;
   }
 

@@ -16,7 +16,7 @@ import {
 import { encodeExtended, encodeHandshake, HAVE_NONE, type Handshake } from '../../bittorrent/peer-wire.ts';
 import { PeerWireParser, type PeerWireReceiver } from '../../bittorrent/peer-wire-parser.ts';
 import { sha1 } from '../store/local-metainfo.ts';
-import type { PeerLink, PeerTransport } from '../transport/peer-transport.ts';
+import type { PeerLink, PeerLinkEvents, PeerTransport } from '../transport/peer-transport.ts';
 import type { Candidates } from './candidates.ts';
 import type { Handshakes } from './handshakes.ts';
 import { MessageWriter } from './message-writer.ts';
@@ -26,6 +26,9 @@ export const MAX_ASKED = 5;
 /** Many known peers are gone, and some never answer. After this time, others are asked too. */
 const PATIENCE_MS = 2_000;
 const MAX_ASKED_WITH_SILENT = 20;
+/** Peers that have connected to us and are asked, and the part of them that may have one address. */
+export const MAX_INCOMING = 10;
+export const MAX_INCOMING_OF_HOST = 3;
 /** A peer that has not sent all of the metadata within this time is replaced by another. */
 export const METADATA_MS = 30_000;
 /** Requests in flight to one peer. */
@@ -41,6 +44,9 @@ const OUR_NUMBER = 1;
 const WANTS_NO_LIST = /^-Sk0[12]00-/;
 const SEARCH_OVER = new DOMException('the search for metadata is over', 'AbortError');
 
+/** Returns what receives the link's bytes from its handshake on; undefined if the link is not wanted. */
+export type TakeLink = (link: PeerLink) => PeerLinkEvents | undefined;
+
 export interface MetadataFetchOptions {
   /** 20 bytes. */
   readonly infoHash: Uint8Array;
@@ -49,6 +55,8 @@ export interface MetadataFetchOptions {
   /** Addresses may be added during the fetch, as trackers return them. */
   readonly candidates: Candidates;
   readonly handshakes: Handshakes;
+  /** Receives a function that takes over links which peers open during the fetch. A peer behind a firewall can only do that. */
+  readonly listen?: (take: TakeLink) => void;
   readonly now: () => number;
   readonly signal: AbortSignal;
 }
@@ -65,14 +73,26 @@ export async function fetchMetadata(options: MetadataFetchOptions): Promise<Uint
   const outcome = Promise.withResolvers<Uint8Array>();
   /** When each peer was asked. */
   const asked = new Map<Promise<void>, number>();
-  const ask = async (endpoint: PeerEndpoint) => {
-    const bytes = await askPeer(options, endpoint, over.signal);
-    const isRight = bytes !== undefined && sha1(bytes).every((byte, i) => byte === infoHash[i]);
-    candidates.ended(now(), endpoint, isRight);
-    if (!isRight) return;
+  const verify = (bytes: Uint8Array | undefined) => {
+    if (bytes === undefined || !sha1(bytes).every((byte, i) => byte === infoHash[i])) return false;
     outcome.resolve(bytes);
     over.abort(SEARCH_OVER);
+    return true;
   };
+  const ask = async (endpoint: PeerEndpoint) => {
+    const isRight = verify(await askPeer(options, endpoint, over.signal));
+    candidates.ended(now(), endpoint, isRight);
+  };
+  const incoming = new Set<PeerLink>();
+  options.listen?.((link) => {
+    const ofHost = [...incoming].filter(({ remote }) => remote.host === link.remote.host);
+    if (over.signal.aborted || incoming.size >= MAX_INCOMING || ofHost.length >= MAX_INCOMING_OF_HOST) return undefined;
+    incoming.add(link);
+    const until = AbortSignal.any([over.signal, AbortSignal.timeout(METADATA_MS)]);
+    const { events, metadata } = converse(link, options, until, () => {});
+    void metadata.then(verify).finally(() => incoming.delete(link));
+    return events;
+  });
   const mayAskAnother = () => {
     const recent = asked.values().filter((sinceMs) => now() - sinceMs < PATIENCE_MS);
     return !over.signal.aborted && asked.size < MAX_ASKED_WITH_SILENT && [...recent].length < MAX_ASKED;
@@ -89,6 +109,7 @@ export async function fetchMetadata(options: MetadataFetchOptions): Promise<Uint
     }
   };
   const timer = setInterval(askMore, LOOK_AGAIN_MS);
+  candidates.onAdded = askMore;
   const onAbort = () => outcome.reject(signal.reason);
   signal.addEventListener('abort', onAbort);
   try {
@@ -96,6 +117,7 @@ export async function fetchMetadata(options: MetadataFetchOptions): Promise<Uint
     return await outcome.promise;
   } finally {
     clearInterval(timer);
+    if (candidates.onAdded === askMore) candidates.onAdded = undefined;
     signal.removeEventListener('abort', onAbort);
     over.abort(SEARCH_OVER);
     await Promise.all(asked.keys());
@@ -116,21 +138,28 @@ async function askPeer(options: MetadataFetchOptions, endpoint: PeerEndpoint, si
     over();
     return undefined;
   }
-  return new Promise<Uint8Array | undefined>((resolve) => {
-    const conversation = new MetadataConversation(link, options, over, (bytes) => {
-      over();
-      until.removeEventListener('abort', end);
-      link.close();
-      resolve(bytes);
-    });
-    const end = () => conversation.end();
-    until.addEventListener('abort', end);
-    if (until.aborted) end();
+  const { events, metadata } = converse(link, options, until, over);
+  link.start(events);
+  return await metadata.finally(over);
+}
+
+/** Asks for the metadata on a link, and closes it afterwards. @param greeted is called when the peer's handshake has arrived */
+function converse(link: PeerLink, options: MetadataFetchOptions, until: AbortSignal, greeted: () => void) {
+  const { promise: metadata, resolve } = Promise.withResolvers<Uint8Array | undefined>();
+  const conversation = new MetadataConversation(link, options, greeted, (bytes) => {
+    until.removeEventListener('abort', end);
+    link.close();
+    resolve(bytes);
   });
+  const end = () => conversation.end();
+  until.addEventListener('abort', end);
+  if (until.aborted) queueMicrotask(end);
+  return { events: conversation.events, metadata };
 }
 
 /** A connection to one peer that only requests metadata. */
 class MetadataConversation implements PeerWireReceiver {
+  readonly events: PeerLinkEvents;
   readonly #link: PeerLink;
   readonly #infoHash: Uint8Array;
   readonly #greeted: () => void;
@@ -156,7 +185,7 @@ class MetadataConversation implements PeerWireReceiver {
     const features = { extended: true, fast: true, dht: false };
     link.write([encodeHandshake({ infoHash: options.infoHash, peerId: options.peerId, features })]);
     const parser = new PeerWireParser(this);
-    link.start({
+    this.events = {
       chunk: (bytes) => {
         if (this.#ended) return;
         try {
@@ -168,7 +197,7 @@ class MetadataConversation implements PeerWireReceiver {
       },
       drained: () => {},
       closed: () => this.end(),
-    });
+    };
   }
 
   end(bytes?: Uint8Array): void {

@@ -2,7 +2,6 @@ import { realpath } from 'node:fs/promises';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { makeFolder } from '../../../runtime/make-folder.ts';
 import type { Peer } from '../../peer.ts';
-import type { PeerInfoRequester } from '../../peer-info-requester.ts';
 import { meetingsOf } from '../../sending/meetings-of.ts';
 import type { OfferPlace } from '../../sending/offer-datagrams.ts';
 import { PrivateReceiver } from '../../sending/private/private-receiver.ts';
@@ -146,7 +145,7 @@ export class PeerService {
   }
 
   /** Returns a page of what others share. @throws {TrackerError} */
-  readonly search: PeerInfoRequester['search'] = (query) => this.#peer.requester.search(query);
+  readonly search: Peer['directory']['search'] = (query) => this.#peer.directory.search(query);
 
   /** The folder in which the pages look for files to share. @throws {PeerError} NOT_ALLOWED if there is none */
   get browsed(): ShareFolder {

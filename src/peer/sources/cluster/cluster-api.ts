@@ -36,6 +36,9 @@ export interface ListedContent {
   readonly completed: number;
   /** When it was shared, Unix time in milliseconds; null if the cluster does not know. */
   readonly sharedAt: number | null;
+  /** Only for contents that peers in this network have: see `NearbyContent`. */
+  readonly sharedBy?: readonly string[];
+  readonly origin?: string;
 }
 
 /**
@@ -84,6 +87,7 @@ async function* pages(
 
 /** Which part of the list to return, and in which order. The HTTP API of the instances defines the possible values. */
 export interface ContentsQuery {
+  readonly name?: string | undefined;
   readonly search?: string | undefined;
   readonly sort?: string | undefined;
   readonly order?: string | undefined;

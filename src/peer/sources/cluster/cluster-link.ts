@@ -105,6 +105,11 @@ export class ClusterLink {
     return this.#master?.endpoint;
   }
 
+  /** Whether a tracker has answered the search, and is being checked. */
+  get isPromising(): boolean {
+    return this.#finder.isPromising;
+  }
+
   /** True if an instance has ever replied. Otherwise no cluster can know of this peer. */
   get hasFoundAny(): boolean {
     return this.#hasFoundAny;

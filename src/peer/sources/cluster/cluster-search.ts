@@ -64,11 +64,18 @@ export class ClusterSearch {
   readonly #transactions: UdpTransactions;
   readonly #own: OwnCluster;
   #searches = 0;
+  /** The trackers that have answered and are not refused so far. */
+  readonly #promising = new Set<Connection>();
 
   constructor(lanes: ClusterLanes, transactions: UdpTransactions, own: OwnCluster) {
     this.#lanes = lanes;
     this.#transactions = transactions;
     this.#own = own;
+  }
+
+  /** Whether a tracker has answered, so that a search will probably end soon. */
+  get isPromising(): boolean {
+    return this.#promising.size > 0;
   }
 
   /** Searches until a tracker is accepted. @throws {TrackerError} STOPPED */
@@ -79,8 +86,9 @@ export class ClusterSearch {
     const accepted: Candidate[] = [];
     const first = Promise.withResolvers<Candidate>();
     const check = async (connection: Connection, isInGroup: boolean) => {
+      this.#promising.add(connection);
       const candidate = { ...connection, isInGroup, identity: await this.identify(connection, signal) };
-      if (!accepts(candidate)) return;
+      if (!accepts(candidate)) return void this.#promising.delete(connection);
       accepted.push(candidate);
       first.resolve(candidate);
     };
@@ -108,6 +116,7 @@ export class ClusterSearch {
       return accepted.toSorted((a, b) => this.#compare(a, b))[0];
     } finally {
       ending.abort();
+      this.#promising.clear();
       if (--this.#searches === 0) this.#lanes.endSearch();
       ways.group.end();
       ways.elsewhere.end();

@@ -35,7 +35,10 @@ export interface FoundContent extends ListedContent {
  * @param pages the list of contents, in pages
  * @throws {AmbiguousNameError} {@link TrackerError} NO_SUCH_CONTENT; also any error from reading the pages
  */
-export async function findContent(pages: AsyncIterable<readonly ListedContent[]>, name: string): Promise<FoundContent> {
+export async function findContent(
+  pages: AsyncIterable<readonly ListedContent[]> | Iterable<readonly ListedContent[]>,
+  name: string,
+): Promise<FoundContent> {
   // Unicode has several forms of the same name, and some systems store a different form than they are given.
   const wanted = name.normalize();
   const [exact, beginning] = [new Matches(), new Matches()];
@@ -87,8 +90,8 @@ function bySeedersThenDate(a: ListedContent, b: ListedContent): number {
   return seeded || (b.sharedAt ?? 0) - (a.sharedAt ?? 0);
 }
 
-function describe({ sha1, name, size, seeders, sharedAt }: ListedContent): string {
+function describe({ sha1, name, size, seeders, sharedAt, origin }: ListedContent): string {
   const bytes = size === null ? 'size unknown' : `${size} bytes`;
   const date = sharedAt === null ? 'date unknown' : `shared ${localMinute(sharedAt)}`;
-  return `${sha1}  ${JSON.stringify(name)}, ${bytes}, ${date}, ${seeders === 1 ? '1 seeder' : `${seeders} seeders`}`;
+  return `${sha1}  ${JSON.stringify(name)}, ${bytes}, ${date}, ${seeders === 1 ? '1 seeder' : `${seeders} seeders`}${origin ? `, ${origin}` : ''}`;
 }

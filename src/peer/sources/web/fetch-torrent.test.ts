@@ -3,14 +3,13 @@ import { once } from 'node:events';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { MAX_METAINFO_BYTES } from '../../../bittorrent/metainfo.ts';
-import type { PeerInfoRequester } from '../../peer-info-requester.ts';
 import { testContent } from '../../store/testing/test-content.ts';
 import { findWanted } from '../../wanted-content.ts';
 import { serve } from './testing/test-web-seed.ts';
 
 const content = testContent([{ path: [], length: 1_000 }], { pieceLength: 16_384 });
 /** A URL needs no cluster. */
-const find = (url: string, signal?: AbortSignal) => findWanted(url, undefined as unknown as PeerInfoRequester, signal);
+const find = (url: string, signal?: AbortSignal) => findWanted(url, undefined as never, signal);
 
 test('fetches a torrent with any query, through redirects, compressed or not', async (t) => {
   const { url } = await serve(t, (request, response) => {

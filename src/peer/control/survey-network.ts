@@ -1,0 +1,35 @@
+import { PeerInfoRequester } from '../peer-info-requester.ts';
+import type { ClusterPlace } from '../sources/cluster/cluster-lanes.ts';
+import { listNearby } from '../sources/local/lists.ts';
+import { openMdns } from '../sources/local/open-mdns.ts';
+import { besideCluster } from '../sources/merged-list.ts';
+
+/** By then, the search for a tracker has also tried broadcast and the remembered instances. */
+const WIDE_SEARCH_MS = 2_000;
+
+/**
+ * Lists the contents of the peers in this network, and looks for the cluster meanwhile, without opening a peer. The result combines them
+ * with the cluster's list as `besideCluster` does.
+ * @throws {TrackerError} BAD_INTERFACE if no interface can be used
+ */
+export async function surveyNetwork(place: ClusterPlace) {
+  const requester = await PeerInfoRequester.open(place);
+  const mdns = openMdns(place);
+  try {
+    const wide = requester.answersNow(WIDE_SEARCH_MS).catch(() => false);
+    const { found, incomplete } = await listNearby(mdns, {}, new AbortController().signal);
+    const contents = found.all.sort((a, b) => (a.sha1 < b.sha1 ? -1 : 1));
+    const mayBeElsewhere = contents.length === 0 || (place.memory?.trackers.length ?? 0) > 0;
+    await (mayBeElsewhere ? wide : requester.answersNow());
+    const warnings = incomplete.map(
+      (machine) =>
+        `the list of ${machine} is incomplete: it stopped answering, or a firewall drops even replies over UDP`,
+    );
+    const { tracker, notice } = requester;
+    if (notice !== undefined) warnings.push(notice);
+    return { tracker, warnings, contents, ...besideCluster(contents) };
+  } finally {
+    mdns.close();
+    await requester.close();
+  }
+}

@@ -1,0 +1,28 @@
+/** Limits how often something is sent: `burst` times in a row after a pause, and then `perSecond` times a second. */
+export class Allowance {
+  readonly #burst: number;
+  readonly #perSecond: number;
+  #left: number;
+  #countedAtMs = performance.now();
+
+  constructor({ burst, perSecond }: { readonly burst: number; readonly perSecond: number }) {
+    this.#burst = burst;
+    this.#perSecond = perSecond;
+    this.#left = burst;
+  }
+
+  /** Milliseconds until `take` succeeds. */
+  get waitMs(): number {
+    const now = performance.now();
+    this.#left = Math.min(this.#burst, this.#left + ((now - this.#countedAtMs) * this.#perSecond) / 1_000);
+    this.#countedAtMs = now;
+    return Math.max(0, Math.ceil(((1 - this.#left) * 1_000) / this.#perSecond));
+  }
+
+  /** Returns whether one more may be sent now, and counts it. */
+  take(): boolean {
+    if (this.waitMs > 0) return false;
+    this.#left--;
+    return true;
+  }
+}

@@ -1,0 +1,190 @@
+import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import type { Heard, MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
+import { Allowance } from './allowance.ts';
+import { encodeNeighbourMessage, MAX_HASHES, parseNeighbourMessage } from './neighbour-messages.ts';
+import type { OwnContent, OwnContents } from './own-contents.ts';
+
+const TOPIC = 'sha1';
+/** Contents that are added within this time share a question. The first one does not wait. */
+export const GATHER_MS = 50;
+/** A new download that nobody has answered for asks again after each of these times, because multicast is easily lost. */
+export const REPEAT_AFTER_MS = [250, 750, 2_000];
+/** Questions for which no user waits: for complete contents, and for downloads that have been without peers for a while. */
+export const SLOW_QUESTIONS = { burst: 10, perSecond: 0.2 };
+export const ANSWERS = { burst: 60, perSecond: 5 };
+/** Peers that are accepted for one content until they are forgotten, and the part of them that one address may name. */
+export const MAX_MET = 100;
+export const MAX_MET_OF_HOST = 20;
+export const FORGET_MS = 5 * 60_000;
+
+/** The peers that were heard for a content, by their endpoints. */
+type Met = Map<string, { readonly host: string; isAnswered: boolean }>;
+
+/**
+ * Lets the peers of a content in one network find each other. A peer names its port and the sha1s that it has or wants. Those that have
+ * something to exchange with it answer the same way. Both then open their firewalls for each other, and both try to connect.
+ */
+export class Meetings {
+  readonly #mdns: MdnsSocket;
+  readonly #own: OwnContents;
+  readonly #admit: (endpoint: PeerEndpoint) => void;
+  /** What a user waits for, each with the number of questions so far. */
+  readonly #urgent = new Map<OwnContent, number>();
+  readonly #hungry = new Set<OwnContent>();
+  readonly #complete = new Set<OwnContent>();
+  readonly #slowQuestions = new Allowance(SLOW_QUESTIONS);
+  readonly #answers = new Allowance(ANSWERS);
+  /** Idle contents have no entry. */
+  readonly #met = new Map<OwnContent, Met>();
+  #metSinceMs = performance.now();
+  readonly #timers = new Set<NodeJS.Timeout>();
+  #isGathering = false;
+  #isWaitingForAllowance = false;
+  #isClosed = false;
+
+  constructor(mdns: MdnsSocket, own: OwnContents, admit: (endpoint: PeerEndpoint) => void) {
+    this.#mdns = mdns;
+    this.#own = own;
+    this.#admit = admit;
+    mdns.on(TOPIC, (heard) => this.#hear(heard));
+  }
+
+  /** Tells the network of a content: immediately if it is incomplete, and otherwise when there is room. */
+  begin(own: OwnContent): void {
+    if (isComplete(own)) this.#complete.add(own);
+    else this.#urgent.set(own, 0);
+    this.#send();
+  }
+
+  /** Asks again for a download that has no useful peer. */
+  repeat(own: OwnContent): void {
+    this.#hungry.add(own);
+    this.#send();
+  }
+
+  end(own: OwnContent): void {
+    for (const each of [this.#urgent, this.#hungry, this.#complete, this.#met]) each.delete(own);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const timer of this.#timers) clearTimeout(timer);
+  }
+
+  #send(): void {
+    if (this.#isGathering || this.#isClosed) return;
+    if (!this.#askUrgently() && !this.#askSlowly()) return;
+    this.#isGathering = true;
+    this.#after(GATHER_MS, () => {
+      this.#isGathering = false;
+      this.#send();
+    });
+  }
+
+  #askUrgently(): boolean {
+    const some = [...this.#urgent.entries().take(MAX_HASHES)];
+    if (some.length === 0) return false;
+    for (const [own] of some) this.#urgent.delete(own);
+    this.#ask(
+      some.map(([own]) => own),
+      false,
+    );
+    for (const [count, alike] of Map.groupBy(some, ([, count]) => count)) {
+      if (count >= REPEAT_AFTER_MS.length) continue;
+      this.#after(REPEAT_AFTER_MS[count], () => {
+        for (const [own] of alike) if (this.#isCurrent(own) && !this.#met.has(own)) this.#urgent.set(own, count + 1);
+        this.#send();
+      });
+    }
+    return true;
+  }
+
+  #askSlowly(): boolean {
+    const queue = this.#hungry.size > 0 ? this.#hungry : this.#complete;
+    if (queue.size === 0 || this.#isWaitingForAllowance) return false;
+    if (!this.#slowQuestions.take()) {
+      this.#isWaitingForAllowance = true;
+      this.#after(this.#slowQuestions.waitMs, () => {
+        this.#isWaitingForAllowance = false;
+        this.#send();
+      });
+      return false;
+    }
+    const some = [...queue.values().take(MAX_HASHES)];
+    for (const own of some) queue.delete(own);
+    this.#ask(some, queue === this.#hungry);
+    return true;
+  }
+
+  #ask(some: readonly OwnContent[], isRepeat: boolean): void {
+    const current = some.filter((own) => this.#isCurrent(own));
+    if (current.length > 0) this.#mdns.ask(TOPIC, messageOf(current, isRepeat));
+  }
+
+  #hear({ kind, data, host, answer }: Heard): void {
+    const { port, has = [], wants = [], isRepeat } = parseNeighbourMessage(data) ?? {};
+    if (port === undefined) return;
+    if (performance.now() - this.#metSinceMs > FORGET_MS) {
+      this.#metSinceMs = performance.now();
+      this.#met.clear();
+    }
+    const endpoint = { host, port };
+    const mine = (sha1s: readonly string[]) => sha1s.flatMap((sha1) => this.#own.get(sha1) ?? []);
+    const common = new Set([...mine(wants), ...mine(has).filter((own) => !isComplete(own))]);
+    const meetings = [...common].slice(0, MAX_HASHES).flatMap((own) => {
+      const met = this.#meet(own, endpoint);
+      return met ? { own, met } : [];
+    });
+    if (meetings.length === 0) return;
+    // Before the answer, so that the other peer finds the way open.
+    this.#admit(endpoint);
+    const isQuestion = kind === 'question';
+    const unanswered = meetings.filter(({ met }) => isQuestion && !(isRepeat && met.isAnswered));
+    if (unanswered.length > 0 && this.#answers.take()) {
+      for (const { met } of unanswered) met.isAnswered = true;
+      answer(
+        messageOf(
+          unanswered.map(({ own }) => own),
+          false,
+        ),
+      );
+    }
+    const peer = { ...endpoint, isWaiting: isQuestion && !isRepeat };
+    for (const { own } of meetings) own.events.peers([peer], { kind: 'local' });
+  }
+
+  /** Returns undefined if the content has met too many. */
+  #meet(own: OwnContent, endpoint: PeerEndpoint) {
+    const [met, key, { host }] = [this.#met.get(own) ?? (new Map() as Met), formatEndpoint(endpoint), endpoint];
+    if (!met.has(key) && met.size < MAX_MET) {
+      const ofHost = met
+        .values()
+        .filter((each) => each.host === host)
+        .toArray();
+      if (ofHost.length < MAX_MET_OF_HOST) this.#met.set(own, met.set(key, { host, isAnswered: false }));
+    }
+    return met.get(key);
+  }
+
+  #isCurrent(own: OwnContent): boolean {
+    return this.#own.get(own.sha1) === own && own.content.port !== 0;
+  }
+
+  #after(ms: number, then: () => void): void {
+    const timer = setTimeout(() => {
+      this.#timers.delete(timer);
+      then();
+    }, ms).unref();
+    this.#timers.add(timer);
+  }
+}
+
+function isComplete({ content }: OwnContent): boolean {
+  return content.progress().left === 0;
+}
+
+function messageOf(some: readonly OwnContent[], isRepeat: boolean): Uint8Array {
+  const { has, wants } = Object.groupBy(some, (own) => (isComplete(own) ? 'has' : 'wants'));
+  const sha1sOf = (all?: readonly OwnContent[]) => all?.map(({ sha1 }) => sha1);
+  return encodeNeighbourMessage({ port: some[0].content.port, has: sha1sOf(has), wants: sha1sOf(wants), isRepeat });
+}

@@ -1,0 +1,147 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { blockageOf } from './blockage.ts';
+import { MAX_MET_OF_HOST, SLOW_QUESTIONS } from './meetings.ts';
+import { encodeNeighbourMessage } from './neighbour-messages.ts';
+import { sha1Of, TestNetwork } from './testing/test-network.ts';
+
+const NEVER = new AbortController().signal;
+const MINUTE_MS = 60_000;
+const WANTED = { left: undefined } as never;
+const times = <Item>(count: number, make: (i: number) => Item) => Array.from({ length: count }, (_, i) => make(i));
+
+test('two peers of a content learn of each other and open their firewalls, whichever starts first', async (t) => {
+  const network = new TestNetwork(t);
+  const [sharer, getter, other] = times(3, () => network.machine());
+  other.add('something else');
+  const [shared, early] = [sharer.add('first'), getter.add('second', WANTED)];
+  await network.pass(10_000);
+  const [late, sharedLate] = [getter.add('first', WANTED), sharer.add('second')];
+  await network.pass(0);
+  for (const { peers } of [late, early]) assert.deepEqual([...peers], [sharer.endpoint]);
+  for (const { peers } of [shared, sharedLate]) assert.deepEqual([...peers], [getter.endpoint]);
+  assert.deepEqual(new Set(sharer.admitted), new Set([getter.endpoint]));
+  assert.deepEqual(new Set(getter.admitted), new Set([sharer.endpoint]));
+  assert.deepEqual(other.admitted, []);
+});
+
+test('a lost question or answer delays a meeting by a second at most', async (t) => {
+  const network = new TestNetwork(t);
+  const [sharer, getter] = times(2, () => network.machine());
+  sharer.add('film');
+  await network.pass(1_000);
+  const losses = ['192.0.2.2', '192.0.2.1'];
+  network.loses = (from) => from === losses[0] && losses.shift() !== undefined;
+  const { peers } = getter.add('film', WANTED);
+  await network.pass(1_000);
+  assert.deepEqual([[...peers], losses], [[sharer.endpoint], []]);
+});
+
+test('nothing is said of private or removed contents, nor the name of a link, and nothing to other networks', async (t) => {
+  const network = new TestNetwork(t);
+  const [sharer, asker, far] = [network.machine(), network.machine(), network.machine('198.51.100.1')];
+  sharer.add('a private', { isPrivate: true });
+  sharer.add('a link', WANTED);
+  await sharer.add('a removed').announcing.stop();
+  sharer.add('open');
+  const wanted = [asker.add('a private', WANTED), asker.add('a removed', WANTED), far.add('open', WANTED)];
+  const search = asker.neighbours.names.search('a', () => {});
+  const { found } = await network.until(asker.neighbours.list(NEVER));
+  await network.pass(5_000);
+  search.end();
+  assert.deepEqual([found.all.map(({ name }) => name), search.found.all], [['open'], []]);
+  assert.deepEqual(
+    wanted.flatMap(({ peers }) => [...peers]),
+    [],
+  );
+  sharer.neighbours.admit({ host: '198.51.100.1', port: 1 });
+  assert.deepEqual(sharer.admitted, []);
+});
+
+test('one address can make a peer contact only a few of its ports', async (t) => {
+  const network = new TestNetwork(t);
+  const [sharer, stranger] = times(2, () => network.machine());
+  const { peers } = sharer.add('film');
+  for (let port = 1; port <= 100; port++) {
+    stranger.neighbours.mdns.ask('sha1', encodeNeighbourMessage({ port, wants: [sha1Of('film')] }));
+  }
+  await network.pass(0);
+  assert.deepEqual([peers.size, sharer.admitted.length], [MAX_MET_OF_HOST, MAX_MET_OF_HOST]);
+});
+
+test('a long list arrives through firewalls despite losses, and a peer that falls silent is named', async (t) => {
+  const network = new TestNetwork(t);
+  const [long, silent, asker] = times(3, () => network.machine());
+  times(100, (i) => [long.add(`${'é'.repeat(120)} ${i}`), silent.add(`silent ${i}`)]);
+  let count = 0;
+  network.loses = (from, kind) => kind === 'unicast' && (from === '192.0.2.2' || ++count % 7 === 0);
+  const { found, incomplete } = await network.until(asker.neighbours.list(NEVER));
+  assert.equal(found.all.filter(({ sharedBy }) => sharedBy[0] === 'pc-1').length, 100);
+  assert.deepEqual(incomplete, ['pc-2 (192.0.2.2)']);
+});
+
+test('thirty peers with a thousand contents each do not flood the network', async (t) => {
+  const network = new TestNetwork(t);
+  const packetsOf = async (what: string, work: () => Promise<unknown>) => {
+    const [multicasts, unicasts] = [network.multicasts, network.unicasts];
+    await work();
+    t.diagnostic(`${what}: ${network.multicasts - multicasts} multicast, ${network.unicasts - unicasts} unicast`);
+    return network.multicasts - multicasts;
+  };
+  const peers = times(30, () => network.machine());
+  const start = await packetsOf('start, two minutes', () => {
+    for (const [p, { add }] of peers.entries()) times(1_000, (i) => add(`${p}-${i}.iso`));
+    return network.pass(2 * MINUTE_MS, 250);
+  });
+  assert.ok(start <= 30 * 25);
+  assert.equal(await packetsOf('an idle hour', () => network.pass(60 * MINUTE_MS, MINUTE_MS)), 0);
+
+  const asker = network.machine();
+  const get = await packetsOf('get NAME', async () => {
+    const search = asker.neighbours.names.search('7-123.iso', () => {});
+    await network.pass(200);
+    search.end();
+    const { peers: met } = asker.add(search.found.all[0].name!, WANTED);
+    await network.pass(5_000);
+    assert.deepEqual([...met], [peers[7].endpoint]);
+  });
+  assert.ok(get <= 5);
+  const list = await packetsOf('contents', async () => {
+    const { found, incomplete } = await network.until(asker.neighbours.list(NEVER));
+    assert.deepEqual([found.size, incomplete], [30_000, []]);
+  });
+  assert.equal(list, 30 + 2);
+
+  // The worst case: all of them want the same three contents, which nobody has.
+  const hungry = peers.flatMap(({ add }) => times(3, (i) => add(`missing ${i}`, WANTED)));
+  await packetsOf('all want three that nobody has, first ten seconds', () => network.pass(10_000));
+  const waiting = await packetsOf('the same, each further minute', async () => {
+    for (let round = 0; round < 2; round++) {
+      for (const { announcing } of hungry) announcing.morePeers();
+      await network.pass(MINUTE_MS / 2, 1_000);
+    }
+  });
+  // Nobody answers twice, so this is only the questions.
+  assert.ok(waiting <= 30 * 60 * SLOW_QUESTIONS.perSecond);
+});
+
+test('a check says which machine blocks, and which port to open', () => {
+  const endpoint = { host: '192.0.2.1', port: 1_000 };
+  const verdict = (here: object, there?: object) => {
+    const open = { machine: 'pc-1', hasUtp: true, hasHeard: true };
+    const found = blockageOf(
+      '',
+      endpoint,
+      { ...open, port: 2_000, ...here },
+      there && { ...open, port: 1_000, ...there },
+    );
+    return found && [found.by, /Open TCP and UDP (.*);/.exec(found.message)?.[1]];
+  };
+  const [deaf, either] = [{ hasHeard: false }, 'port 2000 on this machine, or port 1000 on pc-1'];
+  assert.equal(verdict({}, {}), undefined);
+  assert.deepEqual(verdict({}, deaf), ['the other machine', 'port 1000 on pc-1']);
+  assert.deepEqual(verdict(deaf, {}), ['this machine', 'port 2000 on this machine']);
+  assert.deepEqual(verdict(deaf, deaf), ['both', either]);
+  assert.deepEqual(verdict(deaf, { ...deaf, hasUtp: false }), ['both', either]);
+  assert.deepEqual(verdict(deaf), ['the other machine', 'port 1000 on that machine']);
+});

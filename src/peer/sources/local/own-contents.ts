@@ -1,0 +1,81 @@
+import { MAX_CONTENT_NAME_BYTES } from '../../../bittorrent/content-query.ts';
+import type { AnnouncedContent, AnnounceEvents } from '../announcement.ts';
+import { type NamedContent, shortened } from './neighbour-messages.ts';
+
+/** A content that this peer shares or wants, and may tell its network of. */
+export interface OwnContent {
+  readonly sha1: string;
+  readonly content: AnnouncedContent;
+  readonly events: AnnounceEvents;
+  /** As others learn it. Undefined until the torrent is known: the name in a link may be wrong, and the torrent may be private. */
+  name: string | undefined;
+}
+
+/** The contents that a peer answers for. Private ones never enter. */
+export class OwnContents {
+  readonly #bySha1 = new Map<string, OwnContent>();
+  /** Undefined after a change. */
+  #sorted: readonly OwnContent[] | undefined;
+
+  get(sha1: string): OwnContent | undefined {
+    const own = this.#bySha1.get(sha1);
+    return own?.content.isPrivate ? undefined : own;
+  }
+
+  add(sha1: string, content: AnnouncedContent, events: AnnounceEvents): OwnContent {
+    const own = { sha1, content, events, name: undefined };
+    this.#bySha1.set(sha1, own);
+    this.#sorted = undefined;
+    this.changed(own);
+    return own;
+  }
+
+  changed(own: OwnContent): void {
+    const { content } = own;
+    if (content.isPrivate || content.progress().left === undefined) return;
+    own.name ??= content.name && comparable(content.name);
+  }
+
+  delete(own: OwnContent): void {
+    if (this.#bySha1.get(own.sha1) === own) this.#bySha1.delete(own.sha1);
+    this.#sorted = undefined;
+  }
+
+  /** Returns the contents of this name or, if there are none, those whose names start with it. */
+  named(typed: string): Iterable<NamedContent> {
+    const wanted = comparable(typed);
+    const found = wanted === '' ? [] : [...this.#bySha1.values().filter(({ name }) => name?.startsWith(wanted))];
+    const exact = found.filter(({ name }) => name === wanted);
+    return (exact.length > 0 ? exact : found).values().map(described);
+  }
+
+  /** Yields the contents whose sha1 comes after this one, in that order. */
+  *after(sha1: string): Generator<NamedContent> {
+    this.#sorted ??= [...this.#bySha1.values()].sort((a, b) => (a.sha1 < b.sha1 ? -1 : 1));
+    const sorted = this.#sorted;
+    let [low, high] = [0, sorted.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (sorted[middle].sha1 <= sha1) low = middle + 1;
+      else high = middle;
+    }
+    for (; low < sorted.length; low++) if (sorted[low].name) yield described(sorted[low]);
+  }
+}
+
+/** Unicode has several forms of the same name. */
+export function comparable(name: string): string {
+  const normal = name.normalize();
+  return Buffer.byteLength(normal) > MAX_CONTENT_NAME_BYTES ? shortened(normal, MAX_CONTENT_NAME_BYTES) : normal;
+}
+
+function described({ sha1, content }: OwnContent): NamedContent {
+  const { name = '', size = 0, sharedAt = null } = content;
+  return {
+    sha1,
+    name: shortened(name, MAX_CONTENT_NAME_BYTES),
+    size,
+    isComplete: content.progress().left === 0,
+    sharedAt,
+  };
+}

@@ -1,0 +1,138 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
+import { missingPrograms } from '../harness/programs.ts';
+import type { RunningProcess } from '../harness/running-process.ts';
+import { SWARMKEEPER, temporaryFolder } from '../harness/start-swarmkeeper.ts';
+import { waitFor } from '../harness/wait-for.ts';
+import { DESKTOP, NO_UDP, setFirewall } from './firewall.ts';
+import { Lan, missingForLan } from './lan.ts';
+
+// `share` on the machine a and `get` on the machine b, as the README has them: with no option that concerns the network.
+
+const skip = missingForLan() || missingPrograms('nft');
+type Firewalls = Partial<Record<'a' | 'b', readonly string[]>>;
+
+async function open(t: TestContext, firewalls: Firewalls) {
+  const [lan, folder] = [await Lan.open(['a', 'b', 'c']), await temporaryFolder()];
+  const started: RunningProcess[] = [];
+  t.after(async () => {
+    for (const each of [...started, lan, folder]) await each[Symbol.asyncDispose]();
+  });
+  for (const [name, rules] of Object.entries(firewalls)) lan.host(name).namespace.within(() => setFirewall(rules));
+  const path = (...names: string[]) => join(folder.path, ...names);
+  const run = (host: string, ...args: string[]) => {
+    started.push(lan.run(host, 'env', [`XDG_DATA_HOME=${path(host)}`, SWARMKEEPER, ...args, '--json']));
+    return started.at(-1)!;
+  };
+  const bytes = randomBytes(300_000);
+  await writeFile(path('big.iso'), bytes);
+  await writeFile(path('key'), formatMemberKey(generateMemberKey()), { mode: 0o600 });
+  let downloads = 0;
+  return {
+    lan,
+    path,
+    run,
+    async share(...args: string[]) {
+      const process = run('a', 'share', path('big.iso'), ...args);
+      const isIt = ({ event, name }: Record<string, unknown>) => event === 'seeding' && name === 'big.iso';
+      const { sha1, port } = await process.until('it shares', () => process.jsonLines.find(isIt));
+      return { process, sha1: String(sha1), port };
+    },
+    /** Expects the file, and no warning. */
+    async gets(...args: string[]) {
+      const output = path(`got-${downloads++}`);
+      const { code, stderr } = await run('b', 'get', ...args, '-o', output, '--no-seed').ended();
+      assert.deepEqual([code, stderr], [0, '']);
+      assert.deepEqual(await readFile(join(output, 'big.iso')), bytes);
+    },
+    async tracker(host: string, ...args: string[]) {
+      const process = run(host, 'tracker', '--key-file', path('key'), '--data', path(`tracker-${host}`), ...args);
+      await said(process, 'listening');
+    },
+    /** Leaves the machines only these IPv6 addresses, with their numbers at the end. */
+    onlyIpv6(...prefixes: string[]) {
+      for (const [i, name] of lan.names.entries()) {
+        lan.ip(
+          name,
+          'addr flush dev eth0',
+          ...prefixes.map((prefix) => `addr add ${prefix}${i + 1}/64 dev eth0 nodad`),
+        );
+      }
+    },
+  };
+}
+
+function said(process: RunningProcess, wanted: string) {
+  return process.until(`it says ${wanted}`, () => process.jsonLines.find(({ event }) => event === wanted));
+}
+
+for (const family of ['IPv4', 'link-local IPv6']) {
+  test(`names, sha1s and the list pass two firewalls without a tracker, over ${family}`, { skip }, async (t) => {
+    const place = await open(t, { a: DESKTOP, b: DESKTOP });
+    if (family !== 'IPv4') place.onlyIpv6('fe80::');
+    // More than one datagram holds.
+    const others = Array.from({ length: 8 }, (_, i) => `${'long name '.repeat(20)}${i}`);
+    await mkdir(place.path('more'));
+    for (const name of others) await writeFile(place.path('more', name), name);
+    const { process, sha1 } = await place.share(...others.map((name) => place.path('more', name)));
+    await process.until('all is shared', () => process.jsonLines.length > others.length);
+    await place.gets(family === 'IPv4' ? 'big.iso' : sha1);
+    const list = place.run('b', 'contents');
+    assert.equal((await list.ended()).stderr, '');
+    assert.deepEqual(list.jsonLines.map(({ name }) => name).sort(), ['big.iso', ...others]);
+    assert.ok(list.jsonLines.every(({ sharedBy, seeders }) => (sharedBy as string[]).length === 1 && seeders === 1));
+    assert.equal(process.stderr, '');
+  });
+}
+
+test('a sharer behind a firewall connects outwards, and sends the metadata that way too', { skip }, async (t) => {
+  const place = await open(t, { a: NO_UDP });
+  await place.share();
+  await place.gets('big.iso', '--encryption', 'require');
+});
+
+test('if nothing gets through, both users learn which machine blocks, and which port to open', { skip }, async (t) => {
+  const place = await open(t, { a: NO_UDP, b: DESKTOP });
+  const { process, port } = await place.share();
+  const get = place.run('b', 'get', 'big.iso', '-o', place.path('got'), '--no-seed');
+  const [there, here] = [await said(get, 'blocked'), await said(process, 'blocked')];
+  assert.deepEqual(
+    [there.by, there.peer, here.by],
+    ['the other machine', `${place.lan.host('a').address}:${port}`, 'this machine'],
+  );
+  assert.match(String(here.message), new RegExp(`Open TCP and UDP port ${port} on this machine`));
+  place.lan.host('a').namespace.within(() => setFirewall([...NO_UDP, `tcp dport ${port} accept`]));
+  await said(get, 'done');
+});
+
+test('a tracker in a network with only IPv6 starts, and is found through a firewall', { skip }, async (t) => {
+  const place = await open(t, { b: DESKTOP });
+  place.onlyIpv6('fe80::', 'fd00:69::');
+  await place.tracker('c', '--host', 'fd00:69::3');
+  await place.share('--no-local-discovery');
+  const lists = async (...args: string[]) =>
+    (await place.run('b', 'contents', ...args).ended()).stdout.includes('big.iso');
+  await waitFor('the tracker to list it', () => lists('--no-local-discovery', '--interface', 'fd00:69::2'));
+  await place.gets('big.iso', '--no-local-discovery');
+});
+
+test('a share that uses a tracker on loopback moves to the tracker of the network', { skip }, async (t) => {
+  const place = await open(t, {});
+  await place.tracker('a');
+  const { process } = await place.share();
+  const lists = async (on: string, tracker: string) => {
+    return (await place.run(on, 'contents', '--tracker', tracker).ended()).stdout.includes('big.iso');
+  };
+  await waitFor('its own tracker to list it', () => lists('a', '127.0.0.1'));
+  const { address } = place.lan.host('c');
+  await place.tracker('c', '--host', address);
+  assert.equal((await said(process, 'cluster-adopted')).tracker, `${address}:6969`);
+  await waitFor('the tracker of the network to list it', async () => {
+    const reply = await fetch(`http://${address}:6969/api/v1/contents`);
+    return (await reply.text()).includes('big.iso');
+  });
+});

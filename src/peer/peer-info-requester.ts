@@ -88,7 +88,7 @@ export class PeerInfoRequester {
 
   /** Milliseconds since the start, if no tracker has ever answered; otherwise 0. */
   get aloneMs(): number {
-    return this.#link.hasFoundAny ? 0 : performance.now() - this.#openedAtMs;
+    return this.#link.hasFoundAny || this.#link.isPromising ? 0 : performance.now() - this.#openedAtMs;
   }
 
   /**
@@ -123,7 +123,7 @@ export class PeerInfoRequester {
     const ignored = this.notice === undefined ? '' : ` (${this.notice})`;
     throw new TrackerError(
       'NO_TRACKER',
-      `no tracker answers ${this.#whereAsked}${ignored}: start one with \`swarmkeeper up\` (for other machines, add --host and --key-file), or name an instance with --tracker HOST:PORT`,
+      `no tracker answers ${this.#whereAsked}${ignored}: start one with \`swarmkeeper up --lan\`, or name an instance with --tracker HOST:PORT`,
     );
   }
 
@@ -193,7 +193,7 @@ export class PeerInfoRequester {
   }
 
   /** Returns how many peers each content has in the cluster. @throws {TrackerError} as `ClusterLink.scrape` */
-  async count(infoHashes: readonly Uint8Array[], signal: AbortSignal): Promise<ScrapeEntry[]> {
+  async countAll(infoHashes: readonly Uint8Array[], signal: AbortSignal): Promise<ScrapeEntry[]> {
     const counts: ScrapeEntry[] = [];
     for (let at = 0; at < infoHashes.length; at += MAX_SCRAPE_HASHES) {
       counts.push(...(await this.#link.scrape(infoHashes.slice(at, at + MAX_SCRAPE_HASHES), signal)));

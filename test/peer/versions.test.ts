@@ -62,6 +62,9 @@ test('a folder that is shared again after a change replaces the older version, b
   assert.equal(asked.code, 1);
   assert.match(
     asked.stderr,
-    new RegExp(`^ *${newSha1}  "films", 1000000 bytes, shared \\d{4}-\\d\\d-\\d\\d \\d\\d:\\d\\d, 1 seeder$`, 'm'),
+    new RegExp(
+      `^ *${newSha1}  "films", 1000000 bytes, shared \\d{4}-\\d\\d-\\d\\d \\d\\d:\\d\\d, 1 seeder(, shared by .+)?$`,
+      'm',
+    ),
   );
 });

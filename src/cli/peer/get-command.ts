@@ -6,7 +6,7 @@ import { PausedError } from '../../peer/control/peer-error.ts';
 import { CommandError } from '../command-error.ts';
 import type { OptionsOf } from '../options/options-of.ts';
 import { stopSignal } from '../stop-signal.ts';
-import { errorLines, printJson, shownPath } from '../terminal/output.ts';
+import { errorLines, printJson, shownPath, watchedTerminal } from '../terminal/output.ts';
 import { formatBytes } from '../terminal/table.ts';
 import { allOrReport } from './all-or-report.ts';
 import { stillPaused } from './chosen-contents.ts';
@@ -130,7 +130,8 @@ async function getOne(
 ): Promise<void> {
   const startedMs = performance.now();
   const onWarning = (message: string) => view.warn(message);
-  const download = await peer.get(text, { ...choicesOf(options), signal, givesUp: true, onWarning });
+  const onFound = (message: string) => watchedTerminal() && view.hint(message);
+  const download = await peer.get(text, { ...choicesOf(options), signal, givesUp: true, onWarning, onFound });
   for (const warning of download.warnings) view.warn(warning);
   view.show(peer.content(download.sha1));
   const { sha1, name, path, bytesDone: bytes, downloaded: fetched } = await download.completed({ signal });

@@ -7,6 +7,7 @@ import type { Peer, PeerEvent as PeerNotice } from '../peer.ts';
 import type { PeerContent } from '../peer-content.ts';
 import type { OfferPlace } from '../sending/offer-datagrams.ts';
 import type { CodeQuestion, PrivateSenderOptions } from '../sending/private/private-sender.ts';
+import { nobodyHas } from '../sources/directory.ts';
 import { type WantedContent, wantedTorrent } from '../wanted-content.ts';
 import { contentHandle, sharedContent, untilAborted } from './completion.ts';
 import { ContentEvents } from './content-events.ts';
@@ -63,6 +64,8 @@ export interface LocalGetOptions extends GetOptions {
   readonly givesUp?: boolean | undefined;
   /** With `givesUp`: is told if a link or torrent probably needs the DHT. */
   readonly onWarning?: (message: string) => void;
+  /** Is told which machine of this network has a content that was asked for by its name. */
+  readonly onFound?: (message: string) => void;
 }
 
 export type LocalSendOptions = SendOptions & Pick<PrivateSenderOptions, 'confirm'>;
@@ -125,6 +128,7 @@ export class LocalPeer implements PeerControl {
       typeof what === 'string'
         ? await untilAborted(this.#peer.find(what, signal), signal)
         : wantedTorrent(what.bytes, what.called);
+    if (found.origin) options.onFound?.(`Found ${found.name}, ${found.origin}`);
     const wanted = { ...found, name: found.name ?? options.name, saveAs: options.saveAs ?? found.saveAs };
     // Without patterns, also download the files that an earlier run left out.
     const choices = { sequential, overwrite, wants: files ? fileFilter(files) : () => true };
@@ -318,7 +322,8 @@ export class LocalPeer implements PeerControl {
 
   async #clusterOrNeighbours(content: PeerContent): Promise<void> {
     await this.locateTracker().catch((error) => {
-      if (content.knownPeers === 0) throw error;
+      if (content.knownPeers > 0) return;
+      throw error.code === 'NO_TRACKER' && this.#peer.mdns ? nobodyHas(content.name ?? content.sha1, error) : error;
     });
   }
 

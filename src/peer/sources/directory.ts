@@ -121,7 +121,7 @@ export class Directory {
   async #unknownToCluster(nearby: readonly NearbyContent[]): Promise<readonly NearbyContent[]> {
     const signal = AbortSignal.any([this.#closing.signal, AbortSignal.timeout(KNOWN_MS)]);
     const hashes = nearby.map(({ sha1 }) => parseInfoHash(sha1));
-    const counts = await this.#cluster.count(hashes, signal).catch(() => []);
+    const counts = await this.#cluster.countAll(hashes, signal).catch(() => []);
     return nearby.filter((_, i) => !counts[i] || counts[i].seeders + counts[i].leechers === 0);
   }
 
@@ -171,7 +171,7 @@ async function choose(name: string, listed: Listed, search: NameSearch): Promise
 /** Returns the error for a content that no peer of this network has, while there is no cluster to ask. */
 export function nobodyHas(what: string, noTracker: Error): TrackerError {
   const check =
-    'check the name with `swarmkeeper contents`, that `swarmkeeper share` still runs, and that both firewalls admit multicast DNS (UDP port 5353)';
+    '`swarmkeeper contents` lists what they share. Check that `swarmkeeper share` still runs, and that both firewalls admit multicast DNS (UDP port 5353)';
   return new TrackerError(
     'NO_TRACKER',
     `no machine in this network shares ${what}; ${check}. Other networks need a tracker, but ${noTracker.message}`,

@@ -64,7 +64,11 @@ export class TestNetwork {
   machine(host = `192.0.2.${this.#machines + 1}`) {
     const machine = `pc-${++this.#machines}`;
     const admitted: string[] = [];
-    const on = { family: 'IPv4' as const, address: host, reaches: (other: string) => other.startsWith(host.replace(/\d+$/, '')) };
+    const on = {
+      family: 'IPv4' as const,
+      address: host,
+      reaches: (other: string) => other.startsWith(host.replace(/\d+$/, '')),
+    };
     const neighbours = new Neighbourhood({
       machine,
       host,

@@ -13,7 +13,7 @@ import { announceQuery, readAnnounceReply } from '../harness/http-tracker.ts';
 import { missingPrograms } from '../harness/programs.ts';
 import { exchange } from '../harness/raw-connection.ts';
 import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
-import { type SwarmkeeperInstance, temporaryFolder } from '../harness/start-swarmkeeper.ts';
+import { type SwarmkeeperInstance, startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { UdpClient } from '../harness/udp-client.ts';
 import { waitFor } from '../harness/wait-for.ts';
@@ -154,4 +154,12 @@ describe('WebSockets at a cluster', () => {
     assert.equal((await one.stop()).code, 0);
     assert.equal(await waitFor('the end of the socket', () => seeder.closeCode), 1001);
   });
+});
+
+test('a private tracker refuses announces and scrapes by WebSocket', async () => {
+  await using instance = await startSwarmkeeper({ args: ['--private'] });
+  using client = await TestSocket.open(urlOf(instance));
+  for (const message of [announceOf('a', 1), { action: 'scrape', info_hash: idOf('film') }]) {
+    assert.equal((await client.ask(message))['failure reason'], 'this tracker is private and does not serve browsers');
+  }
 });

@@ -3,6 +3,7 @@ import type { WebSocket } from 'ws';
 import type { Id } from './client-messages.ts';
 import type { Browser, WebPeer } from './switchboard.ts';
 import { type Allowance, EXPIRY_MS } from './websocket-limits.ts';
+import { writeTexts } from './write-texts.ts';
 
 /** Proxies close a connection that is silent for a minute. */
 export const PING_MS = 25_000;
@@ -30,6 +31,11 @@ export class BrowserSocket implements Browser {
   /** Received since the end of the last message. */
   #unfinishedBytes = 0;
   #resume: NodeJS.Timeout | undefined;
+  /** All messages for a client that arise in one tick leave together. */
+  #outgoing: string[] = [];
+  #outgoingLength = 0;
+  /** The sockets that have such messages. */
+  static #toFlush: BrowserSocket[] = [];
 
   constructor(webSocket: WebSocket, socket: Socket, allowance: Allowance, onMessage: (data: Buffer) => void) {
     this.allowance = allowance;
@@ -59,16 +65,20 @@ export class BrowserSocket implements Browser {
 
   /** The memory that the client occupies by sending or reading slowly. */
   get heldBytes(): number {
-    return this.#unfinishedBytes + this.#socket.writableLength;
+    return this.#unfinishedBytes + this.#unsentBytes;
+  }
+
+  get #unsentBytes(): number {
+    return this.#outgoingLength + this.#socket.writableLength;
   }
 
   reply(message: string): void {
-    if (this.#socket.writableLength > MAX_UNSENT_BYTES) this.terminate();
+    if (this.#unsentBytes > MAX_UNSENT_BYTES) this.terminate();
     else this.#send(message);
   }
 
   relay(message: string): boolean {
-    if (this.#socket.writableLength > CONGESTED_BYTES) return false;
+    if (this.#unsentBytes > CONGESTED_BYTES) return false;
     this.#send(message);
     return true;
   }
@@ -92,14 +102,18 @@ export class BrowserSocket implements Browser {
     this.#webSocket.terminate();
   }
 
-  /** All messages for a client that arise together leave in one system call. */
   #send(message: string): void {
-    const socket = this.#socket;
-    if (socket.writableCorked === 0) {
-      socket.cork();
-      process.nextTick(uncork, socket);
+    this.#outgoingLength += message.length;
+    if (this.#outgoing.push(message) > 1) return;
+    if (BrowserSocket.#toFlush.push(this) === 1) process.nextTick(BrowserSocket.#flushAll);
+  }
+
+  static #flushAll(): void {
+    for (const browser of BrowserSocket.#toFlush.splice(0)) {
+      if (browser.isOpen) writeTexts(browser.#socket, browser.#outgoing);
+      browser.#outgoing = [];
+      browser.#outgoingLength = 0;
     }
-    this.#webSocket.send(message);
   }
 
   /** Stops reading while the source must wait. TCP then slows the client down, and no message is lost. */
@@ -117,10 +131,6 @@ export class BrowserSocket implements Browser {
       this.#webSocket.resume();
     }
   }
-}
-
-function uncork(socket: Socket): void {
-  socket.uncork();
 }
 
 function ignore(): void {}

@@ -106,6 +106,19 @@ test('a wrong message gets a reason, and one that is too long ends the connectio
   assert.equal(await waitFor('the end', () => client.closeCode), 1009);
 });
 
+test('messages of every form of length arrive whole', async (t) => {
+  const { open } = await serve(t);
+  const [receiver, sender] = [await open(), await open()];
+  await receiver.ask(announceOf('receiver'));
+  const [before, after] = JSON.stringify(announceOf('sender', 1)).split('v=0');
+  // Each invalid byte becomes three, so the last offers are longer than 64 KiB.
+  for (const count of [0, 21_700, 21_800, 40_000]) {
+    sender.socket.send(Buffer.concat([Buffer.from(before), Buffer.alloc(count, 0xff), Buffer.from(after)]));
+    const { offer } = await receiver.next('offer');
+    assert.deepEqual(offer, { type: 'offer', sdp: `${'\ufffd'.repeat(count)}\r\ns=sender é 0\r\n` });
+  }
+});
+
 test('a client that answers no ping is dropped, and one that stops announcing later', async (t) => {
   const { open, pass, frontEnd } = await serve(t);
   const [gone, idle] = [await open(undefined, { autoPong: false }), await open()];

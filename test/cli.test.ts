@@ -45,6 +45,8 @@ const COMMANDS = [
   'password',
   'step-down',
   'admission',
+  'site',
+  'users',
   'backup',
   'restore',
   'keygen',

@@ -19,6 +19,8 @@ export const COMMAND_NAMES = [
   'password',
   'step-down',
   'admission',
+  'site',
+  'users',
   'backup',
   'restore',
   'keygen',

@@ -121,6 +121,8 @@ export async function runEveryCommand({ program, env = process.env, folder }: In
 
   await ask('admission', 'mode', 'deny');
   assert.equal((await api.admission('deny')).mode, 'deny');
+  await ask('site', '--upload-factor', '2');
+  await ask('users', 'add', 'ann');
   await ask('step-down');
   await waitFor('another master', async () => {
     const { master, self } = await api.cluster();

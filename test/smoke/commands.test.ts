@@ -143,6 +143,16 @@ test('each command does its job', async (t) => {
       const reply = await fetch(`${(await cluster.master()).url}/api/v1/admission?list=deny`);
       assert.equal((await reply.json()).mode, 'deny');
     },
+    async site() {
+      assert.match(
+        await ask('site', '--download-factor', '0', '--clients', '-qB,-TR'),
+        /download x0\n.*\n.* -qB, -TR\n/,
+      );
+    },
+    async users() {
+      assert.match(await ask('users', 'add', 'ann', '--may-leech', 'no'), /^The passkey of ann is [0-9a-f]{32}\./);
+      assert.match(await ask('users', 'list'), /^ann +0 B .* may only seed$/m);
+    },
     async 'step-down'() {
       const before = await cluster.master();
       await ask('step-down');

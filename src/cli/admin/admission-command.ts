@@ -1,23 +1,14 @@
-import { setTimeout as pause } from 'node:timers/promises';
 import { Argument, type CommandUnknownOpts, Option } from '@commander-js/extra-typings';
 import { AdmissionModeSchema, AdmissionSchema, MAX_ADMISSION_CHANGE, MAX_PAGE } from '../../api/schemas.ts';
-import { fileProblem } from '../../runtime/file-problem.ts';
-import { readUserText, receiveUserText } from '../../runtime/user-text.ts';
 import type { AdmissionList, AdmissionMode } from '../../tracker/tracker.ts';
 import { CommandError } from '../command-error.ts';
-import { expandHome } from '../options/home-paths.ts';
 import { printJson, printLine } from '../terminal/output.ts';
 import { AdminAccess, adminCommand } from './admin-access.ts';
 import { type AskOptions, askApi, askChange } from './api-client.ts';
 import { type InfoHashList, parseInfoHashList } from './info-hash-list.ts';
+import { readListFile } from './list-file.ts';
+import { PATIENCE_MS, repeated } from './repeated.ts';
 
-/** Enough for more info-hashes than a list can hold. Anything longer is some other file. */
-const MAX_FILE_BYTES = 256 << 20;
-/** How long to repeat a change that failed because the master changes. */
-const PATIENCE_MS = 30_000;
-const RETRY_MS = 250;
-/** Errors that pass, or leave it open whether the change was made. Repeating it is harmless. */
-const PASSING = new Set(['NOT_MASTER', 'UNCERTAIN', 'LOG_OVERLOADED', 'TABLES_BEHIND']);
 /** Changes in flight. Each waits for the disks of a majority. */
 const LANES = 4;
 /** How often the progress is printed. */
@@ -50,7 +41,7 @@ export function admissionCommand() {
         else printLine(`The mode is ${mode}.`);
         return;
       }
-      const file = parseInfoHashList(await readText(value));
+      const file = parseInfoHashList(await readListFile(value));
       refuseUnusable(file, value, replace);
       await importList(await AdminAccess.open(options), file, { list, replace, json });
       if (file.badLines === 0) return;
@@ -112,14 +103,16 @@ function changesOf(method: 'POST' | 'DELETE', sha1s: readonly string[]) {
 }
 
 async function currentList(
-  { tracker }: AdminAccess,
+  access: AdminAccess,
   list: AdmissionList,
 ): Promise<{ mode: AdmissionMode; sha1s: ReadonlySet<string> }> {
   const sha1s = new Set<string>();
   for (let after = ''; ; ) {
     const path = `/api/v1/admission?list=${list}&limit=${MAX_PAGE}${after}`;
     // An instance says that its tables are behind only after as long as other requests wait for a reply.
-    const page = await repeated(() => askApi(tracker, path, AdmissionSchema, { timeoutMs: PATIENCE_MS }));
+    const page = await repeated(() =>
+      access.ask((adminToken) => askApi(access.tracker, path, AdmissionSchema, { adminToken, timeoutMs: PATIENCE_MS })),
+    );
     for (const sha1 of page.sha1s) sha1s.add(sha1);
     if (page.next === null) return { mode: page.mode, sha1s };
     after = `&after=${page.next}`;
@@ -128,17 +121,6 @@ async function currentList(
 
 function change(access: AdminAccess, path: string, options: Pick<AskOptions, 'method' | 'body'>): Promise<void> {
   return repeated(() => access.ask((adminToken) => askChange(access.tracker, path, { ...options, adminToken })));
-}
-
-/** Repeats a request while the cluster elects a master. */
-async function repeated<Answer>(ask: () => Promise<Answer>): Promise<Answer> {
-  for (const end = performance.now() + PATIENCE_MS; ; await pause(RETRY_MS)) {
-    try {
-      return await ask();
-    } catch (error) {
-      if (!PASSING.has((error as CommandError).code) || performance.now() > end) throw error;
-    }
-  }
 }
 
 function refuseUnusable(file: InfoHashList, path: string, replace: boolean): void {
@@ -163,15 +145,4 @@ function badLinesText({ badLines, firstBadLines }: InfoHashList): string {
 function modeOf(value: string, command: CommandUnknownOpts): AdmissionMode {
   const mode = AdmissionModeSchema.safeParse(value);
   return mode.success ? mode.data : command.error(`error: the mode ${mode.error.issues[0].message}`);
-}
-
-async function readText(path: string): Promise<string> {
-  const options = { maxBytes: MAX_FILE_BYTES };
-  try {
-    return (path === '-' ? await receiveUserText(process.stdin, options) : readUserText(expandHome(path), options))
-      .text;
-  } catch (cause) {
-    const error = cause as NodeJS.ErrnoException;
-    throw new CommandError(error.code ?? 'UNKNOWN', `${path}: ${fileProblem(error)}`, { cause });
-  }
 }

@@ -18,6 +18,8 @@ const INHERITED: Readonly<Record<string, readonly string[]>> = {
   contents: ['group'],
   backup: ['group'],
   admission: ['group'],
+  site: ['group'],
+  users: ['group'],
   'step-down': ['group'],
 } satisfies Partial<Record<CommandName, readonly string[]>>;
 

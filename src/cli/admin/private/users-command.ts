@@ -1,0 +1,173 @@
+import { Argument, Option } from '@commander-js/extra-typings';
+import {
+  MAX_CHANGES,
+  SiteSchema,
+  type User,
+  type UserChange,
+  type UserDetail,
+  UserDetailSchema,
+  UserIdSchema,
+  UsersSchema,
+} from '../../../api/private-schemas.ts';
+import { MAX_PAGE } from '../../../api/schemas.ts';
+import { newPasskey } from '../../../tracker/users/passkeys.ts';
+import { CommandError } from '../../command-error.ts';
+import { printError, printJson, printLine } from '../../terminal/output.ts';
+import { AdminAccess, adminCommand } from '../admin-access.ts';
+import { readListFile } from '../list-file.ts';
+import { parsePasskeyList } from './passkey-list.ts';
+import { expiry, factor, ownPeersPerContent } from './private-values.ts';
+import { SiteClient } from './site-client.ts';
+import { rulesOf, totalsLines, userLines } from './user-lines.ts';
+
+const ACTIONS = ['list', 'show', 'add', 'set', 'rotate', 'revoke', 'remove', 'import'] as const;
+const YES_OR_NO = ['yes', 'no'] as const;
+
+const HELP = `
+Actions:
+  list [PREFIX]  list the users and their totals
+  show USER      show a user's totals for each content
+  add USER       create a user, and print the passkey. It cannot be shown again
+  set USER       change a user's rules, with the options above
+  rotate USER    replace the passkey, and print the new one
+  revoke USER    delete the passkey, and keep the user
+  remove USER    delete the user and all their totals
+  import FILE    create users or replace their passkeys. Each line has a user and a passkey; - reads stdin
+
+Example:
+  swarmkeeper users add alice --expires 2030-01-31`;
+
+type Rules = Omit<UserChange, 'id' | 'passkey'>;
+
+export function usersCommand() {
+  return adminCommand('users')
+    .description('Manage the users of a private tracker, and show their totals')
+    .addArgument(new Argument('<action>', 'See below').choices(ACTIONS))
+    .argument('[value]', 'The ID of a user, such as a name or the number that your site uses; for import, a file')
+    .addOption(new Option('--enabled <yes|no>', 'Whether the passkey works').choices(YES_OR_NO))
+    .addOption(new Option('--may-leech <yes|no>', 'Whether the user may download').choices(YES_OR_NO))
+    .option('--expires <time>', 'When the passkey stops working: a day (UTC), a time, or never', expiry)
+    .option('--upload-factor <n>', "Multiply the user's uploaded bytes by this", factor)
+    .option('--download-factor <n>', "Multiply the user's downloaded bytes by this; 0 makes them free", factor)
+    .option(
+      '--peers-per-content <n>',
+      'How many clients the user may have in one content; 0 for any number, `site` for the limit of the site',
+      ownPeersPerContent,
+    )
+    .option('--json', 'Print one JSON object per line')
+    .addHelpText('after', HELP)
+    .action(async (action, value = '', { json = false, ...options }, command) => {
+      const rules: Rules = {
+        isEnabled: options.enabled && options.enabled === 'yes',
+        mayLeech: options.mayLeech && options.mayLeech === 'yes',
+        expiresAt: options.expires === 'never' ? null : options.expires,
+        uploadFactor: options.uploadFactor,
+        downloadFactor: options.downloadFactor,
+        peersPerContent: options.peersPerContent === 'site' ? null : options.peersPerContent,
+      };
+      const hasRules = Object.values(rules).some((rule) => rule !== undefined);
+      if (hasRules && !['add', 'set', 'rotate', 'import'].includes(action)) {
+        command.error(`error: ${action} changes no rules; use \`swarmkeeper users set USER\``);
+      }
+      if (action === 'set' && !hasRules) command.error('error: say what to change, such as --may-leech no');
+      if (value === '' && action !== 'list') command.error(`error: name a ${action === 'import' ? 'file' : 'user'}`);
+      const { error } = UserIdSchema.safeParse(value);
+      if (error && value !== '' && action !== 'import') command.error(`error: a user ${error.issues[0].message}`);
+
+      const client = new SiteClient(await AdminAccess.open(options));
+      if (action === 'list') await list(client, value, json);
+      else if (action === 'show') await show(client, value, json);
+      else if (action === 'import') await importUsers(client, value, rules, json);
+      else await changeUser(client, action, value, rules, json);
+    });
+}
+
+async function list(client: SiteClient, prefix: string, json: boolean): Promise<void> {
+  const users: User[] = [];
+  for (let after = ''; ; ) {
+    const page = await client.read(`users?limit=${MAX_PAGE}${prefix && `&prefix=${prefix}`}${after}`, UsersSchema);
+    if (json) for (const user of page.users) printJson({ event: 'user', ...user });
+    else users.push(...page.users);
+    if (page.next === null) break;
+    after = `&after=${page.next}`;
+  }
+  if (json) return;
+  if (users.length > 0) for (const line of userLines(users)) printLine(line);
+  else printLine(prefix ? `No user begins with ${prefix}.` : 'There are no users. Run `swarmkeeper users add NAME`.');
+}
+
+async function show(client: SiteClient, id: string, json: boolean): Promise<void> {
+  const path = `users/${id}?limit=${MAX_PAGE}`;
+  const { totals, next: first, ...user } = await client.read(path, UserDetailSchema);
+  for (let next = first; next !== null; ) {
+    const page: UserDetail = await client.read(`${path}&after=${next}`, UserDetailSchema);
+    totals.push(...page.totals);
+    next = page.next;
+  }
+  if (json) printJson({ event: 'user', ...user, totals });
+  else
+    for (const line of [...userLines([user]), ...(totals.length > 0 ? ['', ...totalsLines(totals)] : [])])
+      printLine(line);
+}
+
+async function changeUser(
+  client: SiteClient,
+  action: 'add' | 'set' | 'rotate' | 'revoke' | 'remove',
+  id: string,
+  rules: Rules,
+  json: boolean,
+): Promise<void> {
+  // The API creates a user that does not exist, and replaces the passkey of one that does.
+  const read = () => client.read(`users/${id}?limit=1`, UserDetailSchema);
+  const before = await read().catch((error: CommandError) => {
+    if (action !== 'add' || error.code !== 'NOT_FOUND') throw error;
+  });
+  if (action === 'add' && before !== undefined) {
+    throw new CommandError(
+      'USER_EXISTS',
+      `the user ${id} exists; for a new passkey, run \`swarmkeeper users rotate ${id}\``,
+    );
+  }
+  const passkey = action === 'add' || action === 'rotate' ? newPasskey() : undefined;
+  const user = { id, ...rules, passkey: action === 'revoke' ? null : passkey };
+  await client.change('users', action === 'remove' ? { remove: [id] } : { users: [user] });
+  if (json) printJson({ event: 'changed', action, id, passkey });
+  else if (passkey !== undefined) printLine(`The passkey of ${id} is ${passkey}. It cannot be shown again.`);
+  else if (action === 'remove') printLine(`Removed ${id} with all totals.`);
+  else printLine(`${id}: ${rulesOf(await read()) || 'no special rules'}`);
+  if (action === 'add') await warnIfOpen(client);
+}
+
+/** Sends changes of MAX_CHANGES users. After a failure, the same import can be repeated. */
+async function importUsers(client: SiteClient, path: string, rules: Rules, json: boolean): Promise<void> {
+  const { users, badLines, firstBadLines } = parsePasskeyList(await readListFile(path));
+  if (users.length === 0) {
+    throw new CommandError(
+      'NO_USERS',
+      `${path} has no users; write an ID and a passkey of 16 to 64 characters on each line`,
+    );
+  }
+  for (let done = 0; done < users.length; done += MAX_CHANGES) {
+    const part = users.slice(done, done + MAX_CHANGES).map((user) => ({ ...user, ...rules }));
+    await client.change('users', { users: part }).catch((error: Error) => {
+      error.message += `. The first ${done} of ${users.length} users are imported`;
+      throw error;
+    });
+  }
+  if (json) printJson({ event: 'imported', users: users.length, badLines });
+  else printLine(`Imported ${users.length} ${users.length === 1 ? 'user' : 'users'}.`);
+  await warnIfOpen(client);
+  if (badLines === 0) return;
+  const where = `${firstBadLines.join(', ')}${badLines > firstBadLines.length ? ', ...' : ''}`;
+  throw new CommandError(
+    'BAD_LINES',
+    `${path} has no user with a passkey, or repeats one, on ${badLines === 1 ? `line ${where}` : `${badLines} lines (${where})`}; everything else was imported`,
+  );
+}
+
+async function warnIfOpen(client: SiteClient): Promise<void> {
+  if ((await client.read('site', SiteSchema)).isPrivate) return;
+  printError(
+    'The tracker is open to all and counts nothing. To require passkeys, run `swarmkeeper site --mode private`.',
+  );
+}

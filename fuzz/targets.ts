@@ -28,6 +28,7 @@ import { metainfo } from './targets/metainfo.ts';
 import { neighbourMessages } from './targets/neighbour-messages.ts';
 import { optionValues } from './targets/option-values.ts';
 import { peerWire } from './targets/peer-wire.ts';
+import { passkeyLists, privateBatches, privateRequests } from './targets/private-trackers.ts';
 import { proxiedClients } from './targets/proxied-clients.ts';
 import { rangeReplies } from './targets/range-replies.ts';
 import { sealedDatagrams } from './targets/sealed-datagrams.ts';
@@ -71,7 +72,10 @@ export const TARGETS: readonly Target[] = [
   metainfo,
   neighbourMessages,
   optionValues,
+  passkeyLists,
   peerWire,
+  privateBatches,
+  privateRequests,
   proxiedClients,
   rangeReplies,
   sealedDatagrams,

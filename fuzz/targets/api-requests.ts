@@ -16,6 +16,11 @@ const PATHS = [
   '/api/v1/admission/allow',
   '/api/v1/admission/deny',
   '/api/v1/settings',
+  '/api/v1/site',
+  '/api/v1/site/contents',
+  '/api/v1/users',
+  '/api/v1/users/a',
+  '/api/v1/totals',
   '/announce',
   '/scrape',
   '/metrics',
@@ -34,12 +39,15 @@ export const apiRequests: Target = {
     const sha1s = anyList(random, 3, () => Buffer.from(exactBytes(random, 20)).toString('hex'));
     const query = new URLSearchParams({
       after: random.pick([`${sha1s[0]}.`, `${sha1s[0]}.5`, anyText(random).toWellFormed()]),
+      cursor: random.pick(['0', `${'0'.repeat(16)}-${anyNumber(random)}`]),
       limit: String(anyNumber(random)),
       sort: random.pick(['sha1', 'name', 'size', 'x']),
       search: anyText(random).toWellFormed(),
     });
+    const users = [{ id: 'a', passkey: sha1s[0], uploadFactor: anyNumber(random), expiresAt: anyNumber(random) }];
+    const ofSites = [{ users }, { contents: [{ sha1: sha1s[0] }] }, { clientPrefixes: [anyText(random)] }];
     const body = JSON.stringify(
-      spoil(random.pick<object>([{ sha1s }, { mode: 'allow' }, {}]) as { mode: string }, random),
+      spoil(random.pick<object>([{ sha1s }, { mode: 'allow' }, {}, ...ofSites]) as { mode: string }, random),
     );
     return Buffer.from(`${random.pick(METHODS)} ${random.pick(PATHS)}?${query}\n${body}`);
   },

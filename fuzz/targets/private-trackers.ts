@@ -1,0 +1,143 @@
+import assert from 'node:assert/strict';
+import { setImmediate } from 'node:timers/promises';
+import type { Random } from '../../sim/random.ts';
+import { FeedSchema } from '../../src/api/private-schemas.ts';
+import { encodeAnnounceRequest, encodeConnectRequest, parseReply } from '../../src/bittorrent/bep15.ts';
+import { parseTrackerTarget } from '../../src/bittorrent/tracker-target.ts';
+import { parsePasskeyList } from '../../src/cli/admin/private/passkey-list.ts';
+import { ClientService } from '../../src/tracker/client-service.ts';
+import { newCounters } from '../../src/tracker/counters.ts';
+import { AppliedIndex } from '../../src/tracker/state/applied-index.ts';
+import { BatchError, BatchWriter } from '../../src/tracker/state/operations.ts';
+import { hashPasskey } from '../../src/tracker/users/passkeys.ts';
+import { encodeChange, writeReport } from '../../src/tracker/users/private-operations.ts';
+import { NEW_SITE, NEW_USER, PASSKEY, USER_ID } from '../../src/tracker/users/records.ts';
+import { MemoryUsers, reportOf } from '../../src/tracker/users/testing/memory-users.ts';
+import { MemorySocket } from '../../test/harness/memory-socket.ts';
+import { anyList, anyNumber, anyText, exactBytes } from '../odd-values.ts';
+import type { Target } from '../target.ts';
+
+const KEY = '0123456789abcdef'.repeat(2);
+const CLIENT = { host: '127.0.0.1', port: 40_000 };
+
+/** A private master without network and disk, with one user. */
+async function startMaster() {
+  const users = new MemoryUsers();
+  const { log, state } = users.parts;
+  state.setSecret(new Uint8Array(16));
+  await users.change({
+    site: { isPrivate: true, peersPerContent: 2 },
+    users: [{ id: 'ann', keyHash: hashPasskey(KEY) }],
+  });
+  const options = { log, state, applied: new AppliedIndex(0n), counters: newCounters(), intervalSeconds: 1_800 };
+  const service = new ClientService({ ...options, tablesAreBehind: () => false });
+  const socket = new MemorySocket(4);
+  service.serve(socket);
+  socket.arrive({ ...CLIENT, bytes: encodeConnectRequest(1) });
+  const { connectionId } = parseReply(socket.sent[0].bytes, 4) as { connectionId: bigint };
+  return { users, log, service, socket, connectionId };
+}
+
+let master: ReturnType<typeof startMaster> | undefined;
+
+const anyUrl = (random: Random) =>
+  random.pick([`/${KEY}/announce?`, `/announce/${KEY}?`, `/announce.php?passkey=${KEY}&`]);
+
+/** Requests to a private tracker: the target of an HTTP request if the input begins with a slash, and otherwise a datagram. */
+export const privateRequests: Target = {
+  name: 'private-requests',
+  covers: ['tracker/users/passkeys.ts', 'tracker/users/private-gate.ts', 'tracker/users/private-datagrams.ts'],
+  refusals: [],
+  tokens: ['passkey=', '&key=', '&uploaded=', '&event=started', '/scrape'],
+  quickInputs: 200,
+  async sample(random) {
+    master ??= startMaster();
+    const port = random.integer(0, 3);
+    if (random.chance(0.5)) {
+      const event = random.pick(['started', 'completed', 'stopped', '']);
+      const counters = `uploaded=${anyNumber(random)}&downloaded=${random.integer(0, 99)}&left=${random.integer(0, 1)}`;
+      const ids = `info_hash=${'h'.repeat(20)}&peer_id=${String(port).repeat(20)}&key=${encodeURIComponent(anyText(random).toWellFormed())}`;
+      return Buffer.from(`${anyUrl(random)}${ids}&port=${port}&event=${event}&${counters}`);
+    }
+    const [uploaded, downloaded] = [0, 1].map(() => Buffer.from(exactBytes(random, 8)).readBigUint64BE() >> 1n);
+    const ids = { infoHash: new Uint8Array(20), peerId: new Uint8Array(20).fill(port) };
+    const request = { connectionId: (await master).connectionId, transactionId: 7, ...ids, port, left: 0n };
+    return encodeAnnounceRequest({
+      ...request,
+      uploaded,
+      downloaded,
+      event: random.integer(0, 3),
+      urlData: anyUrl(random),
+    });
+  },
+  async check(input) {
+    master ??= startMaster();
+    const { users, log, service, socket } = await master;
+    const text = Buffer.from(input).toString('latin1');
+    const target = parseTrackerTarget(text);
+    let isServed = false;
+    log.proposed.length = 0;
+    socket.sent.length = 0;
+    if (target === undefined) {
+      socket.arrive({ ...CLIENT, bytes: input });
+    } else {
+      service.http[target.path === '/announce' ? 'announce' : 'scrape'](
+        target.query,
+        Uint8Array.of(127, 0, 0, 1),
+        (_, body) => {
+          isServed = !Buffer.from(body).includes('failure reason');
+        },
+      );
+    }
+    await setImmediate();
+    isServed ||= socket.sent.some(({ bytes }) => ['announce', 'scrape'].includes(parseReply(bytes, 4).action));
+    // The options of a datagram may cut the passkey into pieces.
+    const mayHaveKey = text.includes(KEY) || (target === undefined && text.split('\x02').length > 2);
+    assert.ok(mayHaveKey || (!isServed && log.proposed.length === 0), 'a request without the passkey had an effect');
+    FeedSchema.parse(await users.ask('feed', { limit: 20 }));
+  },
+};
+
+/** The operations of a private tracker, applied to memory and to the tables. */
+export const privateBatches: Target = {
+  name: 'private-batches',
+  covers: ['tracker/users/private-operations.ts', 'tracker/users/private-writer.ts'],
+  refusals: [BatchError],
+  tokens: ['null', '1e999', '-1', '"users":[{}]'],
+  quickInputs: 100,
+  sample(random) {
+    const writer = new BatchWriter(8_192);
+    const site = { ...NEW_SITE, isPrivate: true, peersPerContent: random.integer(0, 1) };
+    const contents = [{ sha1: '61'.repeat(20), uploadFactor: 2, downloadFactor: 0.5 }];
+    const change = encodeChange({ site, removeUsers: ['b'], users: [{ id: 'a', ...NEW_USER }], contents, feedId: 'f' });
+    writer.encoded(change, change.length);
+    for (let time = random.integer(0, 9); time < 12; time++) {
+      writeReport(writer, reportOf({ user: 'a', time, event: random.integer(0, 3), uploaded: random.integer(0, 9) }));
+    }
+    return writer.take(0);
+  },
+  async check(input) {
+    const users = new MemoryUsers();
+    using _ = users.parts.db;
+    users.parts.apply(input);
+    await users.ask('users', { limit: 9 });
+  },
+};
+
+/** Files for `users import`. */
+export const passkeyLists: Target = {
+  name: 'passkey-lists',
+  covers: ['cli/admin/private/passkey-list.ts'],
+  refusals: [],
+  tokens: ['"', ',', '\t', '\r\n', '#', KEY],
+  sample(random) {
+    const line = () =>
+      `${random.integer(0, 9)}${random.pick([',', ' ', '\t'])}${Buffer.from(exactBytes(random, 16)).toString('hex')}`;
+    return Buffer.from(anyList(random, 6, () => (random.chance(0.8) ? line() : anyText(random))).join('\n'));
+  },
+  check(input) {
+    const { users } = parsePasskeyList(Buffer.from(input).toString());
+    assert.ok(users.every(({ id, passkey }) => USER_ID.test(id) && PASSKEY.test(passkey)));
+    assert.equal(new Set(users.map(({ passkey }) => passkey)).size, users.length);
+  },
+};

@@ -101,6 +101,7 @@ export const UserSchema = z.object(SUMMARY).meta({ id: 'User', description: 'A u
 export type User = z.infer<typeof UserSchema>;
 
 export const UsersSchema = z.object({ users: z.array(UserSchema), next }).meta({ id: 'Users' });
+export type Users = z.infer<typeof UsersSchema>;
 
 export const TotalsSchema = z
   .object({ user: z.string(), sha1: z.string(), ...TOTALS })

@@ -20,6 +20,8 @@ import { HealthBanners } from './overview/health-banners.tsx';
 import { OverviewPage } from './overview/overview-page.tsx';
 import { TokenForm } from './settings/access.tsx';
 import { SettingsPage } from './settings/settings-page.tsx';
+import { UserPage } from './users/user-page.tsx';
+import { UsersPage } from './users/users-page.tsx';
 
 /** How long a page that is not connected waits before it asks again why. */
 const ASK_AGAIN_MS = 3_000;
@@ -32,6 +34,7 @@ const contentsCount = computed(() => {
 const NAV: readonly NavItem[] = [
   { href: '/', label: 'Overview', icon: 'overview' },
   { href: '/contents', label: 'Contents', icon: 'contents', count: contentsCount },
+  { href: '/users', label: 'Users', icon: 'peers' },
   { href: '/settings', label: 'Settings', icon: 'settings' },
 ];
 
@@ -61,6 +64,7 @@ function CurrentPage() {
   if (rest.length === 0) {
     if (first === '') return <OverviewPage />;
     if (first === 'settings' && second === undefined) return <SettingsPage />;
+    if (first === 'users') return second === undefined ? <UsersPage /> : <UserPage key={second} id={second} />;
     if (first === 'contents')
       return second === undefined ? <ContentsPage /> : <ContentPage key={second} sha1={second} />;
   }

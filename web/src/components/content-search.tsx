@@ -7,8 +7,8 @@ const MAX_SEARCH = 255;
 /** Delay between the last keystroke and the request. */
 const TYPING_MS = 250;
 
-/** The search field of a list of contents. It updates the page's address (`?search=`), and the list follows the address. */
-export function ContentSearch() {
+/** The search field of a list, by default of contents. It updates the page's address (`?search=`), and the list follows the address. */
+export function ContentSearch(texts: { label?: string; placeholder?: string; maxLength?: number }) {
   const current = query.value.get('search') ?? '';
   const [typed, setTyped] = useState(current);
   /** The last search that this field knows from the address, or put there. */
@@ -31,6 +31,7 @@ export function ContentSearch() {
       label="Search the contents"
       placeholder="Name or start of a sha1"
       maxLength={MAX_SEARCH}
+      {...texts}
       value={typed}
       onValue={setTyped}
     />

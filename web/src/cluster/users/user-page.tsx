@@ -1,0 +1,147 @@
+import type { Totals, User, UserChange, UserDetail } from '../../../../src/api/private-schemas.ts';
+import type { Settings } from '../../../../src/api/schemas.ts';
+import { ApiFailure, adminToken, getJson, send } from '../../api/api-client.ts';
+import { useCursors } from '../../api/use-cursors.ts';
+import { useResource } from '../../api/use-resource.ts';
+import { Card, Fact, Facts, StatTile, StatTiles } from '../../components/card.tsx';
+import { DataTable, Pager, type TableColumn } from '../../components/data-table.tsx';
+import { EmptyState } from '../../components/empty-state.tsx';
+import { CheckBox } from '../../components/field.tsx';
+import { Page } from '../../components/page.tsx';
+import { Sha1 } from '../../components/text.tsx';
+import { toast, toastError } from '../../components/toasts.tsx';
+import { formatBytes } from '../../formatting/bytes.ts';
+import { formatDuration } from '../../formatting/durations.ts';
+import { formatCount } from '../../formatting/numbers.ts';
+import { commitIndex, connection } from '../../live/cluster-live.ts';
+import { Access } from '../settings/access.tsx';
+import { formatRatio, TOTALS_COLUMNS } from './totals-columns.tsx';
+import { UserBadge } from './user-badge.tsx';
+import { UsersRefusal } from './users-refusal.tsx';
+
+const PAGE_SIZE = 50;
+const BACK = { href: '/users', label: 'Users' };
+
+const COLUMNS: readonly TableColumn<Totals>[] = [
+  {
+    key: 'sha1',
+    title: 'Content',
+    grow: true,
+    cell: ({ sha1 }) => (
+      <a class="cell-link" href={`/contents/${sha1}`}>
+        <Sha1 value={sha1} />
+      </a>
+    ),
+  },
+  ...TOTALS_COLUMNS,
+];
+
+/** One user: totals, rules, and the totals for each content. */
+export function UserPage({ id }: { id: string }) {
+  const cursors = useCursors(id, PAGE_SIZE);
+  const { after, before, first, previous } = cursors;
+  const path = `/api/v1/users/${id}?limit=${PAGE_SIZE}${after === undefined ? '' : `&after=${after}`}`;
+  const load = (signal: AbortSignal) => getJson<UserDetail>(path, signal);
+  const { data: user, error, busy, reload } = useResource(`${path} ${adminToken.value}`, load, commitIndex);
+
+  const isMissing = error instanceof ApiFailure && (error.status === 404 || error.status === 400);
+  if (user === undefined || isMissing) {
+    return (
+      <Page title="User" back={BACK}>
+        {isMissing ? <EmptyState icon="peers" title="There is no such user" /> : <UsersRefusal error={error} />}
+      </Page>
+    );
+  }
+  return (
+    <Page title={user.id} note={<UserBadge user={user} />} back={BACK}>
+      <UsersRefusal error={error} />
+      <StatTiles label="Totals of the user">
+        <StatTile
+          label="Uploaded"
+          value={formatBytes(user.creditedUpload)}
+          detail={`${formatBytes(user.uploaded)} reported`}
+        />
+        <StatTile
+          label="Downloaded"
+          value={formatBytes(user.creditedDownload)}
+          detail={`${formatBytes(user.downloaded)} reported`}
+        />
+        <StatTile label="Ratio" value={formatRatio(user)} detail="after factors" />
+        <StatTile label="Seeded" value={formatDuration(user.seedingSeconds * 1_000)} detail="all contents together" />
+        <StatTile label="Completed" value={formatCount(user.completions)} detail="downloads so far" />
+      </StatTiles>
+      <Rules user={user} onChanged={reload} />
+      <Card title="Contents" flush>
+        <DataTable
+          caption={`Totals of ${user.id} for each content`}
+          columns={COLUMNS}
+          rows={user.totals}
+          rowKey={({ sha1 }) => sha1}
+          rowsBefore={before}
+          busy={busy}
+          empty={<EmptyState icon="contents" title="This user has not announced anything yet" />}
+        />
+        {(first !== undefined || user.next !== null) && (
+          <Pager
+            what="contents"
+            from={before + 1}
+            to={before + user.totals.length}
+            total={undefined}
+            onFirst={first}
+            onPrevious={previous}
+            onNext={busy ? undefined : cursors.next(user.next)}
+          />
+        )}
+      </Card>
+    </Page>
+  );
+}
+
+function Rules({ user, onChanged }: { user: User; onChanged: () => void }) {
+  const { id, isEnabled, mayLeech, hasPasskey, expiresAt, uploadFactor, downloadFactor, peersPerContent } = user;
+  const { origin } = connection.value;
+  const { data: settings } = useResource(`${origin} ${adminToken.value}`, (signal) =>
+    getJson<Settings>('/api/v1/settings', signal),
+  );
+  const disabled = settings?.mayWrite !== true || origin !== '';
+  const change = async (rules: Omit<UserChange, 'id'>, done: string) => {
+    await send('POST', '/api/v1/users', { users: [{ id, ...rules }] }).then(() => toast(done), toastError);
+    onChanged();
+  };
+  return (
+    <>
+      {settings !== undefined && disabled && <Access settings={settings} />}
+      <Card title="Rules">
+        <Facts>
+          <Fact label="Account">
+            <CheckBox
+              label="Enabled"
+              checked={isEnabled}
+              disabled={disabled}
+              onChange={(isEnabled) => change({ isEnabled }, `${id} is ${isEnabled ? 'enabled' : 'disabled'}`)}
+            />
+          </Fact>
+          <Fact label="Leeching">
+            <CheckBox
+              label="May download"
+              checked={mayLeech}
+              disabled={disabled}
+              onChange={(mayLeech) => change({ mayLeech }, `${id} may ${mayLeech ? 'download' : 'only seed'}`)}
+            />
+          </Fact>
+          <Fact label="Passkey">
+            {hasPasskey ? 'Set, and never shown' : 'None'}. For a new one, run{' '}
+            <code>swarmkeeper users rotate {id}</code>
+          </Fact>
+          <Fact label="Expires">{expiresAt === null ? 'never' : new Date(expiresAt).toLocaleString()}</Fact>
+          <Fact label="Factors">
+            upload ×{uploadFactor}, download ×{downloadFactor}
+          </Fact>
+          <Fact label="Peers per content">
+            {peersPerContent === null ? 'the limit of the site' : peersPerContent || 'any number'}
+          </Fact>
+        </Facts>
+      </Card>
+    </>
+  );
+}

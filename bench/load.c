@@ -32,7 +32,7 @@ static void usage(const char *problem) {
           "usage: load hashes|arrivals|steady|rate|ready|verify|http --port N [--host 127.x.x.x] [--peers 1000000]\n"
           "            [--hashes 20000] [--sources 200] [--in-flight 1] [--connections 64] [--numwant 30]\n"
           "            [--seconds 5] [--warmup 0.5] [--rate N] [--timeout-ms 250] [--turn-us 50] [--slice-ms N]\n"
-          "            [--server-cpu 0] [--server-pid N] [--echo] [--sleep] [--no-segment]\n",
+          "            [--server-cpu 0] [--server-pid N] [--echo] [--sleep] [--no-segment] [--users N] [--wrong-keys]\n",
           problem);
   exit(2);
 }
@@ -64,7 +64,8 @@ static const struct option long_options[] = {
     {"echo", no_argument, NULL, 'e'},              {"sleep", no_argument, NULL, 'i'},
     {"server-cpu", required_argument, NULL, 'C'},  {"server-pid", required_argument, NULL, 'P'},
     {"turn-us", required_argument, NULL, 'u'},     {"slice-ms", required_argument, NULL, 'l'},
-    {"no-segment", no_argument, NULL, 'g'},        {0},
+    {"no-segment", no_argument, NULL, 'g'},        {"users", required_argument, NULL, 'U'},
+    {"wrong-keys", no_argument, NULL, 'k'},        {0},
 };
 
 static void parse(struct options *o, int argc, char **argv) {
@@ -87,6 +88,8 @@ static void parse(struct options *o, int argc, char **argv) {
       case 'P': o->server_pid = (uint32_t)number(optarg, 1, 1 << 30); break;
       case 'u': o->turn_ns = (uint64_t)(number(optarg, 0, 1e6) * 1e3); break;
       case 'l': o->slice_ns = (uint64_t)(number(optarg, 1, 60e3) * 1e6); break;
+      case 'U': o->users = (uint32_t)number(optarg, 1, 10e6); break;
+      case 'k': o->wrong_keys = true; break;
       case 'e': o->echo = true; break;
       case 'i': o->sleep = true; break;
       case 'g': o->segment = false; break;

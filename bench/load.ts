@@ -77,6 +77,12 @@ export interface LoadOptions {
   sleep?: boolean;
   /** Phase `steady`: also count in slices of this length. */
   sliceMs?: number;
+  /** Seconds of load before the counting begins. */
+  warmup?: number;
+  /** Phase `http`: announces in flight, the users of a private tracker, and whether their passkeys are wrong. */
+  connections?: number;
+  users?: number;
+  hasWrongKeys?: boolean;
 }
 
 export class LoadFailedError extends Error {
@@ -108,6 +114,10 @@ export async function runLoad<P extends keyof PhaseResults>(
   if (options.echo) args.push('--echo');
   if (options.sleep) args.push('--sleep');
   if (options.sliceMs !== undefined) args.push('--slice-ms', options.sliceMs);
+  for (const name of ['warmup', 'connections', 'users'] as const) {
+    if (options[name] !== undefined) args.push(`--${name}`, options[name]);
+  }
+  if (options.hasWrongKeys) args.push('--wrong-keys');
   const goFirst = options.goesFirst ? ['nice', '-n', PRECEDENCE] : [];
   const command = ['-c', LOAD_CPU, ...goFirst, compileLoad(), ...args].map(String);
   return new Promise((resolve, reject) => {

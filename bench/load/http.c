@@ -94,11 +94,20 @@ static void next_connection(struct http *http, struct connection *c) {
 static bool send_request(struct http *http, struct connection *c) {
   char request[REQUEST_BYTES];
   struct peer peer = c->peer;
+  uint32_t users = http->options->users;
+  char passkey[34] = "";
+  unsigned long long uploaded = 0;
+  if (users > 0) {
+    uint32_t user = (peer.rank * http->population->hashes + peer.hash) % users;
+    snprintf(passkey, sizeof passkey, "/%032u", http->options->wrong_keys ? users + user : user);
+    uploaded = c->opened_ns / 1000;
+  }
   int length = snprintf(request, sizeof request,
-                        "GET /announce?info_hash=%s&peer_id=-SB0001-%06u%06u&port=%u&uploaded=0&downloaded=0&left=%u"
+                        "GET %s/announce?info_hash=%s&peer_id=-SB0001-%06u%06u&port=%u&uploaded=%llu&downloaded=0&left=%u"
                         "&compact=1&numwant=%u HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n",
-                        http->escaped_hash[peer.hash], peer.hash % 1000000, peer.rank % 1000000,
-                        peer_port(http->population, peer), peer_is_seeder(peer) ? 0 : 1 << 20, http->options->numwant);
+                        passkey, http->escaped_hash[peer.hash], peer.hash % 1000000, peer.rank % 1000000,
+                        peer_port(http->population, peer), uploaded, peer_is_seeder(peer) ? 0 : 1 << 20,
+                        http->options->numwant);
   c->sent = true;
   return send(c->fd, request, (size_t)length, MSG_NOSIGNAL) == length;
 }
@@ -114,6 +123,11 @@ static void check_response(struct http *http, struct connection *c) {
   char *end = c->response + c->length;
   char *body = strstr(c->response, "\r\n\r\n");
   body = body == NULL ? end : body + 4;
+  if (http->options->wrong_keys) {
+    if (strstr(body, "unknown passkey") == NULL) tally->bad_body++;
+    else tally->completed++;
+    return;
+  }
   char *peers = memmem(body, (size_t)(end - body), "5:peers", 7);
   if (body == end || body[0] != 'd' || end[-1] != 'e' || peers == NULL) {
     tally->bad_body++;

@@ -14,6 +14,8 @@ struct options {
   uint32_t in_flight;   /* per source */
   uint32_t connections; /* HTTP, in total */
   uint32_t numwant;
+  uint32_t users; /* HTTP: the peers belong to this many users of a private tracker; 0 for an open one */
+  bool wrong_keys; /* their passkeys are wrong, and every announce must be refused */
   double seconds;
   double warmup_seconds;
   double rate; /* announces/s, phase "rate" */

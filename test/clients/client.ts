@@ -17,6 +17,8 @@ export interface Transport {
   readonly family: Family;
   /** File with the certificate (PEM) of an HTTPS tracker. */
   readonly certificate?: string;
+  /** The path of the announce URL; `/announce` by default. */
+  readonly path?: string;
 }
 
 /** A BitTorrent program that can find peers only through the tracker. */
@@ -60,6 +62,8 @@ export interface RunningClient {
   scrape?(): Promise<Scrape>;
   /** Forces another announce. Undefined if the client follows the tracker's interval, so that this is not necessary. */
   announceAgain?(): void;
+  /** Returns the bytes that it has uploaded by its own count. Undefined if it counts only those of the content. */
+  uploaded?(): Promise<number>;
   /** Leaves the swarm as a user would, so that the client tells the tracker. */
   stop(): Promise<void>;
 }
@@ -128,6 +132,11 @@ export class Client {
   /** Makes sure that the client announces again soon. */
   announceAgain(): void {
     this.#started.announceAgain?.();
+  }
+
+  /** See `RunningClient.uploaded`. */
+  async uploaded(): Promise<number | undefined> {
+    return this.#started.uploaded?.();
   }
 
   async stop(): Promise<void> {

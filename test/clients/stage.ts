@@ -82,7 +82,7 @@ export class Stage {
     transport: Transport,
     at: SwarmkeeperInstance | TestGroup = this.tracker,
   ): Promise<Client> {
-    const { protocol, family, certificate } = transport;
+    const { protocol, family, certificate, path = '/announce' } = transport;
     const port = nextPort;
     nextPort += PORTS_OF_A_CLIENT;
     const folder = join(this.#folder.path, String(port));
@@ -93,7 +93,7 @@ export class Stage {
       host: CLIENT_HOSTS[role === 'seeder' ? 0 : 1][family],
       port,
       folder,
-      announceUrl: `${protocol}://${authority(asked.host, asked.port)}/announce`,
+      announceUrl: `${protocol}://${authority(asked.host, asked.port)}${path}`,
       certificate,
     });
     t.after(async () => {

@@ -48,6 +48,10 @@ export const transmission: ClientProgram = {
       async scrape() {
         return process.until('Transmission scrapes', async () => lastScrape(await rpc.torrent('trackerStats')));
       },
+      // Version 3 counts the 13 bytes before each block too.
+      async uploaded() {
+        return (await rpc.torrent('uploadedEver')).uploadedEver as number;
+      },
       async stop() {
         await rpc.call('torrent-stop', {});
       },

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { accessSync, constants, existsSync } from 'node:fs';
+import { accessSync, constants, existsSync, globSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 
 /** External programs that the tests run, each with its Debian package. */
@@ -57,6 +57,16 @@ export function missingPrograms(...programs: Program[]): string | false {
 export function missingLibtorrent(): string | false {
   const found = spawnSync(SYSTEM_PYTHON, ['-c', 'import libtorrent']).status === 0;
   return whenMissing(found ? [] : ['libtorrent for Python'], ['python3-libtorrent']);
+}
+
+/** Returns the path of PostgreSQL's server, which Debian keeps outside the PATH. */
+export function findPostgres(): string | undefined {
+  return globSync('/usr/lib/postgresql/*/bin/postgres').sort().at(-1);
+}
+
+/** For a test's `skip`, as `missingPrograms`. */
+export function missingPostgres(): string | false {
+  return whenMissing(findPostgres() === undefined ? ['PostgreSQL'] : [], ['postgresql']);
 }
 
 /** The same for WebTorrent, an npm package that is not a dependency of the project. */

@@ -1,0 +1,89 @@
+import assert from 'node:assert/strict';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { announceQuery } from '../harness/http-tracker.ts';
+import { runSwarmkeeper, startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
+import { testNetwork } from '../harness/test-network.ts';
+import { TrackerApi } from '../harness/tracker-api.ts';
+import { newInfoHash } from '../harness/udp-client.ts';
+import { waitFor } from '../harness/wait-for.ts';
+import { programOf, RELEASES } from '../upgrades/releases.ts';
+import { type Instance, Site } from './site.ts';
+
+const KEY = 'c0ffee'.repeat(5);
+const ANSWERED = /^200 d8:complete/;
+const PRIVATE = /this tracker is private/;
+const infoHash = newInfoHash();
+const before = RELEASES.find(({ version }) => version === '0.2.0')!;
+
+async function announce(instance: Instance, path: string, fields = {}): Promise<string> {
+  const query = announceQuery(infoHash, 7, { peer_id: 'p'.repeat(20), ...fields });
+  const { status, body } = await new TrackerApi(instance).request('GET', `${path}?${query}`);
+  return `${status} ${body.toString('latin1')}`;
+}
+
+test('a cluster of 0.2.0 becomes private after its upgrade, and nothing makes it open again by accident', async (t) => {
+  const program = await programOf(before);
+  await using folder = await temporaryFolder();
+  const path = (name: string) => join(folder.path, name);
+  const network = testNetwork();
+  const first = { network, dataDir: path('first') };
+  const site = new Site();
+  const upload = (instance: Instance, uploaded: number) => announce(instance, `/${KEY}/announce`, { uploaded });
+  await using old = await startSwarmkeeper({ ...first, program });
+  assert.match(await announce(old, '/announce', { left: 0 }), ANSWERED);
+  await using strict = await startSwarmkeeper({
+    network,
+    args: ['--private', '--expect', '3', '--log-level', 'trace'],
+  });
+
+  await t.test('an instance with --private serves nobody while the master is old, and says why', async () => {
+    await strict.process.until('it warns', () =>
+      /serves no clients .* upgrade every member/.test(strict.process.stderr),
+    );
+    assert.match(await announce(strict, '/announce'), /^503/);
+    assert.match((await new TrackerApi(strict).request('GET', '/healthz')).body.toString(), /NOT_PRIVATE/);
+    await assert.rejects(site.change(strict, 'users', { users: [{ id: 'ann' }] }), { code: 'OLD_MEMBERS' });
+  });
+
+  assert.equal((await old.stop()).code, 0);
+  await using upgraded = await startSwarmkeeper(first);
+  const tracker = ['--tracker', `127.0.0.1:${upgraded.clientPort}`];
+
+  await t.test('the upgraded instance is private without the option, and has its peers', async () => {
+    await waitFor('a private cluster', async () => PRIVATE.test(await announce(strict, '/announce')));
+    assert.match(await announce(upgraded, '/announce'), PRIVATE);
+    assert.ok(await new TrackerApi(upgraded).content(infoHash));
+  });
+
+  await t.test('imported passkeys work, and appear in no file, log or metric', async () => {
+    await writeFile(path('keys.csv'), `id,passkey\r\n"17","${KEY}"\r\n18\t${'d'.repeat(32)}\r\n`);
+    const { code, stdout, stderr } = await runSwarmkeeper(['users', 'import', path('keys.csv'), ...tracker]);
+    assert.deepEqual([code, stdout], [1, 'Imported 2 users.\n']);
+    assert.match(stderr, /on line 1; everything else was imported/);
+    for (const uploaded of [0, 100]) assert.match(await upload(strict, uploaded), ANSWERED);
+    await new TrackerApi(strict).request('POST', `/${KEY}/announce`, {});
+    await site.follow(strict);
+    const files = (await readdir(strict.dataDir)).filter((name) => name.includes('.db'));
+    const texts = await Promise.all(files.map((name) => readFile(join(strict.dataDir, name), 'latin1')));
+    const metrics = (await new TrackerApi(strict).request('GET', '/metrics')).body.toString();
+    for (const text of [...texts, metrics, strict.process.stderr]) assert.ok(!text.includes(KEY));
+  });
+
+  await t.test('a restored cluster is private, continues the totals, and refuses old cursors', async () => {
+    assert.equal((await runSwarmkeeper(['backup', path('backup'), ...tracker])).code, 0);
+    assert.equal((await runSwarmkeeper(['restore', path('backup'), '--data', path('restored')])).code, 0);
+    await using restored = await startSwarmkeeper({ dataDir: path('restored') });
+    assert.match(await announce(restored, '/announce'), PRIVATE);
+    assert.match(await upload(restored, 150), ANSWERED);
+    await assert.rejects(site.follow(restored), { code: 'FOREIGN_CURSOR' });
+    assert.equal((await site.user(restored, '17')).uploaded, 150);
+  });
+
+  await t.test('release 0.2.0 refuses the backup and the restored folder', async () => {
+    const refused = await runSwarmkeeper(['restore', path('backup'), '--data', path('none')], { program });
+    assert.match(refused.stderr, /Upgrade the program/);
+    await assert.rejects(startSwarmkeeper({ dataDir: path('restored'), program }), /upgrade the program/);
+  });
+});

@@ -37,7 +37,7 @@ export interface Way {
 /**
  * Announces once.
  * @returns true if the tracker has acknowledged the announce in time
- * @throws AssertionError if it has refused it for good
+ * @throws AssertionError if it has refused it permanently
  */
 export async function sendReport(report: ClientReport, way: Way, timeoutMs: number): Promise<boolean> {
   const { passkey } = report;

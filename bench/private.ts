@@ -2,9 +2,10 @@
 import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { FeedSchema, MAX_CHANGES } from '../src/api/private-schemas.ts';
-import { askApi, askChange } from '../src/cli/admin/api-client.ts';
+import { askApi, askChange, askText } from '../src/cli/admin/api-client.ts';
 import { noiseLines, processSeconds, watchOthers } from './cpu-use.ts';
 import { LOAD_CPU } from './cpus.ts';
 import { LoadFailedError, type LoadOptions, type Population, runLoad } from './load.ts';
@@ -33,6 +34,8 @@ interface Figures {
   readonly perSecond: number;
   /** Processor time of the instance for each request. */
   readonly microseconds: number;
+  /** The part of the thread that answers clients. It limits the rate if the other threads have cores of their own. */
+  readonly serving: number;
 }
 
 const addressOf = ({ port }: RunningServer) => ({ host: '127.0.0.1', port });
@@ -46,8 +49,15 @@ async function addUsers(server: RunningServer, count: number): Promise<void> {
     await post(server, 'users', { users: users.slice(at, at + MAX_CHANGES) });
 }
 
+async function servingSeconds(server: RunningServer): Promise<number> {
+  // The thread publishes its time four times a second.
+  await pause(300);
+  return Number(/^swarmkeeper_serve_cpu_seconds_total (\S+)/m.exec(await askText(addressOf(server), '/metrics'))?.[1]);
+}
+
 async function measure(server: RunningServer, population: Population, options: LoadOptions): Promise<Figures> {
   await post(server, 'site', { isPrivate: options.users !== undefined });
+  const serving = await servingSeconds(server);
   const processor = processSeconds(server.pid);
   const { ok, errors, acknowledged, perSecond } = await runLoad('http', server, population, { ...options, warmup: 0 });
   if (!ok) throw new LoadFailedError(`${errors} wrong answers`);
@@ -56,6 +66,7 @@ async function measure(server: RunningServer, population: Population, options: L
   return {
     perSecond: acknowledged / (acknowledged / perSecond + (performance.now() - ended) / 1_000),
     microseconds: ((processSeconds(server.pid) - processor) * 1e6) / acknowledged,
+    serving: (((await servingSeconds(server)) - serving) * 1e6) / acknowledged,
   };
 }
 
@@ -111,6 +122,7 @@ function report(results: Record<string, Figures[]>, othersShare: number): void {
     name,
     format(of(name, 'perSecond'), 0),
     format(of(name, 'microseconds'), 1),
+    format(of(name, 'serving'), 1),
     rounds.map(({ perSecond }) => format(perSecond, 0)).join('  '),
   ]);
   const verdicts = [
@@ -123,7 +135,7 @@ function report(results: Record<string, Figures[]>, othersShare: number): void {
       of('wrong passkeys', 'microseconds') / of('private', 'microseconds'),
     ),
   ];
-  const table = aligned([['', 'a second', 'µs each', 'rounds'], ...rows], 1);
+  const table = aligned([['', 'a second', 'µs each', 'of the serve thread', 'rounds'], ...rows], 1);
   console.log(
     [machineLine(describeMachine()), '', ...table, '', ...verdictLines(verdicts), ...noiseLines(othersShare)].join(
       '\n',

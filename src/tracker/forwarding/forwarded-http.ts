@@ -137,11 +137,15 @@ interface Request {
   readonly respond: RespondHttp;
   /** When to stop holding the request, in milliseconds of `performance.now`. */
   readonly until: number;
+  /** Set by `subjectOf`. */
+  subject?: string;
 }
 
 /** Returns a key for the peer and content of an announce. A client always spells them the same way, so they need no decoding. */
-function subjectOf({ ip, query }: Request): string {
-  return `${ip.join('.')} ${PORT.exec(query)?.[1]} ${INFO_HASH.exec(query)?.[1]}`;
+function subjectOf(request: Request): string {
+  const { ip, query } = request;
+  request.subject ??= `${ip.join('.')} ${PORT.exec(query)?.[1]} ${INFO_HASH.exec(query)?.[1]}`;
+  return request.subject;
 }
 
 const PORT = /(?:^|&)port=([^&]*)/;

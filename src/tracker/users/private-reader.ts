@@ -1,6 +1,6 @@
 import type { DatabaseSync } from 'node:sqlite';
 import { closeQuietly } from '../../runtime/sqlite-file.ts';
-import { hasPrivateTables, readSite, userOf } from './private-tables.ts';
+import { HAS_FACTORS, hasPrivateTables, OF_USER, readSite, TOTALS_WITH_SHA1, userOf } from './private-tables.ts';
 import type { ContentFactors, ContentTotals, Site, Totals, UserSummary } from './records.ts';
 
 /** A page of a list in the order of its keys. */
@@ -58,7 +58,7 @@ export class PrivateReader {
   }
 
   site(): Site & { readonly users: number } {
-    const { feedId: _, lastReport: __, ...site } = readSite(this.#db);
+    const { feedId: _, operations: __, ...site } = readSite(this.#db);
     return { ...site, users: this.#all<{ users: number }>('SELECT count(*) AS users FROM USERS')[0]?.users ?? 0 };
   }
 
@@ -70,22 +70,25 @@ export class PrivateReader {
     return { users, next: rows.length > limit ? users[limit - 1].id : null };
   }
 
-  /** Returns a user with a page of their contents, or undefined if there is no such user. */
+  /** Returns a user with a page of their contents, oldest first, or undefined if there is no such user. */
   user(
     id: string,
     { after = '', limit }: PageQuery,
   ): (UserSummary & { totals: ContentTotals[]; next: string | null }) | undefined {
-    const [user] = this.#summaries(this.#all('SELECT * FROM USERS WHERE id = ?', id));
-    if (user === undefined) return undefined;
-    const sql = `SELECT user, sha1, ${TOTALS} FROM TOTALS WHERE user = ? AND sha1 > ? ORDER BY sha1 LIMIT ?`;
-    const rows = this.#all<ContentTotals>(sql, id, after, limit + 1);
+    const [row] = this.#all<Record<string, unknown>>('SELECT * FROM USERS WHERE id = ?', id);
+    if (row === undefined) return undefined;
+    const [user] = this.#summaries([row]);
+    const last = '(SELECT ifnull(max(number), 0) FROM SITE_CONTENTS WHERE sha1 = ?3)';
+    const sql = `SELECT ?2 AS user, sha1, ${TOTALS} FROM ${TOTALS_WITH_SHA1}
+      WHERE key BETWEEN (?1 << 32 | ${last}) + 1 AND (?1 << 32 | 0xffffffff) ORDER BY key LIMIT ?4`;
+    const rows = this.#all<ContentTotals>(sql, row.number as number, id, after, limit + 1);
     return { ...user, totals: rows.slice(0, limit), next: rows.length > limit ? rows[limit - 1].sha1 : null };
   }
 
   /** Lists the contents whose factors are not both 1. */
   factors({ after = '', limit }: PageQuery): { contents: ContentFactors[]; next: string | null } {
-    const sql = `SELECT sha1, upload_factor AS uploadFactor, download_factor AS downloadFactor FROM FACTORS
-      WHERE sha1 > ? ORDER BY sha1 LIMIT ?`;
+    const sql = `SELECT sha1, upload_factor AS uploadFactor, download_factor AS downloadFactor FROM SITE_CONTENTS
+      WHERE ${HAS_FACTORS} AND sha1 > ? ORDER BY sha1 LIMIT ?`;
     const rows = this.#all<ContentFactors>(sql, after, limit + 1);
     return { contents: rows.slice(0, limit), next: rows.length > limit ? rows[limit - 1].sha1 : null };
   }
@@ -102,7 +105,8 @@ export class PrivateReader {
         'the cursor belongs to another cluster, or this one was restored from a backup; read the feed again without a cursor',
       );
     }
-    const sql = `SELECT changed, user, sha1, ${TOTALS} FROM TOTALS WHERE changed > ? ORDER BY changed LIMIT ?`;
+    const sql = `SELECT changed, id AS user, sha1, ${TOTALS} FROM ${TOTALS_WITH_SHA1} CROSS JOIN USERS ON USERS.number = key >> 32
+      WHERE changed > ? ORDER BY changed LIMIT ?`;
     const rows = this.#all<ContentTotals & { changed: number }>(sql, Number(position), limit + 1);
     const page = rows.slice(0, limit);
     return {
@@ -119,12 +123,11 @@ export class PrivateReader {
 
   #summaries(rows: readonly Record<string, unknown>[]): UserSummary[] {
     if (rows.length === 0) return [];
-    const sums = this.#db.prepare(`SELECT ${SUMS} FROM TOTALS WHERE user = ?`);
-    return rows.map(userOf).map(({ keyHash, ...user }) => ({
-      ...user,
-      hasPasskey: keyHash !== null,
-      ...(sums.get(user.id) as unknown as Totals),
-    }));
+    const sums = this.#db.prepare(`SELECT ${SUMS} FROM TOTALS WHERE ${OF_USER}`);
+    return rows.map((row) => {
+      const { keyHash, ...user } = userOf(row);
+      return { ...user, hasPasskey: keyHash !== null, ...(sums.get(row.number as number) as unknown as Totals) };
+    });
   }
 
   #all<Row>(sql: string, ...values: (string | number)[]): Row[] {

@@ -3,7 +3,7 @@ import { DIGEST_SEED, mix, StateHash } from '../swarms/state-hash.ts';
 import { isPresent, unpackBaselines } from './baselines.ts';
 import { PresentClients } from './present-clients.ts';
 import { isReport, readChange, readReport } from './private-operations.ts';
-import { hasPrivateTables, readSite, userOf } from './private-tables.ts';
+import { hasPrivateTables, OF_USER, readSite, TOTALS_WITH_SHA1, userOf } from './private-tables.ts';
 import { NEW_SITE, type Site, type User } from './records.ts';
 
 /** The part of a private tracker that the serve thread needs in order to admit requests. Totals are only in the tables. */
@@ -76,15 +76,13 @@ export class PrivateState {
     this.#setSite(readSite(db));
     if (!hasPrivateTables(db)) return;
     let rows = 0;
+    const totals = db.prepare(`SELECT sha1, baselines FROM ${TOTALS_WITH_SHA1} WHERE ${OF_USER}`);
     for (const row of db.prepare('SELECT * FROM USERS').iterate()) {
-      this.#put(userOf(row));
+      const user = userOf(row);
+      this.#put(user);
       if (++rows % PAGE_ROWS === 0) yield;
-    }
-    if (!this.#hasLimits) return;
-    const totals = db.prepare('SELECT sha1, baselines FROM TOTALS WHERE user = ?');
-    for (const user of this.#byId.values()) {
       if (this.limitOf(user) === 0) continue;
-      for (const { sha1, baselines } of totals.iterate(user.id)) {
+      for (const { sha1, baselines } of totals.iterate(row.number)) {
         const present = unpackBaselines(baselines as Uint8Array).filter((baseline) => isPresent(baseline, now));
         if (present.length > 0)
           this.clients.load(user.id, Buffer.from(sha1 as string, 'hex').toString('latin1'), present);

@@ -45,6 +45,18 @@ describe('totals', () => {
     assert.equal((await users.ask('user', 'ann', { limit: 9 }))?.seedingSeconds, 201);
   });
 
+  it('of a user come in pages', async () => {
+    const users = await withUsers('ann', 'bob');
+    users.report(...['c', 'b'].map((letter) => ({ user: 'ann', content: letter.repeat(20) })));
+    const first = (await users.ask('user', 'ann', { limit: 2 }))!;
+    const second = (await users.ask('user', 'ann', { after: first.next!, limit: 2 }))!;
+    assert.deepEqual(
+      [...first.totals, ...second.totals].map(({ user, sha1 }) => `${user} ${sha1.slice(0, 2)}`),
+      ['ann 61', 'ann 63', 'ann 62'],
+    );
+    assert.equal(second.next, null);
+  });
+
   it('stop at the highest exact number', async () => {
     const users = await withUsers('ann');
     await users.change({ site: { uploadFactor: 100 } });
@@ -63,9 +75,12 @@ describe('totals', () => {
     users.report({ user: 'ann', uploaded: 1 }, { user: 'bob', uploaded: 2 });
     await users.change({ removeUsers: ['ann'] });
     users.report({ user: 'ann' }, { user: 'ann', uploaded: 3 });
+    await users.change({ removeUsers: ['bob'], users: [{ id: 'cy' }] });
+    assert.equal((await users.ask('user', 'cy', { limit: 9 }))?.uploaded, 0, 'a new user inherits nothing');
+    users.report({ user: 'bob', uploaded: 9 }, { user: 'cy' }, { user: 'cy', uploaded: 4 });
     assert.deepEqual(
       (await users.ask('feed', { limit: 9 })).totals.map(({ user }) => user),
-      ['bob'],
+      ['cy'],
     );
   });
 });
@@ -125,6 +140,7 @@ it('instances agree on totals and cursors, however they divide the log, and whet
   const [together, single, copied] = [tables(t), tables(t), tables(t)];
   assert.equal(copied.reader.site().isPrivate, false);
   together.db.applyBatches(batches);
+  copied.db.applyBatches(batches.slice(0, 5));
   for (const [at, batch] of batches.entries()) {
     single.db.applyBatches([batch]);
     if (at !== 30) continue;

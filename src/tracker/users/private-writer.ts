@@ -2,11 +2,18 @@ import type { DatabaseSync } from 'node:sqlite';
 import { prepareWithBigInts } from '../tables/statement.ts';
 import { type Baseline, credit, packBaselines, unpackBaselines } from './baselines.ts';
 import { isReport, type LoggedChange, type Report, readChange, readReport } from './private-operations.ts';
-import { createPrivateTables, hasPrivateTables, readSite, type SiteRow } from './private-tables.ts';
+import { createPrivateTables, hasPrivateTables, OF_USER, readSite } from './private-tables.ts';
 import type { Factors } from './records.ts';
 
 /** Reports to sort and apply together. */
 const MAX_GATHERED = 1 << 16;
+/** Users and contents to keep in memory, of each. */
+const MAX_CACHED = 1 << 18;
+
+/** A row of USERS or SITE_CONTENTS. */
+interface Numbered extends Factors {
+  readonly number: number;
+}
 
 /**
  * Applies the operation PRIVATE to its tables, inside the caller's transaction. That transaction also stores the position in the log,
@@ -19,6 +26,11 @@ export class PrivateWriter {
   readonly #db: DatabaseSync;
   #statements: Statements | undefined;
   #reports: Report[] = [];
+  /** By `Report.user` and `Report.content`. */
+  readonly #users = new Map<string, Numbered>();
+  readonly #contents = new Map<string, Numbered>();
+  /** `SITE.operations` as this writer left it. Any other value means that a snapshot has replaced the tables. */
+  #operations = 0;
 
   constructor(db: DatabaseSync) {
     this.#db = db;
@@ -40,48 +52,79 @@ export class PrivateWriter {
     if (reports.length === 0) return;
     this.#reports = [];
     if (!hasPrivateTables(this.#db)) return;
-    this.#statements ??= prepare(this.#db);
     const site = readSite(this.#db);
-    const byUser = Map.groupBy(reports.keys(), (at) => reports[at].user);
-    for (const user of [...byUser.keys()].sort()) {
-      this.#creditUser(this.#statements, site, user, reports, byUser.get(user) as number[]);
+    if (site.operations !== this.#operations) {
+      this.#users.clear();
+      this.#contents.clear();
     }
-    this.#statements.countReports.run(reports.length);
+    const contents = reports.map(({ content }) => this.#contentOf(content));
+    const users = reports.map(({ user }) => this.#userOf(user));
+    // Sorts by the number of the user, and then by the position among the reports.
+    const order = Float64Array.from(users, (user, at) => (user?.number ?? 0) * MAX_GATHERED + at).sort();
+    const rows = new Map<number, Row>();
+    for (let i = 0; i < order.length; i++) {
+      const at = order[i] % MAX_GATHERED;
+      const user = users[at];
+      // The user was removed while this report was on its way.
+      if (user === undefined) continue;
+      const content = contents[at];
+      const row = rows.get(content.number) ?? this.#read(user.number, content.number);
+      rows.set(content.number, row);
+      const uploadFactor = site.uploadFactor * content.uploadFactor * user.uploadFactor;
+      const downloadFactor = site.downloadFactor * content.downloadFactor * user.downloadFactor;
+      if (add(row, reports[at], uploadFactor, downloadFactor)) row.changed = site.operations + at + 1;
+      if (i + 1 < order.length && users[order[i + 1] % MAX_GATHERED]?.number === user.number) continue;
+      for (const [number, each] of rows) this.#write(user.number, number, each);
+      rows.clear();
+    }
+    this.#sql.count.run(reports.length);
+    this.#operations = site.operations + reports.length;
   }
 
-  /** @param own the positions of this user's reports */
-  #creditUser(statements: Statements, site: SiteRow, id: string, reports: readonly Report[], own: readonly number[]) {
-    const user = statements.user.get(id) as Factors | undefined;
-    // The user was removed while these reports were on their way.
-    if (user === undefined) return;
-    for (const [content, positions] of Map.groupBy(own, (at) => reports[at].content)) {
-      const sha1 = Buffer.from(content, 'latin1').toString('hex');
-      const row = rowOf(statements.totals.get(sha1, id) as unknown as StoredRow);
-      const uploadFactor = site.uploadFactor * row.uploadFactor * user.uploadFactor;
-      const downloadFactor = site.downloadFactor * row.downloadFactor * user.downloadFactor;
-      for (const at of positions) {
-        if (add(row, reports[at], uploadFactor, downloadFactor)) row.changed = site.lastReport + at + 1;
-      }
-      statements.saveTotals.run(
-        id,
-        sha1,
-        row.uploaded,
-        row.downloaded,
-        row.creditedUpload,
-        row.creditedDownload,
-        row.seedingSeconds,
-        row.completions,
-        row.seededUntil,
-        row.changed,
-        packBaselines(row.baselines),
-      );
-    }
+  get #sql(): Statements {
+    this.#statements ??= prepare(this.#db);
+    return this.#statements;
+  }
+
+  #userOf(id: string): Numbered | undefined {
+    return this.#users.get(id) ?? cached(this.#users, id, this.#sql.user.get(id) as Numbered | undefined);
+  }
+
+  /** Numbers a content that is new. */
+  #contentOf(content: string): Numbered {
+    const known = this.#contents.get(content);
+    if (known !== undefined) return known;
+    const sha1 = Buffer.from(content, 'latin1').toString('hex');
+    const { content: select, saveContent } = this.#sql;
+    const stored = select.get(sha1);
+    if (stored === undefined) saveContent.run(sha1, 1, 1);
+    return cached(this.#contents, content, (stored ?? select.get(sha1)) as unknown as Numbered);
+  }
+
+  #read(user: number, content: number): Row {
+    const stored = this.#sql.totals.get(user, content) as unknown as StoredRow | undefined;
+    return rowOf(stored ?? NO_ROW);
+  }
+
+  #write(user: number, content: number, row: Row): void {
+    this.#sql.saveTotals.run(
+      user,
+      content,
+      row.uploaded,
+      row.downloaded,
+      row.creditedUpload,
+      row.creditedDownload,
+      row.seedingSeconds,
+      row.completions,
+      row.seededUntil,
+      row.changed,
+      packBaselines(row.baselines),
+    );
   }
 
   #change({ site, removeUsers, users, contents, feedId }: LoggedChange): void {
     createPrivateTables(this.#db);
-    this.#statements ??= prepare(this.#db);
-    const { saveSite, removeUser, removeTotals, saveUser, saveFactors, removeFactors } = this.#statements;
+    const { saveSite, count, removeUser, removeTotals, saveUser, saveContent } = this.#sql;
     const prefixes = JSON.stringify(site.clientPrefixes);
     saveSite.run(
       Number(site.isPrivate),
@@ -91,9 +134,13 @@ export class PrivateWriter {
       prefixes,
       feedId,
     );
+    count.run(1);
+    this.#operations++;
     for (const id of removeUsers) {
+      const user = this.#sql.user.get(id) as Numbered | undefined;
+      if (user !== undefined) removeTotals.run(user.number);
       removeUser.run(id);
-      removeTotals.run(id);
+      this.#users.delete(id);
     }
     for (const user of users) {
       saveUser.run(
@@ -106,16 +153,25 @@ export class PrivateWriter {
         user.downloadFactor,
         user.peersPerContent,
       );
+      this.#users.delete(user.id);
     }
     for (const { sha1, uploadFactor, downloadFactor } of contents) {
-      if (uploadFactor === 1 && downloadFactor === 1) removeFactors.run(sha1);
-      else saveFactors.run(sha1, uploadFactor, downloadFactor);
+      saveContent.run(sha1, uploadFactor, downloadFactor);
+      this.#contents.delete(Buffer.from(sha1, 'hex').toString('latin1'));
     }
   }
 }
 
-/** A row of TOTALS, with the factors of its content. */
-interface Row extends Factors {
+function cached<Found extends Numbered | undefined>(cache: Map<string, Numbered>, key: string, found: Found): Found {
+  if (found === undefined) return found;
+  if (cache.size === MAX_CACHED) cache.clear();
+  const { number, uploadFactor, downloadFactor } = found;
+  cache.set(key, { number, uploadFactor, downloadFactor });
+  return found;
+}
+
+/** A row of TOTALS. */
+interface Row {
   uploaded: number;
   downloaded: number;
   creditedUpload: number;
@@ -147,22 +203,21 @@ function sum(total: number, more: number): number {
   return Math.min(total + more, Number.MAX_SAFE_INTEGER);
 }
 
-/** The columns of `totals`. They are null if the row does not exist. */
-type StoredRow = readonly [baselines: Uint8Array | null, ...numbers: (number | null)[]];
+/** The columns of the statement `totals`. */
+type StoredRow = readonly [baselines: Uint8Array, changed: number | null, ...numbers: number[]];
+const NO_ROW: StoredRow = [new Uint8Array(0), null, 0, 0, 0, 0, 0, 0, 0];
 
 function rowOf(stored: StoredRow): Row {
   return {
-    baselines: stored[0] === null ? [] : unpackBaselines(stored[0]),
-    uploaded: stored[1] ?? 0,
-    downloaded: stored[2] ?? 0,
-    creditedUpload: stored[3] ?? 0,
-    creditedDownload: stored[4] ?? 0,
-    seedingSeconds: stored[5] ?? 0,
-    completions: stored[6] ?? 0,
-    seededUntil: stored[7] ?? 0,
-    changed: stored[8],
-    uploadFactor: stored[9] ?? 1,
-    downloadFactor: stored[10] ?? 1,
+    baselines: unpackBaselines(stored[0]),
+    changed: stored[1],
+    uploaded: stored[2],
+    downloaded: stored[3],
+    creditedUpload: stored[4],
+    creditedDownload: stored[5],
+    seedingSeconds: stored[6],
+    completions: stored[7],
+    seededUntil: stored[8],
   };
 }
 
@@ -170,29 +225,33 @@ type Statements = ReturnType<typeof prepare>;
 
 function prepare(db: DatabaseSync) {
   const sql = (text: string) => prepareWithBigInts(db, text);
+  const numbered = 'number, upload_factor AS uploadFactor, download_factor AS downloadFactor';
+  const nextNumber = (table: string) => `(SELECT ifnull(max(number), 0) + 1 FROM ${table})`;
   const totals = db.prepare(
-    `SELECT baselines, uploaded, downloaded, credited_upload, credited_download, seeding_seconds, completions, seeded_until,
-       changed, upload_factor, download_factor
-     FROM (SELECT 1) LEFT JOIN FACTORS ON FACTORS.sha1 = ?1 LEFT JOIN TOTALS ON user = ?2 AND TOTALS.sha1 = ?1`,
+    `SELECT baselines, changed, uploaded, downloaded, credited_upload, credited_download, seeding_seconds, completions, seeded_until
+     FROM TOTALS WHERE key = ? << 32 | ?`,
   );
   totals.setReturnArrays(true);
   return {
     totals,
-    user: db.prepare('SELECT upload_factor AS uploadFactor, download_factor AS downloadFactor FROM USERS WHERE id = ?'),
-    saveTotals: sql(
-      `INSERT INTO TOTALS VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11) ON CONFLICT DO UPDATE
-       SET (uploaded, downloaded, credited_upload, credited_download, seeding_seconds, completions, seeded_until, changed, baselines)
-         = (?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11)`,
-    ),
-    countReports: sql('UPDATE SITE SET last_report = last_report + ?'),
+    user: db.prepare(`SELECT ${numbered} FROM USERS WHERE id = ?`),
+    content: db.prepare(`SELECT ${numbered} FROM SITE_CONTENTS WHERE sha1 = ?`),
+    saveTotals: sql('INSERT OR REPLACE INTO TOTALS VALUES (? << 32 | ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)'),
+    count: sql('UPDATE SITE SET operations = operations + ?'),
     saveSite: sql(
       `INSERT INTO SITE VALUES (1, ?1, ?2, ?3, ?4, ?5, ?6, 0) ON CONFLICT DO UPDATE
        SET (is_private, upload_factor, download_factor, peers_per_content, client_prefixes) = (?1, ?2, ?3, ?4, ?5)`,
     ),
-    saveUser: sql('INSERT OR REPLACE INTO USERS VALUES (?, ?, ?, ?, ?, ?, ?, ?)'),
+    saveUser: sql(
+      `INSERT INTO USERS VALUES (?1, ${nextNumber('USERS')}, ?2, ?3, ?4, ?5, ?6, ?7, ?8) ON CONFLICT (id) DO UPDATE
+       SET (key_hash, expires_at, is_enabled, may_leech, upload_factor, download_factor, peers_per_content)
+         = (?2, ?3, ?4, ?5, ?6, ?7, ?8)`,
+    ),
     removeUser: sql('DELETE FROM USERS WHERE id = ?'),
-    removeTotals: sql('DELETE FROM TOTALS WHERE user = ?'),
-    saveFactors: sql('INSERT OR REPLACE INTO FACTORS VALUES (?, ?, ?)'),
-    removeFactors: sql('DELETE FROM FACTORS WHERE sha1 = ?'),
+    removeTotals: sql(`DELETE FROM TOTALS WHERE ${OF_USER}`),
+    saveContent: sql(
+      `INSERT INTO SITE_CONTENTS VALUES (?1, ${nextNumber('SITE_CONTENTS')}, ?2, ?3) ON CONFLICT (sha1) DO UPDATE
+       SET (upload_factor, download_factor) = (?2, ?3)`,
+    ),
   };
 }

@@ -68,6 +68,11 @@ export class TrackerDatabase {
     this.#bytes = statSync(path).size;
   }
 
+  /** True once it has written to the tables of a private tracker. */
+  get writesTotals(): boolean {
+    return this.#writer.writesTotals;
+  }
+
   /** The last log entry included in the tables. */
   get appliedIndex(): bigint {
     return this.#appliedIndex;

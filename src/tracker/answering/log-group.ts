@@ -28,6 +28,7 @@ export class LogGroups {
   /** The groups in flight, oldest first. */
   readonly #inFlight: number[] = [];
   #open: number;
+  #willSend = false;
   /** When each group was first ready to be proposed, in milliseconds of `performance.now`; 0 if it is not ready yet. */
   readonly #waitingSince = new Float64Array(GROUPS);
   /** When each group was last proposed; same clock. */
@@ -107,6 +108,16 @@ export class LogGroups {
       },
       (error: Error) => this.#settle(group, error),
     );
+  }
+
+  /** Calls `send` after the requests that have arrived already, so that they share a batch. */
+  sendSoon(): void {
+    if (this.#willSend) return;
+    this.#willSend = true;
+    setImmediate(() => {
+      this.#willSend = false;
+      this.send();
+    });
   }
 
   #settle(group: number, error: Error | undefined): void {

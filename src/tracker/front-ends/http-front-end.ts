@@ -98,7 +98,8 @@ export class HttpFrontEnd implements HttpRequests {
       if (verdict === DROP || waiting.length === MAX_WAITING) this.#fail(respond, OVERLOADED, 503);
       else waiting.push({ request, ip: ip.slice(), respond, onNoMaster, at });
     }
-    this.#groups.send();
+    if (user) this.#groups.sendSoon();
+    else this.#groups.send();
   }
 
   scrape(query: string, _ip: Uint8Array, respond: RespondHttp, onNoMaster = () => this.refuse(respond)): void {

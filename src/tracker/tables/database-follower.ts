@@ -15,6 +15,8 @@ export const FOLLOWER_WINDOW: CreditWindow = { entries: 16_384, bytes: 6 << 20 }
  */
 export const GATHER_BYTES = 4 << 20;
 export const GATHER_MS = 1_000;
+/** The same in a private tracker, where every announce changes a row. */
+const TOTALS_GATHER_MS = 4_000;
 /** While transactions are this short, there is no need to gather entries. */
 const SHORT_WORK_MS = 5;
 const SHORT_GATHER_MS = 50;
@@ -185,10 +187,11 @@ export class DatabaseFollower {
     if (this.#gathersLong) return Math.min(RUSH_SAMPLE_MS, this.#oldest + RUSH_GATHER_MS - now);
     if (this.#flushes.length > 0 || this.#log.commitIndex() - this.#db.appliedIndex > NO_REST_LAG_ENTRIES) return 0;
     if (this.#pendingMemory >= RUSH_GATHER_BYTES) return 0;
+    const gatherMs = this.#db.writesTotals ? TOTALS_GATHER_MS : GATHER_MS;
     const gathered =
       this.#pendingBytes >= GATHER_BYTES
         ? now
-        : this.#oldest + (this.#workMs < SHORT_WORK_MS ? SHORT_GATHER_MS : GATHER_MS);
+        : this.#oldest + (this.#workMs < SHORT_WORK_MS ? SHORT_GATHER_MS : gatherMs);
     return Math.max(0, Math.max(gathered, this.#restUntil) - now);
   }
 

@@ -79,6 +79,11 @@ export class DatabaseWriter {
     this.#private = new PrivateWriter(db);
   }
 
+  /** True once it has written to the tables of a private tracker. */
+  get writesTotals(): boolean {
+    return this.#private.isInUse;
+  }
+
   /**
    * @returns cluster time of the last batch, milliseconds; undefined without batches
    * @throws {BatchError} if a newer program wrote the batch

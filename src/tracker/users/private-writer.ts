@@ -7,6 +7,9 @@ import type { Factors } from './records.ts';
 
 /** Reports to sort and apply together. */
 const MAX_GATHERED = 1 << 16;
+/** From this many reports in a transaction on, the page cache grows. They change the index of the feed in no order. */
+const MANY_REPORTS = 1_000;
+const BUSY_CACHE_KIB = 32 << 10;
 /** Users and contents to keep in memory, of each. */
 const MAX_CACHED = 1 << 18;
 
@@ -36,6 +39,11 @@ export class PrivateWriter {
     this.#db = db;
   }
 
+  /** True once this writer has applied an operation. */
+  get isInUse(): boolean {
+    return this.#statements !== undefined;
+  }
+
   /** Takes the operation at `at`. @throws {BatchError} */
   add(batch: Uint8Array, at: number): void {
     if (isReport(batch, at)) {
@@ -52,6 +60,7 @@ export class PrivateWriter {
     if (reports.length === 0) return;
     this.#reports = [];
     if (!hasPrivateTables(this.#db)) return;
+    if (reports.length >= MANY_REPORTS) this.#enlargeCache();
     const site = readSite(this.#db);
     if (site.operations !== this.#operations) {
       this.#users.clear();
@@ -84,6 +93,12 @@ export class PrivateWriter {
   get #sql(): Statements {
     this.#statements ??= prepare(this.#db);
     return this.#statements;
+  }
+
+  #enlargeCache(): void {
+    // A negative size is in KiB.
+    const { cache_size: size } = this.#db.prepare('PRAGMA cache_size').get() as { cache_size: number };
+    if (-size < BUSY_CACHE_KIB) this.#db.exec(`PRAGMA cache_size = -${BUSY_CACHE_KIB}`);
   }
 
   #userOf(id: string): Numbered | undefined {

@@ -3,6 +3,8 @@ import { findProgram } from '../harness/programs.ts';
 
 /** What the default firewall of a desktop admits. */
 export const DESKTOP = ['ct state established,related accept'];
+/** The same, but it refuses the rest instead of dropping it, as firewalld does. */
+export const REJECTING = [...DESKTOP, 'reject with icmpx type admin-prohibited'];
 /** Not even replies over UDP. */
 export const NO_UDP = ['meta l4proto tcp ct state established,related accept'];
 

@@ -8,7 +8,7 @@ import { missingPrograms } from '../harness/programs.ts';
 import type { RunningProcess } from '../harness/running-process.ts';
 import { SWARMKEEPER, temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { waitFor } from '../harness/wait-for.ts';
-import { DESKTOP, NO_UDP, setFirewall } from './firewall.ts';
+import { DESKTOP, NO_UDP, REJECTING, setFirewall } from './firewall.ts';
 import { Lan, missingForLan } from './lan.ts';
 
 // `share` on the machine a and `get` on the machine b, as the README has them: with no option that concerns the network.
@@ -72,7 +72,8 @@ function said(process: RunningProcess, wanted: string) {
 
 for (const family of ['IPv4', 'link-local IPv6']) {
   test(`names, sha1s and the list pass two firewalls without a tracker, over ${family}`, { skip }, async (t) => {
-    const place = await open(t, { a: DESKTOP, b: DESKTOP });
+    const rules = family === 'IPv4' ? REJECTING : DESKTOP;
+    const place = await open(t, { a: rules, b: rules });
     if (family !== 'IPv4') place.onlyIpv6('fe80::');
     // More than one datagram holds.
     const others = Array.from({ length: 8 }, (_, i) => `${'long name '.repeat(20)}${i}`);
@@ -91,7 +92,7 @@ for (const family of ['IPv4', 'link-local IPv6']) {
 
 test('a sharer behind a firewall connects outwards, and sends the metadata that way too', { skip }, async (t) => {
   const place = await open(t, { a: NO_UDP });
-  await place.share();
+  await place.share('--host', '0.0.0.0');
   await place.gets('big.iso', '--encryption', 'require');
 });
 

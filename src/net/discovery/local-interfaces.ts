@@ -1,13 +1,13 @@
 import { BlockList } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { withoutZone } from '../address.ts';
+import { familyOf, isWildcard, withoutZone } from '../address.ts';
 
 /** Maximum number of interfaces on which peers are looked for. */
 export const MAX_INTERFACES = 32;
 
 /** Which interfaces to use. */
 export interface LocalPlace {
-  /** The address on which the peer accepts connections; all if undefined. */
+  /** The address on which the peer accepts connections, which may be a wildcard; all if undefined. */
   readonly host?: string | undefined;
   /** Addresses of the interfaces to use; all if undefined. */
   readonly interfaces?: readonly string[] | undefined;
@@ -27,9 +27,10 @@ export interface LocalInterface {
  * or there is no other.
  */
 export function localInterfaces(
-  { host, interfaces }: LocalPlace,
+  { host: given = '::', interfaces }: LocalPlace,
   all = networkInterfaces(),
 ): readonly LocalInterface[] {
+  const host = isWildcard(given) ? undefined : given;
   const chosen = host === undefined ? interfaces : [host];
   const found = Object.entries(all).flatMap(([name, addresses = []]) => {
     if (
@@ -41,7 +42,7 @@ export function localInterfaces(
     return (['IPv4', 'IPv6'] as const).flatMap((family) => {
       // A peer that listens only on an IPv4 address cannot be reached over IPv6.
       const own = addresses.filter((each) => each.family === family && (host === undefined || each.address === host));
-      if (own.length === 0) return [];
+      if (own.length === 0 || (family === 'IPv6' && familyOf(given) === 4)) return [];
       const [{ address, internal }] = own;
       const links = new BlockList();
       for (const each of own) {

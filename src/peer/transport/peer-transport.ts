@@ -36,6 +36,8 @@ export interface ConnectOptions {
   /** Default: CONNECT_TIMEOUT_MS. */
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal;
+  /** Is called if the machine says that nothing listens on the TCP port, even while another way is still being tried. */
+  readonly onRefused?: () => void;
 }
 
 export const CONNECT_TIMEOUT_MS = 10_000;

@@ -33,6 +33,7 @@ export class TcpPeerTransport implements PeerTransport {
         throw new PeerTransportError('TIMED_OUT', `${name} did not answer within ${timeoutMs} ms`, { cause });
       }
       const reason = (cause as NodeJS.ErrnoException).code ?? (cause as Error).message;
+      if (reason === 'ECONNREFUSED') options.onRefused?.();
       throw new PeerTransportError('UNREACHABLE', `${name} cannot be reached: ${reason}`, { cause });
     }
     link.socket.setNoDelay(true);

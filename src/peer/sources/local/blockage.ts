@@ -41,8 +41,7 @@ export function blockageOf(
     const message = `cannot connect to ${other}: ${cause}. Open TCP and UDP ${ports}; --port keeps a port the same at each start`;
     return { type: 'blocked', sha1, peer, by, message };
   };
-  if (!there)
-    return verdict('the other machine', 'it is switched off, or its firewall seems to block TCP and UDP', openThere);
+  if (!there) return verdict('the other machine', 'it is gone, or its firewall seems to block TCP and UDP', openThere);
   const either = `${openHere}, or ${openThere}`;
   if (!here.hasUtp || !there.hasUtp) {
     const where = here.hasUtp ? there.machine : 'this machine';

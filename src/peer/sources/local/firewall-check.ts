@@ -34,6 +34,8 @@ interface Watch {
   timer: NodeJS.Timeout;
   /** The other peer's latest answer. */
   answer?: NeighbourMessage;
+  /** Its machine has refused TCP. Unless the peer answers the check, it has simply ended. */
+  isRefused?: true;
 }
 
 /**
@@ -61,13 +63,11 @@ export class FirewallCheck implements PeerTransport {
   async connect(endpoint: PeerEndpoint, options: ConnectOptions = {}): Promise<PeerLink> {
     const own = options.infoHash && this.#options.own.get(formatInfoHash(options.infoHash));
     if (own && own.content.progress().left !== 0) this.#watch(endpoint, own);
-    try {
-      return this.#linked(await this.#options.transport.connect(endpoint, options));
-    } catch (error) {
-      // The machine says that nothing listens there any more.
-      if (isRefusal(error as Error)) this.#unwatch(formatEndpoint(endpoint));
-      throw error;
-    }
+    const onRefused = () => {
+      const watch = this.#watched.get(formatEndpoint(endpoint));
+      if (watch) watch.isRefused = true;
+    };
+    return this.#linked(await this.#options.transport.connect(endpoint, { ...options, onRefused }));
   }
 
   listen(host: string, port: number, onLink: (link: PeerLink) => void): Promise<PeerListener> {
@@ -97,7 +97,8 @@ export class FirewallCheck implements PeerTransport {
       const isStuck = this.#options.own.get(own.sha1) === own && now.downloaded === downloaded && now.left !== 0;
       if (!isStuck || count === ROUNDS || !this.#messages.take()) {
         this.#unwatch(key);
-        if (isStuck && count === ROUNDS) this.#conclude(endpoint, own, watch.answer);
+        if (isStuck && count === ROUNDS && (watch.answer || !watch.isRefused))
+          this.#conclude(endpoint, own, watch.answer);
         return;
       }
       this.#options.transport.admit?.(endpoint);
@@ -160,8 +161,4 @@ function remember<Value>(map: Map<string, Value>, key: string, value: Value): vo
   map.delete(key);
   map.set(key, value);
   if (map.size > MAX_REMEMBERED) map.delete(map.keys().next().value!);
-}
-
-function isRefusal({ cause }: Error): boolean {
-  return (cause as NodeJS.ErrnoException | undefined)?.code === 'ECONNREFUSED';
 }

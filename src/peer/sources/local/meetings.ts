@@ -18,7 +18,7 @@ export const MAX_MET_OF_HOST = 20;
 export const FORGET_MS = 5 * 60_000;
 
 /** The peers that were heard for a content, by their endpoints. */
-type Met = Map<string, { readonly host: string; isAnswered: boolean }>;
+type Met = Map<string, PeerEndpoint & { isAnswered: boolean }>;
 
 /**
  * Lets the peers of a content in one network find each other. A peer names its port and the sha1s that it has or wants. Those that have
@@ -58,6 +58,10 @@ export class Meetings {
 
   /** Asks again for a download that has no useful peer. */
   repeat(own: OwnContent): void {
+    this.#forgetOld();
+    // They do not answer again, and the download may have given them up while a firewall was in the way.
+    for (const { host, port } of this.#met.get(own)?.values() ?? [])
+      own.events.peers([{ host, port }], { kind: 'local' });
     this.#hungry.add(own);
     this.#send();
   }
@@ -110,9 +114,17 @@ export class Meetings {
       });
       return false;
     }
-    const some = [...queue.values().take(MAX_HASHES)];
+    // A download that knows nobody needs an answer even from those that have answered before.
+    const isRepeat = (own: OwnContent) => queue === this.#hungry && this.#met.has(own);
+    const [first] = queue;
+    const some = [
+      ...queue
+        .values()
+        .filter((own) => isRepeat(own) === isRepeat(first))
+        .take(MAX_HASHES),
+    ];
     for (const own of some) queue.delete(own);
-    this.#ask(some, queue === this.#hungry);
+    this.#ask(some, isRepeat(first));
     return true;
   }
 
@@ -124,10 +136,7 @@ export class Meetings {
   #hear({ kind, data, host, answer }: Heard): void {
     const { port, has = [], wants = [], isRepeat } = parseNeighbourMessage(data) ?? {};
     if (port === undefined) return;
-    if (performance.now() - this.#metSinceMs > FORGET_MS) {
-      this.#metSinceMs = performance.now();
-      this.#met.clear();
-    }
+    this.#forgetOld();
     const endpoint = { host, port };
     const mine = (sha1s: readonly string[]) => sha1s.flatMap((sha1) => this.#own.get(sha1) ?? []);
     const common = new Set([...mine(wants), ...mine(has).filter((own) => !isComplete(own))]);
@@ -161,9 +170,15 @@ export class Meetings {
         .values()
         .filter((each) => each.host === host)
         .toArray();
-      if (ofHost.length < MAX_MET_OF_HOST) this.#met.set(own, met.set(key, { host, isAnswered: false }));
+      if (ofHost.length < MAX_MET_OF_HOST) this.#met.set(own, met.set(key, { ...endpoint, isAnswered: false }));
     }
     return met.get(key);
+  }
+
+  #forgetOld(): void {
+    if (performance.now() - this.#metSinceMs <= FORGET_MS) return;
+    this.#metSinceMs = performance.now();
+    this.#met.clear();
   }
 
   #isCurrent(own: OwnContent): boolean {

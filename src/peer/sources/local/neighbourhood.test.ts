@@ -37,6 +37,22 @@ test('a lost question or answer delays a meeting by a second at most', async (t)
   assert.deepEqual([[...peers], losses], [[sharer.endpoint], []]);
 });
 
+test('a download without a useful peer learns of its neighbour again each time that it asks', async (t) => {
+  const network = new TestNetwork(t);
+  const sharer = network.machine();
+  sharer.add('film');
+  await network.pass(2 * MINUTE_MS, MINUTE_MS);
+  const { peers, announcing } = network.machine().add('film', WANTED);
+  // The two forget each other at different times.
+  for (let minute = 0; minute < 15; minute++) {
+    await network.pass(MINUTE_MS, MINUTE_MS);
+    peers.clear();
+    announcing.morePeers();
+    await network.pass(0);
+    assert.deepEqual([...peers], [sharer.endpoint]);
+  }
+});
+
 test('nothing is said of private or removed contents, nor the name of a link, and nothing to other networks', async (t) => {
   const network = new TestNetwork(t);
   const [sharer, asker, far] = [network.machine(), network.machine(), network.machine('198.51.100.1')];

@@ -62,6 +62,8 @@ export async function madeUpPeer({ downloads, pieces: pieceCount }: MadeUpPeerOp
       peers: connected(),
     } satisfies ContentSnapshot);
   });
+  app.get('/api/v1/machines', async () => ({ machines: [] }));
+  app.get('/api/v1/contents/:sha1/link', async () => ({ link: null }));
   app.get('/api/v1/contents/:sha1/folder', async () => FOLDER);
   await app.register(pages({ entry: 'peer.html' }));
   await app.listen({ host: '127.0.0.1', port: 0 });
@@ -121,6 +123,7 @@ const STATUS: PeerStatus = {
   shareFolder: null,
   browseFolder: null,
   clusterNotice: null,
+  reach: 'network',
   uploads: '/uploads',
   rates: { upload: null, download: null },
 };

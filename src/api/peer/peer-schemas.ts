@@ -410,6 +410,10 @@ export const PeerStatusSchema = z
       description:
         'Says that this peer uses another cluster than its own or, without a tracker, why it ignores one that answers',
     }),
+    reach: z.enum(['network', 'unlisted', 'machine']).meta({
+      description:
+        'Who can find what it shares: the network; no other machine, although they could connect; or only this machine',
+    }),
     downloads: z.string().meta({ description: 'Default download folder' }),
     downloadFolders: z.array(z.string()).meta({
       description:

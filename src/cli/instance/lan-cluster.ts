@@ -73,11 +73,15 @@ export function invitationLines(invitation: Invitation, instances: readonly List
     keyFile === undefined
       ? `Set the same ${KEY_VARIABLE} there.`
       : `Copy the secret key ${keyFile} there, as ${KEY_FILE}`;
+  const gain =
+    instances.length === 1
+      ? 'three machines survive the loss of one'
+      : 'it survives the loss of this one only if most instances run elsewhere';
   return [
     '`swarmkeeper share` and `get` find this tracker from every machine in your network.',
     `From other networks, give them --tracker ${authority(first.hosts[0], first.clientPort)}`,
     '',
-    'To add another machine to the cluster (three machines survive the loss of one):',
+    `To add another machine to the cluster (${gain}):`,
     `  1. ${key}`,
     `  2. ${command ? `Run there: ${formatCommand(command)}` : 'Run the same command there, with the same key.'}`,
     '',

@@ -1,4 +1,5 @@
 import { createWriteStream, fstatSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import type { Writable } from 'node:stream';
 import { untilAborted } from '../../peer/control/completion.ts';
 import type { LocalContent } from '../../peer/control/local-content.ts';
@@ -37,9 +38,9 @@ export async function getToPipe(text: string, options: PeerCommandOptions, choic
     );
   } catch (error) {
     setTimeout(() => process.exit(EXIT_FAILED), LAST_WORDS_MS).unref();
-    if (!(error instanceof PausedError)) throw error;
-    const advice = error.content.reasonCode === 'DISK_FULL' ? `, or ${TEMPORARY_ADVICE}` : '';
-    throw new CommandError('PAUSED', `${error.message}${advice}`, { cause: error });
+    if (!(error instanceof PausedError) || error.content.reasonCode !== 'DISK_FULL') throw error;
+    const message = `${tmpdir()} has no room for ${error.content.name}; ${TEMPORARY_ADVICE}`;
+    throw new CommandError('PAUSED', message, { cause: error });
   }
 }
 

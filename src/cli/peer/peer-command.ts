@@ -129,6 +129,7 @@ async function serve(peer: LocalPeer, options: DaemonOptions, serving: Serving):
     uploadFolder: resolve(options.uploadFolder ?? join(data, 'uploads')),
     shareFolder: shareFolder === undefined ? undefined : resolve(shareFolder),
     homeFolder: homedir(),
+    surroundings: { host: options.host, interfaces: options.interface, localDiscovery: options.localDiscovery },
     machine: { name: hostname(), labels },
     onOffer: (offer) => news.offerWaits(offer),
   });

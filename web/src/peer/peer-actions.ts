@@ -74,10 +74,11 @@ export async function dismissShare(id: number): Promise<void> {
   await send('DELETE', `/api/v1/shares/${id}`).catch(toastError);
 }
 
-/** Uploads a file to the peer, without a time limit. @throws {ApiFailure} */
-export async function upload(file: File): Promise<ShareView> {
+/** Uploads a file to the peer, without a time limit. @param to the address of the only machine that may get it @throws {ApiFailure} */
+export async function upload(file: File, to: string | undefined): Promise<ShareView> {
+  const only = to === undefined ? '' : `&to=${encodeURIComponent(to)}`;
   return await sendFile<ShareView>(
-    `/api/v1/uploads?name=${encodeURIComponent(file.name)}`,
+    `/api/v1/uploads?name=${encodeURIComponent(file.name)}${only}`,
     file,
     'application/octet-stream',
   );
@@ -85,11 +86,13 @@ export async function upload(file: File): Promise<ShareView> {
 
 /**
  * Uploads a folder to the peer, file by file, and shares it. Nothing of it stays if that fails.
+ * @param to as for `upload`
  * @param progress called with the number of files that have arrived
  * @throws {ApiFailure}
  */
 export async function uploadFolder(
   { name, files }: DroppedFolder,
+  to: string | undefined,
   progress: (done: number) => void,
 ): Promise<ShareView> {
   const uploaded = `/api/v1/folder-uploads/${crypto.randomUUID()}`;
@@ -98,7 +101,7 @@ export async function uploadFolder(
       progress(done);
       await sendFile(`${uploaded}/files?path=${encodeURIComponent(path)}`, file, 'application/octet-stream');
     }
-    return await send<ShareView>('POST', `${uploaded}/share`, { name });
+    return await send<ShareView>('POST', `${uploaded}/share`, { name, to: to === undefined ? undefined : [to] });
   } catch (error) {
     // The first error says what went wrong. If this fails too, the peer deletes the files when it starts again.
     await send('DELETE', uploaded).catch(() => {});

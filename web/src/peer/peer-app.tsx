@@ -100,7 +100,7 @@ function LiveStatus() {
   if (isShutOut()) return null;
   if (connection.value.state === 'lost') return <ConnectionStatus tone="danger">Connection lost</ConnectionStatus>;
   if (connection.value.state === 'connecting') return <ConnectionStatus tone="warning">Connecting …</ConnectionStatus>;
-  if (!tracker) return <ConnectionStatus tone="warning">Running without a tracker</ConnectionStatus>;
+  if (!tracker) return <ConnectionStatus tone="ok">Running without a tracker</ConnectionStatus>;
   return (
     <ConnectionStatus tone="ok" title={`Connected to the tracker at ${tracker}`}>
       Tracker {tracker}
@@ -118,13 +118,6 @@ function PeerBanners() {
       {clusterNotice && (
         <Banner tone="warning" title={tracker ? 'Using another cluster' : 'Another cluster is ignored'}>
           {clusterNotice}
-        </Banner>
-      )}
-      {tracker === null && (
-        <Banner tone="warning" title="No tracker is responding">
-          Without a tracker, others cannot find what you share, and you cannot see what they share. Start one with{' '}
-          <code>swarmkeeper up</code>. This peer finds it automatically, also on another machine if it was started with
-          --host.
         </Banner>
       )}
     </>

@@ -7,7 +7,7 @@ import { formatLinkPath } from './link-path.ts';
 export const FILES_PER_PAGE = 500;
 
 const STYLE = `
-:root { color-scheme: light dark; font: 1rem/1.4 system-ui, sans-serif; }
+:root { color-scheme: light dark; background: Canvas; font: 1rem/1.4 system-ui, sans-serif; }
 body { max-width: 44rem; margin: 0 auto; padding: 1rem; }
 h1 { font-size: 1.4rem; margin-bottom: 0; }
 h1, li a { overflow-wrap: anywhere; }

@@ -9,6 +9,7 @@ import { ReceivedOffers, type UndecidedOffer } from '../../sending/received-offe
 import { PeerError } from '../peer-error.ts';
 import { AllowedFolders, requireAbsolute } from './allowed-folders.ts';
 import { DiskWatch } from './disk-watch.ts';
+import { type Reach, reachOf, type Surroundings } from './reach.ts';
 import { ShareFolder } from './share-folder.ts';
 import { type Hash, Shares } from './shares.ts';
 import { TrackerWatch } from './tracker-watch.ts';
@@ -26,6 +27,8 @@ export interface ServiceOptions {
   readonly shareFolder?: string | undefined;
   /** Folder that the pages may browse if there is no share folder, such as the home folder of the user. */
   readonly homeFolder?: string | undefined;
+  /** Where the peer listens and looks for others; by default everywhere. */
+  readonly surroundings?: Surroundings | undefined;
   /** How other machines address this one. Without it, the peer receives no offers. */
   readonly machine?: { readonly name: string; readonly labels: readonly string[] } | undefined;
   /** Called when an offer begins to wait for the user. */
@@ -54,6 +57,7 @@ export interface ServiceStatus {
   readonly port: number;
   readonly tracker: string | null;
   readonly clusterNotice: string | null;
+  readonly reach: Reach;
   readonly downloads: string;
   readonly downloadFolders: string[];
   readonly freeBytes: number | null;
@@ -75,6 +79,7 @@ export class PeerService {
   readonly #uploads: UploadFolder;
   readonly #tracker: TrackerWatch;
   readonly #disk: DiskWatch;
+  readonly #surroundings: Surroundings;
   #received: ReceivedOffers | undefined;
   #invitations: PrivateReceiver | undefined;
 
@@ -116,6 +121,7 @@ export class PeerService {
     this.shares = new Shares(hash, this.#uploads);
     this.history = new TransferHistory(peer);
     this.#tracker = new TrackerWatch(peer.requester);
+    this.#surroundings = options.surroundings ?? {};
     this.#disk = new DiskWatch(downloads);
   }
 
@@ -126,6 +132,7 @@ export class PeerService {
       port,
       tracker: this.#tracker.tracker,
       clusterNotice: requester.notice ?? null,
+      reach: reachOf(this.#surroundings, this.#tracker.tracker),
       downloads: this.#downloads[0],
       downloadFolders: [...this.#downloads],
       freeBytes: this.#disk.freeBytes,

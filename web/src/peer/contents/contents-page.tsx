@@ -19,6 +19,7 @@ import { changeQuery, query } from '../../routing/router.ts';
 import { progressOf, stateOf } from '../downloads/content-words.ts';
 import { peer } from '../live/peer-live.ts';
 import { downloadListed, show } from '../peer-actions.ts';
+import { whoFinds } from '../reach.tsx';
 
 type Content = ClusterContentsView['contents'][number];
 
@@ -34,9 +35,14 @@ const COLUMNS: readonly TableColumn<Content>[] = [
     title: 'Name',
     sortable: 'asc',
     grow: true,
-    cell: ({ name, sha1, size, seeders, sharedAt }) => (
+    cell: ({ name, sha1, size, seeders, sharedAt, sharedBy }) => (
       <>
         <LookInside sha1={sha1} name={name} />
+        {sharedBy !== undefined && sharedBy.length > 0 && (
+          <span class="cell-sub" title={sharedBy.join(', ')}>
+            shared by <bdi>{sharedBy.join(', ')}</bdi>
+          </span>
+        )}
         <span class="cell-sub only-below-tablet">
           {size === null ? 'size unknown' : formatBytes(size)} · {formatPlural(seeders, 'seeder')}
           {sharedAt !== null && (
@@ -102,7 +108,7 @@ export function ContentsPage() {
   return (
     <Page
       title="Contents"
-      note="Everything shared in your network. Click a name to look inside. Seeders have a complete copy, leechers are still downloading."
+      note="Everything that this peer can find. Click a name to look inside. Seeders have a complete copy, leechers are still downloading."
     >
       {error !== undefined && !isAlone && <Banner tone="danger" title={error.message} />}
       <Card flush>
@@ -212,9 +218,8 @@ function Alone() {
     <Page title="Contents">
       <Card>
         <EmptyState icon="contents" title="No tracker found">
-          The trackers in your network keep the list of contents, but none is responding. Start one with{' '}
-          <code>swarmkeeper up</code>, on this machine, or on another with --host. The list then appears here within
-          seconds.
+          This peer does not look for others in the local network, and no tracker is responding. Start one with{' '}
+          <code>swarmkeeper up --lan</code>. The list then appears here within seconds.
         </EmptyState>
       </Card>
     </Page>
@@ -239,7 +244,7 @@ function NoContents({ search }: { search: string }) {
         </a>
       }
     >
-      Be the first: what you share appears here for everyone in your network.
+      Be the first. {whoFinds()}
     </EmptyState>
   );
 }

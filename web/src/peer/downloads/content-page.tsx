@@ -12,6 +12,7 @@ import { CopyButton, Name, Sha1 } from '../../components/text.tsx';
 import { formatBytes, formatRate } from '../../formatting/bytes.ts';
 import { formatCount, formatPercent, formatPlural } from '../../formatting/numbers.ts';
 import { navigate } from '../../routing/router.ts';
+import { LinkCard } from '../links/link-card.tsx';
 import { peer } from '../live/peer-live.ts';
 import { MachinesCard } from '../offers/machines-card.tsx';
 import { pause, recheck, resume } from '../peer-actions.ts';
@@ -86,6 +87,7 @@ function Content({ content }: { content: ReadonlySignal<PeerContentView> }) {
             <PeersCard name={name ?? sha1} live={live} />
           </div>
           <WebSeedsCard content={content} />
+          <LinkCard content={content} />
           <MachinesCard content={content} />
           <PiecesCard name={name ?? sha1} live={live} isEndangered={isEndangered(content.value)} />
         </>
@@ -238,7 +240,7 @@ function progressDetail(view: PeerContentView): string {
 }
 
 function Details({ content, live }: { content: ReadonlySignal<PeerContentView>; live: ContentLive }) {
-  const { sha1, name, folder, savedAs, isPrivate, trackerError } = content.value;
+  const { sha1, name, folder, savedAs, isPrivate, sentBy, trackerError } = content.value;
   const map = live.map.value;
   const magnet = magnetLink({ sha1, name });
   const damaged = wrongPieces(content.value);
@@ -250,11 +252,17 @@ function Details({ content, live }: { content: ReadonlySignal<PeerContentView>; 
             <Sha1 value={sha1} short={false} /> <CopyButton text={sha1} label="Copy the sha1" />
           </span>
         </Fact>
-        <Fact label="Magnet link">
-          <span class="with-copy">
-            <a href={magnet}>Open in another client</a> <CopyButton text={magnet} label="Copy the magnet link" />
-          </span>
-        </Fact>
+        {sentBy === undefined ? (
+          <Fact label="Magnet link">
+            <span class="with-copy">
+              <a href={magnet}>Open in another client</a> <CopyButton text={magnet} label="Copy the magnet link" />
+            </span>
+          </Fact>
+        ) : (
+          <Fact label="Sent privately by">
+            <Name value={sentBy} />
+          </Fact>
+        )}
         <Fact label="Folder">
           <bdi class="wrap">{folder}</bdi>
         </Fact>
@@ -268,7 +276,7 @@ function Details({ content, live }: { content: ReadonlySignal<PeerContentView>; 
             {formatPlural(map.pieces.length, 'piece')} of {formatBytes(map.pieceLength)}
           </Fact>
         )}
-        {isPrivate && <Fact label="Private">Announced only to its own trackers (BEP 27)</Fact>}
+        {isPrivate && sentBy === undefined && <Fact label="Private">Announced only to its own trackers (BEP 27)</Fact>}
         {damaged !== undefined && <Fact label="Damaged pieces">{damaged}</Fact>}
         {trackerError !== null && <Fact label="Tracker error">{trackerError}</Fact>}
       </Facts>

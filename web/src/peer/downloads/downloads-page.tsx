@@ -9,6 +9,8 @@ import { Page } from '../../components/page.tsx';
 import { formatBytes, formatRate } from '../../formatting/bytes.ts';
 import { formatCount } from '../../formatting/numbers.ts';
 import { peer } from '../live/peer-live.ts';
+import { NearbyCard } from '../machines/nearby-card.tsx';
+import { ReachBanner, whoFinds } from '../reach.tsx';
 import { AddDownloadDialog } from './add-download-dialog.tsx';
 import { compareBy, ORDERS, type Order } from './content-order.ts';
 import { type Filter, isIn } from './content-words.ts';
@@ -29,6 +31,8 @@ export function DownloadsPage() {
         </Button>
       }
     >
+      {isEmpty && <ReachBanner />}
+      <NearbyCard />
       {isEmpty ? <FirstSteps /> : <List />}
       <AddDownloadDialog open={adding} onClose={() => setAdding(false)} />
     </Page>
@@ -58,7 +62,7 @@ function FirstSteps() {
             </a>
           }
         >
-          Choose from everything that others share in your network. Each file comes from several machines at the same
+          Choose from everything that this peer can find. Each file comes from all machines that have it, at the same
           time.
         </EmptyState>
       </Card>
@@ -72,8 +76,7 @@ function FirstSteps() {
             </a>
           }
         >
-          Drop files or choose them. Everyone in your network can find them by name, and everyone who downloads them
-          helps to share them.
+          Choose files or folders. {whoFinds()}
         </EmptyState>
       </Card>
     </div>

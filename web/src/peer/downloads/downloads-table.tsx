@@ -88,7 +88,7 @@ function Space({ rows }: { rows: number }) {
 
 function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; index: number }) {
   const view = content.value;
-  const { sha1, name, state, downSpeed, upSpeed, peers, reason, added } = view;
+  const { sha1, name, state, downSpeed, upSpeed, peers, reason, added, sentBy } = view;
   const { label, icon, tone } = stateOf(view);
   const progress = progressOf(view);
   const called = name ?? sha1;
@@ -109,6 +109,11 @@ function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; ind
             </a>
             {reason === null ? (
               <span class="cell-sub">
+                {sentBy !== undefined && (
+                  <>
+                    private, from <bdi>{sentBy}</bdi> ·{' '}
+                  </>
+                )}
                 {sizeText(view)}
                 {added !== null && state !== 'downloading' && (
                   <span class="hide-below-tablet">

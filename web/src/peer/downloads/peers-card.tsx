@@ -24,7 +24,7 @@ export function PeersCard({ name, live }: { name: string; live: ContentLive }) {
           rowKey={({ host, port, incoming }) => `${host} ${port} ${incoming}`}
           empty={
             <EmptyState icon="peers" title="No peers connected">
-              This peer finds others automatically through the tracker.
+              This peer finds others automatically.
             </EmptyState>
           }
         />

@@ -15,6 +15,7 @@ import { Name } from '../../components/text.tsx';
 import { formatRate } from '../../formatting/bytes.ts';
 import { formatPercent } from '../../formatting/numbers.ts';
 import { peer } from '../live/peer-live.ts';
+import { ShortCode } from '../machines/short-code.tsx';
 import { sendToMachines, stopSending } from '../peer-actions.ts';
 import { TallBox } from '../tall-box.tsx';
 
@@ -37,8 +38,8 @@ const STATES: Readonly<Record<Machine['state'], Look>> = {
 
 /** Sends a complete content to other machines, and shows how far each of them is. */
 export function MachinesCard({ content }: { content: ReadonlySignal<PeerContentView> }) {
-  const { sha1, state, size, bytesDone, isPrivate } = content.value;
-  const canSend = state === 'seeding' && bytesDone === size && !isPrivate;
+  const { sha1, state, size, bytesDone, isPrivate, sentBy } = content.value;
+  const canSend = state === 'seeding' && bytesDone === size && (!isPrivate || sentBy !== undefined);
   const path = `/api/v1/contents/${sha1}/machines`;
   // The transfer history changes every second.
   const { data, reload } = useResource(
@@ -48,7 +49,7 @@ export function MachinesCard({ content }: { content: ReadonlySignal<PeerContentV
   );
   if (!data || !canSend) return null;
   const { to, machines } = data;
-  if (to.length === 0) return <Invitation sha1={sha1} onSent={reload} />;
+  if (to.length === 0) return sentBy === undefined ? <Invitation sha1={sha1} onSent={reload} /> : null;
   const done = machines.filter((machine) => machine.state === 'done').length;
   const stop = async () => {
     await stopSending(sha1);
@@ -100,7 +101,7 @@ function Invitation({ sha1, onSent }: { sha1: string; onSent: () => void }) {
       >
         <TextField
           label="Machines"
-          hint="Names of machines or of groups, separated by spaces. They must run a Swarmkeeper peer."
+          hint="Names of machines or of groups, separated by spaces. They must run a Swarmkeeper peer. Everybody else can download this content too."
           value={names}
           onValue={setNames}
         />
@@ -112,6 +113,24 @@ function Invitation({ sha1, onSent }: { sha1: string; onSent: () => void }) {
         </div>
       </form>
     </Card>
+  );
+}
+
+/** Says how far a machine is with a content, and which code its user must see before accepting it. */
+export function MachineState({ machine: { state, reason, code } }: { machine: Machine }) {
+  const { tone, icon, label } = STATES[state];
+  return (
+    <>
+      <Badge tone={tone} icon={icon}>
+        {label}
+      </Badge>
+      {state === 'asked' && code !== undefined && (
+        <span class="compare">
+          Its user must see the code <ShortCode code={code} />
+        </span>
+      )}
+      {reason !== null && <span class="cell-sub">{reason}</span>}
+    </>
   );
 }
 
@@ -155,17 +174,14 @@ function columnsOf(size: number): TableColumn<Machine>[] {
     {
       key: 'state',
       title: 'State',
-      cell: ({ state, reason, bytesDone, bytesPerSecond }) => (
+      cell: (machine) => (
         <>
-          <Badge tone={STATES[state].tone} icon={STATES[state].icon}>
-            {STATES[state].label}
-          </Badge>
-          {state === 'downloading' && (
+          <MachineState machine={machine} />
+          {machine.state === 'downloading' && (
             <span class="cell-sub only-below-tablet">
-              {formatPercent(shareOf(bytesDone, size))} · {formatRate(bytesPerSecond)}
+              {formatPercent(shareOf(machine.bytesDone, size))} · {formatRate(machine.bytesPerSecond)}
             </span>
           )}
-          {reason !== null && <span class="cell-sub">{reason}</span>}
         </>
       ),
     },

@@ -3,6 +3,7 @@ import { Banner } from '../../components/banner.tsx';
 import { Button } from '../../components/button.tsx';
 import { formatBytes } from '../../formatting/bytes.ts';
 import { peer } from '../live/peer-live.ts';
+import { ShortCode } from '../machines/short-code.tsx';
 import { acceptOffer, declineOffer } from '../peer-actions.ts';
 
 /** Asks the user about contents that other machines want to send. */
@@ -16,7 +17,7 @@ export function OfferBanners() {
   );
 }
 
-function OfferBanner({ offer: { sha1, name, size, from, host } }: { offer: OfferView }) {
+function OfferBanner({ offer: { sha1, name, size, from, host, code, isPrivate } }: { offer: OfferView }) {
   return (
     <Banner
       tone="info"
@@ -36,7 +37,14 @@ function OfferBanner({ offer: { sha1, name, size, from, host } }: { offer: Offer
         </>
       }
     >
-      Accept only what you expect: any machine in your network can ask. This one has the address {host}.
+      {code !== undefined && (
+        <>
+          Accept only if <bdi class="wrap">{from}</bdi> shows the same code: <ShortCode code={code} />
+          <br />
+        </>
+      )}
+      {isPrivate ? 'It is sent privately, but' : 'Accept only what you expect:'} any machine in your network can ask.
+      This one has the address {host}.
     </Banner>
   );
 }

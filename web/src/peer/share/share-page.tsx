@@ -1,6 +1,7 @@
 import { Card } from '../../components/card.tsx';
 import { Page } from '../../components/page.tsx';
 import { peer } from '../live/peer-live.ts';
+import { ReachBanner, whoFinds } from '../reach.tsx';
 import { DropZone } from './drop-zone.tsx';
 import { FolderBrowser } from './folder-browser.tsx';
 import { PathForm } from './path-form.tsx';
@@ -10,7 +11,8 @@ import { SharesCard } from './shares-card.tsx';
 export function SharePage() {
   const { uploads, shareFolder, browseFolder } = peer.status.value!;
   return (
-    <Page title="Share" note="Everyone in your network can find what you share by its name.">
+    <Page title="Share" note={whoFinds()}>
+      <ReachBanner />
       <div class="columns">
         <Card title="Upload files">
           <DropZone folder={uploads} />

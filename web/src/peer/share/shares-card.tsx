@@ -19,15 +19,22 @@ export function SharesCard() {
   return (
     <Card title="Recently added" flush>
       <ul class="shares">
-        {waiting.map(({ id, item: { name, size } }) => (
-          <li key={`waiting ${id}`} class="share">
-            <div class="share-text">
-              <Name value={name} />
-              <span class="cell-sub">{formatBytes(size)}, waiting for upload</span>
-            </div>
-            <IconButton icon="cross" label={`Cancel upload of ${name}`} onClick={() => uploads.remove(id)} />
-          </li>
-        ))}
+        {waiting.map(
+          ({
+            id,
+            item: {
+              dropped: { name, size },
+            },
+          }) => (
+            <li key={`waiting ${id}`} class="share">
+              <div class="share-text">
+                <Name value={name} />
+                <span class="cell-sub">{formatBytes(size)}, waiting for upload</span>
+              </div>
+              <IconButton icon="cross" label={`Cancel upload of ${name}`} onClick={() => uploads.remove(id)} />
+            </li>
+          ),
+        )}
         {sent && (
           <li class="share">
             <div class="share-text">
@@ -76,7 +83,7 @@ function Share({ share }: { share: ShareView }) {
       )}
       {state === 'done' && (
         <Badge tone="ok" icon="check">
-          Shared
+          {peer.content(sha1 ?? '')?.value.sentBy === undefined ? 'Shared' : 'Private'}
         </Badge>
       )}
       {state === 'failed' && (
@@ -93,7 +100,7 @@ function Share({ share }: { share: ShareView }) {
   );
 }
 
-function inWords({ state, bytesReceived, bytesHashed, size, skipped }: ShareView): string {
+export function inWords({ state, bytesReceived, bytesHashed, size, skipped }: ShareView): string {
   const all = size === null ? '' : ` of ${formatBytes(size)}`;
   switch (state) {
     case 'receiving':

@@ -3,9 +3,10 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
 import type { MachinesView, PeerSnapshot } from '../../src/api/peer/peer-schemas.ts';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
+import { RunningProcess } from '../harness/running-process.ts';
 import { listenTo } from '../harness/server-sent-events.ts';
 import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
-import type { SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
+import { SWARMKEEPER, type SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { SLOWLY, Stage } from './stage.ts';
 
@@ -165,6 +166,10 @@ test('a machine that was seen before is named, a signal ends the wait with 1, an
       ['error', 'INTERRUPTED'],
     ],
   );
+  const script = '"$0" "$@" | true; exit $PIPESTATUS';
+  const args = ['share', stage.path('notes.txt'), '--to', 'all', '--wait', '--data', stage.path('data'), ...stage.args];
+  await using piped = new RunningProcess('bash', ['-c', script, SWARMKEEPER, ...args]);
+  assert.equal((await piped.ended()).code, 1, 'a closed pipe is no success');
   const forget = async () => (await stage.run('machines', '--forget', 'lab-a').ended()).code;
   assert.deepEqual([await forget(), await forget()], [0, 1]);
 });

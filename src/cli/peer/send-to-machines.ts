@@ -1,8 +1,8 @@
 import { hasFailed } from '../../peer/control/completion.ts';
-import { everywhere, NotEverywhereError } from '../../peer/control/delivery.ts';
+import { everywhere, isRemembered, NotEverywhereError } from '../../peer/control/delivery.ts';
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
 import type { MachineStatus } from '../../peer/control/peer-control.ts';
-import { CommandError } from '../command-error.ts';
+import { CommandError, EXIT_FAILED } from '../command-error.ts';
 import { printJson, watchedTerminal } from '../terminal/output.ts';
 import {
   finalLines,
@@ -52,6 +52,7 @@ export class SendToMachines {
     this.#json = json;
     this.#waits = waits;
     this.#timer = setInterval(() => this.#report(), LOOK_MS);
+    if (waits) process.on('exit', failAtExit);
     peer.on((event) => {
       if (event.type === 'state' && hasFailed(event.content)) this.#unshared.add(event.content.sha1);
     });
@@ -80,6 +81,7 @@ export class SendToMachines {
     const waited = everywhere(async () => this.#downloads(), { signal: this.#closing.signal });
     try {
       await Promise.race([waited, signalled.then(() => Promise.reject(interrupted()))]);
+      process.off('exit', failAtExit);
     } catch (error) {
       throw error instanceof NotEverywhereError && error.total > 0 ? withLines(error) : error;
     } finally {
@@ -122,11 +124,13 @@ export class SendToMachines {
   /** Reports each change of state. Programs also get the progress. */
   #report(): void {
     for (const sent of this.#sent.values()) {
+      const isLate = performance.now() - sent.sinceMs > MISSED_MS;
       for (const machine of this.#machines(sent.content)) {
+        if (isRemembered(machine) && !isLate && !this.#closing.signal.aborted) continue;
         const news = this.#json ? JSON.stringify(machine) : `${machine.state} ${machine.reason} ${machine.code}`;
         if (sent.told.get(machine.id) !== news) this.#tell(sent.content, machine);
         sent.told.set(machine.id, news);
-        if (performance.now() - sent.sinceMs > MISSED_MS) this.#tellIfMissed(machine);
+        if (isLate) this.#tellIfMissed(machine);
       }
     }
   }
@@ -154,6 +158,11 @@ export class SendToMachines {
   }
 }
 
+/** The process also ends when the reader of its output leaves, which is no success here. */
+function failAtExit(): void {
+  process.exitCode ||= EXIT_FAILED;
+}
+
 const UNHEARD = { state: 'silent', bytesDone: 0, bytesPerSecond: 0, reason: null } as const;
 const LOST = { state: 'paused', reason: 'it was changed on the sending machine' } as const;
 
@@ -169,8 +178,7 @@ export function interrupted(): CommandError {
 function withLines({ missing, total, code }: NotEverywhereError<MachineDownload>): CommandError {
   const message = `${missing.length} of ${total} downloads are not complete:`;
   const lines = missing.map((each) => `${each.name}: ${each.content.name}: ${stateText(each, each.content.size)}`);
-  // Only machines of earlier runs have such an id.
-  const hint = missing.some(({ id }) => id.includes('@'))
+  const hint = missing.some(isRemembered)
     ? ['If a machine will not return, run `swarmkeeper machines --forget NAME`.']
     : [];
   return Object.assign(new CommandError(code, message), { lines: [message, ...lines, ...hint] });

@@ -28,6 +28,11 @@ export class NotEverywhereError<Machine extends MachineStatus = MachineStatus> e
   }
 }
 
+/** Returns true for a machine that is listed only because it was seen in an earlier run. Once it answers, it gets another id. */
+export function isRemembered({ id }: MachineStatus): boolean {
+  return id.includes('@');
+}
+
 export function delivery(machines: () => Promise<MachineStatus[]>): Delivery {
   return { machines, completed: (options) => everywhere(machines, options) };
 }

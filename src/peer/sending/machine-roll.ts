@@ -38,7 +38,8 @@ export class MachineRoll {
   readonly #answered = new Map<string, SeenMachine>();
   #remembered: readonly SeenMachine[] = [];
   #known: readonly KnownMachine[] | undefined;
-  #hasNews = false;
+  /** The ids of the machines that were noted since the last `save`. */
+  readonly #unsaved = new Set<string>();
   #savedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: MachineRollOptions) {
@@ -67,7 +68,7 @@ export class MachineRoll {
   begin(): void {
     this.save();
     this.#remembered = this.#options.seen?.read() ?? [];
-    const present = new Set(this.#options.search.present.map((machine) => this.#idOf(machine)));
+    const present = this.#presentIds;
     // Those that still report are noted again within a second.
     for (const id of this.#answered.keys()) if (!present.has(id)) this.#answered.delete(id);
     this.#known = undefined;
@@ -93,10 +94,16 @@ export class MachineRoll {
   }
 
   save(): void {
-    if (!this.#hasNews) return;
-    this.#hasNews = false;
+    if (this.#unsaved.size === 0) return;
     this.#savedAtMs = performance.now();
-    this.#options.seen?.add([...this.#answered.values()]);
+    // Leave out those that have left, because the user may have forgotten them since.
+    const ids = this.#presentIds.union(this.#unsaved);
+    this.#unsaved.clear();
+    this.#options.seen?.add([...this.#answered].filter(([id]) => ids.has(id)).map(([, machine]) => machine));
+  }
+
+  get #presentIds(): Set<string | undefined> {
+    return new Set(this.#options.search.present.map((machine) => this.#idOf(machine)));
   }
 
   #idOf({ hello, mailbox, accepts }: FoundMachine): string | undefined {
@@ -109,7 +116,7 @@ export class MachineRoll {
     const machine = Buffer.from(about.machine).toString('hex');
     const through = search.isOnLink(host) ? undefined : tracker();
     this.#answered.set(id, { machine, name: about.name, host, labels, tracker: through, seenAt: Date.now() });
-    this.#hasNews = true;
+    this.#unsaved.add(id);
     this.#known = undefined;
   }
 
@@ -125,6 +132,7 @@ export class MachineRoll {
     const missed = absent.map(({ machine, name, host, labels, seenAt }) => {
       const refuses = present.find((each) => each.id === machine && each.host === host)?.reason;
       const reason = refuses ?? `it was last seen at ${localMinute(seenAt)}`;
+      // `isRemembered` recognizes this form.
       return { id: `${machine}@${host}`, name, host, labels, reason, isExpected: true };
     });
     return [...present, ...missed];

@@ -3,6 +3,7 @@
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { PeerContent } from '../peer-content.ts';
+import type { Download } from '../swarm/download.ts';
 import type { Report } from './offer-messages.ts';
 
 export type Progress = Pick<Report, 'state' | 'bytesDone' | 'bytesPerSecond' | 'reason'>;
@@ -43,7 +44,7 @@ export function checkAgain(content: PeerContent, mayDownload: boolean): Promise<
 
 async function check(content: PeerContent, mayDownload: boolean): Promise<Checked> {
   const { download } = content;
-  await download?.settled();
+  if (download?.state === 'checking' && !download.isClosed) await hashed(download);
   if (content.isPausedByHand) return 'checked';
   const { missing, longer } = await survey(content);
   if (missing !== undefined && download?.isShared) {
@@ -55,6 +56,17 @@ async function check(content: PeerContent, mayDownload: boolean): Promise<Checke
   // Hashes say nothing about bytes that were appended.
   const isUnnoticed = longer !== undefined && content.state !== 'paused';
   return isUnnoticed ? { failure: `${longer} was changed there; move it away` } : 'checked';
+}
+
+/** Resolves when the download has hashed its files, or is removed. */
+function hashed(download: Download): Promise<void> {
+  return new Promise((resolve) => {
+    const forget = download.on(({ type }) => {
+      if (type !== 'closed' && download.state === 'checking') return;
+      forget();
+      resolve();
+    });
+  });
 }
 
 /** Returns the first wanted file that is missing, and the first that is too long. */

@@ -30,6 +30,9 @@ export function printWelcome({ tracker, cluster, name, dataDir, certificate }: R
   for (const host of certificate?.hosts ?? []) {
     printLine(`  https://${authority(host, tracker.clientPort)}/announce`);
   }
+  if (tracker.isPrivate) {
+    printLine('It is private: put /PASSKEY before /announce. `swarmkeeper users add NAME` makes a passkey.');
+  }
   printLine();
   printLine(`Cluster pages:  ${pagesUrl(tracker.clientHosts[0], tracker.clientPort)}`);
   printLine(`Status as JSON: http://${authority(tracker.clientHosts[0], tracker.clientPort)}/api/v1/cluster`);

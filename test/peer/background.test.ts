@@ -70,7 +70,7 @@ test('the terminal of a peer says when an offer waits, and when a file has arriv
   await using peer = new SwarmkeeperProcess(['peer', ...args, '--downloads', stage.path('in')]);
   await stage.write('build.zip', 2_048);
   const [{ sha1 }] = (await stage.share(stage.path('build.zip'), '--to', 'all')).shared;
-  const offer = /offers build\.zip \(2\.0 KiB\)\. Accept or decline it at (\S+)\n/;
+  const offer = /offers build\.zip \(2\.0 KiB\)\. Accept or decline it at (\S+) or with `swarmkeeper accept`\n/;
   const [, url] = await peer.until('the offer', () => offer.exec(peer.stdout));
   assert.equal((await fetch(`${url}api/v1/offers/${sha1}/accept`, { method: 'POST' })).status, 201);
   await peer.until('the arrival', () => peer.stdout.includes(`${stage.path('in/build.zip')} (2.0 KiB) has arrived.\n`));

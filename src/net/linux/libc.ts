@@ -186,9 +186,20 @@ export function releaseFreedMemory(): void {
   mallocTrim(0);
 }
 
+export interface Poll {
+  pause(): void;
+  resume(): void;
+  close(): void;
+}
+
 /** Calls back in the event loop while the descriptor is readable. Keep the handle: once garbage-collected, it stops. */
-export function pollReadable(fd: number, onReadable: () => void): { close(): void } {
-  return koffi.node.poll(fd, { readable: true }, onReadable);
+export function pollReadable(fd: number, onReadable: () => void): Poll {
+  const handle = koffi.node.poll(fd, { readable: true }, onReadable);
+  return {
+    pause: () => handle.stop(),
+    resume: () => handle.start({ readable: true }, onReadable),
+    close: () => handle.close(),
+  };
 }
 
 const nothing = () => {};

@@ -20,7 +20,8 @@ import {
  * UDP on Linux with recvmmsg and sendmmsg: two system calls handle up to BATCH_SLOTS datagrams, and no datagram needs an object.
  *
  * The event loop sleeps until the socket is readable, then drains it, at most ROUNDS_PER_WAKE batches at a time. The bound
- * keeps a flood of datagrams from delaying messages from other threads.
+ * keeps a flood of datagrams from delaying messages from other threads. While batches are full, the socket is not polled: the
+ * kernel would notify the poll of every datagram that arrives or leaves.
  */
 export function openBatchedUdpSocket(options: UdpSocketOptions): UdpSocket {
   return new BatchedUdpSocket(options);
@@ -50,7 +51,9 @@ class BatchedUdpSocket implements UdpSocket {
   readonly #receive: ReceiveBatch;
   readonly #send: SendBatch;
   /** Kept here so that it is not garbage-collected. */
-  #poll: { close(): void } | undefined;
+  #poll: libc.Poll | undefined;
+  /** Continues to drain a socket that is not polled. */
+  #nextDrain: NodeJS.Immediate | undefined;
   #onBatch: (count: number) => void = () => {};
   /** Number of datagrams in `outgoing` that wait for `flush`, and thus the next free slot. */
   #queued = 0;
@@ -122,6 +125,8 @@ class BatchedUdpSocket implements UdpSocket {
 
   #closeDescriptor(): void {
     this.#poll?.close();
+    clearImmediate(this.#nextDrain);
+    this.#nextDrain = undefined;
     this.#floods.close();
     libc.close(this.#fd);
   }
@@ -142,9 +147,18 @@ class BatchedUdpSocket implements UdpSocket {
   #drain(): void {
     const { messageWords, messages } = this.#receive;
     const { lengths } = this.received;
+    let isPolled = this.#nextDrain === undefined;
+    this.#nextDrain = undefined;
     for (let round = 1; round <= ROUNDS_PER_WAKE && !this.#closed; round++) {
       const count = libc.recvmmsg(this.#fd, messages, BATCH_SLOTS, libc.MSG_DONTWAIT, null);
-      if (count <= 0) return;
+      if (count <= 0) {
+        if (!isPolled) this.#poll!.resume();
+        return;
+      }
+      if (isPolled && count === BATCH_SLOTS) {
+        this.#poll!.pause();
+        isPolled = false;
+      }
       for (let slot = 0; slot < count; slot++) {
         const at = slot * MESSAGE_WORDS;
         const cut = messageWords[at + FLAGS_WORD] & libc.MSG_TRUNC;
@@ -156,6 +170,7 @@ class BatchedUdpSocket implements UdpSocket {
       this.flush();
       // Continue even after a partial batch: more may have arrived meanwhile. Only an empty socket ends the loop.
     }
+    if (!isPolled && !this.#closed) this.#nextDrain = setImmediate(() => this.#drain());
   }
 }
 
@@ -169,6 +184,8 @@ function openDescriptor(family: AddressFamily, isShared: boolean): number {
     libc.setOption(fd, libc.SOL_SOCKET, force, SOCKET_BUFFER_BYTES) ||
       libc.setOption(fd, libc.SOL_SOCKET, plain, SOCKET_BUFFER_BYTES);
   }
+  // The kernel numbers each IPv4 datagram that it may have to split, which costs a twentieth of a reply. Replies fit every usual path.
+  if (family === 4) libc.forbidSplitting(fd, family, true);
   if (isShared) libc.setOption(fd, libc.SOL_SOCKET, libc.SO_REUSEADDR, 1);
   return fd;
 }

@@ -1,6 +1,36 @@
+import { test } from 'node:test';
+import { waitFor } from '../../../test/harness/wait-for.ts';
+import { writeEndpoint } from '../linux/socket-address.ts';
 import { openBatchedUdpSocket } from './batched-udp-socket.ts';
+import { ENDPOINT_BYTES } from './datagram-slots.ts';
 import { openDgramUdpSocket } from './dgram-udp-socket.ts';
 import { udpSocketConformance } from './udp-socket.conformance.ts';
+import { BATCH_SLOTS } from './udp-socket.ts';
 
 udpSocketConformance('the batched socket', openBatchedUdpSocket);
 udpSocketConformance('the dgram socket', openDgramUdpSocket);
+
+test('the batched socket is polled again after any number of full batches in a row', async (t) => {
+  const [socket, sender] = [0, 0].map((port) => openBatchedUdpSocket({ host: '127.0.0.1', port }));
+  for (const each of [socket, sender]) t.after(() => each.close());
+  let toSend = 0;
+  let toReceive = 0;
+  const sendBatch = () => {
+    toSend--;
+    for (let i = 0; i < BATCH_SLOTS; i++) {
+      writeEndpoint(sender.outgoing.endpoints, sender.reserve() * ENDPOINT_BYTES, 4, socket.host, socket.port);
+      sender.queue(1);
+    }
+    sender.flush();
+  };
+  socket.start((count) => {
+    toReceive -= count;
+    if (toSend > 0) sendBatch();
+  });
+  for (const batches of [1, 15, 16, 17, 32, 1]) {
+    toSend = batches;
+    toReceive = batches * BATCH_SLOTS;
+    sendBatch();
+    await waitFor(`${batches} batches`, () => toReceive === 0);
+  }
+});

@@ -31,13 +31,28 @@ export function compileArrivals(): string {
   return compile('arrivals', [join(HERE, 'capacity', 'arrivals.c')]);
 }
 
-function compile(name: string, files: string[]): string {
+/** @returns the path of the clients of a public tracker. */
+export function compilePublicClients(): string {
+  return compile('clients', [join(HERE, 'public', 'clients.c')]);
+}
+
+/** @returns the path of the library that enlarges the buffers of UDP sockets. */
+export function compileLargeBuffers(): string {
+  return compile('large-buffers.so', [join(HERE, 'public', 'large-buffers.c')], ['-shared', '-fPIC']);
+}
+
+/** @returns the path of the WebTorrent clients. */
+export function compileBrowsers(): string {
+  return compile('browsers', [join(HERE, 'websocket', 'browsers.c')]);
+}
+
+function compile(name: string, files: string[], flags: readonly string[] = []): string {
   const program = join(BUILD, name);
   const built = statSync(program, { throwIfNoEntry: false })?.mtimeMs ?? 0;
   if (files.some((file) => statSync(file).mtimeMs > built)) {
     mkdirSync(BUILD, { recursive: true });
     const sources = files.filter((file) => file.endsWith('.c'));
-    execFileSync('cc', [...FLAGS, '-o', program, ...sources], { stdio: 'inherit' });
+    execFileSync('cc', [...FLAGS, ...flags, '-o', program, ...sources], { stdio: 'inherit' });
   }
   return program;
 }

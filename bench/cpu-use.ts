@@ -1,5 +1,6 @@
 /** Measures how much processor time unrelated programs used during a benchmark. If it was a lot, the figures prove little. */
 import { readFileSync } from 'node:fs';
+import { setTimeout as delay } from 'node:timers/promises';
 import { runningPids } from './program.ts';
 
 /** The kernel's unit of processor time (USER_HZ). */
@@ -31,6 +32,19 @@ export function programSeconds(): number {
 export function processSeconds(pid: number): number {
   return treeTicks(pid) / TICKS_PER_SECOND;
 }
+
+/** Waits until a process has stopped working, and returns the same. */
+export async function restingSeconds(pid: number, restMs = 300): Promise<number> {
+  for (let before = treeTicks(pid); ; ) {
+    await delay(restMs);
+    const now = treeTicks(pid);
+    if ((now - before) / TICKS_PER_SECOND <= (RESTING_SHARE * restMs) / 1000) return now / TICKS_PER_SECOND;
+    before = now;
+  }
+}
+
+/** An idle process uses less than this share of a core. */
+const RESTING_SHARE = 0.1;
 
 function othersTicks(): number {
   return allTicks() - ['self', ...runningPids()].map(treeTicks).reduce((sum, one) => sum + one, 0);

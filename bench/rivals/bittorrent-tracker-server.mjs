@@ -1,9 +1,10 @@
-// Runs bittorrent-tracker (npm) on loopback, UDP and HTTP, and prints {"event":"listening","clientPort":N,"pid":N}.
+// Runs bittorrent-tracker (npm) on loopback, for UDP and HTTP or for WebSocket, and prints {"event":"listening","clientPort":N,"pid":N}.
 // Imports only the server: the package's main entry also loads the client, which needs native modules.
 import Server from 'bittorrent-tracker/server';
 
 const port = Number(process.argv[2]);
-const server = new Server({ udp: true, http: true, ws: false, stats: false });
+const ws = process.argv[3] === 'websocket';
+const server = new Server({ udp: !ws, http: !ws, ws, stats: false });
 server.on('error', (error) => {
   console.error(error);
   process.exit(1);

@@ -6,7 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { announcedPort } from '../program.ts';
-import { type ServerUnderTest, startPinned } from '../server.ts';
+import { type RunningServer, type ServerUnderTest, startPinned } from '../server.ts';
 import { freePort } from './free-port.ts';
 
 const HERE = import.meta.dirname;
@@ -16,12 +16,19 @@ export const bittorrentTracker: ServerUnderTest = {
   durable: false,
   echo: false,
   maxPeers: 60_000,
-  async start() {
-    install();
-    const port = await freePort();
-    return startPinned([process.execPath, join(HERE, 'bittorrent-tracker-server.mjs'), `${port}`], announcedPort);
-  },
+  start: () => start([]),
 };
+
+/** Starts it for WebSocket only. */
+export function startWebtorrentTracker(): Promise<RunningServer> {
+  return start(['websocket']);
+}
+
+async function start(args: readonly string[]): Promise<RunningServer> {
+  install();
+  const script = join(HERE, 'bittorrent-tracker-server.mjs');
+  return startPinned([process.execPath, script, `${await freePort()}`, ...args], announcedPort);
+}
 
 /** Runs no install scripts: the native modules are optional and only serve WebRTC. */
 function install(): void {

@@ -8,7 +8,7 @@ import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { populationHashes } from '../load.ts';
-import { type ServerUnderTest, startPinned } from '../server.ts';
+import { type RunningServer, type ServerUnderTest, startPinned } from '../server.ts';
 import { freePort } from './free-port.ts';
 
 const PROBE_EVERY_MS = 20;
@@ -18,22 +18,28 @@ export const opentracker: ServerUnderTest = {
   durable: false,
   echo: false,
   maxPeers: Number.POSITIVE_INFINITY,
-  async start({ population, directory }) {
-    const hashes = populationHashes(population);
-    mkdirSync(directory, { recursive: true });
-    chmodSync(directory, 0o755);
-    writeFileSync(join(directory, 'whitelist.txt'), `${hashes.join('\n')}\n`, { mode: 0o644 });
-    const port = await freePort();
-    // The number of workers applies to the addresses that follow it.
-    const configuration = ['listen.udp.workers 1', `listen.tcp_udp 127.0.0.1:${port}`];
-    writeFileSync(join(directory, 'opentracker.conf'), `${configuration.join('\n')}\n`);
-    return startPinned(
-      ['opentracker', '-f', 'opentracker.conf', '-d', directory, '-u', 'nobody', '-w', 'whitelist.txt'],
-      () => untilWhitelisted(port, hashes.at(-1)!),
-      directory,
-    );
-  },
+  start: ({ population, directory }) => startOpentracker(directory, populationHashes(population)),
 };
+
+/** @param prefix a command that runs the program, such as `env` */
+export async function startOpentracker(
+  directory: string,
+  hashes: readonly string[],
+  prefix: readonly [string, ...string[]] = ['env'],
+): Promise<RunningServer> {
+  mkdirSync(directory, { recursive: true });
+  chmodSync(directory, 0o755);
+  writeFileSync(join(directory, 'whitelist.txt'), `${hashes.join('\n')}\n`, { mode: 0o644 });
+  const port = await freePort();
+  // The number of workers applies to the addresses that follow it.
+  const configuration = ['listen.udp.workers 1', `listen.tcp_udp 127.0.0.1:${port}`];
+  writeFileSync(join(directory, 'opentracker.conf'), `${configuration.join('\n')}\n`);
+  return startPinned(
+    [...prefix, 'opentracker', '-f', 'opentracker.conf', '-d', directory, '-u', 'nobody', '-w', 'whitelist.txt'],
+    () => untilWhitelisted(port, hashes.at(-1)!),
+    directory,
+  );
+}
 
 /** Waits for the whitelist, which a separate thread reads after the server listens. The last hash shows that it is complete. */
 async function untilWhitelisted(port: number, hash: string): Promise<number> {

@@ -1,0 +1,49 @@
+/** The servers that `bench:public` compares. */
+import { join } from 'node:path';
+import { missingPrograms } from '../../test/harness/programs.ts';
+import { compileEcho, compileLargeBuffers } from '../compile.ts';
+import { announcedPort } from '../program.ts';
+import { missingAquatic, startAquatic } from '../rivals/aquatic.ts';
+import { startOpentracker } from '../rivals/opentracker.ts';
+import { type RunningServer, startPinned } from '../server.ts';
+import { hashesOf, type Mode, type Population } from './clients.ts';
+
+export interface PublicServer {
+  readonly mode: Mode;
+  /** Returns what is missing and how to install it, or false. */
+  missing(): string | false;
+  /** @param directory an empty folder */
+  start(directory: string, population: Population): Promise<RunningServer>;
+}
+
+const LAUNCHER = join(import.meta.dirname, '../../bin/swarmkeeper');
+
+const withLargeBuffers = () => ['env', `LD_PRELOAD=${compileLargeBuffers()}`] as const;
+
+export const SERVERS = {
+  swarmkeeper: {
+    mode: 'dual',
+    missing: () => false,
+    start: (directory) =>
+      startPinned([LAUNCHER, 'tracker', '--json', '--port', '0', '--data', directory], announcedPort),
+  },
+  opentracker: {
+    // Debian builds it without IPv6.
+    mode: 'ipv4',
+    missing: () => missingPrograms('opentracker'),
+    start: (directory, population) => startOpentracker(directory, hashesOf(population), withLargeBuffers()),
+  },
+  aquatic_udp: {
+    mode: 'dual',
+    missing: () => missingAquatic('aquatic_udp'),
+    start: (directory) =>
+      startAquatic('aquatic_udp', directory, (port) => ['[network]', `address = "[::]:${port}"`], withLargeBuffers()),
+  },
+  echo: {
+    mode: 'echo',
+    missing: () => false,
+    start: () => startPinned([...withLargeBuffers(), compileEcho()], announcedPort),
+  },
+} as const satisfies Record<string, PublicServer>;
+
+export type ServerName = keyof typeof SERVERS;

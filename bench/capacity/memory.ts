@@ -42,7 +42,8 @@ export async function fillTable(peers: number, contents: number): Promise<TableF
     state.apply(index, batch);
     const ms = threadMs() - before;
     totalMs += ms;
-    longestBatchMs = Math.max(longestBatchMs, ms);
+    // The first batch runs before its code is compiled, whatever the size of the table.
+    if (index > 1n) longestBatchMs = Math.max(longestBatchMs, ms);
   }
   return {
     peers: state.table.peers,

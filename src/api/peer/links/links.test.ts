@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { readFile, stat, writeFile } from 'node:fs/promises';
+import { copyFile, readFile, stat, writeFile } from 'node:fs/promises';
 import { get, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import { buffer } from 'node:stream/consumers';
@@ -146,6 +146,15 @@ test('links', async (t) => {
     const again = second.find(folder.sha1)!.url;
     assert.equal(new URL(again).pathname, new URL(url).pathname);
     assert.equal((await fetch(again)).status, 200);
+    const blockedFile = peer.path('blocked.json');
+    await copyFile(saved, blockedFile);
+    const warnings: string[] = [];
+    const taken = { ...PLACE, port: Number(new URL(again).port) };
+    const blocked = new Links(peer.control, { ...taken, file: blockedFile, onWarning: (text) => warnings.push(text) });
+    await blocked.restore();
+    await blocked.close();
+    assert.match(warnings.join(), /cannot serve links on port/);
+    await assert.rejects(stat(blockedFile));
     await peer.control.remove(folder.sha1);
     assert.equal((await fetch(folder.url)).status, 404);
     await waitFor('the saved link to end', () =>

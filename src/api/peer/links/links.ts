@@ -56,7 +56,13 @@ export class Links {
       if (saved === undefined) return;
       const here = new Set(this.#peer.contents.map(({ sha1 }) => sha1));
       const links = Object.entries(saved.tokens).filter(([sha1]) => here.has(sha1));
-      if (links.length > 0) this.#server = await this.#listen(port, saved.port);
+      try {
+        if (links.length > 0) this.#server = await this.#listen(port, saved.port);
+      } catch (error) {
+        // Otherwise links that the user believes have ended would work again after the next start.
+        await this.#save();
+        throw error;
+      }
       for (const [sha1, token] of links) this.#add(sha1, token);
       const now = this.#server?.port ?? saved.port;
       if (now !== saved.port) onWarning?.(`links have moved from port ${saved.port} to port ${now}`);

@@ -1,6 +1,6 @@
 import { Socket, type SocketConstructorOpts } from 'node:net';
 
-// The only uses of `_handle`, a property of sockets that Node does not document. Both functions return undefined if it is not as
+// The only uses of `_handle`, a property of sockets that Node does not document. The functions give up if it is not as
 // expected, and their callers must work without them.
 
 type WithHandle = Socket & { _handle?: { readonly fd?: unknown; readonly useUserBuffer?: unknown } | null };
@@ -25,4 +25,21 @@ export function withOptions(accepted: Socket, options: SocketConstructorOpts): S
   owner._handle = null;
   accepted.destroy();
   return socket;
+}
+
+/**
+ * Does what the option `onread` does, for a TLS socket on top of another stream, where Node ignores that option. The socket must have
+ * nothing buffered.
+ * @returns false if that is not possible; the socket then emits `data` as before
+ */
+export function readInto(socket: Socket, buffer: Uint8Array, onRead: (length: number) => void): boolean {
+  const handle = (socket as WithHandle)._handle;
+  const symbols = Object.getOwnPropertySymbols(socket);
+  const [bufferKey, callbackKey] = ['kBuffer', 'kBufferCb'].map((name) =>
+    symbols.find(({ description }) => description === name),
+  );
+  if (typeof handle?.useUserBuffer !== 'function' || !bufferKey || !callbackKey) return false;
+  Object.assign(socket, { [bufferKey]: buffer, [callbackKey]: onRead });
+  handle.useUserBuffer(buffer);
+  return true;
 }

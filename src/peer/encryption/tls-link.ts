@@ -1,6 +1,7 @@
 import { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import { formatEndpoint } from '../../bittorrent/magnet.ts';
+import { readInto } from '../../net/tcp/socket-handle.ts';
 import {
   type PeerLink,
   type PeerLinkEvents,
@@ -11,6 +12,8 @@ import {
 /** Collects the packets of one burst, so that TLS is called once for all. Each link empties it before the next one fills it. */
 let received: Uint8Array | undefined;
 const RECEIVED_BYTES = 256 * 1024;
+/** Holds one TLS record at a time, for all links. Node would allocate memory for each record. */
+const decrypted = new Uint8Array(16 * 1024);
 
 /** A link as a stream, which Node's TLS needs below it. It holds no writer back: `TlsLink.unsentBytes` does that. */
 export class LinkStream extends Duplex {
@@ -48,7 +51,11 @@ export class LinkStream extends Duplex {
   override _writev(chunks: { chunk: Uint8Array }[], callback: () => void): void {
     this.writesBegun++;
     const parts = chunks.map(({ chunk }) => chunk);
-    this.link.write(parts, this.#sent);
+    this.link.write(parts, () => {
+      for (const part of parts) free(part);
+      this.writesSent++;
+      this.onSent?.();
+    });
     callback();
   }
 
@@ -62,11 +69,6 @@ export class LinkStream extends Duplex {
     if (this.readableFlowing && this.readableLength === 0) this.emit('data', bytes);
     else if (!this.destroyed) this.push(Buffer.from(bytes));
   }
-
-  readonly #sent = () => {
-    this.writesSent++;
-    this.onSent?.();
-  };
 }
 
 /** A link inside a TLS connection whose handshake is over. */
@@ -116,8 +118,14 @@ export class TlsLink implements PeerLink {
 
   start(events: PeerLinkEvents): void {
     this.#events = events;
-    this.#socket.on('data', (bytes: Buffer) => {
-      if (!this.#socket.destroyed) events.chunk(bytes);
+    const socket = this.#socket;
+    const pass = (bytes: Uint8Array) => {
+      if (!socket.destroyed) events.chunk(bytes);
+    };
+    socket.on('data', (bytes: Buffer) => {
+      pass(bytes);
+      // Later records must not overtake those that wait in the socket.
+      if (socket.readableLength === 0) readInto(socket, decrypted, (n) => pass(decrypted.subarray(0, n)));
     });
     if (this.#socket.closed) queueMicrotask(() => this.#end());
     else if (!this.#isPaused) this.#stream.link.resume();
@@ -176,4 +184,12 @@ export class TlsLink implements PeerLink {
     this.#hasEnded = true;
     this.#events.closed(this.#stream.failure ?? this.#failure);
   }
+}
+
+/**
+ * Frees a buffer that Node's TLS has allocated for us. Left to the garbage collector, a fast transfer would fill fresh memory all the
+ * time, and cause a full collection several times a second.
+ */
+function free({ buffer, length }: Uint8Array): void {
+  if (buffer instanceof ArrayBuffer && buffer.byteLength === length) buffer.transfer(0);
 }

@@ -147,7 +147,7 @@ class Visit implements PrivateWay {
     const secret = await this.#secret.promise;
     if (!secret) throw new ChannelError(`the connection to ${from} has ended; it must send ${name} again`);
     await get(
-      { infoHash, name, size, trackers: [], peers: [] },
+      { infoHash, name, size, trackers: [], peers: [this.#sender] },
       { folder: folder ?? join(downloads, folderOfSender(from)), sent: { from, secret } },
     );
     const content = this.#content;

@@ -11,15 +11,20 @@ import { count, names, positive, runBenchmark, UsageError } from './options.ts';
 import { aria2 } from './swarm/aria2.ts';
 import { Lan } from './swarm/lan.ts';
 import { asText, type Results } from './swarm/report.ts';
-import { runTrial } from './swarm/trial.ts';
+import { WaitingMachines } from './swarm/sending.ts';
+import { type Outcome, runTrial, type Trial } from './swarm/trial.ts';
 import { makeFile } from './transfer/content.ts';
 import { libtorrent } from './transfer/libtorrent.ts';
 import { swarmkeeper, swarmkeeperUtp } from './transfer/swarmkeeper.ts';
 import { BenchTracker } from './transfer/tracker.ts';
 
 const SYSTEMS = { swarmkeeper, libtorrent, aria2, 'swarmkeeper-utp': swarmkeeperUtp };
-type SystemName = keyof typeof SYSTEMS;
-const ALL_SYSTEMS = Object.keys(SYSTEMS) as SystemName[];
+/** `swarmkeeper send`, which has no torrent and no tracker. */
+const SEND = 'swarmkeeper-send';
+type SystemName = keyof typeof SYSTEMS | typeof SEND;
+const ALL_SYSTEMS = [...Object.keys(SYSTEMS), SEND] as SystemName[];
+/** A `send` is given up after this many times the bound, and some seconds for its start. */
+const [MOST_TIMES_THE_BOUND, START_S] = [4, 10];
 const MIB = 2 ** 20;
 /** An Ethernet frame of 1,514 bytes carries 1,448 bytes of the file. */
 const FRAME_SHARE = 1448 / 1514;
@@ -56,6 +61,7 @@ function parse() {
   const machines = count('--machines', values.machines);
   const slow = count('--slow', values.slow);
   if (machines <= slow) throw new UsageError('--machines: there must be more machines than slow ones');
+  if (values.systems.includes(SEND) && values.spread !== '0') throw new UsageError(`--spread: not with ${SEND}`);
   return {
     ...values,
     machines,
@@ -84,8 +90,10 @@ async function run(options: ReturnType<typeof parse>): Promise<Results> {
     const outcomes: Results['outcomes'][number][] = [];
     for (const name of systems) {
       console.error(`${name}: ${fetching} machines`);
-      const trial = { system: SYSTEMS[name], content, machines, startS, boundS, trace };
-      const { seconds, seederCopies } = await runTrial(directory, lan, tracker, trial);
+      const trial = { content, machines, startS, boundS, trace };
+      const { seconds, seederCopies } = await (name === SEND
+        ? runSend(directory, lan, trial)
+        : runTrial(directory, lan, tracker, { ...trial, system: SYSTEMS[name] }));
       const times = seconds.slice(0, fetching - slow).map((each) => each / boundS);
       // The bound includes the headers of the frames, and so does a copy.
       outcomes.push({ system: name, times, seederCopies: seederCopies * FRAME_SHARE });
@@ -104,6 +112,20 @@ async function run(options: ReturnType<typeof parse>): Promise<Results> {
   } finally {
     await tracker.close();
     rmSync(directory, { recursive: true, force: true });
+  }
+}
+
+/** The time starts when the file is hashed, as in the other trials. It includes finding the machines and all handshakes. */
+async function runSend(directory: string, lan: Lan, trial: Omit<Trial, 'system'>): Promise<Outcome> {
+  const { content, boundS } = trial;
+  const [sender, ...machines] = trial.machines;
+  const waiting = await WaitingMachines.start(join(directory, 'send'), lan, machines);
+  try {
+    const patienceS = MOST_TIMES_THE_BOUND * boundS + START_S;
+    const sent = await waiting.send(sender, join(content.folder, content.name), patienceS, 'send');
+    return { seconds: sent.wholeS.map((each) => each - sent.hashedS), seederCopies: sent.senderCopies };
+  } finally {
+    await waiting.stop();
   }
 }
 

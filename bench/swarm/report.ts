@@ -52,11 +52,15 @@ export function asText(results: Results): string {
 
 function judge(outcomes: readonly SystemOutcome[], spread: number): Verdict[] {
   const lastOf = ({ times }: SystemOutcome) => Math.max(...times);
+  const sent = outcomes
+    .filter(({ system }) => system === `${swarmkeeper.name}-send`)
+    .map((each) => verdictOf({ text: 'send: last machine / bound', bound: TOGETHER, atLeast: false }, lastOf(each)));
   const ours = outcomes.find(({ system }) => system === swarmkeeper.name);
-  if (!ours) return [];
+  if (!ours) return sent;
   const rivals = outcomes.filter(({ system }) => !system.startsWith(swarmkeeper.name));
   return [
     verdictOf({ text: 'last machine / bound', bound: spread > 0 ? SPREAD : TOGETHER, atLeast: false }, lastOf(ours)),
+    ...sent,
     // Machines that start later need data for longer.
     ...(spread > 0
       ? []

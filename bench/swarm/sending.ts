@@ -1,10 +1,12 @@
-/** `swarmkeeper share FILE --to all` towards machines on which `swarmkeeper peer` already runs. */
+/** `swarmkeeper share FILE --to all`, or the same with `send`, towards machines on which `swarmkeeper peer` already runs. */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, statSync, writeFileSync } from 'node:fs';
+import { hostname } from 'node:os';
 import { basename, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
+import { folderOfSender } from '../../src/peer/sending/private/private-receiver.ts';
 import { programSeconds } from '../cpu-use.ts';
 import { type Program, startProgram } from '../program.ts';
 import { announced } from '../transfer/events.ts';
@@ -17,14 +19,19 @@ const LAUNCHER = join(import.meta.dirname, '..', '..', 'bin', 'swarmkeeper');
  */
 const FIRST_BYTES = 128 * 1024;
 const POLL_MS = 5;
+const SLOW_POLL_MS = 100;
 /** The peers are idle when all of them together used less than this share of a core for this long. */
 const IDLE_SHARE = 0.2;
 const IDLE_MS = 1_000;
 
+export type Verb = 'share' | 'send';
+
 export interface Sent {
-  /** For each machine: seconds from the start of `share` until the first FIRST_BYTES have arrived. */
+  /** Seconds from the start of the command until it has hashed the file. */
+  readonly hashedS: number;
+  /** For each machine: seconds from the start of the command until the first FIRST_BYTES have arrived. */
   readonly firstS: readonly number[];
-  /** For each machine: seconds from the start of `share` until it reported that it has the whole file. */
+  /** For each machine: seconds from the start of the command until it reported that it has the whole file. */
   readonly wholeS: readonly number[];
   /** Bytes that the sending machine sent, with all headers, relative to the file. */
   readonly senderCopies: number;
@@ -60,19 +67,21 @@ export class WaitingMachines {
    * @param sender a machine without a peer
    * @throws if a copy is not equal to the file
    */
-  async send(sender: Machine, file: string, patienceS: number): Promise<Sent> {
+  async send(sender: Machine, file: string, patienceS: number, verb: Verb = 'share'): Promise<Sent> {
     await idle();
     const firstS = new Map<string, number>();
     const wholeS = new Map<string, number>();
+    let hashedS = 0;
     const receivedBefore = this.#lan.receivedBytes();
     const sentBefore = this.#lan.sentBytes().get(sender)!;
     const startedAtMs = performance.now();
     const sinceStartS = () => (performance.now() - startedAtMs) / 1000;
     const args = [file, '--to', 'all', '--json', ...this.#options('sender')];
     const share = await sender.run(() =>
-      startProgram([LAUNCHER, 'share', ...args], async (child) => {
+      startProgram([LAUNCHER, verb, ...args], async (child) => {
         createInterface({ input: child.stdout! }).on('line', (line) => {
           const { event, state, host } = JSON.parse(line);
+          if (event === 'seeding' || event === 'sending') hashedS = sinceStartS();
           if (event === 'machine' && state === 'done' && !wholeS.has(host)) wholeS.set(host, sinceStartS());
         });
       }),
@@ -84,13 +93,13 @@ export class WaitingMachines {
           const isThere = received.get(machine)! - receivedBefore.get(machine)! >= FIRST_BYTES;
           if (isThere && !firstS.has(machine.host)) firstS.set(machine.host, sinceStartS());
         }
-        await delay(POLL_MS);
+        await delay(firstS.size < this.#machines.length ? POLL_MS : SLOW_POLL_MS);
       }
       const senderCopies = (this.#lan.sentBytes().get(sender)! - sentBefore) / statSync(file).size;
-      for (const { host } of this.#machines) if (wholeS.has(host)) this.#compare(host, file);
+      for (const { host } of this.#machines) if (wholeS.has(host)) this.#compare(host, file, verb);
       const timesIn = (times: ReadonlyMap<string, number>) =>
         this.#machines.map(({ host }) => times.get(host) ?? Number.POSITIVE_INFINITY);
-      return { firstS: timesIn(firstS), wholeS: timesIn(wholeS), senderCopies };
+      return { hashedS, firstS: timesIn(firstS), wholeS: timesIn(wholeS), senderCopies };
     } finally {
       await share.stop();
     }
@@ -128,8 +137,9 @@ export class WaitingMachines {
     return join(this.#directory, host, 'downloads');
   }
 
-  #compare(host: string, file: string): void {
-    const { status, stdout } = spawnSync('cmp', [file, join(this.#downloads(host), basename(file))]);
+  #compare(host: string, file: string, verb: Verb): void {
+    const copy = join(this.#downloads(host), verb === 'send' ? folderOfSender(hostname()) : '', basename(file));
+    const { status, stdout } = spawnSync('cmp', [file, copy]);
     if (status !== 0) throw new Error(`what arrived at ${host} is not what was sent: ${stdout}`);
   }
 }

@@ -30,7 +30,7 @@ export function serviceCommand() {
       ] as const),
     )
     .option('--label <name>', 'Name of a group of machines that this one belongs to; may be repeated', machineNames)
-    .option('--key-file <file>', 'Key of the cluster: accept files that its holders send with `share --to`')
+    .option('--key-file <file>', 'Key for sending, not the key of the tracker: accept files that its holders send')
     .option('--downloads <folder>', 'Download folder; may be repeated (default: the Downloads folder)', folderList)
     .option('--system', 'Start at boot instead of at login; only on Linux, and the default for root')
     .option('--run-as <user>', 'User of a service that starts at boot (default: the one who called sudo)', userName)

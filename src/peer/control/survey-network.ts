@@ -17,7 +17,13 @@ export async function surveyNetwork(place: ClusterPlace) {
   const mdns = openMdns(place);
   try {
     const wide = requester.answersNow(WIDE_SEARCH_MS).catch(() => false);
-    const { found, incomplete } = await listNearby(mdns, {}, new AbortController().signal);
+    const list = () => listNearby(mdns, {}, new AbortController().signal);
+    const startedAtMs = performance.now();
+    let { found, incomplete } = await list();
+    // An empty list is probably not what the user expects, so busy machines get more time.
+    while (found.size === 0 && !requester.tracker && performance.now() - startedAtMs < WIDE_SEARCH_MS) {
+      ({ found, incomplete } = await list());
+    }
     const contents = found.all.sort((a, b) => (a.sha1 < b.sha1 ? -1 : 1));
     const mayBeElsewhere = contents.length === 0 || (place.memory?.trackers.length ?? 0) > 0;
     await (mayBeElsewhere ? wide : requester.answersNow());

@@ -21,7 +21,7 @@ import type { OwnContents } from './own-contents.ts';
 
 const TOPIC = 'list';
 /** How long to listen after each question. The second one is for those that missed the first. */
-export const LISTEN_MS = [100, 250];
+export const LISTEN_MS = [100, 400];
 /** How long to wait for a page after each request. */
 const PAGE_MS = [100, 200, 400, 800, 1_500];
 /** A slow or hostile peer cannot delay the list for longer. */

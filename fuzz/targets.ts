@@ -26,6 +26,7 @@ import { memberFrames } from './targets/member-frames.ts';
 import { memberMessages } from './targets/member-messages.ts';
 import { metainfo } from './targets/metainfo.ts';
 import { neighbourMessages } from './targets/neighbour-messages.ts';
+import { opentrackerFiles } from './targets/opentracker-files.ts';
 import { optionValues } from './targets/option-values.ts';
 import { peerWire } from './targets/peer-wire.ts';
 import { passkeyLists, privateBatches, privateRequests } from './targets/private-trackers.ts';
@@ -71,6 +72,7 @@ export const TARGETS: readonly Target[] = [
   memberMessages,
   metainfo,
   neighbourMessages,
+  opentrackerFiles,
   optionValues,
   passkeyLists,
   peerWire,

@@ -10,7 +10,7 @@ export const httpQueries: Target = {
   name: 'http-queries',
   covers: ['bittorrent/http-query.ts', 'bittorrent/tracker-target.ts', 'tracker/front-ends/http-request-head.ts'],
   refusals: [TrackerRequestError],
-  known: ['GET /scrape?\n HTTP/1.1\r\n\r\n'],
+  known: ['GET /scrape?\n HTTP/1.1\r\n\r\n', 'GET /scrape?a ?b HTTP/1.1\r\n\r\n'],
   tokens: [
     '&info_hash=',
     '.php',

@@ -21,7 +21,7 @@ export function checkClientPorts(hosts: readonly string[], port: number): Promis
   });
 }
 
-async function tryUdp(address: string, port: number): Promise<void> {
+export async function tryUdp(address: string, port: number): Promise<void> {
   const isV6 = familyOf(address) === 6;
   const socket = createSocket({ type: isV6 ? 'udp6' : 'udp4', ipv6Only: isV6, reuseAddr: await mustSharePorts(port) });
   try {
@@ -32,7 +32,7 @@ async function tryUdp(address: string, port: number): Promise<void> {
   }
 }
 
-async function tryTcp(host: string, port: number): Promise<void> {
+export async function tryTcp(host: string, port: number): Promise<void> {
   // A client that connects in this moment is refused, as it was before.
   const server = createServer((client) => client.resetAndDestroy());
   server.listen({ host, port, ipv6Only: true, exclusive: true });

@@ -7,6 +7,7 @@ import type { TcpAcceptor } from '../net/tcp/tcp-acceptor.ts';
 import { openUdpSocket } from '../net/udp/open-udp-socket.ts';
 import { type Closable, type OpenFailure, SocketSet, SPARE_ADDRESSES } from '../net/udp/socket-set.ts';
 import { SocketError, type UdpSocket } from '../net/udp/udp-socket.ts';
+import { placeOfKey } from './client-place.ts';
 import type { MulticastGroup } from './tracker.ts';
 
 /** Starts to answer on each kind of socket. The result is closed just before the socket. */
@@ -23,6 +24,8 @@ export const ATTEMPTS_TO_FIND_A_PORT = 50;
 
 /** A slave can tell this many sockets apart in the requests that it forwards (`forwarding/relay.ts`). */
 const MOST_ADDRESSES = 128;
+/** How many of them are kept for other ports than the client port, if there are any. */
+const MOST_MORE = 96;
 
 /**
  * The sockets for clients: for each address a UDP socket and, on Linux, a TCP acceptor, all with the same port. Each served
@@ -33,7 +36,10 @@ export class ClientSockets {
   port: number;
   readonly #group: MulticastGroup | undefined;
   readonly #frontEnds: FrontEnds;
-  readonly #own = new SocketSet((host) => this.#openOwn(host), { spare: SPARE_ADDRESSES, most: MOST_ADDRESSES });
+  readonly #own: SocketSet<ServedUdp>;
+  /** Sockets for a single protocol at other places. The keys are those of `keyOfPlace`. */
+  readonly #moreUdp = new SocketSet((key) => this.#openUdp(key), { most: MOST_MORE });
+  readonly #moreTcp = new SocketSet((key) => this.#openTcp(key), { most: MOST_MORE });
   /** The keys are those of `#sharedPlaces`. */
   readonly #shared = new SocketSet((key) => this.#openShared(key));
   #unsentByClosed = 0;
@@ -43,11 +49,11 @@ export class ClientSockets {
    * @throws {SocketError} if a socket cannot be opened
    */
   static async open(
-    { hosts, port, group }: { hosts: readonly string[]; port: number; group: MulticastGroup | undefined },
+    { hosts, port, group, hasMorePlaces = false }: ClientSocketsOptions,
     frontEnds: FrontEnds,
   ): Promise<ClientSockets> {
     for (let attempt = 1; ; attempt++) {
-      const sockets = new ClientSockets(port, group, frontEnds);
+      const sockets = new ClientSockets(port, group, frontEnds, MOST_ADDRESSES - (hasMorePlaces ? MOST_MORE : 0));
       try {
         for (const host of hosts) await sockets.#own.add(host);
         for (const key of sockets.#sharedPlaces(hosts)) await sockets.#shared.add(key);
@@ -61,7 +67,8 @@ export class ClientSockets {
     }
   }
 
-  private constructor(port: number, group: MulticastGroup | undefined, frontEnds: FrontEnds) {
+  private constructor(port: number, group: MulticastGroup | undefined, frontEnds: FrontEnds, most: number) {
+    this.#own = new SocketSet((host) => this.#openOwn(host), { spare: SPARE_ADDRESSES, most });
     this.port = port;
     this.#group = group;
     this.#frontEnds = frontEnds;
@@ -69,7 +76,10 @@ export class ClientSockets {
 
   /** Number of replies that the kernel did not accept. */
   get unsent(): number {
-    return this.#own.values().reduce((sum, { udp }) => sum + udp.unsent, this.#unsentByClosed);
+    return [...this.#own.values(), ...this.#moreUdp.values()].reduce(
+      (sum, { udp }) => sum + udp.unsent,
+      this.#unsentByClosed,
+    );
   }
 
   /** Serves these addresses from now on. Calls must not overlap. @returns the addresses on which a socket could not be opened */
@@ -79,12 +89,20 @@ export class ClientSockets {
     return [...own, ...shared.map(({ key, code }) => ({ key: placeOf(key).host, code }))];
   }
 
+  /** Does the same for the places beside the client port, given by `keyOfPlace`. */
+  async listenAt(keys: readonly string[]): Promise<OpenFailure[]> {
+    const { udp = [], tcp = [] } = Object.groupBy(keys, (key) => placeOfKey(key).protocol);
+    return [...(await this.#moreUdp.follow(udp)), ...(await this.#moreTcp.follow(tcp))];
+  }
+
   close(): void {
+    this.#moreUdp.close();
+    this.#moreTcp.close();
     this.#shared.close();
     this.#own.close();
   }
 
-  async #openOwn(host: string): Promise<Closable & { readonly udp: UdpSocket }> {
+  async #openOwn(host: string): Promise<ServedUdp> {
     const acceptors = (await hasNativeSockets()) ? await import('../net/tcp/batched-tcp-acceptor.ts') : undefined;
     const udp = await openUdpSocket({ host, port: this.port });
     let tcp: TcpAcceptor | undefined;
@@ -95,6 +113,28 @@ export class ClientSockets {
       throw error;
     }
     this.port = udp.port;
+    return this.#serve(udp, tcp);
+  }
+
+  async #openUdp(key: string): Promise<ServedUdp> {
+    const { host, port } = placeOfKey(key);
+    return this.#serve(await openUdpSocket({ host, port }));
+  }
+
+  async #openTcp(key: string): Promise<Closable> {
+    const { host, port } = placeOfKey(key);
+    const { openTcpAcceptor } = await import('../net/tcp/batched-tcp-acceptor.ts');
+    const tcp = openTcpAcceptor({ host, port });
+    const frontEnd = this.#frontEnds.tcp(tcp);
+    return {
+      close() {
+        frontEnd.close();
+        tcp.close();
+      },
+    };
+  }
+
+  #serve(udp: UdpSocket, tcp?: TcpAcceptor): ServedUdp {
     const parts = [this.#frontEnds.udp(udp), udp, ...(tcp ? [this.#frontEnds.tcp(tcp), tcp] : [])];
     return {
       udp,
@@ -135,6 +175,17 @@ export class ClientSockets {
       },
     };
   }
+}
+
+interface ClientSocketsOptions {
+  readonly hosts: readonly string[];
+  readonly port: number;
+  readonly group: MulticastGroup | undefined;
+  readonly hasMorePlaces?: boolean;
+}
+
+interface ServedUdp extends Closable {
+  readonly udp: UdpSocket;
 }
 
 /** Where a socket receives requests to all instances. If any of this changes, the socket is replaced. */

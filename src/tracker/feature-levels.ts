@@ -12,6 +12,8 @@ export const LEVELS = {
   datedConnectionIds: 2,
   /** Release 0.2.0: dates of contents and their versions, with the operation SHARED and its table. */
   sharingDates: 2,
+  /** Release 0.3.0: the import of download counts, with the operation DOWNLOADS. */
+  downloadCounts: 3,
   /** Release 0.3.0: private trackers, with their operations and tables (users/README.md). */
   privateTracker: 3,
   /** Release 0.3.0: messages about browsers, which go only to members that support this level (front-ends/websocket/README.md). */

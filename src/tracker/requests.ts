@@ -4,6 +4,7 @@ import type { RequestForwarder } from './forwarding/request-forwarder.ts';
 import type { HttpFrontEnd, HttpRequests } from './front-ends/http-front-end.ts';
 import { changeAdmission } from './state/admission-change.ts';
 import type { AppliedIndex } from './state/applied-index.ts';
+import { downloadCountsProblem, raiseDownloadCounts } from './state/download-counts.ts';
 import type { TrackerState } from './state/tracker-state.ts';
 import { levelProblem, PrivateChanges } from './users/private-changes.ts';
 
@@ -34,8 +35,10 @@ export class Requests {
   async ask(request: ForwardedRequest): Promise<Outcome> {
     if (request.type === 'http') return byHttp(this.#http, request);
     if (this.#log.mayAnswer() || !this.#forwarder.canForward) return this.answer(request);
-    // A master of an earlier release cannot read this request.
-    const problem = request.type === 'change-private' && levelProblem(this.#log);
+    // A master of an earlier release cannot read these requests.
+    const problem =
+      (request.type === 'change-private' && levelProblem(this.#log)) ||
+      (request.type === 'raise-downloads' && downloadCountsProblem(this.#log));
     if (problem) return refused(problem);
     try {
       const outcome = await this.#forwarder.ask(request);
@@ -58,6 +61,8 @@ export class Requests {
         return this.#change(changeAdmission(request.change, this.#state.admission, this.#log, this.#state.clock));
       case 'change-private':
         return this.#change(this.#privateChanges.make(request.change));
+      case 'raise-downloads':
+        return this.#change(raiseDownloadCounts(request.counts, this.#state, this.#log));
       case 'step-down':
         return this.#stepDown();
       case 'remove-member':

@@ -10,6 +10,7 @@ import type { SourceLimits } from './answering/source-quota.ts';
 import { type ForwardedRequest, type Problem, STATUS_DONE } from './forwarding/forward-messages.ts';
 import type { Verdict } from './front-ends/websocket/admission.ts';
 import type { ServeCalls, ServeNotice, ServeOptions } from './serve-messages.ts';
+import type { DownloadCounts } from './state/download-counts.ts';
 import type { AdmissionChange, HandedConnection, TrackerHttpReply, TrackerHttpRequest } from './tracker.ts';
 import type { PrivateChange } from './users/records.ts';
 
@@ -93,6 +94,15 @@ export class ServeClient {
 
   follow(hosts: readonly string[]): Promise<OpenFailure[]> {
     return this.#thread.call('follow', hosts);
+  }
+
+  listenAt(keys: readonly string[]): Promise<OpenFailure[]> {
+    return this.#thread.call('listenAt', keys);
+  }
+
+  /** @throws {ServeError} if the master refuses the change; `code` is the master's */
+  raiseDownloadCounts(counts: DownloadCounts): Promise<void> {
+    return this.#askToDo({ type: 'raise-downloads', counts });
   }
 
   limit(limits: SourceLimits): Promise<void> {

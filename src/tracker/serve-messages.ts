@@ -11,6 +11,8 @@ import type { HandedConnection, MulticastGroup } from './tracker.ts';
 export interface ServeOptions {
   readonly hosts: readonly string[];
   readonly port: number;
+  /** Whether `listenAt` will be called. */
+  readonly hasMorePlaces?: boolean;
   /** The group for multicast requests from peers. */
   readonly group: MulticastGroup | undefined;
   readonly intervalSeconds: number;
@@ -38,6 +40,8 @@ export interface ServeCalls {
   listening(): number;
   /** Listens on these addresses from now on. Answered with those on which it cannot. Calls must not overlap. */
   follow(hosts: readonly string[]): OpenFailure[];
+  /** Does the same for the places beside the client port, given by `keyOfPlace`. */
+  listenAt(keys: readonly string[]): OpenFailure[];
   /** Changes the limits per client address. Peers that are listed already stay. */
   limit(limits: SourceLimits): void;
   /** Answers a request that did not come from a client socket. */

@@ -9,6 +9,7 @@ import { freeBuffer } from '../runtime/free-buffer.ts';
 import { Logger } from '../runtime/logger.ts';
 import { EXPIRY_TURN_MS, Expiry } from './answering/expiry.ts';
 import { MasterDuties } from './answering/master-duties.ts';
+import { placeOfKey } from './client-place.ts';
 import { ClientService } from './client-service.ts';
 import { ClientSockets } from './client-sockets.ts';
 import {
@@ -85,7 +86,13 @@ async function main(options: ServeOptions): Promise<void> {
     tablesAreBehind: () => lag.isTooLarge,
   });
   const { groups, http, requests } = service;
-  service.localPeers.hosts = options.hosts;
+  /** The addresses of the client port, and those of other ports. */
+  const addresses = { own: options.hosts, more: [] as readonly string[] };
+  const useAddresses = (changed: Partial<typeof addresses>) => {
+    const { own, more } = Object.assign(addresses, changed);
+    service.localPeers.hosts = [...own, ...more];
+  };
+  useAddresses({});
   const duties = new MasterDuties(log, state, new Expiry(state.table, groups, counters, intervalSeconds));
   const askForPrivacy = becomePrivate(users, (request) => requests.ask(request), logger);
 
@@ -137,8 +144,12 @@ async function main(options: ServeOptions): Promise<void> {
         return sockets.port;
       },
       follow(hosts) {
-        service.localPeers.hosts = hosts;
+        useAddresses({ own: hosts });
         return sockets.follow(hosts);
+      },
+      listenAt(keys) {
+        useAddresses({ more: keys.map((key) => placeOfKey(key).host) });
+        return sockets.listenAt(keys);
       },
       limit: (limits) => void Object.assign(sourceLimits, limits),
       ask: (request) => requests.ask(request),
@@ -160,6 +171,7 @@ async function main(options: ServeOptions): Promise<void> {
   function publish(): void {
     counters[COUNTER.batchesProposed] = groups.proposed;
     counters[COUNTER.batchesApplied] = state.batches;
+    counters[COUNTER.downloadsCompleted] = state.downloads;
     counters[COUNTER.udpUnsent] = sockets.unsent;
     counters[GAUGE_SWARMS] = state.table.swarms.size;
     counters[GAUGE_PEERS] = state.table.peers;

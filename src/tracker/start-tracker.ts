@@ -17,6 +17,7 @@ import { Logger, type LogSettings, SILENT } from '../runtime/logger.ts';
 import { DEFAULT_SOURCE_LIMITS, type SourceLimits } from './answering/source-quota.ts';
 import type { Backups } from './backup/backups.ts';
 import { checkClientPorts } from './check-client-ports.ts';
+import type { ClientPlace } from './client-place.ts';
 import { ATTEMPTS_TO_FIND_A_PORT } from './client-sockets.ts';
 import type { Content } from './content.ts';
 import {
@@ -34,11 +35,13 @@ import {
   readCounters,
   readLatency,
 } from './counters.ts';
+import { DumpCache, DumpThreads } from './dumps/dumps.ts';
 import { NEWEST_LEVEL } from './feature-levels.ts';
 import { listenForClients, type TcpListener } from './front-ends/tcp-listener.ts';
 import { WebSocketFrontEnd, type WebSocketSettings } from './front-ends/websocket/websocket-front-end.ts';
 import { findDelay, findObstacle, NOT_PRIVATE, type Obstacle } from './health.ts';
 import { ListingClient } from './listing/listing-client.ts';
+import { checkMorePorts, MorePorts } from './more-ports.ts';
 import { ServeClient } from './serve-client.ts';
 import type { ContentsReader } from './tables/contents-reader.ts';
 import { DatabaseClient } from './tables/database-client.ts';
@@ -80,6 +83,8 @@ export interface TrackerOptions {
   readonly hosts: readonly string[];
   /** Port for clients; 0 selects a free one. */
   readonly port: number;
+  /** Further addresses and ports for clients. Their hosts may be wildcards too. */
+  readonly morePlaces?: readonly ClientPlace[] | undefined;
   /** How the members reach each other. */
   readonly network: MemberNetwork;
   /** How many instances must be present to found a cluster if none is found: 1 to 7. */
@@ -128,6 +133,7 @@ export async function startTracker(options: TrackerOptions): Promise<Tracker> {
     // that thread runs at a higher priority.
     await stat(dataDir).catch(() => {});
     const hosts = await checkClientPorts(options.hosts, port);
+    await checkMorePorts(options);
     const log = await startLog(options);
     opened.unshift(log);
     const client = await LogClient.connect(log.connect());
@@ -145,6 +151,7 @@ export async function startTracker(options: TrackerOptions): Promise<Tracker> {
       const serving = {
         hosts,
         port: freePort,
+        hasMorePlaces: options.morePlaces !== undefined,
         group,
         intervalSeconds,
         sourceLimits: { ...DEFAULT_SOURCE_LIMITS, ...options.sourceLimits },
@@ -162,6 +169,15 @@ export async function startTracker(options: TrackerOptions): Promise<Tracker> {
       return ServeClient.start(serving, [logPort], database.failed);
     });
     opened.unshift(serve, ...servers);
+    const morePorts = await MorePorts.open({
+      hosts: options.hosts,
+      port: serve.port,
+      morePlaces: options.morePlaces,
+      listen: (keys) => serve.listenAt(keys),
+      proxies: servers.length === 0 ? undefined : proxies,
+      logger: new Logger(logging, 'serve'),
+    });
+    opened.unshift(morePorts);
     log.describe(serve.port);
     keepCompiledCode();
     const addresses = new WildcardWatch({
@@ -171,7 +187,18 @@ export async function startTracker(options: TrackerOptions): Promise<Tracker> {
       listen: async (next) => (await Promise.all([serve, ...servers].map((part) => part.follow(next)))).flat(),
       logger: new Logger(logging, 'serve'),
     });
-    return new TrackerInstance({ options, log, client, database, serve, counters, tables, servers, addresses });
+    return new TrackerInstance({
+      options,
+      log,
+      client,
+      database,
+      serve,
+      counters,
+      tables,
+      servers,
+      addresses,
+      morePorts,
+    });
   } catch (error) {
     for (const part of opened) await part.close();
     throw error;
@@ -234,6 +261,7 @@ interface Parts extends Serving {
   readonly database: DatabaseClient;
   readonly counters: Counters;
   readonly addresses: WildcardWatch;
+  readonly morePorts: MorePorts;
   /** Path of the SQLite tables. */
   readonly tables: string;
 }
@@ -246,6 +274,11 @@ class TrackerInstance implements Tracker {
   readonly #parts: Parts;
   readonly #listing: ListingClient;
   readonly #webSockets: WebSocketFrontEnd;
+  readonly #dumpThreads: DumpThreads;
+  readonly #dumps = new DumpCache(async (format) => {
+    await this.#askTables('contentsOf', []);
+    return this.#dumpThreads.make(format);
+  });
   #backups: Backups | undefined;
   readonly #closed = Promise.withResolvers<undefined>();
   #closing: Promise<void> | undefined;
@@ -267,6 +300,7 @@ class TrackerInstance implements Tracker {
       replaceAfterMs,
       electionTimeoutMs: parts.options.electionTimeoutMs,
     };
+    this.#dumpThreads = new DumpThreads(parts.tables);
     this.#listing = new ListingClient(parts.tables, { logging: parts.options.logging });
     const { log, client, database, serve } = parts;
     const { options, counters } = parts;
@@ -390,6 +424,14 @@ class TrackerInstance implements Tracker {
     return { ...this.#withDate(content), peers };
   }
 
+  dump(...wish: Parameters<Tracker['dump']>) {
+    return this.#dumps.get(...wish);
+  }
+
+  raiseDownloadCounts(counts: Parameters<Tracker['raiseDownloadCounts']>[0]): Promise<void> {
+    return this.#parts.serve.raiseDownloadCounts(counts);
+  }
+
   admission(query: Parameters<Tracker['admission']>[0]) {
     return this.#askTables('admission', query);
   }
@@ -429,8 +471,9 @@ class TrackerInstance implements Tracker {
   }
 
   onConnection(listener: (connection: HandedConnection) => void): void {
-    const { serve, servers } = this.#parts;
+    const { serve, servers, morePorts } = this.#parts;
     serve.onConnection(listener);
+    morePorts.onConnection(listener);
     for (const server of servers) server.onConnection(listener);
   }
 
@@ -472,9 +515,11 @@ class TrackerInstance implements Tracker {
     this.#webSockets.close();
     // Do this first, so that clients hardly notice. Continue even if no member can take over.
     if (client.status.role === 'master') await client.transferMastership().catch(() => {});
-    for (const server of servers) server.close();
+    for (const server of [...servers, this.#parts.morePorts]) server.close();
     await serve.close();
-    const tablesEnded = await this.#ends(Promise.all([this.#listing.close(), database.close()]));
+    const tablesEnded = await this.#ends(
+      Promise.all([this.#listing.close(), this.#dumpThreads.close(), database.close()]),
+    );
     await client.close();
     // The log notifies the other members before it waits for its disk.
     const logEnded = await this.#ends(log.close());

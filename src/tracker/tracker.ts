@@ -8,7 +8,10 @@ import type { MemberNetwork } from '../cluster/transport/open-transport.ts';
 import type { SourceLimits } from './answering/source-quota.ts';
 import type { BackupHeader } from './backup/backup-header.ts';
 import type { Content, ContentsSort } from './content.ts';
+import type { DumpFormat } from './dumps/dump-formats.ts';
+import type { Gzipped } from './dumps/gzip-parts.ts';
 import type { Obstacle } from './health.ts';
+import type { DownloadCounts } from './state/download-counts.ts';
 import type { PrivateApi } from './users/private-api.ts';
 
 /**
@@ -52,6 +55,16 @@ export interface Tracker {
   contents(query: ContentsQuery): Promise<ContentsPage>;
   /** Returns a content with a page of its peers, or undefined if the tracker does not know or serve the content. */
   content(sha1: string, query: PeersQuery): Promise<ContentDetail | undefined>;
+  /**
+   * Returns a list of all contents that are served. It may be a copy from an earlier call, unless `isFresh` is true. Rejects with the codes
+   * TABLES_BEHIND, CLOSED and DUMP_FAILED.
+   */
+  dump(format: DumpFormat, isFresh: boolean): Promise<Gzipped>;
+  /**
+   * Raises the download counts of at most MAX_DOWNLOAD_COUNTS contents, and adds those that are missing. Rejects with the codes of
+   * `ReplicatedLog.propose`, OLD_MEMBERS and TABLE_FULL.
+   */
+  raiseDownloadCounts(counts: DownloadCounts): Promise<void>;
   admission(query: AdmissionQuery): Promise<AdmissionPage>;
   /** Replicates the change and resolves once it is durable. Rejects with the codes of `ReplicatedLog.propose`. */
   changeAdmission(change: AdmissionChange): Promise<void>;
@@ -280,6 +293,7 @@ export const COUNTERS = {
   websocketRefused: 'WebSockets refused because of their origin or a limit',
   reportsLogged: 'announces of a private tracker whose counters were logged',
   refusedAsPrivate: 'requests refused by a private tracker: no valid passkey, or a rule for the user or client',
+  downloadsCompleted: 'completed downloads in the changes that this instance has applied',
 } as const;
 
 export type CounterName = keyof typeof COUNTERS;

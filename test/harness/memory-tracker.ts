@@ -4,9 +4,12 @@ import type { ClusterStatus, MemberStatus } from '../../src/cluster/replicated-l
 import { LATENCY_BUCKETS } from '../../src/runtime/latency.ts';
 import { formatBackupHeader } from '../../src/tracker/backup/backup-header.ts';
 import { contentNumbers } from '../../src/tracker/content.ts';
+import { type DumpFormat, formatDump } from '../../src/tracker/dumps/dump-formats.ts';
+import { type Gzipped, gzipParts } from '../../src/tracker/dumps/gzip-parts.ts';
 import { NEWEST_LEVEL } from '../../src/tracker/feature-levels.ts';
 import { findDelay, findObstacle, type Obstacle } from '../../src/tracker/health.ts';
 import { ContentsIndex } from '../../src/tracker/listing/contents-index.ts';
+import type { DownloadCounts } from '../../src/tracker/state/download-counts.ts';
 import {
   type AdmissionChange,
   type AdmissionList,
@@ -132,6 +135,19 @@ export class MemoryTracker implements Tracker {
   }
 
   async limitSources(): Promise<void> {}
+
+  async dump(format: DumpFormat): Promise<Gzipped> {
+    const { contents } = await this.contents({ limit: this.#contents.size + 1 });
+    return gzipParts(formatDump(format, [contents]));
+  }
+
+  async raiseDownloadCounts(counts: DownloadCounts): Promise<void> {
+    if (this.failChangesWith) throw this.failChangesWith;
+    for (const [sha1, downloads] of counts) {
+      const known = this.#contents.get(sha1);
+      this.add(sha1, { ...known, completed: Math.max(known?.completed ?? 0, downloads) });
+    }
+  }
 
   /** There is no database to copy, so this only has the form of a backup. */
   async backup(): Promise<Backup> {

@@ -5,13 +5,19 @@ import type { TrustedProxies } from '../../net/proxies/trusted-proxies.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import { senderOf } from '../access/client-address.ts';
 import { ApiError } from '../api-errors.ts';
+import type { DumpSender } from './stats/send-dump.ts';
 
 /**
  * The tracker protocol over HTTP (BEP 3, 48) for requests that the serve thread does not answer itself: keep-alive connections,
  * unusual requests, and platforms without batched system calls. The query is passed on undecoded: info-hashes in it are raw
  * bytes, which decoding as text would corrupt.
+ * @param fullScrapes answers a scrape without a query; by default that is refused
  */
-export function announceRoutes(tracker: Tracker, proxies: TrustedProxies): FastifyPluginAsync {
+export function announceRoutes(
+  tracker: Tracker,
+  proxies: TrustedProxies,
+  fullScrapes?: DumpSender,
+): FastifyPluginAsync {
   return async (app) => {
     for (const path of ['/announce', '/scrape'] as const) {
       app.route({
@@ -24,13 +30,17 @@ export function announceRoutes(tracker: Tracker, proxies: TrustedProxies): Fasti
           if (path === '/announce' && isBrowser(request.headers)) {
             throw new ApiError(403, 'FORBIDDEN', 'this address is for BitTorrent clients, not for browsers');
           }
+          const query = rawQuery(request.raw.url ?? '');
+          if (path === '/scrape' && query === '' && fullScrapes !== undefined && !tracker.isPrivate) {
+            return fullScrapes.send(request, reply, { format: 'scrape' });
+          }
           const client = proxies.announcerOf(senderOf(request), request.headers, request.raw.httpVersion);
           if (client === undefined) {
             throw new ApiError(400, 'UNKNOWN_CLIENT', 'the reverse proxy does not say clearly who sent this request');
           }
           const { status, body } = await tracker.answerHttp({
             path,
-            query: rawQuery(request.raw.url ?? ''),
+            query,
             remoteAddress: client,
           });
           return reply.status(status).header('content-type', 'text/plain').send(body);
@@ -50,7 +60,7 @@ export function routedUrl({ url = '/' }: IncomingMessage): string {
  * Browsers send Origin and Sec-Fetch-* only with some requests, but always languages and their name, which a page cannot remove.
  * Each of these two alone proves nothing: some clients use a library that sends languages, and others borrow a browser's name.
  */
-function isBrowser(headers: IncomingHttpHeaders): boolean {
+export function isBrowser(headers: IncomingHttpHeaders): boolean {
   if ('origin' in headers || 'sec-fetch-site' in headers || 'sec-fetch-dest' in headers) return true;
   return 'accept-language' in headers && (headers['user-agent']?.startsWith('Mozilla/5.0 (') ?? false);
 }

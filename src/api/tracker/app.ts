@@ -25,6 +25,8 @@ import { InstanceEvents } from './instance-events.ts';
 import { isMemberOrigin, memberOrigins } from './member-origins.ts';
 import { privateRoutes } from './private-routes.ts';
 import { settingsRoutes } from './settings-routes.ts';
+import { DumpSender } from './stats/send-dump.ts';
+import { statsRoute } from './stats/stats-route.ts';
 import { passWebSockets } from './websocket-upgrades.ts';
 
 export interface AppOptions extends AccessSettings {
@@ -36,6 +38,12 @@ export interface AppOptions extends AccessSettings {
   readonly trustedProxies?: readonly string[] | undefined;
   /** URL of the pages of a peer on this machine, with a slash at the end. */
   readonly peerPages?: string | undefined;
+  /** Whether everybody may have a list of all contents by a scrape without an info-hash. */
+  readonly hasFullScrape?: boolean | undefined;
+  /** Where opentracker's statistics are; `/stats` by default. */
+  readonly statsPath?: string | undefined;
+  /** Where `/` leads instead of to the pages. */
+  readonly redirectUrl?: string | undefined;
   /** Folder with the built pages, for tests. */
   readonly pages?: string | undefined;
   /** Replacements for TIMEOUTS, for tests. */
@@ -105,6 +113,8 @@ export async function buildApp(tracker: Tracker, options: AppOptions): Promise<F
     options.logger,
   );
   app.setNotFoundHandler(async (request, reply) => {
+    const { redirectUrl } = options;
+    if (redirectUrl !== undefined && request.url === '/') return reply.redirect(redirectUrl);
     await readers.checkPages(request);
     return await pages.answer(request, reply);
   });
@@ -146,7 +156,10 @@ export async function buildApp(tracker: Tracker, options: AppOptions): Promise<F
     if (!hosts.isKnown(host) && !['right', 'reader'].includes(await tokens.verdict(request))) throw unknownHost(host);
     await readers.check(request);
   };
-  await app.register(announceRoutes(tracker, proxies));
+  const { hasFullScrape = false, statsPath = '/stats' } = options;
+  const dumps = new DumpSender(tracker, addressOf);
+  await app.register(announceRoutes(tracker, proxies, hasFullScrape ? dumps : undefined));
+  await app.register(statsRoute(tracker, { path: statsPath, hasFullScrape, dumps, readers, mayRead }));
   await app.register(healthRoute(tracker));
   await app.register(identityRoute(tracker));
   await app.register(metricsRoute(tracker, mayRead));

@@ -5,7 +5,7 @@ import { CommandError } from '../command-error.ts';
 import { printJson, printLine } from '../terminal/output.ts';
 import { AdminAccess, adminCommand } from './admin-access.ts';
 import { type AskOptions, askApi, askChange } from './api-client.ts';
-import { type InfoHashList, parseInfoHashList } from './info-hash-list.ts';
+import { badLinesText, type InfoHashList, parseInfoHashList } from './info-hash-list.ts';
 import { readListFile } from './list-file.ts';
 import { PATIENCE_MS, repeated } from './repeated.ts';
 
@@ -135,11 +135,6 @@ function refuseUnusable(file: InfoHashList, path: string, replace: boolean): voi
     'BAD_LINES',
     `${path} has ${badLinesText(file)}. With --replace, that could remove contents by mistake, so nothing was changed`,
   );
-}
-
-function badLinesText({ badLines, firstBadLines }: InfoHashList): string {
-  const where = `${firstBadLines.join(', ')}${badLines > firstBadLines.length ? ', ...' : ''}`;
-  return badLines === 1 ? `no info-hash on line ${where}` : `no info-hash on ${badLines} lines (${where})`;
 }
 
 function modeOf(value: string, command: CommandUnknownOpts): AdmissionMode {

@@ -13,11 +13,12 @@ test('reads the lists that other trackers and databases write', () => {
     `  ${B}  # a film\r`,
     `${A},"another film",700`,
     `"${'b'.repeat(40)}";1`,
+    `${'e'.repeat(40)}.torrent`,
     // A v2 torrent: trackers get the first 20 of its 32 bytes.
     `${'c'.repeat(40)}${'d'.repeat(24)}`,
   ].join('\n');
   const { infoHashes, duplicates, badLines } = parseInfoHashList(text);
-  assert.deepEqual([...infoHashes], [A, B, 'b'.repeat(40), 'c'.repeat(40)]);
+  assert.deepEqual([...infoHashes], [A, B, 'b'.repeat(40), 'e'.repeat(40), 'c'.repeat(40)]);
   assert.deepEqual([duplicates, badLines], [1, 0]);
 });
 

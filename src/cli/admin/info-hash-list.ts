@@ -1,10 +1,12 @@
+/** Enough for more info-hashes than a list can hold. Anything longer is some other file. */
+export const MAX_LIST_FILE_BYTES = 256 << 20;
 /** Maximum number of bad lines to remember. */
 const MAX_BAD_LINES = 10;
 /**
- * An info-hash of 20 bytes, or of 32 bytes for a v2 torrent, of which trackers get the first 20 (BEP 52). Whatever follows it after a
- * space, a comma or a semicolon is a comment or another column.
+ * An info-hash of 20 bytes, or of 32 bytes for a v2 torrent, of which trackers get the first 20 (BEP 52). Whatever follows it after
+ * anything but a letter or a digit is a comment or another column.
  */
-const LINE = /^\s*"?([0-9a-f]{40})(?:[0-9a-f]{24})?"?\s*(?:[\s,;#].*)?$/is;
+const LINE = /^\s*"?([0-9a-f]{40})(?:[0-9a-f]{24})?(?![\p{L}\p{N}])/iu;
 const EMPTY_LINE = /^\s*(?:#.*)?$/s;
 
 /** The content of a file with an info-hash on each line. */
@@ -22,9 +24,8 @@ export interface InfoHashList {
 /** Parses a list, such as the white-list of another tracker. Empty lines and lines that begin with `#` are skipped. */
 export function parseInfoHashList(text: string): InfoHashList {
   const infoHashes = new Set<string>();
-  const firstBadLines: number[] = [];
+  const bad = new BadLines();
   let duplicates = 0;
-  let badLines = 0;
   let number = 0;
   for (let at = 0; at < text.length; ) {
     const end = text.indexOf('\n', at);
@@ -36,9 +37,28 @@ export function parseInfoHashList(text: string): InfoHashList {
       const { size } = infoHashes;
       if (infoHashes.add(sha1.toLowerCase()).size === size) duplicates++;
     } else if (!EMPTY_LINE.test(line)) {
-      badLines++;
-      if (firstBadLines.length < MAX_BAD_LINES) firstBadLines.push(number);
+      bad.add(number);
     }
   }
-  return { infoHashes, duplicates, badLines, firstBadLines };
+  return { infoHashes, duplicates, badLines: bad.badLines, firstBadLines: bad.firstBadLines };
+}
+
+/** Counts the lines of a file that cannot be used. */
+export class BadLines {
+  badLines = 0;
+  readonly firstBadLines: number[] = [];
+
+  add(number: number): void {
+    this.badLines++;
+    if (this.firstBadLines.length < MAX_BAD_LINES) this.firstBadLines.push(number);
+  }
+}
+
+/** Continues "the file has". @param what the lines lack */
+export function badLinesText(
+  { badLines, firstBadLines }: Pick<InfoHashList, 'badLines' | 'firstBadLines'>,
+  what = 'info-hash',
+): string {
+  const where = `${firstBadLines.join(', ')}${badLines > firstBadLines.length ? ', ...' : ''}`;
+  return badLines === 1 ? `no ${what} on line ${where}` : `no ${what} on ${badLines} lines (${where})`;
 }

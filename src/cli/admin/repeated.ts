@@ -3,7 +3,7 @@ import type { CommandError } from '../command-error.ts';
 
 /** How long to repeat a request that failed because the master changes. */
 export const PATIENCE_MS = 30_000;
-const RETRY_MS = 250;
+export const RETRY_MS = 250;
 /** Errors that pass, or leave it open whether a change was made. */
 const PASSING = new Set(['NOT_MASTER', 'UNCERTAIN', 'LOG_OVERLOADED', 'TABLES_BEHIND']);
 
@@ -13,7 +13,12 @@ export async function repeated<Answer>(ask: () => Promise<Answer>): Promise<Answ
     try {
       return await ask();
     } catch (error) {
-      if (!PASSING.has((error as CommandError).code) || performance.now() > end) throw error;
+      if (!mayPass(error) || performance.now() > end) throw error;
     }
   }
+}
+
+/** Returns whether a change failed for a reason that passes, or with an unknown outcome. */
+export function mayPass(error: unknown): boolean {
+  return PASSING.has((error as CommandError).code);
 }

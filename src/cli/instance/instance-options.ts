@@ -9,6 +9,7 @@ import type { MulticastGroup } from '../../tracker/tracker.ts';
 import { ADMIN_TOKEN_VARIABLE, VIEWER_TOKEN_VARIABLE } from '../options/access-tokens.ts';
 import {
   brokerUrls,
+  clientPlaces,
   clusterName,
   compactSeconds,
   DEFAULT_GROUP,
@@ -34,6 +35,8 @@ import {
   positiveCount,
   publicAddresses,
   replaceAfterSeconds,
+  statsPath,
+  webAddress,
 } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';
 import { ETCD_LOGIN_VARIABLE } from './etcd-access.ts';
@@ -202,6 +205,29 @@ export function singleInstanceCommand(name: string) {
       '--advertise <host[:port]>',
       'Address where the other instances reach this one, if it is not the first --host and --member-port, as with NAT and containers. Allows --host 0.0.0.0',
       hostAndPort,
+    )
+    .option(
+      '--listen <address:port>',
+      'Also serve clients here, such as 0.0.0.0:80, or by one protocol, such as udp://[::]:1337 or tcp://127.0.0.1:8080; may be repeated. Needs no key',
+      clientPlaces,
+    )
+    .option(
+      '--allow-list <file>',
+      'Serve only the contents whose info-hashes are in this file. It replaces the allow-list of the cluster at the start, whenever it changes, and on SIGHUP',
+    )
+    .addOption(
+      new Option('--deny-list <file>', 'The same for a file of contents that are not served').conflicts('allowList'),
+    )
+    .option('--full-scrape', 'Give everybody a list of all contents at /scrape')
+    .option('--stats-path <url-path>', "Path of the statistics in opentracker's format (default: /stats)", statsPath)
+    .option('--redirect-url <url>', 'Send visitors of / to this address. The pages are then at /?pages', webAddress)
+    .option(
+      '--opentracker-config <file>',
+      'Take addresses, lists and access rules from this configuration of opentracker; other options take precedence. See docs/operating/opentracker.md',
+    )
+    .option(
+      '--opentracker-state <file>',
+      "Import the download counts in this file from opentracker's /stats?mode=statedump. Importing it again changes nothing",
     )
     .option(
       '--peer-pages <url>',

@@ -1,6 +1,6 @@
 import { pagesAddress } from '../../api/access/local-token.ts';
 import { waitingText } from '../../cluster/waiting-text.ts';
-import { authority, isLoopback } from '../../net/address.ts';
+import { authority, isLoopback, isWildcard } from '../../net/address.ts';
 import { printJson, printLine } from '../terminal/output.ts';
 import type { Listening } from './listening-line.ts';
 import type { RunningInstance } from './run-instance.ts';
@@ -20,13 +20,20 @@ export function printListening({ tracker, cluster, name, dataDir }: RunningInsta
 }
 
 /** Tells people which tracker addresses to put into torrents and where the pages are. */
-export function printWelcome({ tracker, cluster, name, dataDir, certificate }: RunningInstance): void {
+export function printWelcome({ tracker, cluster, name, dataDir, certificate, options }: RunningInstance): void {
   printLine(`Instance ${name} of cluster ${cluster} is running.`);
   const { awaited = 0 } = tracker.status();
   if (awaited > 0) printLine(`The instance is ${waitingText(awaited)}, or for a running cluster to join.`);
   printLine();
   printLine('Tracker addresses for your torrents:');
   for (const host of tracker.clientHosts) printLine(`  ${announceUrls(host, tracker.clientPort)}`);
+  const more = (options.listen ?? []).filter(
+    ({ host, port }) => port !== tracker.clientPort || !tracker.clientHosts.includes(host),
+  );
+  for (const { protocol, host, port } of more) {
+    const url = `${protocol === 'udp' ? 'udp' : 'http'}://${isWildcard(host) ? `ANY-ADDRESS:${port}` : authority(host, port)}/announce`;
+    printLine(`  ${url}`);
+  }
   for (const host of certificate?.hosts ?? []) {
     printLine(`  https://${authority(host, tracker.clientPort)}/announce`);
   }
@@ -34,11 +41,13 @@ export function printWelcome({ tracker, cluster, name, dataDir, certificate }: R
     printLine('It is private: put /PASSKEY before /announce. `swarmkeeper users add NAME` makes a passkey.');
   }
   printLine();
-  printLine(`Cluster pages:  ${pagesUrl(tracker.clientHosts[0], tracker.clientPort)}`);
+  printLine(
+    `Cluster pages:  ${pagesUrl(tracker.clientHosts[0], tracker.clientPort, options.redirectUrl === undefined ? '/' : '/?pages')}`,
+  );
   printLine(`Status as JSON: http://${authority(tracker.clientHosts[0], tracker.clientPort)}/api/v1/cluster`);
   printLine(`Data folder:    ${dataDir}`);
   printLine();
-  printReach(tracker.clientHosts);
+  printReach([...tracker.clientHosts, ...more.map(({ host }) => host)]);
   printLine('Press Ctrl-C to stop.');
 }
 
@@ -51,8 +60,8 @@ export function printReach(hosts: readonly string[]): void {
 }
 
 /** Returns the URL at which a browser finds the pages of the cluster. */
-export function pagesUrl(host: string, port: number): string {
-  return pagesAddress(`http://${authority(host, port)}/`);
+export function pagesUrl(host: string, port: number, path = '/'): string {
+  return pagesAddress(`http://${authority(host, port)}${path}`);
 }
 
 export function announceUrls(host: string, port: number): string {

@@ -22,6 +22,7 @@ import {
   type SingleInstanceOptions,
   sourceLimitsOf,
 } from './instance-options.ts';
+import { OperatorFiles } from './operator-files.ts';
 import { publishInstance } from './publish-instance.ts';
 import { Reload } from './reload.ts';
 import { reportInstance } from './service-report.ts';
@@ -35,6 +36,7 @@ export interface RunningInstance {
   readonly dataDir: string;
   /** For HTTPS, if it is served. */
   readonly certificate: CertificateFiles | undefined;
+  readonly options: Pick<SingleInstanceOptions, 'listen' | 'redirectUrl'>;
 }
 
 const BYTES_PER_MIB = 1 << 20;
@@ -50,7 +52,11 @@ export async function runInstance(
   show: (instance: RunningInstance) => void,
 ): Promise<void> {
   const reload = new Reload(options);
-  const signalled = stopSignal(() => void reload.ask());
+  let operatorFiles: OperatorFiles | undefined;
+  const signalled = stopSignal(() => {
+    operatorFiles?.refresh();
+    void reload.ask();
+  });
   let serves = false;
   // An instance that does not serve yet can simply exit; its files survive any end.
   void signalled.then(() => {
@@ -64,6 +70,8 @@ export async function runInstance(
   const hosts = hostsOf(options);
   const memberPort = memberPortOf(options);
   const files = await checkOptions(options, command);
+  operatorFiles = new OperatorFiles(options);
+  for (const warning of operatorFiles.warnings) logger.warn(warning);
   await waitForNetwork(options, logger);
   const { key, certificate, network, etcd } = files;
   logger.info(`starting ${name} of cluster ${cluster} with its data in ${dataDir}`);
@@ -72,6 +80,7 @@ export async function runInstance(
     name,
     hosts,
     port: options.port,
+    morePlaces: options.listen,
     network,
     expect,
     group,
@@ -97,17 +106,22 @@ export async function runInstance(
     ...accessOf(options, files),
     localToken,
     peerPages: options.peerPages,
+    hasFullScrape: options.fullScrape,
+    statsPath: options.statsPath,
+    redirectUrl: options.redirectUrl,
     certificate,
     trustedProxies: options.trustedProxy,
   });
+  await operatorFiles.begin(tracker, logger);
   const published = await publishInstance(tracker, group, localToken);
   serves = true;
   reload.begin({ logger, tracker, api }, files);
-  show({ tracker, cluster, name, dataDir, certificate });
+  show({ tracker, cluster, name, dataDir, certificate, options });
   const reportStop = await reportInstance(tracker, logger);
   const failure = await Promise.race([signalled, tracker.stopped]);
   logger.info(failure === undefined ? 'stopping on request' : `stopping: ${failure.message}`);
   reportStop();
+  operatorFiles.close();
   published.close();
   await api.close();
   try {
@@ -152,6 +166,14 @@ interface Places {
 
 /** Adds to an error which option to change: the parts of an instance do not know the options. */
 function startError(error: NodeJS.ErrnoException, { hosts, port, memberPort, dataDir }: Places): Error {
+  if (error.name === 'ListenError') return error;
+  if (error.code === 'EACCES' && error.path === undefined && port > 0 && port < 1_024) {
+    return new CommandError(
+      'EACCES',
+      `port ${port} needs the capability CAP_NET_BIND_SERVICE (see docs/operating/opentracker.md); or choose another with --port`,
+      { cause: error },
+    );
+  }
   if (error.code === 'EADDRINUSE') {
     const [option, taken] = error.name === 'TransportError' ? ['--member-port', memberPort] : ['--port', port];
     return new CommandError(

@@ -1,5 +1,5 @@
 import { checkOptions } from '../options/checked-options.ts';
-import { printLine } from '../terminal/output.ts';
+import { printError, printLine } from '../terminal/output.ts';
 import { singleInstanceCommand } from './instance-options.ts';
 import { printListening, printWelcome } from './listening.ts';
 
@@ -13,6 +13,8 @@ export function trackerCommand() {
     .action(async (options, command) => {
       if (options.check) {
         await checkOptions(options, command);
+        const { OperatorFiles } = await import('./operator-files.ts');
+        for (const warning of new OperatorFiles(options).warnings) printError(`swarmkeeper: ${warning}`);
         printLine('The configuration is valid.');
         return;
       }

@@ -7,6 +7,7 @@ import { expandHome, takesPath } from './home-paths.ts';
 /** Names the configuration file, like `--config`. */
 export const CONFIG_VARIABLE = 'SWARMKEEPER_CONFIG';
 export const CONFIG_OPTION = '--config';
+const OPENTRACKER = 'opentracker-config';
 
 /** The commands whose table describes the instance of a machine. The first one that a file has counts. */
 const INSTANCE_COMMANDS = ['tracker', 'up'] as const;
@@ -40,7 +41,7 @@ interface Setting {
 
 /**
  * Finds the options of a command that are set by environment variables or in the configuration file. The command line takes precedence
- * over variables, and they over the file.
+ * over variables, they over the file, and that over the configuration of an opentracker.
  * @param args the arguments after the name of the command
  * @throws {CommandError} BAD_CONFIG
  */
@@ -51,12 +52,18 @@ export async function settingsOf(
 ): Promise<readonly Setting[]> {
   const file = argumentOf(args, CONFIG_OPTION) ?? environment[CONFIG_VARIABLE];
   const configured = file === undefined ? new Map<string, Given>() : await readTable(expandHome(file), command);
+  const fromOpentracker = await opentrackerSettings(command, (key) => {
+    const value = argumentOf(args, `--${key}`) ?? valueIn(environment, variableFor(key)) ?? configured.get(key)?.value;
+    return value === undefined ? undefined : String(value);
+  });
   const settings: Setting[] = [];
   for (const option of command.options) {
     if (option.long === CONFIG_OPTION || isGiven(option, args)) continue;
     const variable = variableOf(option);
     const value = valueIn(environment, variable);
-    const given = value === undefined ? configured.get(keyOf(option)) : { value, source: () => variable };
+    const key = keyOf(option);
+    const given =
+      value === undefined ? (configured.get(key) ?? fromOpentracker.get(key)) : { value, source: () => variable };
     if (given !== undefined) settings.push({ option, source: given.source, args: toArgs(option, given) });
   }
   return settings;
@@ -178,6 +185,30 @@ function toArgs(option: Option, { value, source }: Given): readonly string[] {
     if (problem !== undefined) throw badConfig(source(), `${keyOf(option)} ${problem}`);
   }
   return values.map((each) => `${long}=${each}`);
+}
+
+/**
+ * Returns the options that the file of `--opentracker-config` sets.
+ * @param chosen returns the value of an option that is set in another way
+ */
+async function opentrackerSettings(
+  command: CommandUnknownOpts,
+  chosen: (key: string) => string | undefined,
+): Promise<ReadonlyMap<string, Given>> {
+  const path = command.options.some((option) => keyOf(option) === OPENTRACKER) ? chosen(OPENTRACKER) : undefined;
+  if (path === undefined) return new Map();
+  const { readOpentrackerConfig } = await import('../instance/opentracker/opentracker-config.ts');
+  const { options } = readOpentrackerConfig(expandHome(path));
+  const given = new Map<string, Given>();
+  for (const [key, { values, place }] of options) given.set(key, { value: values, source: () => place });
+  if (chosen('listen') !== undefined) given.delete('port');
+  if (chosen('allow-list') !== undefined) given.delete('deny-list');
+  if (chosen('deny-list') !== undefined) given.delete('allow-list');
+  // This is where opentracker listens unless it is told otherwise.
+  if (!options.has('listen') && chosen('host') === undefined && chosen('port') === undefined) {
+    given.set('listen', { value: '0.0.0.0:6969', source: () => path });
+  }
+  return given;
 }
 
 /** Returns the options in the command's table of a TOML file, and those that it takes from the table of the instance. */

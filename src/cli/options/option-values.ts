@@ -5,14 +5,16 @@ import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import { InvalidArgumentError } from '@commander-js/extra-typings';
 import { DEFAULT_GROUP } from '../../bittorrent/tracker-service.ts';
+import { parseTrackerTarget } from '../../bittorrent/tracker-target.ts';
 import { isClusterName, MAX_CLUSTER_NAME } from '../../cluster/cluster-name.ts';
 import { DEFAULT_ELECTION_TIMEOUT_MS, LONGEST_ELECTION_TIMEOUT_MS } from '../../cluster/consensus/config.ts';
 import { parseBroker } from '../../cluster/transport/jms/broker-address.ts';
-import { isLoopback, isWildcard } from '../../net/address.ts';
+import { formatIp, isLoopback, isWildcard, parseIp } from '../../net/address.ts';
 import { isMulticast } from '../../net/discovery/multicast-interface.ts';
 import { isNetwork } from '../../net/proxies/network-list.ts';
 import type { LogLevel } from '../../runtime/logger.ts';
 import { visibleText } from '../../runtime/visible-text.ts';
+import type { ClientPlace } from '../../tracker/client-place.ts';
 import type { MulticastGroup } from '../../tracker/tracker.ts';
 
 export const LOG_LEVELS: readonly LogLevel[] = ['silent', 'fatal', 'error', 'warn', 'info', 'debug', 'trace'];
@@ -123,6 +125,45 @@ export function hostAddresses(value: string, previous: readonly string[] | undef
   if (isIP(value) === 0) throw new InvalidArgumentError('Give an IP address, such as 127.0.0.1 or ::1.');
   if (isWildcard(value) || isMulticast(value)) throw new InvalidArgumentError(UNREACHABLE_HOST);
   return previous?.includes(value) ? previous : [...(previous ?? []), value];
+}
+
+/** Collects places such as `udp://0.0.0.0:80` and `[::1]`. Without a protocol, the value stands for both. */
+export function clientPlaces(value: string, previous: readonly ClientPlace[] | undefined): readonly ClientPlace[] {
+  const [, scheme, address] = /^(?:(udp|tcp|http):\/\/)?(.*)$/s.exec(value)!;
+  const [, bracketed, plain, digits] = /^(?:\[(.*)\]|([^:]*))(?::(\d+))?$/.exec(address) ?? [];
+  const ip = parseIp(bracketed ?? plain ?? address);
+  const number = digits === undefined ? DEFAULT_CLIENT_PORT : Number(digits);
+  if (ip === undefined || isMulticast(formatIp(ip)!) || number < 1 || number > 65_535) {
+    throw new InvalidArgumentError(
+      'Give an IP address and a port, such as 0.0.0.0:80, udp://192.0.2.1:1337 or tcp://[::]:8080.',
+    );
+  }
+  const protocols = (['udp', 'tcp'] as const).filter((each) => !scheme || (scheme === 'udp') === (each === 'udp'));
+  return [...(previous ?? []), ...protocols.map((protocol) => ({ protocol, host: formatIp(ip)!, port: number }))];
+}
+
+/** Returns the path with a slash at its start. */
+export function statsPath(value: string): string {
+  const path = `/${value.replace(/^\/+/, '')}`;
+  if (!/^(?:\/[\w~+=@-][\w.~+=@-]*)+$/.test(path)) {
+    throw new InvalidArgumentError('Give a path of letters, digits and dashes, such as /my-stats.');
+  }
+  if (
+    parseTrackerTarget(path) ||
+    /^\/(?:api|assets|contents|settings|users|metrics|healthz|readyz)(?:\/|$)/.test(path)
+  ) {
+    throw new InvalidArgumentError('The tracker uses this path for something else. Choose another.');
+  }
+  return path;
+}
+
+/** Returns the URL in the form that a header needs. */
+export function webAddress(value: string): string {
+  const url = URL.parse(value);
+  if (url === null || !/^https?:$/.test(url.protocol)) {
+    throw new InvalidArgumentError('Give a URL such as https://example.org/.');
+  }
+  return url.href;
 }
 
 /** Collects at most one address of each family. */

@@ -15,6 +15,7 @@
  * relayed, so there is at most one relay between a slave and the master. The relay returns REPLIES and OUTCOME the same way.
  * Release 0.1.0 ignores both relay kinds.
  */
+import type { DownloadCounts } from '../state/download-counts.ts';
 import type { AdmissionChange } from '../tracker.ts';
 import type { PrivateChange } from '../users/records.ts';
 
@@ -41,6 +42,8 @@ export type ForwardedRequest =
   /** Only from feature level 3 on. */
   | { readonly type: 'change-private'; readonly change: PrivateChange }
   | { readonly type: 'step-down' }
+  /** Only from feature level 3 on. */
+  | { readonly type: 'raise-downloads'; readonly counts: DownloadCounts }
   | { readonly type: 'remove-member'; readonly member: string };
 
 /**

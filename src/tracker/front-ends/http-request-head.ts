@@ -19,7 +19,9 @@ export function parseRequestHead(head: Uint8Array): TrackerRequestHead | undefin
   if (head[0] !== 0x47 || head[1] !== 0x45 || head[2] !== 0x54 || head[3] !== SPACE) return undefined;
   const text = Buffer.from(head.buffer, head.byteOffset, head.length).toString('latin1');
   const start = 4;
-  const space = text.indexOf(' ', start);
+  let space = text.indexOf(' ', start);
+  // Some torrents have a space after the tracker's URL, and some clients do not escape it.
+  if (text.charCodeAt(space + 1) === QUESTION_MARK && text.indexOf('?') > space) space = text.indexOf(' ', space + 1);
   if (!text.startsWith(' HTTP/1.', space)) return undefined;
   // The first line must not end before the HTTP version.
   if (text.indexOf('\r', start) < space || text.indexOf('\n', start) < space) return undefined;
@@ -62,6 +64,7 @@ const NOTABLE_HEADER = new RegExp(
 /** Position of the last digit in ` HTTP/1.1`. */
 const HTTP_VERSION_END = 8;
 const ZERO = 0x30;
+const QUESTION_MARK = 0x3f;
 const SPACE = 0x20;
 const CR = 0x0d;
 const LF = 0x0a;

@@ -16,6 +16,7 @@
  * | ADMISSION_MODE  | mode 1                                            | open, allow-list or deny-list                     |
  * | ADMISSION_ADD   | list 1, info-hash 20                              | puts the info-hash on the list                    |
  * | ADMISSION_REMOVE| list 1, info-hash 20                              | removes it from the list                          |
+ * | DOWNLOADS       | info-hash 20, count 4                             | adds the content, and raises its downloads to this |
  * | SECRET          | key 16                                            | the key of connection IDs                         |
  * | SHARED          | info-hash 20, flags 1, then if published: place 32, time 8 | the date of the content, and the place where it is shared (tables/sharing-dates.ts) |
  * | PRIVATE         | kind 1, length 4, the rest                        | users and their traffic (users/private-operations.ts) |
@@ -43,6 +44,7 @@ export const OP_ADMISSION_ADD = 8;
 export const OP_ADMISSION_REMOVE = 9;
 export const OP_SECRET = 10;
 export const OP_SHARED = 11;
+export const OP_DOWNLOADS = 12;
 export const OP_PRIVATE = 13;
 
 /** Bytes of PRIVATE up to the end of its length, which includes them. */
@@ -176,6 +178,13 @@ export class BatchWriter {
     this.#copy(infoHash, hashAt, 20);
   }
 
+  downloads(infoHash: Uint8Array, count: number): void {
+    this.#code(OP_DOWNLOADS);
+    this.#copy(infoHash, 0, 20);
+    this.#view.setUint32(this.#length, count, true);
+    this.#length += 4;
+  }
+
   admissionMode(mode: number): void {
     this.#code(OP_ADMISSION_MODE);
     this.#bytes[this.#length++] = mode;
@@ -270,6 +279,8 @@ function lengthByCode(batch: Uint8Array, at: number): number {
       return 30 + (batch[at + 29] ?? 0);
     case OP_FORGET:
       return 21;
+    case OP_DOWNLOADS:
+      return 25;
     case OP_ADMISSION_MODE:
       return 2;
     case OP_ADMISSION_ADD:

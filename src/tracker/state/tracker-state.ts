@@ -18,6 +18,7 @@ import {
   OP_ADMISSION_REMOVE,
   OP_ANNOUNCE,
   OP_CONTENT,
+  OP_DOWNLOADS,
   OP_EXPIRE,
   OP_FORGET,
   OP_PRIVATE,
@@ -46,6 +47,8 @@ export class TrackerState implements StateMachine {
   connectionIds: ConnectionIds | undefined;
   /** Batches applied since the start. */
   batches = 0;
+  /** Completed downloads in these batches. */
+  downloads = 0;
 
   // Buffers for operands, aligned as the table requires.
   readonly #hash = new Int32Array(5);
@@ -113,6 +116,12 @@ export class TrackerState implements StateMachine {
         this.table.setName(this.table.open(this.#hash, 0, now), tag);
         return;
       }
+      case OP_DOWNLOADS: {
+        this.#loadHash(batch, at + 1);
+        const swarm = this.table.open(this.#hash, 0, now);
+        this.table.setCompleted(swarm, Math.max(this.table.completedOf(swarm), view.getUint32(at + 21, true)));
+        return;
+      }
       case OP_FORGET: {
         this.#loadHash(batch, at + 1);
         const swarm = this.table.swarms.find(this.#hash, 0);
@@ -146,7 +155,9 @@ export class TrackerState implements StateMachine {
     if (batch[at] === OP_ANNOUNCE) {
       const left = view.getFloat64(at + length - 8, true);
       const swarm = table.open(this.#hash, 0, now);
+      const before = table.completedOf(swarm);
       table.announce(swarm, store, this.#address, 0, left === 0, (flags & FLAG_COMPLETED) !== 0, now);
+      this.downloads += table.completedOf(swarm) - before;
       return;
     }
     const swarm = table.swarms.find(this.#hash, 0);

@@ -15,6 +15,7 @@ import {
   OP_ADMISSION_MODE,
   OP_ADMISSION_REMOVE,
   OP_CONTENT,
+  OP_DOWNLOADS,
   OP_EXPIRE,
   OP_FORGET,
   OP_PRIVATE,
@@ -41,7 +42,7 @@ export const MAX_OPERATIONS_PER_ROUND = 1 << 22;
  *
  * Rows of many batches are written in the order of the b-trees instead of the order of the log. So each page is written once
  * instead of once for each row, which is several times as fast. The result is the same: operations on one peer of one content
- * stay in the order of the log, and so do all operations on a content that is forgotten in between. All others commute.
+ * stay in the order of the log, and so do all operations on a content that is forgotten or imported in between. All others commute.
  *
  * The caller opens the transaction.
  */
@@ -150,13 +151,14 @@ export class DatabaseWriter {
     const keys = this.#keys.subarray(0, this.#sortable).sort();
     for (let from = 0, to = 0; from < keys.length; from = to) {
       const swarm = Math.floor(keys[from] / MAX_OPERATIONS_PER_ROUND);
-      let forgets = false;
+      let keepsOrder = false;
       for (to = from; to < keys.length && Math.floor(keys[to] / MAX_OPERATIONS_PER_ROUND) === swarm; to++) {
         const sequence = keys[to] % MAX_OPERATIONS_PER_ROUND;
-        forgets ||= this.#batches[this.#batchOf[sequence]][this.#atOf[sequence]] === OP_FORGET;
+        const code = this.#batches[this.#batchOf[sequence]][this.#atOf[sequence]];
+        keepsOrder ||= code === OP_FORGET || code === OP_DOWNLOADS;
       }
       const run = keys.subarray(from, to);
-      if (run.length > SMALL_SWARM && !forgets) this.#sortByPeer(run);
+      if (run.length > SMALL_SWARM && !keepsOrder) this.#sortByPeer(run);
       for (let i = 0; i < run.length; i++) this.#applyToSwarm(run[i] % MAX_OPERATIONS_PER_ROUND);
     }
     this.#leaveSwarm();
@@ -197,6 +199,10 @@ export class DatabaseWriter {
         this.#leaveSwarm();
         this.#statements.forget.run(this.#swarm.sha1, this.#swarm.sha1);
         this.#dates.forget(this.#swarm.sha1);
+        break;
+      case OP_DOWNLOADS:
+        this.#leaveSwarm();
+        this.#statements.downloads.run(this.#swarm.sha1, this.#views[number].getUint32(at + 21, true));
         break;
       case OP_SHARED:
         this.#dates.apply(this.#swarm.sha1, batch, at, this.#views[number], this.#seen[number]);
@@ -338,6 +344,10 @@ function prepare(db: DatabaseSync) {
     left: sql('SELECT "left" FROM CONTENTS WHERE sha1 = ? AND peer_id = ?'),
     open: sql('INSERT OR IGNORE INTO SWARM (sha1, completed) VALUES (?, 0)'),
     completed: sql('UPDATE SWARM SET completed = completed + ? WHERE sha1 = ?'),
+    downloads: sql(
+      `INSERT INTO SWARM (sha1, completed) VALUES (?, ?)
+       ON CONFLICT (sha1) DO UPDATE SET completed = excluded.completed WHERE completed < excluded.completed`,
+    ),
     // The cast keeps the original bytes, even if they are not valid UTF-8.
     name: sql(
       `INSERT INTO SWARM (sha1, name, size, completed) VALUES (?, CAST(? AS TEXT), ?, 0)
@@ -361,7 +371,7 @@ function prepare(db: DatabaseSync) {
 function infoHashAt(batch: Uint8Array, at: number): number {
   const code = batch[at];
   if (code <= OP_EXPIRE) return at + PEER_INFO_HASH;
-  return code <= OP_FORGET || code === OP_SHARED ? at + 1 : -1;
+  return code <= OP_FORGET || code === OP_SHARED || code === OP_DOWNLOADS ? at + 1 : -1;
 }
 
 /** Returns the first 31 bits of an info-hash. */

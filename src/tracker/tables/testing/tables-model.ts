@@ -10,6 +10,7 @@ import {
   OP_ADMISSION_REMOVE,
   OP_ANNOUNCE,
   OP_CONTENT,
+  OP_DOWNLOADS,
   OP_EXPIRE,
   OP_FORGET,
   OP_SECRET,
@@ -73,6 +74,11 @@ export class TablesModel {
         if (this.#peers.get(sha1)?.size) return;
         this.#swarms.delete(sha1);
         this.#dates.delete(sha1);
+        return;
+      }
+      case OP_DOWNLOADS: {
+        const swarm = this.#open(formatInfoHash(bytes, 1));
+        swarm.completed = Math.max(swarm.completed, view.getUint32(21, true));
         return;
       }
       case OP_SHARED:

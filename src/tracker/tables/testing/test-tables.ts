@@ -89,6 +89,14 @@ const operation: fc.Arbitrary<Write> = fc.oneof(
   },
   {
     weight: 1,
+    arbitrary: fc.tuple(hash, fc.nat(5)).map(
+      ([h, count]): Write =>
+        (w) =>
+          w.downloads(h, count),
+    ),
+  },
+  {
+    weight: 1,
     arbitrary: hash.map(
       (h): Write =>
         (w) =>

@@ -1,0 +1,36 @@
+import assert from 'node:assert/strict';
+import { parseInfoHash } from '../../src/bittorrent/info-hash.ts';
+import { CommandError } from '../../src/cli/command-error.ts';
+import { parseOpentrackerConfig } from '../../src/cli/instance/opentracker/opentracker-config.ts';
+import { parseStateDump } from '../../src/cli/instance/opentracker/state-dump.ts';
+import { clientPlaces } from '../../src/cli/options/option-values.ts';
+import { decodeUserText } from '../../src/runtime/user-text.ts';
+import { MAX_DOWNLOADS } from '../../src/tracker/state/download-counts.ts';
+import { anyHost, anyList, anyNumber, anyText, exactBytes } from '../odd-values.ts';
+import type { Target } from '../target.ts';
+
+/** The configuration and the state dump of an opentracker. */
+export const opentrackerFiles: Target = {
+  name: 'opentracker-files',
+  covers: ['cli/instance/opentracker/opentracker-config.ts', 'cli/instance/opentracker/state-dump.ts'],
+  refusals: [CommandError],
+  tokens: ['\n', '\r', '\0', '#', ':', '[', ']', '\nlisten.tcp ', '\naccess.blacklist ', '\ntracker.rootdir '],
+  sample(random) {
+    const line = () =>
+      random.pick([
+        `listen.${random.pick(['tcp_udp', 'udp', 'udp.workers'])} ${anyHost(random)}:${random.integer(0, 70_000)}`,
+        `access.${random.pick(['whitelist', 'stats', 'stats_path', 'fifo_add'])} ${anyText(random)}`,
+        `${Buffer.from(exactBytes(random, 20)).toString('hex')}:29000000:${anyNumber(random)}`,
+      ]);
+    return Buffer.from(anyList(random, 5, line).join('\n'));
+  },
+  check(input) {
+    const text = decodeUserText(input);
+    for (const [sha1, downloads] of [...parseStateDump(text)].flat()) {
+      assert.equal(parseInfoHash(sha1).length, 20);
+      assert.ok(Number.isInteger(downloads) && downloads >= 0 && downloads <= MAX_DOWNLOADS);
+    }
+    const { options } = parseOpentrackerConfig(text, 'opentracker.conf');
+    for (const place of options.get('listen')?.values ?? []) assert.equal(clientPlaces(place, undefined).length, 1);
+  },
+};

@@ -1,0 +1,71 @@
+import type { FastifyPluginAsync, FastifyRequest } from 'fastify';
+import { programVersion } from '../../../runtime/program-version.ts';
+import type { DumpFormat } from '../../../tracker/dumps/dump-formats.ts';
+import type { Tracker } from '../../../tracker/tracker.ts';
+import type { ReadAccess } from '../../access/read-access.ts';
+import { ApiError } from '../../api-errors.ts';
+import { isBrowser } from '../announce-routes.ts';
+import type { DumpSender } from './send-dump.ts';
+import { STATS_MODES } from './stats-text.ts';
+
+export interface StatsOptions {
+  readonly path: string;
+  /** Whether strangers may have lists of all contents. */
+  readonly hasFullScrape: boolean;
+  readonly dumps: DumpSender;
+  readonly readers: ReadAccess;
+  /** Refuses clients that may not read, and unknown host names. */
+  readonly mayRead: (request: FastifyRequest) => Promise<void>;
+}
+
+/** `GET /stats` as opentracker has it, for the monitoring and the scripts that operators already have. */
+export function statsRoute(tracker: Tracker, options: StatsOptions): FastifyPluginAsync {
+  const { path, hasFullScrape, dumps, readers, mayRead } = options;
+  const startedAt = performance.now();
+  return async (app) => {
+    app.get(path, { schema: { hide: true }, exposeHeadRoute: false }, async (request, reply) => {
+      const query = new URLSearchParams(request.url.split('?')[1]);
+      const mode = query.get('mode') ?? 'peer';
+      const format = STATS_MODES.get(mode);
+      // Monitoring asks under the tracker's public name. Unknown names are a danger only in browsers, where a page of another site can use one.
+      // Such a page can change the browser's name, so for lists of contents even a language is suspect.
+      const mayBePage = isBrowser(request.headers) || (format === undefined && 'accept-language' in request.headers);
+      await (mayBePage ? mayRead(request) : readers.check(request));
+      if (format !== undefined) {
+        const stats = {
+          ...tracker.metrics(),
+          trackerId: Number.parseInt(tracker.status().self.slice(0, 7), 16) || 0,
+          version: programVersion(),
+          uptimeSeconds: Math.floor((performance.now() - startedAt) / 1_000),
+          fullScrapes: dumps.fullScrapes,
+        };
+        return reply.type('text/plain').send(format(stats));
+      }
+      if (mode === 'top10' || mode === 'top100') return dumps.send(request, reply, { format: mode });
+      const wish = { format: dumpFormatOf(mode, query.get('format') ?? 'ben'), isGzipped: true };
+      const isTrusted = await readers.isTrusted(request);
+      if (!isTrusted && !hasFullScrape) {
+        throw new ApiError(403, 'FORBIDDEN', 'without --full-scrape, only a --viewer may list all contents');
+      }
+      return dumps.send(request, reply, { ...wish, isFresh: isTrusted });
+    });
+  };
+}
+
+const LIST_FORMATS = new Map<string, DumpFormat>([
+  ['ben', 'scrape'],
+  ['txt', 'text'],
+  ['url', 'url'],
+  ['bin', 'binary'],
+]);
+
+function dumpFormatOf(mode: string, name: string): DumpFormat {
+  if (mode === 'statedump') return 'state';
+  if (mode !== 'tpbs') {
+    const modes = [...STATS_MODES.keys(), 'top10', 'top100', 'tpbs', 'statedump'];
+    throw new ApiError(400, 'BAD_REQUEST', `there is no such mode; use one of ${modes.join(', ')}`);
+  }
+  const format = LIST_FORMATS.get(name);
+  if (format !== undefined) return format;
+  throw new ApiError(400, 'BAD_REQUEST', `there is no such format; use one of ${[...LIST_FORMATS.keys()].join(', ')}`);
+}

@@ -1,0 +1,160 @@
+import { statSync } from 'node:fs';
+import { setTimeout as pause } from 'node:timers/promises';
+import { fileProblem } from '../../runtime/file-problem.ts';
+import type { Logger } from '../../runtime/logger.ts';
+import { readUserText } from '../../runtime/user-text.ts';
+import { MAX_LISTED } from '../../tracker/state/content-admission.ts';
+import type { AdmissionList, Tracker } from '../../tracker/tracker.ts';
+import { badLinesText, type InfoHashList, MAX_LIST_FILE_BYTES, parseInfoHashList } from '../admin/info-hash-list.ts';
+import { mayPass, RETRY_MS } from '../admin/repeated.ts';
+import { CommandError } from '../command-error.ts';
+
+/** The file of `--allow-list` or `--deny-list`, as it was read. */
+export interface ListFile extends InfoHashList {
+  readonly path: string;
+  readonly list: AdmissionList;
+  /** Differs after every change of the file. */
+  readonly version: string;
+}
+
+/** How often the file is looked at. Unlike events of the system, this also notices replaced links and changes on network drives. */
+export const LOOK_MS = 500;
+const HASHES_A_CHANGE = 1_000;
+const HASHES_A_PAGE = 10_000;
+
+/** @throws {CommandError} BAD_LIST */
+export function readFollowedList(path: string, list: AdmissionList): ListFile {
+  const fail = (problem: string, cause?: unknown) => new CommandError('BAD_LIST', `${path}: ${problem}`, { cause });
+  const version = versionOf(path);
+  let parsed: InfoHashList;
+  try {
+    parsed = parseInfoHashList(readUserText(path, { maxBytes: MAX_LIST_FILE_BYTES }).text);
+  } catch (cause) {
+    throw fail(fileProblem(cause as Error), cause);
+  }
+  const { size } = parsed.infoHashes;
+  if (size === 0 && parsed.badLines > 0) {
+    throw fail('it has text, but no info-hashes; write one with 40 hexadecimal digits on each line');
+  }
+  if (size > MAX_LISTED) throw fail(`it has ${size} info-hashes, but a list holds at most ${MAX_LISTED}; remove some`);
+  return { ...parsed, path, list, version };
+}
+
+export function problemsOfList(file: ListFile): string[] {
+  const { path, list, badLines, infoHashes } = file;
+  if (badLines > 0) return [`${path} has ${badLinesText(file)}; all others are used`];
+  return list === 'allow' && infoHashes.size === 0 ? [`${path} has no info-hashes, so no content is served`] : [];
+}
+
+export type ListKeeper = Pick<Tracker, 'admission' | 'changeAdmission'>;
+
+/**
+ * Makes a list of the cluster equal to a file, and the mode that of the list: at the start, on request, and when the file changes. It does
+ * nothing in between, so instances with different files do not undo each other's work for ever.
+ */
+export class ListFollower {
+  /** Resolves once the list is stored for the first time, or must wait for a master. */
+  readonly begun: Promise<void>;
+  readonly #tracker: ListKeeper;
+  readonly #logger: Pick<Logger, 'answer' | 'warn' | 'error'>;
+  readonly #path: string;
+  readonly #list: AdmissionList;
+  readonly #signal: AbortSignal;
+  /** The file's version when it was last read, and at the last look. */
+  #read: string;
+  #seen: string;
+  /** The newest content of the file, until it is stored. */
+  #wanted: ListFile | undefined;
+  #isStoring = false;
+
+  constructor(
+    file: ListFile,
+    tracker: ListKeeper,
+    logger: Pick<Logger, 'answer' | 'warn' | 'error'>,
+    signal: AbortSignal,
+  ) {
+    this.#tracker = tracker;
+    this.#logger = logger;
+    this.#path = file.path;
+    this.#list = file.list;
+    this.#signal = signal;
+    this.#read = file.version;
+    this.#seen = file.version;
+    this.begun = new Promise((resolve) => void this.#store(file, resolve));
+    const looks = setInterval(() => this.#look(), LOOK_MS).unref();
+    signal.addEventListener('abort', () => clearInterval(looks));
+  }
+
+  /** Reads the file again. If that fails, the list stays as it is. */
+  refresh(): void {
+    this.#read = versionOf(this.#path);
+    try {
+      const file = readFollowedList(this.#path, this.#list);
+      for (const problem of problemsOfList(file)) this.#logger.warn(problem);
+      void this.#store(file);
+    } catch (error) {
+      this.#logger.warn(`the ${this.#list}-list stays as it was: ${(error as Error).message}`);
+    }
+  }
+
+  #look(): void {
+    const before = this.#seen;
+    this.#seen = versionOf(this.#path);
+    // A file that is still being written lacks its end.
+    if (this.#seen === before && this.#seen !== this.#read) this.refresh();
+  }
+
+  async #store(newest: ListFile, onTried = () => {}): Promise<void> {
+    this.#wanted = newest;
+    if (this.#isStoring) return;
+    this.#isStoring = true;
+    for (let file = this.#wanted as ListFile | undefined; file && !this.#signal.aborted; file = this.#wanted) {
+      const isOver = await this.#tryToStore(file);
+      onTried();
+      if (!isOver) await pause(RETRY_MS, undefined, { ref: false });
+      else if (this.#wanted === file) this.#wanted = undefined;
+    }
+    this.#isStoring = false;
+  }
+
+  /** Returns false if it should be tried again. */
+  async #tryToStore({ path, list, infoHashes }: ListFile): Promise<boolean> {
+    const tracker = this.#tracker;
+    try {
+      // After an empty change, this instance has all earlier ones.
+      await tracker.changeAdmission({ list });
+      const present = new Set<string>();
+      let page = await tracker.admission({ list, limit: HASHES_A_PAGE });
+      for (; ; page = await tracker.admission({ list, limit: HASHES_A_PAGE, after: page.next })) {
+        for (const sha1 of page.sha1s) present.add(sha1);
+        if (page.next === null) break;
+      }
+      const [surplus, missing] = [[...present.difference(infoHashes)], [...infoHashes.difference(present)]];
+      // Removing comes first, since the list may be full.
+      for (const remove of inParts(surplus)) await tracker.changeAdmission({ list, remove });
+      for (const add of inParts(missing)) await tracker.changeAdmission({ list, add });
+      if (page.mode !== list) await tracker.changeAdmission({ mode: list });
+      const counts = `${infoHashes.size} in all, ${missing.length} added, ${surplus.length} removed`;
+      this.#logger.answer(`the ${list}-list has the info-hashes of ${path}: ${counts}`);
+    } catch (error) {
+      if (mayPass(error)) return false;
+      if (!this.#signal.aborted) {
+        this.#logger.error(`${path} was not stored completely: ${(error as Error).message}; send SIGHUP to try again`);
+      }
+    }
+    return true;
+  }
+}
+
+function* inParts(sha1s: readonly string[]): Generator<string[]> {
+  for (let at = 0; at < sha1s.length; at += HASHES_A_CHANGE) yield sha1s.slice(at, at + HASHES_A_CHANGE);
+}
+
+function versionOf(path: string): string {
+  try {
+    const { ino, size, mtimeNs, ctimeNs } = statSync(path, { bigint: true });
+    return `${ino} ${size} ${mtimeNs} ${ctimeNs}`;
+  } catch {
+    return 'unreadable';
+  }
+}

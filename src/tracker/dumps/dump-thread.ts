@@ -1,0 +1,37 @@
+import { constants, setPriority } from 'node:os';
+import type { DatabaseSync } from 'node:sqlite';
+import { answerCalls } from '../../runtime/answer-calls.ts';
+import { closeQuietly } from '../../runtime/sqlite-file.ts';
+import { openForContents, selectContents } from '../tables/select-contents.ts';
+import { type DumpRow, formatDump } from './dump-formats.ts';
+import type { DumpCalls } from './dumps.ts';
+import { gzipParts } from './gzip-parts.ts';
+
+// The thread that makes one dump from the tables. It only reads them, and has a low priority.
+
+/** Contents to read in one transaction. A longer one would delay the writer's checkpoints. */
+const CONTENTS_AT_ONCE = 10_000;
+
+// On other systems this would change the priority of the whole process.
+if (process.platform === 'linux') setPriority(0, constants.priority.PRIORITY_BELOW_NORMAL);
+
+answerCalls<DumpCalls>({
+  make(path, format) {
+    const db = openForContents(path);
+    try {
+      return gzipParts(formatDump(format, pagesOf(db)));
+    } finally {
+      closeQuietly(db);
+    }
+  },
+});
+
+function* pagesOf(db: DatabaseSync): Generator<DumpRow[]> {
+  const next = db.prepare(`${selectContents('> ?')} LIMIT ${CONTENTS_AT_ONCE}`);
+  for (let after = ''; ; ) {
+    const rows = next.all(after) as unknown as DumpRow[];
+    if (rows.length === 0) return;
+    yield rows;
+    after = rows[rows.length - 1].sha1;
+  }
+}

@@ -62,7 +62,7 @@ export interface RunningClient {
   scrape?(): Promise<Scrape>;
   /** Forces another announce. Undefined if the client follows the tracker's interval, so that this is not necessary. */
   announceAgain?(): void;
-  /** Returns the bytes that it has uploaded by its own count. Undefined if it counts only those of the content. */
+  /** Returns the bytes that it has uploaded by its own count. Undefined if it cannot be asked. */
   uploaded?(): Promise<number>;
   /** Leaves the swarm as a user would, so that the client tells the tracker. */
   stop(): Promise<void>;

@@ -4,11 +4,11 @@ usage: libtorrent-client.py HOST PORT TORRENT FOLDER
 
 Listens at HOST:PORT. FOLDER contains the content, or receives it.
 
-Prints JSON objects, one on each line: {"event": "complete"} and
+Prints JSON objects, one on each line: {"event": "complete"}, {"event": "uploaded", "bytes": N} and
 {"event": "scraped", "seeders": N, "leechers": N, "completed": N}.
 
 Reads commands from stdin, one on each line: "announce" forces another announce, "scrape" scrapes, "pause" stops the
-torrent and tells the tracker. Exits at the end of stdin.
+torrent and tells the tracker, "uploaded" prints its count. Exits at the end of stdin.
 """
 
 import json
@@ -44,6 +44,8 @@ def main(host, port, torrent, folder):
                 handle.force_reannounce(0, ALL_TRACKERS, libtorrent.reannounce_flags_t.ignore_min_interval)
             elif word == "scrape":
                 handle.scrape_tracker()
+            elif word == "uploaded":
+                say("uploaded", bytes=handle.status().total_payload_upload)
             elif word == "pause":
                 handle.pause()
             elif word == "end":

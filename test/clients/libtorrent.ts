@@ -44,6 +44,11 @@ export const libtorrent: ClientProgram = {
       announceAgain() {
         process.tell('announce');
       },
+      async uploaded() {
+        const before = said('uploaded').length;
+        process.tell('uploaded');
+        return (await process.until('libtorrent tells its count', () => said('uploaded')[before])).bytes as number;
+      },
       async stop() {
         process.tell('pause');
       },

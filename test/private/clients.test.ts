@@ -60,7 +60,7 @@ describe('real clients of a private tracker', { skip, concurrency: true }, () =>
         const user = await site.user(stage.tracker, idOf(role));
         return [user.uploaded, user.creditedUpload, user.downloaded, user.creditedDownload, user.completions];
       };
-      const uploaded = (await seeder.uploaded()) ?? bytes;
+      const uploaded = (await seeder.uploaded())!;
       assert.ok(uploaded >= bytes);
       assert.deepEqual(await totalsOf('seeder'), [uploaded, 2 * uploaded, 0, 0, 0]);
       assert.deepEqual(await totalsOf('leecher'), [0, 0, bytes, bytes / 2, 1]);

@@ -19,7 +19,7 @@ import { MAX_USERS, NEW_USER, type Patch, type PrivateChange, type User } from '
 /** A change was refused as a whole. */
 export class PrivateChangeError extends Error {
   override readonly name = 'PrivateChangeError';
-  readonly code: 'OLD_MEMBERS' | 'PASSKEY_TAKEN' | 'TOO_MANY_USERS' | 'OVERLOADED';
+  readonly code: 'NOT_MASTER' | 'OLD_MEMBERS' | 'PASSKEY_TAKEN' | 'TOO_MANY_USERS' | 'OVERLOADED';
   constructor(code: PrivateChangeError['code'], message: string) {
     super(message);
     this.code = code;
@@ -27,10 +27,13 @@ export class PrivateChangeError extends Error {
 }
 
 /** Returns why the cluster cannot take any change yet, or undefined if it can. */
-export function levelProblem({ status: { featureLevel, master } }: ReplicatedLog): Error | undefined {
+export function levelProblem({ status: { featureLevel, master, members } }: ReplicatedLog): Error | undefined {
   if (featureLevel >= LEVELS.privateTracker) return undefined;
-  // An instance learns the level from the master.
+  // An instance learns the level from the master, which raises it a moment after the last member is upgraded.
   if (master === undefined) return new NotMasterError(undefined);
+  if (members.every(({ supportedLevel = 0 }) => supportedLevel >= LEVELS.privateTracker)) {
+    return new PrivateChangeError('NOT_MASTER', 'the cluster is about to raise its feature level; try again');
+  }
   return new PrivateChangeError(
     'OLD_MEMBERS',
     `a private tracker needs feature level ${LEVELS.privateTracker}, and the cluster has level ${featureLevel}; ` +

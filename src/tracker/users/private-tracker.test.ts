@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { otherMember } from '../../../test/harness/memory-tracker.ts';
 import { EVENT_STARTED, encodeScrapeRequest } from '../../bittorrent/bep15.ts';
 import { encodeUrlData } from '../../bittorrent/bep41.ts';
 import { COUNTER } from '../counters.ts';
 import { STATUS_DONE } from '../forwarding/forward-messages.ts';
 import { CLIENT, TestCluster } from '../testing/test-cluster.ts';
 import { hashPasskey } from './passkeys.ts';
+import { levelProblem } from './private-changes.ts';
 import type { PrivateChange } from './records.ts';
 
 const KEY = '0123456789abcdef0123456789abcdef';
@@ -183,4 +185,13 @@ it('an instance that must be private neither answers nor forwards while its clus
   await cluster.settle();
   assert.match(reply.text, /^503/);
   assert.deepEqual([slave.replies, slave.state.table.peers], [[], 0]);
+});
+
+it('below its feature level, a change is refused if a member may be old, and otherwise only delayed', () => {
+  const codeOf = (...levels: (number | undefined)[]) => {
+    const members = levels.map((supportedLevel) => otherMember({ supportedLevel }));
+    const problem = levelProblem({ status: { featureLevel: 2, master: 'one', members } } as never);
+    return (problem as { code?: string }).code;
+  };
+  assert.deepEqual([codeOf(3, 2), codeOf(3, undefined), codeOf(3, 3)], ['OLD_MEMBERS', 'OLD_MEMBERS', 'NOT_MASTER']);
 });

@@ -149,6 +149,9 @@ function converse(link: PeerLink, options: MetadataFetchOptions, until: AbortSig
   const conversation = new MetadataConversation(link, options, greeted, (bytes) => {
     until.removeEventListener('abort', end);
     link.close();
+    // Other clients wait a minute before they connect again, so the download must connect to them.
+    const port = conversation.listenPort;
+    if (bytes && link.incoming && port) options.candidates.add({ host: link.remote.host, port });
     resolve(bytes);
   });
   const end = () => conversation.end();
@@ -160,6 +163,8 @@ function converse(link: PeerLink, options: MetadataFetchOptions, until: AbortSig
 /** A connection to one peer that only requests metadata. */
 class MetadataConversation implements PeerWireReceiver {
   readonly events: PeerLinkEvents;
+  /** The port on which the peer says that it listens. */
+  listenPort: number | undefined;
   readonly #link: PeerLink;
   readonly #infoHash: Uint8Array;
   readonly #greeted: () => void;
@@ -224,7 +229,7 @@ class MetadataConversation implements PeerWireReceiver {
     else if (extension === OUR_NUMBER) this.#take(payload);
   }
 
-  #begin({ extensions, metadataBytes = 0 }: ExtendedHandshake): void {
+  #begin({ extensions, metadataBytes = 0, port }: ExtendedHandshake): void {
     const number = extensions.get(UT_METADATA);
     if (this.#number !== undefined) return;
     if (!number || metadataBytes === 0 || metadataBytes > MAX_METADATA_BYTES) {
@@ -232,6 +237,7 @@ class MetadataConversation implements PeerWireReceiver {
       return;
     }
     this.#number = number;
+    this.listenPort = port;
     this.#totalBytes = metadataBytes;
     for (let i = 0; i < MAX_REQUESTED; i++) this.#request();
   }

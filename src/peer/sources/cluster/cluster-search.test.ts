@@ -121,17 +121,20 @@ describe('clusters on one port', { concurrency: true }, () => {
     await judgedAfterLong(theirs);
     assert.deepEqual(theirs.told, []);
   });
+});
 
-  test('a peer recognizes the next master of its cluster by its connection IDs, without HTTP', async (t) => {
-    const { group } = testNetwork();
-    const first = await openTestCluster(t, { name: 'ours', group });
-    const peer = await openPeer(t, { group, isChosen: true });
-    await peer.announce();
-    first.isSilent = true;
-    const next = await openTestCluster(t, { name: 'ours', group, says: 'nothing' });
-    next.udp.connectionId = first.udp.connectionId;
-    assert.deepEqual(await peer.announce(), next.endpoint);
-  });
+test('a peer recognizes the next master of its cluster by its connection IDs, without HTTP', async (t) => {
+  // The ID is accepted for two minutes. At the faster pace, a busy machine could let them pass.
+  const aheadMs = performance.now() - realNow();
+  t.mock.method(performance, 'now', () => realNow() + aheadMs);
+  const { group } = testNetwork();
+  const first = await openTestCluster(t, { name: 'ours', group });
+  const peer = await openPeer(t, { group, isChosen: true });
+  await peer.announce();
+  first.isSilent = true;
+  const next = await openTestCluster(t, { name: 'ours', group, says: 'nothing' });
+  next.udp.connectionId = first.udp.connectionId;
+  assert.deepEqual(await peer.announce(), next.endpoint);
 });
 
 /** Waits until the peer has judged a cluster after the longest time that it waits before it adopts one. */

@@ -7,6 +7,7 @@ import { encodeHandshake } from '../../bittorrent/peer-wire.ts';
 import { testContent } from '../store/testing/test-content.ts';
 import { IncomingHandshakes } from '../swarm/incoming-handshakes.ts';
 import { assertFiles, KIB, peer, reached, seeder } from '../testing/test-managers.ts';
+import { MemoryPeerNetwork } from '../transport/memory-peer-transport.ts';
 import { openPeerTransport } from '../transport/open-peer-transport.ts';
 import { peerTransportConformance } from '../transport/peer-transport.conformance.ts';
 import type { PeerLink, PeerTransport } from '../transport/peer-transport.ts';
@@ -36,6 +37,25 @@ for (const mode of ['tcp', 'utp'] as const) {
     host: HOST,
   }));
 }
+
+it('A connection that breaks together with its handshake is not opened', async () => {
+  const network = new MemoryPeerNetwork();
+  const far = network.transport('far');
+  const doors = new TlsDoors(far);
+  doors.open(KEY, (link) => link.close());
+  const incoming = new IncomingHandshakes(() => undefined, doors);
+  const brokenRecord = Uint8Array.of(0x17, 0x03, 0x03, 0, 32, ...new Uint8Array(32));
+  const listener = await far.listen('far', 0, (link) => {
+    const write = link.write.bind(link);
+    link.write = (parts, done) => write([Buffer.concat([...parts, brokenRecord])], done);
+    incoming.enter(link);
+  });
+  const opened = new TlsDoors(network.transport('near')).connect(listener, KEY);
+  await assert.rejects(
+    opened.then((link) => link.exported(32, 'test', new Uint8Array(0))),
+    { code: 'BROKEN' },
+  );
+});
 
 describe('A sent content', () => {
   const files = [{ path: [], length: 600 * KIB }];

@@ -100,10 +100,15 @@ export class TlsDoors {
     const timer = setTimeout(fail, timeoutMs);
     signal?.addEventListener('abort', fail);
     if (signal?.aborted) fail();
-    return await promise.finally(() => {
+    const link = await promise.finally(() => {
       clearTimeout(timer);
       signal?.removeEventListener('abort', fail);
     });
+    // A bad record may arrive together with the end of the handshake. `exported` would then throw.
+    if (socket.destroyed) {
+      throw new PeerTransportError('BROKEN', `the connection to ${formatEndpoint(endpoint)} broke after its handshake`);
+    }
+    return link;
   }
 
   /**

@@ -173,7 +173,7 @@ export class ContentOffers {
     const names = offered.to.filter((target) => !isAddress(target));
     for (const targets of inDatagrams(names)) this.#search.send(this.#datagramOf(offered, targets));
     for (const machine of this.#search.present) this.#sendTo(machine, offered);
-    offered.carrier?.ask((calledAs) => this.#offerOf(offered, this.#targetsBeside(offered, calledAs)));
+    offered.carrier?.ask((calledAs, host) => this.#offerOf(offered, this.#targetsBeside(offered, calledAs, host)));
   }
 
   #sendTo(machine: FoundMachine, offered: Offered): void {
@@ -182,11 +182,13 @@ export class ContentOffers {
     for (const targets of inDatagrams(own)) this.#search.send(this.#datagramOf(offered, targets), machine);
   }
 
-  /** Returns the target by which a machine answered an invitation, and the others that include the same single machine. */
-  #targetsBeside({ to }: Offered, calledAs: string): readonly string[] {
+  /** Returns the target by which a machine answered an invitation, and the others that include the same machine. */
+  #targetsBeside({ to }: Offered, calledAs: string, host: string): readonly string[] {
     const meant = this.#search.present.filter((each) => each.accepts && this.#search.includes(each, calledAs));
-    const addresses = meant.length === 1 ? to.filter((each) => this.#search.includes(meant[0], each)) : [];
-    return inDatagrams([...new Set([calledAs, ...addresses])])[0];
+    // If several peers share the address, each picks its own names.
+    const there = meant.length === 1 ? meant : meant.filter((each) => this.#search.includes(each, host));
+    const others = to.filter((target) => there.some((each) => this.#search.includes(each, target)));
+    return inDatagrams([...new Set([calledAs, ...others])])[0];
   }
 
   #receive(report: Report, host: string, reply: (offer: Offer) => void): void {
@@ -208,7 +210,8 @@ export class ContentOffers {
     if (isChallenge) reply({ ...this.#offerOf(offered, [report.calledAs]), echo: report.challenge });
     const { stalledAtMs, content, carrier } = offered;
     if (report.state !== 'downloading' || report.bytesPerSecond > 0 || carrier) stalledAtMs.delete(id);
-    else if (now - stalledAtMs.getOrInsert(id, now) >= STALLED_MS && report.port) {
+    else if (!stalledAtMs.has(id)) stalledAtMs.set(id, now);
+    else if (now - stalledAtMs.get(id)! >= STALLED_MS && report.port) {
       stalledAtMs.delete(id);
       this.#options.onStalled?.(formatInfoHash(content.infoHash), { host, port: report.port });
     }

@@ -12,7 +12,7 @@ export interface PrivateCarrier {
   /** Called each time that a machine answers the invitation, with its port for other peers. */
   invited(peer: PeerEndpoint): void;
   /** Sends the offer to each connected machine. Called every second. */
-  ask(offerFor: (calledAs: string) => Offer): void;
+  ask(offerFor: (calledAs: string, host: string) => Offer): void;
   /** `ContentOffers` sets this. @param code for both users to compare, if there is no key */
   onReport:
     | ((report: Report, host: string, code: string | undefined, reply: (offer: Offer) => void) => void)

@@ -65,7 +65,7 @@ export class PrivateSender implements PrivateCarrier {
   readonly #pairings = new Pairings();
   readonly #closeDoor: () => void;
   readonly #timer: NodeJS.Timeout;
-  #offerFor: ((calledAs: string) => Offer) | undefined;
+  #offerFor: ((calledAs: string, host: string) => Offer) | undefined;
 
   constructor(options: PrivateSenderOptions) {
     this.#options = options;
@@ -81,9 +81,9 @@ export class PrivateSender implements PrivateCarrier {
     this.#options.peer.admit(peer);
   }
 
-  ask(offerFor: (calledAs: string) => Offer): void {
+  ask(offerFor: (calledAs: string, host: string) => Offer): void {
     this.#offerFor = offerFor;
-    for (const { channel, calledAs } of this.#guests) sendOffer(channel, offerFor(calledAs));
+    for (const { channel, calledAs } of this.#guests) sendOffer(channel, offerFor(calledAs, channel.host));
   }
 
   /** Recipients that have the secret continue. */
@@ -102,7 +102,7 @@ export class PrivateSender implements PrivateCarrier {
     const guest = { channel, calledAs, endpoint: { host: channel.host, port }, hasJoined: false, isDone: false };
     this.#guests.add(guest);
     channel.send({ kind: 'proof', bytes: channel.proofOf(secret) });
-    if (this.#offerFor) sendOffer(channel, this.#offerFor(calledAs));
+    if (this.#offerFor) sendOffer(channel, this.#offerFor(calledAs, channel.host));
     await this.#serve(guest, code).finally(() => this.#guests.delete(guest));
   }
 

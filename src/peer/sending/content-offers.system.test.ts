@@ -1,0 +1,53 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { testNetwork } from '../../../test/harness/test-network.ts';
+import { waitFor } from '../../../test/harness/wait-for.ts';
+import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
+import { generateMemberKey } from '../../cluster/transport/member-key.ts';
+import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { openPeer } from '../control/open-peer.ts';
+import { ContentOffers } from './content-offers.ts';
+import { ReceivedOffers } from './received-offers.ts';
+
+const HOST = '127.0.0.1';
+
+test('a machine that `send` names beside its label answers for both', async (t) => {
+  const folder = temporaryFolder();
+  const common = { cluster: { group: testNetwork().group, interfaces: [HOST] }, host: HOST, key: generateMemberKey() };
+  const open = async (name: string, keeps: 'nothing' | 'everything') => {
+    const peer = await openPeer({ ...common, data: join(folder, name), keeps, downloads: join(folder, name, 'in') });
+    t.after(() => peer.close());
+    return peer;
+  };
+  for (const name of ['pc-7', 'pc-8']) {
+    const peer = await open(name, 'everything');
+    await peer.serve({ uploadFolder: join(folder, name, 'up'), machine: { name, labels: ['lab'] } });
+  }
+  const sender = await open('sender', 'nothing');
+  writeFileSync(join(folder, 'exam.txt'), 'Question 1');
+  const { sha1 } = await sender.send(join(folder, 'exam.txt'), ['lab', 'pc-8', HOST]);
+  const rows = () => sender.sentOffers.status(sha1).machines.map(({ name, state }) => `${name} ${state}`);
+  await waitFor('only complete machines', () => rows().join() === 'pc-7 done,pc-8 done');
+});
+
+test('a machine that receives nothing is noticed, also with the Map of Node 24', async (t) => {
+  const newer = Object.getOwnPropertyDescriptor(Map.prototype, 'getOrInsert');
+  Reflect.deleteProperty(Map.prototype, 'getOrInsert');
+  t.after(() => newer && Object.defineProperty(Map.prototype, 'getOrInsert', newer));
+  const common = { place: { group: testNetwork().group, interfaces: [HOST] }, key: generateMemberKey() };
+  const received = await ReceivedOffers.open({
+    ...common,
+    peer: { port: 2, content: () => undefined, get: () => new Promise(() => {}) },
+    machine: { name: 'pc-7', labels: [], folder: 'data' },
+    downloads: temporaryFolder(),
+  });
+  t.after(() => received.close());
+  const stalled: PeerEndpoint[] = [];
+  const offers = await ContentOffers.open({ ...common, port: 1, onStalled: (_, peer) => stalled.push(peer) });
+  t.after(() => offers.close());
+  offers.offer({ infoHash: randomBytes(20), name: 'exam.txt', size: 10 }, ['pc-7']);
+  assert.deepEqual(await waitFor('a stalled machine', () => stalled[0]), { host: HOST, port: 2 });
+});

@@ -10,7 +10,7 @@ const OWNER_ONLY = 0o600;
 
 export function keygenCommand() {
   return new Command('keygen')
-    .description('Make the key that lets instances on several machines form a cluster')
+    .description('Make a key for a cluster on several machines, or for sending files')
     .option('--out <file>', 'Write the key to a new file that only you can read, instead of printing it')
     .option('--json', 'Print one JSON object')
     .addHelpText('after', '\nExample:\n  swarmkeeper keygen --out films.key')
@@ -27,10 +27,11 @@ export function keygenCommand() {
         throw unwritten(out, error);
       });
       if (json) printJson({ event: 'key', file: out });
-      else
-        printLine(
-          `The key is in ${out}. Next: copy it to each machine and start every instance with --key-file ${out}`,
-        );
+      else {
+        printLine(`The key is in ${out}. Next: copy it to each machine, and use it for one of these:`);
+        printLine(`  a cluster      start every instance with --key-file ${out}`);
+        printLine(`  sending files  run \`swarmkeeper peer\` and \`swarmkeeper send\` with --key-file ${out}`);
+      }
     });
 }
 

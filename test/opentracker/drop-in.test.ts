@@ -44,6 +44,12 @@ for (const { name, env } of WAYS) {
     assert.equal((await exchange(tcpPort, httpGet('/secret'))).status, 200);
     assert.equal((await exchange(tcpPort, httpGet('/stats'))).status, 404);
     assert.equal(await serves(tcpPort, second), false);
+    // A proxy asks for strangers, and the configuration has no access.stats.
+    const asStranger = async (path: string) =>
+      (await exchange(tcpPort, `GET ${path} HTTP/1.1\r\nHost: localhost\r\nVia: 1.1 a\r\nConnection: close\r\n\r\n`))
+        .status;
+    await said(/only you on this machine can read the statistics/);
+    for (const path of ['/secret', '/metrics', '/api/v1/contents']) assert.equal(await asStranger(path), 401, path);
 
     await writeFile(`${list}.new`, `${second.toHex()}\nrubbish\n`);
     await rename(`${list}.new`, list);
@@ -52,6 +58,8 @@ for (const { name, env } of WAYS) {
 
     instance.process.kill('SIGHUP');
     await said(/1 in all, 0 added, 0 removed/);
+    await said(/read the configuration again/);
+    assert.equal(await asStranger('/secret'), 401);
     await rm(list);
     await said(/the allow-list stays as it was: .*there is no such file/);
     assert.equal(await serves(tcpPort, second), true);

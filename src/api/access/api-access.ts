@@ -12,6 +12,8 @@ export interface AccessSettings {
    * can read nothing.
    */
   readonly viewers?: readonly string[] | undefined;
+  /** Clients without a token can read nothing even if there are no `viewers`. */
+  readonly isClosed?: boolean | undefined;
   /** Allows a client to read everything, like an address in `viewers`. */
   readonly viewerToken?: string | undefined;
   /** Host names that browsers may use in addition to those of this machine. */
@@ -43,9 +45,9 @@ export class ApiAccess {
   }
 
   /** Applies to every request from now on. */
-  change({ adminToken, viewerToken, viewers, allowHosts }: AccessSettings): void {
+  change({ adminToken, viewerToken, viewers, isClosed, allowHosts }: AccessSettings): void {
     this.tokens.change({ admin: adminToken, viewer: viewerToken });
     this.hosts.allow(allowHosts);
-    this.readers.allow(viewers);
+    this.readers.allow(viewers, isClosed);
   }
 }

@@ -14,7 +14,7 @@ export class ReadAccess {
   readonly #clientOf: ClientOf;
   readonly #isPrivate: () => boolean;
   #viewers = new NetworkList([]);
-  #hasViewers = false;
+  #isClosed = false;
 
   /** @param isPrivate returns true if the tracker is private */
   constructor(tokens: TokenCheck, clientOf: ClientOf, isPrivate = () => false) {
@@ -23,15 +23,18 @@ export class ReadAccess {
     this.#clientOf = clientOf;
   }
 
-  /** Replaces the addresses and networks (CIDR) that the operator chose. */
-  allow(viewers: readonly string[] = []): void {
+  /**
+   * Replaces the addresses and networks (CIDR) that the operator chose.
+   * @param isClosed refuses strangers even if there are none
+   */
+  allow(viewers: readonly string[] = [], isClosed = false): void {
     this.#viewers = new NetworkList(viewers);
-    this.#hasViewers = viewers.length > 0;
+    this.#isClosed = isClosed || viewers.length > 0;
   }
 
   /** Whether strangers are refused. Otherwise they see everything but the addresses of peers. */
   get #isLimited(): boolean {
-    return this.#hasViewers || this.#tokens.hasViewerToken || this.#isPrivate();
+    return this.#isClosed || this.#tokens.hasViewerToken || this.#isPrivate();
   }
 
   /** Returns whether the client may see the addresses of peers. */

@@ -1,4 +1,3 @@
-import { isLoopback } from '../../net/address.ts';
 import type { Logger } from '../../runtime/logger.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import type { SingleInstanceOptions } from './instance-options.ts';
@@ -26,7 +25,7 @@ export class OperatorFiles {
     this.#expectsOpenMode = opentrackerConfig !== undefined && this.#list === undefined;
     this.warnings = [
       ...(opentrackerConfig === undefined ? [] : readOpentrackerConfig(opentrackerConfig).unused),
-      ...(opentrackerConfig !== undefined && isOpenToAll(options) ? [OPEN_TO_ALL] : []),
+      ...(opentrackerConfig !== undefined && !hasViewers(options) ? [NO_VIEWERS] : []),
       ...(this.#list ? problemsOfList(this.#list) : []),
       ...(this.#dump ? problemsOfDump(this.#dump) : []),
     ];
@@ -56,13 +55,12 @@ export class OperatorFiles {
   }
 }
 
-/** Debian's opentracker shows its statistics to nobody unless it is told to. */
-const OPEN_TO_ALL =
-  'everybody who reaches the tracker can read its statistics and its list of contents; to limit that, add access.stats or --viewer';
+/** An opentracker that was built without limits on its statistics has monitoring that needs no `access.stats`. */
+const NO_VIEWERS =
+  'only you on this machine can read the statistics, metrics and pages; to let your monitoring in, add access.stats or --viewer';
 
-function isOpenToAll({ viewer, viewerTokenFile, listen = [], host = [] }: SingleInstanceOptions): boolean {
-  const hosts = [...host, ...listen.map((place) => place.host)];
-  return viewer === undefined && viewerTokenFile === undefined && !hosts.every(isLoopback);
+function hasViewers({ viewer, viewerTokenFile }: SingleInstanceOptions): boolean {
+  return viewer !== undefined || viewerTokenFile !== undefined;
 }
 
 /** Removing its list from the configuration opens an opentracker, but a cluster remembers the list. */

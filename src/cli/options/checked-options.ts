@@ -25,10 +25,12 @@ export interface CheckedFiles {
 
 /** Returns who may use the API, from checked options. */
 export function accessOf(
-  { viewer, allowHost }: SingleInstanceOptions,
+  { viewer, allowHost, opentrackerConfig }: SingleInstanceOptions,
   { adminToken, viewerToken }: CheckedFiles,
 ): AccessSettings {
-  return { adminToken, viewerToken, viewers: viewer, allowHosts: allowHost };
+  // Debian's opentracker shows its statistics to nobody unless it is told to, and switching must not open them.
+  const isClosed = opentrackerConfig !== undefined;
+  return { adminToken, viewerToken, viewers: viewer, isClosed, allowHosts: allowHost };
 }
 
 /**

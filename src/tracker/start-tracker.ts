@@ -40,6 +40,7 @@ import { NEWEST_LEVEL } from './feature-levels.ts';
 import { listenForClients, type TcpListener } from './front-ends/tcp-listener.ts';
 import { WebSocketFrontEnd, type WebSocketSettings } from './front-ends/websocket/websocket-front-end.ts';
 import { findDelay, findObstacle, NOT_PRIVATE, type Obstacle } from './health.ts';
+import { keepHandingOver } from './keep-handing-over.ts';
 import { ListingClient } from './listing/listing-client.ts';
 import { checkMorePorts, MorePorts } from './more-ports.ts';
 import { ServeClient } from './serve-client.ts';
@@ -517,9 +518,12 @@ class TrackerInstance implements Tracker {
     if (client.status.role === 'master') await client.transferMastership().catch(() => {});
     for (const server of [...servers, this.#parts.morePorts]) server.close();
     await serve.close();
+    // The transaction of a rush can take minutes.
+    const endHandingOver = database.progress.isInRush ? keepHandingOver(client) : undefined;
     const tablesEnded = await this.#ends(
       Promise.all([this.#listing.close(), this.#dumpThreads.close(), database.close()]),
     );
+    endHandingOver?.();
     await client.close();
     // The log notifies the other members before it waits for its disk.
     const logEnded = await this.#ends(log.close());

@@ -12,8 +12,8 @@ import type { PrivateWay } from './private-way.ts';
 import { checkAgain, NOTHING, type Progress, progressOf } from './received-content.ts';
 import { answersTo, isAddress } from './targets.ts';
 
-/** Offers without a key may come from anybody, so keep only a few that the user has not decided about. */
-const MAX_UNDECIDED = 20;
+/** Offers without a key may come from anybody. This many wait for the user: enough for a room in which everybody sends a file. */
+const MAX_UNDECIDED = 100;
 /** Maximum number of offers to remember. */
 export const MAX_OFFERS = 1_000;
 /** Targets of one offer that include this machine. */

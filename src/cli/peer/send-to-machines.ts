@@ -36,6 +36,8 @@ export class SendToMachines {
   readonly #sent = new Map<string, Sent>();
   /** The ids of the machines that were named as missing. */
   readonly #missed = new Set<string>();
+  /** The ids of the machines that were named because their key differs. */
+  readonly #leftOut = new Set<string>();
   /** The sha1s of the contents that this peer no longer shares, because their files changed. */
   readonly #unshared = new Set<string>();
   readonly #timer: NodeJS.Timeout;
@@ -132,7 +134,19 @@ export class SendToMachines {
         sent.told.set(machine.id, news);
         if (isLate) this.#tellIfMissed(machine);
       }
+      if (isLate || this.#closing.signal.aborted) this.#tellLeftOut(sent.content);
     }
+  }
+
+  #tellLeftOut({ sha1 }: SentContent): void {
+    const machines = this.#peer.sentOffers.leftOut(sha1).filter(({ id }) => !this.#leftOut.has(id));
+    if (machines.length === 0) return;
+    for (const { id, name, host } of machines) {
+      this.#leftOut.add(id);
+      if (this.#json) printJson({ event: 'left-out', machine: id, name, host });
+    }
+    const names = machines.map(({ name, host }) => `${name} (${host})`).join(', ');
+    this.#view.warn(`left out, because sender and recipient must have the same --key-file, or none: ${names}`);
   }
 
   #tell({ sha1, name, size }: SentContent, machine: MachineStatus): void {

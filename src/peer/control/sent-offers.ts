@@ -57,6 +57,11 @@ export class SentOffers {
     return { to: [...to], machines };
   }
 
+  /** Returns the machines that `all`, a label or a name includes, but that ignore the offer because their key differs. */
+  leftOut(sha1: string): { id: string; name: string; host: string }[] {
+    return (this.#sent.get(sha1)?.recipients.leftOut ?? []).map(({ id, name, host }) => ({ id, name, host }));
+  }
+
   /** See `PeerControl.machines`. */
   async machines(): Promise<NearbyMachine[]> {
     return await (await this.#opened()).machines().catch((error) => {

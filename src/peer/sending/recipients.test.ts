@@ -59,6 +59,18 @@ test('a known machine is missed if a target includes it', () => {
   assert.deepEqual(missed('192.0.2.3', false), [['192.0.2.3', 'seen']]);
 });
 
+test('a machine with another key is named as left out, unless a silent target explains that already', () => {
+  const machine = { id: 'x', name: 'pc-3', host: '192.0.2.3', labels: ['lab-a'], reason: 'key', isExpected: false };
+  const leftOut = (to: string, answers: boolean) => {
+    const recipients = new Recipients([to], { known: () => [machine] });
+    if (answers) recipients.heard(report('pc-1', { calledAs: to }), '192.0.2.1', 0);
+    return recipients.leftOut.map(({ name }) => name);
+  };
+  for (const to of ['all', 'lab-a']) assert.deepEqual(leftOut(to, true), ['pc-3'], to);
+  assert.deepEqual(leftOut('lab-b', true), []);
+  assert.deepEqual(leftOut('lab-a', false), []);
+});
+
 test('clones of release 0.2.0 are different machines, and what they had before is marked as unchecked', () => {
   const recipients = new Recipients(['all']);
   const second = { challenge: Buffer.from('another!') };

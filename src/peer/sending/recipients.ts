@@ -105,6 +105,14 @@ export class Recipients {
     }
     return rows.sort((a, b) => BY_NAME.compare(a.name, b.name));
   }
+
+  /** The machines that a target would include if they had the sender's key. `at` explains a target that nobody answers to. */
+  get leftOut(): readonly KnownMachine[] {
+    const answered = this.#to.filter((target) => !this.#unanswered.has(target));
+    return this.#known().filter(
+      (machine) => !machine.isExpected && answered.some((target) => answersTo(machine, sentAs(target))),
+    );
+  }
 }
 
 export const BY_NAME = new Intl.Collator('en', { numeric: true });

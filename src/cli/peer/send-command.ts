@@ -42,7 +42,8 @@ function declare() {
     .addHelpText(
       'after',
       '\nOnly the recipients learn the names and get the bytes. Without a key, both sides show a code, and the user of the\n' +
-        'other machine accepts if the codes are equal. The exit code is 0 if every machine has every byte.\n' +
+        'other machine accepts if the codes are equal. Any machine can claim a name, so use a key or --confirm for secrets.\n' +
+        'The exit code is 0 if every machine has every byte.\n' +
         '\nExample:\n  swarmkeeper send answer.txt --to teacher\n  swarmkeeper send exam/ --to room-7 --key-file lab.key',
     );
 }

@@ -59,7 +59,7 @@ function declare() {
     )
     .option(
       '--key-file <file>',
-      `Key for sending (or set ${KEY_VARIABLE}), which need not be the tracker's: machines with the same key accept what --to sends without asking`,
+      `Key for sending (or set ${KEY_VARIABLE}), not the key of the tracker: machines with the same key accept what --to sends without asking`,
     )
     .addOption(
       new Option(

@@ -31,8 +31,8 @@ export function withTimeout<T>(ms: number, signal: AbortSignal, promise: Promise
 
 /** Waits this long. @throws {TrackerError} STOPPED if the signal aborts first */
 export async function pause(ms: number, signal: AbortSignal): Promise<void> {
-  await withTimeout(ms, signal, NEVER);
+  // A promise that all pauses share would keep each of them in memory.
+  await withTimeout(ms, signal, new Promise<never>(() => {}));
 }
 
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
-const NEVER = new Promise<never>(() => {});

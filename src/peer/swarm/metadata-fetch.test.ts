@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { waitFor } from '../../../test/harness/wait-for.ts';
 import { encodeMetadataMessage, METADATA_PIECE_BYTES } from '../../bittorrent/metadata-exchange.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { DownloadManager } from '../download-manager.ts';
@@ -8,7 +9,7 @@ import { type TestContent, testContent } from '../store/testing/test-content.ts'
 import { MemoryPeerNetwork } from '../transport/memory-peer-transport.ts';
 import { Candidates } from './candidates.ts';
 import { Handshakes } from './handshakes.ts';
-import { fetchMetadata, MAX_ASKED } from './metadata-fetch.ts';
+import { fetchMetadata, MAX_ASKED, type TakeLink } from './metadata-fetch.ts';
 import { MetadataPeer } from './testing/test-metadata-peer.ts';
 
 /** Metadata of three pieces. */
@@ -20,6 +21,7 @@ async function scene(t: TestContext) {
   const candidates = new Candidates();
   const stop = new AbortController();
   t.after(() => stop.abort());
+  let take: TakeLink | undefined;
   return {
     candidates,
     stop,
@@ -30,6 +32,14 @@ async function scene(t: TestContext) {
       t.after(() => listener.close());
       candidates.add({ host, port: 1 });
     },
+    /** Lets a peer connect to the running fetch, and resolves when the fetch has closed that link. */
+    async call(host: string, shape: (peer: MetadataPeer) => void) {
+      const listener = await network.transport('us').listen('us', 1, (link) => link.start(take!(link)!));
+      const peer = new MetadataPeer(await network.transport(host).connect({ host: 'us', port: 1 }), content.info);
+      shape(peer);
+      await waitFor('the end of the link', () => peer.closed);
+      await listener.close();
+    },
     fetch: () =>
       fetchMetadata({
         infoHash: content.info.infoHash,
@@ -37,6 +47,9 @@ async function scene(t: TestContext) {
         transport: network.transport('us'),
         candidates,
         handshakes: new Handshakes(),
+        listen: (given) => {
+          take = given;
+        },
         now: () => performance.now(),
         signal: stop.signal,
       }),
@@ -125,6 +138,23 @@ describe('Metadata', () => {
     const fetching = fetch();
     await enter('late');
     assert.deepEqual(await fetching, content.info.infoBytes);
+  });
+
+  it('is fetched from a peer that connects, whose port is kept only if it has told the truth', async (t) => {
+    const { call, fetch, candidates } = await scene(t);
+    const fetching = fetch();
+    await call('liar', (peer) => {
+      peer.listenPort = 7;
+      peer.metadata = Uint8Array.of(1);
+    });
+    await call('honest', (peer) => {
+      peer.listenPort = 7;
+    });
+    assert.deepEqual(await fetching, content.info.infoBytes);
+    assert.deepEqual(
+      ['liar', 'honest'].filter((host) => candidates.has({ host, port: 7 })),
+      ['honest'],
+    );
   });
 
   it('comes from another swarmkeeper peer and turns a magnet link into a download', async (t) => {

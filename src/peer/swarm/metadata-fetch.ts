@@ -89,9 +89,14 @@ export async function fetchMetadata(options: MetadataFetchOptions): Promise<Uint
     if (over.signal.aborted || incoming.size >= MAX_INCOMING || ofHost.length >= MAX_INCOMING_OF_HOST) return undefined;
     incoming.add(link);
     const until = AbortSignal.any([over.signal, AbortSignal.timeout(METADATA_MS)]);
-    const { events, metadata } = converse(link, options, until, () => {});
-    void metadata.then(verify).finally(() => incoming.delete(link));
-    return events;
+    const { conversation, metadata } = converse(link, options, until, () => {});
+    void metadata.then((bytes) => {
+      incoming.delete(link);
+      const port = conversation.listenPort;
+      // Other clients wait a minute before they connect again, so the download must connect to them.
+      if (verify(bytes) && port) candidates.add({ host: link.remote.host, port });
+    });
+    return conversation.events;
   });
   const mayAskAnother = () => {
     const recent = asked.values().filter((sinceMs) => now() - sinceMs < PATIENCE_MS);
@@ -138,8 +143,8 @@ async function askPeer(options: MetadataFetchOptions, endpoint: PeerEndpoint, si
     over();
     return undefined;
   }
-  const { events, metadata } = converse(link, options, until, over);
-  link.start(events);
+  const { conversation, metadata } = converse(link, options, until, over);
+  link.start(conversation.events);
   return await metadata.finally(over);
 }
 
@@ -149,15 +154,12 @@ function converse(link: PeerLink, options: MetadataFetchOptions, until: AbortSig
   const conversation = new MetadataConversation(link, options, greeted, (bytes) => {
     until.removeEventListener('abort', end);
     link.close();
-    // Other clients wait a minute before they connect again, so the download must connect to them.
-    const port = conversation.listenPort;
-    if (bytes && link.incoming && port) options.candidates.add({ host: link.remote.host, port });
     resolve(bytes);
   });
   const end = () => conversation.end();
   until.addEventListener('abort', end);
   if (until.aborted) queueMicrotask(end);
-  return { events: conversation.events, metadata };
+  return { conversation, metadata };
 }
 
 /** A connection to one peer that only requests metadata. */

@@ -21,6 +21,8 @@ const NUMBER = 7;
 export class MetadataPeer extends TestPeer {
   metadata: Uint8Array;
   claimedBytes: number | undefined;
+  /** The port on which it claims to listen. */
+  listenPort: number | undefined;
   #number = 0;
 
   constructor(link: PeerLink, { infoHash, infoBytes }: { infoHash: Uint8Array; infoBytes: Uint8Array }, fast = false) {
@@ -33,7 +35,8 @@ export class MetadataPeer extends TestPeer {
     if (extension === EXTENDED_HANDSHAKE) {
       this.#number = parseExtendedHandshake(payload).extensions.get(UT_METADATA) ?? 0;
       const metadataBytes = this.claimedBytes ?? this.metadata.length;
-      const handshake = { extensions: new Map([[UT_METADATA, NUMBER]]), metadataBytes };
+      const port = this.listenPort;
+      const handshake = { extensions: new Map([[UT_METADATA, NUMBER]]), metadataBytes, ...(port && { port }) };
       this.out.parts([encodeExtended(EXTENDED_HANDSHAKE, encodeExtendedHandshake(handshake))]);
       return;
     }

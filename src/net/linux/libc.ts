@@ -126,7 +126,7 @@ export const MSG_DONTWAIT = 0x40;
 export const MSG_ERRQUEUE = 0x2000;
 export const MSG_NOSIGNAL = 0x4000;
 
-export const { EAGAIN, EINTR, EMFILE, ENFILE } = koffi.os.errno as Record<string, number>;
+export const { EAGAIN, EINTR, EMFILE, EMSGSIZE, ENFILE } = koffi.os.errno as Record<string, number>;
 
 export function errno(): number {
   return koffi.errno();
@@ -254,6 +254,12 @@ export function forbidSplitting(fd: number, family: AddressFamily, isForbidden: 
   const value = isForbidden ? PROBE : WANT;
   if (family === 4) setOption(fd, IPPROTO_IP, IP_MTU_DISCOVER, value);
   else setOption(fd, IPPROTO_IPV6, IPV6_MTU_DISCOVER, value);
+}
+
+/** Makes sending an IPv4 datagram fail with EMSGSIZE if the kernel knows that it is too long for its path. */
+export function refuseLongDatagrams(fd: number): void {
+  const DO = 2;
+  setOption(fd, IPPROTO_IP, IP_MTU_DISCOVER, DO);
 }
 
 /** Returns the longest IP packet that the route to an endpoint carries, as far as the kernel knows. Undefined if there is no route. */

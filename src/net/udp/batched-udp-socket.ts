@@ -184,8 +184,9 @@ function openDescriptor(family: AddressFamily, isShared: boolean): number {
     libc.setOption(fd, libc.SOL_SOCKET, force, SOCKET_BUFFER_BYTES) ||
       libc.setOption(fd, libc.SOL_SOCKET, plain, SOCKET_BUFFER_BYTES);
   }
-  // The kernel numbers each IPv4 datagram that it may have to split, which costs a twentieth of a reply. Replies fit every usual path.
-  if (family === 4) libc.forbidSplitting(fd, family, true);
+  // The kernel numbers each IPv4 datagram that it may have to split, which costs a twentieth of a reply. So SendBatch allows it only
+  // for those that need it.
+  if (family === 4) libc.refuseLongDatagrams(fd);
   if (isShared) libc.setOption(fd, libc.SOL_SOCKET, libc.SO_REUSEADDR, 1);
   return fd;
 }

@@ -12,6 +12,7 @@ import { type DatagramSlots, ENDPOINT_BYTES, ENDPOINT_USED_WORDS, ENDPOINT_WORDS
  */
 export class SendBatch {
   readonly #slots: DatagramSlots;
+  readonly #family: AddressFamily;
   readonly #endpointWords: number;
   /** False once the kernel has refused to split a group, because it is too old or the device cannot compute checksums. */
   #canSegment = true;
@@ -42,6 +43,7 @@ export class SendBatch {
   constructor(slots: DatagramSlots, family: AddressFamily) {
     const { capacity } = slots;
     this.#slots = slots;
+    this.#family = family;
     this.#endpointWords = ENDPOINT_USED_WORDS[family];
     this.#pending = new Uint8Array(capacity);
     this.#ordered = new Uint8Array(capacity);
@@ -98,10 +100,10 @@ export class SendBatch {
           oneByOne = true;
           break;
         }
-        // The kernel refused this datagram (no route, or a firewall), so skip it. If it is the first of a group that was just
+        // The kernel refused this datagram (no route, a firewall, or a narrow path). If it is the first of a group that was just
         // refused as a whole, the endpoint was the reason, and splitting still works.
         if (oneByOne && group === 0) this.#canSegment = true;
-        unsent++;
+        if (errno !== libc.EMSGSIZE || !this.#sendInFragments(fd, messages)) unsent++;
         group++;
       }
       if (group === this.#groups) return unsent;
@@ -111,6 +113,15 @@ export class SendBatch {
       pending -= done;
     }
     return unsent;
+  }
+
+  /** Sends one datagram that is too long for its path. The kernel does that by itself for IPv6. @returns false if it fails again */
+  #sendInFragments(fd: number, message: number): boolean {
+    if (this.#family === 6) return false;
+    libc.forbidSplitting(fd, 4, false);
+    const sent = libc.sendmmsg(fd, message, 1, libc.MSG_DONTWAIT);
+    libc.refuseLongDatagrams(fd);
+    return sent > 0;
   }
 
   /** Sorts the pending slots into groups and fills in the structures that the kernel reads. */

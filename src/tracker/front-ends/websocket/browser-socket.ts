@@ -13,6 +13,8 @@ export const SILENCE_MS = 60_000;
 const CONGESTED_BYTES = 256 << 10;
 /** With this much, the client does not read the replies that it asks for, and is disconnected. */
 const MAX_UNSENT_BYTES = 1 << 20;
+/** Pings get no answer while this much waits to be sent. */
+const MAX_BEFORE_PONG_BYTES = 256;
 const BYTES_PER_UNIT = 1_024;
 
 export const CLOSE_NORMAL = 1000;
@@ -49,7 +51,11 @@ export class BrowserSocket implements Browser {
       allowance.use(1);
       onMessage(data as Buffer);
     });
-    webSocket.on('ping', () => allowance.use(1));
+    webSocket.on('ping', (data) => {
+      allowance.use(1);
+      // A waiting pong takes far more memory than its bytes, so a client that does not read gets no more.
+      if (this.isOpen && socket.writableLength < MAX_BEFORE_PONG_BYTES) webSocket.pong(data);
+    });
     socket.prependListener('data', (chunk: Buffer) => {
       this.#heardAt = performance.now();
       this.#unfinishedBytes += chunk.length;

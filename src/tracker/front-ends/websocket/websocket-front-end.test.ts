@@ -153,6 +153,19 @@ test('offers to a client that does not read are dropped, and it keeps its connec
   assert.equal((await slow.ask(announceOf('slow'))).incomplete, 2);
 });
 
+test('pongs do not pile up for a client that does not read', async (t) => {
+  const { open, accepted, counters } = await serve(t, { socketsPerSource: 1e6 });
+  const client = await open();
+  // As if the buffers of the kernel were full.
+  accepted[0].cork();
+  for (let count = 0; count < 2_000; count++) client.socket.ping();
+  client.send(announceOf('client'));
+  await waitFor('the announce', () => counters[COUNTER.websocketAnnounces] === 1);
+  assert.ok(accepted[0].writableLength < 1_000);
+  accepted[0].uncork();
+  assert.equal((await client.next('interval')).incomplete, 1);
+});
+
 test('a starting instance answers only when it has caught up, in order, and not for sockets that have closed', async (t) => {
   const { open, judge, frontEnd } = await serve(t);
   const caughtUp = Promise.withResolvers<void>();

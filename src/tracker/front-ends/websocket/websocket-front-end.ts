@@ -164,6 +164,7 @@ async function newServer(): Promise<WebSocketServer> {
   return new WebSocketServer({
     noServer: true,
     clientTracking: false,
+    autoPong: false,
     maxPayload: MAX_MESSAGE_BYTES,
     // Each part of a message takes far more memory than its bytes.
     maxFragments: 64,

@@ -278,7 +278,10 @@ class TrackerInstance implements Tracker {
   readonly #dumpThreads: DumpThreads;
   readonly #dumps = new DumpCache(async (format) => {
     await this.#askTables('contentsOf', []);
-    return this.#dumpThreads.make(format);
+    const dump = await this.#dumpThreads.make(format);
+    // The tables may have advanced meanwhile. A question brings `isPrivate` up to date with them.
+    await this.#parts.database.ask(0n, 'contentsOf', []);
+    return dump;
   });
   #backups: Backups | undefined;
   readonly #closed = Promise.withResolvers<undefined>();
@@ -314,7 +317,10 @@ class TrackerInstance implements Tracker {
   }
 
   get isPrivate(): boolean {
-    return this.#parts.options.isPrivate === true || this.#parts.counters[GAUGE_PRIVATE] === 1;
+    const { options, counters, database, serve } = this.#parts;
+    // While an instance catches up, its tables can be ahead of the serve thread.
+    const showedPrivate = database.progress.privateIndex > serve.state.index;
+    return options.isPrivate === true || counters[GAUGE_PRIVATE] === 1 || showedPrivate;
   }
 
   readonly users: PrivateApi = {

@@ -27,7 +27,10 @@ export interface Tracker {
   readonly memberPort: number;
   /** The settings that the instance was started with. */
   readonly settings: InstanceSettings;
-  /** Whether clients need a passkey. Strangers must then not learn which contents the tracker has. */
+  /**
+   * Whether clients need a passkey. Strangers must then not learn which contents the tracker has. An instance that catches up may learn
+   * this while a query waits, so look again afterwards.
+   */
   readonly isPrivate: boolean;
   /** The users of a private tracker, and their totals. */
   readonly users: PrivateApi;

@@ -2,6 +2,7 @@ import type { FastifyRequest } from 'fastify';
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { z } from 'zod';
 import type { Tracker } from '../../tracker/tracker.ts';
+import type { ReadAccess } from '../access/read-access.ts';
 import { WRITE_SECURITY } from '../access/write-access.ts';
 import {
   AdmissionListChangeSchema,
@@ -23,6 +24,7 @@ const CHANGE_REPLIES = {
 
 export function admissionRoutes(
   tracker: Tracker,
+  readers: ReadAccess,
   mayWrite: (request: FastifyRequest) => Promise<void>,
 ): FastifyPluginAsyncZod {
   return async (app) => {
@@ -36,8 +38,11 @@ export function admissionRoutes(
         querystring: AdmissionQuerySchema,
         response: { 200: AdmissionSchema, 400: ErrorSchema },
       },
-      handler: async ({ query: { list, after, limit } }) => {
+      handler: async (request) => {
+        const { list, after, limit } = request.query;
         const page = await tracker.admission(after === undefined ? { list, limit } : { list, after, limit });
+        // The tracker may have turned out to be private meanwhile.
+        await readers.check(request);
         return { ...page, sha1s: [...page.sha1s] };
       },
     });

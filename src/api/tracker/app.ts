@@ -134,10 +134,20 @@ export async function buildApp(tracker: Tracker, options: AppOptions): Promise<F
   const { tokens, hosts, readers } = access;
   /** The requests of open event streams. */
   const listeners = new Set<FastifyRequest>();
+  const checkListeners = () => {
+    for (const request of listeners) mayRead(request).catch(() => request.socket.destroy());
+  };
   app.decorate('changeAccess', (settings: AccessSettings) => {
     access.change(settings);
-    for (const request of listeners) mayRead(request).catch(() => request.socket.destroy());
+    checkListeners();
   });
+  let wasPrivate = tracker.isPrivate;
+  const stopWatching = tracker.onStatus(() => {
+    const { isPrivate } = tracker;
+    if (isPrivate && !wasPrivate) checkListeners();
+    wasPrivate = isPrivate;
+  });
+  app.addHook('onClose', async () => stopWatching());
   const countRequest = limitRequests(addressOf);
   app.addHook('onRequest', async (request, reply) => countRequest(request, reply));
   app.addHook('onRequest', async ({ method, url, headers: { origin } }, reply) => {
@@ -157,7 +167,7 @@ export async function buildApp(tracker: Tracker, options: AppOptions): Promise<F
     await readers.check(request);
   };
   const { hasFullScrape = false, statsPath = '/stats' } = options;
-  const dumps = new DumpSender(tracker, addressOf);
+  const dumps = new DumpSender(tracker, addressOf, readers);
   await app.register(announceRoutes(tracker, proxies, hasFullScrape ? dumps : undefined));
   await app.register(statsRoute(tracker, { path: statsPath, hasFullScrape, dumps, readers, mayRead }));
   await app.register(healthRoute(tracker));
@@ -169,7 +179,7 @@ export async function buildApp(tracker: Tracker, options: AppOptions): Promise<F
     const isMember = (origin: string) => isMemberOrigin(origin, events.cluster().members);
     await api.register(eventRoutes(events, { addressOf, isMember, listeners }));
     await api.register(contentsRoutes(tracker, readers));
-    await api.register(admissionRoutes(tracker, mayWrite));
+    await api.register(admissionRoutes(tracker, readers, mayWrite));
     await api.register(privateRoutes(tracker.users, readers, mayWrite));
     await api.register(backupRoute(tracker, mayWrite));
     await api.register(settingsRoutes(tracker, { mayWrite, tokens, peerPages: options.peerPages }));

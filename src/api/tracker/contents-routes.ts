@@ -26,7 +26,8 @@ export function contentsRoutes(tracker: Tracker, readers: ReadAccess): FastifyPl
         querystring: ContentsQuerySchema,
         response: { 200: ContentsSchema, 400: ErrorSchema, 503: ErrorSchema },
       },
-      handler: async ({ query }) => {
+      handler: async (request) => {
+        const { query } = request;
         if (query.name !== undefined && (query.search ?? query.sort) !== undefined) {
           throw new ApiError(
             400,
@@ -35,6 +36,8 @@ export function contentsRoutes(tracker: Tracker, readers: ReadAccess): FastifyPl
           );
         }
         const { contents, next, total, appliedIndex } = await tracker.contents({ ...query, after: cursorOf(query) });
+        // The tracker may have turned out to be private meanwhile.
+        await readers.check(request);
         return { contents: [...contents], next, total, appliedIndex: safeNumber(appliedIndex) };
       },
     });
@@ -56,6 +59,7 @@ export function contentsRoutes(tracker: Tracker, readers: ReadAccess): FastifyPl
           query: { after, limit },
         } = request;
         const content = await tracker.content(sha1, after === undefined ? { limit } : { after, limit });
+        await readers.check(request);
         if (content === undefined)
           throw new ApiError(
             404,

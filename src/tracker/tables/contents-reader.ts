@@ -11,6 +11,7 @@ import type {
   ContentsQuery,
   PeersQuery,
 } from '../tracker.ts';
+import { readSite } from '../users/private-tables.ts';
 import { ContentsByName, TooManyMatchesError } from './contents-by-name.ts';
 import { TABLES_FORMAT } from './schema.ts';
 import { openForContents, preparePages, type ReadPage, selectContents } from './select-contents.ts';
@@ -51,6 +52,11 @@ export class ContentsReader {
        WHERE sha1 = ? AND peer_id > CAST(? AS INTEGER) ORDER BY peer_id LIMIT ?`,
     );
     this.#listed = db.prepare('SELECT sha1 FROM ADMISSION WHERE list = ? AND sha1 > ? ORDER BY sha1 LIMIT ?');
+  }
+
+  /** @throws {StorageError} if the file is damaged */
+  isPrivate(): boolean {
+    return this.#atOneMoment(() => readSite(this.#db).isPrivate);
   }
 
   /** @throws {StorageError} if the file is damaged; {@link TooManyMatchesError} */

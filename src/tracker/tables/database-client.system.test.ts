@@ -11,6 +11,8 @@ import { LogStore } from '../../cluster/storage/log-store.ts';
 import { damagePage, smallDisk, temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { TrackerDatabase } from '../database.ts';
 import { BatchWriter, FLAG_COMPLETED, OP_ADMISSION_ADD, OP_ANNOUNCE } from '../state/operations.ts';
+import { encodeChange } from '../users/private-operations.ts';
+import { NEW_SITE } from '../users/records.ts';
 import { ContentsReader } from './contents-reader.ts';
 import { DatabaseClient } from './database-client.ts';
 import { TABLES_FILE } from './schema.ts';
@@ -75,6 +77,19 @@ describe('DatabaseClient', () => {
       assert.equal(page.contents[0].seeders + page.contents[0].leechers, (i + 1) * 10);
     }
     assert.equal(tables.appliedIndex, index);
+  });
+
+  it('tells with each answer whether it comes from a private tracker', async (t) => {
+    const { tables, client } = await start(t, temporaryFolder());
+    for (const isPrivate of [false, true, false]) {
+      const site = { ...NEW_SITE, isPrivate };
+      const change = encodeChange({ site, removeUsers: [], users: [], contents: [], feedId: '0'.repeat(16) });
+      const writer = new BatchWriter(4_096);
+      writer.encoded(change, change.length);
+      const index = await client.propose(writer.take(5_000));
+      await tables.ask(index, 'contentsOf', []);
+      assert.equal(tables.progress.privateIndex, isPrivate ? index : 0n);
+    }
   });
 
   it('follows the log without being queried', async (t) => {

@@ -39,7 +39,7 @@ export class TablesProgress {
   readonly buffer: SharedArrayBuffer;
   readonly #numbers: BigInt64Array;
 
-  constructor(buffer = new SharedArrayBuffer(3 * BigInt64Array.BYTES_PER_ELEMENT)) {
+  constructor(buffer = new SharedArrayBuffer(4 * BigInt64Array.BYTES_PER_ELEMENT)) {
     this.buffer = buffer;
     this.#numbers = new BigInt64Array(buffer);
   }
@@ -69,5 +69,14 @@ export class TablesProgress {
 
   set isInRush(isInRush: boolean) {
     Atomics.store(this.#numbers, 2, BigInt(isInRush));
+  }
+
+  /** The log entry that they showed when they last answered a question, if the tracker was private then; otherwise 0. */
+  get privateIndex(): bigint {
+    return Atomics.load(this.#numbers, 3);
+  }
+
+  set privateIndex(index: bigint) {
+    Atomics.store(this.#numbers, 3, index);
   }
 }

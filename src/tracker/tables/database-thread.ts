@@ -28,9 +28,10 @@ const client = await LogClient.connect(log);
 let subscription: Subscription | undefined;
 let reader: ContentsReader | undefined;
 let privateReader: PrivateReader | undefined;
+const shared = new TablesProgress(progress);
 const follower = new DatabaseFollower(
   db,
-  new TablesProgress(progress),
+  shared,
   {
     commitIndex: () => client.status.commitIndex,
     featureLevel: () => client.status.featureLevel,
@@ -66,6 +67,7 @@ answerCalls<DatabaseCalls>(
     async ask(index, question, parameters) {
       await flush(index);
       reader ??= ContentsReader.open(path, Number);
+      shared.privateIndex = reader.isPrivate() ? db.appliedIndex : 0n;
       const read = reader[question] as (...parameters: readonly unknown[]) => unknown;
       return read.apply(reader, parameters as unknown[]);
     },

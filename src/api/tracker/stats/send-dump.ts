@@ -4,6 +4,7 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { DumpFormat } from '../../../tracker/dumps/dump-formats.ts';
 import type { Tracker } from '../../../tracker/tracker.ts';
 import type { AddressOf } from '../../access/client-address.ts';
+import type { ReadAccess } from '../../access/read-access.ts';
 import { sourceOf } from '../../access/request-limits.ts';
 import { ApiError } from '../../api-errors.ts';
 
@@ -11,6 +12,7 @@ import { ApiError } from '../../api-errors.ts';
 export const MAX_DOWNLOADS = { total: 64, perSource: 8 };
 /** A client that reads slowly keeps an old dump in memory, so it is cut off after this time. */
 const DOWNLOAD_MS = 10 * 60_000;
+const MAX_REPLY_LISTENERS = 20;
 
 export interface DumpWish {
   readonly format: DumpFormat;
@@ -24,20 +26,24 @@ export interface DumpWish {
 export class DumpSender {
   /** The full scrapes that clients have asked for, and their bytes. */
   readonly fullScrapes = { count: 0, bytes: 0 };
-  readonly #tracker: Pick<Tracker, 'dump'>;
+  readonly #tracker: Pick<Tracker, 'dump' | 'isPrivate'>;
+  readonly #readers: ReadAccess;
   readonly #addressOf: AddressOf;
   /** The source of each running download. */
   readonly #running = new Map<FastifyRequest, string>();
 
-  constructor(tracker: Pick<Tracker, 'dump'>, addressOf: AddressOf) {
+  constructor(tracker: Pick<Tracker, 'dump' | 'isPrivate'>, addressOf: AddressOf, readers: ReadAccess) {
+    this.#readers = readers;
     this.#tracker = tracker;
     this.#addressOf = addressOf;
   }
 
-  /** @throws {ApiError} TOO_MANY */
+  /** @throws {ApiError} TOO_MANY, or as `ReadAccess.requireTrust` */
   async send(request: FastifyRequest, reply: FastifyReply, wish: DumpWish): Promise<FastifyReply> {
     if (!wish.isFresh) this.#admit(request, reply);
     const { chunks, plainBytes } = await this.#tracker.dump(wish.format, wish.isFresh ?? false);
+    // The tracker may have turned out to be private meanwhile.
+    if (this.#tracker.isPrivate) await this.#readers.requireTrust(request);
     const isGzipped = wish.isGzipped || acceptsGzip(request.headers['accept-encoding']);
     const bytes = isGzipped ? chunks.reduce((sum, { length }) => sum + length, 0) : plainBytes;
     if (wish.format === 'scrape') {
@@ -51,6 +57,8 @@ export class DumpSender {
     body.once('close', () => clearTimeout(late));
     reply.headers({ 'content-type': 'text/plain', 'content-length': bytes, vary: 'accept-encoding' });
     if (isGzipped) reply.header('content-encoding', 'gzip');
+    // The limits, Fastify and the stream together have more than Node's ten, and it would print a warning.
+    reply.raw.setMaxListeners(MAX_REPLY_LISTENERS);
     return reply.send(body);
   }
 

@@ -1,4 +1,4 @@
-import type { IncomingMessage, Server } from 'node:http';
+import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { unmapped } from '../../net/address.ts';
 import type { TrustedProxies } from '../../net/proxies/trusted-proxies.ts';
@@ -14,10 +14,15 @@ const PATHS = /^\/(?:announce(?:\.php|\/)?)?(?:\?|$)/;
  */
 export function passWebSockets(server: Server, tracker: Tracker, proxies: TrustedProxies): boolean {
   if (!('shouldUpgradeCallback' in server)) return false;
-  server.shouldUpgradeCallback = ({ method, url = '', headers }: IncomingMessage) =>
-    method === 'GET' && headers.upgrade?.toLowerCase() === 'websocket' && PATHS.test(url);
+  // Node never ends the replies that still wait for a connection when it is upgraded. They would keep their places in every limit.
+  const lastReplies = new WeakMap<Socket, ServerResponse>();
+  server.on('request', ({ socket }, response) => lastReplies.set(socket, response));
+  const isIdle = (socket: Socket) => lastReplies.get(socket)?.writableFinished ?? true;
+  server.shouldUpgradeCallback = ({ method, url = '', headers, socket }: IncomingMessage) =>
+    method === 'GET' && headers.upgrade?.toLowerCase() === 'websocket' && PATHS.test(url) && isIdle(socket);
   server.on('upgrade', (request, duplex, head) => {
     const socket = duplex as Socket;
+    lastReplies.delete(request.socket);
     server.emit(TAKEN_OVER, request.socket);
     const sender = unmapped(request.socket.remoteAddress ?? '');
     const client = proxies.announcerOf(sender, request.headers, request.httpVersion);

@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
+import { rmSync, writeFileSync } from 'node:fs';
 import { cp } from 'node:fs/promises';
+import { join } from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
+import { temporaryFolder } from '../../src/runtime/testing/storage-faults.ts';
 import { EtcdNodes } from '../harness/etcd-nodes.ts';
 import { missingPrograms } from '../harness/programs.ts';
 import { waitFor } from '../harness/wait-for.ts';
@@ -11,6 +15,8 @@ import { type Stage, type StageOptions, underLoad } from './stage.ts';
 const STALL_MS = 3_500;
 /** Neither that stall nor an election among the nodes of etcd ends a lease. */
 const electionTimeoutMs = 15_000;
+
+const STALL_SERVING = pathToFileURL(join(import.meta.dirname, 'stall-serving.ts')).href;
 
 /** Runs a test on three instances that keep their log in an etcd of this many nodes. */
 async function withEtcd(
@@ -76,6 +82,31 @@ describe('a cluster with its log in etcd', { skip: missingPrograms('etcd') }, ()
       assert.equal(await termOf(stage), term + 1);
       assert.ok(stage.watch.sources.length > 1, 'another instance must have answered');
     }));
+
+  test('replaces a master whose serving thread stalls, but only after the election timeout', (t) => {
+    const folder = temporaryFolder();
+    const env = (name: string) => ({
+      env: { NODE_OPTIONS: `--import=${STALL_SERVING}`, SWARMKEEPER_TEST_STALL: join(folder, name) },
+    });
+    return withEtcd(
+      t,
+      { nodes: 1, electionTimeoutMs: 5_000, members: { a: env('a'), b: env('b'), c: env('c') } },
+      async (stage) => {
+        const [first, other] = [await stage.master(), await stage.slave()];
+        const term = await termOf(stage);
+        writeFileSync(join(folder, first.name), '');
+        const stalledAtMs = performance.now();
+        try {
+          await waitFor('another term', async () => (await other.api.cluster()).term > term);
+          assert.ok(performance.now() - stalledAtMs >= 5_000, 'it handed over too early');
+          await stage.serves();
+        } finally {
+          rmSync(join(folder, first.name));
+        }
+        await stage.voters(3);
+      },
+    );
+  });
 
   test("keeps its master when etcd's leader dies or hangs, and says why it stops answering while etcd is gone", (t) =>
     withEtcd(

@@ -14,6 +14,11 @@ export class ServingWatch {
     this.#lookedAt = now;
   }
 
+  /** Returns whether the stall has outlasted this much patience, counted from when `look` reported it. */
+  hasStalledFor(graceMs: number): boolean {
+    return this.#silentMs >= STALLED_MS + graceMs;
+  }
+
   /**
    * Call it every few milliseconds.
    * @param beats see `SharedLogNumbers`

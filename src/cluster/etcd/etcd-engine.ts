@@ -340,7 +340,8 @@ export class EtcdEngine implements LogEngine {
       this.#isStatusOld = true;
       this.#events.problems(this.identity.member, problems, at);
     }
-    if (!this.#isServing && this.#mastership.isMaster && at >= this.#handOverAt) {
+    const hasStalled = this.#serving.hasStalledFor(graceOf(this.#options.electionTimeoutMs));
+    if (hasStalled && this.#mastership.isMaster && at >= this.#handOverAt) {
       this.#handOverAt = at + HAND_OVER_PAUSE_MS;
       void this.#handOver();
     }

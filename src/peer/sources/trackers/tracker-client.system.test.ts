@@ -42,7 +42,9 @@ describe('against a swarmkeeper instance', () => {
       client.announce(leecher, tiers, leecher);
       await waitFor('both answers', () => leecher.answers.length === 2);
       const heard = leecher.answers.flatMap(({ peers }) => peers.filter(({ port }) => port === 201));
-      assert.deepEqual(heard.map(({ host }) => host).toSorted(), ['127.0.0.1', '::1'], protocol);
+      // Each HTTP reply has both families.
+      const hosts = protocol === 'http' ? ['127.0.0.1', '127.0.0.1', '::1', '::1'] : ['127.0.0.1', '::1'];
+      assert.deepEqual(heard.map(({ host }) => host).toSorted(), hosts, protocol);
       assert.equal(await announcing.stop(STOP_WITHIN_MS), true);
       assert.deepEqual(await known(), ['202 at 127.0.0.1', '202 at ::1']);
     }

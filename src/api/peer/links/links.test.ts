@@ -164,6 +164,8 @@ test('links', async (t) => {
       ),
     );
     await assert.rejects(raw(again, '/'));
+    // An open page may still ask for it.
+    assert.deepEqual((await peer.ask('GET', `/contents/${folder.sha1}/link`)).body, { link: null });
   });
 
   await t.test('an edited file is not sent', async () => {

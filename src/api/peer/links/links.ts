@@ -105,11 +105,12 @@ export class Links {
     });
   }
 
-  /** Returns the link of a content, with the addresses that this machine has now. @throws {PeerError} NOT_FOUND */
+  /** Returns the link of a content, with the addresses that this machine has now. A removed content has none. */
   find(sha1: string): LinkView | undefined {
-    const { name, isFolder } = this.#peer.content(sha1).naming ?? {};
     const token = this.#tokens.get(sha1);
-    if (token === undefined || name === undefined || !this.#server) return undefined;
+    if (token === undefined || !this.#server) return undefined;
+    const { name, isFolder } = this.#peer.content(sha1).naming ?? {};
+    if (name === undefined) return undefined;
     const { port } = this.#server;
     const named = formatLinkPath(token, isFolder ? '' : name);
     const path = named.length - token.length > MAX_NAME_CHARACTERS ? `/${token}` : named;

@@ -71,8 +71,8 @@ test('10,000 bad HTTP requests do not increase memory or open descriptors', { sk
   /** Bad requests and the expected status of their replies. */
   const bad: [request: string, status: number][] = [
     [httpGet('/announce?info_hash=%zz'), 200],
-    [httpGet(`/announce?${query}&port=2`), 200],
-    [httpGet(`/announce?${query}`).replace('port=1', 'port=0'), 200],
+    [httpGet(`/announce?${query}`).replace('info_hash=', 'info_hash=longer'), 200],
+    [httpGet(`/announce?${query}`).replace('info_hash=', 'hash='), 200],
     [httpGet('/scrape'), 200],
     [httpGet('/nothing'), 404],
     [httpGet('/api/v1/contents/xyz'), 403],

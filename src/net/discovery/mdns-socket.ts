@@ -80,7 +80,7 @@ export class MdnsSocket {
     return this.#sender.toString('hex');
   }
 
-  /** Resolves when the socket hears the network. What is sent earlier waits for that. */
+  /** Resolves once the socket is listening. Messages sent before then are queued. */
   get ready(): Promise<void> {
     return this.#opening;
   }

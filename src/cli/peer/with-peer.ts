@@ -1,7 +1,7 @@
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
 import { openPeer } from '../../peer/control/open-peer.ts';
 import { type PeerCommandOptions, type PeerPurpose, peerOptionsOf } from './peer-options.ts';
-import { TransferView } from './transfer-view.ts';
+import { TransferView } from './view/transfer-view.ts';
 
 /**
  * Opens a peer and a view of its transfers, runs `work`, and closes both.

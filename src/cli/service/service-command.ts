@@ -7,7 +7,7 @@ import { makeFolder } from '../../runtime/make-folder.ts';
 import { replaceFileSync } from '../../runtime/replace-file.ts';
 import { CommandError, EXIT_FAILED } from '../command-error.ts';
 import { folderList, machineNames } from '../options/option-values.ts';
-import { dataOfPeer, type WhichPeer } from '../peer/peer-data.ts';
+import { dataOfPeer, type WhichPeer } from '../peer/running/peer-data.ts';
 import { printJson, printLine, printLines } from '../terminal/output.ts';
 import { launchd } from './launchd.ts';
 import { MARK, type ServiceManager, type ServiceState } from './service-manager.ts';

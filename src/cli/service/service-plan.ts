@@ -4,7 +4,7 @@ import { KEY_VARIABLE, readMemberKey } from '../../cluster/transport/member-key.
 import { CommandError } from '../command-error.ts';
 import { allArguments } from '../options/configuration.ts';
 import { LAUNCHER, ownCommand } from '../own-program.ts';
-import { configurationPath } from '../peer/peer-data.ts';
+import { configurationPath } from '../peer/running/peer-data.ts';
 import { type ServicePlan, tryTool } from './service-manager.ts';
 
 export interface ServiceChoices {
@@ -33,7 +33,7 @@ export async function planService(choices: ServiceChoices): Promise<ServicePlan>
     ...downloads.map((folder) => `--downloads=${folder}`),
     ...(config === undefined ? [] : [`--config=${resolve(config)}`]),
   ];
-  const { peerCommand } = await import('../peer/peer-command.ts');
+  const { peerCommand } = await import('../peer/serve/peer-command.ts');
   const all = await allArguments(peerCommand(), args, {});
   readMemberKey(keyFile, {});
   if (process.env[KEY_VARIABLE] && !all.some((arg) => arg.startsWith('--key-file='))) {

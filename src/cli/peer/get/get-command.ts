@@ -1,0 +1,200 @@
+import { type CommandUnknownOpts, Option } from '@commander-js/extra-typings';
+import { hasFailed } from '../../../peer/control/completion.ts';
+import type { LocalPeer } from '../../../peer/control/local-peer.ts';
+import type { ContentStatus, PeerControl } from '../../../peer/control/peer-control.ts';
+import { PausedError } from '../../../peer/control/peer-error.ts';
+import { CommandError } from '../../command-error.ts';
+import type { OptionsOf } from '../../options/options-of.ts';
+import { stopSignal } from '../../stop-signal.ts';
+import { errorLines, printJson, shownPath, watchedTerminal } from '../../terminal/output.ts';
+import { formatBytes } from '../../terminal/table.ts';
+import { allOrReport } from '../all-or-report.ts';
+import { nothingIsShared } from '../nothing-is-shared.ts';
+import { peerAddresses, peerRunningCommand } from '../peer-options.ts';
+import { peerSettings } from '../peer-settings.ts';
+import { stillPaused } from '../running/chosen-contents.ts';
+import { PIPE } from '../standard-input.ts';
+import { averageRate } from '../view/transfer-lines.ts';
+import type { TransferView } from '../view/transfer-view.ts';
+import { withPeer } from '../with-peer.ts';
+import { checkTargetFolder, isSameFolder } from './target-folder.ts';
+
+const MS = 1_000;
+
+function declare() {
+  return peerRunningCommand('get')
+    .description('Download files and keep sharing them until Ctrl-C. Interrupted downloads resume')
+    .argument(
+      '<content...>',
+      'Name or beginning of a name as listed by `swarmkeeper contents`, sha1, magnet link, link of `share --link`, or path or URL of a torrent file',
+    )
+    .option('-o, --output <folder>', 'Download folder; - writes a single file to the standard output, and exits', '.')
+    .option('--peer <host:port>', 'Address of a peer that has the content; may be repeated', peerAddresses)
+    .option(
+      '--files <pattern...>',
+      "Download only these files and folders of the content, such as '*.mkv' or 'photos/2026'",
+    )
+    .option('--sequential', 'Download in order, from beginning to end')
+    .option('--overwrite', 'Replace existing files of yours that have the same names')
+    .option('--no-seed', 'Exit when the download is complete instead of sharing it')
+    .addOption(
+      new Option('--background', 'Let your peer download it, start that peer if necessary, and return').conflicts(
+        'seed',
+      ),
+    )
+    .addHelpText(
+      'after',
+      '\nExample:\n  swarmkeeper get big.iso -o ./downloads --no-seed\n  swarmkeeper get backup.tar -o - | tar x',
+    );
+}
+
+type GetOptions = OptionsOf<typeof declare>;
+
+export function getCommand() {
+  return declare().action(async (contents, options, command) => {
+    const wanted = [...new Set(contents)];
+    if (options.output === PIPE) {
+      checkPipe(wanted, options, command);
+      const { getToPipe } = await import('./get-to-pipe.ts');
+      await getToPipe(wanted[0], options, { peers: options.peer, files: options.files });
+      return;
+    }
+    checkTargetFolder(options.output);
+    if (options.background) {
+      const { withBackgroundPeer } = await import('../running/background-peer.ts');
+      await withBackgroundPeer(options, peerSettings(command, null, 'given'), (peer, view) =>
+        forEach(wanted, options, view, (text) => handOver(peer, text, options, view)),
+      );
+      return;
+    }
+    const signalled = stopSignal();
+    await withPeer(options, { keeps: 'downloads', downloads: options.output }, (peer, view) =>
+      getAll(peer, wanted, options, view, signalled),
+    );
+  });
+}
+
+/** @throws {CommanderError} for wrong usage of `-o -` */
+function checkPipe(wanted: readonly string[], { json, background }: GetOptions, command: CommandUnknownOpts): void {
+  if (wanted.length > 1) command.error('error: -o - writes a single file; name only one content');
+  if (json) command.error('error: -o - does not work with --json, because both use the standard output');
+  if (background) command.error('error: -o - does not work with --background; give -o a folder');
+  // A stranger's bytes could control the terminal.
+  if (process.stdout.isTTY) command.error('error: -o - does not write to a terminal; add `> FILE` or `| PROGRAM`');
+}
+
+async function getAll(
+  peer: LocalPeer,
+  wanted: readonly string[],
+  options: GetOptions,
+  view: TransferView,
+  signalled: Promise<undefined>,
+): Promise<void> {
+  const stop = new AbortController();
+  void signalled.then(() => stop.abort());
+  let failure: Error | undefined;
+  await forEach(wanted, options, view, (text) =>
+    getOne(peer, text, options, view, stop.signal).catch((error) => {
+      if (error !== stop.signal.reason) throw error instanceof PausedError ? reportPause(error.content, view) : error;
+      throw new CommandError('INTERRUPTED', `${text} is incomplete. Run the same command again to resume`);
+    }),
+  ).catch((error: Error) => {
+    failure = error;
+  });
+  const isSeeding = peer.contents.some(({ state }) => state === 'seeding');
+  if (options.seed && isSeeding) await Promise.race([signalled, nothingIsShared(peer)]);
+  if (failure) throw failure;
+}
+
+/** @throws as `allOrReport` */
+function forEach(
+  wanted: readonly string[],
+  { json }: GetOptions,
+  view: TransferView,
+  get: (text: string) => Promise<void>,
+): Promise<void> {
+  const jobs = wanted.map((text) => () => get(text));
+  return allOrReport(jobs, (error) => {
+    const [first, ...more] = errorLines(error);
+    view.warn(first, ...more);
+    if (json) printJson({ event: 'error', code: error.code ?? 'INTERNAL', message: error.message });
+  });
+}
+
+async function getOne(
+  peer: LocalPeer,
+  text: string,
+  options: GetOptions,
+  view: TransferView,
+  signal: AbortSignal,
+): Promise<void> {
+  const startedMs = performance.now();
+  const onWarning = (message: string) => view.warn(message);
+  const onFound = (message: string) => watchedTerminal() && view.hint(message);
+  const download = await peer.get(text, { ...choicesOf(options), signal, givesUp: true, onWarning, onFound });
+  for (const warning of download.warnings) view.warn(warning);
+  view.show(peer.content(download.sha1));
+  const { sha1, name, path, bytesDone: bytes, downloaded: fetched } = await download.completed({ signal });
+  if (options.seed) view.watch(sha1);
+  const ms = performance.now() - startedMs;
+  const seconds = Math.round(ms) / MS;
+  const how = fetched === 0 ? 'already complete' : `${seconds} s, ${formatBytes(averageRate(fetched, ms))}/s`;
+  view.say([`${shownPath(path)}  ${formatBytes(bytes)}  done: ${how}`], {
+    event: 'done',
+    sha1,
+    bytes,
+    seconds,
+    fetched,
+    name,
+    path,
+  });
+}
+
+/** Lets the user's peer download a content. @throws {CommandError} ELSEWHERE, PAUSED */
+async function handOver(peer: PeerControl, text: string, options: GetOptions, view: TransferView): Promise<void> {
+  const download = await peer.get(text, choicesOf(options));
+  const { sha1, warnings } = download;
+  for (const warning of warnings) view.warn(warning);
+  let content = await peer.status(sha1);
+  const name = content.name ?? sha1;
+  // A peer has each content only once.
+  if (!(await isSameFolder(content.folder, options.output))) {
+    const message = `the peer already has ${name} in ${content.folder}; use it there, or first run \`swarmkeeper remove ${sha1}\``;
+    throw new CommandError('ELSEWHERE', message);
+  }
+  const { size, bytesDone, bytesLeft } = content;
+  const isPartlyWanted = size !== null && bytesLeft !== null && bytesDone + bytesLeft < size;
+  if (isPartlyWanted && !options.files) await peer.choose(sha1, [''], true);
+  if (content.state === 'paused') await peer.resume(sha1, { overwrite: options.overwrite });
+  content = await peer.status(sha1);
+  if (hasFailed(content)) throw stillPaused(content);
+  // A download is also over if --files matches nothing.
+  if (content.state === 'seeding') await download.completed();
+  const { state, folder } = content;
+  const what = state === 'seeding' ? 'is complete in' : 'is added; your peer will try to download it to';
+  view.say([`${name} ${what} ${shownPath(folder)}; see \`swarmkeeper list\``], {
+    event: 'added',
+    sha1,
+    name: content.name,
+    folder,
+    state,
+  });
+}
+
+function choicesOf({ output: folder, peer: peers, files, sequential, overwrite }: GetOptions) {
+  return { folder, peers, files, sequential, overwrite };
+}
+
+/** Alternatives if the user's own files or edits are in the way. They continue the reason, which ends with a first remedy. */
+const ADVICE: Readonly<Record<string, string>> = {
+  FILE_EXISTS: ', replace it with --overwrite, or choose another folder with -o',
+  FOLDER_EXISTS: ', or choose another folder with -o',
+  CHANGED: ', or move it away to keep your version. The same command downloads the original again',
+};
+
+/** Tells programs that a problem has stopped a download, and returns the error for the user. */
+function reportPause({ sha1, name, reason, reasonCode }: ContentStatus, view: TransferView): CommandError {
+  view.say([], { event: 'paused', sha1, reason, code: reasonCode ?? undefined });
+  const advice = ADVICE[reasonCode ?? ''] ?? '; run the same command again to resume';
+  return new CommandError('PAUSED', `${name ?? sha1} is incomplete: ${reason}${advice}`);
+}

@@ -1,0 +1,96 @@
+// The commands that change contents of the running peer: `pause`, `resume` and `remove`.
+
+import { existsSync } from 'node:fs';
+import { type CommandUnknownOpts, Option } from '@commander-js/extra-typings';
+import { hasFailed, pathOf } from '../../../peer/control/completion.ts';
+import type { ContentStatus, PeerControl } from '../../../peer/control/peer-control.ts';
+import { printError, printJson, printLine, shownPath } from '../../terminal/output.ts';
+import { allOrReport } from '../all-or-report.ts';
+import { chosenContents, stillPaused } from './chosen-contents.ts';
+import type { WhichPeer } from './peer-data.ts';
+import { runningPeerCommand, withRunningPeer } from './with-running-peer.ts';
+
+const CONTENT = 'Name or path of a content, or its sha1 as `swarmkeeper list` shows it';
+
+interface ChangeOptions extends WhichPeer {
+  readonly json?: boolean | undefined;
+  readonly all?: boolean | undefined;
+}
+
+/** What a change has done: a text for people, and an event with further fields for programs. */
+interface Outcome extends Record<string, unknown> {
+  readonly event: string;
+  readonly text: string;
+}
+
+export function pauseCommand() {
+  return runningPeerCommand('pause')
+    .description('Let the running peer stop downloading or sharing contents until you resume them')
+    .argument('[content...]', CONTENT)
+    .option('--all', 'Pause all contents')
+    .addHelpText('after', '\nExample:\n  swarmkeeper pause big.iso')
+    .action((texts, options, command) =>
+      changeEach(texts, options, command, async (peer, { sha1 }) => {
+        await peer.pause(sha1);
+        return { event: 'paused', text: 'paused' };
+      }),
+    );
+}
+
+export function resumeCommand() {
+  return runningPeerCommand('resume')
+    .description('Let the running peer continue with paused contents')
+    .argument('[content...]', CONTENT)
+    .option('--all', 'Resume all contents')
+    .addOption(new Option('--overwrite', 'Replace existing files of yours that have the same names').conflicts('all'))
+    .addHelpText('after', '\nExample:\n  swarmkeeper resume big.iso')
+    .action((texts, options, command) =>
+      changeEach(texts, options, command, async (peer, { sha1 }) => {
+        await peer.resume(sha1, { overwrite: options.overwrite });
+        const content = await peer.status(sha1);
+        if (hasFailed(content)) throw stillPaused(content);
+        return { event: 'resumed', text: 'resumed', state: content.state };
+      }),
+    );
+}
+
+export function removeCommand() {
+  return runningPeerCommand('remove')
+    .description('Remove contents from the running peer; their files stay')
+    .argument('<content...>', CONTENT)
+    .option('--delete-files', 'Also delete the files that the peer downloaded, unless they were changed since')
+    .addHelpText('after', '\nExample:\n  swarmkeeper remove big.iso')
+    .action((texts, { deleteFiles, ...options }, command) =>
+      changeEach(texts, options, command, async (peer, content) => {
+        await peer.remove(content.sha1, { deleteFiles });
+        const filesRemain = content.savedAs !== null && existsSync(pathOf(content));
+        const kept = deleteFiles
+          ? 'files that the peer did not download, or that were changed, stay'
+          : 'its files stay';
+        return { event: 'removed', text: filesRemain ? `removed; ${kept}` : 'removed', filesRemain };
+      }),
+    );
+}
+
+/** Changes nothing unless every text means exactly one content. */
+async function changeEach(
+  texts: readonly string[],
+  { json, all = false, ...which }: ChangeOptions,
+  command: CommandUnknownOpts,
+  change: (peer: PeerControl, content: ContentStatus) => Promise<Outcome>,
+): Promise<void> {
+  if (all ? texts.length > 0 : texts.length === 0) command.error('error: either name the contents, or give --all');
+  await withRunningPeer(which, async (peer) => {
+    const contents = await peer.list();
+    const jobs = (all ? contents : chosenContents(contents, texts)).map((content) => async () => {
+      const { event, text, ...more } = await change(peer, content);
+      const path = pathOf(content);
+      if (json) printJson({ event, sha1: content.sha1, name: content.name, path, ...more });
+      else printLine(`${shownPath(path)}  ${text}`);
+    });
+    await allOrReport(jobs, ({ code = 'INTERNAL', message }) => {
+      printError(`swarmkeeper: ${message}`);
+      if (json) printJson({ event: 'error', code, message });
+    });
+  });
+}

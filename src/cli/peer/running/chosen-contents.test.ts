@@ -1,0 +1,20 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ContentStatus } from '../../../peer/control/peer-control.ts';
+import { chosenContents } from './chosen-contents.ts';
+
+const all = [
+  { sha1: `abcdef01${'0'.repeat(32)}`, name: 'notes', savedAs: 'notes', folder: '/a' },
+  { sha1: `abcdef02${'0'.repeat(32)}`, name: 'notes', savedAs: 'notes (2)', folder: '/a' },
+  { sha1: '1'.repeat(40), name: 'café', savedAs: null, folder: '/b' },
+] as ContentStatus[];
+const chosen = (...texts: string[]) => chosenContents(all, texts).map((content) => all.indexOf(content));
+
+test('finds contents by name, path and the beginning of the sha1, each once', () => {
+  assert.deepEqual(chosen('notes (2)', '/a/notes', 'ABCDEF02', 'café'.normalize('NFD')), [1, 0, 2]);
+});
+
+test('never guesses', () => {
+  for (const text of ['notes', 'abcdef']) assert.throws(() => chosen(text), { code: 'AMBIGUOUS_NAME' });
+  for (const text of ['', 'caf', '111', '/a']) assert.throws(() => chosen('café', text), { code: 'NO_SUCH_CONTENT' });
+});

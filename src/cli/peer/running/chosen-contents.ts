@@ -1,0 +1,51 @@
+import { resolve } from 'node:path';
+import { pathOf } from '../../../peer/control/completion.ts';
+import type { ContentStatus } from '../../../peer/control/peer-control.ts';
+import { CommandError } from '../../command-error.ts';
+
+/** A shorter text is more likely a mistyped name than the beginning of a sha1. */
+const SHORTEST_SHA1 = 6;
+const MAX_CANDIDATES = 10;
+
+/**
+ * Returns the contents that the user means, each once. The beginning of a name is not enough, because files may be deleted.
+ * @param texts each a name, the path of a content, or a sha1 or its beginning
+ * @throws {CommandError} NO_SUCH_CONTENT, AMBIGUOUS_NAME
+ */
+export function chosenContents(all: readonly ContentStatus[], texts: readonly string[]): ContentStatus[] {
+  return [...new Set(texts.map((text) => chosenContent(all, text)))];
+}
+
+/** Returns the error for a content that a problem keeps paused. */
+export function stillPaused({ sha1, name, reason, reasonCode }: ContentStatus): CommandError {
+  const advice =
+    reasonCode === 'FILE_EXISTS'
+      ? `, or replace it with \`swarmkeeper resume ${sha1} --overwrite\``
+      : `; then run \`swarmkeeper resume ${sha1}\``;
+  return new CommandError('PAUSED', `${name ?? sha1} is paused: ${reason}${advice}`);
+}
+
+function chosenContent(all: readonly ContentStatus[], text: string): ContentStatus {
+  const [wanted, path, digits] = [text.normalize(), resolve(text), text.toLowerCase()];
+  const found = all.filter(
+    (content) =>
+      content.name?.normalize() === wanted ||
+      content.savedAs?.normalize() === wanted ||
+      pathOf(content) === path ||
+      (digits.length >= SHORTEST_SHA1 && content.sha1.startsWith(digits)),
+  );
+  if (found.length === 1) return found[0];
+  const shown = JSON.stringify(text);
+  if (found.length === 0) {
+    throw new CommandError(
+      'NO_SUCH_CONTENT',
+      `the peer has no content ${shown}; \`swarmkeeper list\` shows what it has`,
+    );
+  }
+  const candidates = found.slice(0, MAX_CANDIDATES).map((content) => `${content.sha1} ${pathOf(content)}`);
+  if (found.length > MAX_CANDIDATES) candidates.push(`... and ${found.length - MAX_CANDIDATES} more`);
+  const problem = `${found.length} contents match ${shown}; give the sha1 of one`;
+  throw Object.assign(new CommandError('AMBIGUOUS_NAME', `${problem}: ${candidates.join('; ')}`), {
+    lines: [`${problem}:`, ...candidates.map((line) => `  ${line}`)],
+  });
+}

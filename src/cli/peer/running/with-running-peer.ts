@@ -1,0 +1,21 @@
+import { Command } from '@commander-js/extra-typings';
+import { connectPeer } from '../../../api/peer/client/find-peer.ts';
+import type { PeerControl } from '../../../peer/control/peer-control.ts';
+import { dataOfPeer, type WhichPeer } from './peer-data.ts';
+
+/** Creates a command that talks to the peer that `swarmkeeper peer` or `--background` has started. */
+export function runningPeerCommand(name: string) {
+  return new Command(name)
+    .option('--data <folder>', 'The data folder of that peer (default: ~/.local/share/swarmkeeper-peer)')
+    .option('--json', 'Print one JSON object per line, one for each content');
+}
+
+/** @throws {PeerError} NO_PEER; as `work` */
+export async function withRunningPeer(which: WhichPeer, work: (peer: PeerControl) => Promise<void>): Promise<void> {
+  const peer = await connectPeer(await dataOfPeer(which));
+  try {
+    await work(peer);
+  } finally {
+    await peer.close();
+  }
+}

@@ -1,0 +1,120 @@
+import type { MachineStatus, SharedContent } from '../../../peer/control/peer-control.ts';
+import { type Column, formatBytes, tableLines } from '../../terminal/table.ts';
+import { formatSeconds } from '../view/transfer-lines.ts';
+
+export type SentContent = Pick<SharedContent, 'sha1' | 'name' | 'size'>;
+
+/** A machine's download of one content. */
+export interface MachineDownload extends MachineStatus {
+  readonly content: SentContent;
+}
+
+/** A machine with all contents of a command. Its state and reason are those of the download that most needs attention. */
+export interface MachineRow extends MachineDownload {
+  /** The name, with the address if another machine has the same name. */
+  readonly called: string;
+  /** The contents, and those that it does not have. */
+  readonly count: number;
+  readonly missing: number;
+  /** Bytes of all contents, as `bytesDone`. */
+  readonly size: number;
+}
+
+/** Order in which machines are shown: those that need attention first, complete ones last. */
+const RANKS: Readonly<Record<MachineStatus['state'], number>> = {
+  paused: 0,
+  declined: 0,
+  asked: 1,
+  silent: 2,
+  downloading: 3,
+  done: 4,
+};
+
+const COLUMNS: readonly Column<MachineRow>[] = [
+  { title: 'MACHINE', align: 'left', cell: ({ called }) => called },
+  { title: 'DONE', align: 'right', cell: percent },
+  { title: 'SPEED', align: 'right', cell: speedText },
+  { title: 'STATE', align: 'left', cell: rowText },
+];
+
+/** Returns one row for each machine. */
+export function machineRows(downloads: readonly MachineDownload[]): MachineRow[] {
+  const rows = [...Map.groupBy(downloads, ({ id }) => id).values()].map((own) => {
+    const sum = (of: (each: MachineDownload) => number) => own.reduce((total, each) => total + of(each), 0);
+    return {
+      ...own.reduce((worst, each) => (RANKS[each.state] < RANKS[worst.state] ? each : worst)),
+      count: own.length,
+      missing: sum(({ state }) => (state === 'done' ? 0 : 1)),
+      size: sum(({ content }) => content.size),
+      bytesDone: sum(({ bytesDone, content }) => Math.min(bytesDone, content.size)),
+      bytesPerSecond: sum(({ bytesPerSecond }) => bytesPerSecond),
+    };
+  });
+  const byName = Map.groupBy(rows, ({ name }) => name);
+  return rows.map((row) => {
+    const isUnique = byName.get(row.name)?.length === 1 || row.host === null;
+    return { ...row, called: isUnique ? row.name : `${row.name} (${row.host})` };
+  });
+}
+
+/** Formats the machines as a table that ends with a count. @param rows maximum number of lines */
+export function machineLines(machines: readonly MachineRow[], rows = Number.POSITIVE_INFINITY): string[] {
+  if (machines.length === 0) return ['no other machine has answered yet'];
+  const room = Math.max(0, rows - 2);
+  const sorted = [...machines].sort((a, b) => RANKS[a.state] - RANKS[b.state]);
+  const shown = machines.length <= room ? machines : sorted.slice(0, Math.max(0, room - 1));
+  const rest = machines.length - shown.length;
+  const table = shown.length === 0 ? [] : tableLines(COLUMNS, shown);
+  return [...table, ...(rest > 0 ? [`and ${rest} more`] : []), countLine(machines)];
+}
+
+/** Returns one sentence for each machine and a count, for files and pipes. */
+export function finalLines(machines: readonly MachineRow[]): string[] {
+  const lines = machines.map((row) => {
+    const { called, content, count, missing, state, reason } = row;
+    if (state === 'done') {
+      return `${called} has ${count === 1 ? content.name : `all ${count}`}${reason === null ? '' : ` (${reason})`}`;
+    }
+    const others = missing > 1 ? ` and ${missing - 1} more` : '';
+    const why = state === 'downloading' ? `it has ${percent(row)}` : stateText(row, row.size);
+    return `${called} does not have ${content.name}${others}: ${why}`;
+  });
+  return [...lines, countLine(machines)];
+}
+
+/** Describes what a machine is doing, or why it does not continue. */
+export function stateText({ state, reason, code, bytesDone, bytesPerSecond }: MachineStatus, size: number): string {
+  switch (state) {
+    case 'silent':
+      return reason === null ? 'no answer; is `swarmkeeper peer` running there?' : `no answer; ${reason}`;
+    case 'asked':
+      return `its user has not accepted yet${code === undefined ? '' : `; the code is ${code}`}`;
+    case 'declined':
+      return 'its user declined';
+    case 'paused':
+      return reason === null ? 'paused by its user' : `stopped: ${reason}`;
+    case 'done':
+      return reason === null ? 'complete' : `complete (${reason})`;
+    case 'downloading':
+      return bytesPerSecond < 1 ? 'waiting' : `${formatSeconds((size - bytesDone) / bytesPerSecond)} left`;
+  }
+}
+
+function countLine(machines: readonly MachineRow[]): string {
+  const done = machines.filter(({ state }) => state === 'done').length;
+  const what = machines.some(({ count }) => count > 1) ? 'everything' : 'it';
+  return `${done} of ${machines.length} machines ${done === 1 ? 'has' : 'have'} ${what}`;
+}
+
+function rowText(row: MachineRow): string {
+  const isAboutOne = row.count > 1 && RANKS[row.state] <= RANKS.asked;
+  return `${isAboutOne ? `${row.content.name}: ` : ''}${stateText(row, row.size)}`;
+}
+
+function speedText({ state, bytesPerSecond }: MachineStatus): string {
+  return state === 'downloading' ? `${formatBytes(Math.round(bytesPerSecond))}/s` : '';
+}
+
+function percent({ bytesDone, size, state }: MachineRow): string {
+  return `${size === 0 ? (state === 'done' ? 100 : 0) : Math.floor((100 * bytesDone) / size)} %`;
+}

@@ -1,0 +1,70 @@
+import { KEY_VARIABLE, readMemberKey } from '../../../cluster/transport/member-key.ts';
+import { openPeer } from '../../../peer/control/open-peer.ts';
+import type { NearbyMachine } from '../../../peer/control/peer-control.ts';
+import { peerFolder } from '../../../peer/control/peer-folder.ts';
+import { forgetMachines } from '../../../peer/control/sent-offers.ts';
+import { CommandError } from '../../command-error.ts';
+import { clusterChoice, trackerClientCommand } from '../../instance/tracker-options.ts';
+import { printError, printJson, printLine } from '../../terminal/output.ts';
+import { type Column, tableLines } from '../../terminal/table.ts';
+import { hostAddress } from '../peer-options.ts';
+import { machineTargets } from './machine-targets.ts';
+
+export function machinesCommand() {
+  return trackerClientCommand('machines')
+    .description('List the other machines that run `swarmkeeper peer`, so that you can send to them')
+    .option('--host <address>', 'IP address of this machine from which to ask (default: all)', hostAddress)
+    .option('--key-file <file>', `Key for sending (or set ${KEY_VARIABLE}), to see which machines have the same`)
+    .option(
+      '--forget <machine>',
+      'Stop missing a machine that will not return, when you send to `all` or a label: a name, a label or `all`; may be repeated',
+      machineTargets,
+    )
+    .option('--data <folder>', "Folder for the peer's own data (default: ~/.local/share/swarmkeeper-peer)")
+    .option('--json', 'Print one JSON object per line, one for each machine')
+    .addHelpText('after', '\nExample:\n  swarmkeeper machines --key-file lab.key')
+    .action(async (options) => {
+      const { forget, json = false, tracker, host } = options;
+      const data = peerFolder(options.data);
+      if (forget) return await forgetAll(data, forget, json);
+      const key = readMemberKey(options.keyFile, process.env) ?? null;
+      const cluster = { ...clusterChoice(options), instances: tracker && [tracker] };
+      const peer = await openPeer({ data, keeps: 'nothing', downloads: '.', cluster, host, key });
+      const machines = await peer.machines().finally(() => peer.close());
+      if (json) for (const machine of machines) printJson(machine);
+      else if (machines.length > 0) for (const line of tableLines(COLUMNS, machines)) printLine(line);
+      else printError('No other machine answers. Run `swarmkeeper peer` on those that you want to send to.');
+    });
+}
+
+const COLUMNS: readonly Column<NearbyMachine>[] = [
+  { title: 'NAME', align: 'left', cell: ({ name }) => name },
+  { title: 'ADDRESS', align: 'left', cell: ({ host }) => host },
+  { title: 'LABELS', align: 'left', cell: ({ labels }) => labels.join(',') || '-' },
+  { title: 'VERSION', align: 'left', cell: ({ version }) => version },
+  { title: 'ACCEPTS', align: 'left', cell: acceptance },
+];
+
+function acceptance({ key, accepts }: NearbyMachine): string {
+  if (key === 'none') return accepts ? 'if its user agrees' : 'only without a key';
+  return accepts ? 'with your key' : 'only with its key';
+}
+
+/** @throws {CommandError} NOT_FOUND */
+async function forgetAll(data: string, targets: readonly string[], json: boolean): Promise<void> {
+  const unknown: string[] = [];
+  for (const target of targets) {
+    const names = await forgetMachines(data, target);
+    if (names.length === 0 && target !== 'all') unknown.push(target);
+    for (const name of names) {
+      if (json) printJson({ event: 'forgotten', name });
+      else printLine(`Forgot ${name}.`);
+    }
+  }
+  if (unknown.length > 0) {
+    throw new CommandError(
+      'NOT_FOUND',
+      `no machine is remembered as ${unknown.join(' or ')}; check the name and --data`,
+    );
+  }
+}

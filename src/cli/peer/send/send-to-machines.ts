@@ -1,0 +1,199 @@
+import { hasFailed } from '../../../peer/control/completion.ts';
+import { everywhere, isRemembered, NotEverywhereError } from '../../../peer/control/delivery.ts';
+import type { LocalPeer } from '../../../peer/control/local-peer.ts';
+import type { MachineStatus } from '../../../peer/control/peer-control.ts';
+import { CommandError, EXIT_FAILED } from '../../command-error.ts';
+import { printJson, watchedTerminal } from '../../terminal/output.ts';
+import type { TransferView } from '../view/transfer-view.ts';
+import {
+  finalLines,
+  type MachineDownload,
+  machineLines,
+  machineRows,
+  type SentContent,
+  stateText,
+} from './machine-lines.ts';
+
+const LOOK_MS = 200;
+/** A machine that has not answered after this time is named, although the wait continues. */
+const MISSED_MS = 5_000;
+
+interface Sent {
+  readonly content: SentContent;
+  readonly sinceMs: number;
+  /** The last reported state of each machine, as text. */
+  readonly told: Map<string, string>;
+}
+
+/** Offers shared contents to other machines, and tells the user how far they are. */
+export class SendToMachines {
+  readonly #peer: LocalPeer;
+  readonly #to: readonly string[];
+  readonly #view: TransferView;
+  readonly #json: boolean;
+  readonly #waits: boolean;
+  /** By sha1. */
+  readonly #sent = new Map<string, Sent>();
+  /** The ids of the machines that were named as missing. */
+  readonly #missed = new Set<string>();
+  /** The ids of the machines that were named because their key differs. */
+  readonly #leftOut = new Set<string>();
+  /** The sha1s of the contents that this peer no longer shares, because their files changed. */
+  readonly #unshared = new Set<string>();
+  readonly #timer: NodeJS.Timeout;
+  readonly #closing = new AbortController();
+
+  /**
+   * @param to names of machines, labels, addresses, or `all`
+   * @param waits true if the command ends with `everywhere`. Its final lines then replace those for each machine and content
+   */
+  constructor(peer: LocalPeer, to: readonly string[], view: TransferView, json: boolean, waits = true) {
+    this.#peer = peer;
+    this.#to = to;
+    this.#view = view;
+    this.#json = json;
+    this.#waits = waits;
+    this.#timer = setInterval(() => this.#report(), LOOK_MS);
+    if (waits) process.on('exit', failAtExit);
+    peer.on((event) => {
+      if (event.type === 'state' && hasFailed(event.content)) this.#unshared.add(event.content.sha1);
+    });
+    view.addLines((rows) =>
+      this.#sent.size === 0 || this.#closing.signal.aborted ? [] : machineLines(machineRows(this.#downloads()), rows),
+    );
+  }
+
+  /** Offers a content that everybody can get. @throws as `PeerControl.offer` */
+  async send(content: SentContent): Promise<void> {
+    await this.#peer.offer(content.sha1, this.#to);
+    this.follow(content);
+  }
+
+  /** Shows the machines of a content that is offered already, and lets `everywhere` wait for them. */
+  follow(content: SentContent): void {
+    this.#sent.set(content.sha1, { content, sinceMs: performance.now(), told: new Map() });
+  }
+
+  /**
+   * Resolves when every machine has all contents.
+   * @throws {CommandError} NOT_EVERYWHERE if the others are complete and some machine declined, stopped or is silent; INTERRUPTED as
+   *   soon as `signalled` resolves
+   */
+  async everywhere(signalled: Promise<unknown> = new Promise(() => {})): Promise<void> {
+    const waited = everywhere(async () => this.#downloads(), { signal: this.#closing.signal });
+    try {
+      await Promise.race([waited, signalled.then(() => Promise.reject(interrupted()))]);
+      process.off('exit', failAtExit);
+    } catch (error) {
+      throw error instanceof NotEverywhereError && error.total > 0 ? withLines(error) : error;
+    } finally {
+      this.close();
+    }
+  }
+
+  /** Prints the final table. Can be called twice. */
+  close(): void {
+    if (this.#closing.signal.aborted) return;
+    clearInterval(this.#timer);
+    this.#closing.abort();
+    this.#report();
+    const rows = machineRows(this.#downloads());
+    if (rows.length === 0) return;
+    const complete = rows.filter(({ state }) => state === 'done').length;
+    const lines = watchedTerminal() ? ['', ...machineLines(rows)] : finalLines(rows);
+    this.#view.say(lines, { event: 'machines', machines: rows.length, complete });
+  }
+
+  /** Returns every machine with every content. A machine that answers for one content is silent for those that it ignores. */
+  #downloads(): MachineDownload[] {
+    const heard = [...this.#sent.values()].map(({ content }) => ({ content, machines: this.#machines(content) }));
+    const answering = new Map(
+      heard.flatMap(({ machines }) => machines.filter(({ host }) => host !== null).map((each) => [each.id, each])),
+    );
+    return heard.flatMap(({ content, machines }) => {
+      const ids = new Set(machines.map(({ id }) => id));
+      const unheard = [...answering.values()].filter(({ id }) => !ids.has(id));
+      const all = [...machines, ...unheard.map(({ id, name, host }) => ({ id, name, host, ...UNHEARD }))];
+      const isLost = this.#unshared.has(content.sha1) && !all.some(({ state }) => state === 'done');
+      return all.map((machine) => ({ ...machine, ...(isLost && LOST), content }));
+    });
+  }
+
+  #machines({ sha1 }: SentContent): MachineStatus[] {
+    return this.#peer.sentOffers.status(sha1).machines;
+  }
+
+  /** Reports each change of state. Programs also get the progress. */
+  #report(): void {
+    for (const sent of this.#sent.values()) {
+      const isLate = performance.now() - sent.sinceMs > MISSED_MS;
+      for (const machine of this.#machines(sent.content)) {
+        if (isRemembered(machine) && !isLate && !this.#closing.signal.aborted) continue;
+        const news = this.#json ? JSON.stringify(machine) : `${machine.state} ${machine.reason} ${machine.code}`;
+        if (sent.told.get(machine.id) !== news) this.#tell(sent.content, machine);
+        sent.told.set(machine.id, news);
+        if (isLate) this.#tellIfMissed(machine);
+      }
+      if (isLate || this.#closing.signal.aborted) this.#tellLeftOut(sent.content);
+    }
+  }
+
+  #tellLeftOut({ sha1 }: SentContent): void {
+    const machines = this.#peer.sentOffers.leftOut(sha1).filter(({ id }) => !this.#leftOut.has(id));
+    if (machines.length === 0) return;
+    for (const { id, name, host } of machines) {
+      this.#leftOut.add(id);
+      if (this.#json) printJson({ event: 'left-out', machine: id, name, host });
+    }
+    const names = machines.map(({ name, host }) => `${name} (${host})`).join(', ');
+    this.#view.warn(`left out, because sender and recipient must have the same --key-file, or none: ${names}`);
+  }
+
+  #tell({ sha1, name, size }: SentContent, machine: MachineStatus): void {
+    const { state, host, bytesDone, bytesPerSecond, reason, code } = machine;
+    const about = { event: 'machine', machine: machine.id, sha1, name: machine.name, host: host ?? undefined };
+    const json = { ...about, state, bytes: bytesDone, size, bytesPerSecond, reason: reason ?? undefined, code };
+    if (this.#json) printJson(json);
+    else if (state === 'asked') {
+      const compare = code === undefined ? '' : `; both of you must see the code ${code}`;
+      this.#view.hint(`${machine.name} asks its user whether to accept ${name}${compare}`);
+    } else if (this.#waits) return;
+    else if (state === 'done') this.#view.hint(`${machine.name} has ${name}`);
+    else if (state === 'paused' || state === 'declined') {
+      this.#view.warn(`${machine.name} does not have ${name}: ${stateText(machine, size)}`);
+    }
+  }
+
+  /** A terminal shows this in its table. */
+  #tellIfMissed({ id, name, state, reason }: MachineStatus): void {
+    if (state !== 'silent' || reason === null || this.#missed.has(id) || (watchedTerminal() && !this.#json)) return;
+    this.#missed.add(id);
+    this.#view.warn(`${name} does not answer; ${reason}`);
+  }
+}
+
+/** The process also ends when the reader of its output leaves, which is no success here. */
+function failAtExit(): void {
+  process.exitCode ||= EXIT_FAILED;
+}
+
+const UNHEARD = { state: 'silent', bytesDone: 0, bytesPerSecond: 0, reason: null } as const;
+const LOST = { state: 'paused', reason: 'it was changed on the sending machine' } as const;
+
+/** The error of a command that a signal ends while it should wait for machines. */
+export function interrupted(): CommandError {
+  return new CommandError(
+    'INTERRUPTED',
+    'stopped before every machine was known to have everything; send again to resume',
+  );
+}
+
+/** Returns an error with one line for each download that is not complete. */
+function withLines({ missing, total, code }: NotEverywhereError<MachineDownload>): CommandError {
+  const message = `${missing.length} of ${total} downloads are not complete:`;
+  const lines = missing.map((each) => `${each.name}: ${each.content.name}: ${stateText(each, each.content.size)}`);
+  const hint = missing.some(isRemembered)
+    ? ['If a machine will not return, run `swarmkeeper machines --forget NAME`.']
+    : [];
+  return Object.assign(new CommandError(code, message), { lines: [message, ...lines, ...hint] });
+}

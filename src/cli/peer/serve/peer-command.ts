@@ -1,0 +1,208 @@
+import { homedir, hostname } from 'node:os';
+import { join, resolve } from 'node:path';
+import { newToken, pagesAddress, publishToken } from '../../../api/access/local-token.ts';
+import { leaveNote } from '../../../api/peer/client/peer-note.ts';
+import { startPeerApi } from '../../../api/peer/peer-server.ts';
+import type { RemoteOptions } from '../../../api/peer/remote/remote-listener.ts';
+import { KEY_VARIABLE, readMemberKey } from '../../../cluster/transport/member-key.ts';
+import { authority } from '../../../net/address.ts';
+import type { LocalPeer } from '../../../peer/control/local-peer.ts';
+import { openPeer } from '../../../peer/control/open-peer.ts';
+import { PeerError } from '../../../peer/control/peer-error.ts';
+import { lastingFolder } from '../../../peer/control/peer-folder.ts';
+import type { Logger } from '../../../runtime/logger.ts';
+import { CommandError } from '../../command-error.ts';
+import { ALLOW_HOST } from '../../instance/instance-options.ts';
+import type { PeerListening } from '../../instance/peer-process.ts';
+import { serviceReporter } from '../../instance/service-report.ts';
+import {
+  folderList,
+  hostNames,
+  LOG_LEVELS,
+  listeningAddresses,
+  logLevel,
+  machineNames,
+  port,
+} from '../../options/option-values.ts';
+import type { OptionsOf } from '../../options/options-of.ts';
+import { stopSignal } from '../../stop-signal.ts';
+import { openLog } from '../../terminal/log.ts';
+import { printJson, printLine } from '../../terminal/output.ts';
+import { DEFAULT_API_PORT, LINK_PORT, peerOptionsOf, peerRunningCommand } from '../peer-options.ts';
+import { type PeerSettings, peerSettings } from '../peer-settings.ts';
+import { renamedLines, warningOf } from '../view/peer-warning.ts';
+import { defaultDownloadFolders } from './download-folders.ts';
+import { PeerNews } from './peer-news.ts';
+import { remotePagesOf } from './remote-pages.ts';
+import { returnSpareMemory } from './spare-memory.ts';
+
+function declare() {
+  return peerRunningCommand('peer')
+    .description('Share and download files in the browser or through an API; everything resumes after a restart')
+    .option('--api-port <n>', 'Port of the pages and the API on 127.0.0.1; 0 picks a free one', port, DEFAULT_API_PORT)
+    .option(
+      '--api-host <address>',
+      'Also serve the pages to other machines, by HTTPS at this IP address and after a login; may be repeated; 0.0.0.0 stands for all IPv4 addresses, including later ones. First set a password with `swarmkeeper password`',
+      listeningAddresses,
+    )
+    .option('--tls-cert <file>', 'Certificate with its chain (PEM) for --api-host (default: one that the peer creates)')
+    .option('--tls-key <file>', 'Private key of that certificate (PEM)')
+    .option(
+      '--downloads <folder>',
+      'Download folder; may be repeated. The first is the default, and the pages offer the others (default: your Downloads, Music, Pictures and Videos folders, or "downloads" in the --data folder if you give one)',
+      folderList,
+    )
+    .option(
+      '--share-folder <folder>',
+      'Let the pages browse this folder and share from it, and from nowhere else but downloads and uploads (default: your home folder, and any path that you type)',
+    )
+    .option(
+      '--upload-folder <folder>',
+      'Folder for files that you drop on the pages (default: "uploads" in the --data folder)',
+    )
+    .option(
+      '--label <name>',
+      'Name of a group of machines that this one belongs to, such as a room, for `send` and `share --to`; may be repeated',
+      machineNames,
+    )
+    .option(
+      '--key-file <file>',
+      `Key for sending (or set ${KEY_VARIABLE}), not the key of the tracker: accept what its holders send with \`send\` or \`share --to\`. Without one, you are asked`,
+    )
+    .option('--link-port <n>', LINK_PORT, port)
+    .option('--allow-host <name>', ALLOW_HOST, hostNames)
+    .option('--log-level <level>', `One of ${LOG_LEVELS.join(', ')}; the log goes to stderr`, logLevel, 'warn')
+    .addHelpText('after', '\nExample:\n  swarmkeeper peer --downloads /srv/downloads --share-folder /srv/films');
+}
+
+type DaemonOptions = OptionsOf<typeof declare>;
+
+export function peerCommand() {
+  return declare().action(async (options, command) => {
+    const key = readMemberKey(options.keyFile, process.env) ?? null;
+    const signalled = stopSignal();
+    returnSpareMemory();
+    const logger = openLog(options.logLevel, 'peer');
+    const data = lastingFolder(options.data);
+    const remotePages = await remotePagesOf(options, command, data);
+    const [downloads, ...otherFolders] = options.downloads ?? defaultDownloadFolders(data, options.data !== undefined);
+    const peer = await openPeer(
+      peerOptionsOf(options, { keeps: 'everything', downloads, key, logging: logger.settings }),
+    );
+    peer.onNotice((notice) => {
+      const warning = warningOf(notice);
+      if (warning && options.json) printJson(warning.json);
+      if (warning) logger.warn(warning.text);
+      else logger.info({ ...notice }, notice.type);
+    });
+    try {
+      const settings = peerSettings(command, key, 'all');
+      await serve(peer, options, { otherFolders, remote: await remotePages?.(), settings, logger, signalled });
+    } finally {
+      await peer.close();
+    }
+  });
+}
+
+interface Serving {
+  /** The download folders besides the default one. */
+  readonly otherFolders: readonly string[];
+  readonly remote: RemoteOptions | undefined;
+  readonly settings: PeerSettings;
+  readonly logger: Logger;
+  readonly signalled: Promise<undefined>;
+}
+
+/** Serves the pages and the API until the signal arrives. */
+async function serve(peer: LocalPeer, options: DaemonOptions, serving: Serving): Promise<void> {
+  const { otherFolders, remote, settings, logger, signalled } = serving;
+  const { apiPort, shareFolder, allowHost: allowHosts, label: labels = [], json = false } = options;
+  const data = lastingFolder(options.data);
+  const news = new PeerNews(json);
+  peer.on((event) => {
+    if (event.type !== 'done') return;
+    warnOfRenamed(peer, event.content.sha1, logger, json);
+    news.hasArrived(event.content);
+  });
+  const service = await peer.serve({
+    otherFolders,
+    uploadFolder: resolve(options.uploadFolder ?? join(data, 'uploads')),
+    shareFolder: shareFolder === undefined ? undefined : resolve(shareFolder),
+    homeFolder: homedir(),
+    surroundings: { host: options.host, interfaces: options.interface, localDiscovery: options.localDiscovery },
+    machine: { name: hostname(), labels },
+    onOffer: (offer) => news.offerWaits(offer),
+  });
+  const { downloads, uploads } = service.status;
+  const token = newToken();
+  const links = { host: options.host, port: options.linkPort, file: join(data, 'links.json') };
+  const api = await startPeerApi(peer, service, { port: apiPort, token, allowHosts, remote, links, logger }).catch(
+    (cause: NodeJS.ErrnoException) => {
+      if (cause.code !== 'EADDRINUSE') throw cause;
+      const message = `port ${apiPort} is already in use by another program or peer; choose another with --api-port (0 picks a free one)`;
+      throw new CommandError('EADDRINUSE', message, { cause });
+    },
+  );
+  const withdrawToken = publishToken(token, [api.host], api.port);
+  const report = await serviceReporter(logger);
+  let withdrawNote: (() => Promise<void>) | undefined;
+  try {
+    const note = { port: api.port, peerPort: peer.port, run: api.run, token, settings };
+    withdrawNote = await leaveNote(data, note).catch((error: Error) => {
+      // On a full disk, the user needs the pages to remove contents.
+      logger.warn(`\`swarmkeeper list\` and other commands will not find this peer: ${error.message}`);
+      return undefined;
+    });
+    const url = pagesAddress(`http://${api.host}:${api.port}/`);
+    const remoteUrls = api.remoteHosts.map((host) => `https://${authority(host, api.port)}/`);
+    const fingerprint = remote?.certificate.fingerprint ?? null;
+    if (json) {
+      printJson({
+        event: 'listening',
+        url,
+        remoteUrls,
+        fingerprint,
+        apiPort: api.port,
+        port: peer.port,
+        pid: process.pid,
+        data,
+        downloads,
+        uploads,
+      } satisfies PeerListening);
+    } else {
+      const count = peer.contents.length;
+      printLine(`The peer is running${count === 0 ? '' : ` with ${count} ${count === 1 ? 'content' : 'contents'}`}.`);
+      printLine();
+      printLine(`Share and download: ${url}`);
+      if (remote !== undefined) {
+        const later = `port ${api.port} by HTTPS, as soon as this machine has a network`;
+        printLine(`From other machines: ${remoteUrls.join('  ') || later}`);
+        printLine('If the browser warns you there, compare the SHA-256 fingerprint of the certificate:');
+        printLine(`  ${fingerprint}`);
+      }
+      printLine(`Downloads folder:   ${downloads}`);
+      printLine(`Data folder:        ${data}`);
+      printLine();
+      printLine('Press Ctrl-C to stop.');
+    }
+    news.begin(url);
+    report({ READY: '1', STATUS: `Pages: http://${api.host}:${api.port}/` });
+    await signalled;
+  } finally {
+    report({ STOPPING: '1', STATUS: 'Stopping' });
+    withdrawToken();
+    await Promise.all([withdrawNote?.(), api.close()]);
+  }
+}
+
+/** Uses the log, because a service has no other output. */
+function warnOfRenamed(peer: LocalPeer, sha1: string, logger: Logger, json: boolean): void {
+  try {
+    const files = peer.content(sha1).renamed;
+    if (files.length > 0) for (const line of renamedLines(files)) logger.warn({ sha1 }, line);
+    if (json) for (const file of files) printJson({ event: 'renamed', sha1, ...file });
+  } catch (error) {
+    // The content was removed meanwhile, or the peer is stopping.
+    if (!(error instanceof PeerError)) throw error;
+  }
+}

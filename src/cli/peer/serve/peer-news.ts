@@ -1,0 +1,37 @@
+import { pathOf } from '../../../peer/control/completion.ts';
+import type { ContentStatus } from '../../../peer/control/peer-control.ts';
+import type { UndecidedOffer } from '../../../peer/control/service/peer-service.ts';
+import { printJson, printLine } from '../../terminal/output.ts';
+import { formatBytes } from '../../terminal/table.ts';
+
+/** Prints what the user of `swarmkeeper peer` must know without opening its pages. Nothing appears before `begin`. */
+export class PeerNews {
+  readonly #json: boolean;
+  readonly #url = Promise.withResolvers<string>();
+
+  constructor(json: boolean) {
+    this.#json = json;
+  }
+
+  /** @param url of the pages */
+  begin(url: string): void {
+    this.#url.resolve(url);
+  }
+
+  offerWaits(offer: UndecidedOffer): void {
+    const { name, size, from, host, code } = offer;
+    const text = (url: string) =>
+      `${from} (${host}) offers ${name} (${formatBytes(size)})${code === undefined ? '' : ` with the code ${code}, which the sender must show too`}. Accept or decline it at ${url} or with \`swarmkeeper accept\``;
+    this.#print(text, { event: 'offer', ...offer });
+  }
+
+  hasArrived(content: ContentStatus): void {
+    const { sha1, name, bytesDone: bytes } = content;
+    const path = pathOf(content);
+    this.#print(() => `${path} (${formatBytes(bytes)}) has arrived.`, { event: 'arrived', sha1, name, bytes, path });
+  }
+
+  #print(text: (url: string) => string, json: object): void {
+    void this.#url.promise.then((url) => (this.#json ? printJson(json) : printLine(text(url))));
+  }
+}

@@ -1,0 +1,308 @@
+import { basename, dirname, join, resolve } from 'node:path';
+import { type CommandUnknownOpts, Option } from '@commander-js/extra-typings';
+import type { LinkView } from '../../../api/peer/links/link-schemas.ts';
+import { parseMagnet } from '../../../bittorrent/magnet.ts';
+import { KEY_VARIABLE, readMemberKey } from '../../../cluster/transport/member-key.ts';
+import type { LocalPeer } from '../../../peer/control/local-peer.ts';
+import type { PeerControl, SharedContent, ShareOptions as TorrentOptions } from '../../../peer/control/peer-control.ts';
+import { peerFolder } from '../../../peer/control/peer-folder.ts';
+import { withWebSeed } from '../../../peer/control/served-content.ts';
+import { systemReason } from '../../../runtime/file-problem.ts';
+import { makeFolder } from '../../../runtime/make-folder.ts';
+import { PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
+import { replaceFileSync } from '../../../runtime/replace-file.ts';
+import { CommandError } from '../../command-error.ts';
+import { formatCommand } from '../../instance/child-command.ts';
+import { port as portNumber } from '../../options/option-values.ts';
+import type { OptionsOf } from '../../options/options-of.ts';
+import { START_ENVIRONMENT } from '../../start-environment.ts';
+import { stopSignal } from '../../stop-signal.ts';
+import { printJson, shownPath } from '../../terminal/output.ts';
+import { formatBytes } from '../../terminal/table.ts';
+import { allOrReport } from '../all-or-report.ts';
+import { nothingIsShared } from '../nothing-is-shared.ts';
+import { LINK_PORT, peerRunningCommand, trackerUrls } from '../peer-options.ts';
+import { peerSettings } from '../peer-settings.ts';
+import { withPrivateFolder } from '../private-folder.ts';
+import { machineTargets } from '../send/machine-targets.ts';
+import { interrupted, SendToMachines } from '../send/send-to-machines.ts';
+import { PIPE, pipeName, saveStandardInput } from '../standard-input.ts';
+import { tellSkipped } from '../view/skipped-names.ts';
+import type { TransferView } from '../view/transfer-view.ts';
+import { withPeer } from '../with-peer.ts';
+
+function declare() {
+  return peerRunningCommand('share')
+    .description('Share files and folders until Ctrl-C')
+    .argument('<path...>', 'Files and folders; a folder is shared as a whole. - reads the standard input')
+    .option('--name <name>', 'File name for what - reads', pipeName)
+    .option(
+      '--link',
+      'Also serve it by HTTP at a secret address, for phones and machines without Swarmkeeper, and print a QR code',
+    )
+    .addOption(new Option('--link-port <n>', LINK_PORT).argParser(portNumber).implies({ link: true }))
+    .option('--torrents <folder>', 'Folder for the torrent files (default: "torrents" in the --data folder)')
+    .option(
+      '--announce <url>',
+      'URL of a tracker to put into the torrent, for other BitTorrent clients; may be repeated',
+      trackerUrls,
+    )
+    .option('--private', 'Make the torrent private: peers find each other only through the trackers of --announce')
+    .option(
+      '--to <machine>',
+      'Start the download on other machines that run `swarmkeeper peer`: `all`, a name, an address or a --label; may be repeated. Everybody else can get the files too; `send` keeps them private',
+      machineTargets,
+    )
+    .option(
+      '--wait',
+      'Exit when all machines of --to have everything: with 0, or with 1 and a list of those that do not',
+    )
+    .option(
+      '--key-file <file>',
+      `Key for sending (or set ${KEY_VARIABLE}), not the key of the tracker: machines with the same key accept what --to sends without asking`,
+    )
+    .addOption(
+      new Option(
+        '--background',
+        'Let your peer share it, start that peer if necessary, and return once it is shared',
+      ).conflicts('wait'),
+    )
+    .addHelpText(
+      'after',
+      '\nOn other machines, `swarmkeeper get` downloads them by name, sha1, magnet link or torrent file.\n' +
+        '\nExample:\n  swarmkeeper share big.iso ./photos\n  swarmkeeper share ./photos --link\n  tar c photos | swarmkeeper share - --name photos.tar\n  swarmkeeper share big.iso --to all --wait',
+    );
+}
+
+type ShareOptions = OptionsOf<typeof declare>;
+
+/** Shares that the user's peer is asked for at the same time. It hashes fewer, and refuses a thousand. */
+const HANDED_OVER_TOGETHER = 8;
+
+export function shareCommand() {
+  return declare().action(async (paths, options, command) => {
+    if (options.private && !options.announce) {
+      command.error('error: nobody can find a private torrent without a tracker; name one with --announce URL');
+    }
+    if (options.private && options.to) {
+      command.error(
+        'error: --to does not work with --private, because peers of a private torrent meet only at its trackers',
+      );
+    }
+    if (options.wait && !options.to) command.error('error: --wait needs --to: say which machines to wait for');
+    checkPipe(paths, options, command);
+    if (!paths.includes(PIPE)) return await run(paths, undefined, options, command);
+    await withPrivateFolder((folder) => run(paths, join(folder, options.name!), options, command));
+  });
+}
+
+/** @throws {CommanderError} for wrong usage of `-` and --name */
+function checkPipe(paths: readonly string[], options: ShareOptions, command: CommandUnknownOpts): void {
+  const isPiped = paths.includes(PIPE);
+  if (isPiped && options.name === undefined) command.error('error: - needs --name: say what to call the file');
+  // The variable may be meant for a tracker.
+  if (!isPiped && options.name !== undefined && options.name !== START_ENVIRONMENT.SWARMKEEPER_NAME) {
+    command.error('error: --name is only for -; files and folders are shared under their own names');
+  }
+  if (isPiped && options.background && options.announce) {
+    command.error('error: - with --background does not work with --announce; save the input, and share that file');
+  }
+}
+
+/** @param piped the temporary file that stands for `-` */
+async function run(
+  paths: readonly string[],
+  piped: string | undefined,
+  options: ShareOptions,
+  command: CommandUnknownOpts,
+): Promise<void> {
+  const key = options.to === undefined ? null : (readMemberKey(options.keyFile, process.env) ?? null);
+  const signalled = stopSignal();
+  const resolved = [...new Set(paths.map((path) => (path === PIPE ? piped! : resolve(path))))];
+  const stop = new AbortController();
+  void signalled.then(() => stop.abort());
+  const common = { options, piped, signal: stop.signal };
+  if (options.background) {
+    const { withBackgroundPeer } = await import('../running/background-peer.ts');
+    await withBackgroundPeer(options, peerSettings(command, key, 'given'), async (peer, view, port) => {
+      if (piped) await saveStandardInput(piped, stop.signal);
+      await handOver(resolved, {
+        ...common,
+        peer,
+        view,
+        port,
+        // The temporary file ends with this command, so the peer needs a copy.
+        share: (path, choices) => (path === piped ? peer.upload(path, choices) : peer.share(path, choices)),
+        link: options.link && ((sha1) => peer.link(sha1, options.linkPort)),
+      });
+    });
+    return;
+  }
+  // Torrents are created anew each time, so the peer keeps nothing about them.
+  await withPeer(options, { keeps: 'nothing', downloads: '.', key }, async (peer, view) => {
+    if (piped) await saveStandardInput(piped, stop.signal);
+    const { Links } = options.link ? await import('../../../api/peer/links/links.ts') : {};
+    const links = Links && new Links(peer, { host: options.host, port: options.linkPort });
+    const [share, link] = [peer.share.bind(peer), links?.create.bind(links)];
+    const machines =
+      options.to && new SendToMachines(peer, options.to, view, options.json === true, options.wait === true);
+    try {
+      await shareAll(resolved, { ...common, peer, view, port: peer.port, share, link }, machines, signalled);
+    } finally {
+      machines?.close();
+      await links?.close();
+    }
+  });
+}
+
+/** What all paths of one command have in common. */
+interface Sharing<Peer extends PeerControl = PeerControl> {
+  readonly peer: Peer;
+  /** The peer's port for other peers. */
+  readonly port: number;
+  readonly view: TransferView;
+  readonly options: ShareOptions;
+  /** The temporary file that stands for `-`, if any. */
+  readonly piped: string | undefined;
+  readonly share: (path: string, options: TorrentOptions) => Promise<SharedContent>;
+  /** Undefined without --link. */
+  readonly link: ((sha1: string) => Promise<LinkView>) | undefined;
+  /** Cancels hashing. */
+  readonly signal: AbortSignal;
+}
+
+/** Shares the paths until the signal arrives. @param machines undefined if nothing is sent to other machines */
+async function shareAll(
+  paths: readonly string[],
+  sharing: Sharing<LocalPeer>,
+  machines: SendToMachines | undefined,
+  signalled: Promise<undefined>,
+): Promise<void> {
+  const { peer, view, options, signal } = sharing;
+  if (!options.private) void warnOfNobody(peer, view, options);
+  const shared = new Map<string, SharedContent>();
+  const jobs = paths.map((path) => async () => {
+    const content = await hash(path, sharing);
+    await publish(path, content, sharing).catch(async (error) => {
+      await peer.remove(content.sha1);
+      throw error;
+    });
+    shared.set(content.sha1, content);
+    view.show(peer.content(content.sha1));
+    view.watch(content.sha1);
+    await machines?.send(content);
+  });
+  let failure: Error | undefined;
+  await allOrReport(jobs, (error) => report(error, sharing)).catch((error: Error) => {
+    failure = error;
+  });
+  if (signal.aborted && options.wait) throw interrupted();
+  if (signal.aborted) return;
+  // Keep sharing what succeeded; the exit code reports the failures.
+  const [first] = shared.values();
+  if (first) {
+    // Machines named by --to need no command.
+    if (!options.private && !machines) view.hint(getHint(first));
+    if (machines) view.hint(PUBLIC_HINT);
+    await Promise.race([options.wait ? machines!.everywhere(signalled) : signalled, nothingIsShared(peer)]);
+  }
+  if (failure) throw failure;
+}
+
+/** Lets the user's peer share the paths, and resolves once it does. @throws {CommandError} INTERRUPTED; as `allOrReport` */
+async function handOver(paths: readonly string[], sharing: Sharing): Promise<void> {
+  const { peer, view, options, signal } = sharing;
+  let first: SharedContent | undefined;
+  const jobs = paths.map((path) => async () => {
+    const content = await hash(path, sharing);
+    await publish(path, content, sharing);
+    const { trackers } = parseMagnet(content.magnet);
+    if (options.announce?.some((url) => !trackers.includes(url))) {
+      view.warn(
+        `the peer already had ${content.name} without the trackers of --announce; remove it first to change them`,
+      );
+    }
+    if (options.to) await peer.offer(content.sha1, options.to);
+    first ??= content;
+  });
+  await allOrReport(jobs, (error) => report(error, sharing), HANDED_OVER_TOGETHER).catch((error) => {
+    if (!signal.aborted) throw error;
+    throw new CommandError('INTERRUPTED', 'not everything is shared; `swarmkeeper list` shows what is');
+  });
+  if (first && !options.private) view.hint(options.to ? PUBLIC_HINT : getHint(first));
+}
+
+function report(error: Error & { code?: string }, { view, options, signal }: Sharing): void {
+  if (signal.aborted) return;
+  view.warn(error.message);
+  if (options.json) printJson({ event: 'error', code: error.code ?? 'INTERNAL', message: error.message });
+}
+
+const PUBLIC_HINT =
+  'Everybody in the network can list and get this. To give it only to some machines, use `swarmkeeper send`.';
+
+function getHint({ name }: SharedContent): string {
+  return `Next: run \`${formatCommand(['swarmkeeper', 'get', name])}\` on another machine`;
+}
+
+async function hash(path: string, { share, view, options, signal }: Sharing): Promise<SharedContent> {
+  const row = view.hashing(basename(path));
+  const choices = { trackers: options.announce, isPrivate: options.private };
+  const content = await share(path, { ...choices, onProgress: row.progress, signal }).finally(row.end);
+  tellSkipped(path, content.skipped, view);
+  return content;
+}
+
+/** Writes the torrent file of a shared content, and tells the user how others get it. @throws {CommandError} UNWRITABLE */
+async function publish(path: string, content: SharedContent, sharing: Sharing): Promise<void> {
+  const { peer, port, view, options, piped } = sharing;
+  const { sha1, name, size, magnet } = content;
+  const { torrents, data } = options;
+  const folder = torrents === undefined ? join(peerFolder(data), 'torrents') : resolve(torrents);
+  const torrent = join(folder, `${sha1}.torrent`);
+  const link = await sharing.link?.(sha1);
+  const lines = link && (await import('./link-lines.ts'));
+  const bytes = await peer.torrent(sha1);
+  writeWhole(torrent, link ? withWebSeed(bytes, link.url) : bytes, torrents === undefined);
+  view.say(
+    [
+      `${path === piped ? name : shownPath(path)}  ${formatBytes(size)}`,
+      `  sha1     ${sha1}`,
+      `  magnet   ${magnet}`,
+      `  torrent  ${torrent}`,
+    ],
+    { event: 'seeding', sha1, name, size, path: path === piped ? PIPE : path, magnet, torrent, port },
+  );
+  if (link) lines?.printLink(sha1, link, view);
+}
+
+/** Warns if no tracker answers although the user needs one, or has named one. The peer keeps looking for it. */
+async function warnOfNobody(peer: LocalPeer, view: TransferView, options: ShareOptions): Promise<void> {
+  const { localDiscovery, tracker, cluster } = options;
+  if (localDiscovery && !tracker && !cluster) return;
+  try {
+    await peer.locateTracker();
+  } catch (error) {
+    const { code, message } = error as Error & { code?: string };
+    const who = localDiscovery ? 'only this network' : 'nobody';
+    if (code === 'NO_TRACKER') view.warn(`${message}; until a tracker answers, ${who} can find what you share`);
+  }
+}
+
+/**
+ * Replaces a file atomically: a reader sees either the old file or the new one.
+ * @param isPrivate whether only this user may read it: the URL of a tracker may contain the user's passkey
+ * @throws {CommandError} UNWRITABLE
+ */
+function writeWhole(path: string, bytes: Uint8Array, isPrivate: boolean): void {
+  try {
+    makeFolder(dirname(path), isPrivate ? PRIVATE_FOLDER : undefined);
+    replaceFileSync(path, bytes, { isPrivate, isSynced: false, hasOtherWriters: true });
+  } catch (cause) {
+    throw new CommandError(
+      'UNWRITABLE',
+      `cannot write the torrent file ${path}: ${systemReason(cause as Error)}; choose another folder with --torrents`,
+      { cause },
+    );
+  }
+}

@@ -1,0 +1,98 @@
+import {
+  type Attributes,
+  type ChunkColumns,
+  MANIFEST_MAGIC,
+  MANIFEST_VERSION,
+  MAX_CHUNKS,
+  MAX_MANIFEST_BYTES,
+  MAX_TREE_ENTRIES,
+  ManifestError,
+  type ManifestFolder,
+  type ManifestInfo,
+  type ManifestLink,
+  MODE_BITS,
+} from './manifest.ts';
+import { FieldWriter } from './manifest-bytes.ts';
+
+export interface ManifestParts {
+  /** By file index; undefined for pad files. */
+  readonly files: readonly (Attributes | undefined)[];
+  /** All folders in any order, with the content's own; none for a single file. */
+  readonly folders: readonly ManifestFolder[];
+  /** In any order. */
+  readonly links: readonly ManifestLink[];
+  readonly chunkScale: number;
+  readonly chunks: ChunkColumns;
+}
+
+/**
+ * Returns the canonical bytes of a manifest. If there are more than `MAX_CHUNKS` chunks, the files with the most get none.
+ * Only `parseManifest` checks that the parts agree with each other.
+ * @throws {ManifestError} TOO_LARGE if the folders and links exceed the limits
+ */
+export function encodeManifest(info: ManifestInfo, parts: ManifestParts): Uint8Array {
+  const out = new FieldWriter();
+  out.uint32(MANIFEST_MAGIC);
+  out.count(MANIFEST_VERSION);
+  out.bytes(info.infoHash);
+  out.count(parts.chunkScale);
+  const counts = countsWithinLimit(parts.chunks.first);
+  out.count(counts.reduce((sum, count) => sum + count, 0));
+  writeTree(out, parts);
+  const { first, lengths, hashes } = parts.chunks;
+  for (let place = 0; place < info.files.length; place++) {
+    if (info.files[place].kind !== 'file') continue;
+    const { mode, mtimeUs } = parts.files[place]!;
+    out.uint16(mode & MODE_BITS);
+    out.time(mtimeUs);
+    out.count(counts[place]);
+    for (let chunk = first[place]; chunk < first[place] + counts[place]; chunk++) {
+      out.count(lengths[chunk]);
+      out.uint64(hashes[chunk]);
+    }
+  }
+  if (out.length > MAX_MANIFEST_BYTES) {
+    throw new ManifestError(
+      'TOO_LARGE',
+      `its folders and links take more than ${MAX_MANIFEST_BYTES >> 20} MiB to list`,
+    );
+  }
+  return out.finish();
+}
+
+function writeTree(out: FieldWriter, { folders, links }: ManifestParts): void {
+  const entries = [...folders, ...links].sort((one, other) => comparePaths(one.path, other.path));
+  if (entries.length > MAX_TREE_ENTRIES) {
+    throw new ManifestError('TOO_LARGE', `it has more than ${MAX_TREE_ENTRIES} folders and links`);
+  }
+  out.count(entries.length);
+  for (const entry of entries) {
+    const isLink = 'target' in entry;
+    out.count(2 * entry.path.length + Number(isLink));
+    out.text(entry.path.at(-1) ?? '');
+    out.time(entry.mtimeUs);
+    if (isLink) out.text(entry.target);
+    else out.uint16(entry.mode & MODE_BITS);
+  }
+}
+
+/** Puts a folder directly before its entries, and those in the order of their names. */
+function comparePaths(one: readonly string[], other: readonly string[]): number {
+  for (let depth = 0; depth < one.length && depth < other.length; depth++) {
+    if (one[depth] !== other[depth]) return one[depth] < other[depth] ? -1 : 1;
+  }
+  return one.length - other.length;
+}
+
+/** Returns the number of chunks to write for each file. */
+function countsWithinLimit(first: Uint32Array): Uint32Array {
+  const counts = first.subarray(1).map((end, place) => end - first[place]);
+  let total = first.at(-1)!;
+  if (total <= MAX_CHUNKS) return counts;
+  for (const place of [...counts.keys()].sort((one, other) => counts[other] - counts[one])) {
+    total -= counts[place];
+    counts[place] = 0;
+    if (total <= MAX_CHUNKS) break;
+  }
+  return counts;
+}

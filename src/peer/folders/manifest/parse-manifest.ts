@@ -1,0 +1,180 @@
+import { INFO_HASH_BYTES } from '../../../bittorrent/info-hash.ts';
+import {
+  isStorable,
+  MAX_PATH_BYTES,
+  MAX_PATH_NAMES,
+  POSIX_PATHS,
+  utf8Bytes,
+} from '../../../bittorrent/torrent-paths.ts';
+import { staysInside } from './link-target.ts';
+import {
+  chunkSizes,
+  MANIFEST_MAGIC,
+  MANIFEST_VERSION,
+  MAX_CHUNK_SCALE,
+  MAX_CHUNKS,
+  MAX_MANIFEST_BYTES,
+  MAX_TREE_ENTRIES,
+  type Manifest,
+  ManifestError,
+  type ManifestFolder,
+  type ManifestInfo,
+  type ManifestLink,
+  MODE_BITS,
+  ZEROS,
+} from './manifest.ts';
+import { FieldReader, malformed } from './manifest-bytes.ts';
+
+/** A length and a hash. */
+const LEAST_CHUNK_BYTES = 9;
+const SHOWN_CHARACTERS = 100;
+
+/** The folders in a folder by name, and its links as null. */
+type Entries = Map<string, Entries | null>;
+
+/**
+ * Parses a manifest, which may come from a stranger. Only canonical bytes are accepted.
+ * @param bytes must not change after the call
+ * @param info its torrent, with or without the names that the files have on this disk
+ * @throws {ManifestError}
+ */
+export function parseManifest(bytes: Uint8Array, info: ManifestInfo): Manifest {
+  if (bytes.length > MAX_MANIFEST_BYTES) throw tooLarge(`${MAX_MANIFEST_BYTES} bytes`);
+  const fields = new FieldReader(bytes);
+  if (fields.uint32() !== MANIFEST_MAGIC) throw malformed('it does not begin like a manifest');
+  const version = fields.count();
+  if (version !== MANIFEST_VERSION) {
+    throw new ManifestError(
+      'UNSUPPORTED_VERSION',
+      `the manifest has version ${version}, and this program reads version ${MANIFEST_VERSION}; update Swarmkeeper`,
+    );
+  }
+  if (Buffer.compare(fields.bytes(INFO_HASH_BYTES), info.infoHash) !== 0) throw disagrees('it names another sha1');
+  const chunkScale = fields.count();
+  if (chunkScale > MAX_CHUNK_SCALE) throw malformed('its chunks are too long');
+  const chunkCount = fields.count();
+  if (chunkCount > MAX_CHUNKS) throw tooLarge(`${MAX_CHUNKS} chunks`);
+  if (chunkCount * LEAST_CHUNK_BYTES > fields.left) throw malformed('it ends too early');
+  const tree = readTree(fields, info);
+  const files = readFiles(fields, info, chunkCount, chunkSizes(chunkScale).max);
+  if (fields.left > 0) throw malformed('bytes follow its end');
+  return { bytes, info, chunkScale, ...tree, ...files };
+}
+
+function readTree(fields: FieldReader, info: ManifestInfo): Pick<Manifest, 'folders' | 'links'> {
+  const count = fields.count();
+  if (count > MAX_TREE_ENTRIES) throw tooLarge(`${MAX_TREE_ENTRIES} folders and links`);
+  if (count > 0 !== info.isFolder) throw disagrees('only one of them is for a folder');
+  const folders: ManifestFolder[] = [];
+  const links: ManifestLink[] = [];
+  if (count === 0) return { folders, links };
+
+  if (fields.count() !== 0 || fields.text() !== '') throw malformed('it does not begin with the folder itself');
+  folders.push({ path: [], mtimeUs: fields.time(), mode: readMode(fields) });
+  const root: Entries = new Map();
+  /** The folders that the next entry may be in, by depth. */
+  const open = [{ path: folders[0].path, pathBytes: -1, entries: root, lastName: '' }];
+  for (let i = 1; i < count; i++) {
+    const head = fields.count();
+    const depth = Math.floor(head / 2);
+    const parent = open[depth - 1];
+    if (!parent) throw malformed('an entry is in no folder');
+    open.length = depth;
+    const name = fields.text();
+    const path = [...parent.path, name];
+    const pathBytes = parent.pathBytes + 1 + utf8Bytes(name);
+    if (!isStorable(name, POSIX_PATHS)) throw badPath(path, 'has an invalid name');
+    if (depth > MAX_PATH_NAMES || pathBytes > MAX_PATH_BYTES) throw badPath(path, 'is too long');
+    if (name <= parent.lastName) throw badPath(path, 'is listed twice, or out of order');
+    parent.lastName = name;
+    const mtimeUs = fields.time();
+    if (head % 2 === 1) {
+      links.push({ path, mtimeUs, target: fields.text() });
+      parent.entries.set(name, null);
+    } else {
+      const entries: Entries = new Map();
+      folders.push({ path, mtimeUs, mode: readMode(fields) });
+      parent.entries.set(name, entries);
+      open.push({ path, pathBytes, entries, lastName: '' });
+    }
+  }
+  const isFolder = (path: readonly string[]) => folderAt(root, path, 0, path.length) !== undefined;
+  for (const { path, target } of links) {
+    if (!staysInside(path, target, isFolder)) throw badPath(path, 'is a link that may lead outside the folder');
+  }
+  for (const file of info.files) {
+    if (file.kind !== 'file') continue;
+    const path = file.torrentPath ?? file.path;
+    const entries = folderAt(root, path, 1, path.length - 1);
+    if (!entries) throw disagrees(`it lacks the folder of ${show(path)}`);
+    if (entries.has(path.at(-1)!)) throw disagrees(`${show(path)} is a file there`);
+  }
+  return { folders, links };
+}
+
+/** Follows the names of `path` from the index `start` up to, but not including, `end`. */
+function folderAt(root: Entries, path: readonly string[], start: number, end: number): Entries | undefined {
+  let entries: Entries | null | undefined = root;
+  for (let depth = start; entries && depth < end; depth++) entries = entries.get(path[depth]);
+  return entries ?? undefined;
+}
+
+function readFiles(
+  fields: FieldReader,
+  { files }: ManifestInfo,
+  chunkCount: number,
+  maxChunkBytes: number,
+): Pick<Manifest, 'modes' | 'mtimesUs' | 'chunks'> {
+  const modes = new Uint16Array(files.length);
+  const mtimesUs = new Float64Array(files.length);
+  const first = new Uint32Array(files.length + 1);
+  const offsets = new Float64Array(chunkCount);
+  const lengths = new Float64Array(chunkCount);
+  const hashes = new BigUint64Array(chunkCount);
+  let chunk = 0;
+  for (let place = 0; place < files.length; first[++place] = chunk) {
+    const { kind, path, offset, length, executable } = files[place];
+    if (kind !== 'file') continue;
+    modes[place] = readMode(fields);
+    if (((modes[place] & 0o100) !== 0) !== executable) throw disagrees(`only one makes ${show(path)} executable`);
+    mtimesUs[place] = fields.time();
+    const end = chunk + fields.count();
+    if (end > chunkCount) throw malformed('it has more chunks than it says');
+    if (end === chunk) continue;
+    let covered = 0;
+    for (; chunk < end; chunk++) {
+      const bytes = fields.count();
+      const hash = fields.uint64();
+      if (bytes === 0 || (bytes > maxChunkBytes && hash !== ZEROS)) throw malformed('a chunk is empty or too long');
+      offsets[chunk] = offset + covered;
+      lengths[chunk] = bytes;
+      hashes[chunk] = hash;
+      covered += bytes;
+    }
+    if (covered !== length) throw disagrees(`${show(path)} has another length there`);
+  }
+  if (chunk !== chunkCount) throw malformed('it has fewer chunks than it says');
+  return { modes, mtimesUs, chunks: { first, offsets, lengths, hashes } };
+}
+
+function readMode(fields: FieldReader): number {
+  const mode = fields.uint16();
+  if (mode > MODE_BITS) throw malformed(`it has the mode ${mode.toString(8)}`);
+  return mode;
+}
+
+function tooLarge(limit: string): ManifestError {
+  return new ManifestError('TOO_LARGE', `the manifest has more than ${limit}`);
+}
+
+function disagrees(how: string): ManifestError {
+  return new ManifestError('OTHER_TORRENT', `the manifest disagrees with the torrent: ${how}`);
+}
+
+function badPath(path: readonly string[], what: string): ManifestError {
+  return new ManifestError('BAD_PATH', `the manifest is refused: ${show(path)} ${what}`);
+}
+
+function show(path: readonly string[]): string {
+  return JSON.stringify(path.join('/').slice(0, SHOWN_CHARACTERS));
+}

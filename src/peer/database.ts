@@ -24,6 +24,7 @@ const BUSY_MS = 5_000;
  *   recorded neither.
  * - MADE: the files that this peer created, by their index in the torrent. All others belong to the user. Words before an identity
  *   mark files that it may only complete (`MadeRecord`).
+ * - MANIFEST: the current manifest of a content, if it has one, and its `manifestHash`. It agrees with the content's torrent.
  */
 const PEER_FORMAT: SqliteFormat = {
   what: "the peer's database",
@@ -72,6 +73,11 @@ const PEER_FORMAT: SqliteFormat = {
     // Earlier releases recorded the times of any file that they found, so those times do not prove a file to be theirs.
     `ALTER TABLE CONTENT ADD COLUMN renamed TEXT;
     UPDATE MADE SET identity = 'unproven ' || identity WHERE identity LIKE '%inode %';`,
+    `CREATE TABLE MANIFEST (
+      sha1 TEXT STRING(40) PRIMARY KEY NOT NULL,
+      hash TEXT STRING(64) NOT NULL,
+      manifest BLOB NOT NULL
+    );`,
   ],
 };
 
@@ -206,6 +212,26 @@ export class PeerDatabase {
     });
   }
 
+  /** Returns the bytes of a content's manifest; undefined if it has none. */
+  manifest(sha1: string): Uint8Array | undefined {
+    return this.#guard(() => {
+      const [row] = this.#all('SELECT manifest FROM MANIFEST WHERE sha1 = ?', sha1);
+      return row?.manifest as Uint8Array | undefined;
+    });
+  }
+
+  manifestHash(sha1: string): string | undefined {
+    return this.#guard(() => {
+      const [row] = this.#all('SELECT hash FROM MANIFEST WHERE sha1 = ?', sha1);
+      return row?.hash as string | undefined;
+    });
+  }
+
+  /** Replaces the manifest of a content. */
+  saveManifest(sha1: string, hash: string, manifest: Uint8Array): void {
+    this.#guard(() => this.#run('INSERT OR REPLACE INTO MANIFEST VALUES (?, ?, ?)', sha1, hash, manifest));
+  }
+
   saveUnwanted(sha1: string, unwanted: Uint8Array): void {
     this.#guard(() => this.#run('UPDATE CONTENT SET unwanted = ? WHERE sha1 = ?', unwanted, sha1));
   }
@@ -241,7 +267,7 @@ export class PeerDatabase {
   /** Deletes all rows of a content. */
   removeContent(sha1: string): void {
     this.#transaction(() => {
-      for (const table of ['CHUNK', 'TAIL', 'FILE', 'SAVED', 'MADE', 'CONTENT'])
+      for (const table of ['CHUNK', 'TAIL', 'FILE', 'SAVED', 'MADE', 'MANIFEST', 'CONTENT'])
         this.#run(`DELETE FROM ${table} WHERE sha1 = ?`, sha1);
     });
   }

@@ -162,6 +162,11 @@ export class DownloadManager implements ContentHost {
     return this.#storage.contents();
   }
 
+  /** Replaces the manifest of an open content. @throws {StoreError} */
+  async saveManifest(sha1: string, bytes: Uint8Array): Promise<void> {
+    await this.#storage.saveManifest(sha1, bytes);
+  }
+
   download(sha1: string): Download | undefined {
     return this.contents.get(sha1)?.download;
   }
@@ -212,7 +217,7 @@ export class DownloadManager implements ContentHost {
     const sha1 = formatInfoHash(info.infoHash);
     const { folder, saveAs, hashedStates, areCopies = false, choices } = options;
     const content = { sha1, folder, metainfo: options.metainfo, saveAs, isShared: hashedStates !== undefined };
-    const opened = await this.#storage.open(content, info.pieceCount);
+    const opened = await this.#storage.open({ ...content, manifest: options.manifest }, info.pieceCount);
     const adopted = hashedStates && (await this.#storage.adopt(sha1, info.pieceCount, hashedStates, areCopies));
     const unwanted = choices?.wants && unwantedFiles(info, choices.wants);
     if (unwanted) await this.#storage.choose(sha1, unwanted);

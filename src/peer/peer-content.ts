@@ -74,6 +74,8 @@ export interface AddOptions {
   readonly choices?: DownloadChoices | undefined;
   /** File states from `makeTorrent`, if the torrent was just created from this folder. Unchanged files are not hashed again. */
   readonly hashedStates?: SealedStates | undefined;
+  /** From `makeTorrent`. It is stored before any peer can ask for it. */
+  readonly manifest?: Uint8Array | undefined;
   /** True if this peer created these files, from an upload. They can then be deleted with the content. */
   readonly areCopies?: boolean | undefined;
   /** The name for its file or folder. Default: its former name or, for a new content, the torrent's. */
@@ -111,7 +113,7 @@ export class PeerContent implements AnnouncedContent {
   readonly folder: string;
   /** Known addresses of its peers, from all sources. The search for metadata and the download both use them. */
   readonly candidates = new Candidates();
-  readonly #options: PeerContentOptions;
+  #options: PeerContentOptions;
   readonly #manager: ContentHost;
   readonly #askable: PeerSources;
   readonly #listeners = new LazySet<(event: ContentEvent) => void>();
@@ -229,7 +231,13 @@ export class PeerContent implements AnnouncedContent {
   /** The options to download it again to another place. */
   get wanted(): PeerContentOptions {
     const { endpoints } = this.candidates;
-    return { ...this.#options, metainfo: this.#torrent, hashedStates: undefined, peers: endpoints };
+    return {
+      ...this.#options,
+      metainfo: this.#torrent,
+      hashedStates: undefined,
+      manifest: undefined,
+      peers: endpoints,
+    };
   }
 
   /** Bytes. */
@@ -432,6 +440,8 @@ export class PeerContent implements AnnouncedContent {
 
   async #begin(metainfo: Uint8Array): Promise<void> {
     const download = await this.#manager.openDownload({ ...this.#options, metainfo }, this.candidates);
+    // The store has these now, and they are large.
+    this.#options = { ...this.#options, hashedStates: undefined, manifest: undefined };
     if (this.#closed) return download.close();
     this.#download = download;
     download.on((event) => {

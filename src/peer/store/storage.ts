@@ -38,6 +38,8 @@ export interface OpenContent {
   readonly unwanted: Bitfield;
   /** Whether the user shares it from their own files. */
   readonly isShared: boolean;
+  /** The hash of its stored manifest; undefined if it has none. */
+  readonly manifestHash: string | undefined;
   /** Whether `reuse` may find some of the missing pieces. */
   readonly hasEarlierVersion: boolean;
   /** Pieces that are present and verified, and pieces to hash. */
@@ -46,6 +48,8 @@ export interface OpenContent {
   /** See `FoundChunks`. */
   readonly isSettled: boolean;
 }
+
+type ManifestListener = (sha1: string, hash: string) => void;
 
 type Found = Pick<OpenContent, 'have' | 'doubtful' | 'isSettled'>;
 
@@ -66,6 +70,7 @@ export class Storage {
   /** Contents with files that changed since they were sealed, by sha1. */
   readonly #changed = new Map<string, ChangedFiles>();
   readonly #idle = new IdleFiles((sha1) => this.#forgetFiles(sha1));
+  readonly #manifestListeners = new Set<ManifestListener>();
   #writesBegun = 0;
   /** Time of the last write to any content. */
   #wroteMs = Number.NEGATIVE_INFINITY;
@@ -113,6 +118,28 @@ export class Storage {
     this.#layouts.set(content.sha1, layout);
     this.#learn(sha1, news);
     return { ...opened, unwanted: Bitfield.fromWire(opened.unwanted, layout.files.length), ...bitfields };
+  }
+
+  /** Returns the stored manifest of a content, which need not be open; undefined if it has none. */
+  async manifestBytes(sha1: string): Promise<Uint8Array | undefined> {
+    return await this.#writing.call('manifestBytes', sha1);
+  }
+
+  /**
+   * Checks a manifest against the torrent of an open content, and stores it durably in place of the former one.
+   * @returns its hash
+   * @throws {StoreError} with a `ManifestErrorCode` if it is refused; the former one then stays
+   */
+  async saveManifest(sha1: string, bytes: Uint8Array): Promise<string> {
+    const hash = await this.#writing.call('saveManifest', sha1, bytes);
+    for (const listener of this.#manifestListeners) listener(sha1, hash);
+    return hash;
+  }
+
+  /** Listens for each successful `saveManifest`, even of the same manifest. @returns a function that removes the listener */
+  onManifest(listener: ManifestListener): () => void {
+    this.#manifestListeners.add(listener);
+    return () => this.#manifestListeners.delete(listener);
   }
 
   /** Records which files the user does not want, by their indexes. Call `claim` before downloading more files than before. */

@@ -27,7 +27,7 @@ export function chunksOf(bytes: Uint8Array, sizes: ChunkSizes = chunkSizes()): C
 
 /**
  * Returns the chunk of a file that begins at `start`. Each run of at least `sizes.min` zeros is a chunk of its own, exact to
- * the byte. If such a run reaches `end`, it may go on after it.
+ * the byte. If such a run reaches `end`, it may continue there.
  * @param end of the bytes at hand; unless the file ends there, at least `sizes.max + sizes.min` bytes after `start`
  */
 export function nextChunk(bytes: Uint8Array, start: number, end: number, sizes: ChunkSizes): Chunk {

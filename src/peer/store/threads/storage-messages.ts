@@ -18,6 +18,9 @@ export interface WritingThreadOptions extends StoreThreadOptions {
 export interface WritingCalls {
   contents(): Content[];
   open(wanted: ContentToOpen): OpenedContent;
+  manifestBytes(sha1: string): Uint8Array | undefined;
+  /** Checks a manifest against the torrent, and stores it. Returns its hash. */
+  saveManifest(sha1: string, bytes: Uint8Array): string;
   /**
    * Fills shared memory with the bytes that an earlier version of the content has in place of a chunk. They are not verified. Returns
    * false if there are none.
@@ -82,6 +85,8 @@ export interface ContentToOpen extends Omit<Content, 'savedAs' | 'renamed'> {
   readonly saveAs?: string | undefined;
   /** True if the user shares it from their own files. */
   readonly isShared?: boolean | undefined;
+  /** Replaces its stored manifest. */
+  readonly manifest?: Uint8Array | undefined;
 }
 
 /** The existing chunks, as bitfields in wire format. */
@@ -119,6 +124,7 @@ export interface OpenedContent extends FoundChunks {
   readonly added: number | undefined;
   /** Whether the user shares it from their own files. */
   readonly isShared: boolean;
+  readonly manifestHash: string | undefined;
   /** Whether `readEarlier` may find some of the missing chunks. */
   readonly hasEarlierVersion: boolean;
 }

@@ -1,10 +1,13 @@
 import { join } from 'node:path';
 import { workerData } from 'node:worker_threads';
+import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import { foldCase } from '../../../bittorrent/torrent-paths.ts';
 import { loadNative } from '../../../net/platform.ts';
 import { answerCalls } from '../../../runtime/answer-calls.ts';
 import { Logger } from '../../../runtime/logger.ts';
 import { PEER_FILE, PeerDatabase } from '../../database.ts';
+import { manifestHash } from '../../folders/manifest/manifest-hash.ts';
+import { parseManifest } from '../../folders/manifest/parse-manifest.ts';
 import { Bitfield } from '../../picking/bitfield.ts';
 import { ChunkStore } from '../chunk-store.ts';
 import { DiskFiles, type FileCalls } from '../disk-files.ts';
@@ -31,6 +34,8 @@ const SLOW_MS = 2_000;
 
 interface OpenContent {
   readonly store: ChunkStore;
+  /** With the paths that its files have on this disk. */
+  readonly info: TorrentInfo;
   readonly files: DiskFiles;
   /** See `placeOf`. */
   readonly place: string;
@@ -60,7 +65,7 @@ function countPlace(place: string, step: 1 | -1): void {
   else places.delete(place);
 }
 
-function openContent({ sha1, folder, metainfo, saveAs, isShared = false }: ContentToOpen): OpenedContent {
+function openContent({ sha1, folder, metainfo, saveAs, isShared = false, manifest }: ContentToOpen): OpenedContent {
   const torrent = knownInfo({ sha1, metainfo });
   const files = new DiskFiles({ folder, calls });
   const former =
@@ -77,6 +82,7 @@ function openContent({ sha1, folder, metainfo, saveAs, isShared = false }: Conte
   if (former) save();
   else database.withoutSyncs(save);
   const info = infoSavedAs(torrent, name, renamed);
+  if (manifest) database.withoutSyncs(() => saveManifest(sha1, info, manifest));
   const store = ChunkStore.open({ database, files, info });
   const earlier = store.have.isFull
     ? undefined
@@ -92,7 +98,7 @@ function openContent({ sha1, folder, metainfo, saveAs, isShared = false }: Conte
       });
   const place = placeOf(folder, name);
   countPlace(place, 1);
-  open.set(sha1, { store, files, place, earlier, groupTimer: undefined, failure: undefined });
+  open.set(sha1, { store, info, files, place, earlier, groupTimer: undefined, failure: undefined });
   if (renamed.size > 0) logger.info({ sha1 }, `${renamed.size} files of ${name} have other names on this disk`);
   const { have, doubtful } = store;
   logger.info(
@@ -105,10 +111,19 @@ function openContent({ sha1, folder, metainfo, saveAs, isShared = false }: Conte
     added: database.added(sha1),
     unwanted: store.unwanted.bytes.slice(),
     isShared: isOfUser,
+    manifestHash: database.manifestHash(sha1),
     hasEarlierVersion: earlier !== undefined,
     news: store.takeNews(),
     ...bitfieldsOf(store),
   };
+}
+
+function saveManifest(sha1: string, info: TorrentInfo, bytes: Uint8Array): string {
+  const hash = manifestHash(bytes);
+  if (hash === database.manifestHash(sha1)) return hash;
+  parseManifest(bytes, info);
+  database.saveManifest(sha1, hash, bytes);
+  return hash;
 }
 
 function bitfieldsOf({ have, doubtful, isSettled }: ChunkStore): FoundChunks {
@@ -220,6 +235,8 @@ function stop(): void {
 answerCalls<WritingCalls>({
   contents: () => database.contents(),
   open: openContent,
+  manifestBytes: (sha1) => database.manifest(sha1),
+  saveManifest: (sha1, bytes) => saveManifest(sha1, contentOf(sha1).info, bytes),
   readEarlier: (sha1, piece, into) => contentOf(sha1).earlier?.read(piece, into) ?? false,
   put: (sha1, piece, bytes) =>
     change(sha1, (store) => {

@@ -12,6 +12,7 @@ const MAX_PEERS = 100;
 /** Maximum number of patterns, and of trackers, in a request. */
 const MAX_PATTERNS = 100;
 const MAX_TRACKERS = 100;
+const MAX_EXCLUDED = 1_000;
 /** Longest path, link or name, characters. */
 export const MAX_TEXT = 16 * 1024;
 /** Longest file name in UTF-8: the limit of common file systems. */
@@ -255,6 +256,14 @@ const torrentChoices = {
     .optional()
     .meta({ description: 'URLs of trackers to put into the torrent' }),
   isPrivate: z.boolean().optional().meta({ description: 'Peers find each other only through `trackers`' }),
+  exclude: z
+    .array(text)
+    .max(MAX_EXCLUDED)
+    .optional()
+    .meta({ description: 'Leaves out what matches these patterns, which have the syntax of `.gitignore`' }),
+  followLinks: z.boolean().optional().meta({
+    description: 'Shares what is behind links that lead outside the folder. A peer with a share folder refuses this',
+  }),
 };
 
 export const SharePathSchema = z.union([
@@ -271,6 +280,18 @@ export const SharePathSchema = z.union([
   }),
 ]);
 
+const leftOutReason = z.string().meta({
+  description:
+    'unreadable, invalid-name, outside-link, broken-link, link-loop, special-file, temporary, excluded or ignored. Later releases may add more',
+});
+
+const LeftOutGroupSchema = z.object({
+  reason: leftOutReason,
+  why: z.string().meta({ description: 'The reason in words' }),
+  count,
+  paths: z.array(z.string()).meta({ description: 'The first few, inside the shared folder' }),
+});
+
 export const ShareSchema = z
   .object({
     id: z.int().positive(),
@@ -286,6 +307,7 @@ export const ShareSchema = z
     skipped: count.meta({
       description: 'Files and folders that are not shared because a torrent cannot contain their names',
     }),
+    leftOut: z.array(LeftOutGroupSchema).optional().meta({ description: 'Everything that is not shared, by reason' }),
     error: z.object({ code: z.string(), message: z.string() }).nullable(),
   })
   .meta({ id: 'Share' });
@@ -294,6 +316,7 @@ export type ShareView = z.infer<typeof ShareSchema>;
 export const ShareDetailsSchema = ShareSchema.extend({
   magnet: z.string().nullable().meta({ description: 'Known when the state is `done`' }),
   skippedNames: z.array(z.string()).meta({ description: 'The files and folders that `skipped` counts' }),
+  leftOutEntries: z.array(z.object({ path: z.string(), reason: leftOutReason })).optional().meta({ description: 'Each path that `leftOut` counts. A folder stands for everything in it' }),
 }).meta({ id: 'ShareDetails' });
 
 export const SharesSchema = z.object({ shares: z.array(ShareSchema) }).meta({ id: 'Shares' });

@@ -47,8 +47,9 @@ export function shareRoutes(service: PeerService): FastifyPluginAsyncZod {
       },
       handler: async ({ body }, reply) => {
         const path = 'entry' in body ? await service.browsed.resolve(body.entry) : await service.toShare(body.path);
-        const { trackers, isPrivate, to } = body;
-        return reply.status(202).send(shares.begin(path, { trackers, isPrivate, to }));
+        const { trackers, isPrivate, to, exclude, followLinks } = body;
+        if (followLinks) service.requireFreeLinks();
+        return reply.status(202).send(shares.begin(path, { trackers, isPrivate, to, exclude, followLinks }));
       },
     });
 

@@ -58,7 +58,7 @@ export function hasFailed({ state, reason }: ContentStatus): boolean {
 export async function sharedContent(
   peer: PeerControl,
   path: string,
-  hashed: Pick<SharedContent, 'sha1' | 'magnet' | 'skipped'>,
+  hashed: Pick<SharedContent, 'sha1' | 'magnet' | 'skipped' | 'leftOut'>,
 ): Promise<SharedContent> {
   const { sha1 } = hashed;
   const first = await peer.status(sha1);

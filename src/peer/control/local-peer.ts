@@ -115,8 +115,8 @@ export class LocalPeer implements PeerControl {
   }
 
   async send(path: string, to: readonly string[], options: LocalSendOptions = {}): Promise<SentContent> {
-    const { onProgress, signal, confirm } = options;
-    const { magnet: _, ...content } = await this.#share(path, { onProgress, signal, to, confirm });
+    const { exclude, followLinks, onProgress, signal, confirm } = options;
+    const { magnet: _, ...content } = await this.#share(path, { exclude, followLinks, onProgress, signal, to, confirm });
     return { ...content, ...this.#delivery(content.sha1) };
   }
 
@@ -300,17 +300,19 @@ export class LocalPeer implements PeerControl {
       trackers: trackers.length > 0 ? [trackers] : [],
       isPrivate,
       areCopies,
+      exclude: options.exclude,
+      followLinks: options.followLinks,
       sentBy: to && hostname(),
       createdBy: 'Swarmkeeper',
       signal: stop,
       ...(onProgress && { onProgress }),
     });
     this.#hashing.add(sharing);
-    const { content, skipped, replaced } = await sharing.finally(() => this.#hashing.delete(sharing));
+    const { content, skipped, leftOut, replaced } = await sharing.finally(() => this.#hashing.delete(sharing));
     const { infoHash, sha1, name = '', size = 0, tiers } = content;
     for (const each of [sha1, ...replaced]) this.#follow(each);
     if (to) await this.sentOffers.offer(content, to, confirm);
-    return { sha1, skipped, magnet: formatMagnet({ infoHash, name, size, trackers: tiers.flat(), peers: [] }) };
+    return { sha1, skipped, leftOut, magnet: formatMagnet({ infoHash, name, size, trackers: tiers.flat(), peers: [] }) };
   };
 
   readonly #get: Peer['get'] = async (wanted, options) => {

@@ -134,7 +134,40 @@ export interface Address {
   readonly port: number;
 }
 
-export interface ShareOptions {
+/** What to share of a folder. Files named `.swarmkeeperignore` in it leave out more. */
+export interface SourceChoices {
+  /** Leaves out what matches one of these patterns, which have the syntax of `.gitignore`. They take precedence over ignore files. */
+  readonly exclude?: readonly string[] | undefined;
+  /** Shares the files and folders behind links that lead outside, instead of leaving these links out. */
+  readonly followLinks?: boolean | undefined;
+}
+
+/** Something in a shared folder that is not shared. A folder stands for everything in it. */
+export interface LeftOut {
+  /** Inside the shared folder, with slashes. */
+  readonly path: string;
+  readonly reason: LeftOutReason;
+}
+
+/** Later releases may add reasons. */
+export type LeftOutReason =
+  | 'unreadable'
+  /** A torrent cannot contain its name. */
+  | 'invalid-name'
+  /** A link that leads outside the folder. With `followLinks`, it is left out only if it leads to nothing, or in a circle. */
+  | 'outside-link'
+  | 'broken-link'
+  | 'link-loop'
+  /** A pipe, a socket or a device. */
+  | 'special-file'
+  /** An unfinished download, or a work folder of a peer. */
+  | 'temporary'
+  /** By `exclude`. */
+  | 'excluded'
+  /** By an ignore file. */
+  | 'ignored';
+
+export interface ShareOptions extends SourceChoices {
   /** URLs of trackers to put into the torrent, for other BitTorrent clients. */
   readonly trackers?: readonly string[] | undefined;
   /** Peers find each other only through `trackers`. */
@@ -152,9 +185,11 @@ export interface SharedContent {
   readonly magnet: string;
   /** Files and folders that are left out because a torrent cannot contain their names. */
   readonly skipped: readonly string[];
+  /** Everything that is left out, with `skipped`, sorted by path. */
+  readonly leftOut: readonly LeftOut[];
 }
 
-export type SendOptions = Pick<ShareOptions, 'onProgress' | 'signal'>;
+export type SendOptions = Pick<ShareOptions, 'exclude' | 'followLinks' | 'onProgress' | 'signal'>;
 
 export interface SentContent extends Omit<SharedContent, 'magnet'>, Delivery {}
 

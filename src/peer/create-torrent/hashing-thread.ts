@@ -4,10 +4,11 @@ import { PIECE_HASH_BYTES } from '../../bittorrent/metainfo.ts';
 import { answerCalls } from '../../runtime/answer-calls.ts';
 import { readContent } from '../store/content-reader.ts';
 import { DiskFiles } from '../store/disk-files.ts';
+import { type Scanning, scanning } from './scanning-calls.ts';
 
 // A thread that hashes the pieces of new torrents, one torrent at a time.
 
-export interface PieceHashing {
+export interface PieceHashing extends Scanning {
   /**
    * Returns the hashes of the pieces from `first` up to, but not including, `end`.
    * @param source given with the first call for each torrent
@@ -18,6 +19,7 @@ export interface PieceHashing {
 let torrent: { layout: ContentLayout; files: DiskFiles; scratch: Uint8Array } | undefined;
 
 answerCalls<PieceHashing>({
+  ...scanning,
   hash(first, end, source) {
     if (source) {
       const { layout, folder } = source;

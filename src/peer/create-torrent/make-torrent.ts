@@ -2,13 +2,13 @@ import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import type { ContentLayout } from '../../bittorrent/content-layout.ts';
 import { MAX_METAINFO_BYTES, PIECE_HASH_BYTES, type Sent } from '../../bittorrent/metainfo.ts';
-import { encodeInfo, encodeMetainfo, planContent, type SourceFile } from '../../bittorrent/metainfo-create.ts';
+import { encodeInfo, encodeMetainfo, planContent } from '../../bittorrent/metainfo-create.ts';
 import type { ThreadCalls } from '../../runtime/thread-calls.ts';
 import { LOCAL_PATHS } from '../store/local-paths.ts';
 import type { SealedStates } from '../store/ownership/sealed-files.ts';
 import type { HashMemory } from './hash-memory.ts';
 import type { PieceHashing } from './hashing-thread.ts';
-import { type FoundFile, findSource, listTooLong, SourceError } from './source-files.ts';
+import { type FoundFile, findSource, isStillAsFound, listTooLong, type ScanOptions, type Source, SourceError } from './source-files.ts';
 import { withHashingThread } from './spare-threads.ts';
 
 /** Bytes that a thread hashes per request. */
@@ -16,7 +16,7 @@ const BATCH_BYTES = 16 * 1024 * 1024;
 /** More threads would only wait for the disk, or slow down the user's other programs. */
 export const MAX_HASHING_THREADS = 4;
 
-export interface MakeTorrentOptions {
+export interface MakeTorrentOptions extends ScanOptions {
   /** Bytes. Default: depends on the total size. */
   readonly pieceLength?: number;
   /** Starts each file at a new piece, by means of pad files (BEP 47). */
@@ -37,7 +37,7 @@ export interface MakeTorrentOptions {
   readonly memory?: HashMemory | undefined;
 }
 
-export interface MadeTorrent {
+export interface MadeTorrent extends Pick<Source, 'leftOut' | 'follows'> {
   /** A torrent file. */
   readonly metainfo: Uint8Array;
   /** The folder that contains the file or folder; the `folder` for `DownloadManager.add`. */
@@ -55,7 +55,7 @@ export interface MadeTorrent {
  */
 export async function makeTorrent(path: string, options: MakeTorrentOptions = {}): Promise<MadeTorrent> {
   const { pieceLength, padFiles = false, isPrivate = false, memory } = options;
-  const source = await findSource(path);
+  const source = await findSource(path, options);
   const plan = { paths: LOCAL_PATHS, padFiles, ...(pieceLength === undefined ? {} : { pieceLength }) };
   const layout = planContent(source.name, source.files, plan);
   const hashes = new Uint8Array(layout.pieceCount * PIECE_HASH_BYTES);
@@ -71,8 +71,7 @@ export async function makeTorrent(path: string, options: MakeTorrentOptions = {}
   const known = (await memory?.recall(whole, hashed)) ?? new Uint8Array(layout.pieceCount);
   if (known.includes(0)) {
     await hashPieces(layout, source.folder, { hashes, known }, options);
-    const after = await findSource(path);
-    if (JSON.stringify(after.files.map(laidOut)) !== JSON.stringify(source.files.map(laidOut))) {
+    if (!(await isStillAsFound(source, options))) {
       throw new SourceError(
         'CHANGED',
         `${path} was changed while it was being hashed; try again when no program is writing to it`,
@@ -80,7 +79,8 @@ export async function makeTorrent(path: string, options: MakeTorrentOptions = {}
     }
     await memory?.remember(whole, hashed);
   }
-  return { metainfo: encode(), folder: source.folder, states: statesOf(layout, source.files), skipped: source.skipped };
+  const { folder, skipped, leftOut, follows } = source;
+  return { metainfo: encode(), folder, states: statesOf(layout, source.files), skipped, leftOut, follows };
 }
 
 /** Returns the states by index in the torrent, which may also have pad files. */
@@ -90,11 +90,6 @@ function statesOf(layout: ContentLayout, files: readonly FoundFile[], counts = (
     const file = kind === 'file' ? found.next().value : undefined;
     return file && counts(file) ? file.state : undefined;
   });
-}
-
-/** Returns the properties of a file that are in the torrent. Other changes, such as its time, need not affect its bytes. */
-function laidOut({ path, length, executable }: SourceFile): unknown[] {
-  return [path, length, executable];
 }
 
 /** Fills in the hashes of the pieces for which `known` has 0. */

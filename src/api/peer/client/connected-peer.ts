@@ -11,6 +11,7 @@ import type {
   Delivery,
   FileStatus,
   GetOptions,
+  LeftOut,
   NearbyMachine,
   PeerControl,
   PeerEvent,
@@ -63,17 +64,18 @@ export class ConnectedPeer implements PeerControl {
     return await this.#share(path, options, undefined);
   }
 
-  async send(path: string, to: readonly string[], { onProgress, signal }: SendOptions = {}): Promise<SentContent> {
-    const { magnet: _, ...content } = await this.#share(path, { onProgress, signal }, to);
+  async send(path: string, to: readonly string[], options: SendOptions = {}): Promise<SentContent> {
+    const { exclude, followLinks, onProgress, signal } = options;
+    const { magnet: _, ...content } = await this.#share(path, { exclude, followLinks, onProgress, signal }, to);
     return { ...content, ...this.#delivery(content.sha1) };
   }
 
   async #share(path: string, options: ShareOptions, to: readonly string[] | undefined): Promise<SharedContent> {
-    const { trackers, isPrivate, onProgress, signal } = options;
+    const { trackers, isPrivate, exclude, followLinks, onProgress, signal } = options;
     signal?.throwIfAborted();
     // This request is never cancelled: only its reply tells which share to cancel.
     const { id } = await this.#json('POST', '/shares', ShareSchema, {
-      body: { path: resolve(path), trackers, isPrivate, to },
+      body: { path: resolve(path), trackers, isPrivate, exclude, followLinks, to },
     });
     return await this.#shared(id, path, { onProgress, signal });
   }
@@ -98,7 +100,12 @@ export class ConnectedPeer implements PeerControl {
       const { sha1, magnet, error, size } = share;
       if (error) throw new PeerError(error.code, error.message);
       if (size !== null) onProgress?.(share.bytesHashed, size);
-      if (sha1 && magnet) return await sharedContent(this, path, { sha1, magnet, skipped: share.skippedNames });
+      if (sha1 && magnet) {
+        const { skippedNames: skipped, leftOutEntries } = share;
+        // Peers before 0.3.0 report only invalid names.
+        const leftOut = (leftOutEntries ?? skipped.map((path) => ({ path, reason: 'invalid-name' }))) as LeftOut[];
+        return await sharedContent(this, path, { sha1, magnet, skipped, leftOut });
+      }
       await sleep(waitMs);
     }
     await this.#bytes('DELETE', `/shares/${id}`);

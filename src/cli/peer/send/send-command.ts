@@ -12,7 +12,8 @@ import { allOrReport } from '../all-or-report.ts';
 import { nothingIsShared } from '../nothing-is-shared.ts';
 import { peerRunningCommand } from '../peer-options.ts';
 import { peerSettings } from '../peer-settings.ts';
-import { tellSkipped } from '../view/skipped-names.ts';
+import { tellLeftOut } from '../view/left-out-lines.ts';
+import { excludeOption, followLinksOption } from '../share/source-options.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { withPeer } from '../with-peer.ts';
 import { CodeQuestions } from './code-questions.ts';
@@ -28,6 +29,8 @@ function declare() {
       'A machine that runs `swarmkeeper peer`: its name or address, a --label, or `all`; may be repeated',
       machineTargets,
     )
+    .addOption(excludeOption())
+    .addOption(followLinksOption())
     .option(
       '--key-file <file>',
       `Key for sending (or set ${KEY_VARIABLE}): machines with the same key accept without asking. Make it with \`swarmkeeper keygen\`, and do not use the key of the tracker`,
@@ -130,10 +133,11 @@ async function send(
   confirm?: LocalSendOptions['confirm'],
 ): Promise<SentContent> {
   const row = view.hashing(basename(path));
-  const choices: LocalSendOptions = { onProgress: row.progress, signal, confirm };
+  const { exclude, followLinks } = options;
+  const choices: LocalSendOptions = { exclude, followLinks, onProgress: row.progress, signal, confirm };
   const content = await peer.send(path, options.to, choices).finally(row.end);
-  const { sha1, name, size, skipped } = content;
-  tellSkipped(path, skipped, view);
+  const { sha1, name, size } = content;
+  tellLeftOut(path, content, view);
   const line = `Sending ${shownPath(path)} (${formatBytes(size)}) to ${options.to.join(', ')}`;
   view.say([line], { event: 'sending', sha1, name, size, path, port });
   return content;

@@ -27,7 +27,8 @@ import { withPrivateFolder } from '../private-folder.ts';
 import { machineTargets } from '../send/machine-targets.ts';
 import { interrupted, SendToMachines } from '../send/send-to-machines.ts';
 import { PIPE, pipeName, saveStandardInput } from '../standard-input.ts';
-import { tellSkipped } from '../view/skipped-names.ts';
+import { tellLeftOut } from '../view/left-out-lines.ts';
+import { excludeOption, followLinksOption } from './source-options.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { withPeer } from '../with-peer.ts';
 
@@ -36,6 +37,8 @@ function declare() {
     .description('Share files and folders until Ctrl-C')
     .argument('<path...>', 'Files and folders; a folder is shared as a whole. - reads the standard input')
     .option('--name <name>', 'File name for what - reads', pipeName)
+    .addOption(excludeOption())
+    .addOption(followLinksOption())
     .option(
       '--link',
       'Also serve it by HTTP at a secret address, for phones and machines without Swarmkeeper, and print a QR code',
@@ -247,9 +250,10 @@ function getHint({ name }: SharedContent): string {
 
 async function hash(path: string, { share, view, options, signal }: Sharing): Promise<SharedContent> {
   const row = view.hashing(basename(path));
-  const choices = { trackers: options.announce, isPrivate: options.private };
+  const { exclude, followLinks } = options;
+  const choices = { trackers: options.announce, isPrivate: options.private, exclude, followLinks };
   const content = await share(path, { ...choices, onProgress: row.progress, signal }).finally(row.end);
-  tellSkipped(path, content.skipped, view);
+  tellLeftOut(path, content, view);
   return content;
 }
 

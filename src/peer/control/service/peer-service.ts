@@ -173,6 +173,15 @@ export class PeerService {
     );
   }
 
+  /** Links could lead out of the share folder, so a peer that has one follows none. @throws {PeerError} NOT_ALLOWED */
+  requireFreeLinks(): void {
+    if (!this.#shareFolder) return;
+    throw new PeerError(
+      'NOT_ALLOWED',
+      `this peer shares only from its share folder ${this.#shareFolder.path}, and follows no links; share without --follow-links`,
+    );
+  }
+
   /** The offers of other machines that wait for the user, oldest first. */
   get offers(): readonly UndecidedOffer[] {
     return this.#received?.undecided ?? [];

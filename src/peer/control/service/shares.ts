@@ -1,6 +1,7 @@
 import type { Readable } from 'node:stream';
 import type { PrivateSenderOptions } from '../../sending/private/private-sender.ts';
-import type { SharedContent, ShareOptions } from '../peer-control.ts';
+import { groupLeftOut, type LeftOutGroup } from '../left-out.ts';
+import type { LeftOut, SharedContent, ShareOptions } from '../peer-control.ts';
 import { PeerError } from '../peer-error.ts';
 import type { UploadFolder } from './upload-folder.ts';
 
@@ -23,13 +24,14 @@ export interface ShareView {
   size: number | null;
   sha1: string | null;
   skipped: number;
+  leftOut: LeftOutGroup[];
   error: { code: string; message: string } | null;
 }
 
-type Hashed = Pick<SharedContent, 'sha1' | 'magnet' | 'skipped'>;
+type Hashed = Pick<SharedContent, 'sha1' | 'magnet' | 'skipped' | 'leftOut'>;
 
 export interface TorrentChoices
-  extends Pick<ShareOptions, 'trackers' | 'isPrivate'>,
+  extends Pick<ShareOptions, 'trackers' | 'isPrivate' | 'exclude' | 'followLinks'>,
     Pick<PrivateSenderOptions, 'confirm'> {
   /** Sends it privately to these machines, instead of sharing it with everybody. */
   readonly to?: readonly string[] | undefined;
@@ -78,10 +80,11 @@ export class Shares {
   }
 
   /** Returns a share, with its magnet link and the names that were left out once it is done. @throws {PeerError} NOT_FOUND */
-  find(id: number): ShareView & { magnet: string | null; skippedNames: string[] } {
+  find(id: number): ShareView & { magnet: string | null; skippedNames: string[]; leftOutEntries: LeftOut[] } {
     const job = this.#jobs.get(id) ?? this.#ended.get(id);
     if (!job) throw noShare(id);
-    return { ...job.view, magnet: job.hashed?.magnet ?? null, skippedNames: [...(job.hashed?.skipped ?? [])] };
+    const { magnet = null, skipped = [], leftOut = [] } = job.hashed ?? {};
+    return { ...job.view, magnet, skippedNames: [...skipped], leftOutEntries: [...leftOut] };
   }
 
   /** Starts sharing a file or folder. @throws {PeerError} TOO_MANY */
@@ -174,6 +177,7 @@ export class Shares {
       size,
       sha1: null,
       skipped: 0,
+      leftOut: [],
       error: null,
     };
     const job = { view, stop: new AbortController(), choices };
@@ -210,6 +214,7 @@ export class Shares {
       });
       view.sha1 = job.hashed.sha1;
       view.skipped = job.hashed.skipped.length;
+      view.leftOut = groupLeftOut(job.hashed.leftOut);
       view.state = 'done';
     } finally {
       // Pass the slot to the share that has waited longest.

@@ -75,6 +75,12 @@ function Share({ share }: { share: ShareView }) {
           </a>
         )}
         <span class={state === 'failed' ? 'share-error' : 'cell-sub'}>{error?.message ?? inWords(share)}</span>
+        {share.leftOut?.map(({ reason, why, count, paths }) => (
+          <span key={reason} class="cell-sub share-left-out">
+            Not shared: <Name value={paths.join(', ')} />
+            {count > paths.length && ` and ${formatCount(count - paths.length)} more`}; {why}
+          </span>
+        ))}
       </div>
       {!isOver && (
         <div class="share-progress">

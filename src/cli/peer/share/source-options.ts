@@ -1,0 +1,21 @@
+import { InvalidArgumentError, Option } from '@commander-js/extra-typings';
+
+// The options with which `share` and `send` choose what of a folder they offer.
+
+export function excludeOption() {
+  return new Option(
+    '--exclude <pattern>',
+    'Leave out what matches, such as "*.tmp" or /build, as a line in .swarmkeeperignore does; may be repeated',
+  ).argParser(patterns);
+}
+
+export function followLinksOption() {
+  return new Option('--follow-links', 'Copy what is behind links that lead outside a folder, instead of leaving them out');
+}
+
+function patterns(value: string, previous: string[] | undefined): string[] {
+  if (value.trim() === '' || /[\r\n]/.test(value)) {
+    throw new InvalidArgumentError('Give one pattern, such as "*.tmp"; repeat the option for more.');
+  }
+  return [...(previous ?? []), value];
+}

@@ -1,0 +1,38 @@
+import type { LeftOut, LeftOutReason } from './peer-control.ts';
+
+/** Paths that a group names. */
+const MAX_NAMED = 5;
+
+/** Everything that is left out for one reason, short enough for a line of text. */
+export interface LeftOutGroup {
+  readonly reason: string;
+  /** The reason in words, with what to do about it. */
+  readonly why: string;
+  readonly count: number;
+  /** The first few. */
+  readonly paths: string[];
+}
+
+/** Surprises come first. */
+const WHY: Readonly<Record<LeftOutReason, string>> = {
+  unreadable: 'you have no permission to read them; make them readable, or share them as another user',
+  'invalid-name': 'rename them, because a torrent cannot contain names that are not UTF-8 or have backslashes',
+  'outside-link': 'these links lead outside the folder; --follow-links shares what is behind them',
+  'broken-link': 'these links lead to nothing',
+  'link-loop': 'these links lead in a circle',
+  'special-file': 'pipes, sockets and devices cannot be copied',
+  temporary: 'these are unfinished downloads or work folders of Swarmkeeper',
+  excluded: 'they match --exclude',
+  ignored: 'they match .swarmkeeperignore',
+};
+
+export function groupLeftOut(leftOut: readonly LeftOut[]): LeftOutGroup[] {
+  const groups = Map.groupBy(leftOut, ({ reason }): string => reason);
+  // A peer of a later release may know more reasons.
+  const reasons = new Set([...Object.keys(WHY).filter((reason) => groups.has(reason)), ...groups.keys()]);
+  return [...reasons].map((reason) => {
+    const all = groups.get(reason)!;
+    const paths = all.slice(0, MAX_NAMED).map(({ path }) => path);
+    return { reason, why: WHY[reason as LeftOutReason] ?? reason, count: all.length, paths };
+  });
+}

@@ -1,0 +1,120 @@
+import { join, sep } from 'node:path';
+import ignore, { type Ignore } from 'ignore';
+import { isOwnName } from './own-names.ts';
+import type { Source } from './source.ts';
+
+/** Lists what is not shared of its folder, in the syntax of `.gitignore`. */
+export const IGNORE_FILE = '.swarmkeeperignore';
+
+/** As git does by default on these systems. */
+const IGNORES_CASE = process.platform === 'win32' || process.platform === 'darwin';
+
+/** The patterns of `--exclude`, or those of one ignore file. */
+interface Level {
+  readonly reason: 'excluded' | 'ignored';
+  /** The number of names in the path of the folder that the patterns are relative to. */
+  readonly depth: number;
+  readonly patterns: Ignore;
+}
+
+/** The patterns that hold in one folder. As in git, those of the command line decide first, and then the nearest ignore file. */
+export class IgnoreRules {
+  /** In the order of their precedence. */
+  readonly #levels: readonly Level[];
+
+  /** Returns the rules of a shared folder before its ignore file is read. @param root its absolute path */
+  static of(root: string, exclude: readonly string[] = []): IgnoreRules {
+    if (exclude.length === 0) return new IgnoreRules([]);
+    const patterns = compile(exclude.flatMap((pattern) => meaningsOf(pattern, root)));
+    return new IgnoreRules([{ reason: 'excluded', depth: 0, patterns }]);
+  }
+
+  private constructor(levels: readonly Level[]) {
+    this.#levels = levels;
+  }
+
+  /** Returns why an entry of this folder is left out; undefined if it is not. @param path inside the shared folder */
+  test(path: readonly string[], isFolder: boolean): Level['reason'] | undefined {
+    for (const level of this.#levels) {
+      const { ignored, unignored } = level.patterns.test(textOf(path, level, isFolder));
+      if (ignored) return level.reason;
+      if (unignored) break;
+    }
+    return undefined;
+  }
+
+  /** Returns the rules inside a folder that is not left out. @param text of its ignore file, if it has one */
+  inside(folder: readonly string[], text: string | undefined): IgnoreRules {
+    const levels = this.#levels.map((level) => {
+      const path = textOf(folder, level, true);
+      if (folder.length === level.depth || !level.patterns.test(path).ignored) return level;
+      // Other patterns have brought the folder back. These would still ignore everything in it.
+      return { ...level, patterns: compile([level.patterns, `!/${literal(path)}`]) };
+    });
+    if (text !== undefined) {
+      const patterns = compile(text.normalize('NFC').split('\n'));
+      levels.splice(levels[0]?.reason === 'excluded' ? 1 : 0, 0, { reason: 'ignored', depth: folder.length, patterns });
+    }
+    return new IgnoreRules(levels);
+  }
+}
+
+/** Returns a function that says whether the scan of a source would leave out a path by its name. It does not look at the disk. */
+export function ignoreRules(
+  source: Pick<Source, 'folder' | 'name' | 'choices' | 'ignoreFiles'>,
+): (path: readonly string[], isFolder: boolean) => boolean {
+  const texts = new Map(source.ignoreFiles.map(({ folder, text }) => [folder.join('/'), text]));
+  const top = IgnoreRules.of(join(source.folder, source.name), source.choices.exclude);
+  const known = new Map<string, IgnoreRules>();
+  return (path, isFolder) => {
+    let rules = top;
+    return path.some((name, depth) => {
+      const folder = path.slice(0, depth);
+      const key = folder.join('/');
+      rules = known.get(key) ?? rules.inside(folder, texts.get(key));
+      known.set(key, rules);
+      return isOwnName(name) || rules.test([...folder, name], isFolder || depth < path.length - 1) !== undefined;
+    });
+  };
+}
+
+/**
+ * Returns whether `--exclude` matches the name of the shared file or folder itself, as in `share * --exclude private`. Patterns that
+ * pick files out of a folder (`*`, `!*.jpg`) do not exclude that folder.
+ */
+export function excludesItself(name: string, isFolder: boolean, exclude: readonly string[] = []): boolean {
+  if (isFolder && exclude.some((pattern) => pattern.startsWith('!'))) return false;
+  const names = exclude.filter((pattern) => !pattern.slice(0, -1).includes('/'));
+  return name !== '' && IgnoreRules.of('', names).test([name], isFolder) !== undefined;
+}
+
+/**
+ * Returns a pattern of the command line with what else it may mean, because a shell completes paths: `./build`, `lesson/answers` for
+ * the folder `lesson`, and `take[1].wav` as an exact name.
+ */
+function meaningsOf(typed: string, root: string): string[] {
+  const sign = typed.startsWith('!') ? '!' : '';
+  const pattern = typed.slice(sign.length).normalize('NFC').replaceAll(sep, '/');
+  const path = pattern.replace(/^(?:\.\.?\/)+/, '/');
+  const meanings = [path.replace(/^#/, '\\#')];
+  const names = root.normalize('NFC').split(sep);
+  for (let first = 0; first < names.length; first++) {
+    const way = `${names.slice(first).join('/')}/`;
+    const start = [way, `/${way}`].find((each) => path.startsWith(each) && path.length > each.length);
+    if (start) meanings.push(`/${path.slice(start.length)}`);
+  }
+  const exact = meanings.filter((each) => each.includes('[')).map((each) => each.replace(/(?<!\\)[[\]]/g, '\\$&'));
+  return [...meanings, ...exact].map((each) => sign + each);
+}
+
+function compile(patterns: readonly (string | Ignore)[]): Ignore {
+  return ignore({ ignoreCase: IGNORES_CASE, allowRelativePaths: true }).add(patterns);
+}
+
+function textOf(path: readonly string[], { depth }: Level, isFolder: boolean): string {
+  return path.slice(depth).join('/').normalize('NFC') + (isFolder ? '/' : '');
+}
+
+function literal(path: string): string {
+  return path.replace(/[\\*?[\]]/g, '\\$&');
+}

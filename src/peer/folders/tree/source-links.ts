@@ -1,0 +1,85 @@
+// Finds out where a link in a shared folder leads, and which target has the same effect in a copy of that folder.
+
+import { readlinkSync, realpathSync } from 'node:fs';
+import { basename, dirname, isAbsolute, join, relative, sep } from 'node:path';
+import { plainTarget, targetBetween } from './link-target.ts';
+
+/** Linux gives up on a path after as many links. */
+const MAX_HOPS = 40;
+
+/** A folder on the disk that is shared with everything in it: the content's own, or one behind a followed link. */
+export interface Root {
+  /** Absolute, without links. */
+  readonly place: string;
+  /** Its names inside the content. */
+  readonly path: readonly string[];
+}
+
+export interface FoundLink {
+  /** The folder that contains it: absolute and without links, and inside the content. */
+  readonly folder: Root;
+  /** As it is on the disk. */
+  readonly target: string;
+  /** The roots that the scan has entered to reach it, the innermost last. */
+  readonly roots: readonly Root[];
+}
+
+export type LinkEnd =
+  /** The target has the form of link-target.ts. It may not exist. */
+  | { readonly kind: 'inside'; readonly target: string }
+  | { readonly kind: 'outside'; readonly place: string }
+  /** It never ends, or it leads to a folder that contains it. */
+  | { readonly kind: 'loop' };
+
+export function endOfLink({ folder, target, roots }: FoundLink): LinkEnd {
+  const root = roots.at(-1)!;
+  const pathOf = (place: string) => {
+    const around = roots.find((each) => namesBelow(each.place, place));
+    return around && [...around.path, ...namesBelow(around.place, place)!];
+  };
+  // Links on the way stay part of an absolute target too, so that the copy follows when one of them changes.
+  const isBelow = target.startsWith(root.place + sep) && !target.split(sep).includes('..');
+  const text = isBelow ? targetBetween(folder.path, pathOf(target)!) : target.replaceAll(sep, '/');
+  const plain = isAbsolute(text) ? undefined : plainTarget(text, folder.path.length - root.path.length);
+  if (plain) {
+    const start = join(folder.place, '../'.repeat(plain.ups));
+    const ends = plain.names.map((_, at) => realPlace(join(start, ...plain.names.slice(0, at + 1))));
+    if (ends.every((end) => end === undefined || pathOf(end))) return { kind: 'inside', target: text };
+  }
+  const place = realPlace(from(folder.place, target));
+  if (place === undefined) return { kind: 'loop' };
+  const path = pathOf(place);
+  return path ? { kind: 'inside', target: targetBetween(folder.path, path) } : { kind: 'outside', place };
+}
+
+/** Returns the names that lead from a folder to a place; undefined if it is not inside. */
+export function namesBelow(folder: string, place: string): string[] | undefined {
+  const way = relative(folder, place);
+  const names = way === '' ? [] : way.split(sep);
+  return names[0] === '..' || isAbsolute(way) ? undefined : names;
+}
+
+/** Resolves all links of an absolute path, even if its end does not exist. Returns undefined if they lead in a circle. */
+export function realPlace(place: string, hops = { left: MAX_HOPS }): string | undefined {
+  try {
+    // The other variant removes `name/..` before it knows whether the name is a link.
+    return realpathSync.native(place);
+  } catch {
+    if (dirname(place) === place) return place;
+  }
+  const folder = realPlace(dirname(place), hops);
+  if (folder === undefined) return undefined;
+  const last = join(folder, basename(place));
+  let target: string;
+  try {
+    target = readlinkSync(last);
+  } catch {
+    return last;
+  }
+  return hops.left-- > 0 ? realPlace(from(folder, target), hops) : undefined;
+}
+
+/** Unlike `resolve`, keeps each `..`. */
+function from(folder: string, target: string): string {
+  return isAbsolute(target) ? target : folder + sep + target;
+}

@@ -8,7 +8,7 @@ import { AddressWatch } from '../net/address-watch.ts';
 import type { MdnsSocket } from '../net/discovery/mdns-socket.ts';
 import type { ContentWatch } from './content-registry.ts';
 import type { HashMemory } from './create-torrent/hash-memory.ts';
-import { type MakeTorrentOptions, makeTorrent } from './create-torrent/make-torrent.ts';
+import { type MadeTorrent, type MakeTorrentOptions, makeTorrent } from './create-torrent/make-torrent.ts';
 import { SourceError } from './create-torrent/source-files.ts';
 import type { Content } from './database.ts';
 import { DownloadManager, type DownloadManagerOptions, type TransferRates } from './download-manager.ts';
@@ -98,7 +98,7 @@ export interface ShareOptions extends Omit<MakeTorrentOptions, 'sent'> {
   readonly areCopies?: boolean;
 }
 
-export interface SharedPath {
+export interface SharedPath extends Pick<MadeTorrent, 'leftOut'> {
   readonly content: PeerContent;
   /** A torrent file. */
   readonly metainfo: Uint8Array;
@@ -267,7 +267,11 @@ export class Peer {
   async share(path: string, options: ShareOptions = {}): Promise<SharedPath> {
     const { sentBy } = options;
     const sent = sentBy === undefined ? undefined : (info: Uint8Array) => this.#sources.places!.sent(sentBy, info);
-    const { metainfo, folder, states, skipped } = await makeTorrent(path, { ...options, sent, memory: this.#hashes });
+    const { metainfo, folder, states, skipped, leftOut } = await makeTorrent(path, {
+      ...options,
+      sent,
+      memory: this.#hashes,
+    });
     const { infoHash, pieceHashes } = readMetainfo(metainfo).info;
     const isNew = !this.content(formatInfoHash(infoHash));
     const { areCopies } = options;
@@ -295,7 +299,7 @@ export class Peer {
       .filter(({ download }) => !Buffer.from(download!.info.pieceHashes).equals(pieceHashes))
       .map(({ sha1 }) => sha1);
     for (const sha1 of replaced) await this.remove(sha1);
-    return { content, metainfo, skipped, replaced };
+    return { content, metainfo, skipped, leftOut, replaced };
   }
 
   /**

@@ -316,7 +316,10 @@ export type ShareView = z.infer<typeof ShareSchema>;
 export const ShareDetailsSchema = ShareSchema.extend({
   magnet: z.string().nullable().meta({ description: 'Known when the state is `done`' }),
   skippedNames: z.array(z.string()).meta({ description: 'The files and folders that `skipped` counts' }),
-  leftOutEntries: z.array(z.object({ path: z.string(), reason: leftOutReason })).optional().meta({ description: 'Each path that `leftOut` counts. A folder stands for everything in it' }),
+  leftOutEntries: z
+    .array(z.object({ path: z.string(), reason: leftOutReason }))
+    .optional()
+    .meta({ description: 'Each path that `leftOut` counts. A folder stands for everything in it' }),
 }).meta({ id: 'ShareDetails' });
 
 export const SharesSchema = z.object({ shares: z.array(ShareSchema) }).meta({ id: 'Shares' });

@@ -116,7 +116,14 @@ export class LocalPeer implements PeerControl {
 
   async send(path: string, to: readonly string[], options: LocalSendOptions = {}): Promise<SentContent> {
     const { exclude, followLinks, onProgress, signal, confirm } = options;
-    const { magnet: _, ...content } = await this.#share(path, { exclude, followLinks, onProgress, signal, to, confirm });
+    const { magnet: _, ...content } = await this.#share(path, {
+      exclude,
+      followLinks,
+      onProgress,
+      signal,
+      to,
+      confirm,
+    });
     return { ...content, ...this.#delivery(content.sha1) };
   }
 
@@ -312,7 +319,12 @@ export class LocalPeer implements PeerControl {
     const { infoHash, sha1, name = '', size = 0, tiers } = content;
     for (const each of [sha1, ...replaced]) this.#follow(each);
     if (to) await this.sentOffers.offer(content, to, confirm);
-    return { sha1, skipped, leftOut, magnet: formatMagnet({ infoHash, name, size, trackers: tiers.flat(), peers: [] }) };
+    return {
+      sha1,
+      skipped,
+      leftOut,
+      magnet: formatMagnet({ infoHash, name, size, trackers: tiers.flat(), peers: [] }),
+    };
   };
 
   readonly #get: Peer['get'] = async (wanted, options) => {

@@ -8,7 +8,15 @@ import { LOCAL_PATHS } from '../store/local-paths.ts';
 import type { SealedStates } from '../store/ownership/sealed-files.ts';
 import type { HashMemory } from './hash-memory.ts';
 import type { PieceHashing } from './hashing-thread.ts';
-import { type FoundFile, findSource, isStillAsFound, listTooLong, type ScanOptions, type Source, SourceError } from './source-files.ts';
+import {
+  type FoundFile,
+  findSource,
+  isStillAsFound,
+  listTooLong,
+  type ScanOptions,
+  type Source,
+  SourceError,
+} from './source-files.ts';
 import { withHashingThread } from './spare-threads.ts';
 
 /** Bytes that a thread hashes per request. */

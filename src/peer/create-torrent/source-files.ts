@@ -30,7 +30,12 @@ export async function findSource(path: string, { exclude, followLinks, signal }:
   const beganNs = nowNs();
   const { stats, isLink } = await lookAt(path);
   const choices = { exclude, followLinks };
-  const top = { name: basename(whole), folder: dirname(whole), choices, follows: isLink ? ('top' as const) : undefined };
+  const top = {
+    name: basename(whole),
+    folder: dirname(whole),
+    choices,
+    follows: isLink ? ('top' as const) : undefined,
+  };
   if (!stats.isFile() && !stats.isDirectory()) {
     throw new SourceError('NOT_FOUND', `${path} cannot be shared: it is not a regular file or folder`);
   }

@@ -28,9 +28,9 @@ import { machineTargets } from '../send/machine-targets.ts';
 import { interrupted, SendToMachines } from '../send/send-to-machines.ts';
 import { PIPE, pipeName, saveStandardInput } from '../standard-input.ts';
 import { tellLeftOut } from '../view/left-out-lines.ts';
-import { excludeOption, followLinksOption } from './source-options.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { withPeer } from '../with-peer.ts';
+import { excludeOption, followLinksOption } from './source-options.ts';
 
 function declare() {
   return peerRunningCommand('share')

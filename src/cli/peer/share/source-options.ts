@@ -10,7 +10,10 @@ export function excludeOption() {
 }
 
 export function followLinksOption() {
-  return new Option('--follow-links', 'Copy what is behind links that lead outside a folder, instead of leaving them out');
+  return new Option(
+    '--follow-links',
+    'Copy what is behind links that lead outside a folder, instead of leaving them out',
+  );
 }
 
 function patterns(value: string, previous: string[] | undefined): string[] {

@@ -1,7 +1,7 @@
 import type { BigIntStats } from 'node:fs';
 import { stateOf } from '../../store/disk-files.ts';
-import type { FoundFile, FoundFolder } from './source.ts';
 import { MODE_BITS } from '../manifest/manifest.ts';
+import type { FoundFile, FoundFolder } from './source.ts';
 
 /** File systems record times in steps: of up to 10 ms, or of up to 2 s if no time has a finer part (FAT, exFAT, HFS+). */
 const FINE_STEP_NS = 10_000_000n;

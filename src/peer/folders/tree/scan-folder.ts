@@ -19,6 +19,7 @@ import { isStorable, MAX_PATH_NAMES } from '../../../bittorrent/torrent-paths.ts
 import { fileProblem } from '../../../runtime/file-problem.ts';
 import { readUserText } from '../../../runtime/user-text.ts';
 import { LOCAL_PATHS } from '../../store/local-paths.ts';
+import { MAX_TREE_ENTRIES, type ManifestLink } from '../manifest/manifest.ts';
 import { foundFile, foundFolder, mtimeUsOf, nowNs, stampOf } from './found-entries.ts';
 import { IGNORE_FILE, IgnoreRules } from './ignore-rules.ts';
 import { isOwnName } from './own-names.ts';
@@ -35,7 +36,6 @@ import {
   SourceError,
 } from './source.ts';
 import { endOfLink, namesBelow, type Root, realPlace } from './source-links.ts';
-import { MAX_TREE_ENTRIES, type ManifestLink } from '../manifest/manifest.ts';
 
 /** Bytes of a file's entry in a torrent, at least, without its names: `d6:lengthi0e4:pathlee`. */
 const ENTRY_BYTES = 21;

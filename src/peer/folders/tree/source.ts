@@ -1,7 +1,7 @@
 import { MAX_METAINFO_BYTES } from '../../../bittorrent/metainfo.ts';
 import type { SourceFile } from '../../../bittorrent/metainfo-create.ts';
-import type { FileState } from '../../store/file-layer.ts';
 import type { LeftOut, LeftOutReason, SourceChoices } from '../../control/peer-control.ts';
+import type { FileState } from '../../store/file-layer.ts';
 import type { Attributes, ManifestFolder } from '../manifest/manifest.ts';
 import type { Tree } from './tree.ts';
 

@@ -106,7 +106,7 @@ function Share({ share }: { share: ShareView }) {
   );
 }
 
-export function inWords({ state, bytesReceived, bytesHashed, size, skipped }: ShareView): string {
+export function inWords({ state, bytesReceived, bytesHashed, size }: ShareView): string {
   const all = size === null ? '' : ` of ${formatBytes(size)}`;
   switch (state) {
     case 'receiving':
@@ -115,11 +115,8 @@ export function inWords({ state, bytesReceived, bytesHashed, size, skipped }: Sh
       return 'Waiting for other files to be prepared';
     case 'hashing':
       return size === null ? 'Looking for files' : `Preparing: ${formatBytes(bytesHashed)}${all}`;
-    default: {
-      if (size === null) return '';
-      const invalid = skipped === 0 ? '' : `, ${formatCount(skipped)} skipped because of invalid names`;
-      return formatBytes(size) + invalid;
-    }
+    default:
+      return size === null ? '' : formatBytes(size);
   }
 }
 

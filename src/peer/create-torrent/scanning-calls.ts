@@ -1,5 +1,5 @@
-import type { ScannedFolder } from '../folders/tree/scan-folder.ts';
-import type { FoundFile, FoundFolder, SourceChoices } from '../folders/tree/source.ts';
+import type { ScannedFolder, ScanRequest } from '../folders/tree/scan-folder.ts';
+import type { FoundFile, FoundFolder } from '../folders/tree/source.ts';
 
 /** Files in one batch. Parsing it keeps the network thread busy for a few milliseconds. */
 const BATCH_FILES = 2_000;
@@ -10,20 +10,19 @@ export interface Scanning {
    * @param cancelled in shared memory; anything but 0 ends the scan
    * @returns the files in batches of JSON. As objects, they would all arrive in one long step
    */
-  scan(path: string, choices: SourceChoices, cancelled: Int32Array): ScannedFolder & { readonly batches: string[] };
+  scan(request: ScanRequest, cancelled: Int32Array): ScannedFolder & { readonly batches: string[] };
   haveSameEntries(top: string, folders: readonly FoundFolder[]): boolean;
 }
 
 const load = () => import('../folders/tree/scan-folder.ts');
 
 export const scanning = {
-  async scan(path: string, choices: SourceChoices, cancelled: Int32Array) {
+  async scan(request: ScanRequest, cancelled: Int32Array) {
     const batches: string[] = [];
     const files: FoundFile[] = [];
     const endBatch = () => batches.push(JSON.stringify(files.splice(0)));
     const scanned = (await load()).scanFolder({
-      ...choices,
-      path,
+      ...request,
       onFile(file) {
         if (files.push(file) === BATCH_FILES) endBatch();
       },

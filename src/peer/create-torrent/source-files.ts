@@ -3,6 +3,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { ThreadCalls } from '../../runtime/thread-calls.ts';
 import { foundFile, nowNs } from '../folders/tree/found-entries.ts';
+import type { ScanRequest } from '../folders/tree/scan-folder.ts';
 import {
   type FoundFile,
   type LeftOut,
@@ -47,7 +48,7 @@ export async function findSource(path: string, { exclude, followLinks, signal }:
     const files = [foundFile([], stats, beganNs)];
     return { ...top, files, folders: [], links: [], leftOut: [], skipped: [], ignoreFiles: [] };
   }
-  const { batches, hasFollowed, ...scanned } = await scan(path, choices, signal);
+  const { batches, hasFollowed, ...scanned } = await scan({ ...choices, path, beganNs }, signal);
   const files: FoundFile[] = [];
   while (batches.length > 0) {
     files.push(...JSON.parse(batches.shift()!));
@@ -90,13 +91,13 @@ async function lookAt(path: string) {
   }
 }
 
-async function scan(path: string, choices: SourceChoices, signal: AbortSignal | undefined) {
+async function scan(request: ScanRequest, signal: AbortSignal | undefined) {
   const cancelled = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
   const cancel = () => Atomics.store(cancelled, 0, 1);
   if (signal?.aborted) cancel();
   signal?.addEventListener('abort', cancel);
   try {
-    return await onThread((thread) => thread.call('scan', path, choices, cancelled));
+    return await onThread((thread) => thread.call('scan', request, cancelled));
   } finally {
     signal?.removeEventListener('abort', cancel);
   }

@@ -20,7 +20,7 @@ import { fileProblem } from '../../../runtime/file-problem.ts';
 import { readUserText } from '../../../runtime/user-text.ts';
 import { LOCAL_PATHS } from '../../store/local-paths.ts';
 import { MAX_TREE_ENTRIES, type ManifestLink } from '../manifest/manifest.ts';
-import { foundFile, foundFolder, mtimeUsOf, nowNs, stampOf } from './found-entries.ts';
+import { foundFile, foundFolder, mtimeUsOf, stampOf } from './found-entries.ts';
 import { IGNORE_FILE, IgnoreRules } from './ignore-rules.ts';
 import { isOwnName } from './own-names.ts';
 import {
@@ -44,9 +44,14 @@ const REFUSED = new Set(['EACCES', 'EPERM', 'EBUSY']);
 const VANISHED = new Set(['ENOENT', 'ENOTDIR']);
 const BIG = { bigint: true } as const;
 
-export interface FolderScan extends SourceChoices {
+export interface ScanRequest extends SourceChoices {
   /** As the user gave it. */
   readonly path: string;
+  /** From `nowNs`, before the scan. */
+  readonly beganNs: bigint;
+}
+
+export interface FolderScan extends ScanRequest {
   /** Receives the files, sorted by path. */
   readonly onFile: (file: FoundFile) => void;
   readonly isCancelled: () => boolean;
@@ -93,7 +98,6 @@ export function haveSameEntries(top: string, folders: readonly FoundFolder[]): b
 class Scan {
   readonly #scan: FolderScan;
   readonly #found: ScannedFolder = { folders: [], links: [], leftOut: [], ignoreFiles: [], hasFollowed: false };
-  readonly #beganNs = nowNs();
   readonly #user = BigInt(process.geteuid?.() ?? -1);
   #files = 0;
   /** What the files take in a torrent, at least. */
@@ -126,7 +130,7 @@ class Scan {
     // The dot needs the permission to enter the folder, which listing it does not.
     const stats = statSync(`${place}${sep}.`, BIG);
     const listed = list(place);
-    this.#found.folders.push(foundFolder(path, stats, this.#beganNs));
+    this.#found.folders.push(foundFolder(path, stats, this.#scan.beganNs));
     this.#requireRoom();
     const hasIgnoreFile = listed.some((each) => each.name.toString() === IGNORE_FILE && !each.isDirectory());
     const text = hasIgnoreFile ? readIgnoreFile(join(place, IGNORE_FILE)) : undefined;
@@ -197,7 +201,7 @@ class Scan {
     this.#requireRoom();
     this.#bytes += ENTRY_BYTES + folderBytes + nameBytes(path.at(-1)!);
     if (this.#bytes > MAX_METAINFO_BYTES) throw listTooLong(this.#scan.path);
-    this.#scan.onFile(foundFile(path, stats, this.#beganNs));
+    this.#scan.onFile(foundFile(path, stats, this.#scan.beganNs));
   }
 
   /** Saves opening most files just to see whether that is allowed. */

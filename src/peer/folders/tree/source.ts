@@ -1,11 +1,31 @@
 import { MAX_METAINFO_BYTES } from '../../../bittorrent/metainfo.ts';
 import type { SourceFile } from '../../../bittorrent/metainfo-create.ts';
-import type { LeftOut, LeftOutReason, SourceChoices } from '../../control/peer-control.ts';
 import type { FileState } from '../../store/file-layer.ts';
 import type { Attributes, ManifestFolder } from '../manifest/manifest.ts';
 import type { Tree } from './tree.ts';
 
-export type { LeftOut, LeftOutReason, SourceChoices };
+// The library declares the first three types too, and explains them (../../control/peer-control.ts).
+
+export interface SourceChoices {
+  readonly exclude?: readonly string[] | undefined;
+  readonly followLinks?: boolean | undefined;
+}
+
+export interface LeftOut {
+  readonly path: string;
+  readonly reason: LeftOutReason;
+}
+
+export type LeftOutReason =
+  | 'unreadable'
+  | 'invalid-name'
+  | 'outside-link'
+  | 'broken-link'
+  | 'link-loop'
+  | 'special-file'
+  | 'temporary'
+  | 'excluded'
+  | 'ignored';
 
 /** The links that may be followed to read a shared content: only the one that the user named, or those inside its folder too. */
 export type FollowedLinks = 'top' | 'all';

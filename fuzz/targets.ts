@@ -22,6 +22,7 @@ import { logBatches } from './targets/log-batches.ts';
 import { logFiles } from './targets/log-files.ts';
 import { madeRecords } from './targets/made-records.ts';
 import { magnet } from './targets/magnet.ts';
+import { manifests } from './targets/manifests.ts';
 import { memberFrames } from './targets/member-frames.ts';
 import { memberMessages } from './targets/member-messages.ts';
 import { metainfo } from './targets/metainfo.ts';
@@ -68,6 +69,7 @@ export const TARGETS: readonly Target[] = [
   logFiles,
   madeRecords,
   magnet,
+  manifests,
   memberFrames,
   memberMessages,
   metainfo,

@@ -1,20 +1,24 @@
-// Remembers the piece hashes of shared files and folders, so that sharing them again reads only what has changed. As for a restarted
-// peer, a file counts as unchanged while its state is the one that was recorded before it was hashed (`FileState`).
+// Remembers the piece hashes and chunks of shared files and folders, so that sharing them again reads only what has changed or moved.
+// As for a restarted peer, a file counts as unchanged while its state is the one that was recorded before it was
+// hashed (`FileState`).
 
 import { hash } from 'node:crypto';
 import { readdir, readFile, rm, stat, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type ContentLayout, piecesOf } from '../../bittorrent/content-layout.ts';
+import type { ContentLayout } from '../../bittorrent/content-layout.ts';
+import { PIECE_HASH_BYTES } from '../../bittorrent/metainfo.ts';
 import type { Logger } from '../../runtime/logger.ts';
 import { makeFolder } from '../../runtime/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../runtime/private-files.ts';
 import { replaceFile } from '../../runtime/replace-file.ts';
+import { ChunkList } from '../folders/manifest/chunk-list.ts';
+import type { ChunkColumns } from '../folders/manifest/manifest.ts';
 import type { SealedStates } from '../store/ownership/sealed-files.ts';
 
 /** The folder in the folder of the user's peers. All of them use it. */
 export const HASHES_FOLDER = 'hashes';
 /** Ends the name of each record. Another format gets another ending, so releases never touch each other's records. */
-const ENDING = '.v1';
+const ENDING = '.v2';
 /** A content below both limits is hashed faster than its record is written. */
 const LEAST_BYTES = 1 << 20;
 const LEAST_FILES = 100;
@@ -22,22 +26,46 @@ const LEAST_FILES = 100;
 export const KEPT_MS = 180 * 24 * 60 * 60 * 1_000;
 const CHECKSUM_DIGITS = 40;
 
-/** The files and piece hashes of a content. */
-export interface Hashed {
+/** The files of a content, as they were found. */
+export interface Listed {
   readonly layout: ContentLayout;
   /** Undefined for a file whose next change might not show in its state. */
   readonly states: SealedStates;
+  readonly chunkScale: number;
+}
+
+/** What is known of a content without reading it. No piece of a file without chunks is known. */
+export interface Recalled {
+  /** For each piece, 1 if its hash is known. */
+  readonly known: Uint8Array;
+  /** Has room for the hashes of all pieces. */
   readonly hashes: Uint8Array;
+  /** For each file, its index in `chunks`, or -1 if its chunks are not known. */
+  readonly earlier: Int32Array;
+  readonly chunks: ChunkColumns;
 }
 
 /** On disk, this is JSON that follows its SHA-1. */
 interface HashRecord {
   readonly size: number;
   readonly pieceLength: number;
+  readonly chunkScale: number;
   /** From `fingerprints`. */
   readonly files: readonly (string | null)[];
+  readonly offsets: readonly number[];
   /** In base64. */
   readonly hashes: string;
+  /** `ChunkColumns` in base64, in the byte order of this machine. */
+  readonly chunks: Readonly<Record<keyof ChunkColumns, string>>;
+}
+
+export function nothingRecalled({ pieceCount, files }: ContentLayout): Recalled {
+  return {
+    known: new Uint8Array(pieceCount),
+    hashes: new Uint8Array(pieceCount * PIECE_HASH_BYTES),
+    earlier: new Int32Array(files.length).fill(-1),
+    chunks: new ChunkList(0).finish(),
+  };
 }
 
 /** One record for each shared path. A record that is missing, damaged or unwritable only costs the time to hash again. */
@@ -52,33 +80,46 @@ export class HashMemory {
     this.#logger = logger;
   }
 
-  /**
-   * Fills `content.hashes` with the remembered hashes.
-   * @param path absolute
-   * @returns for each piece, 1 if its hash is known
-   */
-  async recall(path: string, content: Hashed): Promise<Uint8Array> {
-    const { layout, hashes } = content;
-    const known = new Uint8Array(layout.pieceCount);
+  /** @param path absolute */
+  async recall(path: string, content: Listed): Promise<Recalled> {
+    const { layout } = content;
+    const { files, pieceLength } = layout;
+    const recalled = nothingRecalled(layout);
     const record = isWorthIt(layout) ? await this.#read(path) : undefined;
-    if (record?.pieceLength !== layout.pieceLength) return known;
+    if (record?.chunkScale !== content.chunkScale) return recalled;
+    const { known, hashes, earlier } = recalled;
     hashes.set(Buffer.from(record.hashes, 'base64').subarray(0, hashes.length));
-    known.fill(1);
-    const before = new Set(record.files);
+    if (record.pieceLength === pieceLength) known.fill(1);
+    const before = new Map(record.files.map((file, place) => [file, place]));
     for (const [place, file] of fingerprints(content).entries()) {
-      if (file === null || !before.has(file)) for (const piece of piecesOf(layout, place)) known[piece] = 0;
+      const { offset, length } = files[place];
+      earlier[place] = (file === null ? undefined : before.get(file)) ?? -1;
+      if (length === 0 || (earlier[place] >= 0 && record.offsets[earlier[place]] === offset)) continue;
+      known.fill(0, Math.floor(offset / pieceLength), Math.ceil((offset + length) / pieceLength));
     }
     // The last piece may have lost a file at its end.
     if (record.size !== layout.size) known[layout.pieceCount - 1] = 0;
-    return known;
+    const chunks = {
+      first: new Uint32Array(fromBase64(record.chunks.first)),
+      lengths: new Float64Array(fromBase64(record.chunks.lengths)),
+      hashes: new BigUint64Array(fromBase64(record.chunks.hashes)),
+    };
+    return { ...recalled, chunks };
   }
 
   /** Replaces the record of a path. Never rejects. */
-  async remember(path: string, content: Hashed): Promise<void> {
-    const { size, pieceLength } = content.layout;
+  async remember(path: string, content: Listed, hashes: Uint8Array, chunks: ChunkColumns): Promise<void> {
+    const { size, pieceLength, files } = content.layout;
     if (!isWorthIt(content.layout)) return;
-    const hashes = Buffer.from(content.hashes).toString('base64');
-    const json = JSON.stringify({ size, pieceLength, files: fingerprints(content), hashes } satisfies HashRecord);
+    const json = JSON.stringify({
+      size,
+      pieceLength,
+      chunkScale: content.chunkScale,
+      files: fingerprints(content),
+      offsets: files.map(({ offset }) => offset),
+      hashes: toBase64(hashes),
+      chunks: { first: toBase64(chunks.first), lengths: toBase64(chunks.lengths), hashes: toBase64(chunks.hashes) },
+    } satisfies HashRecord);
     this.#writing = (this.#writing ?? this.#forgetUnused()).then(async () => {
       try {
         makeFolder(this.#folder, PRIVATE_FOLDER);
@@ -119,11 +160,19 @@ function isWorthIt({ size, files }: ContentLayout): boolean {
   return size >= LEAST_BYTES || files.length >= LEAST_FILES;
 }
 
-/** Returns a text for each file that is the same only for the same bytes at the same position; null if that cannot be known. */
-function fingerprints({ layout, states }: Hashed): (string | null)[] {
+/** Returns a text for each file that is the same only for the same bytes; null if that cannot be known. */
+function fingerprints({ layout, states }: Listed): (string | null)[] {
   return layout.files.map(({ path, offset, length, kind }, place) => {
+    if (kind !== 'file') return `pad ${offset} ${length}`;
     const state = states[place];
-    if (kind === 'file' && state === undefined) return null;
-    return hash('sha1', JSON.stringify([path, offset, length, state]), 'base64');
+    return state ? `${length} ${state.inode} ${state.changed} /${path.join('/')}` : null;
   });
+}
+
+function toBase64({ buffer, byteOffset, byteLength }: ArrayBufferView): string {
+  return Buffer.from(buffer, byteOffset, byteLength).toString('base64');
+}
+
+function fromBase64(text: string): ArrayBuffer {
+  return new Uint8Array(Buffer.from(text, 'base64')).buffer;
 }

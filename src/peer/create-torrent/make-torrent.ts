@@ -1,13 +1,16 @@
-import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import type { ContentLayout } from '../../bittorrent/content-layout.ts';
-import { MAX_METAINFO_BYTES, PIECE_HASH_BYTES, type Sent } from '../../bittorrent/metainfo.ts';
+import { MAX_METAINFO_BYTES, type Sent } from '../../bittorrent/metainfo.ts';
 import { encodeInfo, encodeMetainfo, planContent } from '../../bittorrent/metainfo-create.ts';
-import type { ThreadCalls } from '../../runtime/thread-calls.ts';
+import { encodeManifest, type ManifestParts } from '../folders/manifest/encode-manifest.ts';
+import { chunkScaleFor, ManifestError } from '../folders/manifest/manifest.ts';
+import { manifestHash } from '../folders/manifest/manifest-hash.ts';
+import { SHARE_LESS } from '../folders/tree/source.ts';
+import { readMetainfo } from '../store/local-metainfo.ts';
 import { LOCAL_PATHS } from '../store/local-paths.ts';
 import type { SealedStates } from '../store/ownership/sealed-files.ts';
-import type { HashMemory } from './hash-memory.ts';
-import type { PieceHashing } from './hashing-thread.ts';
+import { type HashingOptions, hashContent } from './hash-content.ts';
+import { type HashMemory, nothingRecalled } from './hash-memory.ts';
 import {
   type FoundFile,
   findSource,
@@ -17,14 +20,13 @@ import {
   type Source,
   SourceError,
 } from './source-files.ts';
-import { withHashingThread } from './spare-threads.ts';
 
-/** Bytes that a thread hashes per request. */
-const BATCH_BYTES = 16 * 1024 * 1024;
-/** More threads would only wait for the disk, or slow down the user's other programs. */
-export const MAX_HASHING_THREADS = 4;
+/** The codes with which reading fails if a file is not as it was found. */
+const CHANGES: ReadonlySet<string | undefined> = new Set(['CHANGED', 'MISSING', 'TOO_SHORT', 'NOT_A_FILE']);
 
-export interface MakeTorrentOptions extends ScanOptions {
+export interface MakeTorrentOptions extends ScanOptions, HashingOptions {
+  /** What `findSource` has just returned for this path. By default, the path is scanned. */
+  readonly source?: Source | undefined;
   /** Bytes. Default: depends on the total size. */
   readonly pieceLength?: number;
   /** Starts each file at a new piece, by means of pad files (BEP 47). */
@@ -38,9 +40,6 @@ export interface MakeTorrentOptions extends ScanOptions {
   readonly createdBy?: string;
   /** Seconds since 1970. */
   readonly creationDate?: number;
-  /** Called with the bytes hashed so far and the total. */
-  readonly onProgress?: (done: number, total: number) => void;
-  readonly signal?: AbortSignal;
   /** Saves hashing the files again that have not changed since the last torrent of this path. */
   readonly memory?: HashMemory | undefined;
 }
@@ -48,6 +47,9 @@ export interface MakeTorrentOptions extends ScanOptions {
 export interface MadeTorrent extends Pick<Source, 'leftOut' | 'follows'> {
   /** A torrent file. */
   readonly metainfo: Uint8Array;
+  /** The bytes of its manifest, and their `manifestHash`. */
+  readonly manifest: Uint8Array;
+  readonly manifestHash: string;
   /** The folder that contains the file or folder; the `folder` for `DownloadManager.add`. */
   readonly folder: string;
   /** The states of its files before they were hashed. */
@@ -57,16 +59,22 @@ export interface MadeTorrent extends Pick<Source, 'leftOut' | 'follows'> {
 }
 
 /**
- * Creates a torrent from a file or folder, and hashes it on several threads.
+ * Creates the torrent and the manifest of a file or folder, and hashes it on several threads.
  * @throws {SourceError} {@link TorrentPathError} {@link ContentLayoutError} {@link StoreError} if the torrent cannot be created
  *   or a file cannot be read; CHANGED if a file was resized, added or deleted meanwhile
  */
 export async function makeTorrent(path: string, options: MakeTorrentOptions = {}): Promise<MadeTorrent> {
   const { pieceLength, padFiles = false, isPrivate = false, memory } = options;
-  const source = await findSource(path, options);
+  const source = options.source ?? (await findSource(path, options));
+  const { folder, folders, links, skipped, leftOut, follows } = source;
   const plan = { paths: LOCAL_PATHS, padFiles, ...(pieceLength === undefined ? {} : { pieceLength }) };
   const layout = planContent(source.name, source.files, plan);
-  const hashes = new Uint8Array(layout.pieceCount * PIECE_HASH_BYTES);
+  const files = byIndex(layout, source.files);
+  const chunkScale = chunkScaleFor(layout.size);
+  const whole = join(folder, source.name);
+  const listed = { layout, chunkScale, states: files.map((file) => (file?.isSettled ? file.state : undefined)) };
+  const recalled = (await memory?.recall(whole, listed)) ?? nothingRecalled(layout);
+  const { hashes, known } = recalled;
   const encode = () => {
     const sent = options.sent?.(encodeInfo(layout, hashes));
     return encodeMetainfo(encodeInfo(layout, hashes, { isPrivate, sent }), options);
@@ -74,67 +82,36 @@ export async function makeTorrent(path: string, options: MakeTorrentOptions = {}
   // The hashes do not change the length, so it is known before the long work.
   if (encode().length > MAX_METAINFO_BYTES) throw listTooLong(path);
 
-  const whole = join(source.folder, source.name);
-  const hashed = { layout, hashes, states: statesOf(layout, source.files, ({ isSettled }) => isSettled) };
-  const known = (await memory?.recall(whole, hashed)) ?? new Uint8Array(layout.pieceCount);
-  if (known.includes(0)) {
-    await hashPieces(layout, source.folder, { hashes, known }, options);
-    if (!(await isStillAsFound(source, options))) {
-      throw new SourceError(
-        'CHANGED',
-        `${path} was changed while it was being hashed; try again when no program is writing to it`,
-      );
-    }
-    await memory?.remember(whole, hashed);
-  }
-  const { folder, skipped, leftOut, follows } = source;
-  return { metainfo: encode(), folder, states: statesOf(layout, source.files), skipped, leftOut, follows };
-}
-
-/** Returns the states by index in the torrent, which may also have pad files. */
-function statesOf(layout: ContentLayout, files: readonly FoundFile[], counts = (_: FoundFile) => true): SealedStates {
-  const found = files.values();
-  return layout.files.map(({ kind }) => {
-    const file = kind === 'file' ? found.next().value : undefined;
-    return file && counts(file) ? file.state : undefined;
+  const place = { folder, follows, pieceLength: layout.pieceLength, chunkScale };
+  const chunks = await hashContent(layout, place, recalled, options).catch((cause) => {
+    throw CHANGES.has(cause.code) ? changedMeanwhile(path, cause) : cause;
   });
+  if (known.includes(0)) {
+    if (!(await isStillAsFound(source, options))) throw changedMeanwhile(path);
+    await memory?.remember(whole, listed, hashes, chunks);
+  }
+  const metainfo = encode();
+  const manifest = manifestOf(path, metainfo, { files, folders, links, chunkScale, chunks });
+  const states = files.map((file) => file?.state);
+  return { metainfo, manifest, manifestHash: manifestHash(manifest), folder, states, skipped, leftOut, follows };
 }
 
-/** Fills in the hashes of the pieces for which `known` has 0. */
-async function hashPieces(
-  layout: ContentLayout,
-  folder: string,
-  { hashes, known }: { readonly hashes: Uint8Array; readonly known: Uint8Array },
-  { onProgress, signal }: MakeTorrentOptions,
-): Promise<void> {
-  const { pieceCount, pieceLength, size } = layout;
-  const knownCount = known.reduce((sum, each) => sum + each, 0);
-  // At least two, because hashing two takes little longer than one.
-  const batch = Math.max(2, Math.floor(BATCH_BYTES / pieceLength));
-  let next = known.indexOf(0);
-  let done = knownCount * pieceLength;
-  const work = async (thread: ThreadCalls<PieceHashing>) => {
-    for (let isNew = true; next < pieceCount; isNew = false) {
-      if (signal?.aborted) throw new SourceError('ABORTED', 'hashing was cancelled');
-      const first = next;
-      let end = first + 1;
-      while (end < first + batch && known[end] === 0) end++;
-      for (next = end; known[next] === 1; ) next++;
-      hashes.set(
-        await thread.call('hash', first, end, isNew ? { layout, folder } : undefined),
-        first * PIECE_HASH_BYTES,
-      );
-      done = Math.min(size, done + (end - first) * pieceLength);
-      onProgress?.(done, size);
-    }
-  };
-  const count = Math.min(MAX_HASHING_THREADS, availableParallelism(), Math.ceil((pieceCount - knownCount) / batch));
-  const working = Array.from({ length: count }, () => withHashingThread(work));
+export function changedMeanwhile(path: string, cause?: unknown): SourceError {
+  const message = `${path} was changed while it was being hashed; try again when no program is writing to it`;
+  return new SourceError('CHANGED', message, { cause });
+}
+
+/** Returns the files by index in the torrent, which may also have pad files. */
+function byIndex(layout: ContentLayout, files: readonly FoundFile[]): (FoundFile | undefined)[] {
+  const found = files.values();
+  return layout.files.map(({ kind }) => (kind === 'file' ? found.next().value : undefined));
+}
+
+function manifestOf(path: string, metainfo: Uint8Array, parts: ManifestParts): Uint8Array {
   try {
-    await Promise.all(working);
-  } finally {
-    // One thread has failed, so stop the others.
-    next = pieceCount;
-    await Promise.allSettled(working);
+    return encodeManifest(readMetainfo(metainfo).info, parts);
+  } catch (cause) {
+    if (!(cause instanceof ManifestError)) throw cause;
+    throw new SourceError('LIST_TOO_LONG', `${path} cannot be shared: ${cause.message}; ${SHARE_LESS}`, { cause });
   }
 }

@@ -1,6 +1,6 @@
 import xxhash from 'xxhash-wasm';
-import { cutPoint } from './cut-point.ts';
 import { type ChunkSizes, chunkSizes, ZEROS } from './manifest.ts';
+import { quickCut } from './quick-cut.ts';
 
 const { h64Raw } = await xxhash();
 const ZERO_BLOCK = Buffer.alloc(4096);
@@ -33,7 +33,7 @@ export function chunksOf(bytes: Uint8Array, sizes: ChunkSizes = chunkSizes()): C
 export function nextChunk(bytes: Uint8Array, start: number, end: number, sizes: ChunkSizes): Chunk {
   const zeros = endOfZeros(bytes, start, end) - start;
   if (zeros >= sizes.min) return { length: zeros, hash: ZEROS };
-  const cut = startOfZeros(bytes, start, cutPoint(bytes, start, end, sizes), end, sizes.min);
+  const cut = startOfZeros(bytes, start, quickCut(bytes, start, end, sizes), end, sizes.min);
   return { length: cut - start, hash: hashChunk(bytes.subarray(start, cut)) };
 }
 

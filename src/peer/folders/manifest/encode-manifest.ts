@@ -36,7 +36,7 @@ export function encodeManifest(info: ManifestInfo, parts: ManifestParts): Uint8A
   out.count(MANIFEST_VERSION);
   out.bytes(info.infoHash);
   out.count(parts.chunkScale);
-  const counts = countsWithinLimit(parts.chunks.first);
+  const counts = countsWithinLimit(info, parts.chunks.first);
   out.count(counts.reduce((sum, count) => sum + count, 0));
   writeTree(out, parts);
   const { first, lengths, hashes } = parts.chunks;
@@ -85,9 +85,9 @@ function comparePaths(one: readonly string[], other: readonly string[]): number 
 }
 
 /** Returns the number of chunks to write for each file. */
-function countsWithinLimit(first: Uint32Array): Uint32Array {
-  const counts = first.subarray(1).map((end, place) => end - first[place]);
-  let total = first.at(-1)!;
+function countsWithinLimit({ files }: ManifestInfo, first: Uint32Array): Uint32Array {
+  const counts = first.subarray(1).map((end, place) => (files[place].kind === 'file' ? end - first[place] : 0));
+  let total = counts.reduce((sum, count) => sum + count, 0);
   if (total <= MAX_CHUNKS) return counts;
   for (const place of [...counts.keys()].sort((one, other) => counts[other] - counts[one])) {
     total -= counts[place];

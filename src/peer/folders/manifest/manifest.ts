@@ -102,6 +102,13 @@ export function chunkSizes(scale = 0): ChunkSizes {
   return { min: 8192 << scale, mean: 65_536 << scale, max: 131_072 << scale };
 }
 
+/** Returns the smallest scale at which a content of this many bytes has about half of `MAX_CHUNKS` at most. */
+export function chunkScaleFor(size: number): number {
+  let scale = 0;
+  while (scale < MAX_CHUNK_SCALE && size > (MAX_CHUNKS / 2) * chunkSizes(scale).mean) scale++;
+  return scale;
+}
+
 /** Returns the first chunk that ends after a position in the torrent; the number of chunks if there is none. */
 export function chunkAt({ offsets, lengths }: ManifestChunks, offset: number): number {
   let low = 0;

@@ -1,0 +1,125 @@
+// What a hashing thread does for a new torrent. Each call brings the few files that it needs, so a thread never holds the whole list.
+
+import { fstatSync } from 'node:fs';
+import { loadNative } from '../../net/platform.ts';
+import { ChunkList } from '../folders/manifest/chunk-list.ts';
+import { type ChunkColumns, chunkSizes } from '../folders/manifest/manifest.ts';
+import { type Source, SourceError } from '../folders/tree/source.ts';
+import { DiskFiles } from '../store/disk-files.ts';
+import { PieceHasher } from './piece-hasher.ts';
+import { type OpenSource, readSpan } from './read-span.ts';
+
+/** Shorter files are read sooner than they are searched for holes. */
+const HOLES_FROM_BYTES = 1 << 20;
+/** The unit of `Stats.blocks`. */
+const BLOCK_BYTES = 512;
+
+/** Where the files are, and how they are cut. */
+export interface HashedPlace extends Pick<Source, 'folder' | 'follows'> {
+  readonly pieceLength: number;
+  readonly chunkScale: number;
+}
+
+/** Consecutive pieces and their files. The lists are by file, because objects take longer to send to a thread. */
+export interface Batch {
+  /** The position of the first piece in the first file. */
+  readonly start: number;
+  /** Of the pieces together. */
+  readonly bytes: number;
+  /** Relative to the folder, joined with `/`; empty for a pad file. */
+  readonly paths: readonly string[];
+  /** Of the whole files. */
+  readonly lengths: readonly number[];
+  readonly needsChunks: readonly boolean[];
+}
+
+export interface HashedBatch {
+  readonly hashes: Uint8Array;
+  /** By the index in the batch. The first file is cut as if a chunk began at `start` (`SpanUses.onChunk`). */
+  readonly chunks: ChunkColumns;
+}
+
+/** A part of a file to cut again, because no chunk began where its batch assumed one. */
+export interface Seam {
+  readonly path: string;
+  readonly length: number;
+  /** Positions in the file. */
+  readonly from: number;
+  readonly to: number;
+  /** The positions from which on the chunks are known. */
+  readonly stops: ReadonlySet<number>;
+}
+
+/** The calls throw `FileError`, and CHANGED if a file has another length. */
+export interface Hashing {
+  hash(place: HashedPlace, batch: Batch): Promise<HashedBatch>;
+  /** Returns the chunks of one file up to the first stop, or else those that begin before `to`. */
+  mend(place: HashedPlace, seam: Seam): Promise<ChunkColumns>;
+}
+
+export const hashing: Hashing = {
+  async hash(place, { start, bytes, paths, lengths, needsChunks }) {
+    const pieces = new PieceHasher(place.pieceLength, Math.ceil(bytes / place.pieceLength));
+    const chunks = new ChunkList(paths.length);
+    const sizes = chunkSizes(place.chunkScale);
+    const files = filesOf(place);
+    try {
+      for (let index = 0, left = bytes, from = start; index < paths.length; index++, from = 0) {
+        const length = lengths[index];
+        const count = Math.min(left, length - from);
+        left -= count;
+        if (paths[index] === '') pieces.addZeros(count);
+        if (paths[index] === '' || count === 0) continue;
+        const file = open(files, paths[index], length);
+        const onChunk = (chunkBytes: number, hash: bigint) => {
+          chunks.add(index, chunkBytes, hash);
+          return false;
+        };
+        const uses = { pieces, onChunk: needsChunks[index] ? onChunk : undefined };
+        readSpan(length < HOLES_FROM_BYTES ? file : await withHoles(file), from, from + count, sizes, uses);
+      }
+    } finally {
+      files.close();
+    }
+    return { hashes: pieces.finish(), chunks: chunks.finish() };
+  },
+
+  async mend(place, { path, length, from, to, stops }) {
+    const chunks = new ChunkList(1);
+    const files = filesOf(place);
+    let at = from;
+    const onChunk = (chunkBytes: number, hash: bigint) => {
+      chunks.add(0, chunkBytes, hash);
+      at += chunkBytes;
+      return stops.has(at);
+    };
+    try {
+      readSpan(await withHoles(open(files, path, length)), from, to, chunkSizes(place.chunkScale), { onChunk });
+    } finally {
+      files.close();
+    }
+    return chunks.finish();
+  },
+};
+
+interface OpenFile extends OpenSource {
+  descriptor(): number;
+}
+
+function filesOf(place: HashedPlace): DiskFiles {
+  return new DiskFiles({ ...place, readOnly: true });
+}
+
+function open(files: DiskFiles, joined: string, length: number): OpenFile {
+  const path = joined.split('/');
+  if (files.open(path)?.bytes !== length) throw new SourceError('CHANGED', `${joined} was resized or deleted`);
+  return { length, read: (offset, into) => files.read(path, offset, into), descriptor: () => files.descriptor(path) };
+}
+
+/** Loads the native calls only for a file that takes less space than its length, because loading them takes time. */
+async function withHoles(file: OpenFile): Promise<OpenSource> {
+  const fd = file.descriptor();
+  if (fstatSync(fd).blocks * BLOCK_BYTES >= file.length) return file;
+  const calls = await loadNative(() => import('./linux-holes.ts'));
+  return { ...file, endOfHole: calls && ((offset) => calls.endOfHole(fd, offset)) };
+}

@@ -1,0 +1,163 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { planContent } from '../../../bittorrent/metainfo-create.ts';
+import { infoSavedAs } from '../../store/known-info.ts';
+import { compareManifests } from './compare-manifests.ts';
+import { encodeManifest, type ManifestParts } from './encode-manifest.ts';
+import { chunkAt, MAX_CHUNKS, MAX_TREE_ENTRIES, ZEROS } from './manifest.ts';
+import { parseManifest } from './parse-manifest.ts';
+import { noise } from './testing/test-data.ts';
+import { TEST_MTIME_US, testManifest } from './testing/test-manifest.ts';
+
+const mtimeUs = TEST_MTIME_US;
+const folder = (path: string) => ({ path: path === '' ? [] : path.split('/'), mode: 0o755, mtimeUs });
+const link = (path: string, target: string) => ({ path: path.split('/'), target, mtimeUs });
+const sample = testManifest({
+  'a b/empty': { isFolder: true, mode: 0o700, mtimeUs: 5 },
+  'a/image': Buffer.concat([noise(100), Buffer.alloc(20_000)]),
+  'a/none': '',
+  'a/up': { target: '..' },
+  run: { bytes: 'x', mode: 0o750, mtimeUs: -1 },
+});
+/** Parses the sample with other parts. */
+const parseWith = (parts: Partial<ManifestParts>) =>
+  parseManifest(encodeManifest(sample.info, { ...sample.parts, ...parts }), sample.info);
+
+describe('A manifest', () => {
+  it('has the modes, times, folders, links and chunks that it was given', () => {
+    const { modes, mtimesUs, folders, links, chunks } = sample.manifest;
+    assert.deepEqual(
+      [[...modes], [...mtimesUs]],
+      [
+        [0o644, 0o644, 0o750],
+        [mtimeUs, mtimeUs, -1],
+      ],
+    );
+    assert.deepEqual(folders, [
+      folder(''),
+      folder('a'),
+      folder('a b'),
+      { path: ['a b', 'empty'], mode: 0o700, mtimeUs: 5 },
+    ]);
+    assert.deepEqual(links, [link('a/up', '..')]);
+    assert.deepEqual(
+      [[...chunks.first], [...chunks.offsets], [...chunks.lengths]],
+      [
+        [0, 2, 2, 3],
+        [0, 100, 20_100],
+        [100, 20_000, 1],
+      ],
+    );
+    assert.equal(chunks.hashes[1], ZEROS);
+    assert.deepEqual(
+      [0, 99, 100, 20_100, 20_101].map((offset) => chunkAt(chunks, offset)),
+      [0, 0, 1, 2, 3],
+    );
+  });
+
+  it('has the same bytes in every release, whatever the order of its folders', () => {
+    const { bytes } = testManifest({ a: 'a', l: { target: 'a' } }).manifest;
+    assert.equal(
+      Buffer.from(bytes).toString('hex'),
+      '53574d46019217907afa6f15176f11c030e4a27e0101c969230001020000431828906079000001ed03016c4318289060790000016101a443182890607900000101d24ec4f1a98c6e5b',
+    );
+    assert.deepEqual(parseWith({ folders: sample.parts.folders.toReversed() }).bytes, sample.manifest.bytes);
+  });
+
+  it('is read with the names that its files have on this disk', () => {
+    const info = infoSavedAs(sample.info, 'tree (2)', new Map([[0, ['other', 'name']]]));
+    const renamed = parseManifest(sample.manifest.bytes, info);
+    assert.deepEqual(compareManifests(renamed, sample.manifest).changed, []);
+  });
+
+  it('is refused if it is cut off, extended, newer, or for another torrent', () => {
+    const { bytes, info } = sample.manifest;
+    for (let end = 0; end < bytes.length; end++) {
+      assert.throws(() => parseManifest(bytes.subarray(0, end), info), { code: 'MALFORMED' });
+    }
+    assert.throws(() => parseManifest(Uint8Array.of(...bytes, 0), info), { code: 'MALFORMED' });
+    assert.throws(() => parseManifest(bytes.with(4, 2), info), { code: 'UNSUPPORTED_VERSION' });
+    assert.throws(() => parseManifest(bytes, testManifest({ a: 'a' }).info), { code: 'OTHER_TORRENT' });
+  });
+
+  it('is refused with a setuid bit', () => {
+    const { bytes, info } = testManifest({ '': '' }).manifest;
+    // The file's mode, its time and the number of its chunks are at the end.
+    assert.throws(() => parseManifest(bytes.with(-11, 0o4644 >> 8), info), { message: /the mode 4644/ });
+  });
+
+  it('is refused if it disagrees with its torrent', () => {
+    const { files, folders, chunks } = sample.parts;
+    const wrong: Record<string, Partial<ManifestParts>> = {
+      'a file is longer': { chunks: { ...chunks, lengths: chunks.lengths.with(0, 101) } },
+      'a file is executable': { files: files.with(0, { mode: 0o755, mtimeUs }) },
+      'a folder is missing': { folders: [folder('')], links: [] },
+      'a file lies behind a link': { folders: [folder('')], links: [link('a', '.')] },
+      'a file is a link': { links: [link('run', 'a')] },
+      'a file is a folder': { folders: [...folders, folder('run')] },
+      'there is no folder': { folders: [], links: [] },
+    };
+    for (const [what, parts] of Object.entries(wrong))
+      assert.throws(() => parseWith(parts), { code: 'OTHER_TORRENT' }, what);
+  });
+
+  it('is refused if a name or a link could lead outside', () => {
+    const { folders } = sample.parts;
+    for (const name of ['..', '.', '', 'a/b', 'a\\b', 'x\0', 'x'.repeat(256), 'a']) {
+      const named = { ...folder(''), path: [name] };
+      assert.throws(() => parseWith({ folders: [...folders, named] }), { code: 'BAD_PATH' }, name);
+    }
+    const links = (target: string) => [link('a/up', '..'), link('l', target)];
+    for (const target of ['', '/etc', '..', 'a/../..', 'a/up/..', 'A/up/..', 'missing/../run', '..\\x']) {
+      assert.throws(() => parseWith({ links: links(target) }), { code: 'BAD_PATH' }, target);
+    }
+    for (const target of ['.', './run', 'a/', 'a/../run', 'a/up/run', 'missing/file', 'l']) {
+      assert.deepEqual(parseWith({ links: links(target) }).links, links(target));
+    }
+    assert.throws(() => parseWith({ links: [link('l', 'a'), link('l/inside', '.')] }), { code: 'MALFORMED' });
+  });
+
+  it('drops the chunks of the files with the most, if there are too many', () => {
+    const layout = planContent('big', [
+      { path: ['a'], length: MAX_CHUNKS },
+      { path: ['b'], length: 1 },
+    ]);
+    const info = { ...layout, infoHash: new Uint8Array(20) };
+    const chunks = {
+      first: Uint32Array.of(0, MAX_CHUNKS, MAX_CHUNKS + 1),
+      lengths: new Float64Array(MAX_CHUNKS + 1).fill(1),
+      hashes: new BigUint64Array(MAX_CHUNKS + 1).fill(7n),
+    };
+    const files = layout.files.map(() => ({ mode: 0o600, mtimeUs }));
+    const manifest = parseManifest(
+      encodeManifest(info, { files, folders: [folder('')], links: [], chunkScale: 0, chunks }),
+      info,
+    );
+    assert.deepEqual(
+      [[...manifest.chunks.first], [...manifest.modes]],
+      [
+        [0, 0, 1],
+        [0o600, 0o600],
+      ],
+    );
+    assert.deepEqual(compareManifests(manifest, manifest).changed, [0]);
+    assert.throws(() => parseWith({ folders: Array(MAX_TREE_ENTRIES).fill(folder('')) }), { code: 'TOO_LARGE' });
+  });
+
+  it('tells which files differ from those of another', () => {
+    const older = testManifest({ edited: 'one', empty: '', gone: 'x', same: 'x', touched: 'x' });
+    const newer = testManifest({
+      added: 'x',
+      edited: 'two',
+      empty: '',
+      same: 'x',
+      touched: { bytes: 'x', mode: 0o600 },
+    });
+    assert.deepEqual(compareManifests(older.manifest, newer.manifest), {
+      earlier: Int32Array.of(-1, 0, 1, 3, 4),
+      changed: [0, 1],
+      touched: [4],
+      removed: [2],
+    });
+  });
+});

@@ -12,6 +12,7 @@ import { aria2 } from './swarm/aria2.ts';
 import { Lan } from './swarm/lan.ts';
 import { asText, type Results } from './swarm/report.ts';
 import { WaitingMachines } from './swarm/sending.ts';
+import { trace } from './swarm/trace.ts';
 import { type Outcome, runTrial, type Trial } from './swarm/trial.ts';
 import { makeFile } from './transfer/content.ts';
 import { libtorrent } from './transfer/libtorrent.ts';
@@ -75,7 +76,7 @@ function parse() {
 }
 
 async function run(options: ReturnType<typeof parse>): Promise<Results> {
-  const { machines: fetching, slow, bytes, mbits, spread, systems, data, trace } = options;
+  const { machines: fetching, slow, bytes, mbits, spread, systems, data } = options;
   const boundS = (bytes * 8) / (mbits * 1e6) / FRAME_SHARE;
   const directory = join(data, `swarm-${process.pid}`);
   mkdirSync(directory, { recursive: true });
@@ -90,7 +91,7 @@ async function run(options: ReturnType<typeof parse>): Promise<Results> {
     const outcomes: Results['outcomes'][number][] = [];
     for (const name of systems) {
       console.error(`${name}: ${fetching} machines`);
-      const trial = { content, machines, startS, boundS, trace };
+      const trial = { content, machines, startS, boundS, trace: options.trace };
       const { seconds, seederCopies } = await (name === SEND
         ? runSend(directory, lan, trial)
         : runTrial(directory, lan, tracker, { ...trial, system: SYSTEMS[name] }));
@@ -120,11 +121,14 @@ async function runSend(directory: string, lan: Lan, trial: Omit<Trial, 'system'>
   const { content, boundS } = trial;
   const [sender, ...machines] = trial.machines;
   const waiting = await WaitingMachines.start(join(directory, 'send'), lan, machines);
+  const tracing = new AbortController();
   try {
+    if (trial.trace) void trace(lan, { machines: trial.machines, bytes: content.bytes, boundS }, tracing.signal);
     const patienceS = MOST_TIMES_THE_BOUND * boundS + START_S;
     const sent = await waiting.send(sender, join(content.folder, content.name), patienceS, 'send');
     return { seconds: sent.wholeS.map((each) => each - sent.hashedS), seederCopies: sent.senderCopies };
   } finally {
+    tracing.abort();
     await waiting.stop();
   }
 }

@@ -6,11 +6,11 @@ import type { BenchContent } from '../transfer/content.ts';
 import type { PeerTask, RunningPeer, TransferSystem } from '../transfer/system.ts';
 import type { BenchTracker } from '../transfer/tracker.ts';
 import type { Lan, Machine } from './lan.ts';
+import { trace } from './trace.ts';
 
 const FIRST_PORT = 7001;
 /** A trial is given up after this many times the bound. */
 const MOST_TIMES_THE_BOUND = 4;
-const TRACE_MS = 5_000;
 
 export interface Trial {
   readonly system: TransferSystem;
@@ -63,7 +63,7 @@ export async function runTrial(directory: string, lan: Lan, tracker: BenchTracke
     }
     const before = lan.sentBytes();
     const sent = (machine: Machine) => (lan.sentBytes().get(machine)! - before.get(machine)!) / content.bytes;
-    if (trial.trace) void trace(tracing.signal, boundS, () => machines.map(sent));
+    if (trial.trace) void trace(lan, { machines, bytes: content.bytes, boundS }, tracing.signal);
     const deadline = delay(MOST_TIMES_THE_BOUND * boundS * 1000, Number.POSITIVE_INFINITY, { ref: false });
     const seconds = await Promise.all(
       startS.map(async (startS, i) => {
@@ -82,18 +82,6 @@ export async function runTrial(directory: string, lan: Lan, tracker: BenchTracke
     tracing.abort();
     await Promise.all(running.map(({ program }) => program.stop('SIGKILL')));
     rmSync(join(directory, 'trial'), { recursive: true, force: true });
-  }
-}
-
-/** Prints how much the seeder and the other machines have sent, relative to the content. */
-async function trace(signal: AbortSignal, boundS: number, sent: () => number[]): Promise<void> {
-  const began = performance.now();
-  while (!signal.aborted) {
-    const [seeder, ...others] = sent();
-    const mean = others.reduce((sum, one) => sum + one, 0) / others.length;
-    const at = (performance.now() - began) / 1000 / boundS;
-    console.error(`${at.toFixed(2)} x the bound: seeder sent ${seeder.toFixed(2)}, others ${mean.toFixed(2)} copies`);
-    await delay(TRACE_MS, undefined, { signal }).catch(() => {});
   }
 }
 

@@ -1,6 +1,5 @@
 import { randomFillSync } from 'node:crypto';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { listenTo, type ServerSentEvent } from '../../../../test/harness/server-sent-events.ts';
@@ -8,9 +7,10 @@ import { LocalPeer } from '../../../peer/control/local-peer.ts';
 import type { ServiceOptions } from '../../../peer/control/service/peer-service.ts';
 import { Peer, type PeerOptions } from '../../../peer/peer.ts';
 import { Logger, SILENT } from '../../../runtime/logger.ts';
+import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { type PeerApi, type PeerApiOptions, startPeerApi } from '../peer-server.ts';
 
-/** A peer without a tracker, and its API. Both are closed and their folder is deleted after the test. */
+/** A peer without a tracker, and its API. Both are closed after the test. Their folder stays longer, because other peers may use it. */
 export class TestPeerApi {
   /** The insides of `control`. */
   readonly peer: Peer;
@@ -23,14 +23,13 @@ export class TestPeerApi {
     t: TestContext,
     options: Partial<PeerApiOptions & ServiceOptions> & Pick<PeerOptions, 'uploadRate' | 'downloadRate'> = {},
   ): Promise<TestPeerApi> {
-    const folder = await mkdtemp(join(tmpdir(), 'swarmkeeper-peer-api-'));
+    const folder = temporaryFolder();
     // One hook for everything: if a hook fails, those after it do not run.
     let control: LocalPeer | undefined;
     let api: PeerApi | undefined;
     t.after(async () => {
       await api?.close();
       await control?.close();
-      await rm(folder, { recursive: true, force: true });
     });
     const { uploadRate, downloadRate, ...rest } = options;
     const dataFolder = join(folder, 'data');

@@ -1,4 +1,4 @@
-import { setTimeout as delay } from 'node:timers/promises';
+import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises';
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { isNearby } from './nearby.ts';
 import {
@@ -49,6 +49,8 @@ export class EitherPeerTransport implements PeerTransport {
     const second = async () => {
       const headStartMs = this.#admitted.has(name) ? ADMITTED_HEAD_START_MS : HEAD_START_MS;
       await Promise.race([first, delay(headStartMs, undefined, { signal })]).catch(() => {});
+      // After a stall, the timer fires before the event loop learns that the first attempt has succeeded.
+      await nextTurn();
       signal.throwIfAborted();
       return await attempt(likely === 'tcp' ? 'utp' : 'tcp');
     };

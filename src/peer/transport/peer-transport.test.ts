@@ -102,6 +102,23 @@ describe('A peer that speaks both TCP and uTP', { concurrency: true }, () => {
     });
   }
 
+  it('keeps to TCP if this process stalled while the connection was being opened', async (t) => {
+    const listener = await new TcpPeerTransport().listen('127.0.0.1', 0, (link) => link.close());
+    t.after(() => listener.close());
+    const utp = new UtpPeerTransport();
+    const triedUtp = t.mock.method(utp, 'connect');
+    const near = new EitherPeerTransport({ tcp: new TcpPeerTransport(), utp });
+    const endpoint = { host: '127.0.0.1', port: listener.port };
+    near.admit(endpoint);
+    // The timers are next after this phase of the event loop.
+    await new Promise(setImmediate);
+    const connecting = near.connect(endpoint);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 150);
+    const link = await connecting;
+    link.close();
+    assert.deepEqual([link.transport, triedUtp.mock.callCount()], ['tcp', 0]);
+  });
+
   it('waits a second for a peer that does not answer, then tries the other transport', async (t) => {
     const network = new MemoryPeerNetwork();
     const [silent, answering] = ['silent', 'answering'].map((host) => network.transport(host));

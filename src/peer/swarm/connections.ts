@@ -2,6 +2,7 @@ import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { ExchangedPeer } from '../../bittorrent/peer-exchange.ts';
 import { peerPriority } from '../../bittorrent/peer-priority.ts';
 import type { Block } from '../../bittorrent/peer-wire.ts';
+import { HaveQueue } from '../exchange/have-queue.ts';
 import type { RateLimiter } from '../exchange/rate-limiter.ts';
 import { SpeedMeter } from '../exchange/speed-meter.ts';
 import type { PeerNumber } from '../picking/active-piece.ts';
@@ -87,6 +88,8 @@ export class Connections implements SessionOwner {
   readonly #parts: ConnectedParts;
   readonly #traffic: Traffic | undefined;
   readonly #twins: TwinConnections;
+  /** Undefined until a peer must hear of a new piece, which never happens for most contents. */
+  #haves: HaveQueue<PeerSession> | undefined;
   #nextNumber = 1;
   /** Our address as a peer last reported it. */
   #ownHost = '0.0.0.0';
@@ -185,6 +188,7 @@ export class Connections implements SessionOwner {
   tick(): void {
     const now = this.download.now();
     for (const session of this.sessions.values()) session.tick(now);
+    this.#haves?.flush();
     this.#twins.settle();
     this.webSeeds?.tick(now);
     this.planner.tick(now);
@@ -195,16 +199,23 @@ export class Connections implements SessionOwner {
   /** Tells all peers that we have a new piece. */
   pieceAdded(piece: number): void {
     this.webSeeds?.pieceAdded(piece);
+    const untold: PeerSession[] = [];
     for (const session of this.sessions.values()) {
       session.pieces.gotHere(piece);
-      session.tellHave(piece);
+      // A seeder that sent us the piece may wait for this before it sends more (see `FirstCopy`).
+      if (session.hidesPieces) session.tellHave(piece);
+      else if (session.needsHave(piece)) untold.push(session);
       if (!session.pieces.isInteresting) session.requests.setInterested(false);
     }
+    if (untold.length > 0) this.#haves ??= new HaveQueue((session, each) => session.tellHave(each));
+    this.#haves?.add(this.download.now(), piece, untold);
+    if (this.download.picker.isDone) this.#haves?.flush();
   }
 
   /** Tells all peers that we no longer have a piece. */
   pieceRemoved(piece: number): void {
     this.firstCopy.end();
+    this.#haves?.flush();
     for (const session of this.sessions.values()) session.extensions.tellDontHave(piece);
   }
 
@@ -303,6 +314,7 @@ export class Connections implements SessionOwner {
     this.#traffic?.sessions.delete(session);
     this.brake.forget(session.link);
     this.uploader.forget(session);
+    this.#haves?.forget(session);
     this.firstCopy.leave(session);
     if (!session.link.incoming) this.#endedWith(session);
     if (!this.#isClosed && !session.uploads.amChoking) this.uploadSlots.assign();

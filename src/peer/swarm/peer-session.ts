@@ -112,6 +112,8 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   /** Unfinished pieces of which the peer sent blocks. */
   readonly #sentPieces = new Set<number>();
   #toldPieces = false;
+  /** Many HAVE messages may arrive together, and requests are planned once for all of them. */
+  #hasNewPieces = false;
   #saidAll = false;
   #sentHandshake = false;
   #heardMs: number;
@@ -197,6 +199,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   }
 
   counted(nowMs: number): number {
+    if (this.requests.pipeline.bytes === 0) return 0;
     return this.requests.counted(nowMs, this.downMeter.bytesPerSecond(nowMs));
   }
 
@@ -220,11 +223,17 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     this.drained();
   }
 
+  /**
+   * Most peers that have a piece need not hear that we have it too, and such messages would be most of the traffic in a nearly complete
+   * swarm. But a seeder that sent us the piece may wait for that before it sends more (BEP 16).
+   */
+  needsHave(piece: number): boolean {
+    return this.isEstablished && (this.#sentPieces.has(piece) || !this.pieces.bits.has(piece));
+  }
+
   tellHave(piece: number): void {
-    // Most peers that have the piece do not need this, and such messages would be most of the traffic in a nearly complete swarm.
-    // But a seeder that sent us the piece may wait for it before it sends more (see `FirstCopy`).
-    const isFromPeer = this.#sentPieces.delete(piece);
-    if (this.isEstablished && (isFromPeer || !this.pieces.bits.has(piece))) this.out.piece(HAVE, piece);
+    if (this.needsHave(piece)) this.out.piece(HAVE, piece);
+    this.#sentPieces.delete(piece);
   }
 
   /** Ends the session and releases its requests. Can be called twice. */
@@ -358,7 +367,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     if (!this.#isPiece(piece)) return;
     this.#toldPieces = true;
     if (!this.pieces.add(piece)) return;
-    this.#owner.piecesChanged(this);
+    this.#hasNewPieces = true;
     this.#owner.firstCopy.confirmed(this, piece);
   }
 
@@ -398,6 +407,8 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     this.#heardBytes += bytes;
     try {
       take();
+      if (this.#hasNewPieces && !this.isClosed) this.#owner.piecesChanged(this);
+      this.#hasNewPieces = false;
     } catch (error) {
       this.close((error as Error).message);
       return;

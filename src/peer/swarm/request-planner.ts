@@ -84,7 +84,7 @@ export class RequestPlanner {
     const now = this.#download.now();
     const budget = requestBudget({
       bytesPerSecond: this.#downMeter.bytesPerSecond(now),
-      pending: this.#sources.values().map((each) => each.counted(now)),
+      pending: this.#pending(now),
       pendingHere: requests.pipeline.bytes,
     });
     const requestBytes = Math.min(source.requestBytes, budget.requestBytes);
@@ -117,6 +117,13 @@ export class RequestPlanner {
     requests.send(now, idleMs >= STARVING_MS ? picker.pickAgain(wanted) : blocks);
     const isBlocked = idleMs >= this.#blockedMs && requests.pipeline.requests === 0 && !wanted.isSuspect;
     if (isBlocked) this.#makeRoom(source, wanted);
+  }
+
+  /** A plain loop, because this runs for every block and every peer. */
+  #pending(nowMs: number): number[] {
+    const pending: number[] = [];
+    for (const source of this.#sources.values()) pending.push(source.counted(nowMs));
+    return pending;
   }
 
   /** Gives up a piece that slower peers send, and requests another from this one. */

@@ -1,0 +1,58 @@
+/** Peers that are told of new pieces in one second, unless more pieces than that arrive. */
+export const TELLINGS_PER_SECOND = 60;
+/** After a quiet time, this many are told at once. It is enough for all sessions of a download. */
+export const MOST_TELLINGS_AT_ONCE = 80;
+/** Each new piece is told to at least this many peers immediately, so that it spreads. */
+export const LEAST_TELLINGS_PER_PIECE = 3;
+
+/**
+ * Decides when each peer is told of our new pieces. A HAVE in a packet of its own costs both sides as much processor time as a packet
+ * of data, and with thirty peers, most packets would be such. So while pieces arrive quickly, the peers take turns, and each gets all
+ * that it has missed in one write.
+ */
+export class HaveQueue<Peer> {
+  readonly #tell: (peer: Peer, piece: number) => void;
+  /** The peer that has waited longest comes first. */
+  readonly #untold = new Map<Peer, number[]>();
+  #credit = MOST_TELLINGS_AT_ONCE;
+  #creditMs = 0;
+
+  constructor(tell: (peer: Peer, piece: number) => void) {
+    this.#tell = tell;
+  }
+
+  /** Queues a new piece for these peers, and tells those whose turn it is. */
+  add(nowMs: number, piece: number, peers: Iterable<Peer>): void {
+    for (const peer of peers) {
+      const pieces = this.#untold.get(peer);
+      if (pieces) pieces.push(piece);
+      else this.#untold.set(peer, [piece]);
+    }
+    const earned = ((nowMs - this.#creditMs) * TELLINGS_PER_SECOND) / 1000;
+    this.#credit = Math.min(MOST_TELLINGS_AT_ONCE, this.#credit + earned);
+    this.#creditMs = nowMs;
+    const told = this.#tellFirst(Math.max(LEAST_TELLINGS_PER_PIECE, Math.floor(this.#credit)));
+    this.#credit = Math.max(0, this.#credit - told);
+  }
+
+  /** Tells everything. Call this every second, because the next piece may be late. */
+  flush(): void {
+    this.#tellFirst(this.#untold.size);
+  }
+
+  forget(peer: Peer): void {
+    this.#untold.delete(peer);
+  }
+
+  /** @returns the number of peers that were told */
+  #tellFirst(most: number): number {
+    let told = 0;
+    for (const [peer, pieces] of this.#untold) {
+      if (told === most) break;
+      this.#untold.delete(peer);
+      for (const piece of pieces) this.#tell(peer, piece);
+      told++;
+    }
+    return told;
+  }
+}

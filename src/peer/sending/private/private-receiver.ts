@@ -108,6 +108,7 @@ class Visit implements PrivateWay {
   #proof: Uint8Array | undefined;
   #sha1: string | undefined;
   #hasJoined = false;
+  #forgetContent: (() => void) | undefined;
 
   constructor(channel: Channel, sender: PeerEndpoint, code: string | undefined, options: PrivateReceiverOptions) {
     this.#channel = channel;
@@ -132,6 +133,7 @@ class Visit implements PrivateWay {
       }
     } finally {
       this.#secret.resolve(undefined);
+      this.#forgetContent?.();
     }
   }
 
@@ -180,7 +182,13 @@ class Visit implements PrivateWay {
     this.#hasJoined = true;
     // The waits after failures are from before the sender was back.
     content.candidates.retryAll();
-    this.#channel.send({ kind: 'joined' });
+    if (content.download) this.#channel.send({ kind: 'joined' });
+    else {
+      // Recipients that knew each other earlier would ask each other in vain for the torrent, with a TLS handshake each time.
+      this.#forgetContent = content.on(({ type }) => {
+        if (type === 'metainfo') this.#channel.send({ kind: 'joined' });
+      });
+    }
   }
 
   #introduced(peers: readonly PeerEndpoint[]): void {

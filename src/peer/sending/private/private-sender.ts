@@ -44,7 +44,7 @@ interface Guest {
   readonly calledAs: string;
   /** Where its peer listens. */
   readonly endpoint: PeerEndpoint;
-  /** True once it has the content in its list, and can be introduced to the others. */
+  /** True once it has the content's torrent, and can be introduced to the others. */
   hasJoined: boolean;
   isDone: boolean;
 }

@@ -43,6 +43,7 @@ import { udpRequests } from './targets/udp-requests.ts';
 import { urlData } from './targets/url-data.ts';
 import { utpForgeries } from './targets/utp-forgeries.ts';
 import { utpPackets } from './targets/utp-packets.ts';
+import { versions } from './targets/versions.ts';
 import { websocketMessages } from './targets/websocket-messages.ts';
 
 export const TARGETS: readonly Target[] = [
@@ -92,5 +93,6 @@ export const TARGETS: readonly Target[] = [
   urlData,
   utpForgeries,
   utpPackets,
+  versions,
   websocketMessages,
 ];

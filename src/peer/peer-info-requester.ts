@@ -9,7 +9,7 @@ import { IDENTITY_TIMEOUT_MS } from './sources/cluster/cluster-identity.ts';
 import type { ClusterPlace } from './sources/cluster/cluster-lanes.ts';
 import { ClusterLink, type LinkEvent } from './sources/cluster/cluster-link.ts';
 import { type FoundContent, findContent } from './sources/cluster/find-content.ts';
-import { type WatchedContent, watchSwarms } from './sources/cluster/swarm-watch.ts';
+import { type ObservedSwarm, type WatchedContent, watchSwarms } from './sources/cluster/swarm-watch.ts';
 import { ContentReport } from './sources/content-report.ts';
 import { TrackerAccount } from './sources/trackers/tracker-account.ts';
 import { TrackerError } from './sources/trackers/tracker-error.ts';
@@ -46,6 +46,8 @@ export interface RequesterOptions extends ClusterPlace {
  * ```
  */
 export class PeerInfoRequester {
+  /** Is called every few seconds. The swarms that it returns are counted together with the announced contents. */
+  observed: () => readonly ObservedSwarm[] = () => [];
   readonly #link: ClusterLink;
   readonly #place: ClusterPlace;
   readonly #random: () => number;
@@ -71,7 +73,7 @@ export class PeerInfoRequester {
     this.#link = link;
     this.#random = options.random ?? Math.random;
     const { signal } = this.#closing;
-    watchSwarms(link, this.#announced, signal).catch((error) => {
+    watchSwarms(link, this.#announced, signal, () => this.observed()).catch((error) => {
       if (!signal.aborted) throw error;
     });
   }
@@ -223,6 +225,11 @@ export class PeerInfoRequester {
     let tracker: PeerEndpoint | undefined;
     const account = new TrackerAccount(new ContentReport(content), async (fields, _patience, signal) => {
       const { answer, from } = await this.#link.announce({ ...fields, content: description(content) }, signal);
+      const publication = fields.event === 'started' && content.fallbackPublication;
+      if (publication) {
+        const { event: _, ...again } = fields;
+        await this.#link.announce({ ...again, numWant: 0, content: { ...description(content), publication } }, signal);
+      }
       tracker = from;
       this.#learnInstances();
       return answer;

@@ -1,19 +1,25 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import { linkSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { Sent } from '../bittorrent/metainfo.ts';
 import { PUBLICATION_SIGNATURE, signedText, unsignedPublication } from '../bittorrent/publication.ts';
-import { signingKey } from '../runtime/ed25519.ts';
+import { type SigningKey, signingKey } from '../runtime/ed25519.ts';
 import type { Logger } from '../runtime/logger.ts';
 import { makeFolder } from '../runtime/make-folder.ts';
 import { PRIVATE_FILE, PRIVATE_FOLDER } from '../runtime/private-files.ts';
+import { VERSIONS_FOLDER, VersionCounter } from './folders/versions/version-counter.ts';
 
 /** The file in the folder of the user's peers. All of them use it. */
 export const PLACES_FILE = 'places.key';
 const SECRET_BYTES = 32;
 
-/** Signs publications. The key of a place follows from its path and a secret of the user, so that it is the same in every run. */
+/** Who may get a content. A place has a key for each, so that public versions reveal nothing of the others. */
+export type Audience = 'public' | 'private' | 'sent';
+
+/** Signs publications and versions. The key of a place follows from its path and a secret of the user, so that it is the same in every run. */
 export class PlaceKeys {
+  /** The numbers of the versions. They are kept beside the secret, because they belong to its keys. */
+  readonly counter: VersionCounter;
   readonly #path: string;
   readonly #logger: Logger;
   #secret: Uint8Array | undefined;
@@ -22,16 +28,24 @@ export class PlaceKeys {
   constructor(path: string, logger: Logger) {
     this.#path = path;
     this.#logger = logger;
+    this.counter = new VersionCounter(join(dirname(path), VERSIONS_FOLDER), logger);
+  }
+
+  /** @param place the path of a file or folder */
+  keyOf(place: string, audience: Audience): SigningKey {
+    this.#secret ??= readOrCreate(this.#path, this.#logger);
+    // No path contains a zero byte.
+    const name = audience === 'public' ? place : `${place}\0${audience}`;
+    return signingKey(createHmac('sha256', this.#secret).update(name).digest());
   }
 
   /**
    * States that this content is shared in a place from a time on.
    * @param place the path of its file or folder
-   * @param atMs Unix time in milliseconds
+   * @param atMs orders the contents of the place; trackers take it for a Unix time in milliseconds
    */
   publish(place: string, infoHash: Uint8Array, atMs: number): Uint8Array {
-    this.#secret ??= readOrCreate(this.#path, this.#logger);
-    const key = signingKey(createHmac('sha256', this.#secret).update(place).digest());
+    const key = this.keyOf(place, 'public');
     const publication = unsignedPublication(key.publicKey, atMs);
     publication.set(key.sign(signedText(publication, infoHash)), PUBLICATION_SIGNATURE);
     return publication;

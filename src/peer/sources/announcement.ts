@@ -16,6 +16,10 @@ export interface AnnouncedContent {
   readonly size?: number | undefined;
   /** Says from when on this peer shares it in place of earlier versions (publication.ts). Sent only to a cluster. */
   readonly publication?: Uint8Array | undefined;
+  /** Is sent afterwards. It counts only if the cluster has ignored `publication`, because its time lies too far ahead. */
+  readonly fallbackPublication?: Uint8Array | undefined;
+  /** Its signed version, encoded. Told only to the local network. */
+  readonly encodedVersion?: Uint8Array | undefined;
   /** When the user shared it, Unix time in milliseconds; undefined for a download. Told only to the local network. */
   readonly sharedAt?: number | undefined;
   /** True if only its own trackers may know of it (BEP 27). */

@@ -1,4 +1,5 @@
 import { parseInfoHash } from '../../bittorrent/info-hash.ts';
+import type { Version } from '../folders/versions/version.ts';
 import type { PeerInfoRequester } from '../peer-info-requester.ts';
 import type { ContentsPage, ContentsQuery, ListedContent } from './cluster/cluster-api.ts';
 import { AmbiguousNameError, type FoundContent, findContent, MAX_CANDIDATES } from './cluster/find-content.ts';
@@ -36,6 +37,11 @@ export interface LateNamesake {
   readonly message: string;
 }
 
+export interface NamedFind extends FoundContent {
+  /** What the peers of this network say that it is: one version for each key. */
+  readonly versions?: readonly Version[];
+}
+
 /** Knows which contents exist, from the cluster's list and from the peers of this network together. It waits for neither if one has the answer. */
 export class Directory {
   readonly #cluster: PeerInfoRequester;
@@ -62,7 +68,7 @@ export class Directory {
    * Returns the content of that name or, if there is none, the only one whose name starts with it.
    * @throws {AmbiguousNameError} {@link TrackerError} NO_SUCH_CONTENT; NO_TRACKER if no cluster answers and no peer has the name
    */
-  async find(name: string): Promise<FoundContent> {
+  async find(name: string): Promise<NamedFind> {
     const neighbours = this.#neighbours;
     if (!neighbours) return await this.#cluster.find(name);
     // Its failure matters only if the network has no answer either.
@@ -88,7 +94,8 @@ export class Directory {
       const alone = await choose(name, [], search).catch(() => undefined);
       const found = alone && !(await this.#cluster.answersNow()) ? alone : await choose(name, await listed, search);
       void this.#watchForLate(name, found, listed, search);
-      return found;
+      const versions = search.found.versions.of(found.sha1);
+      return versions.length > 0 ? { ...found, versions } : found;
     } catch (error) {
       search.end();
       throw error;
@@ -154,7 +161,8 @@ type Listed = ListedContent[] | Error;
 
 function together(listed: readonly ListedContent[], { found }: NameSearch): ListedContent[] {
   const { annotated, rest } = besideCluster(found.all);
-  return [...listed.map(annotated), ...rest()];
+  // What the cluster lists stays: its real peers may be in another network, where they cannot object.
+  return [...listed.map(annotated), ...rest().filter((each) => !found.versions.isReplaced(each))];
 }
 
 async function choose(name: string, listed: Listed, search: NameSearch): Promise<FoundContent> {

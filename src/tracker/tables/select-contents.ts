@@ -1,5 +1,6 @@
 import type { DatabaseSync } from 'node:sqlite';
 import { MACHINES_SWARM } from '../../bittorrent/machines-swarm.ts';
+import { VERSION_SWARM_END } from '../../bittorrent/version-swarm.ts';
 import { openSqliteReader } from '../../runtime/sqlite-file.ts';
 import { type ContentNumber, contentNumbers } from '../content.ts';
 import { ADMISSION_ALLOW, ADMISSION_DENY } from '../state/operations.ts';
@@ -65,9 +66,7 @@ export function preparePages(db: DatabaseSync, asArrays = false): ReadPage {
     return newest;
   });
   const prepare = (from: string, condition = '') => {
-    const page = db.prepare(
-      `${selectContents(`> ? ${condition} AND sha1 <> '${MACHINES_SWARM}' AND ${IS_NEWEST}`, from)} LIMIT ?`,
-    );
+    const page = db.prepare(`${selectContents(`> ? ${condition} AND ${HAS_CONTENT} AND ${IS_NEWEST}`, from)} LIMIT ?`);
     page.setReturnArrays(asArrays);
     return page;
   };
@@ -78,6 +77,9 @@ export function preparePages(db: DatabaseSync, asArrays = false): ReadPage {
     return (readMeta(db).admissionMode === ADMISSION_ALLOW ? allowed : all).all(after, limit);
   };
 }
+
+/** Our peers also meet in swarms that have no content. */
+const HAS_CONTENT = `sha1 <> '${MACHINES_SWARM}' AND substr(sha1, -${VERSION_SWARM_END.length}) <> '${VERSION_SWARM_END}'`;
 
 /** Versions from one place to look at. The limit keeps a place with very many contents from slowing down the list. */
 const VERSIONS = 100;

@@ -1,4 +1,4 @@
-import { MAX_SCRAPE_HASHES } from '../../../bittorrent/bep15.ts';
+import { MAX_SCRAPE_HASHES, type ScrapeEntry } from '../../../bittorrent/bep15.ts';
 import type { Announcer } from '../announcer.ts';
 import type { TrackerError } from '../trackers/tracker-error.ts';
 import { pause } from '../trackers/with-timeout.ts';
@@ -17,22 +17,35 @@ export interface WatchedContent {
   readonly announcer: Announcer;
 }
 
+/** A swarm that this peer has not joined. */
+export interface ObservedSwarm {
+  /** 20 bytes. */
+  readonly infoHash: Uint8Array;
+  counted(counts: ScrapeEntry): void;
+}
+
 /**
  * Asks the cluster every few seconds how many peers the announced contents have, until the signal aborts. Thus a seeder notices
  * leechers that cannot reach it, and every peer notices an outage between its announces. After an outage, everything is announced
  * again: the tracker that answers then may belong to another cluster, or may have lost its data.
+ * @param observed returns further swarms to ask for this time
  */
 export async function watchSwarms(
   link: ClusterLink,
   contents: ReadonlySet<WatchedContent>,
   signal: AbortSignal,
+  observed: () => readonly ObservedSwarm[] = () => [],
 ): Promise<void> {
   let { outages } = link;
   const turns = endlessly(contents);
   for (let waitMs = WATCH_MS; ; ) {
     await pause(waitMs, signal);
     waitMs = WATCH_MS;
-    const watched = Array.from({ length: Math.min(contents.size, MAX_WATCHED) }, () => turns.next().value);
+    const watched = Array.from({ length: Math.min(contents.size, MAX_WATCHED) }, (): ObservedSwarm => {
+      const { infoHash, announcer } = turns.next().value;
+      return { infoHash, counted: (counts) => announcer.counted(counts) };
+    });
+    watched.push(...observed());
     try {
       for (let at = 0; at < watched.length; at += MAX_SCRAPE_HASHES) {
         const some = watched.slice(at, at + MAX_SCRAPE_HASHES);
@@ -40,7 +53,7 @@ export async function watchSwarms(
           some.map(({ infoHash }) => infoHash),
           signal,
         );
-        for (const [i, { announcer }] of some.entries()) if (counts[i]) announcer.counted(counts[i]);
+        for (const [i, { counted }] of some.entries()) if (counts[i]) counted(counts[i]);
       }
     } catch (error) {
       if (signal.aborted) throw error;

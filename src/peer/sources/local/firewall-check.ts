@@ -1,5 +1,6 @@
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { isVersionSwarm } from '../../../bittorrent/version-swarm.ts';
 import { isLoopback } from '../../../net/address.ts';
 import { isOwnAddress } from '../../../net/address-kind.ts';
 import type { Heard, MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
@@ -62,7 +63,8 @@ export class FirewallCheck implements PeerTransport {
 
   async connect(endpoint: PeerEndpoint, options: ConnectOptions = {}): Promise<PeerLink> {
     const own = options.infoHash && this.#options.own.get(formatInfoHash(options.infoHash));
-    if (own && own.content.progress().left !== 0) this.#watch(endpoint, own);
+    // The members of a version swarm need not reach each other, and their downloads are checked.
+    if (own && own.content.progress().left !== 0 && !isVersionSwarm(own.sha1)) this.#watch(endpoint, own);
     const onRefused = () => {
       const watch = this.#watched.get(formatEndpoint(endpoint));
       if (watch) watch.isRefused = true;

@@ -25,6 +25,8 @@ type Met = Map<string, PeerEndpoint & { isAnswered: boolean }>;
  * something to exchange with it answer the same way. Both then open their firewalls for each other, and both try to connect.
  */
 export class Meetings {
+  /** Is told each sha1 that a peer wants and this one does not answer for. It may add it, which is then answered. */
+  onUnknown: ((sha1: string) => void) | undefined;
   readonly #mdns: MdnsSocket;
   readonly #own: OwnContents;
   readonly #admit: (endpoint: PeerEndpoint) => void;
@@ -137,6 +139,7 @@ export class Meetings {
     const { port, has = [], wants = [], isRepeat } = parseNeighbourMessage(data) ?? {};
     if (port === undefined) return;
     this.#forgetOld();
+    for (const sha1 of wants) if (!this.#own.get(sha1)) this.onUnknown?.(sha1);
     const endpoint = { host, port };
     const mine = (sha1s: readonly string[]) => sha1s.flatMap((sha1) => this.#own.get(sha1) ?? []);
     const common = new Set([...mine(wants), ...mine(has).filter((own) => !isComplete(own))]);

@@ -1,3 +1,4 @@
+import { ClaimedVersions } from '../../folders/versions/claimed-versions.ts';
 import type { ListedContent } from '../cluster/cluster-api.ts';
 import type { NamedContent } from './neighbour-messages.ts';
 
@@ -27,6 +28,7 @@ type Growing = { -readonly [Key in keyof NearbyContent]: NearbyContent[Key] };
 
 /** Combines what several peers say about their contents. */
 export class NearbyContents {
+  readonly versions = new ClaimedVersions();
   /** By sha1 and name. Otherwise a stranger could hide a content by giving its sha1 another name first. */
   readonly #found = new Map<string, Growing>();
   readonly #countOfHost = new Map<string | undefined, number>();
@@ -42,10 +44,11 @@ export class NearbyContents {
   /** Call this once for each content of a peer. @returns false if a limit was reached, so that some were left out */
   add({ machine, host }: Neighbour, contents: Iterable<NamedContent>): boolean {
     const who = host === undefined ? 'this peer' : `${machine} (${host})`;
-    for (const { sha1, name, size, isComplete, sharedAt } of contents) {
+    for (const { sha1, name, size, isComplete, sharedAt, version } of contents) {
       const count = this.#countOfHost.get(host) ?? 0;
       if (count >= MAX_CONTENTS_OF_HOST || this.#found.size >= MAX_NEARBY_CONTENTS) return false;
       this.#countOfHost.set(host, count + 1);
+      this.versions.add({ sha1, name, isComplete, version });
       const key = `${sha1} ${name}`;
       const first = { sha1, name, size, seeders: 0, leechers: 0, completed: 0, sharedAt: null, sharedBy: [] };
       const found: Growing = this.#found.get(key) ?? { ...first, origin: `a copy on ${who}` };

@@ -18,6 +18,7 @@ export const MAX_KNOWN = 60;
 export const MAX_MACHINE_BYTES = 63;
 /** The room for contents in a message. The other fields take less than the rest. */
 const CONTENTS_BYTES = MAX_NOTICE_BYTES - 200;
+const MAX_VERSION_BYTES = 256;
 /** The latest time that a `Date` can hold. */
 const LATEST_MS = 8.64e15;
 
@@ -30,6 +31,8 @@ export interface NamedContent {
   readonly isComplete: boolean;
   /** When this peer's user shared it, Unix time in milliseconds; null for a download. */
   readonly sharedAt: number | null;
+  /** Its signed version, encoded and not checked yet. Only in answers for a name. */
+  readonly version?: Uint8Array;
 }
 
 export interface NeighbourMessage {
@@ -136,17 +139,18 @@ export function shortened(text: string, maxBytes: number): string {
   return text.slice(0, new TextEncoder().encodeInto(text, new Uint8Array(maxBytes)).read);
 }
 
-function rowOf({ sha1, name, size, isComplete, sharedAt }: NamedContent) {
-  return [parseInfoHash(sha1), name, size, Number(isComplete), sharedAt ?? -1];
+function rowOf({ sha1, name, size, isComplete, sharedAt, version }: NamedContent) {
+  return [parseInfoHash(sha1), name, size, Number(isComplete), sharedAt ?? -1, ...(version ? [version] : [])];
 }
 
 function contentOf(row: BencodeValue): NamedContent | undefined {
   if (!Array.isArray(row)) return undefined;
-  const [hash, text, bytes, complete, time] = row;
+  const [hash, text, bytes, complete, time, signed] = row;
   const [name, size] = [textOf(text, MAX_CONTENT_NAME_BYTES), numberOf(bytes, 0, Number.MAX_SAFE_INTEGER)];
   if (!(hash instanceof Uint8Array) || hash.length !== INFO_HASH_BYTES || !name || size === undefined) return undefined;
   const sharedAt = numberOf(time, 0, LATEST_MS) ?? null;
-  return { sha1: formatInfoHash(hash), name, size, isComplete: complete === 1, sharedAt };
+  const version = signed instanceof Uint8Array && signed.length <= MAX_VERSION_BYTES && new Uint8Array(signed);
+  return { sha1: formatInfoHash(hash), name, size, isComplete: complete === 1, sharedAt, ...(version && { version }) };
 }
 
 const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });

@@ -56,6 +56,17 @@ export class Neighbourhood {
     return new NearbyAnnouncing(own, this.#own, this.#meetings, this.#otherClients.announce(content, events));
   }
 
+  /** Like `announce`, for a swarm without a content, which is of no use to other clients. */
+  meet(swarm: AnnouncedContent, events: AnnounceEvents): Announcing {
+    const own = this.#own.add(formatInfoHash(swarm.infoHash), swarm, events);
+    return new NearbyAnnouncing(own, this.#own, this.#meetings, undefined);
+  }
+
+  /** See `Meetings.onUnknown`. There is one listener at a time. */
+  onUnknown(listener: (sha1: string) => void): void {
+    this.#meetings.onUnknown = listener;
+  }
+
   /** Lists the contents of all peers in this network, including this one. @throws {TrackerError} STOPPED */
   async list(signal: AbortSignal): Promise<NearbyList> {
     const list = await listNearby(this.mdns, this.#options, signal);
@@ -88,9 +99,9 @@ class NearbyAnnouncing implements Announcing {
   readonly #own: OwnContent;
   readonly #all: OwnContents;
   readonly #meetings: Meetings;
-  readonly #toOtherClients: Announcing;
+  readonly #toOtherClients: Announcing | undefined;
 
-  constructor(own: OwnContent, all: OwnContents, meetings: Meetings, toOtherClients: Announcing) {
+  constructor(own: OwnContent, all: OwnContents, meetings: Meetings, toOtherClients: Announcing | undefined) {
     this.#own = own;
     this.#all = all;
     this.#meetings = meetings;
@@ -118,6 +129,6 @@ class NearbyAnnouncing implements Announcing {
   stop(): Promise<boolean> {
     this.#all.delete(this.#own);
     this.#meetings.end(this.#own);
-    return this.#toOtherClients.stop();
+    return this.#toOtherClients?.stop() ?? Promise.resolve(true);
   }
 }

@@ -46,7 +46,13 @@ export class OwnContents {
     const wanted = comparable(typed);
     const found = wanted === '' ? [] : [...this.#bySha1.values().filter(({ name }) => name?.startsWith(wanted))];
     const exact = found.filter(({ name }) => name === wanted);
-    return (exact.length > 0 ? exact : found).values().map(described);
+    const matches = exact.length > 0 ? exact : found;
+    // Versions take much room, and cannot decide among many names.
+    const hasOneName = matches.every(({ name }) => name === matches[0].name);
+    return matches.values().map((own) => {
+      const version = hasOneName && own.content.encodedVersion;
+      return { ...described(own), ...(version && { version }) };
+    });
   }
 
   /** Yields the contents whose sha1 comes after this one, in that order. */

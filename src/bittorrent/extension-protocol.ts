@@ -34,6 +34,8 @@ export interface ExtendedHandshake {
   readonly yourHost?: string;
   /** Whether the sender only uploads and will never request anything (BEP 21). */
   readonly uploadOnly?: boolean;
+  /** The first message of our extension `sk_blobs`. Here it arrives a round trip earlier. */
+  readonly blobs?: Uint8Array;
 }
 
 export class ExtensionProtocolError extends Error {
@@ -51,6 +53,7 @@ export function encodeExtendedHandshake(handshake: ExtendedHandshake): Uint8Arra
     metadata_size: handshake.metadataBytes,
     yourip: handshake.yourHost === undefined ? undefined : parseIp(handshake.yourHost),
     upload_only: handshake.uploadOnly === undefined ? undefined : Number(handshake.uploadOnly),
+    sk_blobs: handshake.blobs,
   } satisfies { [key: string]: BencodeInput | undefined });
 }
 
@@ -74,6 +77,7 @@ export function parseExtendedHandshake(payload: Uint8Array): ExtendedHandshake {
   const requestQueue = within(dictionary.get('reqq'), 1, Number.MAX_SAFE_INTEGER);
   const metadataBytes = within(dictionary.get('metadata_size'), 1, Number.MAX_SAFE_INTEGER);
   const uploadOnly = dictionary.get('upload_only');
+  const blobs = dictionary.get('sk_blobs');
   const yourHost = yourIp instanceof Uint8Array ? formatIp(yourIp) : undefined;
   return {
     extensions,
@@ -83,6 +87,7 @@ export function parseExtendedHandshake(payload: Uint8Array): ExtendedHandshake {
     ...(metadataBytes !== undefined ? { metadataBytes } : {}),
     ...(yourHost !== undefined ? { yourHost } : {}),
     ...(typeof uploadOnly === 'number' ? { uploadOnly: uploadOnly !== 0 } : {}),
+    ...(blobs instanceof Uint8Array ? { blobs } : {}),
   };
 }
 

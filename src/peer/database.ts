@@ -163,6 +163,14 @@ export class PeerDatabase {
     );
   }
 
+  /** Returns the torrent file of a content; undefined if there is no such content. */
+  metainfo(sha1: string): Uint8Array | undefined {
+    return this.#guard(() => {
+      const [row] = this.#all('SELECT metainfo FROM CONTENT WHERE sha1 = ?', sha1);
+      return row?.metainfo as Uint8Array | undefined;
+    });
+  }
+
   hasContent(sha1: string): boolean {
     return this.#guard(() => this.#all('SELECT 1 FROM CONTENT WHERE sha1 = ?', sha1).length > 0);
   }

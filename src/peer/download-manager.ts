@@ -10,6 +10,7 @@ import { EncryptingTransport, type EncryptionMode } from './encryption/encryptin
 import { TlsDoors, type TlsKey, tlsKey } from './encryption/tls-doors.ts';
 import { RateLimiter } from './exchange/rate-limiter.ts';
 import { SpeedMeter } from './exchange/speed-meter.ts';
+import { BlobShelf } from './folders/exchange/blob-shelf.ts';
 import { newPeerId } from './new-peer-id.ts';
 import {
   type AddOptions,
@@ -97,8 +98,11 @@ export class DownloadManager implements ContentHost {
   readonly #proven = new WeakMap<PeerLink, PeerContent>();
   /** For each sent content, the function that closes its door. */
   readonly #closeDoor = new Map<PeerContent, () => void>();
-  /** For each content without its torrent file, what takes over incoming links. */
-  readonly #searches = new WeakMap<PeerContent, TakeLink>();
+  /** For each content without its torrent file, what takes over incoming links until its download does. */
+  readonly #searches = new WeakMap<PeerContent, TakeLink | undefined>();
+  /** Contents for which a peer named a manifest while their metadata was fetched. */
+  readonly #withManifest = new WeakSet<PeerContent>();
+  readonly #shelf: BlobShelf;
   readonly #incomingHandshakes: IncomingHandshakes;
   readonly #handshakes = new Handshakes();
   readonly #uploadLimiter: RateLimiter;
@@ -117,22 +121,24 @@ export class DownloadManager implements ContentHost {
       mode: options.encryption ?? 'allow',
       findInfoHash: (hidden) => {
         const content = this.contents.getHidden(hidden);
-        const accepts = content?.download?.connections.acceptsPeers ?? content?.state === 'metadata';
+        const accepts = content && (content.download?.connections.acceptsPeers || this.#searchOf(content));
         return accepts && !content?.sent ? content?.infoHash : undefined;
       },
     });
     this.#storage = options.storage ?? new Storage(options.dataFolder);
     this.#storage.has = (sha1, piece) => this.download(sha1)?.have.has(piece) ?? false;
     this.#storage.failed = (sha1, error) => this.download(sha1)?.filesFailed(error);
+    this.#storage.onManifest((sha1, hash) => this.download(sha1)?.manifest.replace(hash));
     this.peerId = newPeerId();
     this.#uploadLimiter = new RateLimiter(options.uploadRate ?? Number.POSITIVE_INFINITY, performance.now());
     this.#downloadLimiter = new RateLimiter(options.downloadRate ?? Number.POSITIVE_INFINITY, performance.now());
+    this.#shelf = new BlobShelf(this.#uploadLimiter);
     this.#incomingHandshakes = new IncomingHandshakes((infoHash, link) => {
       const content = this.contents.get(formatInfoHash(infoHash));
       // A sent content needs its secret, and that secret opens no other content.
       if (this.#proven.get(link) !== (content?.sent && content)) return undefined;
       if (!content || !this.#hasRoomFor(link)) return undefined;
-      if (!content.download) return this.#searches.get(content)?.(link);
+      if (!content.download?.connections.acceptsPeers) return this.#searchOf(content)?.(link);
       this.contents.wake(content);
       return content.download.connections.open(link);
     }, this.doors);
@@ -189,6 +195,7 @@ export class DownloadManager implements ContentHost {
     onFailure?: 'pause',
   ): Promise<PeerContent> {
     const there = this.contents.get(formatInfoHash(options.infoHash));
+    if (options.manifestHash) there?.expectManifest(options.manifestHash);
     there?.addPeers(options.peers ?? []);
     if (there) return there;
     const content = new PeerContent(this, sources, options);
@@ -213,7 +220,7 @@ export class DownloadManager implements ContentHost {
   }
 
   async openDownload(options: AddOptions, candidates: Candidates): Promise<Download> {
-    const { info, webSeeds } = readMetainfo(options.metainfo);
+    const { info, webSeeds, createdBy } = readMetainfo(options.metainfo);
     const sha1 = formatInfoHash(info.infoHash);
     const { folder, saveAs, hashedStates, areCopies = false, choices } = options;
     const content = { sha1, folder, metainfo: options.metainfo, saveAs, isShared: hashedStates !== undefined };
@@ -224,6 +231,8 @@ export class DownloadManager implements ContentHost {
     // The user may have removed it meanwhile.
     if (!this.contents.get(sha1)) await this.#storage.remove(sha1, false);
     const { uploadSlots, keepsEdits } = this.#options;
+    const listed = this.contents.get(sha1);
+    const isNamed = listed && this.#withManifest.has(listed);
     return new Download({
       info: infoSavedAs(info, opened.savedAs, opened.renamed),
       storage: this.#storage,
@@ -231,6 +240,12 @@ export class DownloadManager implements ContentHost {
       ...adopted,
       ...(unwanted && { unwanted }),
       choices,
+      manifestSetting: {
+        shelf: this.#shelf,
+        evidence: isNamed ? 'named' : createdBy?.startsWith('Swarmkeeper') ? 'likely' : 'none',
+        earlier: () => this.#earlier(sha1, 'manifest'),
+        addPeers: (peers) => listed?.addPeers(peers.map((peer) => ({ ...peer, isHearsay: true, isWaiting: true }))),
+      },
       webSeeds,
       keepsEdits,
       candidates,
@@ -258,6 +273,12 @@ export class DownloadManager implements ContentHost {
       peerId: this.peerId,
       transport: this.#transportFor(content?.sent),
       listen: (take) => content && this.#searches.set(content, take),
+      blobs: {
+        shelf: this.#shelf,
+        port: content?.isPrivate ? undefined : this.#listener?.port,
+        earlier: (name) => this.#earlier(formatInfoHash(magnet.infoHash), 'torrent', name),
+        manifestNamed: () => content && this.#withManifest.add(content),
+      },
       candidates,
       handshakes: this.#handshakes,
       now: () => performance.now(),
@@ -299,9 +320,23 @@ export class DownloadManager implements ContentHost {
     clearInterval(this.#timer);
     this.#stop.abort();
     this.#incomingHandshakes.close();
+    this.#shelf.close();
     for (const { download } of this.contents.all) download?.close();
     await this.#listener?.close();
     await this.#storage.close();
+  }
+
+  #searchOf(content: PeerContent): TakeLink | undefined {
+    return content.state === 'paused' ? undefined : this.#searches.get(content);
+  }
+
+  /** @param claimedName what a peer calls the content, which counts only if we know no name */
+  async #earlier(sha1: string, part: 'torrent' | 'manifest', claimedName?: string): Promise<Uint8Array | undefined> {
+    const content = this.contents.get(sha1);
+    if (!content) return undefined;
+    const { folder, saveAs, name = claimedName, isPrivate, wanted } = content;
+    const query = { sha1, folder, name: saveAs ?? name, replaces: wanted.replaces, isPrivate };
+    return await this.#storage.earlierBlob(query, part);
   }
 
   #openDoor(content: PeerContent, sent: Sent): void {

@@ -9,3 +9,8 @@ export function newPeerId(): Uint8Array {
   const prefix = Buffer.from(`-Sk${version}0-`);
   return new Uint8Array(Buffer.concat([prefix, randomBytes(20 - prefix.length)]));
 }
+
+/** Returns whether a peer ID names any release of this client. */
+export function isSwarmkeeper(peerId: Uint8Array): boolean {
+  return String.fromCharCode(...peerId).startsWith('-Sk');
+}

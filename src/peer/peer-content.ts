@@ -43,6 +43,8 @@ export type ContentEvent =
   | { readonly type: 'refused'; readonly message: string }
   /** A web seed fails, lacks a file, or has another version of it. */
   | ({ readonly type: 'web seed' } & WebSeedProblem)
+  /** A manifest has arrived, and is stored. */
+  | { readonly type: 'manifest'; readonly hash: string }
   /** The content is complete. */
   | { readonly type: 'done' };
 
@@ -80,6 +82,8 @@ export interface AddOptions {
   readonly areCopies?: boolean | undefined;
   /** The name for its file or folder. Default: its former name or, for a new content, the torrent's. */
   readonly saveAs?: string | undefined;
+  /** The sha1 of an earlier version. Its file list and its manifest are the base for differences. */
+  readonly replaces?: string | undefined;
 }
 
 export interface PeerContentOptions extends Omit<AddOptions, 'metainfo'> {
@@ -87,6 +91,8 @@ export interface PeerContentOptions extends Omit<AddOptions, 'metainfo'> {
   readonly infoHash: Uint8Array;
   /** A torrent file. If omitted, it is fetched from peers. */
   readonly metainfo?: Uint8Array | undefined;
+  /** See `expectManifest`. */
+  readonly manifestHash?: string | undefined;
   /** Its name and its size in bytes, if known without a torrent file. */
   readonly name?: string | undefined;
   readonly size?: number | undefined;
@@ -315,6 +321,21 @@ export class PeerContent implements AnnouncedContent {
     if (this.#isHungry) this.#announcing?.morePeers();
   }
 
+  /**
+   * From now on, takes only this manifest. A complete download that has another one fetches it, and is then done again.
+   * @param hash 64 digits, from a signed version
+   * @param peers that may have it
+   */
+  expectManifest(hash: string, peers: readonly KnownPeer[] = []): void {
+    const wasSeeding = this.state === 'seeding';
+    this.#options = { ...this.#options, manifestHash: hash };
+    this.#download?.expectManifest(hash);
+    this.addPeers(peers);
+    if (!wasSeeding || this.state === 'seeding') return;
+    this.#announcing?.changed();
+    this.#announcing?.morePeers();
+  }
+
   /** Hashes all existing data again. @throws {StoreError} */
   async recheck(): Promise<void> {
     await this.#download?.recheck();
@@ -447,8 +468,9 @@ export class PeerContent implements AnnouncedContent {
     download.on((event) => {
       if (event.type === 'state') this.#stateChanged(event);
       if (event.type === 'done') this.#announcing?.changed();
-      if (event.type === 'done' || event.type === 'fault' || event.type === 'web seed') this.#tell(event);
+      if (event.type !== 'state' && event.type !== 'piece' && event.type !== 'closed') this.#tell(event);
     });
+    if (this.#options.manifestHash) download.expectManifest(this.#options.manifestHash);
     download.start().catch((error: Error & { code?: string }) => download.pause(error.message, error.code));
     if (this.#isPaused) download.pause();
     else this.#stateChanged({ type: 'state', state: download.state, reason: download.reason });

@@ -80,6 +80,10 @@ export interface GetOptions {
   readonly start?: StartMode;
   /** For a content that another machine sends to this one. */
   readonly sent?: Sent | undefined;
+  /** See `PeerContent.expectManifest`. It applies also if the peer has the content already. */
+  readonly manifestHash?: string | undefined;
+  /** See `AddOptions.replaces`. */
+  readonly replaces?: string | undefined;
 }
 
 /** The user's decision about files that are in the way of a content. */
@@ -307,7 +311,7 @@ export class Peer {
    * @throws {StoreError} {@link WantedError} BAD_NAME
    */
   async get(wanted: WantedContent, getOptions: GetOptions): Promise<PeerContent> {
-    const { folder, peers = [], choices, start, sent } = getOptions;
+    const { folder, peers = [], choices, start, sent, manifestHash, replaces } = getOptions;
     if (wanted.saveAs !== undefined) checkedName(wanted.saveAs);
     const sha1 = formatInfoHash(wanted.infoHash);
     const metainfo = wanted.metainfo ?? this.#remembered.get(sha1)?.metainfo;
@@ -317,6 +321,8 @@ export class Peer {
       folder: resolve(folder),
       peers: [...wanted.peers, ...peers].map((peer) => ({ ...peer, isNamed: true })),
       choices,
+      manifestHash,
+      replaces,
       ...(sent && { sent }),
     };
     return this.#add(options, start);

@@ -4,6 +4,7 @@ import { type LogSettings, SILENT } from '../../runtime/logger.ts';
 import { ThreadCalls } from '../../runtime/thread-calls.ts';
 import { workerUrl } from '../../runtime/worker-url.ts';
 import type { Content, RenamedPaths } from '../database.ts';
+import type { EarlierQuery } from '../folders/exchange/earlier-blob.ts';
 import { Bitfield } from '../picking/bitfield.ts';
 import type { FileRange } from '../transport/peer-transport.ts';
 import { IdleFiles } from './idle-files.ts';
@@ -123,6 +124,11 @@ export class Storage {
   /** Returns the stored manifest of a content, which need not be open; undefined if it has none. */
   async manifestBytes(sha1: string): Promise<Uint8Array | undefined> {
     return await this.#writing.call('manifestBytes', sha1);
+  }
+
+  /** Returns the torrent or the manifest of an earlier version of a content; see `earlierBlob`. */
+  async earlierBlob(query: EarlierQuery, part: 'torrent' | 'manifest'): Promise<Uint8Array | undefined> {
+    return await this.#writing.call('earlierBlob', query, part);
   }
 
   /**

@@ -53,6 +53,11 @@ export class Candidates {
     return this.#byName.size;
   }
 
+  /** The number of addresses to which we are connecting or connected. */
+  get busy(): number {
+    return this.#byName.values().reduce((count, { busy }) => count + Number(busy), 0);
+  }
+
   /** All addresses, least recently tried first. */
   get endpoints(): KnownPeer[] {
     return [...this.#byName.values()].map(({ endpoint, isNamed }) => (isNamed ? { ...endpoint, isNamed } : endpoint));

@@ -5,6 +5,8 @@ import type { Block } from '../../bittorrent/peer-wire.ts';
 import { HaveQueue } from '../exchange/have-queue.ts';
 import type { RateLimiter } from '../exchange/rate-limiter.ts';
 import { SpeedMeter } from '../exchange/speed-meter.ts';
+import type { BlobChannel } from '../folders/exchange/blob-channel.ts';
+import { isSwarmkeeper } from '../new-peer-id.ts';
 import type { PeerNumber } from '../picking/active-piece.ts';
 import type { Random } from '../picking/availability.ts';
 import type { WebSeedProblem } from '../sources/web/web-seed.ts';
@@ -158,6 +160,17 @@ export class Connections implements SessionOwner {
     return leechers;
   }
 
+  /** True while a connection is being opened, or a peer has yet to say whether it has a manifest. */
+  get isMeeting(): boolean {
+    const sessions = [...this.sessions.values()];
+    const outgoing = sessions.filter(({ link }) => !link.incoming).length;
+    return sessions.some(({ isIntroducing }) => isIntroducing) || this.candidates.busy > outgoing;
+  }
+
+  *blobChannels(): IterableIterator<BlobChannel> {
+    for (const { extensions } of this.sessions.values()) if (extensions.blobs) yield extensions.blobs;
+  }
+
   /** Starts a session on the link. @returns undefined if there is no room or the download wants no peers */
   open(link: PeerLink): PeerSession | undefined {
     if (!this.acceptsPeers) return undefined;
@@ -274,7 +287,7 @@ export class Connections implements SessionOwner {
       return;
     }
     this.firstCopy.end();
-    session.close('both peers have the complete content');
+    if (!this.#mayCarryManifest(session)) session.close('both peers have the complete content');
   }
 
   bufferOf(piece: number): Uint8Array | undefined {
@@ -320,9 +333,16 @@ export class Connections implements SessionOwner {
     if (!this.#isClosed && !session.uploads.amChoking) this.uploadSlots.assign();
   }
 
-  #endedWith({ link: { remote }, pieces, isTalking, upMeter }: PeerSession): void {
+  #mayCarryManifest({ peerId, isIntroducing, extensions: { blobs } }: PeerSession): boolean {
+    const { manifest } = this.download;
+    if (!manifest) return false;
+    // The list of pieces comes before the extended handshake.
+    return isIntroducing ? isSwarmkeeper(peerId!) : blobs !== undefined && manifest.needs(blobs);
+  }
+
+  #endedWith({ link: { remote }, pieces, isTalking, upMeter, extensions }: PeerSession): void {
     const now = this.download.now();
-    if (this.download.state !== 'seeding') this.candidates.ended(now, remote, isTalking);
+    if (this.download.state !== 'seeding') this.candidates.ended(now, remote, isTalking && !extensions.isVisit);
     // Two seeders have nothing to exchange. If the user wanted only some of the files, more may follow.
     else if (pieces.bits.isFull && this.download.have.isFull) this.candidates.forget(remote);
     else this.candidates.ended(now, remote, upMeter.total > 0);

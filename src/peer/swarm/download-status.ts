@@ -1,4 +1,5 @@
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
+import type { ManifestExchange } from '../folders/exchange/manifest-exchange.ts';
 import type { Bitfield } from '../picking/bitfield.ts';
 import type { PiecePicker } from '../picking/piece-picker.ts';
 
@@ -15,6 +16,8 @@ export interface DownloadStatus {
   readonly bytesDone: number;
   /** The exception: each part records in it what it requests and releases. */
   readonly picker: PiecePicker;
+  /** Undefined in simulations, which exchange only pieces. */
+  readonly manifest?: ManifestExchange;
   /** Milliseconds on a clock that never goes back. */
   now(): number;
 }

@@ -3,6 +3,8 @@ import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
 import { SpeedMeter } from '../exchange/speed-meter.ts';
+import { ManifestExchange, type ManifestSetting } from '../folders/exchange/manifest-exchange.ts';
+import type { ManifestErrorCode } from '../folders/manifest/manifest.ts';
 import { Bitfield } from '../picking/bitfield.ts';
 import { wantedPieces } from '../picking/file-choice.ts';
 import { PiecePicker } from '../picking/piece-picker.ts';
@@ -28,6 +30,15 @@ const COPIES_UNDER_WAY = 2;
 
 /** After these write failures, the pieces already on disk are still intact. */
 const HARMLESS_FAILURES: ReadonlySet<string> = new Set(['DISK_FULL', 'UNWRITABLE']);
+
+/** These are the fault of the peer that sent the manifest, and not of our disk. */
+const BAD_MANIFESTS: ReadonlySet<string> = new Set<ManifestErrorCode>([
+  'MALFORMED',
+  'UNSUPPORTED_VERSION',
+  'TOO_LARGE',
+  'OTHER_TORRENT',
+  'BAD_PATH',
+]);
 
 /** What the user can choose for a download. `Peer.get` passes this object on to the `Download` as it is. */
 export interface DownloadChoices {
@@ -60,6 +71,9 @@ export interface DownloadOptions extends ConnectionsOptions {
   readonly hasEarlierVersion?: boolean;
   /** Whether the storage has just found it complete, with nothing left to do. */
   readonly isSettled?: boolean;
+  /** The hash of its stored manifest. */
+  readonly manifestHash: string | undefined;
+  readonly manifestSetting: ManifestSetting;
   readonly now: () => number;
 }
 
@@ -70,6 +84,8 @@ export type DownloadEvent =
   | ({ readonly type: 'fault' } & Fault)
   /** A web seed fails, lacks a file, or has another version of it. */
   | ({ readonly type: 'web seed' } & WebSeedProblem)
+  /** A manifest has arrived, and is stored. */
+  | { readonly type: 'manifest'; readonly hash: string }
   | { readonly type: 'done' }
   /** The last event: the content was removed, or the peer stops. */
   | { readonly type: 'closed' };
@@ -91,6 +107,7 @@ export class Download implements DownloadStatus {
   readonly picker: PiecePicker;
   readonly judge: Judge;
   readonly connections: Connections;
+  readonly manifest: ManifestExchange;
   readonly now: () => number;
   readonly #storage: Storage;
   readonly #intake: PieceIntake;
@@ -110,6 +127,7 @@ export class Download implements DownloadStatus {
   #reason: string | undefined;
   #reasonCode: string | undefined;
   #overwrite: boolean;
+  readonly #isSequential: boolean;
   readonly #keepsEdits: boolean;
   /** The next piece to look for in an earlier version; `pieceCount` if there is none, or if all were looked for. */
   #nextToReuse: number;
@@ -130,6 +148,7 @@ export class Download implements DownloadStatus {
     this.now = now;
     this.#storage = storage;
     this.#overwrite = choices.overwrite ?? false;
+    this.#isSequential = choices.sequential ?? false;
     this.#keepsEdits = options.keepsEdits ?? false;
     this.#nextToReuse = options.hasEarlierVersion ? 0 : info.pieceCount;
     this.#doubtful = options.doubtful;
@@ -156,6 +175,12 @@ export class Download implements DownloadStatus {
         this.#takes.add(take);
       },
     });
+    this.manifest = new ManifestExchange(this, options.manifestHash, options.manifestSetting, {
+      load: () => storage.manifestBytes(sha1),
+      save: (bytes) => this.#saveManifest(bytes),
+      use: (hash) => this.#useManifest(hash),
+      released: () => this.#goOnAfterWait(),
+    });
   }
 
   get state(): DownloadState {
@@ -175,6 +200,11 @@ export class Download implements DownloadStatus {
   /** Files that were edited since they were downloaded, and get their original bytes back. Known once hashing is over. */
   get restored(): readonly ContentFile[] {
     return this.#restored;
+  }
+
+  /** True if somebody reads it while it arrives. */
+  get isUrgent(): boolean {
+    return this.#isSequential || this.picker.urgent.size > 0;
   }
 
   /** Bytes that are present and verified. */
@@ -198,7 +228,9 @@ export class Download implements DownloadStatus {
   /** The progress to report to trackers, in bytes. */
   progress(): { uploaded: number; downloaded: number; left: number } {
     const { upMeter, downMeter } = this.connections;
-    return { uploaded: upMeter.total, downloaded: downMeter.total, left: this.info.size - this.bytesDone };
+    // Trackers name no seeders to a peer that lacks nothing, but we may still need their manifest.
+    const left = Math.max(this.info.size - this.bytesDone, Number(this.#state === 'downloading'));
+    return { uploaded: upMeter.total, downloaded: downMeter.total, left };
   }
 
   on(listener: (event: DownloadEvent) => void): () => void {
@@ -227,7 +259,7 @@ export class Download implements DownloadStatus {
     // Check several pieces at a time, so that the hashing threads always have the next one.
     await Promise.all(Array.from({ length: Math.min(CHECKS_UNDER_WAY, this.#doubtful.count) }, check));
     if (this.#state !== 'checking' || this.#doubtful.count > 0 || this.#closed) return;
-    if (isSettled) this.#seed();
+    if (isSettled && !this.manifest.holdsDone()) this.#seed();
     else await this.#goOn();
   }
 
@@ -269,6 +301,14 @@ export class Download implements DownloadStatus {
     this.connections.needsChanged();
     if (this.#state === 'seeding' && !this.picker.isDone) await this.#goOn();
     else if (this.#state === 'downloading') await this.#finishIfDone();
+  }
+
+  /** From now on, takes only this manifest. A complete download that has another one downloads again until it has that. */
+  expectManifest(hash: string): void {
+    if (this.#closed || !this.manifest.expect(hash)) return;
+    if (this.#state === 'seeding') this.#setState('downloading');
+    this.connections.candidates.retryAll();
+    this.#goOnAfterWait();
   }
 
   /** Hashes all stored pieces again. Disconnects all peers first, because until then we do not know what we can offer. */
@@ -341,6 +381,7 @@ export class Download implements DownloadStatus {
   close(): void {
     if (this.#closed) return;
     this.#closed = true;
+    this.manifest.end();
     this.connections.close();
     this.#tell({ type: 'closed' });
   }
@@ -360,6 +401,28 @@ export class Download implements DownloadStatus {
     }
     await this.#finishIfDone();
     this.connections.planner.fillAll();
+  }
+
+  async #saveManifest(bytes: Uint8Array): Promise<boolean> {
+    try {
+      await this.#storage.saveManifest(this.sha1, bytes);
+      return true;
+    } catch (error) {
+      const { code, message } = error as StoreError;
+      if (!BAD_MANIFESTS.has(code)) this.pause(message, code);
+      return false;
+    }
+  }
+
+  /** Requests for data, and the end of the download, wait for this. It must not reject. */
+  async #useManifest(hash: string): Promise<void> {
+    this.#tell({ type: 'manifest', hash });
+  }
+
+  #goOnAfterWait(): void {
+    if (this.#state !== 'downloading') return;
+    this.connections.planner.fillAll();
+    void this.#finishIfDone();
   }
 
   #got(piece: number): void {
@@ -391,6 +454,7 @@ export class Download implements DownloadStatus {
     }
     // Files may change again while the missing pieces arrive.
     if (!this.picker.isDone) this.#hasRechecked = false;
+    this.manifest.begin();
     this.#setState(this.picker.isDone ? 'checking' : 'downloading');
     await this.#finishIfDone();
     this.connections.needsChanged();
@@ -444,6 +508,8 @@ export class Download implements DownloadStatus {
   async #finishIfDone(): Promise<void> {
     const mayFinish = () => this.#state !== 'paused' && this.#state !== 'seeding' && !this.#closed;
     if (!this.picker.isDone || !mayFinish()) return;
+    if (this.manifest.holdsDone()) return this.#setState('downloading');
+    const { hash } = this.manifest;
     let changed: readonly number[];
     try {
       changed = await this.#storage.finish(this.sha1, !this.#hasRechecked);
@@ -457,10 +523,13 @@ export class Download implements DownloadStatus {
     if (!mayFinish()) return;
     // The user may have chosen more files meanwhile.
     if (!this.picker.isDone) return await this.#goOn();
+    // A manifest may have turned up meanwhile, which is not applied yet.
+    if (this.manifest.hash !== hash || this.manifest.holdsDone()) return await this.#finishIfDone();
     this.#seed();
   }
 
   #seed(): void {
+    this.manifest.end();
     this.#setState('seeding');
     this.#tell({ type: 'done' });
     this.connections.needsChanged();

@@ -1,27 +1,18 @@
-import {
-  EXTENDED_HANDSHAKE,
-  type ExtendedHandshake,
-  encodeExtendedHandshake,
-  parseExtendedHandshake,
-  UT_METADATA,
-} from '../../bittorrent/extension-protocol.ts';
+import type { BlobStatus } from '../../bittorrent/blob-messages.ts';
+import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
-import {
-  encodeMetadataMessage,
-  MAX_METADATA_BYTES,
-  METADATA_PIECE_BYTES,
-  metadataPieceCount,
-  parseMetadataMessage,
-} from '../../bittorrent/metadata-exchange.ts';
-import { encodeExtended, encodeHandshake, HAVE_NONE, type Handshake } from '../../bittorrent/peer-wire.ts';
-import { PeerWireParser, type PeerWireReceiver } from '../../bittorrent/peer-wire-parser.ts';
+import { MAX_METADATA_BYTES } from '../../bittorrent/metadata-exchange.ts';
+import type { BlobChannel, BlobHolder } from '../folders/exchange/blob-channel.ts';
+import { BlobSearch } from '../folders/exchange/blob-search.ts';
+import type { BlobShelf } from '../folders/exchange/blob-shelf.ts';
+import { TOP_BYTES } from '../folders/exchange/block-tree.ts';
 import { sha1 } from '../store/local-metainfo.ts';
 import type { PeerLink, PeerLinkEvents, PeerTransport } from '../transport/peer-transport.ts';
 import type { Candidates } from './candidates.ts';
 import type { Handshakes } from './handshakes.ts';
-import { MessageWriter } from './message-writer.ts';
+import { type ConversationOwner, MetadataConversation } from './metadata-conversation.ts';
 
-/** Peers asked at the same time. Each is asked for all of the metadata, which is small; the first correct copy wins. */
+/** Peers asked at the same time. Each of the other clients is asked for all of the metadata; the first correct copy wins. */
 export const MAX_ASKED = 5;
 /** Many known peers are gone, and some never answer. After this time, others are asked too. */
 const PATIENCE_MS = 2_000;
@@ -29,19 +20,17 @@ const MAX_ASKED_WITH_SILENT = 20;
 /** Peers that have connected to us and are asked, and the part of them that may have one address. */
 export const MAX_INCOMING = 10;
 export const MAX_INCOMING_OF_HOST = 3;
+/** Connections to peers that look for the metadata too. They do not count for the limits above. */
+export const MAX_FELLOWS = 12;
 /** A peer that has not sent all of the metadata within this time is replaced by another. */
 export const METADATA_MS = 30_000;
-/** Requests in flight to one peer. */
-const MAX_REQUESTED = 4;
 /** Wait before looking for candidates again after all were tried. */
 const LOOK_AGAIN_MS = 500;
-/** The message ID that peers must use for the extension when they write to us. */
-const OUR_NUMBER = 1;
-/**
- * The peer IDs of releases 0.1.0 and 0.2.0. They need no list of pieces. For an empty content, they take "have none" for "have all",
- * and close the connection as one between two seeders.
- */
-const WANTS_NO_LIST = /^-Sk0[12]00-/;
+/** Longer metadata of which we have an earlier version is not fetched whole immediately: a peer may come that sends the difference. */
+const WHOLE_BYTES = 64 * 1024;
+const BEFORE_WHOLE_MS = 1_000;
+/** How long fellows can still connect after the metadata has arrived, while the download opens its files. */
+const PASS_ON_MS = 10_000;
 const SEARCH_OVER = new DOMException('the search for metadata is over', 'AbortError');
 
 /** Returns what receives the link's bytes from its handshake on; undefined if the link is not wanted. */
@@ -55,235 +44,275 @@ export interface MetadataFetchOptions {
   /** Addresses may be added during the fetch, as trackers return them. */
   readonly candidates: Candidates;
   readonly handshakes: Handshakes;
-  /** Receives a function that takes over links which peers open during the fetch. A peer behind a firewall can only do that. */
-  readonly listen?: (take: TakeLink) => void;
+  /**
+   * Receives a function that takes over links which peers open during the fetch, and undefined when that is over. A peer behind a
+   * firewall can only do that.
+   */
+  readonly listen?: (take: TakeLink | undefined) => void;
+  /** Without it, Swarmkeeper peers are asked like other clients. */
+  readonly blobs?: MetadataBlobs;
   readonly now: () => number;
+  /** Also ends the connections on which the metadata is passed on after the fetch. */
   readonly signal: AbortSignal;
 }
 
+export interface MetadataBlobs {
+  readonly shelf: BlobShelf;
+  /** The port on which we listen; undefined if peers must not learn of each other. */
+  readonly port: number | undefined;
+  /** Returns the torrent of an earlier version. @param name of the content, as a peer claims */
+  earlier(name: string | undefined): Promise<Uint8Array | undefined>;
+  /** A peer has said that it has a manifest of the content, or that it has heard of one. */
+  manifestNamed(): void;
+}
+
 /**
- * Fetches an info dictionary from peers (BEP 9) until one matches the info-hash. A peer that sends anything else is asked again
- * later, like one that did not reply.
+ * Fetches an info dictionary from peers until one matches the info-hash: from Swarmkeeper peers as a difference, from other clients
+ * by BEP 9. A peer that sends anything else is asked again later, like one that did not reply.
  * @throws the signal's reason if it aborts
  */
 export async function fetchMetadata(options: MetadataFetchOptions): Promise<Uint8Array> {
-  const { infoHash, candidates, handshakes, now, signal } = options;
-  signal.throwIfAborted();
-  const over = new AbortController();
-  const outcome = Promise.withResolvers<Uint8Array>();
-  /** When each peer was asked. */
-  const asked = new Map<Promise<void>, number>();
-  const verify = (bytes: Uint8Array | undefined) => {
-    if (bytes === undefined || !sha1(bytes).every((byte, i) => byte === infoHash[i])) return false;
-    outcome.resolve(bytes);
-    over.abort(SEARCH_OVER);
-    return true;
-  };
-  const ask = async (endpoint: PeerEndpoint) => {
-    const isRight = verify(await askPeer(options, endpoint, over.signal));
-    candidates.ended(now(), endpoint, isRight);
-  };
-  const incoming = new Set<PeerLink>();
-  options.listen?.((link) => {
-    const ofHost = [...incoming].filter(({ remote }) => remote.host === link.remote.host);
-    if (over.signal.aborted || incoming.size >= MAX_INCOMING || ofHost.length >= MAX_INCOMING_OF_HOST) return undefined;
-    incoming.add(link);
-    const until = AbortSignal.any([over.signal, AbortSignal.timeout(METADATA_MS)]);
-    const { conversation, metadata } = converse(link, options, until, () => {});
-    void metadata.then((bytes) => {
-      incoming.delete(link);
-      const port = conversation.listenPort;
-      // Other clients wait a minute before they connect again, so the download must connect to them.
-      if (verify(bytes) && port) candidates.add({ host: link.remote.host, port });
-    });
-    return conversation.events;
-  });
-  const mayAskAnother = () => {
-    const recent = asked.values().filter((sinceMs) => now() - sinceMs < PATIENCE_MS);
-    return !over.signal.aborted && asked.size < MAX_ASKED_WITH_SILENT && [...recent].length < MAX_ASKED;
-  };
-  const askMore = () => {
-    while (mayAskAnother()) {
-      const endpoint = candidates.next(now(), (each) => handshakes.isFree(each, askMore));
+  options.signal.throwIfAborted();
+  return await new MetadataFetch(options).run();
+}
+
+interface Attempt {
+  readonly sinceMs: number;
+  conversation?: MetadataConversation;
+}
+
+interface Talk {
+  /** Frees the place of the peer among those that are asked. */
+  readonly over: () => void;
+  readonly timer: NodeJS.Timeout;
+}
+
+class MetadataFetch implements ConversationOwner {
+  readonly infoHash: Uint8Array;
+  readonly peerId: Uint8Array;
+  readonly port: number | undefined;
+  readonly holder: BlobHolder | undefined;
+  readonly #options: MetadataFetchOptions;
+  readonly #sha1: string;
+  readonly #beganMs: number;
+  readonly #outcome = Promise.withResolvers<Uint8Array>();
+  readonly #over = new AbortController();
+  readonly #talks = new Map<MetadataConversation, Talk>();
+  /** Our attempts to connect, until their conversations are over. */
+  readonly #asked = new Map<Promise<void>, Attempt>();
+  readonly #search: BlobSearch | undefined;
+  #earlier: Promise<Uint8Array | undefined> | undefined;
+  #found: Uint8Array | undefined;
+  #sender: MetadataConversation | undefined;
+  #isManifestNamed = false;
+
+  constructor(options: MetadataFetchOptions) {
+    const { blobs } = options;
+    this.infoHash = options.infoHash;
+    this.peerId = options.peerId;
+    this.port = blobs?.port;
+    this.#options = options;
+    this.#sha1 = formatInfoHash(options.infoHash);
+    this.#beganMs = options.now();
+    this.holder = blobs && this.#newHolder(blobs);
+    this.#search = blobs && this.#newSearch();
+  }
+
+  async run(): Promise<Uint8Array> {
+    const { candidates, signal, listen } = this.#options;
+    const abort = () => {
+      this.#outcome.reject(signal.reason);
+      leave();
+    };
+    let last: NodeJS.Timeout | undefined;
+    const leave = () => {
+      clearTimeout(last);
+      signal.removeEventListener('abort', abort);
+      this.#over.abort(SEARCH_OVER);
+      listen?.(undefined);
+      for (const conversation of this.#talks.keys()) conversation.end();
+    };
+    signal.addEventListener('abort', abort);
+    listen?.((link) => this.#accept(link));
+    const timer = setInterval(this.#askMore, LOOK_AGAIN_MS);
+    candidates.onAdded = this.#askMore;
+    try {
+      this.#askMore();
+      return await this.#outcome.promise;
+    } finally {
+      clearInterval(timer);
+      if (candidates.onAdded === this.#askMore) candidates.onAdded = undefined;
+      this.#search?.close();
+      this.#earlier = undefined;
+      if (this.#found && this.holder && !signal.aborted) last = setTimeout(leave, PASS_ON_MS).unref();
+      else if (!signal.aborted) leave();
+      await Promise.all(this.#asked.keys());
+      // Peers that failed here or were cut off may be asked for pieces immediately.
+      candidates.retryAll();
+    }
+  }
+
+  offered(conversation: MetadataConversation): void {
+    const waitMs = this.#beganMs + BEFORE_WHOLE_MS - this.#options.now();
+    const { blobs } = this.#options;
+    const request = () => conversation.requestMetadata();
+    if (this.#found) conversation.end();
+    else if (!blobs || waitMs <= 0 || conversation.totalBytes <= WHOLE_BYTES) request();
+    else {
+      this.#earlier ??= blobs.earlier(undefined).catch(() => undefined);
+      void this.#earlier.then((earlier) => setTimeout(request, earlier ? waitMs : 0).unref());
+    }
+  }
+
+  ended(conversation: MetadataConversation, bytes: Uint8Array | undefined): void {
+    const talk = this.#talks.get(conversation);
+    this.#talks.delete(conversation);
+    clearTimeout(talk?.timer);
+    if (bytes && sha1(bytes).every((byte, i) => byte === this.infoHash[i])) this.#finish(bytes, conversation);
+    talk?.over();
+  }
+
+  readonly #askMore = (): void => {
+    const { candidates, handshakes, now } = this.#options;
+    while (this.#mayAskAnother()) {
+      const endpoint = candidates.next(now(), (each) => handshakes.isFree(each, this.#askMore));
       if (!endpoint) return;
-      const asking = ask(endpoint).then(() => {
-        asked.delete(asking);
-        askMore();
-      }, outcome.reject);
-      asked.set(asking, now());
+      const attempt = { sinceMs: now() };
+      const asking = this.#ask(endpoint, attempt).then(() => {
+        this.#asked.delete(asking);
+        this.#askMore();
+      }, this.#outcome.reject);
+      this.#asked.set(asking, attempt);
     }
   };
-  const timer = setInterval(askMore, LOOK_AGAIN_MS);
-  candidates.onAdded = askMore;
-  const onAbort = () => outcome.reject(signal.reason);
-  signal.addEventListener('abort', onAbort);
-  try {
-    askMore();
-    return await outcome.promise;
-  } finally {
-    clearInterval(timer);
-    if (candidates.onAdded === askMore) candidates.onAdded = undefined;
-    signal.removeEventListener('abort', onAbort);
-    over.abort(SEARCH_OVER);
-    await Promise.all(asked.keys());
-    // Peers that failed here or were cut off may be asked for pieces immediately.
-    candidates.retryAll();
-  }
-}
 
-/** Returns the unverified metadata from one peer. Undefined if the peer lacks it, is too slow, or violates the protocol. */
-async function askPeer(options: MetadataFetchOptions, endpoint: PeerEndpoint, signal: AbortSignal) {
-  const until = AbortSignal.any([signal, AbortSignal.timeout(METADATA_MS)]);
-  const over = options.handshakes.begin(endpoint);
-  let link: PeerLink;
-  try {
-    link = await options.transport.connect(endpoint, { infoHash: options.infoHash, signal: until });
-  } catch {
+  #mayAskAnother(): boolean {
+    const asked = [...this.#asked.values()].filter(({ conversation }) => !conversation?.isFellow);
+    const recent = asked.filter(({ sinceMs }) => this.#options.now() - sinceMs < PATIENCE_MS);
+    return !this.#over.signal.aborted && asked.length < MAX_ASKED_WITH_SILENT && recent.length < MAX_ASKED;
+  }
+
+  async #ask(endpoint: PeerEndpoint, attempt: Attempt): Promise<void> {
+    const { transport, handshakes, candidates, now } = this.#options;
+    const signal = AbortSignal.any([this.#over.signal, AbortSignal.timeout(METADATA_MS)]);
+    const greeted = handshakes.begin(endpoint);
     // Most known addresses belong to peers that have left.
-    over();
-    return undefined;
+    const link = await transport.connect(endpoint, { infoHash: this.infoHash, signal }).catch(() => undefined);
+    if (link && signal.aborted) link.close();
+    else if (link) {
+      const { promise, resolve } = Promise.withResolvers<void>();
+      attempt.conversation = this.#converse(link, greeted, resolve);
+      link.start(attempt.conversation.events);
+      await promise;
+    }
+    greeted();
+    const { conversation } = attempt;
+    candidates.ended(now(), endpoint, conversation !== undefined && conversation === this.#sender);
   }
-  const { conversation, metadata } = converse(link, options, until, over);
-  link.start(conversation.events);
-  return await metadata.finally(over);
-}
 
-/** Asks for the metadata on a link, and closes it afterwards. @param greeted is called when the peer's handshake has arrived */
-function converse(link: PeerLink, options: MetadataFetchOptions, until: AbortSignal, greeted: () => void) {
-  const { promise: metadata, resolve } = Promise.withResolvers<Uint8Array | undefined>();
-  const conversation = new MetadataConversation(link, options, greeted, (bytes) => {
-    until.removeEventListener('abort', end);
-    link.close();
-    resolve(bytes);
-  });
-  const end = () => conversation.end();
-  until.addEventListener('abort', end);
-  if (until.aborted) queueMicrotask(end);
-  return { conversation, metadata };
-}
+  #accept(link: PeerLink): PeerLinkEvents | undefined {
+    const incoming = [...this.#talks.keys()].filter((each) => each.link.incoming && !each.isFellow);
+    const ofHost = incoming.filter((each) => each.link.remote.host === link.remote.host);
+    if (incoming.length >= MAX_INCOMING || ofHost.length >= MAX_INCOMING_OF_HOST) return undefined;
+    const nothing = () => {};
+    return this.#converse(link, nothing, nothing).events;
+  }
 
-/** A connection to one peer that only requests metadata. */
-class MetadataConversation implements PeerWireReceiver {
-  readonly events: PeerLinkEvents;
-  /** The port on which the peer says that it listens. */
-  listenPort: number | undefined;
-  readonly #link: PeerLink;
-  readonly #infoHash: Uint8Array;
-  readonly #greeted: () => void;
-  readonly #done: (bytes: Uint8Array | undefined) => void;
-  /** The peer's message ID for the extension. */
-  #number: number | undefined;
-  #totalBytes = 0;
-  /** Pieces received so far. Memory is used only for received bytes, not for the size that the peer claims. */
-  readonly #pieces = new Map<number, Uint8Array>();
-  #nextPiece = 0;
-  #ended = false;
+  #converse(link: PeerLink, greeted: () => void, over: () => void): MetadataConversation {
+    const conversation = new MetadataConversation(link, this, greeted);
+    this.#talks.set(conversation, { over, timer: setTimeout(() => conversation.end(), METADATA_MS) });
+    return conversation;
+  }
 
-  constructor(
-    link: PeerLink,
-    options: MetadataFetchOptions,
-    greeted: () => void,
-    done: (bytes: Uint8Array | undefined) => void,
-  ) {
-    this.#link = link;
-    this.#infoHash = options.infoHash;
-    this.#greeted = greeted;
-    this.#done = done;
-    const features = { extended: true, fast: true, dht: false };
-    link.write([encodeHandshake({ infoHash: options.infoHash, peerId: options.peerId, features })]);
-    const parser = new PeerWireParser(this);
-    this.events = {
-      chunk: (bytes) => {
-        if (this.#ended) return;
-        try {
-          parser.push(bytes);
-        } catch {
-          // The peer violated the protocol, so ask another one.
-          this.end();
-        }
+  /** Ends the fetch. Fellows stay connected until they have the metadata too. */
+  #finish(bytes: Uint8Array, sender: MetadataConversation | undefined): void {
+    if (this.#over.signal.aborted) return;
+    this.#found = bytes;
+    this.#sender = sender;
+    this.#outcome.resolve(bytes);
+    this.#over.abort(SEARCH_OVER);
+    // Other clients wait a minute before they connect again, so the download must connect to them.
+    if (sender) this.#remember(sender);
+    for (const [conversation, { over }] of this.#talks) {
+      if (conversation.isFellow) {
+        conversation.blobs?.tellStatus();
+        this.#remember(conversation);
+      } else if (conversation.hasIntroduced || !conversation.link.incoming) conversation.end();
+      over();
+    }
+  }
+
+  /** Lets the download connect to a peer that has connected to us. */
+  #remember({ link, listenPort: port, isFellow }: MetadataConversation): void {
+    if (link.incoming && port) this.#options.candidates.add({ host: link.remote.host, port, isHearsay: isFellow });
+  }
+
+  #conversationOf(channel: BlobChannel): MetadataConversation | undefined {
+    return this.#talks.keys().find(({ blobs }) => blobs === channel);
+  }
+
+  #peerChanged(channel: BlobChannel): void {
+    const conversation = this.#conversationOf(channel);
+    const { manifest, isVisit, seeksManifest } = channel.status ?? {};
+    if (manifest || (isVisit && seeksManifest)) {
+      this.#isManifestNamed = true;
+      this.#options.blobs?.manifestNamed();
+    }
+    if (conversation?.isFellow) {
+      const fellows = [...this.#talks.keys()].filter(({ isFellow }) => isFellow);
+      if (fellows.length > MAX_FELLOWS) conversation.end();
+      else if (this.#found) this.#remember(conversation);
+      this.#askMore();
+    } else if (this.#found) conversation?.end();
+    this.#search?.review();
+  }
+
+  #newHolder({ shelf }: MetadataBlobs): BlobHolder {
+    const status = (): BlobStatus => ({
+      hasInfo: this.#found !== undefined,
+      name: undefined,
+      manifest: undefined,
+      seeksManifest: this.#isManifestNamed,
+      isOrigin: false,
+      isVisit: true,
+    });
+    return {
+      shelf,
+      get status() {
+        return status();
       },
-      drained: () => {},
-      closed: () => this.end(),
+      blob: (hash) =>
+        hash === this.#sha1 && this.#found
+          ? { hash, refers: false, isLimited: false, load: async () => this.#found }
+          : undefined,
+      peerChanged: (channel) => this.#peerChanged(channel),
     };
   }
 
-  end(bytes?: Uint8Array): void {
-    if (this.#ended) return;
-    this.#ended = true;
-    this.#done(bytes);
+  #newSearch(): BlobSearch {
+    const { candidates, blobs, now } = this.#options;
+    return new BlobSearch({
+      maxBytes: MAX_METADATA_BYTES,
+      channels: () => [...this.#talks.keys()].flatMap((each) => each.blobs ?? []),
+      offerOf: ({ status }) => (status?.hasInfo ? this.#sha1 : undefined),
+      isSeeking: ({ status }) => status?.hasInfo === false,
+      isMeeting: () => this.#asked.values().some(({ conversation }) => !conversation?.hasIntroduced),
+      base: async (channel) => {
+        const bytes = this.#conversationOf(channel)?.totalBytes ?? 0;
+        // A fellow did not know the size when it introduced itself.
+        return bytes === 0 || bytes > TOP_BYTES ? await blobs?.earlier(channel.status?.name) : undefined;
+      },
+      port: () => this.port,
+      referred: (peers) => {
+        for (const peer of peers) candidates.add({ ...peer, isHearsay: true, isWaiting: true });
+        this.#askMore();
+      },
+      found: async (bytes, _, channel) => {
+        this.#finish(bytes, this.#conversationOf(channel));
+        return true;
+      },
+      failed: (channel) => this.#conversationOf(channel)?.end(),
+      now,
+    });
   }
-
-  handshake({ infoHash, peerId, features }: Handshake): void {
-    this.#greeted();
-    if (!features.extended || !infoHash.every((byte, i) => byte === this.#infoHash[i])) {
-      this.end();
-      return;
-    }
-    const handshake: ExtendedHandshake = { extensions: new Map([[UT_METADATA, OUR_NUMBER]]) };
-    const out = new MessageWriter(this.#link);
-    // BEP 6 requires a list of pieces, immediately after the handshake.
-    if (features.fast && !WANTS_NO_LIST.test(String.fromCharCode(...peerId))) out.signal(HAVE_NONE);
-    out.parts([encodeExtended(EXTENDED_HANDSHAKE, encodeExtendedHandshake(handshake))]);
-  }
-
-  extended(extension: number, payload: Uint8Array): void {
-    if (extension === EXTENDED_HANDSHAKE) this.#begin(parseExtendedHandshake(payload));
-    else if (extension === OUR_NUMBER) this.#take(payload);
-  }
-
-  #begin({ extensions, metadataBytes = 0, port }: ExtendedHandshake): void {
-    const number = extensions.get(UT_METADATA);
-    if (this.#number !== undefined) return;
-    if (!number || metadataBytes === 0 || metadataBytes > MAX_METADATA_BYTES) {
-      this.end();
-      return;
-    }
-    this.#number = number;
-    this.listenPort = port;
-    this.#totalBytes = metadataBytes;
-    for (let i = 0; i < MAX_REQUESTED; i++) this.#request();
-  }
-
-  #request(): void {
-    if (this.#number === undefined || this.#nextPiece >= metadataPieceCount(this.#totalBytes)) return;
-    const message = encodeMetadataMessage({ type: 'request', piece: this.#nextPiece++ });
-    this.#link.write([encodeExtended(this.#number, message)]);
-  }
-
-  #take(payload: Uint8Array): void {
-    const message = parseMetadataMessage(payload);
-    if (message?.type !== 'data' && message?.type !== 'reject') return;
-    const isOfUse =
-      message.type === 'data' && message.totalBytes === this.#totalBytes && message.piece < this.#nextPiece;
-    if (!isOfUse) {
-      this.end();
-      return;
-    }
-    this.#pieces.set(message.piece, new Uint8Array(message.data));
-    if (this.#pieces.size < metadataPieceCount(this.#totalBytes)) {
-      this.#request();
-      return;
-    }
-    const bytes = new Uint8Array(this.#totalBytes);
-    for (const [piece, data] of this.#pieces) bytes.set(data, piece * METADATA_PIECE_BYTES);
-    this.end(bytes);
-  }
-
-  // Other messages do not matter here: the peer stays choked, and we request only metadata.
-  keepAlive(): void {}
-  choke(): void {}
-  unchoke(): void {}
-  interested(): void {}
-  notInterested(): void {}
-  have(): void {}
-  bitfield(): void {}
-  request(): void {}
-  cancel(): void {}
-  blockPart(): void {}
-  port(): void {}
-  suggest(): void {}
-  haveAll(): void {}
-  haveNone(): void {}
-  reject(): void {}
-  allowedFast(): void {}
 }

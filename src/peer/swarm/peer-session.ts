@@ -115,6 +115,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   /** Many HAVE messages may arrive together, and requests are planned once for all of them. */
   #hasNewPieces = false;
   #saidAll = false;
+  #isExtended = false;
   #sentHandshake = false;
   #heardMs: number;
   #heardBytes = 0;
@@ -143,6 +144,9 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
       },
       pieceLost: (piece) => this.#lose(piece),
       seederMet: () => this.haveAll(),
+      statusTold: () => {
+        if (this.#toldPieces && !this.isClosed && download.have.isFull) owner.piecesChanged(this);
+      },
     });
     const now = download.now();
     this.connectedMs = now;
@@ -158,6 +162,11 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
 
   get isEstablished(): boolean {
     return this.peerId !== undefined;
+  }
+
+  /** True until the peer has said whether it has a manifest. */
+  get isIntroducing(): boolean {
+    return !this.isEstablished || (this.#isExtended && !this.extensions.hasIntroduced);
   }
 
   get isLeecher(): boolean {
@@ -247,6 +256,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     this.uploads.queue.clear();
     // Call the owner before forgetting the peer's pieces: they decide whether to reconnect.
     this.#owner.closed(this);
+    this.extensions.blobs?.close();
     this.pieces.clear();
   }
 
@@ -290,6 +300,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     this.peerId = peerId;
     this.#greet();
     this.out.supportsFast = features.fast;
+    this.#isExtended = features.extended;
     const refusal = this.#owner.admit(this, peerId);
     if (refusal !== undefined) {
       this.close(refusal);

@@ -81,6 +81,7 @@ export class RequestPlanner {
     if (state === 'downloading' && source.hidesPieces && picker.urgent.size > 0) this.#findUrgent(source);
     if (state !== 'downloading' || source.isClosed || !requests.amInterested) return;
     if (requests.isChoking && requests.allowedPieces.size === 0) return;
+    if (this.#download.manifest?.holdsRequests()) return;
     const now = this.#download.now();
     const budget = requestBudget({
       bytesPerSecond: this.#downMeter.bytesPerSecond(now),

@@ -1,3 +1,4 @@
+import { encodeBlobMessage, SK_BLOBS } from '../../bittorrent/blob-messages.ts';
 import {
   DONTHAVE_BYTES,
   EXTENDED_HANDSHAKE,
@@ -19,6 +20,7 @@ import { type ExchangedPeer, encodePeerExchange, parsePeerExchange } from '../..
 import { BLOCK_BYTES, readUint32 } from '../../bittorrent/peer-wire.ts';
 import { MAX_BLOCK_BYTES } from '../../bittorrent/peer-wire-parser.ts';
 import { MAX_QUEUED_REQUESTS } from '../exchange/upload-queue.ts';
+import { BlobChannel } from '../folders/exchange/blob-channel.ts';
 import { PexListener } from '../sources/pex/pex-listener.ts';
 import { PexTeller } from '../sources/pex/pex-teller.ts';
 import type { DownloadStatus } from './download-status.ts';
@@ -38,6 +40,7 @@ const OUR_NUMBERS = new Map([
   [LT_DONTHAVE, 3],
   [LARGE_REQUESTS, 4],
   [COMPLETE, 5],
+  [SK_BLOBS, 6],
 ]);
 const CLIENT_NAME = 'Swarmkeeper';
 
@@ -65,6 +68,8 @@ export interface ExtensionsEvents {
   pieceLost(piece: number): void;
   /** Both the peer and we have the complete content. */
   seederMet(): void;
+  /** The peer has told more about itself, which may make the connection useless. */
+  statusTold(): void;
 }
 
 /** Handles the extended messages of one session (BEP 10): metadata requests (BEP 9), PEX (BEP 11) and lost pieces (BEP 54). */
@@ -73,6 +78,12 @@ export class SessionExtensions {
   client = '';
   /** The port on which the peer listens, if it says so. */
   listenPort: number | undefined;
+  /** True once its extended handshake has arrived. */
+  hasIntroduced = false;
+  /** Defined if the peer exchanges file lists and manifests in our way. */
+  blobs: BlobChannel | undefined;
+  /** True if the peer closes this connection as soon as both ends have the metadata. */
+  isVisit = false;
   readonly #owner: ExtensionsOwner;
   readonly #events: ExtensionsEvents;
   readonly #remote: PeerEndpoint;
@@ -81,6 +92,8 @@ export class SessionExtensions {
   readonly #pexListener: PexListener;
   readonly #pexTeller: PexTeller;
   #metadataServed = 0;
+  /** The status in our extended handshake. */
+  #saidBlobs: Uint8Array | undefined;
 
   constructor(owner: ExtensionsOwner, remote: PeerEndpoint, events: ExtensionsEvents) {
     this.#owner = owner;
@@ -108,7 +121,7 @@ export class SessionExtensions {
 
   /** Sends our extended handshake. @param isHiding true if the peer must not know yet that we are complete */
   sayHello({ isHiding }: { readonly isHiding: boolean }): void {
-    const { info, have } = this.#owner.download;
+    const { info, have, manifest } = this.#owner.download;
     const { port } = this.#owner;
     const handshake: ExtendedHandshake = {
       extensions: new Map(
@@ -120,7 +133,9 @@ export class SessionExtensions {
       yourHost: this.#remote.host,
       ...(port === undefined ? {} : { port }),
       ...(have.isFull && !isHiding ? { uploadOnly: true } : {}),
+      ...(manifest && { blobs: encodeBlobMessage({ type: 'status', ...manifest.status }) }),
     };
+    this.#saidBlobs = handshake.blobs;
     this.#events.send(EXTENDED_HANDSHAKE, encodeExtendedHandshake(handshake));
   }
 
@@ -146,6 +161,7 @@ export class SessionExtensions {
     if (extension === EXTENDED_HANDSHAKE) this.#hearHello(parseExtendedHandshake(payload));
     else if (extension === OUR_NUMBERS.get(UT_METADATA)) this.#serveMetadata(payload);
     else if (extension === OUR_NUMBERS.get(UT_PEX)) this.#hearPeers(payload);
+    else if (extension === OUR_NUMBERS.get(SK_BLOBS)) this.#hearBlobs(payload);
     else if (extension === OUR_NUMBERS.get(LT_DONTHAVE) && payload.length === DONTHAVE_BYTES) {
       this.#events.pieceLost(readUint32(payload, 0));
     }
@@ -160,7 +176,30 @@ export class SessionExtensions {
     if (handshake.port !== undefined) this.listenPort = handshake.port;
     if (handshake.requestQueue !== undefined) this.#events.requestQueueTold(handshake.requestQueue);
     if (handshake.yourHost !== undefined) this.#owner.ownHostTold(handshake.yourHost);
+    if (handshake.blobs) this.#openBlobs(handshake.blobs);
     if (this.isComplete && this.#owner.download.have.isFull) this.#events.seederMet();
+    if (this.hasIntroduced) return;
+    this.hasIntroduced = true;
+    this.#events.statusTold();
+  }
+
+  #openBlobs(status: Uint8Array): void {
+    const { manifest } = this.#owner.download;
+    const number = this.#numbers.get(SK_BLOBS);
+    if (!manifest || !number || this.blobs) return;
+    const { send, hasRoom } = this.#events;
+    this.blobs = new BlobChannel(manifest, { remote: this.#remote, send: (payload) => send(number, payload), hasRoom });
+    // Until now, we could not tell the peer of changes.
+    const present = encodeBlobMessage({ type: 'status', ...manifest.status });
+    if (this.#saidBlobs && Buffer.compare(this.#saidBlobs, present) !== 0) this.blobs.tellStatus();
+    this.blobs.hear(status);
+    this.isVisit = this.blobs.status?.isVisit ?? false;
+  }
+
+  #hearBlobs(payload: Uint8Array): void {
+    const before = this.blobs?.status;
+    this.blobs?.hear(payload);
+    if (this.blobs?.status !== before) this.#events.statusTold();
   }
 
   #hearPeers(payload: Uint8Array): void {

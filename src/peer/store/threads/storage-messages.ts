@@ -1,5 +1,6 @@
 import type { LogSettings } from '../../../runtime/logger.ts';
 import type { Content, RenamedPaths } from '../../database.ts';
+import type { EarlierQuery } from '../../folders/exchange/earlier-blob.ts';
 import type { FileStates, Seal, SealedStates } from '../ownership/sealed-files.ts';
 
 // What the threads that hash, write and read offer to the network thread. Data is in shared memory, so it is never copied.
@@ -19,6 +20,7 @@ export interface WritingCalls {
   contents(): Content[];
   open(wanted: ContentToOpen): OpenedContent;
   manifestBytes(sha1: string): Uint8Array | undefined;
+  earlierBlob(query: EarlierQuery, part: 'torrent' | 'manifest'): Uint8Array | undefined;
   /** Checks a manifest against the torrent, and stores it. Returns its hash. */
   saveManifest(sha1: string, bytes: Uint8Array): string;
   /**

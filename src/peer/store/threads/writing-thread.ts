@@ -6,6 +6,7 @@ import { loadNative } from '../../../net/platform.ts';
 import { answerCalls } from '../../../runtime/answer-calls.ts';
 import { Logger } from '../../../runtime/logger.ts';
 import { PEER_FILE, PeerDatabase } from '../../database.ts';
+import { earlierBlob } from '../../folders/exchange/earlier-blob.ts';
 import { manifestHash } from '../../folders/manifest/manifest-hash.ts';
 import { parseManifest } from '../../folders/manifest/parse-manifest.ts';
 import { Bitfield } from '../../picking/bitfield.ts';
@@ -236,6 +237,7 @@ answerCalls<WritingCalls>({
   contents: () => database.contents(),
   open: openContent,
   manifestBytes: (sha1) => database.manifest(sha1),
+  earlierBlob: (query, part) => earlierBlob(database, query, part),
   saveManifest: (sha1, bytes) => saveManifest(sha1, contentOf(sha1).info, bytes),
   readEarlier: (sha1, piece, into) => contentOf(sha1).earlier?.read(piece, into) ?? false,
   put: (sha1, piece, bytes) =>

@@ -1,0 +1,127 @@
+import {
+  type BlobAnswer,
+  type BlobMessage,
+  type BlobQuestion,
+  type BlobStatus,
+  encodeBlobMessage,
+  PART_BYTES,
+  parseBlobMessage,
+} from '../../../bittorrent/blob-messages.ts';
+import { ExtensionProtocolError } from '../../../bittorrent/extension-protocol.ts';
+import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import type { BlobShelf, HeldBlob } from './blob-shelf.ts';
+
+/** Questions of one peer that wait for their answers. One transfer has a quarter of this in flight. */
+export const MAX_QUEUED_QUESTIONS = 64;
+/** Answers on one connection: enough for a few copies of the longest blobs. */
+export const MAX_ANSWERS = (256 * 1024 * 1024) / PART_BYTES;
+const REJECT: BlobAnswer = { type: 'reject', peers: [] };
+
+/** What a content shows to the peers, and hears of them. */
+export interface BlobHolder {
+  readonly shelf: BlobShelf;
+  readonly status: BlobStatus;
+  /** Returns undefined unless the blob is one of this content, and is passed on. */
+  blob(hash: string): HeldBlob | undefined;
+  /** A peer has told its status, or has left. */
+  peerChanged(channel: BlobChannel): void;
+}
+
+/** The connection of a channel. */
+export interface BlobLink {
+  readonly remote: PeerEndpoint;
+  send(payload: Uint8Array): void;
+  /** True if the peer keeps up with what we send. */
+  hasRoom(): boolean;
+}
+
+/** The messages of `sk_blobs` on one connection, in both directions. */
+export class BlobChannel {
+  /** What the peer has told; undefined before that, and once the channel is closed. */
+  status: BlobStatus | undefined;
+  readonly remote: PeerEndpoint;
+  readonly #holder: BlobHolder;
+  readonly #link: BlobLink;
+  /** Our questions without an answer, by their IDs. */
+  readonly #asked = new Map<number, (answer: BlobAnswer) => void>();
+  #nextId = 0;
+  #answering: Promise<void> = Promise.resolve();
+  #queued = 0;
+  #answers = 0;
+  #isClosed = false;
+
+  constructor(holder: BlobHolder, link: BlobLink) {
+    this.#holder = holder;
+    this.#link = link;
+    this.remote = link.remote;
+  }
+
+  /** Resolves to a rejection if the connection ends first. It never resolves while the peer stays silent. */
+  ask(question: BlobQuestion): Promise<BlobAnswer> {
+    if (this.#isClosed) return Promise.resolve(REJECT);
+    const id = this.#nextId++;
+    return new Promise((resolve) => {
+      this.#asked.set(id, resolve);
+      this.#send({ ...question, id });
+    });
+  }
+
+  /** Answers all our open questions with a rejection. */
+  cancel(): void {
+    for (const resolve of this.#asked.values()) resolve(REJECT);
+    this.#asked.clear();
+  }
+
+  /** Call this when the status of the holder has changed. The extended handshake has the first one. */
+  tellStatus(): void {
+    this.#send({ type: 'status', ...this.#holder.status });
+  }
+
+  /** @throws {ExtensionProtocolError} */
+  hear(payload: Uint8Array): void {
+    const message = parseBlobMessage(payload);
+    if (!message || this.#isClosed) return;
+    if (message.type === 'status') {
+      this.status = message;
+      this.#holder.peerChanged(this);
+    } else if (message.type === 'open' || message.type === 'request') {
+      this.#queue(message.id, message);
+    } else {
+      // The link uses the memory of the payload again.
+      this.#asked.get(message.id)?.(
+        message.type === 'data' ? { ...message, data: Buffer.from(message.data) } : message,
+      );
+      this.#asked.delete(message.id);
+    }
+  }
+
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.status = undefined;
+    this.cancel();
+    this.#holder.peerChanged(this);
+  }
+
+  #queue(id: number, question: BlobQuestion): void {
+    if (++this.#queued > MAX_QUEUED_QUESTIONS) {
+      throw new ExtensionProtocolError('the peer asks for too many parts of the file list or the manifest at a time');
+    }
+    this.#answering = this.#answering.then(async () => {
+      // If the store has failed, the download reports that. The peer asks somebody else.
+      const answer = await this.#answer(question).catch(() => REJECT);
+      this.#queued--;
+      this.#send({ ...answer, id });
+    });
+  }
+
+  async #answer(question: BlobQuestion): Promise<BlobAnswer> {
+    const blob = this.#holder.blob(question.hash);
+    if (!blob || this.#isClosed || !this.#link.hasRoom() || ++this.#answers > MAX_ANSWERS) return REJECT;
+    return await this.#holder.shelf.answer(blob, question, this.remote.host, () => !this.#isClosed);
+  }
+
+  #send(message: BlobMessage): void {
+    if (!this.#isClosed) this.#link.send(encodeBlobMessage(message));
+  }
+}

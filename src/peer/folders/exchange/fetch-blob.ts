@@ -1,0 +1,123 @@
+import { createHash } from 'node:crypto';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import {
+  type BlobAnswer,
+  type BlobQuestion,
+  type ByteRange,
+  MAX_RANGES,
+  PART_BYTES,
+} from '../../../bittorrent/blob-messages.ts';
+import { INFO_HASH_DIGITS } from '../../../bittorrent/info-hash.ts';
+import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { BlobError, copyKnown, type KnownBlocks, longestList } from './block-tree.ts';
+
+const REQUESTS_IN_FLIGHT = 16;
+const HASHED_PER_TURN = 1024 * 1024;
+
+export interface BlobWish {
+  /** See `BlobQuestion`. */
+  readonly hash: string;
+  readonly maxBytes: number;
+  /** The blocks of an earlier version, if there is one. They are needed only after the first answer. */
+  readonly known: Promise<KnownBlocks> | undefined;
+  /** The port on which we listen, if we accept a referral. */
+  readonly port: number | undefined;
+  readonly ask: (question: BlobQuestion) => Promise<BlobAnswer>;
+}
+
+/**
+ * Fetches a blob from one peer, and checks its hash. Returns its bytes, or the peers to which we are referred.
+ * @throws {BlobError} if the peer refuses, or sends anything else
+ */
+export async function fetchBlob(wish: BlobWish): Promise<Uint8Array | readonly PeerEndpoint[]> {
+  const { hash, known, port, ask } = wish;
+  const first = await ask({ type: 'open', hash, wantsTree: known !== undefined, port });
+  if (first.type === 'reject' && first.peers.length > 0 && port !== undefined) return first.peers;
+  if (first.type === 'reject') throw refused();
+  const { sizes } = first;
+  const fits = (size: number, level: number) => size <= (level === 0 ? wish.maxBytes : longestList(sizes[level - 1]));
+  if (sizes.length === 0 || !sizes.every(fits) || (sizes.length > 1 && !known)) {
+    throw new BlobError('the peer named impossible sizes');
+  }
+  let level = sizes.length - 1;
+  let bytes = new Uint8Array(sizes[level]);
+  const head = unpack(first, Math.min(PART_BYTES, bytes.length));
+  bytes.set(head);
+  await fetchRanges(wish, level, [{ offset: head.length, length: bytes.length - head.length }], bytes);
+  while (known && level > 0) {
+    const list = bytes;
+    bytes = new Uint8Array(sizes[--level]);
+    await fetchRanges(wish, level, await copyKnown(list, await known, bytes), bytes);
+  }
+  if (await hasHash(bytes, hash)) return bytes;
+  if (sizes.length === 1) throw new BlobError('the peer sent other bytes than it had promised');
+  // Two different blocks may have the same entry.
+  return await fetchBlob({ ...wish, known: undefined, port: undefined });
+}
+
+async function fetchRanges({ hash, ask }: BlobWish, level: number, missing: readonly ByteRange[], into: Uint8Array) {
+  // If one of the loops throws, it closes this generator, which ends the others.
+  const parts = inParts(missing);
+  const fetchParts = async () => {
+    for (const ranges of parts) {
+      const answer = await ask({ type: 'request', hash, level, ranges });
+      const data = unpack(
+        answer,
+        ranges.reduce((sum, { length }) => sum + length, 0),
+      );
+      let at = 0;
+      for (const { offset, length } of ranges) {
+        into.set(data.subarray(at, at + length), offset);
+        at += length;
+      }
+    }
+  };
+  await Promise.all(Array.from({ length: REQUESTS_IN_FLIGHT }, fetchParts));
+}
+
+/** Divides the ranges among requests. */
+function* inParts(missing: readonly ByteRange[]): Generator<ByteRange[]> {
+  let ranges: ByteRange[] = [];
+  let room = PART_BYTES;
+  for (const range of missing) {
+    for (let { offset } = range, end = offset + range.length; offset < end; ) {
+      const length = Math.min(room, end - offset);
+      ranges.push({ offset, length });
+      offset += length;
+      room -= length;
+      if (room > 0 && ranges.length < MAX_RANGES) continue;
+      yield ranges;
+      ranges = [];
+      room = PART_BYTES;
+    }
+  }
+  if (ranges.length > 0) yield ranges;
+}
+
+function unpack(answer: BlobAnswer, length: number): Uint8Array {
+  if (answer.type === 'reject') throw refused();
+  const data = answer.isDeflated ? inflate(answer.data, length) : answer.data;
+  if (data.length !== length) throw new BlobError(`the peer sent ${data.length} bytes instead of ${length}`);
+  return data;
+}
+
+function inflate(data: Uint8Array, maxOutputLength: number): Uint8Array {
+  try {
+    return process.getBuiltinModule('node:zlib').inflateRawSync(data, { maxOutputLength });
+  } catch (cause) {
+    throw new BlobError('the peer sent bytes that cannot be decompressed', { cause });
+  }
+}
+
+async function hasHash(bytes: Uint8Array, hash: string): Promise<boolean> {
+  const hasher = createHash(hash.length === INFO_HASH_DIGITS ? 'sha1' : 'sha256');
+  for (let at = 0; at < bytes.length; at += HASHED_PER_TURN) {
+    if (at > 0) await nextTurn();
+    hasher.update(bytes.subarray(at, at + HASHED_PER_TURN));
+  }
+  return hasher.digest('hex') === hash;
+}
+
+function refused(): BlobError {
+  return new BlobError('the peer refused, or has left');
+}

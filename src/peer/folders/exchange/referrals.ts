@@ -1,0 +1,40 @@
+import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+
+/** Peers that asked longer ago may have left, so the next one starts a new crowd. */
+export const CROWD_MS = 10_000;
+const MAX_CROWD = 1_000;
+/** Each member of a crowd is the first choice of this many later ones. */
+const FAN_OUT = 3;
+
+/**
+ * Spares the publisher when many peers ask for a blob at the same time. The first one is served. The others form a tree below it, in
+ * the order of their arrival, and each is referred to its nearest ancestors.
+ *
+ * Does no I/O; the caller passes the time.
+ */
+export class Referrals {
+  readonly #mostPeers: number;
+  #crowd: PeerEndpoint[] = [];
+  #sinceMs = Number.NEGATIVE_INFINITY;
+
+  /** @param mostPeers in one referral */
+  constructor(mostPeers: number) {
+    this.#mostPeers = mostPeers;
+  }
+
+  /** Returns the peers that the asker should turn to; none if it must be served. */
+  refer(nowMs: number, asker: PeerEndpoint): PeerEndpoint[] {
+    if (nowMs - this.#sinceMs > CROWD_MS || this.#crowd.length === MAX_CROWD) {
+      this.#crowd = [];
+      this.#sinceMs = nowMs;
+    }
+    let place = this.#crowd.findIndex(({ host, port }) => host === asker.host && port === asker.port);
+    if (place < 0) place = this.#crowd.push(asker) - 1;
+    const peers: PeerEndpoint[] = [];
+    while (place > 0 && peers.length < this.#mostPeers) {
+      place = Math.floor((place - 1) / FAN_OUT);
+      peers.push(this.#crowd[place]);
+    }
+    return peers;
+  }
+}

@@ -1,0 +1,206 @@
+import { encodeBlobMessage, SK_BLOBS } from '../../bittorrent/blob-messages.ts';
+import {
+  EXTENDED_HANDSHAKE,
+  type ExtendedHandshake,
+  encodeExtendedHandshake,
+  parseExtendedHandshake,
+  UT_METADATA,
+} from '../../bittorrent/extension-protocol.ts';
+import {
+  encodeMetadataMessage,
+  MAX_METADATA_BYTES,
+  METADATA_PIECE_BYTES,
+  metadataPieceCount,
+  parseMetadataMessage,
+} from '../../bittorrent/metadata-exchange.ts';
+import { encodeExtended, encodeHandshake, HAVE_NONE, type Handshake } from '../../bittorrent/peer-wire.ts';
+import { PeerWireParser, type PeerWireReceiver } from '../../bittorrent/peer-wire-parser.ts';
+import { BlobChannel, type BlobHolder } from '../folders/exchange/blob-channel.ts';
+import { isSwarmkeeper } from '../new-peer-id.ts';
+import { type PeerLink, type PeerLinkEvents, WANTED_UNSENT_BYTES } from '../transport/peer-transport.ts';
+import { MessageWriter } from './message-writer.ts';
+
+/** Requests in flight to one peer. */
+const MAX_REQUESTED = 4;
+/** The message IDs that peers must use for the extensions when they write to us. */
+const OUR_METADATA = 1;
+const OUR_BLOBS = 2;
+/**
+ * The peer IDs of releases 0.1.0 and 0.2.0. They need no list of pieces. For an empty content, they take "have none" for "have all",
+ * and close the connection as one between two seeders.
+ */
+const WANTS_NO_LIST = /^-Sk0[12]00-/;
+
+/** What a conversation needs from the search for metadata. */
+export interface ConversationOwner {
+  /** 20 bytes each. */
+  readonly infoHash: Uint8Array;
+  readonly peerId: Uint8Array;
+  /** The port on which we listen. */
+  readonly port: number | undefined;
+  /** Undefined leaves only BEP 9. */
+  readonly holder: BlobHolder | undefined;
+  /** The peer offers the metadata by BEP 9. Call `requestMetadata` or `end`. */
+  offered(conversation: MetadataConversation): void;
+  /** @param bytes the unverified metadata, if all of it has arrived by BEP 9 */
+  ended(conversation: MetadataConversation, bytes: Uint8Array | undefined): void;
+}
+
+/** A connection to one peer that carries only metadata. */
+export class MetadataConversation implements PeerWireReceiver {
+  readonly link: PeerLink;
+  readonly events: PeerLinkEvents;
+  /** The port on which the peer says that it listens. */
+  listenPort: number | undefined;
+  /** The size of the metadata as the peer says; 0 if it lacks it. */
+  totalBytes = 0;
+  /** Defined if the peer has our extension, which then replaces BEP 9. */
+  blobs: BlobChannel | undefined;
+  /** True once its extended handshake has arrived. */
+  hasIntroduced = false;
+  readonly #owner: ConversationOwner;
+  readonly #greeted: () => void;
+  /** The peer's message ID for BEP 9. */
+  #number: number | undefined;
+  /** Pieces received so far. Memory is used only for received bytes, not for the size that the peer claims. */
+  readonly #pieces = new Map<number, Uint8Array>();
+  #nextPiece = 0;
+  #ended = false;
+
+  /** @param greeted is called when the peer's handshake has arrived */
+  constructor(link: PeerLink, owner: ConversationOwner, greeted: () => void) {
+    this.link = link;
+    this.#owner = owner;
+    this.#greeted = greeted;
+    const features = { extended: true, fast: true, dht: false };
+    link.write([encodeHandshake({ infoHash: owner.infoHash, peerId: owner.peerId, features })]);
+    const parser = new PeerWireParser(this);
+    this.events = {
+      chunk: (bytes) => {
+        if (this.#ended) return;
+        try {
+          parser.push(bytes);
+        } catch {
+          // The peer violated the protocol, so ask another one.
+          this.end();
+        }
+      },
+      drained: () => {},
+      closed: () => this.end(),
+    };
+  }
+
+  /** True if the peer looks for the metadata too. Whichever end gets it first passes it on. */
+  get isFellow(): boolean {
+    return this.blobs?.status?.hasInfo === false;
+  }
+
+  /** Closes the link. Can be called twice. */
+  end(bytes?: Uint8Array): void {
+    if (this.#ended) return;
+    this.#ended = true;
+    this.link.close();
+    this.#owner.ended(this, bytes);
+    this.blobs?.close();
+  }
+
+  requestMetadata(): void {
+    for (let i = 0; i < MAX_REQUESTED; i++) this.#request();
+  }
+
+  handshake({ infoHash, peerId, features }: Handshake): void {
+    this.#greeted();
+    const { holder, port } = this.#owner;
+    if (!features.extended || !infoHash.every((byte, i) => byte === this.#owner.infoHash[i])) {
+      this.end();
+      return;
+    }
+    const extensions = new Map([[UT_METADATA, OUR_METADATA]]);
+    const handshake: ExtendedHandshake =
+      holder && isSwarmkeeper(peerId)
+        ? {
+            extensions: extensions.set(SK_BLOBS, OUR_BLOBS),
+            blobs: encodeBlobMessage({ type: 'status', ...holder.status }),
+            ...(port && { port }),
+          }
+        : { extensions };
+    const out = new MessageWriter(this.link);
+    // BEP 6 requires a list of pieces, immediately after the handshake.
+    if (features.fast && !WANTS_NO_LIST.test(String.fromCharCode(...peerId))) out.signal(HAVE_NONE);
+    out.parts([encodeExtended(EXTENDED_HANDSHAKE, encodeExtendedHandshake(handshake))]);
+  }
+
+  extended(extension: number, payload: Uint8Array): void {
+    if (this.#ended) return;
+    if (extension === EXTENDED_HANDSHAKE) this.#begin(parseExtendedHandshake(payload));
+    else if (extension === OUR_METADATA) this.#take(payload);
+    else if (extension === OUR_BLOBS) this.blobs?.hear(payload);
+  }
+
+  #begin({ extensions, metadataBytes = 0, port, blobs }: ExtendedHandshake): void {
+    if (this.hasIntroduced) return;
+    this.hasIntroduced = true;
+    this.listenPort = port;
+    this.totalBytes = metadataBytes;
+    const { holder } = this.#owner;
+    const number = extensions.get(SK_BLOBS);
+    if (holder && number && blobs) {
+      this.blobs = new BlobChannel(holder, {
+        remote: this.link.remote,
+        send: (payload) => this.link.write([encodeExtended(number, payload)]),
+        hasRoom: () => this.link.unsentBytes < WANTED_UNSENT_BYTES,
+      });
+      // The metadata may have arrived since our handshake.
+      if (holder.status.hasInfo) this.blobs.tellStatus();
+      this.blobs.hear(blobs);
+      if (!this.blobs.status) this.end();
+      return;
+    }
+    this.#number = extensions.get(UT_METADATA);
+    if (!this.#number || metadataBytes === 0 || metadataBytes > MAX_METADATA_BYTES) this.end();
+    else this.#owner.offered(this);
+  }
+
+  #request(): void {
+    if (!this.#number || this.#ended || this.#nextPiece >= metadataPieceCount(this.totalBytes)) return;
+    const message = encodeMetadataMessage({ type: 'request', piece: this.#nextPiece++ });
+    this.link.write([encodeExtended(this.#number, message)]);
+  }
+
+  #take(payload: Uint8Array): void {
+    const message = parseMetadataMessage(payload);
+    if (message?.type !== 'data' && message?.type !== 'reject') return;
+    const isOfUse =
+      message.type === 'data' && message.totalBytes === this.totalBytes && message.piece < this.#nextPiece;
+    if (!isOfUse) {
+      this.end();
+      return;
+    }
+    this.#pieces.set(message.piece, new Uint8Array(message.data));
+    if (this.#pieces.size < metadataPieceCount(this.totalBytes)) {
+      this.#request();
+      return;
+    }
+    const bytes = new Uint8Array(this.totalBytes);
+    for (const [piece, data] of this.#pieces) bytes.set(data, piece * METADATA_PIECE_BYTES);
+    this.end(bytes);
+  }
+
+  // Other messages do not matter here: the peer stays choked, and we request only metadata.
+  keepAlive(): void {}
+  choke(): void {}
+  unchoke(): void {}
+  interested(): void {}
+  notInterested(): void {}
+  have(): void {}
+  bitfield(): void {}
+  request(): void {}
+  cancel(): void {}
+  blockPart(): void {}
+  port(): void {}
+  suggest(): void {}
+  haveAll(): void {}
+  haveNone(): void {}
+  reject(): void {}
+  allowedFast(): void {}
+}

@@ -4,6 +4,7 @@ import { apiBodies } from './targets/api-bodies.ts';
 import { apiRequests } from './targets/api-requests.ts';
 import { backupHeaders } from './targets/backup-headers.ts';
 import { bencode } from './targets/bencode.ts';
+import { blobMessages } from './targets/blob-messages.ts';
 import { brokerMessages } from './targets/broker-messages.ts';
 import { byteRanges } from './targets/byte-ranges.ts';
 import { channelMessages } from './targets/channel-messages.ts';
@@ -52,6 +53,7 @@ export const TARGETS: readonly Target[] = [
   apiRequests,
   backupHeaders,
   bencode,
+  blobMessages,
   brokerMessages,
   byteRanges,
   consensusMessages,

@@ -227,6 +227,7 @@ const ZERO = 0x30;
 const NINE = 0x39;
 /** Numbers with up to this many decimal digits are always safe integers. */
 const SAFE_DIGITS = 15;
+const NOT_ASCII = /[\u0080-\uffff]/;
 
 // ---- Decoding ----
 
@@ -409,7 +410,9 @@ class Output {
 function write(output: Output, value: BencodeInput, depth: number): void {
   if (typeof value === 'string') {
     if (!value.isWellFormed()) throw notEncodable(output, 'text with a lone surrogate');
-    writeString(output, new TextEncoder().encode(value));
+    // The encoder allocates a buffer, which takes many times as long as copying a name.
+    if (NOT_ASCII.test(value)) writeString(output, new TextEncoder().encode(value));
+    else writeByteString(output, value);
   } else if (value instanceof Uint8Array) {
     writeString(output, value);
   } else if (typeof value === 'number' || typeof value === 'bigint') {
@@ -434,6 +437,12 @@ function writeString(output: Output, bytes: Uint8Array): void {
   output.bytes(bytes);
 }
 
+function writeByteString(output: Output, text: string): void {
+  output.byteString(String(text.length));
+  output.byteString(':');
+  output.byteString(text);
+}
+
 function writeInteger(output: Output, value: number | bigint): void {
   if (typeof value === 'number' && !Number.isSafeInteger(value)) {
     throw notEncodable(output, `the number ${value}, which is not a safe integer`);
@@ -447,7 +456,7 @@ function writeInteger(output: Output, value: number | bigint): void {
 
 function writeDictionary(output: Output, entries: [string, BencodeInput | undefined][], depth: number): void {
   // Byte strings sort like their bytes. Keys of an object are never equal.
-  entries.sort(([a], [b]) => (a < b ? -1 : 1));
+  if (entries.some((entry, i) => i > 0 && entry[0] < entries[i - 1][0])) entries.sort(([a], [b]) => (a < b ? -1 : 1));
   output.byteString('d');
   for (const [key, value] of entries) {
     if (value === undefined) continue;
@@ -455,7 +464,7 @@ function writeDictionary(output: Output, entries: [string, BencodeInput | undefi
       const message = `a key is 0 to ${MAX_KEY_BYTES} characters, each a byte (U+0000 to U+00FF)`;
       throw new BencodeError('INVALID_KEY', output.length, message);
     }
-    output.byteString(`${key.length}:${key}`);
+    writeByteString(output, key);
     write(output, value, depth + 1);
   }
   output.byteString('e');
@@ -471,7 +480,8 @@ function entriesOf(output: Output, value: Exclude<BencodeInput, readonly Bencode
   if (value instanceof Map || value instanceof BencodeDictionary) return [...value] as [string, BencodeInput][];
   const prototype = value === null || typeof value !== 'object' ? undefined : Object.getPrototypeOf(value);
   if (prototype === Object.prototype || prototype === null) {
-    return Object.entries(value) as [string, BencodeInput | undefined][];
+    const fields = value as Readonly<Record<string, BencodeInput | undefined>>;
+    return Object.keys(fields).map((key): [string, BencodeInput | undefined] => [key, fields[key]]);
   }
   throw notEncodable(output, typeof value === 'object' ? 'an object of a class, or null' : `a ${typeof value}`);
 }

@@ -27,6 +27,11 @@ export interface PlanOptions {
   readonly paths?: PathRules;
 }
 
+export interface InfoOptions {
+  readonly isPrivate?: boolean;
+  readonly sent?: Sent | undefined;
+}
+
 /** Chooses a piece length for a content of this size: long enough for few hashes, short enough to complete pieces early. */
 export function choosePieceLength(size: number): number {
   let length = SHORTEST_CHOSEN_PIECE;
@@ -61,27 +66,37 @@ export function planContent(name: string, files: readonly SourceFile[], options:
  * @param pieceHashes the SHA-1 of each piece, 20 bytes each
  * @throws {MetainfoError} PIECES_MISMATCH
  */
-export function encodeInfo(
-  layout: ContentLayout,
-  pieceHashes: Uint8Array,
-  options: { readonly isPrivate?: boolean; readonly sent?: Sent | undefined } = {},
-): Uint8Array {
-  if (pieceHashes.length !== layout.pieceCount * PIECE_HASH_BYTES) {
-    throw new MetainfoError(
-      'PIECES_MISMATCH',
-      `${layout.pieceCount} pieces have ${layout.pieceCount * PIECE_HASH_BYTES} bytes of hashes, got ${pieceHashes.length}`,
-    );
-  }
-  return encode({
+export function encodeInfo(layout: ContentLayout, pieceHashes: Uint8Array, options?: InfoOptions): Uint8Array {
+  return infoEncoder(layout)(pieceHashes, options);
+}
+
+/** Returns `encodeInfo` for one layout. The list of files, which takes nearly all the time, is encoded only once. */
+export function infoEncoder(layout: ContentLayout): (pieceHashes: Uint8Array, options?: InfoOptions) => Uint8Array {
+  // All of these keys sort before the others.
+  const head = encode({
+    ...(layout.isFolder
+      ? { files: layout.files.map((file) => fileFields(file, file.path.slice(1))) }
+      : fileFields(layout.files[0])),
     name: layout.name,
     'piece length': layout.pieceLength,
-    pieces: pieceHashes,
-    private: options.isPrivate || options.sent ? 1 : undefined,
-    [SENT_KEY]: options.sent && { ...options.sent },
-    ...(layout.isFolder
-      ? { files: layout.files.map((file) => ({ ...fileFields(file), path: file.path.slice(1) })) }
-      : fileFields(layout.files[0])),
-  });
+  }).subarray(0, -1);
+  return (pieceHashes, { isPrivate, sent } = {}) => {
+    if (pieceHashes.length !== layout.pieceCount * PIECE_HASH_BYTES) {
+      throw new MetainfoError(
+        'PIECES_MISMATCH',
+        `${layout.pieceCount} pieces have ${layout.pieceCount * PIECE_HASH_BYTES} bytes of hashes, got ${pieceHashes.length}`,
+      );
+    }
+    const tail = encode({
+      pieces: pieceHashes,
+      private: isPrivate || sent ? 1 : undefined,
+      [SENT_KEY]: sent && { ...sent },
+    }).subarray(1);
+    const out = new Uint8Array(head.length + tail.length);
+    out.set(head);
+    out.set(tail, head.length);
+    return out;
+  };
 }
 
 export interface MetainfoFields {
@@ -116,9 +131,9 @@ export function encodeMetainfo(infoBytes: Uint8Array, fields: MetainfoFields = {
   return out;
 }
 
-function fileFields(file: ContentFile): { [key: string]: BencodeInput | undefined } {
+function fileFields(file: ContentFile, path?: readonly string[]): { [key: string]: BencodeInput | undefined } {
   const attr = (file.kind === 'pad' ? 'p' : '') + (file.executable ? 'x' : '');
-  return { length: file.length, attr: attr === '' ? undefined : attr };
+  return { attr: attr === '' ? undefined : attr, length: file.length, path };
 }
 
 const INFO_KEY = new TextEncoder().encode('4:info');

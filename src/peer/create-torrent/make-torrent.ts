@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { ContentLayout } from '../../bittorrent/content-layout.ts';
 import { MAX_METAINFO_BYTES, type Sent } from '../../bittorrent/metainfo.ts';
-import { encodeInfo, encodeMetainfo, planContent } from '../../bittorrent/metainfo-create.ts';
+import { encodeMetainfo, infoEncoder, planContent } from '../../bittorrent/metainfo-create.ts';
 import { encodeManifest, type ManifestParts } from '../folders/manifest/encode-manifest.ts';
 import { chunkScaleFor, ManifestError } from '../folders/manifest/manifest.ts';
 import { manifestHash } from '../folders/manifest/manifest-hash.ts';
@@ -75,9 +75,10 @@ export async function makeTorrent(path: string, options: MakeTorrentOptions = {}
   const listed = { layout, chunkScale, states: files.map((file) => (file?.isSettled ? file.state : undefined)) };
   const recalled = (await memory?.recall(whole, listed)) ?? nothingRecalled(layout);
   const { hashes, known } = recalled;
+  const encodeInfo = infoEncoder(layout);
   const encode = () => {
-    const sent = options.sent?.(encodeInfo(layout, hashes));
-    return encodeMetainfo(encodeInfo(layout, hashes, { isPrivate, sent }), options);
+    const sent = options.sent?.(encodeInfo(hashes));
+    return encodeMetainfo(encodeInfo(hashes, { isPrivate, sent }), options);
   };
   // The hashes do not change the length, so it is known before the long work.
   if (encode().length > MAX_METAINFO_BYTES) throw listTooLong(path);

@@ -1,15 +1,20 @@
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { formatInfoHash, parseInfoHash } from '../bittorrent/info-hash.ts';
 import { formatMagnet, type PeerEndpoint, parseMagnet } from '../bittorrent/magnet.ts';
-import type { Sent } from '../bittorrent/metainfo.ts';
+import type { Sent, TorrentInfo } from '../bittorrent/metainfo.ts';
 import { isLoopback } from '../net/address.ts';
 import { AddressWatch } from '../net/address-watch.ts';
 import type { MdnsSocket } from '../net/discovery/mdns-socket.ts';
 import type { ContentWatch } from './content-registry.ts';
 import type { HashMemory } from './create-torrent/hash-memory.ts';
-import { type MadeTorrent, type MakeTorrentOptions, makeTorrent } from './create-torrent/make-torrent.ts';
-import { SourceError } from './create-torrent/source-files.ts';
+import {
+  changedMeanwhile,
+  type MadeTorrent,
+  type MakeTorrentOptions,
+  makeTorrent,
+} from './create-torrent/make-torrent.ts';
 import type { Content } from './database.ts';
 import { DownloadManager, type DownloadManagerOptions, type TransferRates } from './download-manager.ts';
 import type { TlsDoors } from './encryption/tls-doors.ts';
@@ -271,18 +276,17 @@ export class Peer {
   async share(path: string, options: ShareOptions = {}): Promise<SharedPath> {
     const { sentBy } = options;
     const sent = sentBy === undefined ? undefined : (info: Uint8Array) => this.#sources.places!.sent(sentBy, info);
-    const { metainfo, folder, states, skipped, leftOut } = await makeTorrent(path, {
-      ...options,
-      sent,
-      memory: this.#hashes,
-    });
-    const { infoHash, pieceHashes } = readMetainfo(metainfo).info;
+    const torrent = await makeTorrent(path, { ...options, sent, memory: this.#hashes });
+    const { metainfo, manifest, folder, states, skipped, leftOut } = torrent;
+    const { info } = readMetainfo(metainfo);
+    const { infoHash } = info;
     const isNew = !this.content(formatInfoHash(infoHash));
     const { areCopies } = options;
     const made = {
       infoHash,
       folder,
       metainfo,
+      manifest,
       hashedStates: states,
       areCopies,
       areTrackersTyped: true,
@@ -292,15 +296,14 @@ export class Peer {
     await content.download?.settled();
     if (isNew && content.state === 'downloading') {
       await this.remove(content.sha1);
-      throw new SourceError(
-        'CHANGED',
-        `${path} was changed while it was being hashed; try again when no program is writing to it`,
-      );
+      throw changedMeanwhile(path);
     }
+    // A download keeps the manifest of its publisher.
+    if (!isNew && content.download?.isShared) await this.#manager.saveManifest(content.sha1, manifest);
     // The same data may be shared twice, for example as a private torrent too.
     const replaced = this.#manager.contents
       .sharedFrom(content.sharedPath ?? '')
-      .filter(({ download }) => !Buffer.from(download!.info.pieceHashes).equals(pieceHashes))
+      .filter((other) => other !== content && !hasSameFiles(other.download!.info, info))
       .map(({ sha1 }) => sha1);
     for (const sha1 of replaced) await this.remove(sha1);
     return { content, metainfo, skipped, leftOut, replaced };
@@ -434,6 +437,11 @@ export class Peer {
       await this.#manager.close();
     }
   }
+}
+
+/** Returns whether two torrents have the same bytes in the same files. A new name of a file need not change any piece. */
+function hasSameFiles(one: TorrentInfo, other: TorrentInfo): boolean {
+  return Buffer.compare(one.pieceHashes, other.pieceHashes) === 0 && isDeepStrictEqual(one.files, other.files);
 }
 
 /** Listens on both IPv4 and IPv6 if the system supports them. */

@@ -30,7 +30,10 @@ test('sharing stores the manifest, and sharing the same bytes again replaces it'
   utimesSync(join(path, 'task'), 1_000, 1_000);
   const first = await share();
   assert.deepEqual([[...first.manifest.modes], [...first.manifest.mtimesUs]], [[0o640], [1e9]]);
-  assert.deepEqual(first.manifest.folders.map(({ path }) => path), [[], ['empty']]);
+  assert.deepEqual(
+    first.manifest.folders.map(({ path }) => path),
+    [[], ['empty']],
+  );
 
   const heard: string[] = [];
   storage.onManifest((sha1) => heard.push(sha1));

@@ -11,6 +11,7 @@ const USAGE = `Simulate one seeder that hands a file to many machines, with the 
   --mbits N      bandwidth of each link, in each direction (default 8)
   --spread S     they start at random times during this many seconds (default 0.1)
   --slow N       this many of them have a tenth of the bandwidth (default 0)
+  --seeder SHARE the seeder has this share of the bandwidth (default 1)
   --seeds N      repeat it with seeds 1 to N (default 1)
   --trace        print the progress
 `;
@@ -23,6 +24,7 @@ const { values } = parseArgs({
     mbits: { type: 'string', default: '8' },
     spread: { type: 'string', default: '0.1' },
     slow: { type: 'string', default: '0' },
+    seeder: { type: 'string', default: '1' },
     seeds: { type: 'string', default: '1' },
     trace: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
@@ -35,7 +37,7 @@ else for (let seed = 1; seed <= Number(values.seeds); seed++) await run(seed);
 async function run(seed: number): Promise<void> {
   const machines = Number(values.machines);
   const slow = Number(values.slow);
-  const { times, seederCopies } = await simulateSwarm({
+  const { times, seederCopies, copiesEach } = await simulateSwarm({
     seed,
     machines,
     bytes: Number(values.mib) * 1024 * 1024,
@@ -43,12 +45,13 @@ async function run(seed: number): Promise<void> {
     bytesPerSecond: (Number(values.mbits) * 1e6) / 8,
     spreadMs: Number(values.spread) * 1000,
     slow,
+    seederShare: Number(values.seeder),
     trace: values.trace ? console.log : undefined,
   });
   const sorted = times.slice(0, machines - slow).sort((a, b) => a - b);
   const [first, median, last] = [sorted[0], sorted[sorted.length >> 1], sorted[sorted.length - 1]];
   console.log(
     `seed ${seed}: first ${first.toFixed(2)}, median ${median.toFixed(2)}, last ${last.toFixed(2)} times the bound; ` +
-      `the seeder sent ${seederCopies.toFixed(2)} copies`,
+      `the seeder sent ${seederCopies.toFixed(2)} copies, and all sent ${copiesEach.toFixed(2)} for each machine`,
   );
 }

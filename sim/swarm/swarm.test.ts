@@ -23,6 +23,11 @@ it('does not let a slow machine hold up the others', async () => {
   assert.ok(Math.max(...others) < 1.35, `the last of the others took ${Math.max(...others)} times the bound`);
 });
 
+it('fetches hardly any block twice while all wait for a slow seeder', async () => {
+  const { copiesEach } = await simulateSwarm({ ...swarm, bytes: 8 * MIB, seederShare: 0.5 });
+  assert.ok(copiesEach < 1.12, `each machine got ${copiesEach} copies`);
+});
+
 it('needs no more time for one machine than its link', async () => {
   const { times } = await simulateSwarm({ ...swarm, machines: 1 });
   assert.ok(times[0] < 1.05, `it took ${times[0]} times the bound`);

@@ -26,6 +26,8 @@ export interface SwarmOptions {
   readonly spreadMs?: number;
   /** This many of the machines have a tenth of the bandwidth. */
   readonly slow?: number;
+  /** The bandwidth of the seeder, relative to the others. The bound is the time that its link needs. Default: 1. */
+  readonly seederShare?: number;
   readonly trace?: ((line: string) => void) | undefined;
 }
 
@@ -37,6 +39,8 @@ export interface SwarmOutcome {
   readonly times: readonly number[];
   /** Bytes that the seeder sent, with all headers, relative to the content. */
   readonly seederCopies: number;
+  /** The same for all peers together, for each machine that fetches it. Anything above 1 was sent in vain. */
+  readonly copiesEach: number;
 }
 
 /**
@@ -44,7 +48,7 @@ export interface SwarmOutcome {
  * choice of pieces can be tried within seconds. The same options always give the same outcome.
  */
 export async function simulateSwarm(options: SwarmOptions): Promise<SwarmOutcome> {
-  const { seed, machines, bytes, pieceLength, bytesPerSecond, spreadMs = 100, slow = 0, trace } = options;
+  const { seed, machines, bytes, pieceLength, bytesPerSecond, spreadMs = 100, slow = 0, seederShare = 1, trace } = options;
   const random = new Random(seed);
   const timeline = new Timeline();
   const layout = planContent('content', [{ path: [], length: bytes }], pieceLength ? { pieceLength } : {});
@@ -53,7 +57,7 @@ export async function simulateSwarm(options: SwarmOptions): Promise<SwarmOutcome
   const add = (number: number, isSeeder: boolean, rate: number) =>
     new SimulatedPeer(new Machine(timeline, `10.0.0.${number}`, rate), info, isSeeder, timeline, random);
 
-  const seeder = add(1, true, bytesPerSecond);
+  const seeder = add(1, true, bytesPerSecond * seederShare);
   const peers: SimulatedPeer[] = [];
   const startMs = Array.from({ length: machines }, () => random.between(0, spreadMs)).sort((a, b) => a - b);
   for (const [i, at] of startMs.entries()) {
@@ -64,7 +68,7 @@ export async function simulateSwarm(options: SwarmOptions): Promise<SwarmOutcome
     });
   }
 
-  const boundMs = (withHeaders(bytes) / bytesPerSecond) * 1000;
+  const boundMs = (withHeaders(bytes) / (bytesPerSecond * seederShare)) * 1000;
   const isDone = () => {
     const fast = peers.slice(0, machines - slow);
     return fast.length === machines - slow && fast.every(({ doneMs }) => doneMs !== undefined);
@@ -81,6 +85,7 @@ export async function simulateSwarm(options: SwarmOptions): Promise<SwarmOutcome
   return {
     times: startMs.map((start, i) => ((peers[i]?.doneMs ?? Number.POSITIVE_INFINITY) - start) / boundMs),
     seederCopies: seeder.machine.sentBytes / withHeaders(bytes),
+    copiesEach: [seeder, ...peers].reduce((sum, { machine }) => sum + machine.sentBytes, 0) / withHeaders(bytes) / machines,
   };
 }
 

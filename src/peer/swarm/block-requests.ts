@@ -68,6 +68,8 @@ export class BlockRequests {
   setInterested(interested: boolean): void {
     if (interested === this.#amInterested) return;
     this.#amInterested = interested;
+    // Otherwise an old wait would count, and its next piece would be requested twice.
+    this.idleSinceMs = undefined;
     this.#out.interest(interested);
   }
 

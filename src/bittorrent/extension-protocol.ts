@@ -36,6 +36,8 @@ export interface ExtendedHandshake {
   readonly uploadOnly?: boolean;
   /** The first message of our extension `sk_blobs`. Here it arrives a round trip earlier. */
   readonly blobs?: Uint8Array;
+  /** Our own field: the signed version of the content, not checked yet. */
+  readonly version?: Uint8Array;
 }
 
 export class ExtensionProtocolError extends Error {
@@ -54,6 +56,7 @@ export function encodeExtendedHandshake(handshake: ExtendedHandshake): Uint8Arra
     yourip: handshake.yourHost === undefined ? undefined : parseIp(handshake.yourHost),
     upload_only: handshake.uploadOnly === undefined ? undefined : Number(handshake.uploadOnly),
     sk_blobs: handshake.blobs,
+    sk_version: handshake.version,
   } satisfies { [key: string]: BencodeInput | undefined });
 }
 
@@ -78,6 +81,7 @@ export function parseExtendedHandshake(payload: Uint8Array): ExtendedHandshake {
   const metadataBytes = within(dictionary.get('metadata_size'), 1, Number.MAX_SAFE_INTEGER);
   const uploadOnly = dictionary.get('upload_only');
   const blobs = dictionary.get('sk_blobs');
+  const version = dictionary.get('sk_version');
   const yourHost = yourIp instanceof Uint8Array ? formatIp(yourIp) : undefined;
   return {
     extensions,
@@ -88,6 +92,7 @@ export function parseExtendedHandshake(payload: Uint8Array): ExtendedHandshake {
     ...(yourHost !== undefined ? { yourHost } : {}),
     ...(typeof uploadOnly === 'number' ? { uploadOnly: uploadOnly !== 0 } : {}),
     ...(blobs instanceof Uint8Array ? { blobs } : {}),
+    ...(version instanceof Uint8Array ? { version } : {}),
   };
 }
 

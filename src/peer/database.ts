@@ -16,7 +16,8 @@ const BUSY_MS = 5_000;
  * - CONTENT: shared and downloaded contents with their folders. `clean` means that the last stop was clean, so that nothing was
  *   written after FILE. `added` is a Unix time in milliseconds, and NULL if an earlier release added the content. `unwanted` is a
  *   bit field of the files that the user does not want, by their index in the torrent; NULL if the user wants all. `renamed` is
- *   `RenamedPaths` as a JSON list of pairs; NULL if only earlier releases have opened the content.
+ *   `RenamedPaths` as a JSON list of pairs; NULL if only earlier releases have opened the content. `version` is
+ *   `ContentVersion.stored`; NULL if the content has no version.
  * - FILE: the state of each file when its rows of CHUNK became true, by its index in the torrent. If the file has another state
  *   now, another program changed it. `edited ` before the time marks such a file until its chunks are hashed again, because its new
  *   state may be saved earlier.
@@ -78,6 +79,7 @@ const PEER_FORMAT: SqliteFormat = {
       hash TEXT STRING(64) NOT NULL,
       manifest BLOB NOT NULL
     );`,
+    'ALTER TABLE CONTENT ADD COLUMN version BLOB;',
   ],
 };
 
@@ -238,6 +240,19 @@ export class PeerDatabase {
   /** Replaces the manifest of a content. */
   saveManifest(sha1: string, hash: string, manifest: Uint8Array): void {
     this.#guard(() => this.#run('INSERT OR REPLACE INTO MANIFEST VALUES (?, ?, ?)', sha1, hash, manifest));
+  }
+
+  /** Returns `ContentVersion.stored`; undefined if the content has no version, or is unknown. */
+  version(sha1: string): Uint8Array | undefined {
+    return this.#guard(() => {
+      const [row] = this.#all('SELECT version FROM CONTENT WHERE sha1 = ?', sha1);
+      return (row?.version as Uint8Array | null | undefined) ?? undefined;
+    });
+  }
+
+  /** Does nothing for an unknown content. */
+  saveVersion(sha1: string, stored: Uint8Array | undefined): void {
+    this.#guard(() => this.#run("UPDATE CONTENT SET version = nullif(?, '') WHERE sha1 = ?", stored ?? '', sha1));
   }
 
   saveUnwanted(sha1: string, unwanted: Uint8Array): void {

@@ -11,6 +11,7 @@ import { TlsDoors, type TlsKey, tlsKey } from './encryption/tls-doors.ts';
 import { RateLimiter } from './exchange/rate-limiter.ts';
 import { SpeedMeter } from './exchange/speed-meter.ts';
 import { BlobShelf } from './folders/exchange/blob-shelf.ts';
+import type { VersionNetwork } from './folders/versions/version-network.ts';
 import { newPeerId } from './new-peer-id.ts';
 import {
   type AddOptions,
@@ -89,6 +90,8 @@ export class DownloadManager implements ContentHost {
   };
   /** Encrypted connections for sent contents and their offers. */
   readonly doors: TlsDoors;
+  /** Takes the incoming links whose info-hash is no content's. */
+  versions: Pick<VersionNetwork, 'accept' | 'findInfoHash'> | undefined;
   readonly #options: DownloadManagerOptions;
   readonly #transport: PeerTransport;
   readonly #storage: Storage;
@@ -121,8 +124,9 @@ export class DownloadManager implements ContentHost {
       mode: options.encryption ?? 'allow',
       findInfoHash: (hidden) => {
         const content = this.contents.getHidden(hidden);
-        const accepts = content && (content.download?.connections.acceptsPeers || this.#searchOf(content));
-        return accepts && !content?.sent ? content?.infoHash : undefined;
+        if (!content) return this.versions?.findInfoHash(hidden);
+        const accepts = content.download?.connections.acceptsPeers || this.#searchOf(content);
+        return accepts && !content.sent ? content.infoHash : undefined;
       },
     });
     this.#storage = options.storage ?? new Storage(options.dataFolder);
@@ -137,7 +141,8 @@ export class DownloadManager implements ContentHost {
       const content = this.contents.get(formatInfoHash(infoHash));
       // A sent content needs its secret, and that secret opens no other content.
       if (this.#proven.get(link) !== (content?.sent && content)) return undefined;
-      if (!content || !this.#hasRoomFor(link)) return undefined;
+      if (!content) return this.versions?.accept(infoHash, link);
+      if (!this.#hasRoomFor(link)) return undefined;
       if (!content.download?.connections.acceptsPeers) return this.#searchOf(content)?.(link);
       this.contents.wake(content);
       return content.download.connections.open(link);
@@ -148,6 +153,11 @@ export class DownloadManager implements ContentHost {
   /** The address that this peer listens on; undefined before `listen`. */
   get address(): PeerEndpoint | undefined {
     return this.#listener && { host: this.#listener.host, port: this.#listener.port };
+  }
+
+  /** Opens connections as the contents do, with encryption where it is needed. */
+  get transport(): Pick<PeerTransport, 'connect'> {
+    return this.#transport;
   }
 
   /** Limits for all contents together. */
@@ -173,6 +183,15 @@ export class DownloadManager implements ContentHost {
     await this.#storage.saveManifest(sha1, bytes);
   }
 
+  /** Returns `ContentVersion.stored` of a content of any run. @throws {StoreError} */
+  storedVersion(sha1: string): Promise<Uint8Array | undefined> {
+    return this.#storage.version(sha1);
+  }
+
+  saveVersion(sha1: string, stored: Uint8Array | undefined): void {
+    this.#storage.saveVersion(sha1, stored).catch((error) => this.download(sha1)?.pause(error.message, error.code));
+  }
+
   download(sha1: string): Download | undefined {
     return this.contents.get(sha1)?.download;
   }
@@ -196,6 +215,7 @@ export class DownloadManager implements ContentHost {
   ): Promise<PeerContent> {
     const there = this.contents.get(formatInfoHash(options.infoHash));
     if (options.manifestHash) there?.expectManifest(options.manifestHash);
+    there?.versions.learn(options);
     there?.addPeers(options.peers ?? []);
     if (there) return there;
     const content = new PeerContent(this, sources, options);
@@ -233,6 +253,7 @@ export class DownloadManager implements ContentHost {
     const { uploadSlots, keepsEdits } = this.#options;
     const listed = this.contents.get(sha1);
     const isNamed = listed && this.#withManifest.has(listed);
+    listed?.versions.opened(opened.version, opened.have.isFull);
     return new Download({
       info: infoSavedAs(info, opened.savedAs, opened.renamed),
       storage: this.#storage,
@@ -240,6 +261,7 @@ export class DownloadManager implements ContentHost {
       ...adopted,
       ...(unwanted && { unwanted }),
       choices,
+      sessionVersion: listed?.versions,
       manifestSetting: {
         shelf: this.#shelf,
         evidence: isNamed ? 'named' : createdBy?.startsWith('Swarmkeeper') ? 'likely' : 'none',

@@ -3,6 +3,10 @@ import { formatInfoHash } from '../bittorrent/info-hash.ts';
 import type { Magnet, PeerEndpoint } from '../bittorrent/magnet.ts';
 import type { Metainfo, Sent } from '../bittorrent/metainfo.ts';
 import { LazySet } from '../runtime/lazy-collections.ts';
+import type { VersionOptions } from './folders/versions/content-version.ts';
+import { fallbackPublicationOf, publicationOf } from './folders/versions/publications.ts';
+import type { Version } from './folders/versions/version.ts';
+import { VersionKeeper } from './folders/versions/version-keeper.ts';
 import type { Bitfield } from './picking/bitfield.ts';
 import type { Fault } from './picking/trust.ts';
 import type { PlaceKeys } from './place-keys.ts';
@@ -45,6 +49,8 @@ export type ContentEvent =
   | ({ readonly type: 'web seed' } & WebSeedProblem)
   /** A manifest has arrived, and is stored. */
   | { readonly type: 'manifest'; readonly hash: string }
+  /** Its version has become known, or is another one now. */
+  | { readonly type: 'version'; readonly version: Version }
   /** The content is complete. */
   | { readonly type: 'done' };
 
@@ -62,6 +68,8 @@ export interface ContentHost {
   /** Opens the files of a content. The download is not started. @throws {StoreError} */
   openDownload(options: AddOptions, candidates: Candidates): Promise<Download>;
   fetchMetainfo(magnet: Magnet, candidates: Candidates, signal: AbortSignal): Promise<Uint8Array>;
+  /** Pauses the content if that fails. @param stored from `ContentVersion` */
+  saveVersion(sha1: string, stored: Uint8Array | undefined): void;
   /** Connects to the content's candidates, and calls its `tick` from now on until it is idle. */
   wake(content: PeerContent): void;
 }
@@ -86,7 +94,7 @@ export interface AddOptions {
   readonly replaces?: string | undefined;
 }
 
-export interface PeerContentOptions extends Omit<AddOptions, 'metainfo'> {
+export interface PeerContentOptions extends Omit<AddOptions, 'metainfo'>, VersionOptions {
   /** 20 bytes. */
   readonly infoHash: Uint8Array;
   /** A torrent file. If omitted, it is fetched from peers. */
@@ -119,6 +127,7 @@ export class PeerContent implements AnnouncedContent {
   readonly folder: string;
   /** Known addresses of its peers, from all sources. The search for metadata and the download both use them. */
   readonly candidates = new Candidates();
+  readonly versions: VersionKeeper;
   #options: PeerContentOptions;
   readonly #manager: ContentHost;
   readonly #askable: PeerSources;
@@ -151,6 +160,7 @@ export class PeerContent implements AnnouncedContent {
     this.infoHash = options.infoHash;
     this.sha1 = formatInfoHash(options.infoHash);
     this.folder = options.folder;
+    this.versions = new VersionKeeper(this, options);
     if (options.metainfo) this.#learn(options.metainfo);
     for (const peer of options.peers ?? []) this.candidates.add(peer);
   }
@@ -214,9 +224,26 @@ export class PeerContent implements AnnouncedContent {
 
   /** Undefined for a downloaded content. */
   get publication(): Uint8Array | undefined {
-    const { sharedPath, sharedAt = 0 } = this;
-    if (sharedPath) this.#publication ??= this.#askable.places?.publish(sharedPath, this.infoHash, sharedAt);
+    this.#publication ??= publicationOf(this, this.#askable.places);
     return this.#publication;
+  }
+
+  get fallbackPublication(): Uint8Array | undefined {
+    return fallbackPublicationOf(this, this.#askable.places, this.#options.sharedMs !== undefined);
+  }
+
+  /** Undefined if it comes from other clients or earlier releases, and until a peer has named it. */
+  get version(): Version | undefined {
+    return this.versions.known.current;
+  }
+
+  get encodedVersion(): Uint8Array | undefined {
+    return this.versions.encoded;
+  }
+
+  /** For the user: why no update may trust the key of `version`; undefined if it may. */
+  get versionDispute(): string | undefined {
+    return this.versions.known.dispute;
   }
 
   /** The name of its file or folder; undefined until the metadata is known. */
@@ -242,6 +269,7 @@ export class PeerContent implements AnnouncedContent {
       metainfo: this.#torrent,
       hashedStates: undefined,
       manifest: undefined,
+      version: this.versionDispute ? undefined : this.version,
       peers: endpoints,
     };
   }
@@ -334,6 +362,28 @@ export class PeerContent implements AnnouncedContent {
     if (!wasSeeding || this.state === 'seeding') return;
     this.#announcing?.changed();
     this.#announcing?.morePeers();
+  }
+
+  /** Pins the key of a trusted version of this sha1, and takes only its manifest. @param peers that may have it */
+  expectVersion(version: Version, peers: readonly KnownPeer[] = []): void {
+    this.versions.learn({ version });
+    this.addPeers(peers);
+  }
+
+  /** For `versions`. */
+  versionChanged(before: Version | undefined, stored: Uint8Array | undefined): void {
+    const { version } = this;
+    this.#manager.saveVersion(this.sha1, stored);
+    if (!version || version === before) return;
+    this.#publication = undefined;
+    this.expectManifest(version.manifest);
+    for (const { extensions } of this.#download?.connections.sessions.values() ?? []) extensions.tellVersion();
+    // Other contents of the place may have come in between, and the cluster reads a publication only from a peer that is new to it.
+    if (this.sharedPath && this.#announcing && version.number !== (before?.number ?? 0) + 1) {
+      this.#silence();
+      this.#announce();
+    }
+    this.#tell({ type: 'version', version });
   }
 
   /** Hashes all existing data again. @throws {StoreError} */
@@ -470,7 +520,8 @@ export class PeerContent implements AnnouncedContent {
       if (event.type === 'done') this.#announcing?.changed();
       if (event.type !== 'state' && event.type !== 'piece' && event.type !== 'closed') this.#tell(event);
     });
-    if (this.#options.manifestHash) download.expectManifest(this.#options.manifestHash);
+    const manifestHash = this.#options.manifestHash ?? this.version?.manifest;
+    if (manifestHash) download.expectManifest(manifestHash);
     download.start().catch((error: Error & { code?: string }) => download.pause(error.message, error.code));
     if (this.#isPaused) download.pause();
     else this.#stateChanged({ type: 'state', state: download.state, reason: download.reason });

@@ -1,4 +1,4 @@
-import { resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { formatInfoHash, parseInfoHash } from '../bittorrent/info-hash.ts';
@@ -18,6 +18,10 @@ import {
 import type { Content } from './database.ts';
 import { DownloadManager, type DownloadManagerOptions, type TransferRates } from './download-manager.ts';
 import type { TlsDoors } from './encryption/tls-doors.ts';
+import { ContentVersion, type VersionOptions } from './folders/versions/content-version.ts';
+import { Publisher, type PublisherWarning } from './folders/versions/publisher.ts';
+import type { Version } from './folders/versions/version.ts';
+import { VersionNetwork } from './folders/versions/version-network.ts';
 import type { PeerContent, PeerContentOptions, PeerSources, StartMode } from './peer-content.ts';
 import { PeerInfoRequester } from './peer-info-requester.ts';
 import type { PlaceKeys } from './place-keys.ts';
@@ -46,6 +50,7 @@ export type PeerEvent =
   | LinkEvent
   | Blockage
   | LateNamesake
+  | PublisherWarning
   /** A tracker has a message for the user, for example that it does not list this peer. */
   | {
       readonly type: 'tracker warning';
@@ -75,7 +80,7 @@ export interface PeerOptions extends Omit<DownloadManagerOptions, 'transport' | 
   readonly remembers?: boolean;
 }
 
-export interface GetOptions {
+export interface GetOptions extends Pick<VersionOptions, 'version' | 'publisher'> {
   /** The folder for its files. */
   readonly folder: string;
   /** Peers to connect to, in addition to those from trackers. */
@@ -115,9 +120,11 @@ export interface SharedPath extends Pick<MadeTorrent, 'leftOut'> {
   readonly skipped: readonly string[];
   /** The sha1s of the earlier versions that were removed. */
   readonly replaced: readonly string[];
+  /** Undefined without `PeerOptions.places`. */
+  readonly version: Version | undefined;
 }
 
-interface Sources extends Pick<PeerOptions, 'places' | 'hashes'> {
+interface Sources extends Pick<PeerOptions, 'places' | 'hashes' | 'dataFolder'> {
   readonly neighbours: Neighbourhood | undefined;
   readonly directory: Directory;
 }
@@ -136,6 +143,8 @@ interface Sources extends Pick<PeerOptions, 'places' | 'hashes'> {
 export class Peer {
   readonly requester: PeerInfoRequester;
   readonly directory: Directory;
+  readonly versions: VersionNetwork;
+  readonly #publisher: Publisher | undefined;
   readonly #manager: DownloadManager;
   readonly #trackers = new TrackerClient();
   /** Contents of earlier runs, by sha1. */
@@ -171,7 +180,13 @@ export class Peer {
       await listen(manager, options);
       // With --tracker, the user has said whose list counts.
       const directory = new Directory(requester, cluster.instances ? undefined : neighbours, onEvent);
-      const sources = { neighbours, directory, places: options.places, hashes: options.hashes };
+      const sources = {
+        neighbours,
+        directory,
+        places: options.places,
+        hashes: options.hashes,
+        dataFolder: options.dataFolder,
+      };
       if (!options.remembers) return new Peer(requester, manager, remembered, undefined, listeners, sources);
       const { RememberedContents } = await import('./remembered-contents.ts');
       const memory = new RememberedContents(options.dataFolder);
@@ -194,7 +209,7 @@ export class Peer {
     remembered: readonly Content[],
     memory: RememberedContents | undefined,
     listeners: Set<(event: PeerEvent) => void>,
-    { neighbours, directory, places, hashes }: Sources,
+    { neighbours, directory, places, hashes, dataFolder }: Sources,
   ) {
     this.directory = directory;
     this.#neighbours = neighbours;
@@ -209,6 +224,15 @@ export class Peer {
     this.#manager = manager;
     this.#remembered = new Map(remembered.map((each) => [each.sha1, each]));
     this.#memory = memory;
+    const { peerId, transport } = manager;
+    const member = { peerId, port: this.port, transport, identity: dataFolder, random: Math.random };
+    this.versions = new VersionNetwork({ ...member, cluster: requester, neighbours });
+    manager.versions = this.versions;
+    this.#publisher =
+      places &&
+      new Publisher(places, this.versions, (warning) => {
+        for (const listener of listeners) listener(warning);
+      });
   }
 
   get contents(): readonly PeerContent[] {
@@ -282,7 +306,12 @@ export class Peer {
     const { infoHash } = info;
     const isNew = !this.content(formatInfoHash(infoHash));
     const { areCopies } = options;
+    const audience = sent ? 'sent' : info.isPrivate ? 'private' : 'public';
+    const place = { path: join(folder, info.name), audience } as const;
+    const earlier = this.#manager.contents.sharedFrom(place.path);
+    const version = await this.#publisher?.number(place, formatInfoHash(infoHash), torrent.manifestHash, earlier);
     const made = {
+      ...(isNew && { version }),
       infoHash,
       folder,
       metainfo,
@@ -300,13 +329,14 @@ export class Peer {
     }
     // A download keeps the manifest of its publisher.
     if (!isNew && content.download?.isShared) await this.#manager.saveManifest(content.sha1, manifest);
+    if (version) this.#publisher?.publish(place, version, content);
     // The same data may be shared twice, for example as a private torrent too.
     const replaced = this.#manager.contents
       .sharedFrom(content.sharedPath ?? '')
-      .filter((other) => other !== content && !hasSameFiles(other.download!.info, info))
+      .filter((other) => other !== content && (hasKeyOf(other, version) || !hasSameFiles(other.download!.info, info)))
       .map(({ sha1 }) => sha1);
     for (const sha1 of replaced) await this.remove(sha1);
-    return { content, metainfo, skipped, leftOut, replaced };
+    return { content, metainfo, skipped, leftOut, replaced, version };
   }
 
   /**
@@ -314,7 +344,7 @@ export class Peer {
    * @throws {StoreError} {@link WantedError} BAD_NAME
    */
   async get(wanted: WantedContent, getOptions: GetOptions): Promise<PeerContent> {
-    const { folder, peers = [], choices, start, sent, manifestHash, replaces } = getOptions;
+    const { folder, peers = [], choices, start, sent, manifestHash, replaces, version, publisher } = getOptions;
     if (wanted.saveAs !== undefined) checkedName(wanted.saveAs);
     const sha1 = formatInfoHash(wanted.infoHash);
     const metainfo = wanted.metainfo ?? this.#remembered.get(sha1)?.metainfo;
@@ -326,13 +356,26 @@ export class Peer {
       choices,
       manifestHash,
       replaces,
+      version,
+      publisher,
       ...(sent && { sent }),
     };
     return this.#add(options, start);
   }
 
+  /** Returns the version of a content of this or an earlier run, even if it is not open. @throws {StoreError} */
+  async versionOf(sha1: string): Promise<Pick<PeerContent, 'version' | 'versionDispute'>> {
+    const content = this.content(sha1);
+    if (content?.download) return { version: content.version, versionDispute: content.versionDispute };
+    const known = new ContentVersion(sha1, {});
+    known.recall(await this.#manager.storedVersion(sha1), true);
+    return { version: known.current, versionDispute: known.dispute };
+  }
+
   /** Removes a content. Its files stay, unless `deletesFiles` is true and this peer created them (`Download.deletable`). */
   async remove(sha1: string, deletesFiles = false): Promise<void> {
+    const version = this.content(sha1)?.version;
+    if (version) this.versions.withdraw(version);
     await Promise.all([this.#manager.remove(sha1, deletesFiles), this.#remember()]);
   }
 
@@ -396,7 +439,8 @@ export class Peer {
         if (++count % ANNOUNCED_TOGETHER === 0)
           turn = turn.then(() => sleep(BETWEEN_ANNOUNCES_MS, undefined, { ref: false }));
         const mode = isPaused.has(formatInfoHash(options.infoHash)) ? 'paused' : 'run';
-        await this.#manager.enter({ ...options, turn }, this.#sources, mode, 'pause');
+        const content = await this.#manager.enter({ ...options, turn }, this.#sources, mode, 'pause');
+        this.#publisher?.restore(content);
       }
     };
     await Promise.all(Array.from({ length: RESTORED_TOGETHER }, startNext));
@@ -420,6 +464,7 @@ export class Peer {
   /** @param addresses new ones; none if the machine only woke up */
   #moved(addresses: readonly string[]): void {
     this.#neighbours?.moved();
+    this.versions.moved();
     for (const content of this.contents) content.moved();
     if (addresses.length === 0) return;
     for (const listener of this.#listeners) listener({ type: 'moved', addresses });
@@ -428,6 +473,7 @@ export class Peer {
   async #close(): Promise<void> {
     this.#addresses.close();
     this.directory.close();
+    this.versions.close();
     this.#neighbours?.close();
     try {
       // Keep uploading until the trackers know that this peer leaves, which takes a few seconds at most.
@@ -442,6 +488,10 @@ export class Peer {
 /** Returns whether two torrents have the same bytes in the same files. A new name of a file need not change any piece. */
 function hasSameFiles(one: TorrentInfo, other: TorrentInfo): boolean {
   return Buffer.compare(one.pieceHashes, other.pieceHashes) === 0 && isDeepStrictEqual(one.files, other.files);
+}
+
+function hasKeyOf(content: PeerContent, version: Version | undefined): boolean {
+  return version !== undefined && content.version?.key === version.key;
 }
 
 /** Listens on both IPv4 and IPv6 if the system supports them. */

@@ -6,6 +6,7 @@ import { type Magnet, type MagnetError, type PeerEndpoint, parseMagnet } from '.
 import { MAX_METAINFO_BYTES } from '../bittorrent/metainfo.ts';
 import { checkPath } from '../bittorrent/torrent-paths.ts';
 import { fileProblem } from '../runtime/file-problem.ts';
+import type { Version } from './folders/versions/version.ts';
 import { peersOfLink } from './peers-of-link.ts';
 import type { Directory } from './sources/directory.ts';
 import { shownUrl } from './sources/web/web-error.ts';
@@ -30,6 +31,8 @@ export interface WantedContent {
   readonly namesakes?: number;
   /** Which machine of this network has it, if it was found by its name; see `NearbyContent`. */
   readonly origin?: string | undefined;
+  /** If it was found by its name: the versions that peers of this network name for it, one for each key. */
+  readonly claimed?: readonly Version[] | undefined;
   /** Peers in a magnet link that must not be contacted (see `peersOfLink`). */
   readonly refusedPeers?: readonly PeerEndpoint[];
 }
@@ -66,7 +69,7 @@ export async function findWanted(
   // Accept only names that end in .torrent: a partly downloaded file has the name of its content.
   const isTorrent = text.toLowerCase().endsWith('.torrent');
   if (text.includes('/') || text.includes(sep) || (isTorrent && existsSync(text))) return await fromFile(text);
-  const { sha1, name, size, namesakes, origin } = await directory.find(text);
+  const { sha1, name, size, namesakes, origin, versions } = await directory.find(text);
   return {
     infoHash: parseInfoHash(sha1),
     name: name ?? undefined,
@@ -74,6 +77,7 @@ export async function findWanted(
     size: size ?? undefined,
     namesakes,
     origin,
+    ...(versions && { claimed: versions }),
     ...nothing,
   };
 }

@@ -41,6 +41,8 @@ export interface OpenContent {
   readonly isShared: boolean;
   /** The hash of its stored manifest; undefined if it has none. */
   readonly manifestHash: string | undefined;
+  /** See `ContentVersion.stored`. */
+  readonly version?: Uint8Array | undefined;
   /** Whether `reuse` may find some of the missing pieces. */
   readonly hasEarlierVersion: boolean;
   /** Pieces that are present and verified, and pieces to hash. */
@@ -119,6 +121,15 @@ export class Storage {
     this.#layouts.set(content.sha1, layout);
     this.#learn(sha1, news);
     return { ...opened, unwanted: Bitfield.fromWire(opened.unwanted, layout.files.length), ...bitfields };
+  }
+
+  /** Returns `ContentVersion.stored` of a content, which need not be open. */
+  async version(sha1: string): Promise<Uint8Array | undefined> {
+    return await this.#writing.call('version', sha1);
+  }
+
+  async saveVersion(sha1: string, stored: Uint8Array | undefined): Promise<void> {
+    await this.#writing.call('saveVersion', sha1, stored);
   }
 
   /** Returns the stored manifest of a content, which need not be open; undefined if it has none. */

@@ -1,5 +1,6 @@
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import type { ManifestExchange } from '../folders/exchange/manifest-exchange.ts';
+import type { SessionVersion } from '../folders/versions/version-keeper.ts';
 import type { Bitfield } from '../picking/bitfield.ts';
 import type { PiecePicker } from '../picking/piece-picker.ts';
 
@@ -18,6 +19,7 @@ export interface DownloadStatus {
   readonly picker: PiecePicker;
   /** Undefined in simulations, which exchange only pieces. */
   readonly manifest?: ManifestExchange;
+  readonly version?: SessionVersion | undefined;
   /** Milliseconds on a clock that never goes back. */
   now(): number;
 }

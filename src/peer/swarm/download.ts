@@ -5,6 +5,7 @@ import { LazySet } from '../../runtime/lazy-collections.ts';
 import { SpeedMeter } from '../exchange/speed-meter.ts';
 import { ManifestExchange, type ManifestSetting } from '../folders/exchange/manifest-exchange.ts';
 import type { ManifestErrorCode } from '../folders/manifest/manifest.ts';
+import type { SessionVersion } from '../folders/versions/version-keeper.ts';
 import { Bitfield } from '../picking/bitfield.ts';
 import { wantedPieces } from '../picking/file-choice.ts';
 import { PiecePicker } from '../picking/piece-picker.ts';
@@ -74,6 +75,7 @@ export interface DownloadOptions extends ConnectionsOptions {
   /** The hash of its stored manifest. */
   readonly manifestHash: string | undefined;
   readonly manifestSetting: ManifestSetting;
+  readonly sessionVersion?: SessionVersion | undefined;
   readonly now: () => number;
 }
 
@@ -108,6 +110,7 @@ export class Download implements DownloadStatus {
   readonly judge: Judge;
   readonly connections: Connections;
   readonly manifest: ManifestExchange;
+  readonly version: SessionVersion | undefined;
   readonly now: () => number;
   readonly #storage: Storage;
   readonly #intake: PieceIntake;
@@ -175,6 +178,7 @@ export class Download implements DownloadStatus {
         this.#takes.add(take);
       },
     });
+    this.version = options.sessionVersion;
     this.manifest = new ManifestExchange(this, options.manifestHash, options.manifestSetting, {
       load: () => storage.manifestBytes(sha1),
       save: (bytes) => this.#saveManifest(bytes),

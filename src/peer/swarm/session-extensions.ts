@@ -29,6 +29,8 @@ import type { DownloadStatus } from './download-status.ts';
 export const LARGE_REQUEST_BYTES = MAX_BLOCK_BYTES;
 /** Metadata pieces sent to one peer: enough for a few complete copies. */
 const MAX_METADATA_SERVED = 4096;
+/** Versions of one peer that are looked at. Each may cost the check of a signature. */
+const MAX_VERSIONS_HEARD = 20;
 /** Our own extension: swarmkeeper peers may send each other longer requests. It has a name but no messages. */
 const LARGE_REQUESTS = 'sk_large_requests';
 /** Our own extension, also without messages: a seeder that hides its pieces tells swarmkeeper peers that it has all of them. */
@@ -94,6 +96,8 @@ export class SessionExtensions {
   #metadataServed = 0;
   /** The status in our extended handshake. */
   #saidBlobs: Uint8Array | undefined;
+  #saidVersion: Uint8Array | undefined;
+  #versionsHeard = 0;
 
   constructor(owner: ExtensionsOwner, remote: PeerEndpoint, events: ExtensionsEvents) {
     this.#owner = owner;
@@ -123,6 +127,7 @@ export class SessionExtensions {
   sayHello({ isHiding }: { readonly isHiding: boolean }): void {
     const { info, have, manifest } = this.#owner.download;
     const { port } = this.#owner;
+    this.#saidVersion = this.#owner.download.version?.encoded;
     const handshake: ExtendedHandshake = {
       extensions: new Map(
         [...OUR_NUMBERS].filter(([name]) => (name !== UT_PEX || !info.isPrivate) && (name !== COMPLETE || have.isFull)),
@@ -134,9 +139,18 @@ export class SessionExtensions {
       ...(port === undefined ? {} : { port }),
       ...(have.isFull && !isHiding ? { uploadOnly: true } : {}),
       ...(manifest && { blobs: encodeBlobMessage({ type: 'status', ...manifest.status }) }),
+      ...(this.#saidVersion && { version: this.#saidVersion }),
     };
     this.#saidBlobs = handshake.blobs;
     this.#events.send(EXTENDED_HANDSHAKE, encodeExtendedHandshake(handshake));
+  }
+
+  /** Tells a Swarmkeeper peer the content's version if it has changed. A further handshake changes only the fields in it (BEP 10). */
+  tellVersion(): void {
+    const version = this.#numbers.has(SK_BLOBS) && this.#owner.download.version?.encoded;
+    if (!version || (this.#saidVersion && Buffer.compare(version, this.#saidVersion) === 0)) return;
+    this.#saidVersion = version;
+    this.#events.send(EXTENDED_HANDSHAKE, encodeExtendedHandshake({ extensions: new Map(), version }));
   }
 
   /** Withdraws a piece that we announced (BEP 54). */
@@ -176,6 +190,12 @@ export class SessionExtensions {
     if (handshake.port !== undefined) this.listenPort = handshake.port;
     if (handshake.requestQueue !== undefined) this.#events.requestQueueTold(handshake.requestQueue);
     if (handshake.yourHost !== undefined) this.#owner.ownHostTold(handshake.yourHost);
+    // Before the peer's manifest, which the version names.
+    if (handshake.version && ++this.#versionsHeard <= MAX_VERSIONS_HEARD) {
+      const teller = this.listenPort === undefined ? undefined : { host: this.#remote.host, port: this.listenPort };
+      this.#owner.download.version?.hear(handshake.version, teller);
+    }
+    this.tellVersion();
     if (handshake.blobs) this.#openBlobs(handshake.blobs);
     if (this.isComplete && this.#owner.download.have.isFull) this.#events.seederMet();
     if (this.hasIntroduced) return;

@@ -8,6 +8,8 @@ export interface Published {
   readonly version: Version;
   /** Nobody hears of the version while this is paused. */
   readonly content: { readonly state: string };
+  /** Returns a later version that another process of the user has published in the same place. Never rejects. */
+  readonly later?: ((version: Version) => Promise<Version | undefined>) | undefined;
   /**
    * Is called with a genuine version of this key that is at least as high as this one, and differs. Missing for a content of an
    * earlier run: if the whole machine was restored from a backup, its old files must not replace the followers' newer ones unasked.

@@ -22,10 +22,7 @@ test('a change gets the next number, no change keeps it, and old content gets a 
   const last = await counter.next(testSigner(), { ...testContent('a'), manifest: testContent('other modes').manifest });
   assert.equal(last.number, 4);
   assert.equal((await counter.next(testSigner('other place'), testContent('a'))).number, 1);
-  assert.deepEqual(
-    [await counter.isSuperseded(last), await counter.isSuperseded({ ...last, number: 3 })],
-    [false, true],
-  );
+  assert.deepEqual([await counter.later(last), await counter.later({ ...last, number: 3 })], [undefined, last]);
   assert.deepEqual([readdirSync(join(folder, last.key)), statSync(folder).mode & 0o777], [['4'], 0o700]);
 });
 

@@ -76,9 +76,10 @@ export class VersionCounter {
     }
   }
 
-  /** Returns whether a peer of this user has given out a later version. */
-  async isSuperseded({ key, number }: Version): Promise<boolean> {
-    return (await this.#last(key)).number > number;
+  /** Returns the last version that a peer of this user has given out, if it is later than this one. */
+  async later({ key, number }: Version): Promise<Version | undefined> {
+    const last = await this.#last(key);
+    return last.number > number ? last.version : undefined;
   }
 
   async #last(key: string): Promise<Last> {

@@ -10,7 +10,7 @@ import { MAX_REPORTS_IN_MESSAGE } from './swarm-messages.ts';
 import { type TestMember, TestSwarm } from './testing/test-swarm.ts';
 import { testContent, testVersion } from './testing/test-versions.ts';
 import { encodeVersion, type Version } from './version.ts';
-import { NEWEST_WITHIN_MS } from './version-network.ts';
+import { NEWEST_WITHIN_MS, SETTLE_MS } from './version-network.ts';
 
 const FIRST = testVersion(1);
 const { key } = FIRST;
@@ -205,7 +205,7 @@ test('a private version is neither offered nor followed', async (t) => {
   assert.throws(() => machine.follow(version, []), /private content cannot be followed/);
 });
 
-test('newest answers immediately from the publisher, later from followers alone, and not at all from nobody', async (t) => {
+test('newest answers soon from the publisher, later from followers alone, and not at all from nobody', async (t) => {
   const { swarm, publisher, followers } = await classroom(t, 1);
   publisher.publish(testVersion(3));
   const ask = async ({ endpoint }: TestMember, ms: number) => {
@@ -214,7 +214,7 @@ test('newest answers immediately from the publisher, later from followers alone,
     await swarm.pass(ms);
     return await news.finally(machine.stop);
   };
-  assert.deepEqual(await ask(publisher, 0), { version: testVersion(3), peers: [publisher.endpoint] });
+  assert.deepEqual(await ask(publisher, SETTLE_MS), { version: testVersion(3), peers: [publisher.endpoint] });
   await publisher.stop();
   await swarm.pass(1_000);
   assert.deepEqual(await ask(followers[0], NEWEST_WITHIN_MS), {

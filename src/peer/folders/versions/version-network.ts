@@ -20,6 +20,8 @@ export type { MachineVersion };
 
 /** How long `newest` waits for the publisher. Through a tracker, a plain share notices the question after three seconds. */
 export const NEWEST_WITHIN_MS = 6_000;
+/** It waits this much longer, because the first one to answer may be an earlier `share` that is still running. */
+export const SETTLE_MS = 200;
 /** A publisher leaves a swarm in which it has been alone for this time. */
 export const ALONE_MS = 30_000;
 /** A former follower stays this long, in case it is needed again. */
@@ -151,7 +153,7 @@ export class VersionNetwork {
   }
 
   /**
-   * Returns the newest version of the same key, which may be `have`: immediately if the publisher can be reached, and otherwise the newest
+   * Returns the newest version of the same key, which may be `have`: soon if the publisher can be reached, and otherwise the newest
    * that others know after `withinMs`. Undefined if nobody answers.
    * @throws the signal's reason; as `follow`
    */
@@ -167,11 +169,15 @@ export class VersionNetwork {
     signal.throwIfAborted();
     const { promise, resolve } = Promise.withResolvers<void>();
     const end = () => resolve();
-    const { swarm, leave } = this.#subscribe(have, peers, ({ hasPublisher }) => hasPublisher && end());
+    let settling: NodeJS.Timeout | undefined;
+    const { swarm, leave } = this.#subscribe(have, peers, ({ hasPublisher }) => {
+      if (hasPublisher) settling ??= setTimeout(end, SETTLE_MS);
+    });
     const timer = setTimeout(end, withinMs);
     signal.addEventListener('abort', end);
     await promise;
     clearTimeout(timer);
+    clearTimeout(settling);
     signal.removeEventListener('abort', end);
     leave();
     signal.throwIfAborted();
@@ -196,10 +202,15 @@ export class VersionNetwork {
     counted?.then((counts) => this.#counted(id, counts)).catch(() => {});
   }
 
-  /** Ends `publish`, unless another content has taken the place. */
-  withdraw(version: Version, content: Published['content']): void {
+  /** Returns whether this is the last version that was given to `publish` for its key, and not withdrawn. */
+  isPublishing(version: Version): boolean {
+    return this.#published.get(versionSwarmOf(version.key))?.version.signature === version.signature;
+  }
+
+  /** Ends `publish`, unless another version has taken the place. */
+  withdraw(version: Version): void {
+    if (!this.isPublishing(version)) return;
     const id = versionSwarmOf(version.key);
-    if (this.#published.get(id)?.content !== content) return;
     this.#published.delete(id);
     this.#joined.get(id)?.swarm.setPublisher(false);
   }
@@ -278,7 +289,11 @@ export class VersionNetwork {
     const [joined, published] = [this.#joined.get(id), this.#published.get(id)];
     if (joined || !published || this.#closing.signal.aborted) return joined;
     const isWanted = published.content.state !== 'paused' && this.#joined.size < MAX_JOINED_FOR_OTHERS;
-    return isWanted || this.#kept.has(id) ? this.#join(id, published.version, false) : undefined;
+    if (!isWanted && !this.#kept.has(id)) return undefined;
+    const entered = this.#join(id, published.version, false);
+    // A `share` that was left running must not pass for the publisher.
+    void published.later?.(published.version).then((later) => later && entered.swarm.learn(later));
+    return entered;
   }
 
   #join(id: string, known: Version, isFollower: boolean): Joined {

@@ -19,6 +19,8 @@ export interface WritingThreadOptions extends StoreThreadOptions {
 export interface WritingCalls {
   contents(): Content[];
   open(wanted: ContentToOpen): OpenedContent;
+  version(sha1: string): Uint8Array | undefined;
+  saveVersion(sha1: string, stored: Uint8Array | undefined): void;
   manifestBytes(sha1: string): Uint8Array | undefined;
   earlierBlob(query: EarlierQuery, part: 'torrent' | 'manifest'): Uint8Array | undefined;
   /** Checks a manifest against the torrent, and stores it. Returns its hash. */
@@ -127,6 +129,7 @@ export interface OpenedContent extends FoundChunks {
   /** Whether the user shares it from their own files. */
   readonly isShared: boolean;
   readonly manifestHash: string | undefined;
+  readonly version?: Uint8Array | undefined;
   /** Whether `readEarlier` may find some of the missing chunks. */
   readonly hasEarlierVersion: boolean;
 }

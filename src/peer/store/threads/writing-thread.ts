@@ -113,6 +113,7 @@ function openContent({ sha1, folder, metainfo, saveAs, isShared = false, manifes
     unwanted: store.unwanted.bytes.slice(),
     isShared: isOfUser,
     manifestHash: database.manifestHash(sha1),
+    version: database.version(sha1),
     hasEarlierVersion: earlier !== undefined,
     news: store.takeNews(),
     ...bitfieldsOf(store),
@@ -236,6 +237,9 @@ function stop(): void {
 answerCalls<WritingCalls>({
   contents: () => database.contents(),
   open: openContent,
+  version: (sha1) => database.version(sha1),
+  // A download syncs before it is done, and a share gets its version again from the counter.
+  saveVersion: (sha1, stored) => database.withoutSyncs(() => database.saveVersion(sha1, stored)),
   manifestBytes: (sha1) => database.manifest(sha1),
   earlierBlob: (query, part) => earlierBlob(database, query, part),
   saveManifest: (sha1, bytes) => saveManifest(sha1, contentOf(sha1).info, bytes),

@@ -1,0 +1,71 @@
+import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { ContentVersion, type VersionOptions } from './content-version.ts';
+import { encodeVersion, type Version } from './version.ts';
+
+/** The content, as its keeper sees it. */
+export interface VersionOwner {
+  readonly sha1: string;
+  readonly isPrivate: boolean;
+  /** Undefined until the metadata is known. */
+  readonly download: { readonly isShared: boolean; readonly state: string } | undefined;
+  /** Stores `stored`, and tells whoever needs to know. */
+  versionChanged(before: Version | undefined, stored: Uint8Array | undefined): void;
+}
+
+/** What the sessions of a download use. */
+export interface SessionVersion {
+  /** The version to tell peers. */
+  readonly encoded: Uint8Array | undefined;
+  /** @param teller where the peer accepts connections, if known */
+  hear(bytes: Uint8Array, teller: PeerEndpoint | undefined): void;
+}
+
+/** Connects a content's `ContentVersion` with its peers and its storage. */
+export class VersionKeeper implements SessionVersion {
+  readonly known: ContentVersion;
+  readonly #owner: VersionOwner;
+
+  constructor(owner: VersionOwner, options: VersionOptions) {
+    this.#owner = owner;
+    this.known = new ContentVersion(owner.sha1, options);
+  }
+
+  get encoded(): Uint8Array | undefined {
+    return this.known.current && encodeVersion(this.known.current);
+  }
+
+  hear(bytes: Uint8Array, teller: PeerEndpoint | undefined): void {
+    const { download, isPrivate } = this.#owner;
+    // The key of a complete download is pinned.
+    if (download?.isShared || download?.state === 'seeding') return;
+    this.#change(() => this.known.hear(bytes, isPrivate, teller));
+  }
+
+  /** Adds what a later caller knows. Strangers' claims count only if there is no version yet. */
+  learn({ version, publisher, claimed = [] }: VersionOptions): void {
+    this.#change(() => {
+      if (publisher !== undefined) this.known.pin(publisher);
+      if (version) this.known.expect(version);
+      if (this.known.current || this.#owner.download?.isShared) return;
+      for (const each of claimed) this.known.hear(encodeVersion(each), this.#owner.isPrivate, undefined);
+    });
+  }
+
+  /** Call this when the files are open. @param stored what `peer.db` has */
+  opened(stored: Uint8Array | undefined, isComplete: boolean): void {
+    this.known.recall(stored, isComplete);
+    const now = this.known.stored;
+    if (!isSame(stored, now)) this.#owner.versionChanged(undefined, now);
+  }
+
+  #change(act: () => void): void {
+    const { current, stored } = this.known;
+    act();
+    const now = this.known.stored;
+    if (!isSame(stored, now)) this.#owner.versionChanged(current, now);
+  }
+}
+
+function isSame(a: Uint8Array | undefined, b: Uint8Array | undefined): boolean {
+  return a && b ? Buffer.compare(a, b) === 0 : a === b;
+}

@@ -69,8 +69,12 @@ export async function hashContent(
       await turn;
     }
   };
-  const count = Math.min(MAX_HASHING_THREADS, availableParallelism(), Math.ceil((pieceCount - knownCount) / perBatch));
-  const working = Array.from({ length: count }, () => withHashingThread(work));
+  const batches = Math.ceil((pieceCount - knownCount) / perBatch);
+  const count = Math.min(MAX_HASHING_THREADS, availableParallelism(), Math.ceil(batches / 2));
+  // Each thread has two batches, so that it hashes one while the other waits for its turn.
+  const working = Array.from({ length: count }, () =>
+    withHashingThread(async (thread) => void (await Promise.all([work(thread), work(thread)]))),
+  );
   try {
     await Promise.all(working);
   } finally {

@@ -22,9 +22,9 @@ describe('Chunks', () => {
   for (const [kind, bytes] of Object.entries(KINDS)) {
     it(`of ${kind} keep their limits, and an insertion changes only those near it`, () => {
       const chunks = chunksOf(bytes);
-      assert.ok(chunks.slice(0, -1).every(({ length }) => length >= min && length <= max));
+      assert.ok(chunks.slice(0, -1).every(({ length }) => length >= 32 * KIB && length <= max));
       const mean = bytes.length / chunks.length;
-      assert.ok(mean > 24 * KIB && mean < 80 * KIB, `${mean}`);
+      assert.ok(mean > 32 * KIB && mean < 80 * KIB, `${mean}`);
       const known = new Set(chunks.map(({ hash }) => hash));
       for (const [at, count] of [
         [0, 1],
@@ -33,7 +33,7 @@ describe('Chunks', () => {
       ]) {
         const edited = Buffer.concat([bytes.subarray(0, at), prose(count, 1), bytes.subarray(at)]);
         const fresh = chunksOf(edited).filter(({ hash }) => !known.has(hash));
-        assert.ok(fresh.length <= (count === 1 ? 1 : 4), `${fresh.length} new chunks after ${count} bytes at ${at}`);
+        assert.ok(fresh.length <= (count === 1 ? 1 : 8), `${fresh.length} new chunks after ${count} bytes at ${at}`);
       }
     });
   }
@@ -44,8 +44,8 @@ describe('Chunks', () => {
     assert.deepEqual(
       [lengths(KINDS['random data']), lengths(KINDS.text)],
       [
-        [9852, 31225, 17022, 25458, 83390, 16479, 60127, 28549, 12452, 90520, 34526],
-        [49751, 75100, 25609, 52552, 50932, 68190, 11068, 64108, 12290],
+        [41077, 42480, 83390, 76606, 41001, 90520, 34526],
+        [49751, 36569, 38531, 68038, 39209, 34869, 55167, 75176, 12290],
       ],
     );
   });

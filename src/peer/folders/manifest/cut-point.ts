@@ -22,14 +22,17 @@ for (let byte = 0, state = 0x9e3779b9 | 0; byte < GEAR.length; byte++) {
 export function cutPoint(bytes: Uint8Array, start: number, end: number, { min, mean, max }: ChunkSizes): number {
   const last = Math.min(end, start + max);
   if (last <= start + min) return last;
-  const bits = 31 - Math.clz32(mean);
   const middle = Math.min(last, start + mean - (mean >> 2));
-  const cut = search(bytes, start + min, middle, -1 << (31 - bits));
-  return cut < middle ? cut : search(bytes, middle, last, -1 << (34 - bits));
+  const cut = rollingCut(bytes, start + min, middle, mean * 2);
+  return cut < middle ? cut : rollingCut(bytes, middle, last, mean / 4);
 }
 
-/** Returns the first position from `from` on whose window has a hash without the bits of `mask`; `to` if there is none. */
-function search(bytes: Uint8Array, from: number, to: number, mask: number): number {
+/**
+ * Returns the first cut from `from` on; `to` if there is none before it. Reads the 32 bytes before `from` too.
+ * @param distance the mean number of bytes between cuts, a power of two
+ */
+export function rollingCut(bytes: Uint8Array, from: number, to: number, distance: number): number {
+  const mask = -1 << (Math.clz32(distance) + 1);
   let hash = 0;
   let at = from - WINDOW_BYTES;
   while (at < from) hash = ((hash << 1) + GEAR[bytes[at++]]) | 0;

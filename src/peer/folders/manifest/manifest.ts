@@ -80,6 +80,7 @@ export interface Manifest {
 
 /** Lengths of chunks in bytes. */
 export interface ChunkSizes {
+  /** In a manifest, the shortest run of zeros. Other chunks have at least half of `mean`, unless zeros or the file's end follow. */
   readonly min: number;
   readonly mean: number;
   readonly max: number;

@@ -12,6 +12,7 @@ const USAGE = `Simulate one seeder that hands a file to many machines, with the 
   --spread S     they start at random times during this many seconds (default 0.1)
   --slow N       this many of them have a tenth of the bandwidth (default 0)
   --seeder SHARE the seeder has this share of the bandwidth (default 1)
+  --update N     the machines have an earlier version, and lack only one of N pieces
   --seeds N      repeat it with seeds 1 to N (default 1)
   --trace        print the progress
 `;
@@ -25,6 +26,7 @@ const { values } = parseArgs({
     spread: { type: 'string', default: '0.1' },
     slow: { type: 'string', default: '0' },
     seeder: { type: 'string', default: '1' },
+    update: { type: 'string', default: '1' },
     seeds: { type: 'string', default: '1' },
     trace: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
@@ -46,6 +48,7 @@ async function run(seed: number): Promise<void> {
     spreadMs: Number(values.spread) * 1000,
     slow,
     seederShare: Number(values.seeder),
+    changedOneIn: Number(values.update),
     trace: values.trace ? console.log : undefined,
   });
   const sorted = times.slice(0, machines - slow).sort((a, b) => a - b);

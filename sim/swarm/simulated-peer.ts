@@ -1,6 +1,6 @@
 import type { TorrentInfo } from '../../src/bittorrent/metainfo.ts';
 import { RateLimiter } from '../../src/peer/exchange/rate-limiter.ts';
-import { Bitfield } from '../../src/peer/picking/bitfield.ts';
+import type { Bitfield } from '../../src/peer/picking/bitfield.ts';
 import { PiecePicker } from '../../src/peer/picking/piece-picker.ts';
 import { Connections } from '../../src/peer/swarm/connections.ts';
 import { PIECE_MEMORY_BYTES } from '../../src/peer/swarm/download.ts';
@@ -23,6 +23,7 @@ export class SimulatedPeer implements DownloadStatus {
   readonly machine: Machine;
   readonly info: TorrentInfo;
   readonly have: Bitfield;
+  readonly isShared: boolean;
   readonly picker: PiecePicker;
   readonly connections: Connections;
   state: DownloadState;
@@ -30,12 +31,14 @@ export class SimulatedPeer implements DownloadStatus {
   doneMs: number | undefined;
   readonly #timeline: Timeline;
 
-  constructor(machine: Machine, info: TorrentInfo, isSeeder: boolean, timeline: Timeline, random: Random) {
+  /** @param have the pieces that it has at first: all for the publisher, and some if it has an earlier version */
+  constructor(machine: Machine, info: TorrentInfo, have: Bitfield, timeline: Timeline, random: Random) {
     this.machine = machine;
     this.info = info;
     this.#timeline = timeline;
-    this.have = isSeeder ? Bitfield.full(info.pieceCount) : new Bitfield(info.pieceCount);
-    this.state = isSeeder ? 'seeding' : 'downloading';
+    this.have = have;
+    this.isShared = have.isFull;
+    this.state = have.isFull ? 'seeding' : 'downloading';
     const maxActive = Math.max(2, Math.floor(PIECE_MEMORY_BYTES / info.pieceLength));
     this.picker = new PiecePicker({ layout: info, have: this.have, random: random.next, maxActive });
     const now = () => timeline.now;
@@ -49,6 +52,7 @@ export class SimulatedPeer implements DownloadStatus {
     };
     this.connections = new Connections(this, options, {
       judge: new Judge(now),
+      isUpdate: have.count > 0 && !have.isFull,
       intake: { bufferOf: () => scratch },
       uploaded: { cachedRange: () => undefined, readCached: () => true, read: async () => {}, failed: () => {} },
       pieceArrived: (piece) => timeline.after(VERIFY_MS, () => this.#verified(piece)),

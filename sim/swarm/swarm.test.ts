@@ -32,3 +32,18 @@ it('needs no more time for one machine than its link', async () => {
   const { times } = await simulateSwarm({ ...swarm, machines: 1 });
   assert.ok(times[0] < 1.05, `it took ${times[0]} times the bound`);
 });
+
+const update = { ...swarm, changedOneIn: 16, bytesPerSecond: 10_000_000 };
+
+it('sends an update about once, whether the machines start together or one after the other', async () => {
+  for (const spreadMs of [1, 1_000]) {
+    const { times, seederCopies } = await simulateSwarm({ ...update, spreadMs });
+    assert.ok(Math.max(...times) < 3, `the last machine took ${Math.max(...times)} times the bound`);
+    assert.ok(seederCopies < 1.2, `the seeder sent ${seederCopies} copies`);
+  }
+});
+
+it('does not let a single machine wait for offers of the pieces that an update needs', async () => {
+  const { times } = await simulateSwarm({ ...update, machines: 1 });
+  assert.ok(times[0] < 1.2, `it took ${times[0]} times the bound`);
+});

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { PIECE_HASH_BYTES, parseInfo } from '../../src/bittorrent/metainfo.ts';
 import { encodeInfo, planContent } from '../../src/bittorrent/metainfo-create.ts';
+import { Bitfield } from '../../src/peer/picking/bitfield.ts';
 import { Random } from '../random.ts';
 import { Timeline } from '../timeline.ts';
 import { Machine, withHeaders } from './links.ts';
@@ -8,8 +9,9 @@ import { SimulatedPeer } from './simulated-peer.ts';
 
 /** Messages of one turn of the event loop leave together, and a turn takes this long. */
 const TURN_MS = 1;
-/** The simulation gives up after this many times the bound. */
+/** The simulation gives up this many times the bound after the last start, but no sooner than LEAST_RUN_MS. */
 const MOST_TIMES_THE_BOUND = 6;
+const LEAST_RUN_MS = 15_000;
 /** Progress reports within the time of the bound. */
 const REPORTS = 20;
 
@@ -28,6 +30,8 @@ export interface SwarmOptions {
   readonly slow?: number;
   /** The bandwidth of the seeder, relative to the others. The bound is the time that its link needs. Default: 1. */
   readonly seederShare?: number;
+  /** Makes it an update, in which the machines lack only one of this many pieces. The outcome is relative to those pieces. */
+  readonly changedOneIn?: number | undefined;
   readonly trace?: ((line: string) => void) | undefined;
 }
 
@@ -48,14 +52,28 @@ export interface SwarmOutcome {
  * choice of pieces can be tried within seconds. The same options always give the same outcome.
  */
 export async function simulateSwarm(options: SwarmOptions): Promise<SwarmOutcome> {
-  const { seed, machines, bytes, pieceLength, bytesPerSecond, spreadMs = 100, slow = 0, seederShare = 1, trace } = options;
+  const {
+    seed,
+    machines,
+    pieceLength,
+    bytesPerSecond,
+    spreadMs = 100,
+    slow = 0,
+    changedOneIn = 1,
+    seederShare = 1,
+    trace,
+  } = options;
   const random = new Random(seed);
   const timeline = new Timeline();
-  const layout = planContent('content', [{ path: [], length: bytes }], pieceLength ? { pieceLength } : {});
+  const layout = planContent('content', [{ path: [], length: options.bytes }], pieceLength ? { pieceLength } : {});
   const sha1 = (of: Uint8Array) => new Uint8Array(createHash('sha1').update(of).digest());
   const info = parseInfo(encodeInfo(layout, new Uint8Array(PIECE_HASH_BYTES * layout.pieceCount)), sha1);
-  const add = (number: number, isSeeder: boolean, rate: number) =>
-    new SimulatedPeer(new Machine(timeline, `10.0.0.${number}`, rate), info, isSeeder, timeline, random);
+  const bytes = options.bytes / changedOneIn;
+  const add = (number: number, isSeeder: boolean, rate: number) => {
+    const have = Bitfield.full(info.pieceCount);
+    for (let piece = 0; piece < info.pieceCount && !isSeeder; piece += changedOneIn) have.remove(piece);
+    return new SimulatedPeer(new Machine(timeline, `10.0.0.${number}`, rate), info, have, timeline, random);
+  };
 
   const seeder = add(1, true, bytesPerSecond * seederShare);
   const peers: SimulatedPeer[] = [];
@@ -74,7 +92,7 @@ export async function simulateSwarm(options: SwarmOptions): Promise<SwarmOutcome
     return fast.length === machines - slow && fast.every(({ doneMs }) => doneMs !== undefined);
   };
   let nextReportMs = 0;
-  while (!isDone() && timeline.now < MOST_TIMES_THE_BOUND * boundMs) {
+  while (!isDone() && timeline.now < spreadMs + Math.max(LEAST_RUN_MS, MOST_TIMES_THE_BOUND * boundMs)) {
     timeline.runUntil(timeline.now + TURN_MS);
     // Lets the peers send what they queued in this turn.
     await new Promise((resolve) => setImmediate(resolve));
@@ -85,7 +103,8 @@ export async function simulateSwarm(options: SwarmOptions): Promise<SwarmOutcome
   return {
     times: startMs.map((start, i) => ((peers[i]?.doneMs ?? Number.POSITIVE_INFINITY) - start) / boundMs),
     seederCopies: seeder.machine.sentBytes / withHeaders(bytes),
-    copiesEach: [seeder, ...peers].reduce((sum, { machine }) => sum + machine.sentBytes, 0) / withHeaders(bytes) / machines,
+    copiesEach:
+      [seeder, ...peers].reduce((sum, { machine }) => sum + machine.sentBytes, 0) / withHeaders(bytes) / machines,
   };
 }
 

@@ -11,6 +11,7 @@ import { TlsDoors, type TlsKey, tlsKey } from './encryption/tls-doors.ts';
 import { RateLimiter } from './exchange/rate-limiter.ts';
 import { SpeedMeter } from './exchange/speed-meter.ts';
 import { BlobShelf } from './folders/exchange/blob-shelf.ts';
+import { EarlierVersions, earlierThread } from './folders/reuse/earlier-versions.ts';
 import type { VersionNetwork } from './folders/versions/version-network.ts';
 import { newPeerId } from './new-peer-id.ts';
 import {
@@ -106,6 +107,7 @@ export class DownloadManager implements ContentHost {
   /** Contents for which a peer named a manifest while their metadata was fetched. */
   readonly #withManifest = new WeakSet<PeerContent>();
   readonly #shelf: BlobShelf;
+  readonly #earlierThread = earlierThread();
   readonly #incomingHandshakes: IncomingHandshakes;
   readonly #handshakes = new Handshakes();
   readonly #uploadLimiter: RateLimiter;
@@ -262,6 +264,9 @@ export class DownloadManager implements ContentHost {
       ...(unwanted && { unwanted }),
       choices,
       sessionVersion: listed?.versions,
+      earlier: opened.have.isFull
+        ? undefined
+        : this.#earlierVersions(options.replaces ? [options.replaces] : opened.earlier),
       manifestSetting: {
         shelf: this.#shelf,
         evidence: isNamed ? 'named' : createdBy?.startsWith('Swarmkeeper') ? 'likely' : 'none',
@@ -345,7 +350,12 @@ export class DownloadManager implements ContentHost {
     this.#shelf.close();
     for (const { download } of this.contents.all) download?.close();
     await this.#listener?.close();
-    await this.#storage.close();
+    await Promise.all([this.#storage.close(), this.#earlierThread.end()]);
+  }
+
+  #earlierVersions(sha1s: readonly string[]): EarlierVersions | undefined {
+    const load = (sha1: string) => this.#storage.storedVersion(sha1);
+    return sha1s.length > 0 ? new EarlierVersions({ sha1s, load, thread: this.#earlierThread }) : undefined;
   }
 
   #searchOf(content: PeerContent): TakeLink | undefined {

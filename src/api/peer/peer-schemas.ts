@@ -69,6 +69,10 @@ export const PeerContentSchema = z
     }),
     downloaded: bytes.meta({ description: 'Bytes received from peers since the peer started' }),
     uploaded: bytes.meta({ description: 'Bytes sent to peers since the peer started' }),
+    reused: bytes.optional().meta({
+      description:
+        'Bytes that did not have to be received since the peer started: zeros, repeats and parts of earlier versions; missing if there are none',
+    }),
     downSpeed: bytes.meta({ description: 'Bytes per second' }),
     upSpeed: bytes.meta({ description: 'Bytes per second' }),
     peers: count.meta({ description: 'Connected peers' }),

@@ -47,11 +47,11 @@ export class ContentEvents {
 
   /** Reports a content if it is new or has another state. */
   update(content: ContentStatus): void {
-    const { sha1, state, reason, bytesDone, downloaded } = content;
+    const { sha1, state, reason, bytesDone, downloaded, reused = 0 } = content;
     const before = this.#told.get(sha1);
     this.#remember(content);
     if (before?.state !== state || before.reason !== reason) this.#tell({ type: 'state', content }, [undefined, sha1]);
-    const hasArrived = state === 'seeding' && downloaded > 0 && bytesDone !== before?.completeBytes;
+    const hasArrived = state === 'seeding' && downloaded + reused > 0 && bytesDone !== before?.completeBytes;
     if (hasArrived) this.#tell({ type: 'done', content }, [undefined, sha1]);
   }
 

@@ -83,6 +83,8 @@ export interface ContentStatus {
   /** Received and sent since the peer started. */
   readonly downloaded: number;
   readonly uploaded: number;
+  /** Did not have to be received, since the peer started: zeros, repeats and parts of earlier versions. Missing if none. */
+  readonly reused?: number | undefined;
   readonly downSpeed: number;
   readonly upSpeed: number;
   /** Connected peers. */

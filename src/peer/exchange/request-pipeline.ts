@@ -18,7 +18,7 @@ export const STALL_MS = 20_000;
  */
 export class RequestPipeline {
   /** By piece, offset and length. A cancelled request may still be pending when a longer one begins at the same offset. */
-  readonly #waiting = new Map<number, Block>();
+  readonly #waiting = new Map<number | string, Block>();
   #waitingBytes = 0;
   #maxRequests: number;
   /** Time of the last data, or of the first pending request if nothing has arrived since. */
@@ -109,8 +109,9 @@ export class RequestPipeline {
 const BLOCKS_OF_LONGEST_PIECE = MAX_PIECE_LENGTH / BLOCK_BYTES;
 const BLOCKS_OF_LONGEST_REQUEST = MAX_BLOCK_BYTES / BLOCK_BYTES;
 
-/** Unique for our own requests, which all start at a multiple of BLOCK_BYTES. */
-function keyOf({ piece, begin, length }: Block): number {
+/** Unique for our own requests. Nearly all of them cover whole blocks, and get a number, which is faster. */
+function keyOf({ piece, begin, length }: Block): number | string {
+  if (begin % BLOCK_BYTES !== 0 || length % BLOCK_BYTES !== 0) return `${piece} ${begin} ${length}`;
   const first = piece * BLOCKS_OF_LONGEST_PIECE + begin / BLOCK_BYTES;
-  return first * BLOCKS_OF_LONGEST_REQUEST + Math.ceil(length / BLOCK_BYTES) - 1;
+  return first * BLOCKS_OF_LONGEST_REQUEST + length / BLOCK_BYTES - 1;
 }

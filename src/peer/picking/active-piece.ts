@@ -1,4 +1,5 @@
 import { BLOCK_BYTES, type Block } from '../../bittorrent/peer-wire.ts';
+import type { NeededBytes } from './needed-bytes.ts';
 
 /** Identifies one connection by a number above 0. */
 export type PeerNumber = number;
@@ -6,6 +7,8 @@ export type PeerNumber = number;
 /** Maximum number of peers that one block is requested from at the same time, in the endgame. */
 export const MAX_REQUESTERS = 3;
 const NOBODY: PeerNumber = 0;
+/** Counts as the sender of each block with any bytes from this machine, so that no peer is blamed for them. */
+export const LOCAL: PeerNumber = -1;
 
 /**
  * The blocks of a piece that is being downloaded. Each block is open, requested, arriving or complete, and this class knows from
@@ -16,6 +19,8 @@ const NOBODY: PeerNumber = 0;
  * attempt.
  *
  * For the same reason, only one peer at a time may fill a block. Data that a second peer sends for it is ignored.
+ *
+ * Blocks that this machine can fill count as complete from the start. Their bytes are filled in just before the piece is verified.
  */
 export class ActivePiece {
   readonly piece: number;
@@ -33,8 +38,11 @@ export class ActivePiece {
   readonly #senders: Int32Array;
   readonly #received: Uint8Array;
   #receivedCount = 0;
+  #arrivedBytes = 0;
+  /** Undefined if all bytes must come from peers. */
+  readonly #needed: NeededBytes | undefined;
   /** Number of blocks that are neither requested nor complete. */
-  #openCount: number;
+  #openCount = 0;
   /** No block before this one is open. */
   #firstOpen = 0;
 
@@ -42,7 +50,7 @@ export class ActivePiece {
    * @param restarts how often another peer may start again from nothing. After that, it continues with the data of the last one, or
    * a piece that takes long would never be complete. 0 if the piece is not exclusive.
    */
-  constructor(piece: number, length: number, restarts = 0) {
+  constructor(piece: number, length: number, restarts = 0, needed: NeededBytes | undefined = undefined) {
     this.piece = piece;
     this.length = length;
     this.isExclusive = restarts > 0;
@@ -51,7 +59,13 @@ export class ActivePiece {
     this.#requesters = new Int32Array(this.blockCount * MAX_REQUESTERS);
     this.#senders = new Int32Array(this.blockCount);
     this.#received = new Uint8Array(this.blockCount);
-    this.#openCount = this.blockCount;
+    this.#needed = needed;
+    this.#start();
+  }
+
+  /** Bytes of the blocks that peers have sent. */
+  get arrivedBytes(): number {
+    return this.#arrivedBytes;
   }
 
   get isComplete(): boolean {
@@ -76,21 +90,25 @@ export class ActivePiece {
     return ((this.blockCount - this.#receivedCount) * BLOCK_BYTES) / speed;
   }
 
-  /** Requests the first run of open blocks from `peer`, at least one and up to `maxBytes`; undefined if no block is open. */
-  request(peer: PeerNumber, maxBytes: number): Block | undefined {
+  /**
+   * Requests the first run of open blocks from `peer`, at least one and up to `maxBytes`; undefined if no block is open.
+   * @param isExact leaves out local bytes at both ends. Some clients accept only requests for whole blocks
+   */
+  request(peer: PeerNumber, maxBytes: number, isExact = false): Block | undefined {
     if (this.#openCount === 0 || (this.isExclusive && !this.#makeSole(peer))) return undefined;
     let first = this.#firstOpen;
     while (!this.#isOpen(first)) first++;
     const most = Math.min(this.blockCount, first + Math.max(1, Math.floor(maxBytes / BLOCK_BYTES)));
     let end = first;
-    while (end < most && this.#isOpen(end)) this.#requesters[end++ * MAX_REQUESTERS] = peer;
+    do this.#requesters[end++ * MAX_REQUESTERS] = peer;
+    while (end < most && this.#isOpen(end) && !(isExact && this.#hasGapBefore(end)));
     this.#openCount -= end - first;
     this.#firstOpen = end;
-    return this.#block(first, end);
+    return this.#block(first, end, isExact);
   }
 
   /** Requests a block from `peer` that others owe us already, the one with the fewest requests; undefined if there is none. */
-  requestAgain(peer: PeerNumber): Block | undefined {
+  requestAgain(peer: PeerNumber, isExact = false): Block | undefined {
     if (this.isExclusive) return undefined;
     let best = -1;
     let fewest = MAX_REQUESTERS;
@@ -104,7 +122,7 @@ export class ActivePiece {
     }
     if (best < 0) return undefined;
     this.#requesters[this.#slotOf(best, NOBODY)] = peer;
-    return this.#block(best, best + 1);
+    return this.#block(best, best + 1, isExact);
   }
 
   /**
@@ -178,12 +196,13 @@ export class ActivePiece {
       }
     }
     this.#receivedCount += end - first;
+    this.#arrivedBytes += block.length;
     return [...others];
   }
 
   /** Returns the sender of each block of a complete piece, in order. */
   senders(): PeerNumber[] {
-    return [...this.#senders];
+    return Array.from(this.#senders, (sender, block) => (this.#needed?.lacksAll(block) === false ? LOCAL : sender));
   }
 
   /** Frees an entry of each block for which all MAX_REQUESTERS peers are late. */
@@ -202,14 +221,28 @@ export class ActivePiece {
     if (this.#sole === peer) return true;
     if (this.isOwed) return false;
     this.#sole = peer;
-    if (this.#receivedCount === 0 || this.#restartsLeft === 0) return true;
+    if (this.#arrivedBytes === 0 || this.#restartsLeft === 0) return true;
     this.#restartsLeft--;
-    this.#received.fill(0);
+    this.#start();
+    return true;
+  }
+
+  /** Forgets what peers have sent. */
+  #start(): void {
     this.#senders.fill(NOBODY);
     this.#receivedCount = 0;
-    this.#openCount = this.blockCount;
+    for (let block = 0; block < this.blockCount; block++) {
+      this.#received[block] = this.#needed?.lacksAny(block) === false ? 1 : 0;
+      this.#receivedCount += this.#received[block];
+    }
+    this.#arrivedBytes = 0;
+    this.#openCount = this.blockCount - this.#receivedCount;
     this.#firstOpen = 0;
-    return true;
+  }
+
+  /** Returns whether local bytes lie between the missing ones of this block and those of the block before. */
+  #hasGapBefore(block: number): boolean {
+    return this.#needed !== undefined && this.#needed.end(block - 1) !== this.#needed.begin(block);
   }
 
   #isOpen(block: number): boolean {
@@ -232,13 +265,15 @@ export class ActivePiece {
     return -1;
   }
 
-  #block(first: number, end: number): Block {
-    const begin = first * BLOCK_BYTES;
-    return { piece: this.piece, begin, length: Math.min(end * BLOCK_BYTES, this.length) - begin };
+  #block(first: number, end: number, isExact: boolean): Block {
+    const needed = isExact ? this.#needed : undefined;
+    const begin = needed?.begin(first) ?? first * BLOCK_BYTES;
+    const length = (needed?.end(end - 1) ?? Math.min(end * BLOCK_BYTES, this.length)) - begin;
+    return { piece: this.piece, begin, length };
   }
 
   /** Returns the range of blocks that a request covers. */
   #blocksOf({ begin, length }: Block): [first: number, end: number] {
-    return [begin / BLOCK_BYTES, Math.ceil((begin + length) / BLOCK_BYTES)];
+    return [Math.floor(begin / BLOCK_BYTES), Math.ceil((begin + length) / BLOCK_BYTES)];
   }
 }

@@ -1,4 +1,4 @@
-import type { Bitfield } from './bitfield.ts';
+import type { PieceSet } from './bitfield.ts';
 
 /** Returns a number from 0 to below 1. */
 export type Random = () => number;
@@ -75,7 +75,7 @@ export class Availability {
   }
 
   /** Returns the rarest open piece in `has`; NO_PIECE if there is none. */
-  rarest(has: Bitfield): number {
+  rarest(has: PieceSet): number {
     for (const bucket of this.#buckets) {
       for (const piece of bucket) if (has.has(piece)) return piece;
     }

@@ -3,6 +3,9 @@ export class BitfieldError extends Error {
   override readonly name = 'BitfieldError';
 }
 
+/** A set of pieces that can only be asked about. */
+export type PieceSet = Pick<Bitfield, 'size' | 'has'>;
+
 /** A set of pieces in wire format (BEP 3): the highest bit of the first byte is piece 0, and spare bits are zero. */
 export class Bitfield {
   /** The number of pieces in the content. */

@@ -1,9 +1,10 @@
 import { type ContentLayout, pieceBytes } from '../../bittorrent/content-layout.ts';
-import type { Block } from '../../bittorrent/peer-wire.ts';
+import { BLOCK_BYTES, type Block } from '../../bittorrent/peer-wire.ts';
 import { LazyMap } from '../../runtime/lazy-collections.ts';
 import { ActivePiece, type PeerNumber } from './active-piece.ts';
 import { Availability, NO_PIECE, type Random } from './availability.ts';
-import { Bitfield } from './bitfield.ts';
+import { Bitfield, type PieceSet } from './bitfield.ts';
+import type { NeededBytes } from './needed-bytes.ts';
 import type { PieceRun } from './piece-run.ts';
 
 export interface PiecePickerOptions {
@@ -23,14 +24,24 @@ export interface PieceRange {
   readonly end: number;
 }
 
+/** Knows which bytes of a piece this machine has already. */
+export interface LocalBytes {
+  /** A piece becomes active. @returns undefined if all its bytes must come from peers */
+  begin(piece: number): NeededBytes | undefined;
+  /** A piece is no longer active: it was verified or given up. */
+  end(piece: number): void;
+}
+
 /** What `pick` needs to know about the peer. */
 export interface PickFor {
   readonly peer: PeerNumber;
-  readonly has: Bitfield;
+  readonly has: PieceSet;
   /** Maximum number of bytes to request. */
   readonly bytes: number;
   /** The longest request that the peer accepts, at least 16 KiB. */
   readonly maxRequestBytes: number;
+  /** The peer accepts requests that begin and end inside blocks. */
+  readonly isExact?: boolean;
   /** Limits the choice to these pieces, which the peer allows while it chokes us (BEP 6). */
   readonly only?: ReadonlySet<number> | undefined;
   /** The peer has sent wrong pieces. It gets only whole pieces of its own, so that it cannot spoil data from other peers. */
@@ -56,6 +67,8 @@ export class PiecePicker {
   readonly availability: Availability;
   /** Pieces that somebody waits for. They are requested in order, before all others. */
   readonly urgent = new Set<PieceRange>();
+  /** Undefined while nothing can be filled from this machine. */
+  local: LocalBytes | undefined;
   readonly #layout: ContentLayout;
   readonly #have: Bitfield;
   readonly #unwanted: Bitfield;
@@ -127,12 +140,13 @@ export class PiecePicker {
     const take = (block: Block | undefined): boolean => {
       if (!block) return false;
       blocks.push(block);
-      bytes -= block.length;
+      // A few bytes take a place in the peer's queue as a whole block does.
+      bytes -= Math.max(block.length, BLOCK_BYTES);
       if (run) run.last = block.piece;
       return true;
     };
     const askFor = (active: ActivePiece) => {
-      while (bytes > 0 && take(active.request(peer.peer, Math.min(bytes, peer.maxRequestBytes))));
+      while (bytes > 0 && take(active.request(peer.peer, Math.min(bytes, peer.maxRequestBytes), peer.isExact)));
     };
     const join = (mayJoin: (active: ActivePiece) => boolean) => {
       for (const active of this.#active.values()) {
@@ -157,6 +171,11 @@ export class PiecePicker {
     return blocks.length === 0 && this.#isEndgame() ? this.pickAgain(peer) : blocks;
   }
 
+  /** Begins an open piece that needs no peer. There must be room for it. */
+  beginLocal(piece: number): void {
+    this.#begin({}, piece);
+  }
+
   /** Returns blocks that other peers still owe us. This usually wastes traffic, so call it only if `pick` returned none for long. */
   pickAgain(peer: PickFor): Block[] {
     const blocks: Block[] = [];
@@ -165,8 +184,8 @@ export class PiecePicker {
       if (bytes > 0 && mayAsk(peer, active.piece) && peer.isLate) active.takeFromLate(peer.peer, peer.isLate);
       while (bytes > 0 && mayAsk(peer, active.piece)) {
         const block = active.isExclusive
-          ? active.request(peer.peer, Math.min(bytes, peer.maxRequestBytes))
-          : active.requestAgain(peer.peer);
+          ? active.request(peer.peer, Math.min(bytes, peer.maxRequestBytes), peer.isExact)
+          : active.requestAgain(peer.peer, peer.isExact);
         if (!block) break;
         blocks.push(block);
         bytes -= block.length;
@@ -198,7 +217,7 @@ export class PiecePicker {
 
   /** Records that the piece passed its hash check and is being written. */
   verified(piece: number): void {
-    this.#active.delete(piece);
+    this.#end(piece);
     this.#failures.delete(piece);
     // The piece may have been found on the disk rather than downloaded.
     this.availability.close(piece);
@@ -213,7 +232,7 @@ export class PiecePicker {
 
   /** Records that the piece was lost. It will be downloaded again from the start. */
   failed(piece: number): void {
-    this.#active.delete(piece);
+    this.#end(piece);
     this.#have.remove(piece);
     if (!this.#unwanted.has(piece)) this.#open(piece);
   }
@@ -223,13 +242,17 @@ export class PiecePicker {
     this.#firstOpen = Math.min(this.#firstOpen, piece);
   }
 
-  #begin(peer: PickFor, piece: number): ActivePiece | undefined {
+  #end(piece: number): void {
+    if (this.#active.delete(piece)) this.local?.end(piece);
+  }
+
+  #begin(peer: Pick<PickFor, 'isSuspect'>, piece: number): ActivePiece | undefined {
     if (piece === NO_PIECE || this.room <= 0) return undefined;
     this.availability.close(piece);
     const failures = this.#failures.get(piece) ?? 0;
     // Allow more restarts after each failure, until hostile peers can no longer use them all up.
     const restarts = failures > 0 || peer.isSuspect ? 2 ** failures : 0;
-    const active = new ActivePiece(piece, pieceBytes(this.#layout, piece), restarts);
+    const active = new ActivePiece(piece, pieceBytes(this.#layout, piece), restarts, this.local?.begin(piece));
     this.#active.set(piece, active);
     return active;
   }
@@ -252,7 +275,7 @@ export class PiecePicker {
     return peer.run ? peer.run.choose(this.availability, peer.has, isFirst) : this.availability.rarest(peer.has);
   }
 
-  #firstOf(has: Bitfield): number {
+  #firstOf(has: PieceSet): number {
     const { pieceCount } = this.#layout;
     while (this.#firstOpen < pieceCount && !this.availability.isOpen(this.#firstOpen)) this.#firstOpen++;
     for (let piece = this.#firstOpen; piece < pieceCount; piece++) {

@@ -1,5 +1,5 @@
 import { type Availability, NO_PIECE } from './availability.ts';
-import type { Bitfield } from './bitfield.ts';
+import type { PieceSet } from './bitfield.ts';
 
 /** Chooses consecutive pieces for a source that sends long ranges much more cheaply than scattered pieces, such as a web server. */
 export class PieceRun {
@@ -12,7 +12,7 @@ export class PieceRun {
    * Returns an open piece that the source has; NO_PIECE if there is none.
    * @param isNewBatch true if a jump costs no additional request. Then a rarer piece is preferred
    */
-  choose(availability: Availability, has: Bitfield, isNewBatch: boolean): number {
+  choose(availability: Availability, has: PieceSet, isNewBatch: boolean): number {
     const suits = (piece: number) => availability.isOpen(piece) && has.has(piece);
     const next = (this.last + 1) % has.size;
     if (!this.mayJump) {

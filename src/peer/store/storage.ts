@@ -7,6 +7,7 @@ import type { Content, RenamedPaths } from '../database.ts';
 import type { EarlierQuery } from '../folders/exchange/earlier-blob.ts';
 import { Bitfield } from '../picking/bitfield.ts';
 import type { FileRange } from '../transport/peer-transport.ts';
+import type { StoredVersion } from './earlier-version.ts';
 import { IdleFiles } from './idle-files.ts';
 import { infoSavedAs } from './known-info.ts';
 import { readMetainfo } from './local-metainfo.ts';
@@ -43,8 +44,8 @@ export interface OpenContent {
   readonly manifestHash: string | undefined;
   /** See `ContentVersion.stored`. */
   readonly version?: Uint8Array | undefined;
-  /** Whether `reuse` may find some of the missing pieces. */
-  readonly hasEarlierVersion: boolean;
+  /** See `earlierVersions`. */
+  readonly earlier: readonly string[];
   /** Pieces that are present and verified, and pieces to hash. */
   readonly have: Bitfield;
   readonly doubtful: Bitfield;
@@ -195,15 +196,9 @@ export class Storage {
     return true;
   }
 
-  /**
-   * Copies a chunk from an earlier version of the content, if it is the same there.
-   * @param into shared memory for the chunk; must not change until the promise settles
-   * @param hash the expected SHA-1, 20 bytes
-   * @returns whether the chunk is there now
-   */
-  async reuse(sha1: string, piece: number, into: Uint8Array, hash: Uint8Array): Promise<boolean> {
-    this.#idle.used(sha1);
-    return (await this.#writing.call('readEarlier', sha1, piece, into)) && (await this.put(sha1, piece, into, hash));
+  /** Returns where a content is, which need not be open, with its torrent and its manifest; undefined if there is no such content. */
+  async storedVersion(sha1: string): Promise<StoredVersion | undefined> {
+    return await this.#writing.call('storedVersion', sha1);
   }
 
   /** Hashes a chunk on the disk. @returns true if it is correct and its files are not too long */

@@ -22,6 +22,8 @@ export interface BlockSource {
   readonly isClosed: boolean;
   /** The longest request that it accepts, in bytes. */
   readonly requestBytes: number;
+  /** True if it accepts requests that begin and end inside blocks. */
+  readonly isExact: boolean;
   /** True if it sends any piece on request, although `pieces` may lack some (see `FirstCopy`). */
   readonly hidesPieces: boolean;
   /** True if it downloads the content too. */

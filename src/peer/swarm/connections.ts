@@ -22,6 +22,7 @@ import { PeerSession, type SessionOwner } from './peer-session.ts';
 import type { PieceIntake } from './piece-intake.ts';
 import { ReceiveBrake } from './receive-brake.ts';
 import { RequestPlanner } from './request-planner.ts';
+import { TurnTaking } from './turn-taking.ts';
 import { CONNECTED_ALREADY, mayBeTwins, TwinConnections } from './twin-connections.ts';
 import { UploadSlots } from './upload-slots.ts';
 import { type UploadedContent, Uploader } from './uploader.ts';
@@ -58,6 +59,8 @@ export interface ConnectedParts {
   readonly judge: Judge;
   readonly intake: Pick<PieceIntake, 'bufferOf'>;
   readonly uploaded: UploadedContent;
+  /** True if this machine has an earlier version of the content. */
+  readonly isUpdate?: boolean;
   /** Called when all blocks of a piece have arrived. */
   readonly pieceArrived: (piece: number) => void;
   readonly webSeedFailed?: (problem: WebSeedProblem) => void;
@@ -82,6 +85,7 @@ export class Connections implements SessionOwner {
   readonly peerId: Uint8Array;
   readonly planner: RequestPlanner;
   readonly firstCopy: FirstCopy;
+  readonly turns: TurnTaking;
   readonly uploadSlots: UploadSlots;
   readonly uploader: Uploader;
   readonly uploadLimiter: RateLimiter;
@@ -108,12 +112,15 @@ export class Connections implements SessionOwner {
     this.#traffic = options.traffic;
     this.downMeter = new SpeedMeter(now(), options.traffic?.downMeter);
     this.upMeter = new SpeedMeter(now(), options.traffic?.upMeter);
-    this.planner = new RequestPlanner(download, this.sources, parts.judge, this.downMeter);
+    this.turns = new TurnTaking(this, parts.isUpdate ?? false);
+    this.planner = new RequestPlanner(download, this.sources, parts.judge, this.downMeter, (source) =>
+      this.turns.askable(source),
+    );
     this.firstCopy = new FirstCopy(download);
     this.uploadSlots = new UploadSlots(download, this.sessions, {
       random: options.random,
       slots: options.uploadSlots,
-      hasRoomForAll: () => this.firstCopy.isUnderWay,
+      hasRoomForAll: () => this.firstCopy.isUnderWay || this.turns.isUnderWay,
     });
     this.uploadLimiter = options.uploadLimiter;
     this.brake = new ReceiveBrake(options.downloadLimiter, now);
@@ -126,6 +133,7 @@ export class Connections implements SessionOwner {
         session.upMeter.add(now(), bytes);
         this.upMeter.add(now(), bytes);
         this.firstCopy.sent(session, piece, bytes);
+        this.turns.sent(session, piece, bytes);
       },
     });
     if (!options.webSeeds?.length) return;
@@ -204,6 +212,7 @@ export class Connections implements SessionOwner {
     this.#haves?.flush();
     this.#twins.settle();
     this.webSeeds?.tick(now);
+    this.turns.tick(now);
     this.planner.tick(now);
     this.uploadSlots.tick(now);
     this.firstCopy.tick(now);
@@ -300,6 +309,7 @@ export class Connections implements SessionOwner {
 
   blockArrived(source: BlockSource, block: Block, others: readonly PeerNumber[]): void {
     this.firstCopy.end();
+    this.turns.blockArrived(source);
     this.downMeter.add(this.download.now(), block.length);
     for (const number of others) this.sources.get(number)?.requests.cancel(block);
     if (this.download.picker.active(block.piece)?.isComplete) this.#parts.pieceArrived(block.piece);
@@ -329,6 +339,7 @@ export class Connections implements SessionOwner {
     this.uploader.forget(session);
     this.#haves?.forget(session);
     this.firstCopy.leave(session);
+    this.turns.leave(session);
     if (!session.link.incoming) this.#endedWith(session);
     if (!this.#isClosed && !session.uploads.amChoking) this.uploadSlots.assign();
   }

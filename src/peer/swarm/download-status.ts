@@ -11,6 +11,8 @@ export type DownloadState = 'checking' | 'downloading' | 'seeding' | 'paused';
 export interface DownloadStatus {
   readonly info: TorrentInfo;
   readonly state: DownloadState;
+  /** Whether the user shares it from their own files. */
+  readonly isShared: boolean;
   /** Pieces that are present and verified. */
   readonly have: Bitfield;
   /** Bytes that are present and verified. */
@@ -20,6 +22,8 @@ export interface DownloadStatus {
   /** Undefined in simulations, which exchange only pieces. */
   readonly manifest?: ManifestExchange;
   readonly version?: SessionVersion | undefined;
+  /** Undefined in simulations. */
+  readonly filler?: { mayRequest(): boolean };
   /** Milliseconds on a clock that never goes back. */
   now(): number;
 }

@@ -5,13 +5,14 @@ import { LazySet } from '../../runtime/lazy-collections.ts';
 import { SpeedMeter } from '../exchange/speed-meter.ts';
 import { ManifestExchange, type ManifestSetting } from '../folders/exchange/manifest-exchange.ts';
 import type { ManifestErrorCode } from '../folders/manifest/manifest.ts';
+import type { EarlierVersions } from '../folders/reuse/earlier-versions.ts';
+import { PieceFiller } from '../folders/reuse/piece-filler.ts';
 import type { SessionVersion } from '../folders/versions/version-keeper.ts';
 import { Bitfield } from '../picking/bitfield.ts';
 import { wantedPieces } from '../picking/file-choice.ts';
 import { PiecePicker } from '../picking/piece-picker.ts';
 import type { Fault } from '../picking/trust.ts';
 import type { WebSeedProblem } from '../sources/web/web-seed.ts';
-import { hashOfPiece } from '../store/piece-hash.ts';
 import type { Storage } from '../store/storage.ts';
 import type { StoreError } from '../store/threads/storage-messages.ts';
 import { Connections, type ConnectionsOptions } from './connections.ts';
@@ -25,9 +26,6 @@ export const PIECE_MEMORY_BYTES = 24 * 1024 * 1024;
 const HUGE_PIECE_BYTES = 64 * 1024 * 1024;
 /** Stored pieces that are hashed at the same time: two threads each work on a pair and have the next pair queued. */
 export const CHECKS_UNDER_WAY = 8;
-
-/** Pieces that are copied from an earlier version at the same time. One is read while the other is hashed. */
-const COPIES_UNDER_WAY = 2;
 
 /** After these write failures, the pieces already on disk are still intact. */
 const HARMLESS_FAILURES: ReadonlySet<string> = new Set(['DISK_FULL', 'UNWRITABLE']);
@@ -68,8 +66,8 @@ export interface DownloadOptions extends ConnectionsOptions {
   readonly added: number | undefined;
   /** Whether the user shares it from their own files. */
   readonly isShared?: boolean;
-  /** Whether an earlier version of the content may have some of the missing pieces. */
-  readonly hasEarlierVersion?: boolean;
+  /** Versions on this disk that may have some of the missing bytes. */
+  readonly earlier?: EarlierVersions | undefined;
   /** Whether the storage has just found it complete, with nothing left to do. */
   readonly isSettled?: boolean;
   /** The hash of its stored manifest. */
@@ -108,6 +106,7 @@ export class Download implements DownloadStatus {
   readonly have: Bitfield;
   readonly picker: PiecePicker;
   readonly judge: Judge;
+  readonly filler: PieceFiller;
   readonly connections: Connections;
   readonly manifest: ManifestExchange;
   readonly version: SessionVersion | undefined;
@@ -132,8 +131,6 @@ export class Download implements DownloadStatus {
   #overwrite: boolean;
   readonly #isSequential: boolean;
   readonly #keepsEdits: boolean;
-  /** The next piece to look for in an earlier version; `pieceCount` if there is none, or if all were looked for. */
-  #nextToReuse: number;
   /** Holds only for the first start. */
   #isSettled: boolean;
   #closed = false;
@@ -153,7 +150,6 @@ export class Download implements DownloadStatus {
     this.#overwrite = choices.overwrite ?? false;
     this.#isSequential = choices.sequential ?? false;
     this.#keepsEdits = options.keepsEdits ?? false;
-    this.#nextToReuse = options.hasEarlierVersion ? 0 : info.pieceCount;
     this.#doubtful = options.doubtful;
     this.#unwanted = options.unwanted;
     this.added = options.added;
@@ -162,8 +158,23 @@ export class Download implements DownloadStatus {
     this.picker = new PiecePicker({ layout: info, have, random, maxActive, sequential: choices.sequential });
     if (options.unwanted.count > 0) this.#wantPieces();
     this.judge = new Judge(now);
-    this.#intake = new PieceIntake({ info, picker: this.picker, storage, judge: this.judge, sha1, maxActive });
+    this.filler = new PieceFiller({
+      download: this,
+      earlier: options.earlier,
+      hasManifest: () => this.manifest.hash !== undefined,
+      loadManifest: () => storage.manifestBytes(sha1),
+      read: (offset, into) => this.read(offset, into),
+      take: (piece) => {
+        const take = this.#take(piece).finally(() => this.#takes.delete(take));
+        this.#takes.add(take);
+      },
+      prepared: () => this.connections.planner.fillAll(),
+      failed: ({ message, code }) => this.pause(message, code),
+    });
+    const { picker, judge, filler } = this;
+    this.#intake = new PieceIntake({ info, picker, storage, filler, judge, sha1, maxActive });
     this.connections = new Connections(this, options, {
+      isUpdate: options.earlier !== undefined,
       judge: this.judge,
       intake: this.#intake,
       uploaded: {
@@ -173,10 +184,7 @@ export class Download implements DownloadStatus {
         failed: (error) => this.filesFailed(error as StoreError),
       },
       webSeedFailed: (problem) => this.#tell({ type: 'web seed', ...problem }),
-      pieceArrived: (piece) => {
-        const take = this.#take(piece).finally(() => this.#takes.delete(take));
-        this.#takes.add(take);
-      },
+      pieceArrived: (piece) => filler.arrived(piece),
     });
     this.version = options.sessionVersion;
     this.manifest = new ManifestExchange(this, options.manifestHash, options.manifestSetting, {
@@ -302,6 +310,7 @@ export class Download implements DownloadStatus {
     // Check new files before requesting pieces for them, because files of the user may be in the way.
     if (this.#state === 'downloading') await this.#claim();
     this.#wantPieces();
+    this.filler.start();
     this.connections.needsChanged();
     if (this.#state === 'seeding' && !this.picker.isDone) await this.#goOn();
     else if (this.#state === 'downloading') await this.#finishIfDone();
@@ -380,12 +389,14 @@ export class Download implements DownloadStatus {
   shrink(): void {
     this.#intake.shrink();
     this.connections.uploader.shrink();
+    this.connections.turns.shrink();
   }
 
   close(): void {
     if (this.#closed) return;
     this.#closed = true;
     this.manifest.end();
+    this.filler.release();
     this.connections.close();
     this.#tell({ type: 'closed' });
   }
@@ -394,7 +405,8 @@ export class Download implements DownloadStatus {
     try {
       const taken = await this.#intake.take(piece);
       for (const fault of taken.faults) this.#tell({ type: 'fault', ...fault });
-      if (taken.isRight) this.#got(piece);
+      if (taken.result === 'right') this.#got(piece);
+      else if (taken.result === 'unfilled') this.picker.failed(piece);
       else {
         this.picker.wrong(piece);
         this.connections.needsChanged();
@@ -420,6 +432,7 @@ export class Download implements DownloadStatus {
 
   /** Requests for data, and the end of the download, wait for this. It must not reject. */
   async #useManifest(hash: string): Promise<void> {
+    await this.filler.prepare();
     this.#tell({ type: 'manifest', hash });
   }
 
@@ -450,44 +463,13 @@ export class Download implements DownloadStatus {
     this.#setState('checking');
     await this.#claim();
     if (this.#state !== 'checking' || this.#closed) return;
-    if (!this.picker.isDone && this.#nextToReuse < this.info.pieceCount) {
-      const copying = this.#reuse().finally(() => this.#takes.delete(copying));
-      this.#takes.add(copying);
-      await copying;
-      if (this.#state !== 'checking' || this.#closed) return;
-    }
     // Files may change again while the missing pieces arrive.
     if (!this.picker.isDone) this.#hasRechecked = false;
     this.manifest.begin();
     this.#setState(this.picker.isDone ? 'checking' : 'downloading');
+    this.filler.start();
     await this.#finishIfDone();
     this.connections.needsChanged();
-  }
-
-  /** Copies the pieces that an earlier version of the content has on this disk, so that only the others are downloaded. */
-  async #reuse(): Promise<void> {
-    const { info, have } = this;
-    const wanted = wantedPieces(info, this.#unwanted);
-    this.#checkMeter = new SpeedMeter(this.now());
-    const missing = [...wanted].filter((piece) => !have.has(piece)).length;
-    this.#bytesToCheck = Math.min(info.size, missing * info.pieceLength);
-    const copy = async () => {
-      const buffer = new Uint8Array(new SharedArrayBuffer(Math.min(info.pieceLength, info.size)));
-      while (this.#nextToReuse < info.pieceCount && this.#state === 'checking' && !this.#closed) {
-        const piece = this.#nextToReuse++;
-        if (have.has(piece) || !wanted.has(piece)) continue;
-        const bytes = buffer.subarray(0, pieceBytes(info, piece));
-        const isSame = await this.#storage.reuse(this.sha1, piece, bytes, hashOfPiece(info, piece).slice());
-        this.#checkMeter.add(this.now(), bytes.length);
-        if (isSame) this.#got(piece);
-      }
-    };
-    try {
-      await Promise.all(Array.from({ length: info.pieceLength > HUGE_PIECE_BYTES ? 1 : COPIES_UNDER_WAY }, copy));
-    } catch (error) {
-      this.#lost((error as StoreError).pieces ?? []);
-      this.filesFailed(error as StoreError);
-    }
   }
 
   #wantPieces(): void {
@@ -534,6 +516,7 @@ export class Download implements DownloadStatus {
 
   #seed(): void {
     this.manifest.end();
+    this.filler.release();
     this.#setState('seeding');
     this.#tell({ type: 'done' });
     this.connections.needsChanged();

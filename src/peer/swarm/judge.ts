@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { formatEndpoint } from '../../bittorrent/magnet.ts';
 import { LazyMap } from '../../runtime/lazy-collections.ts';
-import type { PeerNumber } from '../picking/active-piece.ts';
+import { LOCAL, type PeerNumber } from '../picking/active-piece.ts';
 import { Blame } from '../picking/blame.ts';
 import { type Fault, type JudgedPeer, Trust } from '../picking/trust.ts';
 import type { BlockSource } from './block-source.ts';
@@ -10,7 +10,7 @@ import type { PeerSession } from './peer-session.ts';
 /** Sessions whose peers are remembered, even after they end, because their blocks may prove corrupt later. */
 const MAX_REMEMBERED_SESSIONS = 1000;
 
-/** Stands in for the peer of a session that is no longer remembered. */
+/** Stands in for the peer of a session that is no longer remembered, and for this machine. */
 const FORGOTTEN = blameless();
 
 /** Decides how far to trust the peers of a download, based on the pieces that they sent. */
@@ -75,8 +75,10 @@ export class Judge {
     const guilty = new Set(isRight ? this.#blame.right(piece, bytes) : this.#blame.wrong(piece, bytes, peers));
     guilty.delete(FORGOTTEN);
     for (const { peer, wrong } of this.#watched ?? []) if (guilty.delete(peer)) wrong(piece);
-    if (!isRight) this.wrongPieces++;
-    else for (const peer of new Set(peers)) if (peer !== FORGOTTEN && !guilty.has(peer)) this.#trust.right(peer);
+    // A piece with local bytes is wrong mostly because a file was edited.
+    if (!isRight && !senders.includes(LOCAL)) this.wrongPieces++;
+    if (isRight)
+      for (const peer of new Set(peers)) if (peer !== FORGOTTEN && !guilty.has(peer)) this.#trust.right(peer);
     const faults = [...guilty]
       .map((peer) => this.#trust.wrong(peer, this.#now()))
       .filter((fault) => fault !== undefined);

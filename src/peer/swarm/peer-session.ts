@@ -69,6 +69,12 @@ export interface SessionOwner extends ExtensionsOwner, ArrivalOwner {
     /** The peer told us that it has a piece. */
     confirmed(session: PeerSession, piece: number): void;
   };
+  readonly turns: {
+    greeted(session: PeerSession): void;
+    told(session: PeerSession, takesTurns: boolean): void;
+    refuses(session: PeerSession, block: Block): boolean;
+    rejected(session: PeerSession, piece: number): void;
+  };
   /** The handshake is complete. @returns the reason to reject the peer; undefined accepts it */
   admit(session: PeerSession, peerId: Uint8Array): string | undefined;
   /** A block has arrived completely. @param others peers that were asked for it too */
@@ -144,6 +150,8 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
       },
       pieceLost: (piece) => this.#lose(piece),
       seederMet: () => this.haveAll(),
+      introduced: () => owner.turns.greeted(this),
+      turnsTold: (takesTurns) => owner.turns.told(this, takesTurns),
       statusTold: () => {
         if (this.#toldPieces && !this.isClosed && download.have.isFull) owner.piecesChanged(this);
       },
@@ -175,6 +183,10 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
 
   get hidesPieces(): boolean {
     return this.extensions.isComplete;
+  }
+
+  get isExact(): boolean {
+    return this.extensions.hasLargeRequests;
   }
 
   get requestBytes(): number {
@@ -234,10 +246,14 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
 
   /**
    * Most peers that have a piece need not hear that we have it too, and such messages would be most of the traffic in a nearly complete
-   * swarm. But a seeder that sent us the piece may wait for that before it sends more (BEP 16).
+   * swarm. But a seeder that sent us the piece may wait for that before it sends more (BEP 16). So does one that offered
+   * us a piece that we then filled ourselves.
    */
   needsHave(piece: number): boolean {
-    return this.isEstablished && (this.#sentPieces.has(piece) || !this.pieces.bits.has(piece));
+    const { bits } = this.pieces;
+    return (
+      this.isEstablished && (this.#sentPieces.has(piece) || !bits.has(piece) || (this.hidesPieces && !bits.isFull))
+    );
   }
 
   tellHave(piece: number): void {
@@ -335,7 +351,9 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   }
 
   reject(block: Block): void {
-    if (this.requests.rejected(block) && !this.requests.isRefusing) this.#owner.planner.update(this);
+    if (!this.requests.rejected(block)) return;
+    this.#owner.turns.rejected(this, block.piece);
+    if (!this.requests.isRefusing) this.#owner.planner.update(this);
   }
 
   allowedFast(piece: number): void {
@@ -365,6 +383,8 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     if (!this.#isPiece(piece)) return;
     if (length === 0 || length > most || begin + length > pieceBytes(this.#download.info, piece)) {
       this.close(`the peer asked for ${length} bytes at ${begin} of piece ${piece}, which is not a valid request`);
+    } else if (this.#owner.turns.refuses(this, block)) {
+      this.out.reject(block);
     } else if (this.uploads.add(block)) {
       this.#owner.uploader.pump(this);
     }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { BLOCK_BYTES } from '../../bittorrent/peer-wire.ts';
+import type { PieceFiller } from '../folders/reuse/piece-filler.ts';
 import { Bitfield } from '../picking/bitfield.ts';
 import { PiecePicker } from '../picking/piece-picker.ts';
 import type { Storage } from '../store/storage.ts';
@@ -21,6 +22,7 @@ it('A piece gets the memory of one that was given up', () => {
     info,
     picker,
     storage: {} as Storage,
+    filler: {} as PieceFiller,
     judge: new Judge(() => 0),
     sha1,
     maxActive: 2,

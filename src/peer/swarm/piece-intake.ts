@@ -1,4 +1,5 @@
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
+import type { PieceFiller } from '../folders/reuse/piece-filler.ts';
 import type { PiecePicker } from '../picking/piece-picker.ts';
 import type { Fault } from '../picking/trust.ts';
 import { hashOfPiece } from '../store/piece-hash.ts';
@@ -9,7 +10,8 @@ import type { Judge } from './judge.ts';
 export interface PieceIntakeOptions {
   readonly info: TorrentInfo;
   readonly picker: PiecePicker;
-  readonly storage: Storage;
+  readonly storage: Pick<Storage, 'put'>;
+  readonly filler: Pick<PieceFiller, 'recipeOf' | 'fill' | 'judged'>;
   readonly judge: Judge;
   /** The info-hash, 40 digits. */
   readonly sha1: string;
@@ -19,7 +21,8 @@ export interface PieceIntakeOptions {
 
 /** The result of verifying a complete piece. */
 export interface TakenPiece {
-  readonly isRight: boolean;
+  /** `unfilled`: bytes from this machine were missing or may have been wrong. The piece starts again, and no peer is suspected. */
+  readonly result: 'right' | 'wrong' | 'unfilled';
   /** Proof that peers sent corrupt bytes of this piece, now or in an earlier attempt. */
   readonly faults: readonly Fault[];
 }
@@ -58,19 +61,26 @@ export class PieceIntake {
   }
 
   /**
-   * Verifies a complete piece and writes it to disk. Its memory is free afterwards.
+   * Fills in the local bytes of a complete piece, verifies it and writes it to disk. Its memory is free afterwards.
    * @throws {StoreError} if it could not be written
    */
   async take(piece: number): Promise<TakenPiece> {
-    const { info, picker, storage, judge, sha1 } = this.#options;
+    const { info, picker, storage, filler, judge, sha1 } = this.#options;
     const active = picker.active(piece);
-    const buffer = this.#byPiece.get(piece);
+    const recipe = filler.recipeOf(piece);
+    const buffer = recipe ? this.bufferOf(piece) : this.#byPiece.get(piece);
+    // Pieces that were given up while they were verified may still hold all the memory.
+    if (recipe && !buffer) return { result: 'unfilled', faults: [] };
     if (!active || !buffer) throw new Error(`piece ${piece} is not being downloaded`);
     const bytes = buffer.subarray(0, active.length);
     this.#byPiece.delete(piece);
     try {
+      if (recipe && !(await filler.fill(recipe, bytes))) return { result: 'unfilled', faults: [] };
       const isRight = await storage.put(sha1, piece, bytes, hashOfPiece(info, piece).slice());
-      return { isRight, faults: judge.judge(piece, bytes, isRight, active.senders()) };
+      if (recipe) filler.judged(recipe, isRight, active.length - active.arrivedBytes);
+      const faults = judge.judge(piece, bytes, isRight, active.senders());
+      if (isRight) return { result: 'right', faults };
+      return { result: recipe ? 'unfilled' : 'wrong', faults };
     } finally {
       this.#buffers.giveBack(buffer);
     }

@@ -3,6 +3,7 @@ import { LazySet } from '../../runtime/lazy-collections.ts';
 import { requestBudget } from '../exchange/request-budget.ts';
 import type { SpeedMeter } from '../exchange/speed-meter.ts';
 import type { PeerNumber } from '../picking/active-piece.ts';
+import type { PieceSet } from '../picking/bitfield.ts';
 import { LONG_SECONDS, type PickFor } from '../picking/piece-picker.ts';
 import type { BlockSource } from './block-source.ts';
 import type { DownloadStatus } from './download-status.ts';
@@ -23,17 +24,23 @@ export class RequestPlanner {
   readonly #sources: ReadonlyMap<PeerNumber, BlockSource>;
   readonly #judge: Judge;
   readonly #downMeter: SpeedMeter;
+  readonly #askable: (source: BlockSource) => PieceSet;
   #blockedMs = FIRST_BLOCKED_MS;
   /** Slow peers whose pieces were given up. After another short wait, they might lose the next ones too. */
   readonly #overtaken = new LazySet<PeerNumber>();
 
-  /** @param downMeter measures the data from all peers */
+  /**
+   * @param downMeter measures the data from all peers
+   * @param askable returns which of its pieces a source may be asked for now
+   */
   constructor(
     download: DownloadStatus,
     sources: ReadonlyMap<PeerNumber, BlockSource>,
     judge: Judge,
     downMeter: SpeedMeter,
+    askable = (source: BlockSource): PieceSet => source.pieces.bits,
   ) {
+    this.#askable = askable;
     this.#downMeter = downMeter;
     this.#download = download;
     this.#sources = sources;
@@ -81,7 +88,7 @@ export class RequestPlanner {
     if (state === 'downloading' && source.hidesPieces && picker.urgent.size > 0) this.#findUrgent(source);
     if (state !== 'downloading' || source.isClosed || !requests.amInterested) return;
     if (requests.isChoking && requests.allowedPieces.size === 0) return;
-    if (this.#download.manifest?.holdsRequests()) return;
+    if (this.#download.manifest?.holdsRequests() || this.#download.filler?.mayRequest() === false) return;
     const now = this.#download.now();
     const budget = requestBudget({
       bytesPerSecond: this.#downMeter.bytesPerSecond(now),
@@ -101,9 +108,10 @@ export class RequestPlanner {
     if (bytes <= 0) return;
     const wanted = {
       peer: source.number,
-      has: source.pieces.bits,
+      has: this.#askable(source),
       bytes,
       maxRequestBytes: requestBytes,
+      isExact: source.isExact,
       only: requests.isChoking ? requests.allowedPieces : undefined,
       isSuspect: Number.isFinite(allowance),
       isLate: (sender: PeerNumber) => this.#sources.get(sender)?.isLate ?? true,

@@ -35,6 +35,8 @@ const MAX_VERSIONS_HEARD = 20;
 const LARGE_REQUESTS = 'sk_large_requests';
 /** Our own extension, also without messages: a seeder that hides its pieces tells swarmkeeper peers that it has all of them. */
 const COMPLETE = 'sk_complete';
+/** Our own extension, see `TurnTaking`. The publisher names it. Its one message has one byte: 1 if the receiver takes turns, or 0. */
+const TURNS = 'sk_turns';
 /** The message IDs that peers must use for extensions when they write to us (BEP 10). */
 const OUR_NUMBERS = new Map([
   [UT_METADATA, 1],
@@ -43,6 +45,7 @@ const OUR_NUMBERS = new Map([
   [LARGE_REQUESTS, 4],
   [COMPLETE, 5],
   [SK_BLOBS, 6],
+  [TURNS, 9],
 ]);
 const CLIENT_NAME = 'Swarmkeeper';
 
@@ -70,6 +73,9 @@ export interface ExtensionsEvents {
   pieceLost(piece: number): void;
   /** Both the peer and we have the complete content. */
   seederMet(): void;
+  /** Its first extended handshake has arrived. */
+  introduced(): void;
+  turnsTold(takesTurns: boolean): void;
   /** The peer has told more about itself, which may make the connection useless. */
   statusTold(): void;
 }
@@ -118,6 +124,11 @@ export class SessionExtensions {
     return this.#numbers.has(COMPLETE);
   }
 
+  /** True if the peer shares the content from its own files, and lets receivers take turns. */
+  get givesTurns(): boolean {
+    return this.#numbers.has(TURNS);
+  }
+
   /** The longest request that the peer accepts, in bytes. */
   get requestBytes(): number {
     return this.hasLargeRequests ? LARGE_REQUEST_BYTES : BLOCK_BYTES;
@@ -125,13 +136,12 @@ export class SessionExtensions {
 
   /** Sends our extended handshake. @param isHiding true if the peer must not know yet that we are complete */
   sayHello({ isHiding }: { readonly isHiding: boolean }): void {
-    const { info, have, manifest } = this.#owner.download;
+    const { info, have, manifest, isShared } = this.#owner.download;
     const { port } = this.#owner;
     this.#saidVersion = this.#owner.download.version?.encoded;
+    const applies: Record<string, boolean> = { [UT_PEX]: !info.isPrivate, [COMPLETE]: have.isFull, [TURNS]: isShared };
     const handshake: ExtendedHandshake = {
-      extensions: new Map(
-        [...OUR_NUMBERS].filter(([name]) => (name !== UT_PEX || !info.isPrivate) && (name !== COMPLETE || have.isFull)),
-      ),
+      extensions: new Map([...OUR_NUMBERS].filter(([name]) => applies[name] ?? true)),
       client: CLIENT_NAME,
       requestQueue: MAX_QUEUED_REQUESTS,
       metadataBytes: info.infoBytes.length,
@@ -159,6 +169,11 @@ export class SessionExtensions {
     if (number) this.#events.send(number, Uint8Array.of(piece >>> 24, piece >>> 16, piece >>> 8, piece));
   }
 
+  tellTakesTurns(takesTurns: boolean): void {
+    const number = this.#numbers.get(TURNS);
+    if (number) this.#events.send(number, Uint8Array.of(Number(takesTurns)));
+  }
+
   /** Sends a PEX message if one is due. @param receiver the address at which others reach the peer */
   tellPeers(nowMs: number, receiver: PeerEndpoint): void {
     const number = this.#numbers.get(UT_PEX);
@@ -176,6 +191,7 @@ export class SessionExtensions {
     else if (extension === OUR_NUMBERS.get(UT_METADATA)) this.#serveMetadata(payload);
     else if (extension === OUR_NUMBERS.get(UT_PEX)) this.#hearPeers(payload);
     else if (extension === OUR_NUMBERS.get(SK_BLOBS)) this.#hearBlobs(payload);
+    else if (extension === OUR_NUMBERS.get(TURNS)) this.#events.turnsTold(payload[0] === 1);
     else if (extension === OUR_NUMBERS.get(LT_DONTHAVE) && payload.length === DONTHAVE_BYTES) {
       this.#events.pieceLost(readUint32(payload, 0));
     }
@@ -200,6 +216,7 @@ export class SessionExtensions {
     if (this.isComplete && this.#owner.download.have.isFull) this.#events.seederMet();
     if (this.hasIntroduced) return;
     this.hasIntroduced = true;
+    this.#events.introduced();
     this.#events.statusTold();
   }
 

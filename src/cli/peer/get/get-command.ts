@@ -134,17 +134,22 @@ async function getOne(
   const download = await peer.get(text, { ...choicesOf(options), signal, givesUp: true, onWarning, onFound });
   for (const warning of download.warnings) view.warn(warning);
   view.show(peer.content(download.sha1));
-  const { sha1, name, path, bytesDone: bytes, downloaded: fetched } = await download.completed({ signal });
+  const { sha1, name, path, bytesDone: bytes, downloaded: fetched, reused = 0 } = await download.completed({ signal });
   if (options.seed) view.watch(sha1);
   const ms = performance.now() - startedMs;
   const seconds = Math.round(ms) / MS;
-  const how = fetched === 0 ? 'already complete' : `${seconds} s, ${formatBytes(averageRate(fetched, ms))}/s`;
+  const amounts =
+    reused > 0
+      ? `${formatBytes(fetched)} fetched, ${formatBytes(reused)} reused`
+      : `${formatBytes(averageRate(fetched, ms))}/s`;
+  const how = fetched + reused === 0 ? 'already complete' : `${seconds} s, ${amounts}`;
   view.say([`${shownPath(path)}  ${formatBytes(bytes)}  done: ${how}`], {
     event: 'done',
     sha1,
     bytes,
     seconds,
     fetched,
+    reused,
     name,
     path,
   });

@@ -73,6 +73,7 @@ export class WebSession implements BlockSource, ReaderOwner {
   readonly client = new WebClient();
   readonly urlOf: (file: number) => URL;
   readonly requestBytes = BLOCK_BYTES;
+  readonly isExact = false;
   readonly hidesPieces = false;
   readonly isLeecher = false;
   readonly isNearby = false;

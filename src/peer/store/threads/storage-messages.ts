@@ -1,6 +1,7 @@
 import type { LogSettings } from '../../../runtime/logger.ts';
 import type { Content, RenamedPaths } from '../../database.ts';
 import type { EarlierQuery } from '../../folders/exchange/earlier-blob.ts';
+import type { StoredVersion } from '../earlier-version.ts';
 import type { FileStates, Seal, SealedStates } from '../ownership/sealed-files.ts';
 
 // What the threads that hash, write and read offer to the network thread. Data is in shared memory, so it is never copied.
@@ -25,11 +26,7 @@ export interface WritingCalls {
   earlierBlob(query: EarlierQuery, part: 'torrent' | 'manifest'): Uint8Array | undefined;
   /** Checks a manifest against the torrent, and stores it. Returns its hash. */
   saveManifest(sha1: string, bytes: Uint8Array): string;
-  /**
-   * Fills shared memory with the bytes that an earlier version of the content has in place of a chunk. They are not verified. Returns
-   * false if there are none.
-   */
-  readEarlier(sha1: string, piece: number, into: Uint8Array): boolean;
+  storedVersion(sha1: string): StoredVersion | undefined;
   /** Writes a chunk that was verified in memory. */
   put(sha1: string, piece: number, bytes: Uint8Array): FileNews;
   /** Takes the result of hashing a chunk on the disk. Returns false also if its files are too long. */
@@ -130,8 +127,8 @@ export interface OpenedContent extends FoundChunks {
   readonly isShared: boolean;
   readonly manifestHash: string | undefined;
   readonly version?: Uint8Array | undefined;
-  /** Whether `readEarlier` may find some of the missing chunks. */
-  readonly hasEarlierVersion: boolean;
+  /** See `earlierVersions`. Empty if nothing is missing. */
+  readonly earlier: readonly string[];
 }
 
 export interface FinishedContent {

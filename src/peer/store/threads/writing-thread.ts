@@ -12,7 +12,7 @@ import { parseManifest } from '../../folders/manifest/parse-manifest.ts';
 import { Bitfield } from '../../picking/bitfield.ts';
 import { ChunkStore } from '../chunk-store.ts';
 import { DiskFiles, type FileCalls } from '../disk-files.ts';
-import { EarlierVersion } from '../earlier-version.ts';
+import { earlierVersions, storedVersion } from '../earlier-version.ts';
 import { infoSavedAs, knownInfo } from '../known-info.ts';
 import { noteFormerFiles } from '../ownership/former-files.ts';
 import { placeDownload } from '../place-content.ts';
@@ -40,8 +40,6 @@ interface OpenContent {
   readonly files: DiskFiles;
   /** See `placeOf`. */
   readonly place: string;
-  /** Undefined if there is none, or if nothing was missing. */
-  readonly earlier: EarlierVersion | undefined;
   groupTimer: NodeJS.Timeout | undefined;
   /** The error of a group that ended between requests. The next request reports it. */
   failure: unknown;
@@ -86,20 +84,11 @@ function openContent({ sha1, folder, metainfo, saveAs, isShared = false, manifes
   if (manifest) database.withoutSyncs(() => saveManifest(sha1, info, manifest));
   const store = ChunkStore.open({ database, files, info });
   const earlier = store.have.isFull
-    ? undefined
-    : EarlierVersion.find({
-        info: torrent,
-        sha1,
-        savedAs: name,
-        renamed,
-        wanted: firstChoice,
-        folder,
-        database,
-        calls,
-      });
+    ? []
+    : earlierVersions({ info: torrent, sha1, savedAs: name, wanted: firstChoice, folder, database });
   const place = placeOf(folder, name);
   countPlace(place, 1);
-  open.set(sha1, { store, info, files, place, earlier, groupTimer: undefined, failure: undefined });
+  open.set(sha1, { store, info, files, place, groupTimer: undefined, failure: undefined });
   if (renamed.size > 0) logger.info({ sha1 }, `${renamed.size} files of ${name} have other names on this disk`);
   const { have, doubtful } = store;
   logger.info(
@@ -114,7 +103,7 @@ function openContent({ sha1, folder, metainfo, saveAs, isShared = false, manifes
     isShared: isOfUser,
     manifestHash: database.manifestHash(sha1),
     version: database.version(sha1),
-    hasEarlierVersion: earlier !== undefined,
+    earlier,
     news: store.takeNews(),
     ...bitfieldsOf(store),
   };
@@ -152,13 +141,7 @@ function endGroup(content: OpenContent): void {
     content.failure = error;
     logger.warn({ err: error }, 'cannot save the last pieces');
   }
-  closeFiles(content);
-}
-
-/** The content opens them again when it needs them. */
-function closeFiles({ files, earlier }: OpenContent): void {
-  files.close();
-  earlier?.close();
+  content.files.close();
 }
 
 /** @param last what to do before its files are closed */
@@ -170,7 +153,7 @@ function closeContent(sha1: string, last = (store: ChunkStore) => store.close())
   try {
     last(content.store);
   } finally {
-    closeFiles(content);
+    content.files.close();
   }
 }
 
@@ -204,7 +187,7 @@ function changeOnce<Result>(sha1: string, act: (store: ChunkStore) => Result): R
   try {
     return change(sha1, act);
   } finally {
-    if (content.store.groupBytes === 0) closeFiles(content);
+    if (content.store.groupBytes === 0) content.files.close();
   }
 }
 
@@ -243,7 +226,7 @@ answerCalls<WritingCalls>({
   manifestBytes: (sha1) => database.manifest(sha1),
   earlierBlob: (query, part) => earlierBlob(database, query, part),
   saveManifest: (sha1, bytes) => saveManifest(sha1, contentOf(sha1).info, bytes),
-  readEarlier: (sha1, piece, into) => contentOf(sha1).earlier?.read(piece, into) ?? false,
+  storedVersion: (sha1) => storedVersion(database, sha1),
   put: (sha1, piece, bytes) =>
     change(sha1, (store) => {
       store.put(piece, bytes);

@@ -192,7 +192,7 @@ function Trouble({ content }: { content: ReadonlySignal<PeerContentView> }) {
 
 function Numbers({ content }: { content: ReadonlySignal<PeerContentView> }) {
   const view = content.value;
-  const { downSpeed, upSpeed, downloaded, uploaded, peers, state } = view;
+  const { downSpeed, upSpeed, downloaded, uploaded, reused, peers, state } = view;
   const progress = progressOf(view);
   const others = otherPeers(view);
   return (
@@ -206,7 +206,7 @@ function Numbers({ content }: { content: ReadonlySignal<PeerContentView> }) {
         <StatTile
           label="Receiving"
           value={formatRate(downSpeed)}
-          detail={`${formatBytes(downloaded)} since this peer started`}
+          detail={`${formatBytes(downloaded)} since this peer started${reused ? `, and ${formatBytes(reused)} reused` : ''}`}
         />
         <StatTile
           label="Sending"

@@ -1,0 +1,81 @@
+import assert from 'node:assert/strict';
+import { createCipheriv } from 'node:crypto';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { TestContext } from 'node:test';
+import { type MakeTorrentOptions, makeTorrent } from '../../../create-torrent/make-torrent.ts';
+import type { AddOptions } from '../../../peer-content.ts';
+import type { Download } from '../../../swarm/download.ts';
+import { type Peer, peer, reached } from '../../../testing/test-managers.ts';
+
+/** The bytes of each file, by its path with slashes. */
+export type Files = Readonly<Record<string, Uint8Array>>;
+
+/** Returns bytes without any pattern. The same seed gives the same ones, so chunks end at the same places in each run. */
+export function noise(length: number, seed: number): Buffer {
+  const key = Buffer.alloc(16);
+  key.writeUInt32BE(seed);
+  return createCipheriv('aes-128-ctr', key, Buffer.alloc(16)).update(Buffer.alloc(length));
+}
+
+export interface PublishOptions extends MakeTorrentOptions {
+  /** Default: `trip`. */
+  readonly name?: string;
+  /** Changes the manifest. Undefined stands for a seeder that has none. */
+  readonly manifest?: (made: Uint8Array, metainfo: Uint8Array) => Uint8Array | undefined;
+}
+
+/** One version of a folder, which a peer shares. */
+export interface Published {
+  readonly files: Files;
+  readonly metainfo: Uint8Array;
+  readonly download: Download;
+  readonly publisher: Peer;
+  /** Starts to download it. */
+  begin(receiver: Peer, options?: Partial<AddOptions>): Promise<Download>;
+  /** Downloads it, and compares all files. */
+  get(receiver: Peer, options?: Partial<AddOptions>): Promise<Download>;
+}
+
+export async function publish(
+  t: TestContext,
+  publisher: Peer | undefined,
+  files: Files,
+  { name = 'trip', manifest = (made) => made, ...options }: PublishOptions = {},
+): Promise<Published> {
+  const from = publisher ?? (await peer(t));
+  const source = join(from.folder, `version-${from.manager.contents.all.length}`, name);
+  for (const [path, bytes] of Object.entries(files)) {
+    mkdirSync(dirname(join(source, path)), { recursive: true });
+    writeFileSync(join(source, path), bytes);
+  }
+  const made = await makeTorrent(source, options);
+  const { metainfo, folder, states: hashedStates } = made;
+  const download = await from.manager.add({
+    metainfo,
+    folder,
+    hashedStates,
+    manifest: manifest(made.manifest, metainfo),
+  });
+  await reached(download, 'seeding');
+  const begin: Published['begin'] = ({ manager, folder }, more) =>
+    manager.add({ metainfo, folder, peers: [from.manager.address!], ...more });
+  const get: Published['get'] = async (receiver, more) => {
+    const got = await begin(receiver, more);
+    await reached(got, 'seeding');
+    assertCopy(receiver, got, files);
+    return got;
+  };
+  return { files, metainfo, download, publisher: from, begin, get };
+}
+
+export function assertCopy({ folder }: Peer, { savedAs }: Download, files: Files): void {
+  for (const [path, bytes] of Object.entries(files)) {
+    assert.ok(readFileSync(join(folder, savedAs, path)).equals(bytes), `${savedAs}/${path} differs`);
+  }
+}
+
+/** Returns the bytes of blocks that peers have sent. */
+export function fetched({ connections }: Download): number {
+  return connections.downMeter.total;
+}

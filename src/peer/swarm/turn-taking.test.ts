@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { BLOCK_BYTES } from '../../bittorrent/peer-wire.ts';
+import { Bitfield } from '../picking/bitfield.ts';
+import { PiecePicker } from '../picking/piece-picker.ts';
+import { RemotePieces } from '../picking/remote-pieces.ts';
+import { testContent } from '../store/testing/test-content.ts';
+import type { DownloadStatus } from './download-status.ts';
+import type { PeerSession } from './peer-session.ts';
+import { PATIENCE_MS, SPARING_MS, TurnTaking } from './turn-taking.ts';
+
+const { info } = testContent([{ path: [], length: 3 * BLOCK_BYTES }], { pieceLength: BLOCK_BYTES });
+
+/** A receiver of an update that has just met the publisher, with a clock that the test sets. */
+function receiver(hasOtherPeer: boolean) {
+  let nowMs = 0;
+  const have = new Bitfield(3);
+  const picker = new PiecePicker({ layout: info, have, random: () => 0, maxActive: 3, sequential: true });
+  const download = { info, have, picker, state: 'downloading', now: () => nowMs } as unknown as DownloadStatus;
+  const told: boolean[] = [];
+  const publisher = {
+    number: 1,
+    hidesPieces: true,
+    pieces: new RemotePieces(3, picker),
+    requests: { isChoking: false },
+    extensions: { givesTurns: true, tellTakesTurns: (takesTurns: boolean) => told.push(takesTurns) },
+  } as unknown as PeerSession;
+  const sessions = new Map([[1, publisher]]);
+  if (hasOtherPeer) sessions.set(2, {} as PeerSession);
+  const owner = { download, sessions, sources: sessions, planner: { update() {} }, firstCopy: { leave() {} } };
+  const turns = new TurnTaking(owner, true);
+  turns.greeted(publisher);
+  return {
+    picker,
+    told,
+    askable: () => [0, 1, 2].filter((piece) => turns.askable(publisher).has(piece)),
+    /** Requests a piece from the publisher, which rejects it. */
+    beRejected() {
+      const request = { peer: 1, has: turns.askable(publisher), bytes: 1, maxRequestBytes: BLOCK_BYTES };
+      const blocks = picker.pick(request);
+      picker.release(1, blocks);
+      turns.rejected(publisher, blocks[0].piece);
+    },
+    pass(ms: number) {
+      nowMs += ms;
+      turns.tick(nowMs);
+    },
+  };
+}
+
+describe('A receiver of an update', () => {
+  it('gives up a rejected piece, and asks for it again after the next tick', () => {
+    const { picker, askable, beRejected, pass } = receiver(true);
+    beRejected();
+    assert.deepEqual([askable(), picker.activeCount], [[1, 2], 0]);
+    pass(1_000);
+    assert.deepEqual(askable(), [0, 1, 2]);
+  });
+
+  it('spares the publisher the pieces that others have, and takes turns, but not for ever', () => {
+    const { picker, told, askable, pass } = receiver(true);
+    picker.availability.add(1);
+    pass(SPARING_MS - 1);
+    assert.deepEqual(askable(), [0, 2]);
+    pass(1);
+    assert.deepEqual([askable(), told], [[0, 1, 2], [true]]);
+    pass(PATIENCE_MS - SPARING_MS);
+    assert.deepEqual(told, [true, false]);
+  });
+
+  it('stops taking turns if it is rejected and has no other peer', () => {
+    const { told, askable, beRejected } = receiver(false);
+    beRejected();
+    assert.deepEqual(askable(), [0, 1, 2]);
+    assert.deepEqual(told, [true, false]);
+  });
+});

@@ -179,6 +179,24 @@ describe('A manifest', () => {
   });
 });
 
+describe('A file list', () => {
+  it('is passed on to a peer that was waiting for it too, even by one that then pauses', async (t) => {
+    const machine = testNetwork(t);
+    const [publisher, middle, last] = await Promise.all([machine(), machine(), machine()]);
+    await publisher.share(first);
+    const previewed = await middle.manager.enter(
+      { infoHash: first.info.infoHash, folder: middle.folder },
+      {},
+      'preview',
+    );
+    const content = await last.get(first, [middle]);
+    await waitFor('their handshakes', () => [middle, last].every((each) => each.sent().includes('sk_blobs')));
+    previewed.addPeers([publisher.address]);
+    await waitFor('the file list', () => content.download);
+    assert.equal(content.name, first.info.name);
+  });
+});
+
 describe('The file list and the manifest of a new version', () => {
   const [older, newer] = [manyFiles(), manyFiles({ '8': 'a new file in the middle' })];
 

@@ -1,0 +1,151 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { describe, it, type TestContext } from 'node:test';
+import { waitFor } from '../../../../test/harness/wait-for.ts';
+import { type BlobStatus, encodeBlobMessage } from '../../../bittorrent/blob-messages.ts';
+import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { BlobChannel, MAX_QUEUED_QUESTIONS } from './blob-channel.ts';
+import { BlobSearch, OVERDUE_MS, REFERRED_WAITING_MS } from './blob-search.ts';
+import { type HeldBlob, SHELF_BYTES } from './blob-shelf.ts';
+import { CROWD_MS, Referrals } from './referrals.ts';
+import { held, newShelf } from './testing/test-transfer.ts';
+
+const NOTHING: BlobStatus = {
+  hasInfo: true,
+  name: undefined,
+  manifest: undefined,
+  seeksManifest: false,
+  isOrigin: false,
+  isVisit: false,
+};
+const BLOB = held(randomBytes(5_000));
+
+/** A search on a stopped clock, with peers that the test adds. */
+function scene(t: TestContext) {
+  const channels: BlobChannel[] = [];
+  const state = { nowMs: 0, found: '', asked: [] as string[], referred: [] as readonly PeerEndpoint[] };
+  const search = new BlobSearch({
+    maxBytes: 10_000,
+    channels: () => channels,
+    offerOf: ({ status }) => status?.manifest,
+    isSeeking: ({ status }) => status?.seeksManifest ?? false,
+    isMeeting: () => false,
+    base: async () => randomBytes(5_000),
+    port: () => 6881,
+    referred: (peers) => {
+      state.referred = peers;
+    },
+    found: async (_, hash, { remote }) => {
+      state.found = `${hash} from ${remote.host}`;
+      return true;
+    },
+    failed: () => {},
+    now: () => state.nowMs,
+  });
+  t.after(() => search.close());
+  /** @param blob undefined for a peer that never answers */
+  const enter = (host: string, status: Partial<BlobStatus>, blob?: HeldBlob) => {
+    const shelf = newShelf();
+    const holder = { shelf, status: { ...NOTHING, ...status }, blob: () => blob, peerChanged: () => {} };
+    const far = new BlobChannel(holder, {
+      remote: { host: '10.0.0.99', port: 1 },
+      hasRoom: () => true,
+      send: (payload) => near.hear(payload),
+    });
+    const send = (payload: Uint8Array) => {
+      if (state.asked.at(-1) !== host) state.asked.push(host);
+      if (blob) far.hear(payload);
+    };
+    const near: BlobChannel = new BlobChannel(holder, { remote: { host, port: 1 }, hasRoom: () => true, send });
+    channels.push(near);
+    far.tellStatus();
+    return { shelf, near };
+  };
+  /** Lets another peer be the first that asks a publisher. */
+  const enterBusyPublisher = async () => {
+    const blob = { ...BLOB, refers: true };
+    const { shelf } = enter('10.0.0.1', { manifest: BLOB.hash, isOrigin: true }, blob);
+    await shelf.answer(blob, { type: 'open', hash: BLOB.hash, wantsTree: true, port: 7 }, '10.0.0.2', () => true);
+  };
+  return { search, state, enter, enterBusyPublisher };
+}
+
+describe('The search for a blob', () => {
+  it('asks one peer at a time, and turns to another address after many connections of one have stalled', async (t) => {
+    const { search, state, enter } = scene(t);
+    for (let i = 0; i < 20; i++) enter('10.0.0.66', { manifest: BLOB.hash, isOrigin: true });
+    enter('10.0.0.1', { manifest: BLOB.hash }, BLOB);
+    search.review();
+    await waitFor('the first question', () => state.asked.length > 0);
+    assert.deepEqual(state.asked, ['10.0.0.66']);
+    for (let i = 0; i < 3; i++) {
+      state.nowMs += OVERDUE_MS;
+      search.review();
+    }
+    assert.equal(await waitFor('the blob', () => state.found), `${BLOB.hash} from 10.0.0.1`);
+  });
+
+  it('takes the blob that the publisher has, from another peer if possible', async (t) => {
+    const { search, state, enter } = scene(t);
+    const stale = held(randomBytes(100));
+    enter('10.0.0.3', { manifest: stale.hash }, stale);
+    enter('10.0.0.1', { manifest: BLOB.hash, isOrigin: true }, BLOB);
+    enter('10.0.0.2', { manifest: BLOB.hash }, BLOB);
+    search.review();
+    assert.equal(await waitFor('the blob', () => state.found), `${BLOB.hash} from 10.0.0.2`);
+  });
+
+  it('waits for a peer to which the publisher refers it, but not forever', async (t) => {
+    const { search, state, enter, enterBusyPublisher } = scene(t);
+    await enterBusyPublisher();
+    enter('10.0.0.2', { seeksManifest: true });
+    search.review();
+    await waitFor('the referral', () => state.referred.length > 0);
+    assert.deepEqual([state.referred, search.receivedBytes], [[{ host: '10.0.0.2', port: 7 }], 0]);
+    state.nowMs += REFERRED_WAITING_MS;
+    assert.equal(await waitFor('the blob', () => state.found), `${BLOB.hash} from 10.0.0.1`);
+  });
+
+  it('returns to the publisher without waiting if the other peer is gone', async (t) => {
+    const { search, state, enterBusyPublisher } = scene(t);
+    await enterBusyPublisher();
+    search.review();
+    assert.equal(await waitFor('the blob', () => state.found), `${BLOB.hash} from 10.0.0.1`);
+    assert.equal(state.referred.length, 1);
+  });
+});
+
+describe('A sender of blobs', () => {
+  const open = (hash: string) => ({ type: 'open', hash, wantsTree: false, port: undefined }) as const;
+
+  it('refuses a peer that asks too much at a time', (t) => {
+    const { near } = scene(t).enter('10.0.0.1', {});
+    const question = encodeBlobMessage({ ...open(BLOB.hash), id: 1 });
+    for (let i = 0; i < MAX_QUEUED_QUESTIONS; i++) near.hear(question);
+    assert.throws(() => near.hear(question), /too many parts/);
+  });
+
+  it('loads a blob once for many peers, and keeps a bounded number of bytes', async () => {
+    const shelf = newShelf();
+    let loads = 0;
+    const load = async () => {
+      loads++;
+      return new Uint8Array(SHELF_BYTES / 4);
+    };
+    const ask = (hash: string) => shelf.answer({ ...BLOB, hash, load }, open(hash), '10.0.0.1', () => true);
+    await Promise.all(Array.from({ length: 50 }, () => ask('first')));
+    assert.equal(loads, 1);
+    await Promise.all(Array.from({ length: 10 }, (_, i) => ask(`other ${i}`)));
+    assert.equal(shelf.bytes, SHELF_BYTES);
+    shelf.close();
+    assert.equal(shelf.bytes, 0);
+  });
+
+  it('serves the first of a crowd, refers each later one to earlier ones, and then starts anew', () => {
+    const referrals = new Referrals(2);
+    const refer = (nowMs: number, port: number) => referrals.refer(nowMs, { host: 'a', port }).map((each) => each.port);
+    const told = Array.from({ length: 14 }, (_, port) => refer(0, port));
+    assert.deepEqual([told[0], told[1], told[3], told[4], told[13]], [[], [0], [0], [1, 0], [4, 1]]);
+    assert.deepEqual([refer(1, 0), refer(CROWD_MS + 1, 13)], [[], []]);
+  });
+});

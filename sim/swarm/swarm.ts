@@ -43,7 +43,7 @@ export interface SwarmOutcome {
   readonly times: readonly number[];
   /** Bytes that the seeder sent, with all headers, relative to the content. */
   readonly seederCopies: number;
-  /** The same for all peers together, for each machine that fetches it. Anything above 1 was sent in vain. */
+  /** The same for all peers together, for each machine that fetches it. Anything above 1 is waste. */
   readonly copiesEach: number;
 }
 

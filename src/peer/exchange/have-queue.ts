@@ -1,6 +1,6 @@
 /** Peers that are told of new pieces in one second, unless more pieces than that arrive. */
 export const TELLINGS_PER_SECOND = 60;
-/** After a quiet time, this many are told at once. It is enough for all sessions of a download. */
+/** After a quiet time, this many are told immediately. That is enough for all sessions of a download. */
 export const MOST_TELLINGS_AT_ONCE = 80;
 /** Each new piece is told to at least this many peers immediately, so that it spreads. */
 export const LEAST_TELLINGS_PER_PIECE = 3;

@@ -184,7 +184,7 @@ class Visit implements PrivateWay {
     content.candidates.retryAll();
     if (content.download) this.#channel.send({ kind: 'joined' });
     else {
-      // Recipients that knew each other earlier would ask each other in vain for the torrent, with a TLS handshake each time.
+      // Recipients that knew each other earlier would keep asking each other for the torrent, with a TLS handshake each time.
       this.#forgetContent = content.on(({ type }) => {
         if (type === 'metainfo') this.#channel.send({ kind: 'joined' });
       });

@@ -1,0 +1,72 @@
+import { noiseLines } from '../cpu-use.ts';
+import { type Machine, machineLine } from '../machine.ts';
+import { aligned, format } from '../table.ts';
+import { type Verdict, verdictLines, verdictOf } from '../target.ts';
+import { FIGURES, type Figures, type Sizes } from './steps.ts';
+
+export interface Results extends Sizes {
+  readonly machine: Machine;
+  /** By the name of the system. */
+  readonly figures: Readonly<Record<string, Figures>>;
+  /** Seconds until 1 GiB is shared: by this program, and by the one of `--earlier`. */
+  readonly shareSeconds: readonly number[];
+  /** Share of a core that other programs used. */
+  readonly others: number;
+}
+
+type Figure = keyof Figures;
+
+const MOST: Figures = {
+  renamed: 300,
+  copied: 300,
+  inserted: 300,
+  imageSent: 3,
+  imageStored: 3,
+  firstMemory: 400,
+  oneChanged: 200,
+  oneLonger: 200,
+  percentChanged: 25,
+  saved: 3,
+  crowd: 1.5,
+};
+const MOST_TIMES_RSYNC: Figures = { firstSeconds: 2, oneChanged: 1 };
+const MOST_TIMES_EARLIER = 1.5;
+
+export function asText(results: Results): string {
+  const { machine, files, followers, crowd, figures, shareSeconds, others } = results;
+  const { swarmkeeper: ours = {}, ...rivals } = figures;
+  const cell = (value: number | undefined) => (value === undefined || Number.isNaN(value) ? '' : format(value, 2));
+  const head = ['', ...Object.keys(figures), ...Object.keys(rivals).map((name) => `ours / ${name}`)];
+  const rows = (Object.keys(FIGURES) as Figure[])
+    .filter((figure) => Object.values(figures).some((each) => figure in each))
+    .map((figure) => [
+      FIGURES[figure],
+      ...Object.values(figures).map((each) => cell(each[figure])),
+      ...Object.values(rivals).map((each) => cell(ours[figure]! / each[figure]!)),
+    ]);
+  return [
+    machineLine(machine),
+    `many files: ${format(files, 0)} of 4 KiB; followers: ${followers}; a crowd: ${crowd}`,
+    '',
+    ...(rows.length > 0 ? aligned([head, ...rows], 1) : []),
+    ...shareSeconds.map(
+      (seconds, i) => `first share of 1 GiB${i > 0 ? ', earlier program' : ''}: ${format(seconds, 2)} s`,
+    ),
+    '',
+    ...verdictLines(judge(results)),
+    ...noiseLines(others),
+  ].join('\n');
+}
+
+function judge({ figures: { swarmkeeper: ours = {}, rsync = {} }, shareSeconds: [now, earlier] }: Results): Verdict[] {
+  const atMost = (text: string, bound: number, value: number | undefined) =>
+    value === undefined || Number.isNaN(value) ? [] : [verdictOf({ text, bound, atLeast: false }, value)];
+  const bounds = (figures: Figures) => Object.entries(figures) as [Figure, number][];
+  return [
+    ...bounds(MOST).flatMap(([figure, bound]) => atMost(FIGURES[figure], bound, ours[figure])),
+    ...bounds(MOST_TIMES_RSYNC).flatMap(([figure, bound]) =>
+      atMost(`${FIGURES[figure]}: ours / rsync`, bound, ours[figure]! / rsync[figure]!),
+    ),
+    ...atMost('first share: ours / the earlier program', MOST_TIMES_EARLIER, now / earlier),
+  ];
+}

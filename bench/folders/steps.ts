@@ -1,0 +1,105 @@
+import { join } from 'node:path';
+import { median } from '../median.ts';
+import { startProgram } from '../program.ts';
+import { makeRandomFile } from '../transfer/content.ts';
+import { announced } from '../transfer/events.ts';
+import { addImage, copyVideo, IMAGE, insertByte, KIB, MIB, renamePhotos, smallFiles, trip, write } from './changes.ts';
+import type { Stage } from './stage.ts';
+
+/** The names of the figures, in the order of the table. Less is always better. */
+export const FIGURES = {
+  renamed: '8 MiB of photos renamed, KiB',
+  copied: 'a video of 8 MiB copied, KiB',
+  inserted: 'one byte inserted at its front, KiB',
+  imageSent: 'image of 128 MiB with 2 MiB of data, MiB',
+  imageStored: 'the same on the disk, MiB',
+  firstSeconds: 'many files: first copy, processor seconds',
+  firstMemory: 'many files: memory of the publisher, MiB',
+  oneChanged: 'many files: one changed, KiB',
+  oneLonger: 'many files: one made longer, KiB',
+  percentChanged: 'many files: 1 % changed, MiB',
+  saved: 'from saving until the followers have it, seconds',
+  crowd: 'bytes that leave the publisher, a crowd / one follower',
+} as const;
+
+export type Figures = Partial<Record<keyof typeof FIGURES, number>>;
+
+export interface Sizes {
+  readonly files: number;
+  readonly followers: number;
+  readonly crowd: number;
+}
+
+/** Runs `use` with a new publisher and this many followers. */
+export type OnStage = <Result>(followers: number, use: (stage: Stage) => Promise<Result>) => Promise<Result>;
+
+const WATCHED_FILES = 10_000;
+const SAVES = 5;
+
+export const STEPS = {
+  changes: (onStage) =>
+    onStage(1, async (stage) => {
+      await stage.measure(trip);
+      return {
+        renamed: (await stage.measure(renamePhotos)).received / KIB,
+        copied: (await stage.measure(copyVideo)).received / KIB,
+        inserted: (await stage.measure(insertByte)).received / KIB,
+        imageSent: (await stage.measure(addImage)).received / MIB,
+        imageStored: stage.diskBytes(IMAGE) / MIB,
+      };
+    }),
+
+  many: (onStage, { files }) =>
+    onStage(1, async (stage) => ({
+      firstSeconds: (await stage.measure(smallFiles(files, files))).processorSeconds,
+      firstMemory: stage.peakBytes() / MIB,
+      oneChanged: (await stage.measure(smallFiles(1, files))).received / KIB,
+      percentChanged: (await stage.measure(smallFiles(files / 100, files))).received / MIB,
+      // This moves all later bytes of the torrent, and so changes their pieces.
+      oneLonger: (await stage.measure(smallFiles(1, files, 4 * KIB + 100))).received / KIB,
+    })),
+
+  saving: (onStage, { followers }) =>
+    onStage(followers, async (stage) => {
+      await stage.measure(smallFiles(WATCHED_FILES, WATCHED_FILES));
+      const seconds: number[] = [];
+      for (let save = 1; save <= SAVES; save++) {
+        seconds.push((await stage.measure(smallFiles(1, WATCHED_FILES, 4 * KIB + save))).seconds);
+      }
+      return { saved: median(seconds) };
+    }),
+
+  async crowd(onStage, { crowd }) {
+    const sent = async (stage: Stage) => {
+      await stage.measure(write(['task.txt'], KIB));
+      return (await stage.measure(write(['data.bin'], 16 * MIB))).sent;
+    };
+    return { crowd: (await onStage(crowd, sent)) / (await onStage(1, sent)) };
+  },
+} satisfies Record<string, (onStage: OnStage, sizes: Sizes) => Promise<Figures>>;
+
+const SHARES = 3;
+
+/** Returns for each launcher the seconds from `share` of 1 GiB until it seeds. They take turns, always with a new data folder. */
+export async function firstShare(launchers: readonly string[], directory: string): Promise<number[]> {
+  const file = join(directory, 'large');
+  makeRandomFile(file, 1024 * MIB);
+  const seconds = launchers.map((): number[] => []);
+  for (let round = 0; round < SHARES; round++) {
+    for (const [i, launcher] of launchers.entries()) {
+      const command = [
+        'env',
+        `XDG_DATA_HOME=${join(directory, `data-${round}-${i}`)}`,
+        launcher,
+        'share',
+        file,
+        '--json',
+      ] as const;
+      const beganMs = performance.now();
+      const share = await startProgram(command, (child) => announced(child, 'seeding'));
+      seconds[i].push((performance.now() - beganMs) / 1000);
+      await share.stop('SIGKILL');
+    }
+  }
+  return seconds.map(median);
+}

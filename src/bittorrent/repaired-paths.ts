@@ -77,7 +77,7 @@ export function withEnding(whole: string, ending: string, hasExtension = true): 
 }
 
 /** Keeps the first characters that fit into this number of bytes. */
-function shortened(text: string, maxBytes: number): string {
+export function shortened(text: string, maxBytes: number): string {
   if (utf8Bytes(text) <= maxBytes) return text;
   let bytes = 0;
   let end = 0;

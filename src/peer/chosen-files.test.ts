@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'no
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { Bitfield } from './picking/bitfield.ts';
+import { partPath } from './store/testing/part-path.ts';
 import { testContent } from './store/testing/test-content.ts';
 import { assertFiles, KIB, peer, reached, seeder } from './testing/test-managers.ts';
 
@@ -28,8 +29,11 @@ describe('A download of only some files', { concurrency: true }, () => {
     await reached(download, 'seeding');
     assert.ok(readFileSync(join(folder, 'content/a')).equals(content.file(0)));
     // Both files share a piece, so a part of the next one is there too. It must not take the space of the whole file.
-    assert.ok(statSync(join(folder, 'content/b/big')).blocks * 512 < 200_000);
-    assert.deepEqual([isThere(folder, 'b', 'empty'), isThere(folder, 'c')], [false, false]);
+    assert.ok(statSync(partPath(join(folder, 'content/b/big'), content.sha1)).blocks * 512 < 200_000);
+    assert.deepEqual(
+      [isThere(folder, 'b', 'big'), isThere(folder, 'b', 'empty'), isThere(folder, 'c')],
+      [false, false, false],
+    );
     assert.equal(download.picker.bytesLeft, 0);
     await manager.close();
 

@@ -25,6 +25,7 @@ const BUSY_MS = 5_000;
  *   recorded neither.
  * - MADE: the files that this peer created, by their index in the torrent. All others belong to the user. Words before an identity
  *   mark files that it may only complete (`MadeRecord`).
+ * - APPLIED: how much of which manifest the files of a download have got (`Applied`).
  * - MANIFEST: the current manifest of a content, if it has one, and its `manifestHash`. It agrees with the content's torrent.
  */
 const PEER_FORMAT: SqliteFormat = {
@@ -80,6 +81,12 @@ const PEER_FORMAT: SqliteFormat = {
       manifest BLOB NOT NULL
     );`,
     'ALTER TABLE CONTENT ADD COLUMN version BLOB;',
+    `CREATE TABLE APPLIED (
+      sha1 TEXT STRING(40) PRIMARY KEY NOT NULL,
+      hash TEXT STRING(64) NOT NULL,
+      done INTEGER NOT NULL
+    ) WITHOUT ROWID;
+    CREATE INDEX SAVED_BY_NAME ON SAVED (name);`,
   ],
 };
 
@@ -103,6 +110,13 @@ export interface Saved {
   readonly name: string;
   /** True if the content was shared from the user's own files. */
   readonly isShared: boolean;
+}
+
+export interface Applied {
+  /** Of the manifest whose modes and times all complete files have. */
+  readonly hash: string;
+  /** True if the folders and links are as it says, too. */
+  readonly isDone: boolean;
 }
 
 /** The state of a file at some moment. */
@@ -195,6 +209,12 @@ export class PeerDatabase {
     );
   }
 
+  /** Returns the sha1s of the contents that have exactly this name in a folder. */
+  savedAs(folder: string, name: string): string[] {
+    const sql = 'SELECT sha1 FROM SAVED JOIN CONTENT USING (sha1) WHERE name = ? AND folder = ?';
+    return this.#guard(() => this.#all(sql, name, folder).map((row) => String(row.sha1)));
+  }
+
   /** Returns when the content was added, as a Unix time in milliseconds; undefined if not known. */
   added(sha1: string): number | undefined {
     return this.#guard(() => {
@@ -255,6 +275,18 @@ export class PeerDatabase {
     this.#guard(() => this.#run("UPDATE CONTENT SET version = nullif(?, '') WHERE sha1 = ?", stored ?? '', sha1));
   }
 
+  /** Returns undefined if no manifest was applied to the content yet. */
+  applied(sha1: string): Applied | undefined {
+    return this.#guard(() => {
+      const [row] = this.#all('SELECT hash, done FROM APPLIED WHERE sha1 = ?', sha1);
+      return row && { hash: String(row.hash), isDone: row.done === 1 };
+    });
+  }
+
+  saveApplied(sha1: string, { hash, isDone }: Applied): void {
+    this.#guard(() => this.#run('INSERT OR REPLACE INTO APPLIED VALUES (?, ?, ?)', sha1, hash, isDone ? 1 : 0));
+  }
+
   saveUnwanted(sha1: string, unwanted: Uint8Array): void {
     this.#guard(() => this.#run('UPDATE CONTENT SET unwanted = ? WHERE sha1 = ?', unwanted, sha1));
   }
@@ -290,7 +322,7 @@ export class PeerDatabase {
   /** Deletes all rows of a content. */
   removeContent(sha1: string): void {
     this.#transaction(() => {
-      for (const table of ['CHUNK', 'TAIL', 'FILE', 'SAVED', 'MADE', 'MANIFEST', 'CONTENT'])
+      for (const table of ['CHUNK', 'TAIL', 'FILE', 'SAVED', 'MADE', 'MANIFEST', 'APPLIED', 'CONTENT'])
         this.#run(`DELETE FROM ${table} WHERE sha1 = ?`, sha1);
     });
   }

@@ -246,7 +246,8 @@ export class DownloadManager implements ContentHost {
     const sha1 = formatInfoHash(info.infoHash);
     const { folder, saveAs, hashedStates, areCopies = false, choices } = options;
     const content = { sha1, folder, metainfo: options.metainfo, saveAs, isShared: hashedStates !== undefined };
-    const opened = await this.#storage.open({ ...content, manifest: options.manifest }, info.pieceCount);
+    const asked = { isRequested: choices !== undefined, isSequential: choices?.sequential };
+    const opened = await this.#storage.open({ ...content, ...asked, manifest: options.manifest }, info.pieceCount);
     const adopted = hashedStates && (await this.#storage.adopt(sha1, info.pieceCount, hashedStates, areCopies));
     const unwanted = choices?.wants && unwantedFiles(info, choices.wants);
     if (unwanted) await this.#storage.choose(sha1, unwanted);

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { waitFor } from '../../test/harness/wait-for.ts';
 import { smallDisk } from '../runtime/testing/storage-faults.ts';
+import { partPath } from './store/testing/part-path.ts';
 import { testContent } from './store/testing/test-content.ts';
 import {
   AS_FAST_AS_POSSIBLE,
@@ -150,10 +151,13 @@ describe('The download manager', { concurrency: 4 }, () => {
     const { manager, folder } = await peer(t);
     const download = await manager.add({ metainfo: content.metainfo, folder, peers: [source.manager.address!] });
     await waitFor('a part is there', () => download.have.count >= 2);
-    rmSync(join(folder, 'content'));
+    rmSync(partPath(join(folder, 'content'), content.sha1));
     source.manager.setRates(AS_FAST_AS_POSSIBLE);
     await reached(download, 'paused');
-    assert.match(download.reason!, /content was deleted or truncated while it was being written/);
+    assert.match(
+      download.reason!,
+      /content\.\w+\.swarmkeeper-part was deleted or truncated while it was being written/,
+    );
     await download.resume();
     await reached(download, 'seeding');
     assertFiles(folder, content);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { copyFile, mkdir, open, readFile, rm, stat, truncate, utimes, writeFile } from 'node:fs/promises';
 import { after, before, describe, test } from 'node:test';
+import { partPath } from '../../src/peer/store/testing/part-path.ts';
 import { smallDisk } from '../../src/runtime/testing/storage-faults.ts';
 import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
 import type { SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
@@ -83,15 +84,15 @@ describe('problems with files', { concurrency: 3 }, () => {
     const stage = await Stage.open(t, cluster);
     await stage.write('lost/big', 24 * MIB);
     await stage.write('lost/small', 1 * MIB);
-    await stage.share(stage.path('lost'));
+    const { shared } = await stage.share(stage.path('lost'));
     const args = ['lost', '-o', stage.path('out'), '--no-seed'];
     const get = stage.run('get', ...args, ...SLOWLY);
     await get.until('a part is downloaded', () => bytesOf(get) > 4 * MIB);
-    await rm(stage.path('out/lost/big'));
+    await rm(partPath(stage.path('out/lost/big'), shared[0].sha1));
     await assertGaveUp(
       get,
       'PAUSED',
-      /lost\/big was deleted or truncated while it was being written.*run the same command again/,
+      /lost\/big\.\w+\.swarmkeeper-part was deleted or truncated while it was being written.*run the same command again/,
     );
     doneOf(await stage.run('get', ...args).ended());
     await stage.assertSame('lost', 'out/lost');

@@ -1,5 +1,4 @@
 import { fileSpans } from '../../bittorrent/content-layout.ts';
-import type { Content } from '../database.ts';
 import type { FileRange } from '../transport/peer-transport.ts';
 import { readContent } from './content-reader.ts';
 import { DiskFiles } from './disk-files.ts';
@@ -7,6 +6,8 @@ import { FileError } from './file-layer.ts';
 import { infoSavedAs } from './known-info.ts';
 import { readMetainfo } from './local-metainfo.ts';
 import { type Seal, SealedFiles } from './ownership/sealed-files.ts';
+import { PartNames } from './part-names.ts';
+import type { PlacedContent } from './threads/storage-messages.ts';
 
 let calls: typeof import('./linux-cached-read.ts') | undefined;
 let loading: Promise<void> | undefined;
@@ -40,13 +41,13 @@ export class CachedFiles {
   }
 
   /** @returns undefined if the content has too many files or its folder does not exist */
-  static open({ folder, metainfo, savedAs, renamed }: Content): CachedFiles | undefined {
+  static open({ sha1, folder, metainfo, savedAs, renamed, parts }: PlacedContent): CachedFiles | undefined {
     const { files } = infoSavedAs(readMetainfo(metainfo).info, savedAs, renamed);
     if (files.length > MAX_CACHED_FILES) return undefined;
     const read = (fd: number, into: Uint8Array, offset: number) => calls!.readCached(fd, into, offset);
     try {
       const disk = new DiskFiles({ folder, readOnly: true, calls: { read } });
-      return new CachedFiles(disk, new SealedFiles(files, disk));
+      return new CachedFiles(disk, new SealedFiles(files, disk, new PartNames(files, sha1, parts)));
     } catch (error) {
       if (error instanceof FileError) return undefined;
       throw error;
@@ -80,8 +81,7 @@ export class CachedFiles {
     const { kind, path } = this.#files.all[span.file];
     if (kind !== 'file') return undefined;
     try {
-      this.#files.requireSealed(path);
-      const file = this.#disk.descriptor(path);
+      const file = this.#files.use(path, (now) => this.#disk.descriptor(now));
       return calls.isCached(file, span.offset, length) ? { file, offset: span.offset, length } : undefined;
     } catch (error) {
       if (error instanceof FileError) return undefined;

@@ -6,7 +6,6 @@ import fc from 'fast-check';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { PEER_FILE, PeerDatabase } from '../database.ts';
 import { ChunkStore, LostChunksError } from './chunk-store.ts';
-import { readContent } from './content-reader.ts';
 import { FileError } from './file-layer.ts';
 import { hashOfPiece } from './piece-hash.ts';
 import { PowerCutError, PowerCutFiles } from './testing/storage-faults.ts';
@@ -33,12 +32,12 @@ function setting(t: TestContext, content: TestContent = single()): Setting {
 
 const isInTheWay = (error: unknown) => error instanceof FileError && error.code === 'FILE_EXISTS';
 /** @returns the chunks that count */
-const checkAll = (store: ChunkStore, { files, content }: Pick<Setting, 'files' | 'content'>) =>
+const checkAll = (store: ChunkStore, { content }: Pick<Setting, 'content'>) =>
   [...store.doubtful].filter((piece) => {
     const bytes = new Uint8Array(content.piece(piece).length);
     let isRight = false;
     try {
-      readContent(content.info.files, files, piece * PIECE, bytes);
+      store.read(piece * PIECE, bytes);
       isRight = Buffer.compare(hash('sha1', bytes, 'buffer'), hashOfPiece(content.info, piece)) === 0;
     } catch (error) {
       if (!(error instanceof FileError)) throw error;
@@ -63,6 +62,7 @@ describe('The chunk store', () => {
     const place = setting(t, content);
     const store = place.open();
     putAll(store, place);
+    store.flush();
     store.makeEmptyFiles();
     assert.ok(store.have.isFull);
     for (const [at, { path, kind }] of content.info.files.entries()) {
@@ -195,9 +195,9 @@ describe('The chunk store', () => {
       const place = setting(t);
       const first = place.open();
       for (const piece of [0, 1, 2]) first.put(piece, place.content.piece(piece));
-      const edited = place.files.content(['content'])!.slice();
+      const edited = place.files.content(first.names.path(0))!.slice();
       edited[3] ^= 1;
-      place.files.place(['content'], edited);
+      place.files.place(first.names.path(0), edited);
       for (const piece of [3, 4]) first.put(piece, place.content.piece(piece));
       if (stop === 'clean stop') first.close();
       const second = place.open();
@@ -208,8 +208,9 @@ describe('The chunk store', () => {
 
     it(`resumes a download after a ${stop} if only the times of its file were changed`, (t) => {
       const place = setting(t);
-      const touch = () => place.files.place(['content'], place.files.content(['content'])!);
       const first = place.open();
+      const part = first.names.partPath(0);
+      const touch = () => place.files.place(part, place.files.content(part)!);
       first.put(0, place.content.piece(0));
       first.close();
       for (const piece of [1, 2, 3]) {
@@ -234,7 +235,7 @@ describe('The chunk store', () => {
     const place = setting(t);
     const killed = place.open();
     killed.put(0, place.content.piece(0));
-    place.files.place(['content'], place.files.content(['content'])!);
+    place.files.place(killed.names.path(0), place.files.content(killed.names.path(0))!);
     killed.put(1, place.content.piece(1));
     // This chunk has no row yet.
     killed.put(2, place.content.piece(2));
@@ -256,9 +257,9 @@ describe('The chunk store', () => {
     const place = setting(t, content);
     const store = place.open();
     for (const piece of [0, 2, 3]) store.put(piece, content.piece(piece));
-    const edited = place.files.content(['content', 'a'])!.slice();
+    const edited = place.files.content(store.names.path(0))!.slice();
     edited[0] ^= 1;
-    place.files.place(['content', 'a'], edited);
+    place.files.place(store.names.path(0), edited);
     // This store writes to the file again, so its new time alone would prove nothing.
     store.put(1, content.piece(1));
     store.flush();
@@ -279,7 +280,7 @@ describe('The chunk store', () => {
     putAll(store, place);
     const edited = place.content.bytes.slice();
     edited[5 * PIECE] ^= 1;
-    place.files.place(['content'], edited);
+    place.files.place(store.names.path(0), edited);
     store.flush();
     assert.equal(store.doubtChanged().length, 6);
     for (const piece of [0, 1, 2]) store.checked(piece, true);
@@ -399,7 +400,7 @@ describe('The chunk store', () => {
     // Syncing a deleted file still succeeds while it is open.
     place.files.sync = (paths) => {
       sync.call(place.files, paths);
-      place.files.remove(['content']);
+      place.files.remove(store.names.path(0));
     };
     assert.throws(() => store.flush(), LostChunksError);
     assert.deepEqual(rows(place), []);
@@ -464,11 +465,12 @@ describe('The chunk store', () => {
         const files = new PowerCutFiles();
         const open = () => {
           const store = ChunkStore.open({ database, files, info, groupBytes: 2 * PIECE });
-          checkAll(store, { files, content });
+          checkAll(store, { content });
           // A damaged file may no longer be recognized as our own.
           store.claim(true);
           return store;
         };
+        let isDamaged = false;
         /** Rows of undamaged chunks. */
         let safe = new Set<number>();
         const noteSafe = () => {
@@ -485,10 +487,12 @@ describe('The chunk store', () => {
               else if (what === 'recheck') store.doubtAll();
               else if (what === 'damage') {
                 const place = info.files.findIndex(({ kind, length }) => kind === 'file' && length > 0);
-                const { path } = info.files[place];
+                store.flush();
+                const path = store.names.path(place);
                 const bytes = files.content(path);
                 if (!bytes) continue;
                 // A file restored from a backup without its end, which its length reveals.
+                isDamaged = true;
                 store.close();
                 files.place(path, bytes.subarray(0, bytes.length - 1));
                 safe = new Set(
@@ -499,7 +503,7 @@ describe('The chunk store', () => {
                 if (what === 'restart') store.close();
                 store = open();
               }
-              if (what === 'recheck') checkAll(store, { files, content });
+              if (what === 'recheck') checkAll(store, { content });
               noteSafe();
             }
           } catch (error) {
@@ -507,6 +511,11 @@ describe('The chunk store', () => {
             if (!(cause instanceof PowerCutError)) throw error;
           }
           files.restore(random);
+          for (const [place, { path }] of info.files.entries()) {
+            const named = files.content(path);
+            if (named && !isDamaged)
+              assert.deepEqual(named, content.file(place), 'a file with its final name is complete');
+          }
           const there = new Uint8Array(PIECE);
           const reader = ChunkStore.open({ database, files, info, groupBytes: 2 * PIECE });
           // The chunks of all rows are on the disk, whether the rows are trusted or not.
@@ -515,13 +524,15 @@ describe('The chunk store', () => {
             reader.read(piece * PIECE, bytes);
             assert.deepEqual(bytes, content.piece(piece), `row of chunk ${piece}`);
           }
-          checkAll(reader, { files, content });
+          checkAll(reader, { content });
           for (const piece of safe) assert.ok(reader.have.has(piece), `chunk ${piece} had a row and was lost`);
         }
         const last = open();
         for (let piece = 0; piece < info.pieceCount; piece++) {
           last.put(piece, content.piece(piece));
         }
+        last.flush();
+        last.finish();
         last.close();
         for (const [place, { path, kind, length }] of info.files.entries()) {
           if (kind === 'file' && length > 0) assert.deepEqual(files.content(path), content.file(place));

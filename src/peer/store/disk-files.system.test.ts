@@ -53,13 +53,27 @@ describe('Files on a small disk', () => {
     files.close();
   });
 
+  it('need space only for their data, and find out in advance if that does not fit', async (t) => {
+    if (!hasBatchedCalls) return t.skip('needs the system calls of Linux');
+    const { preallocate } = await import('./linux-file-calls.ts');
+    const disk = smallDisk(t, '4m');
+    if (!disk) return;
+    const files = new DiskFiles({ folder: disk.folder, calls: { preallocate } });
+    const create = (name: string) =>
+      refusal(() => files.create([name], 128 * MIB, { mode: 0o644, holes: [{ start: MIB, end: 126 * MIB }] }));
+    assert.deepEqual([create('image'), create('second')], ['done', 'DISK_FULL']);
+    const used = ['image', 'second'].map((name) => statSync(join(disk.folder, name)).blocks * 512);
+    assert.deepEqual([used, files.length(['image'])], [[3 * MIB, 0], 128 * MIB]);
+    files.close();
+  });
+
   it('report a full or read-only disk', (t) => {
     const disk = smallDisk(t, '64k');
     if (!disk) return;
     const files = new DiskFiles({ folder: disk.folder });
     files.resize(['a'], 1_000_000);
     assert.equal(
-      refusal(() => files.write(['a'], 0, new Uint8Array(500_000))),
+      refusal(() => files.write(['a'], 0, new Uint8Array(500_000).fill(1))),
       'DISK_FULL',
     );
     files.close();

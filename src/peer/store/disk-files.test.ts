@@ -96,11 +96,11 @@ describe('Files on a disk', () => {
     if (process.platform === 'win32') return;
     const folder = temporaryFolder();
     const files = new DiskFiles({ folder });
-    files.resize(['run'], 1, true);
-    files.create(['new'], 1, true);
+    files.resize(['run'], 1, { mode: 0o777 });
+    files.create(['new'], 1, { mode: 0o777 });
     files.resize(['read'], 1);
     writeFileSync(join(folder, 'mine'), 'x', { mode: 0o600 });
-    files.resize(['mine'], 2, true);
+    files.resize(['mine'], 2, { mode: 0o777 });
     files.close();
     const mayRun = (name: string) => (statSync(join(folder, name)).mode & 0o100) !== 0;
     assert.deepEqual(['run', 'new', 'read', 'mine'].map(mayRun), [true, true, false, false]);

@@ -1,37 +1,50 @@
 import {
-  type BigIntStats,
   closeSync,
   constants,
-  existsSync,
   fstatSync,
-  ftruncateSync,
+  fsyncSync,
   lstatSync,
   openSync,
   readdirSync,
   readSync,
-  realpathSync,
   rmdirSync,
   statSync,
   unlinkSync,
-  writeSync,
 } from 'node:fs';
-import { resolve, sep } from 'node:path';
+import { sep } from 'node:path';
 import { LazySet } from '../../runtime/lazy-collections.ts';
-import { makeFolder } from '../../runtime/make-folder.ts';
+import { renamePatientlySync } from '../../runtime/rename-patiently.ts';
 import { syncFile, syncFolder } from '../../runtime/sync-to-disk.ts';
+import { applyAttributes, unlessRefused } from './disk-attributes.ts';
 import { fileError, missing, requireFile, requireFolder } from './disk-errors.ts';
-import { identityOf } from './file-identity.ts';
-import { FileError, type FileIdentity, type FileLayer, type FilePath, type FileState } from './file-layer.ts';
+import { openFolder } from './download-folder.ts';
+import { identityOf, stateOf } from './file-identity.ts';
+import {
+  type AttributeName,
+  type FileAttributes,
+  FileError,
+  type FileIdentity,
+  type FileLayer,
+  type FilePath,
+  type FileState,
+  type NewFile,
+  type WrittenFile,
+} from './file-layer.ts';
+import { type PunchHole, writeWithHoles } from './holes.ts';
+import { openNew, type Preallocate, SAFE_FLAGS, setLength, writeNew } from './new-file.ts';
 import { RealFolders } from './ownership/real-folders.ts';
+import { type RenameCall, renameIfFree } from './rename-file.ts';
 
 /** Files kept open at the same time. The least recently used one is closed first. */
 export const MAX_OPEN_FILES = 128;
 
 export interface DiskFilesOptions {
-  /** The download folder, created for writing if it does not exist. It may itself be a link, since the user chose it. */
+  /** The download folder. It may itself be a link, since the user chose it. */
   readonly folder: string;
   /** Opens files for reading only. */
   readonly readOnly?: boolean;
+  /** Whether to create the folder if it does not exist. Default: unless it is read only. */
+  readonly createsFolder?: boolean;
   /** Native system calls. Without them, slower ways are used. */
   readonly calls?: FileCalls;
 }
@@ -40,16 +53,16 @@ export interface DiskFilesOptions {
 export interface FileCalls {
   /** Syncs the whole file system of a descriptor, which covers many files in one call. Returns false if it cannot. */
   readonly syncFileSystem?: (fd: number, folder: string) => boolean;
-  /** Extends a file and reserves the disk space. Returns false if the file system does not support it. */
-  readonly preallocate?: (fd: number, bytes: number) => boolean;
+  readonly preallocate?: Preallocate;
+  readonly punchHole?: PunchHole;
+  readonly renameNoReplace?: RenameCall;
   /** Starts writing cached data of a file to the disk, without waiting. */
   readonly startWriting?: (fd: number, offset: number, bytes: number) => void;
   /** Reads from an open file without waiting for the disk, or throws. Returns the number of bytes. */
   readonly read?: (fd: number, into: Uint8Array, offset: number) => number;
 }
 
-/** For shorter files the call costs more than it saves, because they are written in one go anyway. */
-const PREALLOCATE_FROM_BYTES = 64 * 1024;
+const PLAIN_FILE: NewFile = { mode: 0o666 };
 /** Shorter writes are left to the system, which combines them until the next sync. */
 const START_WRITING_FROM_BYTES = 32 * 1024;
 
@@ -71,14 +84,16 @@ export class DiskFiles implements FileLayer {
   readonly #open = new Map<string, OpenFile>();
   /** Folders with new entries that a power cut could still lose. */
   readonly #changedFolders = new LazySet<string>();
+  /** Files with a new mode or time, which a sync of their bytes does not cover. */
+  readonly #changedAttributes = new LazySet<string>();
   /** The last path looked up, cached because several calls in a row usually use the same file. */
   #last: Located | undefined;
 
   /** @throws {FileError} if the folder cannot be created or is not a folder */
-  constructor({ folder, readOnly = false, calls = {} }: DiskFilesOptions) {
+  constructor({ folder, readOnly = false, createsFolder = !readOnly, calls = {} }: DiskFilesOptions) {
     this.#readOnly = readOnly;
     this.#calls = calls;
-    this.#folder = openFolder(folder, readOnly);
+    this.#folder = openFolder(folder, createsFolder);
     this.#folders = new RealFolders(this.#folder);
     this.#inside = this.#folder.endsWith(sep) ? this.#folder : this.#folder + sep;
   }
@@ -149,43 +164,54 @@ export class DiskFiles implements FileLayer {
     });
   }
 
-  create(path: FilePath, bytes: number, executable = false, isSparse = false): boolean {
+  create(path: FilePath, bytes: number, how = PLAIN_FILE): boolean {
     const file = this.#locate(path);
-    const { place, folder } = file;
-    return this.#guard(place, () => {
-      this.#folders.make(file, this.#changedFolders);
-      const fd = openNew(place, executable);
+    return this.#guard(file.place, () => {
+      this.#folders.make(file, this.#changedFolders, how.folderMode);
+      const fd = openNew(file.place, how.mode);
       if (fd === undefined) return false;
-      this.#changedFolders.add(folder);
-      this.#keepOpen(place, { fd, isWritable: true });
-      if (isSparse) ftruncateSync(fd, bytes);
-      else if (bytes > 0) this.#setLength(fd, 0, bytes);
+      this.#changedFolders.add(file.folder);
+      this.#keepOpen(file.place, { fd, isWritable: true });
+      if (bytes > 0) setLength(fd, 0, bytes, how.holes ?? [], this.#calls.preallocate);
       return true;
     });
   }
 
-  resize(path: FilePath, bytes: number, executable = false): void {
+  createWith(path: FilePath, bytes: Uint8Array, how: NewFile): WrittenFile | undefined {
     const file = this.#locate(path);
-    const purpose = executable ? 'createExecutable' : 'create';
-    this.#guard(file.place, () => {
-      const fd = this.#descriptor(file, purpose);
-      this.#setLength(fd, fstatSync(fd).size, bytes);
+    return this.#guard(file.place, () => {
+      this.#folders.make(file, this.#changedFolders, how.folderMode);
+      this.#forget(file.place);
+      this.#changedFolders.add(file.folder);
+      return writeNew(file.place, bytes, how);
     });
   }
 
-  #setLength(fd: number, size: number, bytes: number): void {
-    if (bytes < PREALLOCATE_FROM_BYTES || size >= bytes || !this.#makeRoom(fd, size, bytes)) ftruncateSync(fd, bytes);
+  resize(path: FilePath, bytes: number, how = PLAIN_FILE): void {
+    if (this.length(path) === undefined && this.create(path, bytes, how)) return;
+    const file = this.#locate(path);
+    this.#guard(file.place, () => {
+      const fd = this.#descriptor(file, 'write');
+      setLength(fd, fstatSync(fd).size, bytes, how.holes ?? [], this.#calls.preallocate);
+    });
   }
 
-  /** @returns false if the length is unchanged and must be set in another way */
-  #makeRoom(fd: number, size: number, bytes: number): boolean {
-    try {
-      return this.#calls.preallocate?.(fd, bytes) ?? false;
-    } catch (error) {
-      // Give back the space reserved so far, so that a full disk does not stay full.
-      ftruncateSync(fd, size);
-      throw error;
-    }
+  setAttributes(path: FilePath, attributes: FileAttributes): AttributeName[] {
+    const file = this.#locate(path);
+    this.#changedAttributes.add(file.place);
+    return this.#guard(file.place, () => applyAttributes(this.#descriptor(file, 'read'), file.place, attributes));
+  }
+
+  rename(fromPath: FilePath, toPath: FilePath, replaces: boolean): boolean {
+    const [from, to] = [this.#locate(fromPath), this.#locate(toPath)];
+    return this.#guard(to.place, () => {
+      if (!this.#folders.has(from)) throw missing(from.place);
+      this.#forget(from.place);
+      this.#forget(to.place);
+      this.#changedFolders.add(to.folder);
+      if (replaces) renamePatientlySync(from.place, to.place);
+      return replaces || renameIfFree(from.place, to.place, this.#calls.renameNoReplace);
+    });
   }
 
   open(path: FilePath): FileState | undefined {
@@ -231,17 +257,23 @@ export class DiskFiles implements FileLayer {
     const file = this.#locate(path);
     this.#guard(file.place, () => {
       const fd = this.#descriptor(file, 'write', identity);
-      for (let at = 0; at < bytes.length; ) at += writeSync(fd, bytes, at, bytes.length - at, offset + at);
+      writeWithHoles(fd, offset, bytes, this.#calls.punchHole);
       if (bytes.length >= START_WRITING_FROM_BYTES) this.#calls.startWriting?.(fd, offset, bytes.length);
     });
   }
 
   sync(paths: Iterable<FilePath>): void {
     const all = [...paths];
-    if (all.length < SYNC_ALL_FROM || !this.#syncAll(all)) {
+    const isMany = all.length >= SYNC_ALL_FROM || this.#changedFolders.size >= SYNC_ALL_FROM;
+    if (isMany && this.#syncAll(all)) this.#changedAttributes.clear();
+    else {
       for (const path of all) {
         const file = this.#locate(path);
-        this.#guard(file.place, () => syncFile(this.#descriptor(file, 'read'), file.place));
+        this.#guard(file.place, () => {
+          const fd = this.#descriptor(file, 'read');
+          syncFile(fd, file.place);
+          if (this.#changedAttributes.delete(file.place)) unlessRefused(() => fsyncSync(fd));
+        });
       }
       for (const folder of this.#changedFolders) this.#guard(folder, () => syncFolder(folder));
     }
@@ -254,13 +286,14 @@ export class DiskFiles implements FileLayer {
     if (!syncFileSystem) return false;
     return this.#guard(this.#folder, () => {
       const { dev } = statSync(this.#folder);
-      const folders = new Set(paths.map((path) => this.#locate(path).folder));
+      const folders = new Set([...paths.map((path) => this.#locate(path).folder), ...this.#changedFolders]);
       for (const folder of folders) if (statSync(folder).dev !== dev) return false;
-      let isSynced = false;
-      withFolder(this.#folder, (fd) => {
-        isSynced = syncFileSystem(fd, this.#folder);
-      });
-      return isSynced;
+      const fd = openSync(this.#folder, constants.O_RDONLY);
+      try {
+        return syncFileSystem(fd, this.#folder);
+      } finally {
+        closeSync(fd);
+      }
     });
   }
 
@@ -321,20 +354,16 @@ export class DiskFiles implements FileLayer {
     isWritable: boolean,
     identity?: string,
   ): { opened: OpenFile; state: FileState } {
-    const { place, folder } = file;
-    const mayCreate = purpose === 'create' || purpose === 'createExecutable';
-    if (mayCreate) this.#folders.make(file, this.#changedFolders);
-    else if (!this.#folders.has(file)) throw missing(place);
+    const { place } = file;
+    if (!this.#folders.has(file)) throw missing(place);
     // Opening something else for reading does no harm, so reads save the first of the two checks.
     if (purpose !== 'read' || !NEVER_FOLLOWS) {
       const there = lstatSync(place, { throwIfNoEntry: false });
-      if (there) requireFile(place, there);
-      else if (mayCreate) this.#changedFolders.add(folder);
-      else throw missing(place);
+      if (!there) throw missing(place);
+      requireFile(place, there);
     }
     const access = isWritable ? constants.O_RDWR : constants.O_RDONLY;
-    const mode = modeOf(purpose === 'createExecutable');
-    const fd = openSync(place, access | SAFE_FLAGS | (mayCreate ? constants.O_CREAT : 0), mode);
+    const fd = openSync(place, access | SAFE_FLAGS);
     try {
       // The file may have been replaced between the check and the opening.
       const stats = fstatSync(fd, { bigint: true });
@@ -369,33 +398,11 @@ export class DiskFiles implements FileLayer {
   }
 }
 
-/** Returns the real path of the download folder, and creates it for writing. @throws {FileError} */
-function openFolder(folder: string, readOnly: boolean): string {
-  try {
-    if (!readOnly && !existsSync(resolve(folder))) makeDownloadFolder(resolve(folder));
-    const real = realpathSync(resolve(folder));
-    if (statSync(real).isDirectory()) return real;
-  } catch (error) {
-    throw fileError(folder, error);
-  }
-  throw new FileError('NOT_A_FILE', folder, `${folder} is not a folder; choose another`);
-}
-
-/** Some places that cannot hold new folders, such as /proc, report ENOENT. */
-function makeDownloadFolder(folder: string): void {
-  try {
-    makeFolder(folder);
-  } catch (cause) {
-    if ((cause as NodeJS.ErrnoException).code !== 'ENOENT') throw cause;
-    throw new FileError('UNWRITABLE', folder, `${folder} cannot be created; choose another folder`, { cause });
-  }
-}
-
 function readAnyway(fd: number, into: Uint8Array, offset: number): number {
   return readSync(fd, into, 0, into.length, offset);
 }
 
-type Purpose = 'read' | 'write' | 'create' | 'createExecutable';
+type Purpose = 'read' | 'write';
 
 /** A file of the content and its path on this system. */
 interface Located {
@@ -410,35 +417,7 @@ interface OpenFile {
   readonly isWritable: boolean;
 }
 
-/** Do not follow a link at the end of the path, and do not wait for a writer if it is a pipe. Windows has neither flag. */
+/** Whether this system has `SAFE_FLAGS`. */
 const NEVER_FOLLOWS = constants.O_NOFOLLOW !== undefined && constants.O_NONBLOCK !== undefined;
-const SAFE_FLAGS = (constants.O_NOFOLLOW ?? 0) | (constants.O_NONBLOCK ?? 0);
 
-/** The mode before the user's umask is applied. */
-function modeOf(executable: boolean): number {
-  return executable ? 0o777 : 0o666;
-}
-
-/** Creates a file and opens it. It cannot be an existing file or a link. @returns undefined if the path exists already */
-function openNew(place: string, executable: boolean): number | undefined {
-  const flags = constants.O_RDWR | constants.O_CREAT | constants.O_EXCL | SAFE_FLAGS;
-  try {
-    return openSync(place, flags, modeOf(executable));
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'EEXIST') return undefined;
-    throw error;
-  }
-}
-
-function withFolder(folder: string, act: (fd: number) => void): void {
-  const fd = openSync(folder, constants.O_RDONLY);
-  try {
-    act(fd);
-  } finally {
-    closeSync(fd);
-  }
-}
-
-export function stateOf({ size, mtimeNs, ctimeNs, ino }: BigIntStats): FileState {
-  return { bytes: Number(size), changed: `${mtimeNs} ${ctimeNs}`, inode: String(ino) };
-}
+export { stateOf };

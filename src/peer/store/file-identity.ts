@@ -1,5 +1,5 @@
 import { type BigIntStats, statSync } from 'node:fs';
-import type { FileIdentity } from './file-layer.ts';
+import type { FileIdentity, FileState } from './file-layer.ts';
 
 const NUMBER = 'inode ';
 /** FAT and exFAT store times in steps of 10 ms, HFS+ in seconds. */
@@ -42,4 +42,8 @@ function hasOwnBirthTime(path: string): boolean {
   } catch {
     return false;
   }
+}
+
+export function stateOf({ size, mtimeNs, ctimeNs, ino }: BigIntStats): FileState {
+  return { bytes: Number(size), changed: `${mtimeNs} ${ctimeNs}`, inode: String(ino) };
 }

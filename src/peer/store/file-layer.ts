@@ -23,6 +23,37 @@ export interface FileIdentity {
   readonly links: number;
 }
 
+/** Bytes of a file; `end` is exclusive. */
+export interface ByteRange {
+  readonly start: number;
+  readonly end: number;
+}
+
+export interface FileAttributes {
+  /** The bits of 0o777. */
+  readonly mode: number;
+  /** When it was last modified, in whole microseconds since 1970. Default: unchanged. */
+  readonly mtimeUs?: number | undefined;
+}
+
+export type AttributeName = 'mode' | 'time';
+
+/** How to create a file. The umask applies to all modes. */
+export interface NewFile extends FileAttributes {
+  /** Ranges for which no disk space is reserved, in order. */
+  readonly holes?: readonly ByteRange[];
+  /** Returns the mode for a missing folder, given its index in the file's path. */
+  readonly folderMode?: (depth: number) => number;
+}
+
+/** A file right after it was created. */
+export interface WrittenFile {
+  readonly state: FileState;
+  readonly identity: string;
+  /** Whether it has the mode and the time that were asked for. */
+  readonly hasAttributes: boolean;
+}
+
 export type FileErrorCode =
   /** A file that this peer did not create is where a file of the content should go. */
   | 'FILE_EXISTS'
@@ -69,16 +100,21 @@ export interface FileLayer {
   removeFolder(path: FilePath): void;
   /**
    * Creates a file of `bytes` zeros, and its folders.
-   * @param executable makes the file executable (BEP 47, attribute x)
-   * @param isSparse reserves no disk space, because most of the file will never be written
    * @returns false if the path exists already; it stays unchanged
    */
-  create(path: FilePath, bytes: number, executable?: boolean, isSparse?: boolean): boolean;
+  create(path: FilePath, bytes: number, how?: NewFile): boolean;
+  /** Creates a file with these bytes, and its folders. @returns undefined if the path exists already; it stays unchanged */
+  createWith(path: FilePath, bytes: Uint8Array, how: NewFile): WrittenFile | undefined;
+  /** Sets the length of a file in bytes. Truncates it or appends zeros; creates it and its folders if it does not exist. */
+  resize(path: FilePath, bytes: number, how?: NewFile): void;
+  /** Changes the mode and the time of a file. @returns those that its disk did not keep */
+  setAttributes(path: FilePath, attributes: FileAttributes): AttributeName[];
   /**
-   * Sets the length of a file in bytes. Truncates it or appends zeros; creates it and its folders if it does not exist.
-   * @param executable makes a new file executable (BEP 47, attribute x)
+   * Renames a file within its folder. The next `sync` makes that durable.
+   * @param replaces allows replacing a file that has the new name
+   * @returns false if something else has the new name; both stay unchanged
    */
-  resize(path: FilePath, bytes: number, executable?: boolean): void;
+  rename(from: FilePath, to: FilePath, replaces: boolean): boolean;
   /**
    * Opens a file for `read` and returns its state, which costs less than calling `stat` and then `read`.
    * @returns undefined if there is no file, or if it may have been replaced since it was opened
@@ -87,12 +123,12 @@ export interface FileLayer {
   /** Fills `into`. @throws {FileError} TOO_SHORT or MISSING */
   read(path: FilePath, offset: number, into: Uint8Array): void;
   /**
-   * Writes all of `bytes`, within the length of an existing file.
+   * Writes all of `bytes`, within the length of an existing file. Long runs of zeros become holes.
    * @param identity of the expected file; another file in its place is left unchanged
    * @throws {FileError} FILE_EXISTS
    */
   write(path: FilePath, offset: number, bytes: Uint8Array, identity?: string): void;
-  /** Makes these files durable: their bytes, their lengths and their folder entries. */
+  /** Makes these files durable: their bytes, lengths and attributes, and all new names in folders. */
   sync(paths: Iterable<FilePath>): void;
   /** Closes all open files. Later calls open them again. */
   close(): void;

@@ -12,8 +12,17 @@ const syncFileRange: (fd: number, offset: number, length: number, flags: number)
   'int sync_file_range(int fd, int64_t offset, int64_t length, unsigned int flags)',
 );
 
+const renameat2: (fromFolder: number, from: string, toFolder: number, to: string, flags: number) => number = nativeCall(
+  'int renameat2(int olddirfd, const char *oldpath, int newdirfd, const char *newpath, unsigned int flags)',
+);
+
+const AT_FDCWD = -100;
+const RENAME_NOREPLACE = 1;
+const RENAME_EXCHANGE = 2;
+/** FALLOC_FL_PUNCH_HOLE needs FALLOC_FL_KEEP_SIZE. */
+const PUNCH_HOLE = 0x02 | 0x01;
 const SYNC_FILE_RANGE_WRITE = 2;
-/** Errors of file systems without fallocate, and of systems that lack or forbid the call. */
+/** Errors of file systems without a call, and of systems that lack or forbid the call. */
 const UNSUPPORTED: ReadonlySet<string> = new Set(['EOPNOTSUPP', 'ENOTSUP', 'EINVAL', 'ENOSYS', 'EPERM']);
 /** The type of file systems that a program serves, such as exfat-fuse and ntfs-3g. */
 const FUSE = 0x65735546;
@@ -36,16 +45,32 @@ export function syncFileSystem(fd: number, folder: string): boolean {
 }
 
 /**
- * Extends an open file to at least `bytes` and reserves the disk space. This halves the system's work for later writes, and
+ * Reserves disk space for a range of an open file, and extends the file to its end. This halves the system's work for later writes, and
  * reports a full disk immediately.
  * @returns false if the file system does not support it
  * @throws an error with the system's `code`; the file may be longer than before
  */
-export function preallocate(fd: number, bytes: number): boolean {
-  if (fallocate(fd, 0, 0, bytes) === 0) return true;
-  const error = callError('fallocate');
-  if (UNSUPPORTED.has(error.code)) return false;
+export function preallocate(fd: number, offset: number, bytes: number): boolean {
+  return isDone(fallocate(fd, 0, offset, bytes), 'fallocate');
+}
+
+/** See `PunchHole`. @throws an error with the system's `code` */
+export function punchHole(fd: number, offset: number, bytes: number): boolean {
+  return isDone(fallocate(fd, PUNCH_HOLE, offset, bytes), 'fallocate');
+}
+
+/** See `RenameCall`. @throws an error with the system's `code` */
+export function renameNoReplace(from: string, to: string): boolean | undefined {
+  if (renameat2(AT_FDCWD, from, AT_FDCWD, to, RENAME_NOREPLACE) === 0) return true;
+  const error = callError('renameat2');
+  if (error.code === 'EEXIST') return false;
+  if (UNSUPPORTED.has(error.code)) return undefined;
   throw error;
+}
+
+/** Swaps two files or folders in one step. @returns false if the disk cannot @throws an error with the system's `code` */
+export function exchange(one: string, other: string): boolean {
+  return isDone(renameat2(AT_FDCWD, one, AT_FDCWD, other, RENAME_EXCHANGE), 'renameat2');
 }
 
 /**
@@ -54,4 +79,12 @@ export function preallocate(fd: number, bytes: number): boolean {
  */
 export function startWriting(fd: number, offset: number, bytes: number): void {
   syncFileRange(fd, offset, bytes, SYNC_FILE_RANGE_WRITE);
+}
+
+/** Returns false if the call that has just returned `result` is not supported. */
+function isDone(result: number, call: string): boolean {
+  if (result === 0) return true;
+  const error = callError(call);
+  if (UNSUPPORTED.has(error.code)) return false;
+  throw error;
 }

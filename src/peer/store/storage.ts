@@ -5,6 +5,7 @@ import { ThreadCalls } from '../../runtime/thread-calls.ts';
 import { workerUrl } from '../../runtime/worker-url.ts';
 import type { Content, RenamedPaths } from '../database.ts';
 import type { EarlierQuery } from '../folders/exchange/earlier-blob.ts';
+import type { NotCopied } from '../folders/tree/tree.ts';
 import { Bitfield } from '../picking/bitfield.ts';
 import type { FileRange } from '../transport/peer-transport.ts';
 import type { StoredVersion } from './earlier-version.ts';
@@ -20,6 +21,7 @@ import {
   type ContentToOpen,
   type FileNews,
   type FoundChunks,
+  type PlacedContent,
   type StoreError,
   toStoreError,
   type WritingCalls,
@@ -75,7 +77,8 @@ export class Storage {
   readonly #changed = new Map<string, ChangedFiles>();
   readonly #idle = new IdleFiles((sha1) => this.#forgetFiles(sha1));
   readonly #manifestListeners = new Set<ManifestListener>();
-  #writesBegun = 0;
+  /** Counts the changes that this peer has begun, or has learned of. */
+  #ownChanges = 0;
   /** Time of the last write to any content. */
   #wroteMs = Number.NEGATIVE_INFINITY;
 
@@ -83,6 +86,8 @@ export class Storage {
   has: (sha1: string, piece: number) => boolean = () => false;
   /** Called if shared files turn out to be wrong while no upload is reading them. */
   failed: (sha1: string, error: StoreError) => void = () => {};
+  /** Called when `finish` has applied a manifest, with what the disk could not take of it. */
+  applied: (sha1: string, notCopied: readonly NotCopied[]) => void = () => {};
 
   /**
    * @param dataFolder contains `peer.db`; both are created if they do not exist
@@ -110,10 +115,10 @@ export class Storage {
 
   /** Opens a content, and adds it if it is new. `pieceCount` must match its metainfo. */
   async open(wanted: ContentToOpen, pieceCount: number): Promise<OpenContent> {
-    const { news, ...opened } = await this.#writing.call('open', wanted);
+    const { news, parts, ...opened } = await this.#writing.call('open', wanted);
     const { savedAs, renamed } = opened;
     const { sha1, folder, metainfo } = wanted;
-    const content: Content = { sha1, folder, metainfo, savedAs, renamed };
+    const content: PlacedContent = { sha1, folder, metainfo, savedAs, renamed, parts };
     const bitfields = bitfieldsOf(opened, pieceCount);
     this.#hashing.open(content);
     if (!bitfields.have.isFull && !wanted.isShared) this.expectPieces();
@@ -172,6 +177,7 @@ export class Storage {
    */
   async claim(sha1: string, overwrite: boolean, keepsEdits: boolean): Promise<ClaimedFiles> {
     const { news, ...claimed } = await this.#writing.call('claim', sha1, overwrite, keepsEdits);
+    this.#idle.used(sha1);
     this.#learn(sha1, news);
     return claimed;
   }
@@ -184,7 +190,7 @@ export class Storage {
    */
   async put(sha1: string, piece: number, bytes: Uint8Array, hash: Uint8Array): Promise<boolean> {
     if (!(await this.#hashing.verify({ bytes, hash }))) return false;
-    this.#writesBegun++;
+    this.#ownChanges++;
     const endWrite = this.#reading.beginWrite(sha1, this.#filesOf(sha1, piece));
     try {
       this.#learn(sha1, await this.#writing.call('put', sha1, piece, bytes));
@@ -223,17 +229,20 @@ export class Storage {
   }
 
   /**
-   * Finishes a complete content: creates its empty files and makes everything durable.
+   * Finishes a complete content: creates its empty files, gives all files their names, applies the manifest, and makes everything
+   * durable.
    * @param looksForChanges whether to look for files that another program changed since their chunks were verified
    * @returns the chunks of such files, which are now doubtful and must not be sent; if there are none, the content is complete
    */
   async finish(sha1: string, looksForChanges: boolean): Promise<readonly number[]> {
-    const { changed, news } = await this.#writing.call('finish', sha1, looksForChanges);
+    const { changed, news, notCopied } = await this.#writing.call('finish', sha1, looksForChanges);
     if (changed.length > 0) {
       this.#startAnew(sha1, news);
       return changed;
     }
     this.#learn(sha1, news);
+    if (notCopied) this.applied(sha1, notCopied);
+    if (news.states.size > 0) this.#wroteMs = performance.now();
     // Programs may change a file as soon as it is reported complete. Wait, so that their change gets a later time than our write.
     const waitMs = this.#wroteMs + CLOCK_TICK_MS - performance.now();
     if (waitMs > 0) await sleep(waitMs);
@@ -265,7 +274,7 @@ export class Storage {
   async read(sha1: string, offset: number, into: Uint8Array): Promise<void> {
     for (let failures = 0; ; ) {
       await this.#changed.get(sha1)?.prove(offset, into.length);
-      const writes = this.#writesBegun;
+      const ownChanges = this.#ownChanges;
       try {
         await this.#reading.read(sha1, offset, into).finally(() => this.#idle.used(sha1));
         // A change may have been noticed during the read.
@@ -273,8 +282,8 @@ export class Storage {
       } catch (error) {
         if (!CHANGES.has((error as StoreError).code) || !this.#layouts.has(sha1)) throw error;
         const hasChanged = await this.#changedFiles(sha1).look(offset, into.length);
-        // The read may have met a write of this peer.
-        if (hasChanged || writes !== this.#writesBegun) continue;
+        // The read may have met a write or a renaming of this peer.
+        if (hasChanged || ownChanges !== this.#ownChanges) continue;
         // Another read may have noticed it first, so try once more.
         if (++failures > 1) throw error;
       }
@@ -305,6 +314,7 @@ export class Storage {
 
   /** Seals files as the writing thread left them. */
   #learn(sha1: string, { states, edited }: FileNews): void {
+    if (states.size > 0) this.#ownChanges++;
     this.#reading.seal(sha1, states);
     if (edited.length === 0 || !this.#layouts.has(sha1)) return;
     this.#reopenForHashing(sha1);
@@ -336,7 +346,8 @@ export class Storage {
         changed: async (places) => {
           // Close the open files first, because they may have been replaced.
           await this.#hashing.forgetFiles(sha1);
-          return await this.#reading.changed(sha1, places);
+          const catchUp = async () => this.#learn(sha1, await this.#writing.call('news', sha1));
+          return await this.#reading.changed(sha1, places, catchUp);
         },
         accept: (states) => this.#reading.seal(sha1, states),
         check: (piece) => this.#check(sha1, piece),

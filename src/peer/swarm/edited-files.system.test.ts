@@ -1,12 +1,22 @@
 import assert from 'node:assert/strict';
-import { appendFileSync, copyFileSync, readFileSync, renameSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import {
+  appendFileSync,
+  copyFileSync,
+  existsSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
+import { basename, join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { REQUEST } from '../../bittorrent/peer-wire.ts';
 import { Bitfield } from '../picking/bitfield.ts';
 import { MAX_CACHED_FILES } from '../store/cached-files.ts';
 import { LOOK_MS } from '../store/ownership/sealed-files.ts';
+import { currentPath } from '../store/testing/part-path.ts';
 import { type TestContent, testContent } from '../store/testing/test-content.ts';
 import { streamContent } from './content-stream.ts';
 import { type Scene, type SceneOptions, scene, until } from './testing/test-download.ts';
@@ -26,7 +36,7 @@ const manyFiles = testContent(
   { pieceLength: PIECE },
 );
 
-const pathOf = ({ folder }: Scene, name: string) => join(folder, 'content', name);
+const pathOf = ({ folder, download }: Scene, name: string) => currentPath(join(folder, 'content', name), download.sha1);
 const hasNote = (at: Scene, name: string) => readFileSync(pathOf(at, name)).includes(NOTE);
 /** The peer looks at a file at most every LOOK_MS. The wait also gives a change a later time than the last write. */
 const nextLook = () => sleep(LOOK_MS + 1);
@@ -44,6 +54,7 @@ const offerAll = (at: Scene) => at.enter(`source-${sources++}`, at.honest);
 async function begun(t: TestContext, given: TestContent = content, options: SceneOptions = {}): Promise<Scene> {
   const at = await scene(t, given, options);
   await deliver(at, FIRST_PIECES);
+  await until('the finished file has its name', () => existsSync(join(at.folder, 'content/a')));
   await nextLook();
   return at;
 }
@@ -75,14 +86,17 @@ async function request({ visit }: Scene, piece: number): Promise<Buffer | undefi
   return peer.blocks[0] && Buffer.from(peer.blocks[0].bytes);
 }
 
-async function assertStopped({ download }: Scene, code: string, name: string): Promise<void> {
+async function assertStopped(at: Scene, code: string, name: string): Promise<void> {
+  const { download } = at;
   await until('it stops', () => download.state === 'paused' || download.state === 'seeding');
   assert.deepEqual([download.state, download.reasonCode], ['paused', code]);
-  assert.ok(download.reason?.includes(`content/${name} `), download.reason);
+  // Uploads know only the final names.
+  const isNamed = (as: string) => download.reason?.includes(`content/${as} `);
+  assert.ok(isNamed(name) || isNamed(basename(pathOf(at, name))), download.reason);
 }
 
 // The tests mostly wait for files to come to rest.
-describe('An edit to a file of an incomplete download', { concurrency: 4 }, () => {
+describe('An edit to a file of an incomplete download', { concurrency: 8 }, () => {
   const edits: [where: string, name: string, offset: number, piece: number, given?: TestContent][] = [
     ['in a finished file', 'a', 0, 0],
     ['in a finished file among many', 'a', 0, 0, manyFiles],

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { PLACE_BYTES } from '../../../src/bittorrent/publication.ts';
 import { PLACES_FILE, PlaceKeys } from '../../../src/peer/place-keys.ts';
+import { currentPath, partPath } from '../../../src/peer/store/testing/part-path.ts';
 import { Logger, SILENT } from '../../../src/runtime/logger.ts';
 import { doneOf, Stage } from '../../peer/stage.ts';
 import { programOf, RELEASES } from '../../upgrades/releases.ts';
@@ -19,8 +20,8 @@ async function share(stage: Stage, path = 'folder'): Promise<string[]> {
 }
 
 /** Mounts the drive again, and uses up the numbers that its files had. */
-function renumber(drive: ExfatDrive): void {
-  const big = join(drive.folder, 'out/folder/big.iso');
+function renumber(drive: ExfatDrive, [sha1]: readonly string[]): void {
+  const big = currentPath(join(drive.folder, 'out/folder/big.iso'), sha1);
   const { ino } = statSync(big);
   drive.remount();
   for (let i = 0; i < ino; i++) writeFileSync(join(drive.folder, `other-${i}`), '');
@@ -39,9 +40,9 @@ test('a download resumes after a kill, a stop and remounts, with other names whe
   for (const name of ['.hidden', 'Part 1: intro.txt', 'README', 'readme']) await stage.write(`folder/${name}`, 100);
   const args = await share(stage);
   await getPart(stage, {}, 'SIGKILL', args);
-  renumber(drive);
+  renumber(drive, args);
   await getPart(stage, {}, 'SIGINT', args);
-  renumber(drive);
+  renumber(drive, args);
   const get = await getRest(stage, {}, args);
   const renamed = get.jsonLines.filter(({ event }) => event === 'renamed');
   assert.deepEqual(
@@ -67,7 +68,7 @@ test("a user's file that has the path, the length and the number of a download's
   using drive = new ExfatDrive(stage.path('drive'));
   await stage.write('Why?.iso', BIG_BYTES);
   const args = await share(stage, 'Why?.iso');
-  const path = stage.path('drive/out/Why_.iso');
+  const path = partPath(stage.path('drive/out/Why_.iso'), args[0]);
   await getPart(stage, {}, 'SIGINT', args);
   // So that the next run records the number that the file gets as the first one of a mount.
   drive.remount();
@@ -82,7 +83,7 @@ test("a user's file that has the path, the length and the number of a download's
   assert.equal(statSync(path).ino, ino);
   const { code, stderr } = await stage.run('get', ...args).ended();
   assert.equal(code, 1);
-  assert.match(stderr, /Why_\.iso already exists and is not part of this download/);
+  assert.match(stderr, /Why_\.iso\.\w+\.swarmkeeper-part already exists and is not part of this download/);
   assert.ok(readFileSync(path).equals(mine));
   doneOf(await stage.run('get', ...args, '--overwrite').ended());
   await stage.assertSame('Why?.iso', 'drive/out/Why_.iso');
@@ -96,7 +97,7 @@ for (const release of RELEASES) {
     await stage.write('folder/aux.c', 100);
     const args = [...(await share(stage)), '--sequential'];
     await getPart(stage, { program: await programOf(release) }, 'SIGINT', args);
-    renumber(drive);
+    renumber(drive, args);
     await getRest(stage, {}, args);
     await stage.assertSame('folder', 'drive/out/folder');
   });

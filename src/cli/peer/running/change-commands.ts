@@ -63,7 +63,9 @@ export function removeCommand() {
     .action((texts, { deleteFiles, ...options }, command) =>
       changeEach(texts, options, command, async (peer, content) => {
         await peer.remove(content.sha1, { deleteFiles });
-        const filesRemain = content.savedAs !== null && existsSync(pathOf(content));
+        // An unfinished file has a temporary name.
+        const hasPart = !deleteFiles && content.bytesDone > 0 && content.bytesLeft !== 0;
+        const filesRemain = content.savedAs !== null && (hasPart || existsSync(pathOf(content)));
         const kept = deleteFiles
           ? 'files that the peer did not download, or that were changed, stay'
           : 'its files stay';

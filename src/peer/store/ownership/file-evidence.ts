@@ -1,7 +1,8 @@
 import { type ContentLayout, pieceBytes, piecesOf } from '../../../bittorrent/content-layout.ts';
 import { BLOCK_BYTES } from '../../../bittorrent/peer-wire.ts';
 import type { Bitfield } from '../../picking/bitfield.ts';
-import type { FileLayer } from '../file-layer.ts';
+import type { ByteRange, FileLayer } from '../file-layer.ts';
+import type { PartNames } from '../part-names.ts';
 
 /**
  * A file that this peer did not create counts as a partial download if this many consecutive bytes are correct. Fewer could match
@@ -11,22 +12,18 @@ export const PROOF_BYTES = 16 * 1024;
 /** Bytes that are read at a time to see whether they are zeros. */
 const SCAN_BYTES = 128 * 1024;
 
-/** A range of bytes in a file; `end` is exclusive. */
-interface Part {
-  readonly start: number;
-  readonly end: number;
-}
-
 /** What the bytes of a file say about whose it is. Methods take the file's index in the torrent, and throw `FileError`. */
 export class FileEvidence {
   readonly #info: ContentLayout;
   readonly #files: FileLayer;
+  readonly #names: PartNames;
   /** Chunks that were verified. */
   readonly #have: Bitfield;
 
-  constructor(info: ContentLayout, files: FileLayer, have: Bitfield) {
+  constructor(info: ContentLayout, files: FileLayer, names: PartNames, have: Bitfield) {
     this.#info = info;
     this.#files = files;
+    this.#names = names;
     this.#have = have;
   }
 
@@ -41,7 +38,7 @@ export class FileEvidence {
       if (!this.#have.has(piece)) return false;
       const { start, end } = this.#part(place, piece);
       if (end - start < PROOF_BYTES) return false;
-      this.#files.read(this.#info.files[place].path, start, bytes);
+      this.#files.read(this.#names.path(place), start, bytes);
       // A run of one repeated byte, such as a hole, proves nothing: unrelated files contain those too.
       return bytes.some((byte) => byte !== bytes[0]);
     });
@@ -52,7 +49,7 @@ export class FileEvidence {
    * @param isEdited false if a chunk that the file shares with others may be wrong because of them; `requireGap` compares it later
    */
   hasOtherData(place: number, isEdited: boolean): boolean {
-    const length = this.#files.length(this.#info.files[place].path) ?? 0;
+    const length = this.#files.length(this.#names.path(place)) ?? 0;
     return piecesOf(this.#info, place).some((piece) => {
       if (this.#have.has(piece)) return false;
       const part = this.#part(place, piece);
@@ -73,7 +70,7 @@ export class FileEvidence {
       const { start, end } = this.#part(place, piece);
       for (let at = start; at < end; at += SCAN_BYTES) {
         const length = Math.min(SCAN_BYTES, end - at);
-        this.#files.read(this.#info.files[place].path, at, bytes.subarray(0, length));
+        this.#files.read(this.#names.path(place), at, bytes.subarray(0, length));
         if (bytes.compare(zeros, 0, length, 0, length) === 0) continue;
         yield end - start === pieceBytes(this.#info, piece);
         break;
@@ -82,20 +79,20 @@ export class FileEvidence {
   }
 
   /** Returns whether a block was never written. It consists of zeros, or lies behind the end of the file. */
-  #hasGap(place: number, { start, end }: Part, length: number): boolean {
+  #hasGap(place: number, { start, end }: ByteRange, length: number): boolean {
     for (let at = start; at < end; at += BLOCK_BYTES) {
       if (at >= length) return true;
       const bytes = new Uint8Array(Math.min(BLOCK_BYTES, end - at));
       // Other clients write whole blocks, so the end of a file that ends inside one may be the user's work.
       if (at + bytes.length > length) return false;
-      this.#files.read(this.#info.files[place].path, at, bytes);
+      this.#files.read(this.#names.path(place), at, bytes);
       if (bytes.every((byte) => byte === 0)) return true;
     }
     return false;
   }
 
   /** Returns the part of a file that belongs to a chunk. */
-  #part(place: number, piece: number): Part {
+  #part(place: number, piece: number): ByteRange {
     const { offset, length } = this.#info.files[place];
     const start = piece * this.#info.pieceLength - offset;
     return { start: Math.max(0, start), end: Math.min(length, start + pieceBytes(this.#info, piece)) };

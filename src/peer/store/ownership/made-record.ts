@@ -14,8 +14,16 @@ export interface MadeRecord {
   readonly isUnproven: boolean;
 }
 
+/** The record of a part that belongs to the user, who has edited it. No file has this identity. */
+export const GIVEN_BACK: MadeRecord = { identity: 'none', origin: 'found', isUnproven: false };
+
 export function madeAs(identity: string): MadeRecord {
   return { identity, origin: 'made', isUnproven: false };
+}
+
+/** The record of a file in which only gaps are filled. @param former the record of its path, if it may be that file */
+export function filledAs(identity: string, former: MadeRecord | undefined, isUnproven = false): MadeRecord {
+  return { identity, origin: former && former.origin !== 'found' ? 'resumed' : 'found', isUnproven };
 }
 
 export function formatRecord({ identity, origin, isUnproven }: MadeRecord): string {

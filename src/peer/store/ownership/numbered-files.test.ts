@@ -1,12 +1,19 @@
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync, rmSync, statSync, utimesSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import type { SourceFile } from '../../../bittorrent/metainfo-create.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { DiskFiles } from '../disk-files.ts';
 import { identityOf, isNumber } from '../file-identity.ts';
-import { FileError, type FileIdentity, type FilePath, type FileState } from '../file-layer.ts';
+import {
+  FileError,
+  type FileIdentity,
+  type FilePath,
+  type FileState,
+  type NewFile,
+  type WrittenFile,
+} from '../file-layer.ts';
 import { Download, PIECE } from '../testing/test-download.ts';
 
 /** A disk without times of birth, at its worst: a new file gets the number of the former one at its path. */
@@ -22,6 +29,11 @@ class NumberedFiles extends DiskFiles {
   override stat(path: FilePath): FileState | undefined {
     const state = super.stat(path);
     return state && { ...state, inode: String(this.mount) };
+  }
+
+  override createWith(path: FilePath, bytes: Uint8Array, how: NewFile): WrittenFile | undefined {
+    const made = super.createWith(path, bytes, how);
+    return made && { ...made, state: this.stat(path)!, identity: this.identify(path)!.identity };
   }
 
   override write(path: FilePath, offset: number, bytes: Uint8Array, identity?: string): void {
@@ -49,7 +61,7 @@ function begin(t: TestContext, pieces: readonly number[]): { download: Download;
 
 /** Changes only the times of a file. The clock of the file system may not have ticked since its last write. */
 function touch(download: Download, name: string): void {
-  const path = join(download.folder, name);
+  const path = download.pathOf(name);
   const time = new Date(statSync(path).mtimeMs - 60_000);
   utimesSync(path, time, time);
 }
@@ -123,6 +135,7 @@ describe('On a disk that numbers its files anew', () => {
         stop(download, how);
         download.replace(`content/${name}`, mine);
         touch(download, `content/${name}`);
+        const path = download.pathOf(`content/${name}`);
         // The second run finds the times that the first one has recorded.
         for (let run = 0; run < 2; run++) {
           download.restart();
@@ -131,20 +144,21 @@ describe('On a disk that numbers its files anew', () => {
               download.store.claim();
               download.putAll();
             },
-            { code: 'FILE_EXISTS', path: `content/${name}` },
+            { code: 'FILE_EXISTS', path: relative(download.folder, path) },
           );
           download.store.close();
         }
         download.restart();
         download.store.deleteFiles();
-        assert.ok(readFileSync(join(download.folder, 'content', name)).equals(mine));
+        assert.ok(readFileSync(path).equals(mine));
       }
     });
   }
 
   it('a download resumes that was killed in the middle of its first write', (t) => {
     const { download, disk } = begin(t, [2]);
-    download.write('content/a', readFileSync(join(download.folder, 'content/a')).fill(0, 2 * PIECE + 4_000));
+    const path = download.pathOf('content/a');
+    writeFileSync(path, readFileSync(path).fill(0, 2 * PIECE + 4_000));
     disk.mount++;
     download.restart();
     download.store.put(1, download.content.piece(1));
@@ -175,7 +189,7 @@ describe('On a disk that numbers its files anew', () => {
       if (next === 'put') assert.throws(() => download.store.put(1, download.content.piece(1)), FileError);
       assert.throws(() => download.store.claim(), { code: 'FILE_EXISTS' });
       assert.ok(!download.store.deletable().includes(1));
-      assert.ok(readFileSync(join(download.folder, 'content/a')).equals(mine));
+      assert.ok(readFileSync(download.pathOf('content/a')).equals(mine));
       download.store.claim(true);
       download.putAll();
       download.checkChanged();

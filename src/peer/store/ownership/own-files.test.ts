@@ -160,23 +160,23 @@ describe("A user's file", () => {
     linkSync(path, other);
     download.restart();
     assert.throws(() => download.store.claim(), /hard link/);
-    // Its correct chunks must be downloaded again, because a new file will replace it.
-    assert.deepEqual(download.store.claim(true), [0, 1]);
-    // A re-check finds these chunks again, in the file that will be replaced.
-    download.store.doubtAll();
-    for (const piece of [0, 1, 2, 3]) download.store.checked(piece, piece < 2);
-    assert.deepEqual(download.store.claim(), [0, 1]);
+    // Its correct chunks are copied to the file that will replace it.
+    assert.deepEqual(download.store.claim(true), []);
+    download.recheck();
+    assert.deepEqual([download.store.claim(), [...download.store.have]], [[], [0, 1]]);
     download.putAll();
     download.assertComplete();
     assert.ok(readFileSync(other).equals(download.content.bytes.subarray(0, 2 * PIECE)));
   });
 
-  it('is replaced if the user allows it, but only once its replacement has data', (t) => {
+  it('is replaced if the user allows it, but only once its replacement is complete', (t) => {
     const download = new Download(t, single(2 * PIECE));
     const path = download.write('content', 'my own notes');
     download.restart();
     download.store.claim(true);
     download.store.claim(true);
+    download.store.put(0, download.content.piece(0));
+    download.store.flush();
     assert.equal(readFileSync(path, 'utf8'), 'my own notes');
     download.putAll();
     download.assertComplete();
@@ -189,8 +189,6 @@ describe("A user's file", () => {
     ]);
     const path = download.write('content/other', 'my own notes');
     download.restart();
-    // The user first allows replacing it, and then changes the choice.
-    download.store.claim(true);
     const unwanted = new Bitfield(2);
     unwanted.add(1);
     download.store.choose(unwanted);
@@ -201,6 +199,11 @@ describe("A user's file", () => {
       );
       assert.throws(() => download.store.put(1, download.content.piece(1)), inTheWay('content/other'));
     }
+    // The user first allows replacing it, and then changes the choice.
+    download.store.choose(new Bitfield(2));
+    download.store.claim(true);
+    download.store.choose(unwanted);
+    download.putAll();
     assert.equal(readFileSync(path, 'utf8'), 'my own notes');
   });
 
@@ -303,7 +306,7 @@ describe('A file that this peer created', () => {
     const download = new Download(t, single(4 * PIECE));
     download.store.put(0, download.content.piece(0));
     download.store.close();
-    utimesSync(join(download.folder, 'content'), new Date(), new Date());
+    utimesSync(download.pathOf('content'), new Date(), new Date());
     download.restart();
     download.store.claim(false, true);
     download.putAll();
@@ -333,7 +336,7 @@ describe('A file that this peer created', () => {
     // The store no longer has the file open.
     download.closeFiles();
     assert.throws(() => download.store.put(1, download.content.piece(1)), FileError);
-    assert.ok(readFileSync(join(download.folder, 'content')).equals(mine));
+    assert.ok(readFileSync(download.pathOf('content')).equals(mine));
   });
 
   it("is recognized in an unfinished download of release 0.1.0, while a complete one counts as the user's", (t) => {
@@ -347,6 +350,10 @@ describe('A file that this peer created', () => {
       { path: ['b'], length: 2 * PIECE },
     ];
     const unfinished = new Download(t, files);
+    // That release had no temporary names.
+    unfinished.options = { isSequential: true };
+    unfinished.restart();
+    unfinished.options = {};
     unfinished.store.put(1, unfinished.content.piece(1));
     unfinished.forgetOwners();
     unfinished.restart(former(unfinished));

@@ -5,12 +5,15 @@ import type { PeerDatabase } from '../../database.ts';
 import type { Bitfield } from '../../picking/bitfield.ts';
 import { isNumber } from '../file-identity.ts';
 import { FileError, type FileIdentity, type FileLayer, type FilePath } from '../file-layer.ts';
+import type { PartNames } from '../part-names.ts';
 import { FileEvidence } from './file-evidence.ts';
-import { formatRecord, type MadeRecord, madeAs, parseRecord } from './made-record.ts';
+import { filledAs, formatRecord, GIVEN_BACK, type MadeRecord, madeAs, parseRecord } from './made-record.ts';
+import { changeError } from './sealed-files.ts';
 
 /** The index in MADE that stands for the folder of a content with several files. */
 export const TOP_FOLDER = -1;
 
+export const NOT_OURS = 'already exists and is not part of this download';
 const OTHER_DATA = 'already exists and has other data than this download';
 
 export interface OwnFilesOptions {
@@ -24,7 +27,7 @@ export interface OwnFilesOptions {
  *
  * - files that it created: MADE has the identity of each one, so that a replacement at the same path is not mistaken for it;
  * - partial downloads of another program, if enough of their bytes are correct. It only fills their gaps (`requireGap`);
- * - files that the user allowed it to replace (`survey`).
+ * - parts, whose temporary names show whose they are, unless a record says otherwise.
  *
  * Some disks, such as exFAT, identify files only by numbers that prove nothing (`isNumber`). There, a file stays the one that this peer
  * created for as long as its times are those that this peer saw last. Otherwise its bytes must prove it, and only its gaps are filled.
@@ -34,6 +37,7 @@ export class OwnFiles {
   readonly #files: FileLayer;
   readonly #info: TorrentInfo;
   readonly #sha1: string;
+  readonly #names: PartNames;
   readonly #evidence: FileEvidence;
   readonly #isEdited: (place: number) => boolean;
   /** By file index. */
@@ -44,24 +48,63 @@ export class OwnFiles {
   #hasBirthTimes = false;
   /** Indexes of files in `#made` whose identity is not in the database yet. */
   readonly #unsaved = new LazySet<number>();
-  /** Identities of the user's files that may be replaced, by file index. */
+  /** Identities of the user's files that have the name of a part and may be deleted, by file index. */
   readonly #givenUp = new LazyMap<number, string>();
   /** True if the content was shared from the user's own files, so that all of them belong to the user. */
   readonly isShared: boolean;
+  #mayCreate: boolean;
 
   /**
    * @param have chunks that were verified
    * @param isEdited returns whether a file is known to have been changed by another program, not only by a run that was killed
    */
-  constructor({ database, files, info }: OwnFilesOptions, have: Bitfield, isEdited: (place: number) => boolean) {
+  constructor(
+    { database, files, info }: OwnFilesOptions,
+    names: PartNames,
+    have: Bitfield,
+    isEdited: (place: number) => boolean,
+  ) {
     this.#database = database;
     this.#files = files;
     this.#info = info;
     this.#sha1 = formatInfoHash(info.infoHash);
-    this.#evidence = new FileEvidence(info, files, have);
+    this.#names = names;
+    this.#evidence = new FileEvidence(info, files, names, have);
     this.#isEdited = isEdited;
     this.isShared = database.saved(this.#sha1)?.isShared ?? false;
+    this.#mayCreate = !this.isShared;
     for (const [place, text] of database.madeFiles(this.#sha1)) this.#made.set(place, parseRecord(text));
+  }
+
+  /** False for a shared content. If its files are missing, their disk may not be mounted. */
+  get mayCreate(): boolean {
+    return this.#mayCreate;
+  }
+
+  /** Call this if the user has asked for the files of a shared content. */
+  allowNewFiles(): void {
+    this.#mayCreate = true;
+  }
+
+  /** @throws {FileError} MISSING */
+  requireMayCreate(place: number): void {
+    if (!this.#mayCreate) throw changeError(this.#path(place), undefined);
+  }
+
+  /** Takes note of a part. The process may have been killed before it saved the record. */
+  foundPart(place: number): void {
+    if (!this.#made.has(place)) this.#made.set(place, madeAs(''));
+  }
+
+  /** Takes note that a part has its final name, and perhaps another number. */
+  renamed(place: number): void {
+    const identity = this.hasNumber(place) ? this.#identify(place)?.identity : undefined;
+    if (identity !== undefined) this.#note(place, { ...this.#made.get(place)!, identity });
+  }
+
+  /** Returns whether a file is not known to have been created by this peer. */
+  isFound(place: number): boolean {
+    return (this.#record(place)?.origin ?? 'found') === 'found';
   }
 
   /** Returns the identity of the file that this peer created or completes; undefined if there is none. */
@@ -117,7 +160,7 @@ export class OwnFiles {
   deletable(): number[] {
     return [...this.#info.files.keys()].filter((place) => {
       try {
-        return this.#isCreated(place);
+        return this.isCreated(place);
       } catch (error) {
         if (error instanceof FileError) return false;
         throw error;
@@ -138,7 +181,7 @@ export class OwnFiles {
    * @throws {FileError}
    */
   delete(places: readonly number[]): void {
-    const isOwnFolder = this.#info.isFolder && this.#isOwnFolder();
+    const isOwnFolder = this.#info.isFolder && this.isOwnFolder();
     const folders = new Map<string, FilePath>();
     for (const place of places) {
       const path = this.#path(place);
@@ -154,8 +197,8 @@ export class OwnFiles {
   }
 
   /**
-   * Checks a path right before it is written to. Deletes a file that the user allowed to be replaced.
-   * @param overwrite the user allows replacing the existing file. If a part of it is correct, only the rest will be replaced
+   * Checks a path right before it is written to. Deletes a part that the user allowed to be replaced.
+   * @param overwrite the user allows replacing the existing part. If a part of it is correct, only the rest will be replaced
    * @returns the existing file that may be written to; undefined if there is none
    * @throws {FileError} FILE_EXISTS if the file must not be changed
    */
@@ -183,8 +226,7 @@ export class OwnFiles {
    * @throws {FileError} FILE_EXISTS or FOLDER_EXISTS
    */
   requireGap(place: number, offset: number, bytes: Uint8Array, isWanted: boolean): void {
-    const record = this.#made.get(place);
-    if (!record || (record.origin === 'made' && !record.isUnproven)) return;
+    if (!this.#made.has(place) || this.#isWrittenFreely(place)) return;
     const there = new Uint8Array(bytes.length);
     this.#files.read(this.#path(place), offset, there);
     if (there.every((byte, at) => byte === 0 || byte === bytes[at])) return;
@@ -193,19 +235,23 @@ export class OwnFiles {
 
   /**
    * Checks a path that will be written to later.
-   * @param overwrite the user allows replacing the existing file; it stays until its replacement has data (`require`)
+   * @param overwrite the user allows replacing the existing file; the caller must then write to a part instead
    * @param isWanted false for a file that the user did not choose. It is never replaced, because most of the new file would be empty
    * @throws {FileError} as `require`; FOLDER_EXISTS if the file must not be replaced
    */
   survey(place: number, overwrite: boolean, isWanted: boolean): 'free' | 'ours' | 'given up' {
     if (this.isGivenUp(place)) return 'given up';
+    const isPart = this.#names.isPart(place);
     try {
-      return this.require(place, overwrite && isWanted) ? 'ours' : 'free';
+      const there = this.require(place, overwrite && isPart);
+      if (!there) return 'free';
+      // Filling the gaps of a file is not enough if the user wants it replaced.
+      return overwrite && !isPart && there.bytes > 0 && !this.#isWrittenFreely(place) ? 'given up' : 'ours';
     } catch (error) {
       const there = error instanceof FileError && error.code === 'FILE_EXISTS' ? this.#identify(place) : undefined;
       if (there && !isWanted) throw this.#notChosen(place);
       if (!overwrite || !there) throw error;
-      this.#givenUp.set(place, there.identity);
+      if (isPart) this.#givenUp.set(place, there.identity);
       return 'given up';
     }
   }
@@ -219,6 +265,8 @@ export class OwnFiles {
   giveBack(place: number): void {
     if (!this.#made.has(place)) return;
     this.#note(place, undefined);
+    // A part without a record would count as ours again.
+    if (this.#names.isPart(place)) this.#note(place, GIVEN_BACK);
     this.save();
   }
 
@@ -234,23 +282,26 @@ export class OwnFiles {
 
   /**
    * Creates files at paths that were free.
-   * @param isSparse returns whether only a small part of a file will be written
+   * @param make creates a file and returns its identity; undefined if the path exists
    * @throws {FileError} FILE_EXISTS if another program has created a file there meanwhile
    */
-  create(places: readonly number[], isSparse: (place: number) => boolean): void {
-    const isNewFolder = this.#info.isFolder && !this.#identify(TOP_FOLDER);
-    const all = isNewFolder ? [TOP_FOLDER, ...places] : places;
+  create(places: readonly number[], make: (place: number) => string | undefined): void {
+    const top = this.#info.isFolder && !this.#identify(TOP_FOLDER) ? [TOP_FOLDER] : [];
     // Record them first. Then a file is known to be ours even if the process is killed right after creating it.
-    this.#database.expectFiles(this.#sha1, all);
-    for (const place of all) this.#made.set(place, madeAs(''));
+    const needsRecord = (place: number) =>
+      !this.#names.isPart(place) || this.#made.has(place) || this.#unsaved.has(place);
+    const expected = [...top, ...places.filter(needsRecord)];
+    if (expected.length > 0) this.#database.expectFiles(this.#sha1, expected);
+    for (const place of [...top, ...places]) this.#made.set(place, madeAs(''));
     for (const place of places) {
-      const { path, length, executable } = this.#info.files[place];
-      if (this.#files.create(path, length, executable, isSparse(place))) continue;
-      this.#note(place, undefined);
+      const identity = make(place);
+      this.#stale.delete(place);
+      this.#note(place, identity === undefined ? undefined : madeAs(identity));
+      if (identity !== undefined) continue;
       this.save();
-      throw this.#exists(place, 'already exists and is not part of this download');
+      throw this.#exists(place, NOT_OURS);
     }
-    for (const place of all) this.#noteAsMade(place);
+    for (const place of top) this.#noteAsMade(place);
   }
 
   /**
@@ -259,7 +310,7 @@ export class OwnFiles {
    * @throws {FileError} FOLDER_EXISTS
    */
   requireOwnFolder(missing: readonly FilePath[]): void {
-    const isOwn = this.#isOwnFolder();
+    const isOwn = this.isOwnFolder();
     const hidden = missing.find((path) => path.some((name, depth) => depth > 0 && name.startsWith('.')));
     if (!hidden || isOwn || !this.#identify(TOP_FOLDER)) return;
     const name = hidden[0];
@@ -287,11 +338,16 @@ export class OwnFiles {
     if (record?.identity !== '') return record;
     // The process was killed, or the disk was full, while it created this file.
     const there = this.#identify(place);
-    const isNew =
-      there && (place === TOP_FOLDER || there.bytes === 0 || there.bytes === this.#info.files[place].length);
+    const isNew = there && (place === TOP_FOLDER || this.#hasNewLength(place, there.bytes));
     const isUnproven = isNew && place !== TOP_FOLDER && there.bytes > 0 && isNumber(there.identity);
     this.#note(place, isNew ? { ...madeAs(there.identity), isUnproven: isUnproven === true } : undefined);
     return this.#made.get(place);
+  }
+
+  /** Returns whether more than the gaps of a file may be written. */
+  #isWrittenFreely(place: number): boolean {
+    const record = this.#made.get(place);
+    return record?.origin === 'made' && !record.isUnproven;
   }
 
   /** Returns whether an existing file is known to be the one in the record. */
@@ -304,19 +360,22 @@ export class OwnFiles {
   }
 
   /** Returns whether this peer created a file, and it has the length that this peer gave it. */
-  #isCreated(place: number): boolean {
+  isCreated(place: number): boolean {
     const record = this.#record(place);
     if (!record || record.origin === 'found') return false;
     const there = this.#identify(place);
-    if (there?.bytes !== this.#info.files[place].length) return false;
     const isRecorded = this.#isRecorded(place, there);
+    if (!there) return false;
+    const isPart = this.#names.isPart(place);
+    if (there.bytes !== this.#info.files[place].length)
+      return isPart && isRecorded && this.#hasNewLength(place, there.bytes);
     if (isRecorded && record.origin === 'made') return true;
     if (this.#stale.has(place) || !(isRecorded || record.isUnproven)) return false;
     return this.#evidence.unknownParts(place).next().done === true;
   }
 
   /** Returns whether this peer created the top folder. If its number cannot tell, a file in it that this peer created does. */
-  #isOwnFolder(): boolean {
+  isOwnFolder(): boolean {
     const record = this.#record(TOP_FOLDER);
     const there = record && this.#identify(TOP_FOLDER);
     if (!record || !there) return false;
@@ -324,7 +383,7 @@ export class OwnFiles {
     const isOwn = this.#info.files.some(({ length }, place) => {
       if (length === 0) return false;
       const isResumed = this.#made.get(place)?.origin === 'resumed' && this.isMade(place);
-      return (isResumed && this.#evidence.isBegun(place)) || this.#isCreated(place);
+      return (isResumed && this.#evidence.isBegun(place)) || this.isCreated(place);
     });
     // Otherwise the first file that this peer creates in the user's folder would make that folder its own.
     if (!isOwn) this.#note(TOP_FOLDER, undefined);
@@ -338,9 +397,9 @@ export class OwnFiles {
     // The content writes nothing to an empty file, so it does no harm if the user has filled it.
     if (length === 0 && isMade) return undefined;
     if (there.bytes > length) return "already exists and is larger than the torrent's file";
-    if (this.isShared) return 'was changed since this peer began to share it';
+    if (this.isShared && !this.#names.isPart(place)) return 'was changed since this peer began to share it';
     const isOurs = isMade ? this.#isAsMade(place, there.bytes) : length === 0 || this.#isPartial(place, there);
-    if (!isOurs) return 'already exists and is not part of this download';
+    if (!isOurs) return NOT_OURS;
     if (!isMade && !overwrite && this.#evidence.hasOtherData(place, false)) return OTHER_DATA;
     return there.links > 1
       ? 'has a second name on this disk (a hard link), so writing to it would change both'
@@ -349,8 +408,13 @@ export class OwnFiles {
 
   /** Detects edits by the file's length, which most edits of a short text change. */
   #isAsMade(place: number, bytes: number): boolean {
-    // After a power cut, a new file may exist with a length of zero.
-    return bytes === 0 || bytes === this.#info.files[place].length || this.#evidence.hasChunk(place);
+    return this.#hasNewLength(place, bytes) || this.#evidence.hasChunk(place);
+  }
+
+  /** After a crash or with a full disk, a new file may be empty. A part may be cut anywhere, as it can be written in one go. */
+  #hasNewLength(place: number, bytes: number): boolean {
+    const { length } = this.#info.files[place];
+    return bytes === 0 || bytes === length || (bytes < length && this.#names.isPart(place) && !this.#isEdited(place));
   }
 
   /** Returns whether a file that its identity does not vouch for is a partial download, of this peer or of another program. */
@@ -387,7 +451,7 @@ export class OwnFiles {
   }
 
   #path(place: number): FilePath {
-    return place === TOP_FOLDER ? this.#info.files[0].path.slice(0, 1) : this.#info.files[place].path;
+    return place === TOP_FOLDER ? this.#info.files[0].path.slice(0, 1) : this.#names.path(place);
   }
 
   #notChosen(place: number): FileError {
@@ -400,9 +464,4 @@ export class OwnFiles {
     const name = this.#path(place).join('/');
     return new FileError('FILE_EXISTS', name, `${name} ${why}; move it away`);
   }
-}
-
-/** The record of a file in which only gaps are filled. @param former the record of its path, if it may be that file */
-function filledAs(identity: string, former: MadeRecord | undefined, isUnproven = false): MadeRecord {
-  return { identity, origin: former && former.origin !== 'found' ? 'resumed' : 'found', isUnproven };
 }

@@ -59,17 +59,21 @@ export class RealFolders {
     return true;
   }
 
-  /** Creates the missing folders of the file's path. @param changed receives the folders that have new entries */
-  make(file: FileInFolder, changed: Pick<LazySet<string>, 'add'>): void {
+  /**
+   * Creates the missing folders of the file's path.
+   * @param changed receives the folders that have new entries
+   * @param modeOf see `NewFile.folderMode`
+   */
+  make(file: FileInFolder, changed: Pick<LazySet<string>, 'add'>, modeOf?: (depth: number) => number): void {
     // A path that was missing may be a link by now, so check again before creating anything.
     this.#missing.clear();
     if (this.has(file)) return;
     this.#missing.clear();
     let folder = this.#top;
-    for (const name of file.path.slice(0, -1)) {
+    for (const [depth, name] of file.path.slice(0, -1).entries()) {
       const inside = join(folder, name);
       if (!lstatSync(inside, { throwIfNoEntry: false })) {
-        mkdirSync(inside);
+        mkdirSync(inside, modeOf?.(depth));
         changed.add(folder);
       }
       folder = inside;

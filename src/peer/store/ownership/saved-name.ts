@@ -5,6 +5,7 @@ import { withEnding } from '../../../bittorrent/repaired-paths.ts';
 import { foldCase } from '../../../bittorrent/torrent-paths.ts';
 import type { PeerDatabase } from '../../database.ts';
 import { FileError } from '../file-layer.ts';
+import { singlePartName } from '../part-names.ts';
 
 // Chooses the name of a content's file or folder on this disk. The name in the torrent was chosen by a stranger.
 
@@ -34,13 +35,17 @@ export interface NameOptions {
  */
 export function chooseName({ info, sha1, former, folder, wanted, database, isOpen, mayBeOpen }: NameOptions): string {
   const isThere = (name: string) => lstatSync(join(folder, name), { throwIfNoEntry: false }) !== undefined;
-  if (former !== undefined && (wanted === undefined || wanted === former || isThere(former))) return former;
+  const isBegun = (name: string, of: string) => isThere(name) || isThere(singlePartName(name, of));
+  if (former !== undefined && (wanted === undefined || wanted === former || isBegun(former, sha1))) return former;
   const first = wanted ?? visibleName(info.name);
   // Most names are new. They need not be compared with each of the others.
-  if (mayBeOpen?.(first) === false && !isThere(first)) return first;
+  const hasPart = () => database.savedAs(folder, first).some((other) => other !== sha1 && isBegun(first, other));
+  if (mayBeOpen?.(first) === false && !isThere(first) && !hasPart()) return first;
   const others = database.savedIn(folder).filter((each) => each.sha1 !== sha1);
   const isTaken = (name: string) =>
-    others.some((other) => isSameName(folder, name, other.name) && (isOpen(other.sha1) || isThere(other.name)));
+    others.some(
+      (other) => isSameName(folder, name, other.name) && (isOpen(other.sha1) || isBegun(other.name, other.sha1)),
+    );
   if (!isTaken(first)) return first;
   for (let number = 2; number <= MAX_SAME_NAME; number++) {
     const name = numberedName(first, number, info.isFolder);

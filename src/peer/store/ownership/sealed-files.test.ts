@@ -5,6 +5,7 @@ import { describe, it } from 'node:test';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { DiskFiles } from '../disk-files.ts';
 import { FileError } from '../file-layer.ts';
+import { PartNames } from '../part-names.ts';
 import { PowerCutFiles } from '../testing/storage-faults.ts';
 import { statesOf } from '../testing/test-content.ts';
 import { LOOK_MS, SealedFiles } from './sealed-files.ts';
@@ -12,12 +13,14 @@ import { LOOK_MS, SealedFiles } from './sealed-files.ts';
 const file = (name: string, length: number) =>
   ({ path: [name], length, offset: 0, kind: 'file', executable: false }) as const;
 
+const FINAL_NAMES = new PartNames([file('a', 3), file('b', 3), file('empty', 0)], '0'.repeat(40));
+
 function setting() {
   const layer = new PowerCutFiles();
   for (const name of ['a', 'b']) layer.place([name], Uint8Array.of(1, 2, 3));
   const all = [file('a', 3), file('b', 3), file('empty', 0)];
   let now = 0;
-  const files = new SealedFiles(all, layer, () => now);
+  const files = new SealedFiles(all, layer, FINAL_NAMES, () => now);
   const read = (place = 0) => files.read(all[place].path, 0, new Uint8Array(3));
   const wait = () => {
     now += LOOK_MS;
@@ -63,7 +66,7 @@ describe('Files read for uploads', () => {
     const layer = new DiskFiles({ folder, readOnly: true });
     t.after(() => layer.close());
     let now = 0;
-    const files = new SealedFiles([file('a', 3)], layer, () => now);
+    const files = new SealedFiles([file('a', 3)], layer, FINAL_NAMES, () => now);
     const read = () => {
       const into = new Uint8Array(3);
       files.read(files.all[0].path, 0, into);
@@ -94,7 +97,7 @@ describe('Files read for uploads', () => {
     writeFileSync(place, 'abc');
     const layer = new DiskFiles({ folder, readOnly: true });
     t.after(() => layer.close());
-    const files = new SealedFiles([file('a', 3)], layer);
+    const files = new SealedFiles([file('a', 3)], layer, FINAL_NAMES);
     const into = new Uint8Array(3);
     files.seal([[0, layer.stat(['a'])]]);
     files.read(['a'], 0, into);

@@ -1,5 +1,6 @@
 import type { ContentFile } from '../../../bittorrent/content-layout.ts';
 import { FileError, type FileLayer, type FilePath, type FileState, isSameState } from '../file-layer.ts';
+import type { PartNames } from '../part-names.ts';
 
 /** A file is checked for changes at most this often while it is read, so wrong data is sent for no longer than this. */
 export const LOOK_MS = 100;
@@ -16,6 +17,8 @@ export type Seal = FileState | undefined | 'writing';
 const NEVER = Number.NEGATIVE_INFINITY;
 
 interface Sealed {
+  /** The file's index. */
+  readonly place: number;
   state: FileState | undefined;
   isWritten: boolean;
   lookedAtMs: number;
@@ -29,16 +32,20 @@ export class SealedFiles {
   /** All files, in the torrent's order. */
   readonly all: readonly ContentFile[];
   readonly #layer: Pick<FileLayer, 'stat' | 'open' | 'read' | 'close'>;
+  readonly #names: PartNames;
   readonly #now: () => number;
+  /** By final path. */
   readonly #sealed = new Map<FilePath, Sealed>();
 
   constructor(
     all: readonly ContentFile[],
     layer: Pick<FileLayer, 'stat' | 'open' | 'read' | 'close'>,
+    names: PartNames,
     now = () => performance.now(),
   ) {
     this.all = all;
     this.#layer = layer;
+    this.#names = names;
     this.#now = now;
   }
 
@@ -64,22 +71,28 @@ export class SealedFiles {
       const { path } = this.all[place];
       const sealed = this.#sealed.get(path);
       if (!sealed || sealed.isWritten) continue;
-      const state = this.#layer.stat(path);
+      const state = this.#layer.stat(this.#names.path(place));
       if (!isSameState(state, sealed.state)) changed.set(place, state);
     }
     return changed;
   }
 
-  /** @throws {FileError} as `FileLayer.read`; CHANGED */
+  /** @param path the final one @throws {FileError} as `FileLayer.read`; CHANGED */
   read(path: FilePath, offset: number, into: Uint8Array): void {
-    this.requireSealed(path);
-    this.#layer.read(path, offset, into);
+    this.use(path, (now) => this.#layer.read(now, offset, into));
   }
 
-  /** Checks a file for callers that read it in another way. @throws {FileError} as `FileLayer.stat`; MISSING, CHANGED */
-  requireSealed(path: FilePath): void {
+  /**
+   * Checks a file, and calls `act` with the path that it has now.
+   * @throws {FileError} as `FileLayer.stat`; MISSING, CHANGED
+   */
+  use<Result>(path: FilePath, act: (now: FilePath) => Result): Result {
     const sealed = this.#sealed.get(path);
-    if (sealed && !sealed.isWritten) this.#look(path, sealed);
+    if (!sealed) return act(path);
+    return this.#names.use(sealed.place, (now) => {
+      if (!sealed.isWritten) this.#look(now, sealed);
+      return act(now);
+    });
   }
 
   close(): void {
@@ -87,7 +100,7 @@ export class SealedFiles {
   }
 
   #add(place: number): Sealed {
-    const sealed: Sealed = { state: undefined, isWritten: false, lookedAtMs: NEVER };
+    const sealed: Sealed = { place, state: undefined, isWritten: false, lookedAtMs: NEVER };
     this.#sealed.set(this.all[place].path, sealed);
     return sealed;
   }

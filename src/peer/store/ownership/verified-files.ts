@@ -2,7 +2,8 @@ import type { ContentFile } from '../../../bittorrent/content-layout.ts';
 import { LazySet } from '../../../runtime/lazy-collections.ts';
 import type { FileStamp } from '../../database.ts';
 import { type FileLayer, type FileState, isSameState } from '../file-layer.ts';
-import type { FileStates, SealedStates } from './sealed-files.ts';
+import type { PartNames } from '../part-names.ts';
+import type { FileStates } from './sealed-files.ts';
 
 /** Precedes the time of an edited file in the database. */
 const EDITED = 'edited ';
@@ -14,7 +15,7 @@ const EDITED = 'edited ';
 export class VerifiedFiles {
   /** Indexes in the torrent of the files with bytes on disk. */
   readonly places: readonly number[];
-  readonly #all: readonly ContentFile[];
+  readonly #names: PartNames;
   readonly #layer: Pick<FileLayer, 'stat'>;
   /** By file index; undefined if there was no file. */
   readonly #states = new Map<number, FileState | undefined>();
@@ -25,15 +26,15 @@ export class VerifiedFiles {
   /** Indexes of files that another program changed, until the store has decided whether they belong to the user now. */
   readonly #edited = new LazySet<number>();
 
-  constructor(all: readonly ContentFile[], layer: Pick<FileLayer, 'stat'>) {
-    this.#all = all;
+  constructor(all: readonly ContentFile[], layer: Pick<FileLayer, 'stat'>, names: PartNames) {
+    this.#names = names;
     this.#layer = layer;
     this.places = [...all.keys()].filter((place) => all[place].kind === 'file' && all[place].length > 0);
   }
 
-  /** The latest recorded states. */
-  get states(): SealedStates {
-    return this.#all.map((_, place) => this.#states.get(place));
+  /** Returns the latest recorded state. */
+  stateOf(place: number): FileState | undefined {
+    return this.#states.get(place);
   }
 
   /** Returns the states that were recorded since the last call, and those of the files at `places`. */
@@ -45,8 +46,7 @@ export class VerifiedFiles {
   }
 
   /** Records the state of a file that will be hashed now, or was just written. @throws {FileError} */
-  note(place: number): FileState | undefined {
-    const state = this.#layer.stat(this.#all[place].path);
+  note(place: number, state = this.#stat(place)): FileState | undefined {
     this.#set(place, state);
     return state;
   }
@@ -90,12 +90,17 @@ export class VerifiedFiles {
   /** Returns whether an existing file has changed since its state was recorded. @throws {FileError} */
   wasChanged(place: number): boolean {
     const state = this.#states.get(place);
-    return state !== undefined && !isSameState(state, this.#layer.stat(this.#all[place].path));
+    return state !== undefined && !isSameState(state, this.#stat(place));
+  }
+
+  /** Returns whether a file is in this state now, which is not the recorded one. @throws {FileError} */
+  hasChangedTo(place: number, state: FileState): boolean {
+    return !isSameState(state, this.#states.get(place)) && isSameState(state, this.#stat(place));
   }
 
   /** Returns whether a file has its recorded length and times, whatever its inode. @throws {FileError} */
   hasSameTimes(place: number): boolean {
-    const [state, now] = [this.#states.get(place), this.#layer.stat(this.#all[place].path)];
+    const [state, now] = [this.#states.get(place), this.#stat(place)];
     return state?.bytes === now?.bytes && state?.changed === now?.changed;
   }
 
@@ -108,5 +113,9 @@ export class VerifiedFiles {
     }
     this.#unsaved.clear();
     return stamps;
+  }
+
+  #stat(place: number): FileState | undefined {
+    return this.#layer.stat(this.#names.path(place));
   }
 }

@@ -1,10 +1,12 @@
 import {
+  type AttributeName,
   FileError,
   type FileErrorCode,
   type FileIdentity,
   type FileLayer,
   type FilePath,
   type FileState,
+  type WrittenFile,
 } from '../file-layer.ts';
 
 /** A power cut keeps or loses whole sectors. */
@@ -15,6 +17,8 @@ export class PowerCutError extends Error {
   override readonly name = 'PowerCutError';
 }
 
+type Change = 'write' | 'sync' | 'resize' | 'rename' | 'setAttributes';
+
 interface MemoryFile {
   readonly identity: string;
   /** The contents that programs see. */
@@ -24,16 +28,24 @@ interface MemoryFile {
   durable: Uint8Array | undefined;
 }
 
+/** A new name that is not on the disk yet. */
+interface Renaming {
+  readonly from: string;
+  readonly to: string;
+  readonly replaced: MemoryFile | undefined;
+}
+
 /**
- * Files in memory with a simulated power cut. It loses random sectors of all data that was not synced. Synced data stays.
+ * Files in memory with a simulated power cut. It loses random sectors of all data that was not synced, and random new names. Synced data stays.
  */
 export class PowerCutFiles implements FileLayer {
   readonly #files = new Map<string, MemoryFile>();
+  #renamings: Renaming[] = [];
   #made = 0;
   #clock = 0;
   #stepsLeft = Number.POSITIVE_INFINITY;
   /** Makes the next call of this method fail with this code. */
-  failNext: { readonly method: 'write' | 'sync' | 'resize'; readonly code: FileErrorCode } | undefined;
+  failNext: { readonly method: Change; readonly code: FileErrorCode } | undefined;
   syncs = 0;
 
   /** Cuts the power after this many further changes. */
@@ -44,6 +56,14 @@ export class PowerCutFiles implements FileLayer {
   /** Restores the power. The files then have the contents that reached the disk. */
   restore(random: () => number): void {
     this.#stepsLeft = Number.POSITIVE_INFINITY;
+    for (const { from, to, replaced } of this.#renamings.reverse()) {
+      const file = this.#files.get(to);
+      if (!file || this.#files.has(from) || random() < 0.5) continue;
+      this.#files.set(from, file);
+      if (replaced) this.#files.set(to, replaced);
+      else this.#files.delete(to);
+    }
+    this.#renamings = [];
     for (const [name, file] of this.#files) {
       const survived = afterCut(file, random);
       const { identity } = file;
@@ -99,6 +119,29 @@ export class PowerCutFiles implements FileLayer {
     return true;
   }
 
+  createWith(path: FilePath, bytes: Uint8Array): WrittenFile | undefined {
+    if (!this.create(path, bytes.length)) return undefined;
+    this.write(path, 0, bytes);
+    return { state: this.stat(path)!, identity: this.#get(path).identity, hasAttributes: true };
+  }
+
+  setAttributes(path: FilePath): AttributeName[] {
+    this.#step('setAttributes', path);
+    this.#get(path).changed = ++this.#clock;
+    return [];
+  }
+
+  rename(fromPath: FilePath, toPath: FilePath, replaces: boolean): boolean {
+    const [file, from, to] = [this.#get(fromPath), fromPath.join('/'), toPath.join('/')];
+    this.#step('rename', fromPath);
+    if (this.#files.has(to) && !replaces) return false;
+    this.#renamings.push({ from, to, replaced: this.#files.get(to) });
+    this.#files.delete(from);
+    this.#files.set(to, file);
+    file.changed = ++this.#clock;
+    return true;
+  }
+
   resize(path: FilePath, bytes: number): void {
     this.#step('resize', path);
     const name = path.join('/');
@@ -136,6 +179,7 @@ export class PowerCutFiles implements FileLayer {
       this.syncs++;
       file.durable = file.bytes.slice();
     }
+    this.#renamings = [];
   }
 
   close(): void {}
@@ -146,7 +190,7 @@ export class PowerCutFiles implements FileLayer {
     return file;
   }
 
-  #step(method: 'write' | 'sync' | 'resize', path: FilePath): void {
+  #step(method: Change, path: FilePath): void {
     if (this.#stepsLeft <= 0) throw new PowerCutError('the power is cut');
     this.#stepsLeft--;
     const fault = this.failNext;

@@ -7,11 +7,11 @@ import type { TestContext } from 'node:test';
 import type { SourceFile } from '../../../bittorrent/metainfo-create.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { PEER_FILE, PeerDatabase } from '../../database.ts';
-import { ChunkStore } from '../chunk-store.ts';
-import { readContent } from '../content-reader.ts';
+import { ChunkStore, type ChunkStoreOptions } from '../chunk-store.ts';
 import { DiskFiles } from '../disk-files.ts';
 import { FileError } from '../file-layer.ts';
 import { hashOfPiece } from '../piece-hash.ts';
+import { currentPath } from './part-path.ts';
 import { type TestContent, testContent } from './test-content.ts';
 
 export const PIECE = 32 * 1024;
@@ -23,6 +23,8 @@ export class Download {
   readonly #path = join(temporaryFolder(), PEER_FILE);
   readonly #files: DiskFiles;
   #database = PeerDatabase.open(this.#path);
+  /** Holds from the next `restart` on. */
+  options: Pick<ChunkStoreOptions, 'isSequential' | 'purpose'> = {};
   store: ChunkStore;
 
   constructor(
@@ -77,9 +79,14 @@ export class Download {
     db.close();
   }
 
+  /** Returns where a file is now, whether it is finished or not. */
+  pathOf(name: string): string {
+    return currentPath(join(this.folder, name), this.content.sha1);
+  }
+
   /** Replaces a file with a new one, as many editors do when saving. */
   replace(name: string, bytes: Uint8Array): void {
-    const path = join(this.folder, name);
+    const path = this.pathOf(name);
     const bornAt = (file: string) => statSync(file, { bigint: true }).birthtimeNs;
     let saved = this.write('saved', bytes);
     // Some file systems have a clock that ticks only every 10 ms, and some record no time of birth at all.
@@ -101,8 +108,9 @@ export class Download {
   /** Writes all chunks, as if peers had sent them. */
   putAll(): void {
     for (let piece = 0; piece < this.content.info.pieceCount; piece++) this.store.put(piece, this.content.piece(piece));
-    this.store.makeEmptyFiles();
     this.store.flush();
+    this.store.makeEmptyFiles();
+    this.store.finish();
   }
 
   assertComplete(): void {
@@ -114,7 +122,7 @@ export class Download {
 
   #open(): ChunkStore {
     const { info } = this.content;
-    const store = ChunkStore.open({ database: this.#database, files: this.#files, info });
+    const store = ChunkStore.open({ database: this.#database, files: this.#files, info, ...this.options });
     this.#checkDoubtful(store);
     return store;
   }
@@ -124,7 +132,7 @@ export class Download {
     for (const piece of [...store.doubtful]) {
       const bytes = new Uint8Array(this.content.piece(piece).length);
       try {
-        readContent(info.files, this.#files, piece * info.pieceLength, bytes);
+        store.read(piece * info.pieceLength, bytes);
       } catch (error) {
         assert.ok(error instanceof FileError, String(error));
       }

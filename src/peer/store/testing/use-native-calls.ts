@@ -30,7 +30,7 @@ export async function useNativeCalls(folder: string): Promise<boolean> {
 async function useFiles(folder: string): Promise<void> {
   const files = new DiskFiles({ folder, calls: await import('../linux-file-calls.ts') });
   const paths = Array.from({ length: SYNC_ALL_FROM }, (_, i) => [String(i)]);
-  for (const [i, path] of paths.entries()) assert.ok(files.create(path, i === 0 ? BYTES.length : 1));
+  for (const [i, path] of paths.entries()) assert.ok(files.create(path, i < 2 ? BYTES.length : 1));
   assert.equal(files.length(paths[0]), BYTES.length);
   files.write(paths[0], 0, BYTES);
   // Written pages stay in the cache until they are synced. An upload that has begun to send them must be able to read them.
@@ -41,7 +41,12 @@ async function useFiles(folder: string): Promise<void> {
     assert.equal(readCached(fd, into, 0), BYTES.length);
     assert.ok(into.equals(BYTES));
   }
+  files.write(paths[1], 0, BYTES);
+  files.write(paths[1], 0, new Uint8Array(BYTES.length));
+  assert.ok(readFileSync(join(folder, '1')).equals(Buffer.alloc(BYTES.length)));
   files.sync(paths);
+  assert.deepEqual([files.rename(paths[2], paths[0], false), files.rename(paths[2], ['new'], false)], [false, true]);
+  assert.deepEqual([files.length(paths[2]), files.length(['new'])], [undefined, 1]);
   files.close();
   assert.ok(readFileSync(join(folder, '0')).equals(BYTES));
 }

@@ -4,19 +4,20 @@ import { pieceBytes } from '../../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import { answerCalls } from '../../../runtime/answer-calls.ts';
 import { Logger } from '../../../runtime/logger.ts';
-import type { Content } from '../../database.ts';
 import { readContent } from '../content-reader.ts';
 import { DiskFiles } from '../disk-files.ts';
 import { FileError } from '../file-layer.ts';
 import { knownInfo } from '../known-info.ts';
+import { PartNames } from '../part-names.ts';
 import { hashOfPiece } from '../piece-hash.ts';
-import { type HashingCalls, notOpen, type StoreThreadOptions } from './storage-messages.ts';
+import { type HashingCalls, notOpen, type PlacedContent, type StoreThreadOptions } from './storage-messages.ts';
 
 // A thread that hashes pieces: new ones in memory, and existing ones on the disk.
 
 interface OpenContent {
   readonly info: TorrentInfo;
   readonly files: DiskFiles;
+  readonly names: PartNames;
 }
 
 const { logging } = workerData as StoreThreadOptions;
@@ -29,10 +30,12 @@ const STEP_BYTES = 16 * 1024 * 1024;
 /** The read buffer. It grows to the longest step so far. */
 let scratch = new Uint8Array(0);
 
-function openContent(content: Content): OpenContent {
+function openContent(content: PlacedContent): OpenContent {
   const there = open.get(content.sha1);
   if (there) return there;
-  const opened = { info: knownInfo(content), files: new DiskFiles({ folder: content.folder, readOnly: true }) };
+  const info = knownInfo(content);
+  const files = new DiskFiles({ folder: content.folder, readOnly: true });
+  const opened = { info, files, names: new PartNames(info.files, content.sha1, content.parts) };
   open.set(content.sha1, opened);
   return opened;
 }
@@ -42,7 +45,7 @@ function isRight(bytes: Uint8Array, expected: Uint8Array): boolean {
 }
 
 /** Returns false if the piece is wrong or missing. @throws {FileError} if it cannot be read for any other reason */
-function isThere({ info, files }: OpenContent, piece: number): boolean {
+function isThere({ info, files, names }: OpenContent, piece: number): boolean {
   const length = pieceBytes(info, piece);
   const step = Math.min(length, STEP_BYTES);
   if (scratch.length < step) scratch = new Uint8Array(step);
@@ -50,7 +53,7 @@ function isThere({ info, files }: OpenContent, piece: number): boolean {
   try {
     for (let at = 0; at < length; at += step) {
       const bytes = scratch.subarray(0, Math.min(step, length - at));
-      readContent(info.files, files, piece * info.pieceLength + at, bytes);
+      readContent(info.files, files, piece * info.pieceLength + at, bytes, names);
       sha1.update(bytes);
     }
   } catch (error) {

@@ -2,8 +2,13 @@ import { availableParallelism } from 'node:os';
 import { type LogSettings, SILENT } from '../../../runtime/logger.ts';
 import { ThreadCalls } from '../../../runtime/thread-calls.ts';
 import { workerUrl } from '../../../runtime/worker-url.ts';
-import type { Content } from '../../database.ts';
-import { type ArrivedPiece, type HashingCalls, type StoreThreadOptions, toStoreError } from './storage-messages.ts';
+import {
+  type ArrivedPiece,
+  type HashingCalls,
+  type PlacedContent,
+  type StoreThreadOptions,
+  toStoreError,
+} from './storage-messages.ts';
 
 /** More threads would only wait for the disk, or slow down the user's other programs. */
 export const MAX_HASHING_THREADS = 4;
@@ -25,7 +30,7 @@ export class HashingThreads {
   readonly #mostVerifying = Math.max(1, this.#most - 1);
   readonly #threads: HashingThread[] = [];
   #isEnded = false;
-  readonly #contents = new Map<string, Content>();
+  readonly #contents = new Map<string, PlacedContent>();
 
   readonly #logging: LogSettings;
 
@@ -34,7 +39,7 @@ export class HashingThreads {
   }
 
   /** Registers a content. Its pieces can be checked only after this. */
-  open(content: Content): void {
+  open(content: PlacedContent): void {
     this.#contents.set(content.sha1, content);
   }
 

@@ -1,12 +1,12 @@
 import { workerData } from 'node:worker_threads';
 import { answerCalls } from '../../../runtime/answer-calls.ts';
 import { Logger } from '../../../runtime/logger.ts';
-import type { Content } from '../../database.ts';
 import { readContent } from '../content-reader.ts';
 import { DiskFiles } from '../disk-files.ts';
 import { knownInfo } from '../known-info.ts';
 import { type Seal, SealedFiles } from '../ownership/sealed-files.ts';
-import { notOpen, type ReadingCalls, type StoreThreadOptions } from './storage-messages.ts';
+import { PartNames } from '../part-names.ts';
+import { notOpen, type PlacedContent, type ReadingCalls, type StoreThreadOptions } from './storage-messages.ts';
 
 // The thread that reads data for uploads, so that they never wait for writes.
 
@@ -18,11 +18,13 @@ const logger = new Logger(logging, 'reading');
 const open = new Map<string, () => SealedFiles>();
 
 /** Replies before parsing the torrent. That happens when the thread is idle, or with the first read. */
-function openFiles(content: Content): void {
+function openFiles(content: PlacedContent): void {
   const layer = new DiskFiles({ folder: content.folder, readOnly: true });
   let files: SealedFiles | undefined;
   const read = () => {
-    files ??= new SealedFiles(knownInfo(content).files, layer);
+    if (files) return files;
+    const all = knownInfo(content).files;
+    files = new SealedFiles(all, layer, new PartNames(all, content.sha1, content.parts));
     return files;
   };
   open.set(content.sha1, read);

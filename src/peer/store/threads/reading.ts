@@ -3,16 +3,21 @@ import { LazyMap } from '../../../runtime/lazy-collections.ts';
 import { type LogSettings, SILENT } from '../../../runtime/logger.ts';
 import { ThreadCalls } from '../../../runtime/thread-calls.ts';
 import { workerUrl } from '../../../runtime/worker-url.ts';
-import type { Content } from '../../database.ts';
 import type { FileRange } from '../../transport/peer-transport.ts';
 import { CachedFiles, MAX_CACHED_FILES } from '../cached-files.ts';
 import type { FileState } from '../file-layer.ts';
 import { readMetainfo } from '../local-metainfo.ts';
 import type { FileStates, Seal } from '../ownership/sealed-files.ts';
-import { notOpen, type ReadingCalls, type StoreThreadOptions, toStoreError } from './storage-messages.ts';
+import {
+  notOpen,
+  type PlacedContent,
+  type ReadingCalls,
+  type StoreThreadOptions,
+  toStoreError,
+} from './storage-messages.ts';
 
 interface Readable {
-  readonly content: Content;
+  readonly content: PlacedContent;
   /** Reads from the page cache; undefined if the thread does all reads, and null before the first read. */
   cached: CachedFiles | undefined | null;
   /** The states in which its files may be read, by file index. */
@@ -41,7 +46,7 @@ export class Reading {
     });
   }
 
-  open(content: Content): void {
+  open(content: PlacedContent): void {
     const readable: Readable = {
       content,
       cached: null,
@@ -115,13 +120,18 @@ export class Reading {
     return new Map(readable?.states.entries().filter(([place]) => !readable.writes.has(place)));
   }
 
-  /** Returns which of these files another program has changed since they were sealed. @throws {StoreError} */
-  async changed(sha1: string, places: readonly number[]): Promise<FileStates> {
+  /**
+   * Returns which of these files another program has changed since they were sealed.
+   * @param catchUp seals the files that this peer has changed by now without a write, for example by renaming them
+   * @throws {StoreError}
+   */
+  async changed(sha1: string, places: readonly number[], catchUp?: () => Promise<void>): Promise<FileStates> {
     const readable = this.#contents.get(sha1);
     if (!readable) throw notOpen(sha1);
     await this.#openOnThread(readable);
     const before = new Map(places.map((place) => [place, sealOf(readable, place)]));
     const changed = await this.#thread.call('changed', sha1, takeUntold(readable), places);
+    await catchUp?.();
     // The thread may have seen a write of this peer that began meanwhile.
     return new Map(changed.entries().filter(([place]) => sealOf(readable, place) === before.get(place)));
   }

@@ -1,6 +1,7 @@
 import type { LogSettings } from '../../../runtime/logger.ts';
 import type { Content, RenamedPaths } from '../../database.ts';
 import type { EarlierQuery } from '../../folders/exchange/earlier-blob.ts';
+import type { NotCopied } from '../../folders/tree/tree.ts';
 import type { StoredVersion } from '../earlier-version.ts';
 import type { FileStates, Seal, SealedStates } from '../ownership/sealed-files.ts';
 
@@ -41,6 +42,8 @@ export interface WritingCalls {
   /** Takes note that changed files were hashed again and are correct in these states. */
   verified(sha1: string, states: FileStates): void;
   doubtAll(sha1: string): FileNews;
+  /** Files are renamed when a group ends, which may happen between two calls. */
+  news(sha1: string): FileNews;
   /** Ends its group and closes its files until their next use. */
   forgetFiles(sha1: string): void;
   close(sha1: string): void;
@@ -53,7 +56,7 @@ export interface WritingCalls {
 
 /** The reading thread. `seals` are those that changed since the last call, by file index. */
 export interface ReadingCalls {
-  openFiles(content: Content): void;
+  openFiles(content: PlacedContent): void;
   read(sha1: string, seals: ReadonlyMap<number, Seal>, offset: number, into: Uint8Array): void;
   /** Returns which of these files have changed since they were sealed. */
   changed(sha1: string, seals: ReadonlyMap<number, Seal>, places: readonly number[]): FileStates;
@@ -64,7 +67,7 @@ export interface ReadingCalls {
 
 /** A hashing thread. */
 export interface HashingCalls {
-  openFiles(content: Content): void;
+  openFiles(content: PlacedContent): void;
   /** Returns whether a piece in memory has the expected SHA-1. */
   verify(piece: ArrivedPiece): boolean;
   /** Returns whether a piece is correct on the disk. */
@@ -80,12 +83,28 @@ export interface ArrivedPiece {
   readonly hash: Uint8Array;
 }
 
+/** What a thread needs to find the files of a content. */
+export interface PlacedContent extends Content {
+  /** `PartNames.shared`. Default: all files have their final names. */
+  readonly parts?: Uint8Array;
+}
+
+/**
+ * Why a content is opened. With `share`, its torrent was just made from the files. With `get`, the user has asked for its files.
+ * With `resume`, the peer continues by itself.
+ */
+export type Purpose = 'share' | 'get' | 'resume';
+
 /** A content to open, and how to save it. */
 export interface ContentToOpen extends Omit<Content, 'savedAs' | 'renamed'> {
   /** The user's name for its file or folder. Default: its former name or, for a new content, the torrent's. */
   readonly saveAs?: string | undefined;
   /** True if the user shares it from their own files. */
   readonly isShared?: boolean | undefined;
+  /** True if the user has asked for it now. Only then are files created for a content that was shared before. */
+  readonly isRequested?: boolean | undefined;
+  /** See `ChunkStoreOptions`. */
+  readonly isSequential?: boolean | undefined;
   /** Replaces its stored manifest. */
   readonly manifest?: Uint8Array | undefined;
 }
@@ -115,6 +134,8 @@ export interface ClaimedFiles {
 }
 
 export interface OpenedContent extends FoundChunks {
+  /** `PartNames.shared`. */
+  readonly parts: Uint8Array;
   readonly news: FileNews;
   /** The name of its file or folder. */
   readonly savedAs: string;
@@ -135,6 +156,8 @@ export interface FinishedContent {
   readonly news: FileNews;
   /** Chunks to hash again, because another program changed their files. */
   readonly changed: readonly number[];
+  /** What this call could not apply of the manifest; undefined if there was nothing to apply. */
+  readonly notCopied: readonly NotCopied[] | undefined;
 }
 
 /** An error from one of the store's threads, with the code of the original error (`FileError`, `StorageError`, ...). */

@@ -1,3 +1,4 @@
+import { lstatSync } from 'node:fs';
 import { join } from 'node:path';
 import { workerData } from 'node:worker_threads';
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
@@ -10,6 +11,7 @@ import { earlierBlob } from '../../folders/exchange/earlier-blob.ts';
 import { manifestHash } from '../../folders/manifest/manifest-hash.ts';
 import { parseManifest } from '../../folders/manifest/parse-manifest.ts';
 import { Bitfield } from '../../picking/bitfield.ts';
+import { AppliedManifest } from '../applied-manifest.ts';
 import { ChunkStore } from '../chunk-store.ts';
 import { DiskFiles, type FileCalls } from '../disk-files.ts';
 import { earlierVersions, storedVersion } from '../earlier-version.ts';
@@ -38,6 +40,8 @@ interface OpenContent {
   /** With the paths that its files have on this disk. */
   readonly info: TorrentInfo;
   readonly files: DiskFiles;
+  /** Undefined for a shared content: the user's files keep their attributes. */
+  readonly applied: AppliedManifest | undefined;
   /** See `placeOf`. */
   readonly place: string;
   groupTimer: NodeJS.Timeout | undefined;
@@ -64,31 +68,35 @@ function countPlace(place: string, step: 1 | -1): void {
   else places.delete(place);
 }
 
-function openContent({ sha1, folder, metainfo, saveAs, isShared = false, manifest }: ContentToOpen): OpenedContent {
+function openContent(wanted: ContentToOpen): OpenedContent {
+  const { sha1, folder, metainfo, saveAs, isShared = false, isRequested = false, isSequential, manifest } = wanted;
   const torrent = knownInfo({ sha1, metainfo });
-  const files = new DiskFiles({ folder, calls });
-  const former =
-    database.saved(sha1) ??
-    (database.hasContent(sha1) ? noteFormerFiles({ database, files, info: torrent }) : undefined);
+  const saved = database.saved(sha1);
+  // The folder of a shared content may be on a drive that is not mounted.
+  const files = new DiskFiles({ folder, calls, createsFolder: !isShared && (isRequested || !saved?.isShared) });
+  const former = saved ?? (database.hasContent(sha1) ? noteFormerFiles({ database, files, info: torrent }) : undefined);
   const isOpen = (other: string) => open.has(other);
   const mayBeOpen = (name: string) => places.has(placeOf(folder, name));
   const { name, firstChoice, renamed } = isShared
     ? { name: torrent.name, firstChoice: torrent.name, renamed: new Map() }
     : placeDownload({ info: torrent, sha1, former: former?.name, folder, wanted: saveAs, database, isOpen, mayBeOpen });
-  const isOfUser = isShared || (former?.isShared ?? false);
+  const isNewCopy = () => isRequested && !lstatSync(join(folder, name), { throwIfNoEntry: false });
+  const isOfUser = isShared || (former?.isShared === true && !isNewCopy());
   const save = () => database.saveContent({ sha1, folder, metainfo, renamed }, { name, isShared: isOfUser });
   // Opening the store of a new content syncs the database.
   if (former) save();
   else database.withoutSyncs(save);
   const info = infoSavedAs(torrent, name, renamed);
   if (manifest) database.withoutSyncs(() => saveManifest(sha1, info, manifest));
-  const store = ChunkStore.open({ database, files, info });
+  const purpose = isShared ? 'share' : isRequested ? 'get' : 'resume';
+  const store = ChunkStore.open({ database, files, info, purpose, isSequential });
+  const applied = isOfUser ? undefined : new AppliedManifest({ database, store, info, folder: files.folder });
   const earlier = store.have.isFull
     ? []
     : earlierVersions({ info: torrent, sha1, savedAs: name, wanted: firstChoice, folder, database });
   const place = placeOf(folder, name);
   countPlace(place, 1);
-  open.set(sha1, { store, info, files, place, groupTimer: undefined, failure: undefined });
+  open.set(sha1, { store, info, files, applied, place, groupTimer: undefined, failure: undefined });
   if (renamed.size > 0) logger.info({ sha1 }, `${renamed.size} files of ${name} have other names on this disk`);
   const { have, doubtful } = store;
   logger.info(
@@ -105,15 +113,19 @@ function openContent({ sha1, folder, metainfo, saveAs, isShared = false, manifes
     version: database.version(sha1),
     earlier,
     news: store.takeNews(),
+    parts: store.names.shared,
     ...bitfieldsOf(store),
+    ...(applied?.isDone === false && { isSettled: false }),
   };
 }
 
-function saveManifest(sha1: string, info: TorrentInfo, bytes: Uint8Array): string {
+function saveManifest(sha1: string, info: TorrentInfo, bytes: Uint8Array, applied?: AppliedManifest): string {
   const hash = manifestHash(bytes);
   if (hash === database.manifestHash(sha1)) return hash;
   parseManifest(bytes, info);
-  database.saveManifest(sha1, hash, bytes);
+  const save = () => database.saveManifest(sha1, hash, bytes);
+  if (applied) applied.replace(hash, save);
+  else save();
   return hash;
 }
 
@@ -191,12 +203,19 @@ function changeOnce<Result>(sha1: string, act: (store: ChunkStore) => Result): R
   }
 }
 
-function finish(store: ChunkStore, looksForChanges: boolean): FinishedContent {
-  store.makeEmptyFiles();
+function finish({ store, applied }: OpenContent, looksForChanges: boolean): FinishedContent {
   store.flush();
   const changed = looksForChanges ? store.doubtChanged() : [];
-  if (changed.length > 0) logger.info(`${changed.length} pieces are hashed again, because their files have changed`);
-  return { changed, news: store.takeNews() };
+  if (changed.length > 0) {
+    logger.info(`${changed.length} pieces are hashed again, because their files have changed`);
+    return { changed, news: store.takeNews(), notCopied: undefined };
+  }
+  applied?.prepare();
+  store.makeEmptyFiles();
+  const ofFiles = store.finish();
+  const notCopied = applied?.isDone === false ? [...ofFiles, ...applied.finish()] : undefined;
+  applied?.rest();
+  return { changed, news: store.takeNews(), notCopied };
 }
 
 /** Closes everything cleanly. Tries all contents, then throws the first error. */
@@ -225,7 +244,18 @@ answerCalls<WritingCalls>({
   saveVersion: (sha1, stored) => database.withoutSyncs(() => database.saveVersion(sha1, stored)),
   manifestBytes: (sha1) => database.manifest(sha1),
   earlierBlob: (query, part) => earlierBlob(database, query, part),
-  saveManifest: (sha1, bytes) => saveManifest(sha1, contentOf(sha1).info, bytes),
+  saveManifest(sha1, bytes) {
+    const content = contentOf(sha1);
+    const hash = saveManifest(sha1, content.info, bytes, content.applied);
+    try {
+      // Files may exist already, and be more open than their sources.
+      content.applied?.prepare();
+    } catch (error) {
+      // The manifest is not at fault.
+      content.failure ??= error;
+    }
+    return hash;
+  },
   storedVersion: (sha1) => storedVersion(database, sha1),
   put: (sha1, piece, bytes) =>
     change(sha1, (store) => {
@@ -234,18 +264,22 @@ answerCalls<WritingCalls>({
     }),
   checked: (sha1, piece, isRight) => change(sha1, (store) => store.checked(piece, isRight)),
   claim: (sha1, overwrite, keepsEdits) =>
-    changeOnce(sha1, (store) => ({
-      lost: store.claim(overwrite, keepsEdits),
-      restored: store.restored,
-      news: store.takeNews(),
-    })),
-  choose: (sha1, unwanted) => change(sha1, (store) => store.choose(Bitfield.fromWire(unwanted, store.unwanted.size))),
+    changeOnce(sha1, (store) => {
+      contentOf(sha1).applied?.prepare();
+      return { lost: store.claim(overwrite, keepsEdits), restored: store.restored, news: store.takeNews() };
+    }),
+  choose: (sha1, unwanted) =>
+    change(sha1, (store) => {
+      if (Buffer.compare(unwanted, store.unwanted.bytes) !== 0) contentOf(sha1).applied?.reopen();
+      store.choose(Bitfield.fromWire(unwanted, store.unwanted.size));
+    }),
   adopt: (sha1, states, areCopies) =>
     changeOnce(sha1, (store) => {
       store.adopt(states, areCopies);
       return bitfieldsOf(store);
     }),
-  finish: (sha1, looksForChanges) => changeOnce(sha1, (store) => finish(store, looksForChanges)),
+  finish: (sha1, looksForChanges) => changeOnce(sha1, () => finish(contentOf(sha1), looksForChanges)),
+  news: (sha1) => contentOf(sha1).store.takeNews(),
   verified: (sha1, states) => change(sha1, (store) => store.verified(states)),
   doubtAll(sha1) {
     const content = contentOf(sha1);
@@ -257,6 +291,7 @@ answerCalls<WritingCalls>({
   forgetFiles(sha1) {
     const content = open.get(sha1);
     if (content) endGroup(content);
+    content?.applied?.rest();
   },
   close: (sha1) => closeContent(sha1),
   deletable: (sha1) => contentOf(sha1).store.deletable(),
@@ -264,8 +299,10 @@ answerCalls<WritingCalls>({
     try {
       // A content whose files could not be opened has rows too.
       if (!open.has(sha1)) return;
+      const { applied } = contentOf(sha1);
       closeContent(sha1, (store) => {
-        if (deletesFiles) store.deleteFiles();
+        if (deletesFiles && applied) applied.deleteAll();
+        else if (deletesFiles) store.deleteFiles();
       });
     } finally {
       database.removeContent(sha1);

@@ -1,0 +1,135 @@
+import { join } from 'node:path';
+import { formatInfoHash } from '../../bittorrent/info-hash.ts';
+import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
+import type { Applied, PeerDatabase } from '../database.ts';
+import type { Manifest } from '../folders/manifest/manifest.ts';
+import { parseManifest } from '../folders/manifest/parse-manifest.ts';
+import { applyTree, removeTree, type TreePlace, unlockFolders } from '../folders/tree/apply-tree.ts';
+import type { NotCopied } from '../folders/tree/tree.ts';
+import type { ChunkStore } from './chunk-store.ts';
+import { SourceAttributes } from './source-attributes.ts';
+
+export interface AppliedManifestOptions {
+  readonly database: PeerDatabase;
+  readonly store: ChunkStore;
+  /** With the paths that its files have on this disk. */
+  readonly info: TorrentInfo;
+  /** The real path of the download folder. */
+  readonly folder: string;
+}
+
+/**
+ * Applies the manifest of a download to its files, folders and links. The table APPLIED says how far that has come, so that it
+ * continues after a crash, and is not repeated over what the user changes later. Methods throw `FileError` and `StorageError`.
+ */
+export class AppliedManifest {
+  readonly #options: AppliedManifestOptions;
+  readonly #sha1: string;
+  /** Of the stored manifest; undefined if there is none. */
+  #hash: string | undefined;
+  #applied: Applied | undefined;
+  /** Undefined while the content is idle. */
+  #loaded: { readonly manifest: Manifest; readonly attributes: SourceAttributes } | undefined;
+  /** The manifest whose links and empty folders are on the disk, after another one has replaced it. */
+  #former: Manifest | undefined;
+
+  constructor(options: AppliedManifestOptions) {
+    this.#options = options;
+    this.#sha1 = formatInfoHash(options.info.infoHash);
+    this.#hash = options.database.manifestHash(this.#sha1);
+    this.#applied = this.#hash === undefined ? undefined : options.database.applied(this.#sha1);
+    // Hashing may complete a part.
+    if (options.store.doubtful.count > 0) this.#tellStore();
+  }
+
+  /** True if there is nothing to apply. */
+  get isDone(): boolean {
+    return this.#hash === undefined || (this.#applied?.hash === this.#hash && this.#applied.isDone);
+  }
+
+  /** Takes another manifest. @param save stores it in place of the current one */
+  replace(hash: string, save: () => void): void {
+    if (this.#applied !== undefined && this.#applied.hash === this.#hash) this.#former ??= this.#load().manifest;
+    save();
+    this.#hash = hash;
+    this.#loaded = undefined;
+    this.#tellStore();
+  }
+
+  /** Call this before files are written, once no chunk is doubtful. */
+  prepare(): void {
+    const { store } = this.#options;
+    if (this.#hash === undefined || store.doubtful.count > 0) return;
+    this.#tellStore();
+    if (this.isDone && !store.isUnfinished) return;
+    if (this.#applied) this.#withTree(unlockFolders);
+    if (this.#applied?.hash !== this.#hash) store.applyAttributes();
+    this.#save(false);
+  }
+
+  /** Call this if the user chooses other files, which may need other folders. */
+  reopen(): void {
+    if (this.#hash !== undefined && this.isDone) this.#save(false);
+  }
+
+  /** The last step of a download, after `ChunkStore.finish`. @returns the folders and links that differ from their sources */
+  finish(): NotCopied[] {
+    if (this.isDone) return [];
+    const notCopied = this.#withTree((place) => applyTree(place, this.#former)) ?? [];
+    this.#save(true);
+    this.#former = undefined;
+    return notCopied;
+  }
+
+  /** Deletes the files that this peer created, and then its links and empty folders. */
+  deleteAll(): void {
+    // Once the files are gone, nothing may show whose folder it is.
+    const place = this.#hash !== undefined && this.#options.info.isFolder ? this.#treePlace() : undefined;
+    if (place) unlockFolders(place);
+    this.#options.store.deleteFiles();
+    if (place) removeTree(place);
+  }
+
+  /** Frees the memory of the manifest until it is needed again. */
+  rest(): void {
+    this.#loaded = undefined;
+  }
+
+  #tellStore(): void {
+    if (this.#hash === undefined) return;
+    this.#options.store.useAttributes(() => this.#load().attributes, this.#applied?.hash !== this.#hash);
+  }
+
+  #save(isDone: boolean): void {
+    if (this.#applied?.hash === this.#hash && this.#applied?.isDone === isDone) return;
+    const applied = { hash: this.#hash!, isDone };
+    this.#options.database.saveApplied(this.#sha1, applied);
+    this.#applied = applied;
+  }
+
+  #load(): { readonly manifest: Manifest; readonly attributes: SourceAttributes } {
+    if (!this.#loaded) {
+      const { database, info } = this.#options;
+      const manifest = parseManifest(database.manifest(this.#sha1)!, info);
+      this.#loaded = { manifest, attributes: new SourceAttributes(info, manifest) };
+    }
+    return this.#loaded;
+  }
+
+  #withTree<Result>(act: (place: TreePlace) => Result): Result | undefined {
+    return this.#options.info.isFolder ? act(this.#treePlace()) : undefined;
+  }
+
+  #treePlace(): TreePlace {
+    const { database, store, info, folder } = this.#options;
+    const sinceMs = database.added(this.#sha1);
+    return {
+      top: join(folder, info.files[0].path[0]),
+      tree: this.#load().manifest,
+      files: info.files,
+      unwanted: store.unwanted,
+      isOwnFolder: store.isOwnFolder,
+      ...(sinceMs !== undefined && { sinceMs }),
+    };
+  }
+}

@@ -1,0 +1,195 @@
+import { pieceBytes } from '../../bittorrent/content-layout.ts';
+import { formatInfoHash } from '../../bittorrent/info-hash.ts';
+import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
+import { LazySet } from '../../runtime/lazy-collections.ts';
+import type { FileStamp, PeerDatabase } from '../database.ts';
+import { Bitfield } from '../picking/bitfield.ts';
+
+/** Chunks that cannot be trusted when a content is opened, by what is wrong with one of their files. */
+export interface DoubtedChunks {
+  /** It has the wrong length. */
+  readonly torn: Bitfield;
+  /** It has changed since it was verified. */
+  readonly changed: Bitfield;
+  /** It is missing or empty. */
+  readonly absent: Bitfield;
+  /** It is not the one that this peer created. */
+  readonly strange: Bitfield;
+}
+
+/** The chunks of one content in the tables CHUNK and TAIL. It never looks at a file: `ChunkStore` says when a row is true. */
+export class ChunkRows {
+  /** Chunks that are written and verified, including those of the open group. */
+  readonly have: Bitfield;
+  /** Chunks that must be hashed before they count. */
+  readonly doubtful: Bitfield;
+  /** Chunks with a row in CHUNK. */
+  readonly saved: Bitfield;
+  readonly #database: PeerDatabase;
+  readonly #info: TorrentInfo;
+  readonly #sha1: string;
+  readonly #takeStamps: () => Map<number, FileStamp>;
+  /** Chunks written or checked since the last transaction. They have no rows yet. */
+  #group: number[] = [];
+  #groupBytes = 0;
+  /** The previous group, whose rows are in TAIL. */
+  #tail: readonly number[] = [];
+  /** Chunks whose files another program changed since they were verified. They stay in TAIL. */
+  readonly #suspects = new LazySet<number>();
+  /** True while the database says that the last stop was clean. A complete content keeps that until it loses a row. */
+  #isClean = false;
+
+  /** @param takeStamps returns the states of files that must be saved with the next rows */
+  constructor(database: PeerDatabase, info: TorrentInfo, takeStamps: () => Map<number, FileStamp>) {
+    this.#database = database;
+    this.#info = info;
+    this.#sha1 = formatInfoHash(info.infoHash);
+    this.#takeStamps = takeStamps;
+    this.have = new Bitfield(info.pieceCount);
+    this.doubtful = new Bitfield(info.pieceCount);
+    this.saved = new Bitfield(info.pieceCount);
+  }
+
+  /** Bytes in the open group. */
+  get groupBytes(): number {
+    return this.#groupBytes;
+  }
+
+  get hasSuspects(): boolean {
+    return this.#suspects.size > 0;
+  }
+
+  /**
+   * Decides which chunks to trust.
+   * @param isClean whether the last stop was clean
+   * @param compareFiles is called once `saved` has the rows of the database
+   */
+  begin(isClean: boolean, compareFiles: () => DoubtedChunks): void {
+    const { pieceCount, pieceLength } = this.#info;
+    const isChunk = (offset: number) => offset % pieceLength === 0 && offset / pieceLength < pieceCount;
+    const rows = this.#database.chunks(this.#sha1);
+    const tail = this.#database.tail(this.#sha1);
+    for (const offset of rows) if (isChunk(offset)) this.saved.add(offset / pieceLength);
+    for (const offset of tail) if (isChunk(offset)) this.doubtful.add(offset / pieceLength);
+    const { torn, changed, absent, strange } = compareFiles();
+    for (const piece of torn) this.saved.remove(piece);
+    for (let piece = 0; piece < pieceCount; piece++) {
+      if (torn.has(piece) || changed.has(piece) || rows.length === 0) this.doubtful.add(piece);
+      if (strange.has(piece) && !this.saved.has(piece)) this.doubtful.add(piece);
+      if (absent.has(piece)) this.doubtful.remove(piece);
+      if (this.saved.has(piece) && !this.doubtful.has(piece)) this.have.add(piece);
+    }
+    // The process may be killed before doubtful chunks are hashed. Then only these states show that the user has edited their files.
+    const files = this.#takeStamps();
+    // Nothing is written to a complete content before it loses a row, so opening it need not wait for the disk.
+    if (this.have.isFull && pieceCount > 0 && rows.length === pieceCount && tail.length === 0 && files.size === 0) {
+      this.#isClean = isClean;
+      return;
+    }
+    this.#database.change(this.#sha1, {
+      removeChunks: rows.filter((offset) => !isChunk(offset) || torn.has(offset / pieceLength)),
+      removeTail: tail,
+      addTail: this.#offsets([...this.doubtful].filter((piece) => this.saved.has(piece))),
+      files,
+      clean: false,
+    });
+  }
+
+  /** Adds a chunk to the open group once its bytes are in its files. */
+  join(piece: number): void {
+    this.have.add(piece);
+    this.#group.push(piece);
+    this.#groupBytes += pieceBytes(this.#info, piece);
+  }
+
+  /** Returns the chunks of the open group, and begins a new one. */
+  takeGroup(): number[] {
+    const group = this.#group;
+    this.#group = [];
+    this.#groupBytes = 0;
+    return group;
+  }
+
+  /** Writes the rows of a group whose files are durable, in one transaction. */
+  commit(group: readonly number[]): void {
+    const offsets = this.#offsets(group);
+    this.#database.change(this.#sha1, {
+      addChunks: offsets,
+      removeTail: this.#provenTail(),
+      addTail: offsets,
+      files: this.#takeStamps(),
+    });
+    this.#tail = group;
+    for (const piece of group) this.saved.add(piece);
+  }
+
+  /** Deletes the rows of those of these chunks that have one. */
+  drop(pieces: readonly number[]): void {
+    const offsets = this.#offsets(pieces.filter((piece) => this.saved.has(piece)));
+    if (offsets.length === 0) return;
+    this.#database.change(this.#sha1, { removeChunks: offsets, removeTail: offsets, clean: false });
+    this.#isClean = false;
+    for (const piece of pieces) this.saved.remove(piece);
+  }
+
+  /** Saves the states of files that have changed without a change of their chunks. */
+  saveStamps(): void {
+    const files = this.#takeStamps();
+    if (files.size > 0) this.#database.change(this.#sha1, { files });
+  }
+
+  /** Takes note that these chunks must be hashed again, at the latest after a restart. They still count until `doubtSuspects`. */
+  suspect(pieces: readonly number[]): void {
+    const added = pieces.filter((piece) => this.have.has(piece) && !this.#suspects.has(piece));
+    if (added.length === 0) return;
+    for (const piece of added) this.#suspects.add(piece);
+    this.#database.change(this.#sha1, {
+      addTail: this.#offsets(added.filter((piece) => this.saved.has(piece))),
+      files: this.#takeStamps(),
+    });
+  }
+
+  isSuspect(piece: number): boolean {
+    return this.#suspects.has(piece);
+  }
+
+  /** Makes the suspect chunks doubtful, and returns them. */
+  doubtSuspects(): number[] {
+    const pieces = [...this.#suspects];
+    this.#suspects.clear();
+    for (const piece of pieces) this.#doubt(piece);
+    return pieces;
+  }
+
+  /** Makes all chunks doubtful. The open group need not be durable: the re-check reads it back from the disk. */
+  doubtAll(): void {
+    this.takeGroup();
+    for (let piece = 0; piece < this.#info.pieceCount; piece++) this.#doubt(piece);
+    this.#tail = [];
+    this.#suspects.clear();
+    this.#database.change(this.#sha1, { addTail: this.#offsets(this.saved), files: this.#takeStamps() });
+  }
+
+  /** Records a clean stop. Doubtful chunks stay doubtful. */
+  close(): void {
+    // Do not save the current states: another program may have changed the files since they were verified.
+    const files = this.#takeStamps();
+    const removeTail = this.#provenTail();
+    if (this.#isClean && files.size === 0 && removeTail.length === 0) return;
+    this.#database.change(this.#sha1, { files, clean: true, removeTail });
+  }
+
+  #doubt(piece: number): void {
+    this.have.remove(piece);
+    this.doubtful.add(piece);
+  }
+
+  /** Returns the chunks that may leave TAIL: those of the previous group that have not become doubtful since. */
+  #provenTail(): number[] {
+    return this.#offsets(this.#tail.filter((piece) => this.have.has(piece) && !this.#suspects.has(piece)));
+  }
+
+  #offsets(pieces: Iterable<number>): number[] {
+    return Array.from(pieces, (piece) => piece * this.#info.pieceLength);
+  }
+}

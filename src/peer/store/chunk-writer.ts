@@ -1,0 +1,256 @@
+import { type FileSpan, fileSpans, pieceBytes, piecesOf } from '../../bittorrent/content-layout.ts';
+import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
+import { LazySet } from '../../runtime/lazy-collections.ts';
+import { Bitfield } from '../picking/bitfield.ts';
+import type { ChunkRows } from './chunk-rows.ts';
+import { FileError, type FileLayer, type NewFile } from './file-layer.ts';
+import { findHoles } from './holes.ts';
+import type { ModesAndTimes } from './modes-and-times.ts';
+import type { FileEdits } from './ownership/file-edits.ts';
+import type { FinalNames } from './ownership/final-names.ts';
+import type { OwnFiles } from './ownership/own-files.ts';
+import { changeError } from './ownership/sealed-files.ts';
+import type { VerifiedFiles } from './ownership/verified-files.ts';
+import type { PartNames } from './part-names.ts';
+
+export interface ChunkWriterOptions {
+  readonly info: TorrentInfo;
+  readonly files: FileLayer;
+  readonly names: PartNames;
+  readonly rows: ChunkRows;
+  readonly own: OwnFiles;
+  readonly verified: VerifiedFiles;
+  readonly edits: FileEdits;
+  readonly finalNames: FinalNames;
+  readonly attributes: ModesAndTimes;
+  /** Wanted files have their final names from the start. */
+  readonly isSequential: boolean;
+  readonly isWanted: (place: number) => boolean;
+}
+
+/** The bytes of a chunk that lie in one file. */
+interface ChunkSpan extends FileSpan {
+  /** Position in the chunk. */
+  readonly start: number;
+}
+
+/** Creates the files of a content, and writes chunks to them. `place` is a file's index in the torrent. Methods throw `FileError`. */
+export class ChunkWriter {
+  readonly #store: ChunkWriterOptions;
+  /** Files that were found to have their full length. */
+  readonly #whole: Bitfield;
+  /** Files of `#whole` that this peer may write to. */
+  readonly #ready = new LazySet<number>();
+  /** Correct chunks in files that are still too short. They get rows only once the files have their full length. */
+  readonly #early = new LazySet<number>();
+
+  constructor(options: ChunkWriterOptions) {
+    this.#store = options;
+    this.#whole = new Bitfield(options.info.files.length);
+  }
+
+  /** Returns the spans of a chunk, without those in pad files. */
+  spansOf(piece: number): ChunkSpan[] {
+    const { info } = this.#store;
+    const first = piece * info.pieceLength;
+    return fileSpans(info.files, first, first + pieceBytes(info, piece))
+      .filter(({ file }) => info.files[file].kind === 'file')
+      .map(({ file, offset, length }) => ({ file, offset, length, start: info.files[file].offset + offset - first }));
+  }
+
+  /** Takes note that a file has its full length. */
+  foundWhole(place: number): void {
+    this.#whole.add(place);
+  }
+
+  isWhole(place: number): boolean {
+    return this.#whole.has(place);
+  }
+
+  /** Returns whether a correct chunk cannot have a row yet, because one of its files is too short. */
+  isEarly(piece: number): boolean {
+    return this.#early.has(piece);
+  }
+
+  /** Looks at a file again before its next use. */
+  forgetFile(place: number): void {
+    this.#whole.remove(place);
+    this.#ready.delete(place);
+  }
+
+  /** Takes note that a chunk is no longer known to be correct. */
+  forgetChunk(piece: number): void {
+    this.#early.delete(piece);
+  }
+
+  /** Writes a verified chunk, and adds it to the open group. @throws {FileError} FILE_EXISTS if the user has a file there */
+  write(piece: number, bytes: Uint8Array): void {
+    const { info, rows, own, isWanted } = this.#store;
+    const existing: [ChunkSpan, Uint8Array][] = [];
+    const filled = new Map<number, Uint8Array>();
+    const missing: number[] = [];
+    for (const span of this.spansOf(piece)) {
+      const { file, offset, start, length } = span;
+      const part = bytes.subarray(start, start + length);
+      if (this.#ready.has(file) || this.makeReady(file)) {
+        own.requireGap(file, offset, part, isWanted(file));
+        if (length === bytes.length || !this.#hasAlready(file, offset, part)) existing.push([span, part]);
+        continue;
+      }
+      missing.push(file);
+      const isAll = length === info.files[file].length && this.#needsPart(file);
+      if (isAll && findHoles(part, 0).length === 0) filled.set(file, part);
+      else existing.push([span, part]);
+    }
+    if (missing.length > 0) this.create(missing, filled);
+    for (const [{ file, offset }, part] of existing) this.writeSpan(file, offset, part);
+    rows.join(piece);
+  }
+
+  /** Writes to a file that is ready. */
+  writeSpan(place: number, offset: number, bytes: Uint8Array): void {
+    const { files, names, own, edits, attributes, isWanted } = this.#store;
+    attributes.written(place);
+    edits.change(place, (wasChanged) => {
+      if (wasChanged) {
+        this.requireLength(place);
+        own.requireGap(place, offset, bytes, isWanted(place));
+      } else attributes.unlock(place);
+      files.write(names.path(place), offset, bytes, own.identityOf(place));
+    });
+  }
+
+  /**
+   * Counts a chunk that is correct on the disk. It joins the open group once all its files have their full length.
+   * @returns false if it cannot count, because one of its files is too long
+   */
+  count(piece: number): boolean {
+    const lengths = this.#compareLengths(piece);
+    if (lengths === 'longer') return false;
+    this.#store.rows.have.add(piece);
+    if (lengths === 'equal') this.#store.rows.join(piece);
+    else this.#early.add(piece);
+    return true;
+  }
+
+  /**
+   * Creates new files.
+   * @param filled all bytes of some of them. This takes a third of the system calls of writing them later
+   */
+  create(places: readonly number[], filled?: ReadonlyMap<number, Uint8Array>): void {
+    const { info, files, names, own, verified, edits, attributes } = this.#store;
+    own.requireMayCreate(places[0]);
+    // A replacement is a part already.
+    for (const place of places) if (this.#needsPart(place)) names.setPart(place, true);
+    own.create(places, (place) => {
+      const bytes = filled?.get(place);
+      const path = names.path(place);
+      const made = bytes && files.createWith(path, bytes, this.#completeFile(place));
+      if (bytes ? !made : !files.create(path, info.files[place].length, this.#newFile(place))) return undefined;
+      if (!made?.hasAttributes) attributes.written(place);
+      if (info.files[place].length > 0) verified.note(place, made?.state);
+      edits.forget(place);
+      this.#whole.add(place);
+      this.#ready.add(place);
+      return made?.identity ?? files.identify(path)?.identity;
+    });
+  }
+
+  /**
+   * Gives an existing file its full length. Deletes its rows first, as they may not be true while it changes.
+   * @returns false if there is no file
+   * @throws {FileError} FILE_EXISTS if the file belongs to the user
+   */
+  makeReady(place: number): boolean {
+    const { info, files, names, rows, own, edits, attributes } = this.#store;
+    edits.lookAtNumbered(place);
+    const there = own.require(place);
+    if (!there) return false;
+    const { length } = info.files[place];
+    // The user may have filled a file that the content leaves empty.
+    if (there.bytes !== length && length > 0) {
+      // The file had its full length when its chunks were verified.
+      if (this.#whole.has(place)) this.requireLength(place);
+      rows.drop(piecesOf(info, place));
+      attributes.written(place);
+      edits.change(place, () => {
+        attributes.unlock(place);
+        files.resize(names.path(place), length, this.#newFile(place));
+      });
+    }
+    if (length > 0) this.#whole.add(place);
+    this.#ready.add(place);
+    this.#joinEarly(place);
+    return true;
+  }
+
+  /** Adds the correct chunks of a file to the open group that waited for it to have its full length. */
+  #joinEarly(place: number): void {
+    if (this.#early.size === 0) return;
+    for (const piece of piecesOf(this.#store.info, place)) {
+      if (!this.#early.has(piece) || this.#compareLengths(piece) !== 'equal') continue;
+      this.#early.delete(piece);
+      this.#store.rows.join(piece);
+    }
+  }
+
+  /** @throws {FileError} MISSING or CHANGED if a file no longer has its full length */
+  requireLength(place: number): void {
+    const { info, files, names } = this.#store;
+    const [path, { length }] = [names.path(place), info.files[place]];
+    const bytes = files.length(path) ?? 0;
+    if (bytes === length) return;
+    if (bytes > length) throw changeError(path, files.stat(path));
+    const name = path.join('/');
+    const message = `${name} was deleted or truncated while it was being written; re-check the content`;
+    throw new FileError('MISSING', name, message);
+  }
+
+  /** A finished file may share a chunk with one that was lost. It keeps its time if it is left alone. */
+  #hasAlready(place: number, offset: number, bytes: Uint8Array): boolean {
+    const { files, names, verified } = this.#store;
+    if (names.isPart(place) || verified.wasChanged(place)) return false;
+    const there = Buffer.allocUnsafe(bytes.length);
+    files.read(names.path(place), offset, there);
+    return there.equals(bytes);
+  }
+
+  /** An empty file is complete from the start. */
+  #needsPart(place: number): boolean {
+    const { info, isSequential, isWanted } = this.#store;
+    return info.files[place].length > 0 && !(isSequential && isWanted(place));
+  }
+
+  #newFile(place: number): NewFile {
+    const { info, attributes, isWanted } = this.#store;
+    const file = attributes.source?.newFile(place) ?? { mode: this.#defaultMode(place) };
+    // Most of an unwanted file will never be written.
+    return isWanted(place) ? file : { ...file, holes: [{ start: 0, end: info.files[place].length }] };
+  }
+
+  #completeFile(place: number): NewFile {
+    const { source } = this.#store.attributes;
+    if (!source) return { mode: this.#defaultMode(place) };
+    const { mode, mtimeUs } = source.complete(place);
+    return { mode, mtimeUs, folderMode: source.folderModes(place) };
+  }
+
+  /** BEP 47 has the attribute x. */
+  #defaultMode(place: number): number {
+    return this.#store.info.files[place].executable ? 0o777 : 0o666;
+  }
+
+  /** Compares the lengths of a chunk's files with the torrent. */
+  #compareLengths(piece: number): 'equal' | 'longer' | 'shorter' {
+    const { info, files, names } = this.#store;
+    let result: 'equal' | 'longer' | 'shorter' = 'equal';
+    for (const { file } of this.spansOf(piece)) {
+      if (this.#whole.has(file)) continue;
+      const [bytes, { length }] = [files.length(names.path(file)) ?? 0, info.files[file]];
+      if (bytes === length) this.#whole.add(file);
+      else if (bytes > length) result = 'longer';
+      else if (result === 'equal') result = 'shorter';
+    }
+    return result;
+  }
+}

@@ -1,0 +1,104 @@
+import { piecesOf } from '../../bittorrent/content-layout.ts';
+import type { Bitfield } from '../picking/bitfield.ts';
+import type { ChunkWriter, ChunkWriterOptions } from './chunk-writer.ts';
+import { type FilePath, isSameState } from './file-layer.ts';
+import { changeError } from './ownership/sealed-files.ts';
+
+// What must happen to the existing files of a content before its missing chunks can be written.
+
+/** Bytes that are copied at a time. */
+const COPY_BYTES = 4 * 1024 * 1024;
+
+export interface ClaimRules {
+  /** Chunks that will be downloaded if they are missing. */
+  readonly wanted: Bitfield;
+  /** Allows replacing the user's files. */
+  readonly overwrite: boolean;
+  /** Whether files that the user has edited since they were downloaded count as the user's. */
+  readonly keepsEdits: boolean;
+}
+
+/** Indexes of files in the torrent. */
+export interface Survey {
+  /** Unfinished files that may be written to. */
+  readonly ours: number[];
+  /** Those of `ours` whose edits will be replaced with the original bytes. */
+  readonly restored: number[];
+  /** Files that stay under their names until a part replaces them. */
+  readonly replaced: number[];
+  /** Files of the user under a temporary name, which are deleted when their first chunk arrives. */
+  readonly dropped: number[];
+}
+
+/**
+ * Finds out what to do with each file. Changes no file.
+ * @throws {FileError} FILE_EXISTS or FOLDER_EXISTS, for the first of the user's files that is in the way; CHANGED for a file
+ * that was edited while the store was open, because nobody has asked to restore it
+ */
+export function surveyFiles(store: ChunkWriterOptions, { wanted, overwrite, keepsEdits }: ClaimRules): Survey {
+  const { info, files, names, rows, own, edits, finalNames } = store;
+  const survey: Survey = { ours: [], restored: [], replaced: [], dropped: [] };
+  const missing: FilePath[] = [];
+  for (const [place, { kind, path, length }] of info.files.entries()) {
+    if (kind !== 'file') continue;
+    const pieces = piecesOf(info, place);
+    const [isWanted, isPart] = [store.isWanted(place), names.isPart(place)];
+    if (!isWanted && !pieces.some((piece) => wanted.has(piece))) continue;
+    if (isPart && isWanted) finalNames.requireFree(place, overwrite);
+    if (length > 0 && pieces.every((piece) => rows.have.has(piece)) && !own.isGivenUp(place)) {
+      edits.judged(place);
+      continue;
+    }
+    edits.lookAtNumbered(place);
+    const hasEdit = edits.hasOtherBytes(place);
+    const mayReplace = isWanted && (overwrite || (!isPart && finalNames.isGivenUp(place)));
+    if (hasEdit && (keepsEdits || (mayReplace && !isPart))) own.giveBack(place);
+    const found = own.survey(place, mayReplace, isWanted);
+    if (found === 'free') missing.push(path);
+    else if (found === 'given up') (isPart ? survey.dropped : survey.replaced).push(place);
+    else {
+      if (hasEdit && !overwrite && edits.isFromThisRun(place)) {
+        throw changeError(names.path(place), files.stat(names.path(place)));
+      }
+      survey.ours.push(place);
+      if (hasEdit) survey.restored.push(place);
+    }
+  }
+  own.requireOwnFolder(missing);
+  return survey;
+}
+
+/**
+ * Begins a part that will replace the user's file, and copies the correct chunks into it. The user's file is only read.
+ * @param chunks those of the file that are correct. They must have no rows
+ * @returns false if the file has changed since they were hashed, so that they are lost
+ * @throws {FileError}
+ */
+export function beginReplacement(
+  { info, files, names, own, verified, edits, finalNames }: ChunkWriterOptions,
+  writer: ChunkWriter,
+  place: number,
+  chunks: readonly number[],
+): boolean {
+  const { path, offset, length } = info.files[place];
+  const hashed = verified.stateOf(place);
+  finalNames.giveUp(place);
+  own.giveBack(place);
+  names.setPart(place, true);
+  if (length > 0) verified.note(place);
+  edits.forget(place);
+  writer.forgetFile(place);
+  if (chunks.length === 0) return true;
+  if (!isSameState(hashed, files.stat(path))) return false;
+  writer.create([place]);
+  const buffer = new Uint8Array(Math.min(COPY_BYTES, info.pieceLength, length));
+  for (const piece of chunks) {
+    const end = Math.min(length, (piece + 1) * info.pieceLength - offset);
+    for (let at = Math.max(0, piece * info.pieceLength - offset); at < end; at += buffer.length) {
+      const bytes = buffer.subarray(0, end - at);
+      files.read(path, at, bytes);
+      writer.writeSpan(place, at, bytes);
+    }
+  }
+  return isSameState(hashed, files.stat(path));
+}

@@ -1,0 +1,86 @@
+import { readSync, writeSync } from 'node:fs';
+import type { ByteRange } from './file-layer.ts';
+
+// Runs of zeros become holes, which take no disk space. The bytes themselves say where they are, so this needs no manifest.
+
+/** File systems give out space in blocks of this size, or of a multiple. */
+const BLOCK_BYTES = 4096;
+/** Shorter runs are written, because many small holes make a file slow to read. */
+export const MIN_HOLE_BYTES = 16 * 1024;
+const ZEROS = Buffer.alloc(64 * 1024);
+
+/** Frees the space of a range of an open file, which then reads as zeros. Returns false if the file system cannot do that. */
+export type PunchHole = (fd: number, offset: number, bytes: number) => boolean;
+
+/**
+ * Finds the runs of zeros that should become holes. They begin and end at the blocks of the file, or at the ends of `bytes`.
+ * @param offset the position of `bytes` in the file
+ * @returns ranges within `bytes`, in order
+ */
+export function findHoles(bytes: Uint8Array, offset: number): ByteRange[] {
+  const holes: ByteRange[] = [];
+  let start = 0;
+  for (let at = 0; at < bytes.length; ) {
+    const end = Math.min(bytes.length, at + BLOCK_BYTES - ((offset + at) % BLOCK_BYTES));
+    if (bytes[at] !== 0 || !areZeros(bytes.subarray(at, end))) {
+      if (at - start >= MIN_HOLE_BYTES) holes.push({ start, end: at });
+      start = end;
+    }
+    at = end;
+  }
+  if (bytes.length - start >= MIN_HOLE_BYTES || (start === 0 && bytes.length >= BLOCK_BYTES)) {
+    holes.push({ start, end: bytes.length });
+  }
+  return holes;
+}
+
+/** Returns the ranges of `length` bytes that lie between the holes. @param holes in order */
+export function betweenHoles(holes: readonly ByteRange[], length: number): ByteRange[] {
+  const ranges: ByteRange[] = [];
+  let start = 0;
+  for (const hole of [...holes, { start: length, end: length }]) {
+    if (hole.start > start) ranges.push({ start, end: hole.start });
+    start = hole.end;
+  }
+  return ranges;
+}
+
+/** Writes within the length of a file that is open for reading and writing. @throws the system's error */
+export function writeWithHoles(fd: number, offset: number, bytes: Uint8Array, punch: PunchHole | undefined): void {
+  const holes = findHoles(bytes, offset);
+  for (const { start, end } of betweenHoles(holes, bytes.length)) {
+    writeAll(fd, bytes.subarray(start, end), offset + start);
+  }
+  for (const { start, end } of holes) makeHole(fd, offset + start, offset + end, punch);
+}
+
+/** @throws the system's error */
+export function writeAll(fd: number, bytes: Uint8Array, offset: number): void {
+  for (let at = 0; at < bytes.length; ) at += writeSync(fd, bytes, at, bytes.length - at, offset + at);
+}
+
+function makeHole(fd: number, start: number, end: number, punch: PunchHole | undefined): void {
+  // In a folder, chunks end in the middle of blocks. A block is freed only if one call covers all of it.
+  const [first, last] = [start - (start % BLOCK_BYTES), Math.ceil(end / BLOCK_BYTES) * BLOCK_BYTES];
+  const from = hasZeros(fd, first, start) ? first : start;
+  const to = hasZeros(fd, end, last) ? last : end;
+  if (punch?.(fd, from, to - from)) return;
+  for (let at = start; at < end; at += ZEROS.length) {
+    const stop = Math.min(end, at + ZEROS.length);
+    if (!hasZeros(fd, at, stop)) writeAll(fd, ZEROS.subarray(0, stop - at), at);
+  }
+}
+
+/** Bytes beyond the end of the file count as zeros. */
+function hasZeros(fd: number, start: number, end: number): boolean {
+  const bytes = Buffer.allocUnsafe(end - start);
+  for (let at = start, count = 1; at < end && count > 0; at += count) {
+    count = readSync(fd, bytes, 0, end - at, at);
+    if (!areZeros(bytes.subarray(0, count))) return false;
+  }
+  return true;
+}
+
+function areZeros(bytes: Uint8Array): boolean {
+  return ZEROS.compare(bytes, 0, bytes.length, 0, bytes.length) === 0;
+}

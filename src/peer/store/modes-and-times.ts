@@ -1,0 +1,110 @@
+import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
+import { LazyMap, LazySet } from '../../runtime/lazy-collections.ts';
+import type { NotCopied } from '../folders/tree/tree.ts';
+import type { AttributeName, FileAttributes, FileLayer } from './file-layer.ts';
+import type { FileEdits } from './ownership/file-edits.ts';
+import type { OwnFiles } from './ownership/own-files.ts';
+import type { PartNames } from './part-names.ts';
+import type { SourceAttributes } from './source-attributes.ts';
+
+export interface ModesAndTimesOptions {
+  readonly info: TorrentInfo;
+  readonly files: FileLayer;
+  readonly names: PartNames;
+  readonly own: OwnFiles;
+  readonly edits: FileEdits;
+}
+
+/**
+ * Gives the files that this peer created the modes and times of their sources. Each file gets them once, so that they do not undo
+ * what the user does later. Methods take a file's index in the torrent, and throw `FileError`.
+ */
+export class ModesAndTimes {
+  readonly #store: ModesAndTimesOptions;
+  /** Undefined without a manifest, and while there is nothing to do. */
+  #source: (() => SourceAttributes) | undefined;
+  /** Files that do not have their final attributes yet. Empty without `#source`. */
+  readonly #due = new LazySet<number>();
+  /** The first file whose disk did not keep an attribute, and the number of such files. */
+  readonly #failures = new LazyMap<AttributeName, { readonly place: number; count: number }>();
+
+  constructor(options: ModesAndTimesOptions) {
+    this.#store = options;
+  }
+
+  get source(): SourceAttributes | undefined {
+    return this.#source?.();
+  }
+
+  /** Files that `complete` has not seen since they were written. */
+  get due(): number[] {
+    return [...this.#due];
+  }
+
+  /** @param due existing files that may not have these attributes */
+  begin(source: () => SourceAttributes, due: readonly number[]): void {
+    this.#source = source;
+    for (const place of due) this.#due.add(place);
+  }
+
+  /** Takes note that a file was created or written to, so that its time is the current one. */
+  written(place: number): void {
+    if (this.#source) this.#due.add(place);
+  }
+
+  /** Gives an unfinished file its mode, if that is known. @returns whether it tried */
+  unfinished(place: number): boolean {
+    return this.#source !== undefined && this.#apply(place, this.#source().unfinished(place)) !== undefined;
+  }
+
+  /** Allows writing again to a file that got the mode of a read-only source. Call it within `FileEdits.change`. */
+  unlock(place: number): void {
+    const { files, names, own } = this.#store;
+    const { source } = this;
+    if (source?.isReadOnly(place) && !own.isFound(place))
+      files.setAttributes(names.path(place), source.unfinished(place));
+  }
+
+  /** Gives a complete file its mode and time, if it is due. @returns whether it tried */
+  complete(place: number): boolean {
+    if (!this.#source || !this.#due.has(place)) return false;
+    const missing = this.#apply(place, this.#source().complete(place));
+    for (const name of missing ?? []) {
+      const failure = this.#failures.get(name) ?? { place, count: 0 };
+      failure.count++;
+      this.#failures.set(name, failure);
+    }
+    // A file that is hashed again may turn out to be unchanged.
+    if (missing) this.#due.delete(place);
+    return missing !== undefined;
+  }
+
+  /** Forgets the manifest. @returns what the disk did not keep, once for each attribute */
+  end(): NotCopied[] {
+    const failures = [...this.#failures].map(([what, { place, count }]): NotCopied => {
+      const { path } = this.#store.info.files[place];
+      const others = count > 1 ? `, nor that of ${count - 1} other ${count === 2 ? 'file' : 'files'}` : '';
+      return {
+        path: path.slice(path.length > 1 ? 1 : 0).join('/'),
+        what,
+        reason: `this disk does not keep it${others}`,
+      };
+    });
+    this.#source = undefined;
+    this.#due.clear();
+    for (const what of this.#failures.keys()) this.#failures.delete(what);
+    return failures;
+  }
+
+  /** @returns what the disk did not keep; undefined for a file of the user */
+  #apply(place: number, attributes: FileAttributes): AttributeName[] | undefined {
+    const { info, files, names, own, edits } = this.#store;
+    edits.lookAtNumbered(place);
+    if (!own.isCreated(place)) return undefined;
+    const apply = () => files.setAttributes(names.path(place), attributes);
+    if (info.files[place].length === 0) return apply();
+    // An edit keeps its time.
+    if (edits.hasOtherBytes(place)) return undefined;
+    return edits.change(place, (wasChanged) => (wasChanged ? undefined : apply()));
+  }
+}

@@ -1,0 +1,184 @@
+import { piecesOf } from '../../../bittorrent/content-layout.ts';
+import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import { LazySet } from '../../../runtime/lazy-collections.ts';
+import type { KnownFiles } from '../../database.ts';
+import { Bitfield } from '../../picking/bitfield.ts';
+import type { ChunkRows, DoubtedChunks } from '../chunk-rows.ts';
+import type { FileLayer } from '../file-layer.ts';
+import type { FileNews } from '../threads/storage-messages.ts';
+import type { OwnFiles } from './own-files.ts';
+import type { FileStates } from './sealed-files.ts';
+import type { VerifiedFiles } from './verified-files.ts';
+
+export interface FileEditsOptions {
+  readonly info: TorrentInfo;
+  readonly files: FileLayer;
+  readonly rows: ChunkRows;
+  readonly own: OwnFiles;
+  readonly verified: VerifiedFiles;
+}
+
+/** Tells the changes of other programs from those of the store. Methods take a file's index in the torrent, and throw `FileError`. */
+export class FileEdits {
+  readonly #store: FileEditsOptions;
+  /** Files that another program changed after they were verified. */
+  readonly #edited = new LazySet<number>();
+  /** Files of `#edited` that changed while the store was open, and since the last re-check. */
+  readonly #editedMeanwhile = new LazySet<number>();
+  /** Files of `#edited` in which a verified chunk has become wrong. */
+  readonly #spoiled = new LazySet<number>();
+  /** Files that a write found changed, until `takeNews`. */
+  readonly #untold = new LazySet<number>();
+
+  constructor(options: FileEditsOptions) {
+    this.#store = options;
+  }
+
+  get isEmpty(): boolean {
+    return this.#edited.size === 0;
+  }
+
+  /** Returns whether another program changed a file, even if only its times. */
+  has(place: number): boolean {
+    return this.#edited.has(place);
+  }
+
+  isFromThisRun(place: number): boolean {
+    return this.#editedMeanwhile.has(place);
+  }
+
+  /** Returns whether completing a file would replace bytes that another program wrote. */
+  hasOtherBytes(place: number): boolean {
+    return this.#edited.has(place) && (this.#spoiled.has(place) || this.#store.own.hasForeignData(place));
+  }
+
+  /** Compares the recorded states, which must be the current ones, with those that the last run saved. */
+  compare({ isClean, stamps }: KnownFiles): DoubtedChunks {
+    const { info, rows, own, verified } = this.#store;
+    const [torn, changed] = [new Bitfield(info.pieceCount), new Bitfield(info.pieceCount)];
+    const [absent, strange] = [new Bitfield(info.pieceCount), new Bitfield(info.pieceCount)];
+    for (const place of verified.places) {
+      const { length } = info.files[place];
+      const state = verified.stateOf(place);
+      const pieces = piecesOf(info, place);
+      // Before an unclean stop, this store may have written to a file after saving its state, but never to a complete file.
+      const isComplete = pieces.every((piece) => rows.saved.has(piece));
+      const isAsVerified = verified.recall(place, stamps.get(place));
+      const wasEdited = verified.isEdited(place);
+      const isKnown = isClean || isComplete || wasEdited;
+      if (wasEdited || (isKnown && !isAsVerified && stamps.has(place))) this.#noteEdit(place);
+      own.recognize(place, isAsVerified && !wasEdited);
+      const isOther = state && !isComplete && !own.isMade(place);
+      // After a kill, such a file may also have chunks of ours without rows. They must not count as the user's data.
+      const isStrange = isOther || (state && !isComplete && (state.bytes !== length || wasEdited));
+      for (const piece of pieces) {
+        if (state?.bytes !== length) torn.add(piece);
+        if ((isKnown || isOther) && !isAsVerified) changed.add(piece);
+        if (state === undefined || state.bytes === 0) absent.add(piece);
+        if (isStrange) strange.add(piece);
+      }
+    }
+    return { torn, changed, absent, strange };
+  }
+
+  /** Changes a file, and records its new state. If another program has changed it before, its chunks become suspect. */
+  change<Result>(place: number, act: (wasChanged: boolean) => Result): Result {
+    const wasChanged = this.lookAt(place);
+    try {
+      return act(wasChanged);
+    } finally {
+      this.#store.verified.note(place);
+    }
+  }
+
+  /** Returns whether another program changed a file since its state was noted. Its chunks then become suspect. */
+  lookAt(place: number): boolean {
+    if (!this.#store.verified.wasChanged(place)) return false;
+    this.#suspect(place);
+    this.#untold.add(place);
+    // The file may have been replaced or deleted. Writing to the open one would still succeed.
+    this.#store.files.close();
+    return true;
+  }
+
+  /** Call this before asking whose a file is. If its identity is only a number, a replacement shows in its state alone. */
+  lookAtNumbered(place: number): void {
+    const { own, verified } = this.#store;
+    if (own.hasNumber(place) && this.lookAt(place)) verified.note(place);
+  }
+
+  /** Makes the chunks of all changed files suspect, for a caller that will have them hashed. */
+  suspectChanged(): void {
+    const { own, verified } = this.#store;
+    for (const place of verified.places) if (verified.wasChanged(place)) this.#suspect(place);
+    own.hashedAgain();
+  }
+
+  /** Takes note of all changed files, for a caller that will have all chunks hashed. */
+  beginRecheck(): void {
+    const { own, verified } = this.#store;
+    this.#editedMeanwhile.clear();
+    for (const place of verified.places) if (verified.wasChanged(place)) this.#noteChange(place);
+    own.hashedAgain();
+  }
+
+  /** Trusts changed files in these states, because uploads hashed them again and found them correct. */
+  accept(states: FileStates): void {
+    const { info, own, verified } = this.#store;
+    for (const [place, state] of states) {
+      // The hashes say nothing about bytes that were appended. A state may also be from before the store renamed the file.
+      if (state?.bytes !== info.files[place].length || !verified.hasChangedTo(place, state)) continue;
+      own.changed(place, verified.hasSameTimes(place));
+      verified.accept(place, state);
+    }
+  }
+
+  /** A chunk of this file had a row, and is wrong now. */
+  lostChunk(place: number): void {
+    if (this.#edited.has(place)) this.#spoiled.add(place);
+  }
+
+  /** A file turned out to be ours, edited or not. If some of its chunks are suspect, that is decided once they are hashed. */
+  judged(place: number): void {
+    if (!this.#store.rows.hasSuspects) this.#store.verified.setEdited(place, false);
+  }
+
+  /** The missing chunks of a file will be written, whatever another program has done to it. */
+  overrule(place: number): void {
+    this.#spoiled.delete(place);
+    this.#editedMeanwhile.delete(place);
+    this.judged(place);
+  }
+
+  /** Another file takes the place of this one. */
+  forget(place: number): void {
+    this.#edited.delete(place);
+    this.#editedMeanwhile.delete(place);
+    this.#spoiled.delete(place);
+    this.#store.verified.setEdited(place, false);
+  }
+
+  /** Returns what threads that read the files must learn since the last call. */
+  takeNews(): FileNews {
+    const edited = [...this.#untold];
+    this.#untold.clear();
+    return { states: this.#store.verified.takeNew(edited), edited };
+  }
+
+  #suspect(place: number): void {
+    this.#noteChange(place);
+    this.#editedMeanwhile.add(place);
+    this.#store.rows.suspect(piecesOf(this.#store.info, place));
+  }
+
+  /** Takes note that a file has changed while the store was open. */
+  #noteChange(place: number): void {
+    this.#noteEdit(place);
+    this.#store.own.changed(place, this.#store.verified.hasSameTimes(place));
+  }
+
+  #noteEdit(place: number): void {
+    this.#edited.add(place);
+    this.#store.verified.setEdited(place, true);
+  }
+}

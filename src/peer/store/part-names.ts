@@ -1,0 +1,110 @@
+import type { ContentFile } from '../../bittorrent/content-layout.ts';
+import { shortened } from '../../bittorrent/repaired-paths.ts';
+import { foldCase } from '../../bittorrent/torrent-paths.ts';
+import { FileError, type FilePath } from './file-layer.ts';
+
+// An unfinished file, a *part*, lies beside its final place under a temporary name: `big.iso.1a2b3c4d.swarmkeeper-part`. The digits
+// are from the sha1, so that two contents never use the same name, and no file of the user has it by chance.
+
+const PART_ENDING = '.swarmkeeper-part';
+const TAG_DIGITS = 8;
+/** Longer names are shortened. The result then fits even the 143 bytes that eCryptfs allows. */
+const KEPT_NAME_BYTES = 100;
+
+const [FINAL, PART, RENAMING] = [0, 1, 2];
+
+/** Returns the temporary name of a file. @param tag the first digits of the content's sha1 @param place the file's index */
+export function partName(name: string, tag: string, place: number): string {
+  const short = name.length * 3 <= KEPT_NAME_BYTES ? name : shortened(name, KEPT_NAME_BYTES);
+  // Long names may begin alike.
+  return `${short}.${tag}${short === name ? '' : `-${place}`}${PART_ENDING}`;
+}
+
+/** Returns the temporary name of a content that is a single file. */
+export function singlePartName(name: string, sha1: string): string {
+  return partName(name, partTag([{ path: [name] }], sha1), 0);
+}
+
+/** Returns the digits for the temporary names of a content. */
+export function partTag(files: readonly Pick<ContentFile, 'path'>[], sha1: string): string {
+  const tag = sha1.slice(0, TAG_DIGITS);
+  // With some effort, the author of a torrent can put the first digits of its sha1 into its names, but never all of them.
+  const hasTag = (name: string) => name.length > PART_ENDING.length && foldCase(name).includes(tag);
+  return files.some(({ path }) => path.some(hasTag)) ? sha1 : tag;
+}
+
+/**
+ * Says which name each file of a content has now. The writing thread changes the names, and the threads that read see that immediately,
+ * because they all use the same memory.
+ */
+export class PartNames {
+  /** One byte for each file, for the constructor on another thread. */
+  readonly shared: Uint8Array;
+  readonly #files: readonly ContentFile[];
+  readonly #sha1: string;
+  #tag: string | undefined;
+  /** Several calls in a row usually ask for the same file, and `DiskFiles` is faster if it gets the same array. */
+  #last: { readonly place: number; readonly path: FilePath } | undefined;
+
+  /** @param shared by default, all files have their final names */
+  constructor(files: readonly ContentFile[], sha1: string, shared?: Uint8Array) {
+    this.#files = files;
+    this.#sha1 = sha1;
+    this.shared = shared ?? new Uint8Array(new SharedArrayBuffer(files.length));
+  }
+
+  /** Indexes of the files that have their temporary names. */
+  get parts(): number[] {
+    const places: number[] = [];
+    for (let at = this.shared.indexOf(PART); at >= 0; at = this.shared.indexOf(PART, at + 1)) places.push(at);
+    return places;
+  }
+
+  isPart(place: number): boolean {
+    return Atomics.load(this.shared, place) !== FINAL;
+  }
+
+  /** Returns where a file is now. Threads that do not rename files need `use` instead. */
+  path(place: number): FilePath {
+    return this.isPart(place) ? this.partPath(place) : this.#files[place].path;
+  }
+
+  partPath(place: number): FilePath {
+    if (this.#last?.place === place) return this.#last.path;
+    this.#tag ??= partTag(this.#files, this.#sha1);
+    const path = this.#files[place].path.slice();
+    path[path.length - 1] = partName(path[path.length - 1], this.#tag, place);
+    this.#last = { place, path };
+    return path;
+  }
+
+  setPart(place: number, isPart: boolean): void {
+    Atomics.store(this.shared, place, isPart ? PART : FINAL);
+  }
+
+  /** Gives a part its final name. @param move renames the file, or returns false @returns the result of `move` */
+  rename(place: number, move: (from: FilePath, to: FilePath) => boolean): boolean {
+    let isMoved = false;
+    Atomics.store(this.shared, place, RENAMING);
+    try {
+      isMoved = move(this.partPath(place), this.#files[place].path);
+      return isMoved;
+    } finally {
+      this.setPart(place, !isMoved);
+    }
+  }
+
+  /** Calls `act` with the path of a file, and again with its final path if the file has just been renamed. */
+  use<Result>(place: number, act: (path: FilePath) => Result): Result {
+    if (this.isPart(place)) {
+      try {
+        return act(this.partPath(place));
+      } catch (error) {
+        const isMissing = error instanceof FileError && error.code === 'MISSING';
+        // Unless it was renamed, the file with its final name is the user's.
+        if (!isMissing || Atomics.load(this.shared, place) === PART) throw error;
+      }
+    }
+    return act(this.#files[place].path);
+  }
+}

@@ -1,0 +1,70 @@
+import type { ContentLayout } from '../../bittorrent/content-layout.ts';
+import { currentUmask } from '../../runtime/umask.ts';
+import { type Manifest, MODE_BITS, sharedPathOf, ZEROS } from '../folders/manifest/manifest.ts';
+import type { ByteRange, FileAttributes, NewFile } from './file-layer.ts';
+
+/** Space is reserved for shorter runs of zeros, and freed when they arrive. */
+const UNRESERVED_FROM_BYTES = 64 * 1024;
+/** Without this right, the peer could neither verify a file nor pass it on. */
+const OWNER_READS = 0o400;
+const OWNER_WRITES = 0o200;
+const OWNER_DOES_ALL = 0o700;
+
+/** Returns the mode of a complete copy: it is no more open than its source, or than the umask allows. */
+export function modeOfCopy(sourceMode: number, umask: number): number {
+  return (sourceMode & MODE_BITS & ~umask) | OWNER_READS;
+}
+
+/** What a manifest says about the regular files of a content, for this user. Methods take a file's index in the torrent. */
+export class SourceAttributes {
+  readonly #layout: ContentLayout;
+  readonly #manifest: Manifest;
+  readonly #umask: number;
+  /** By path inside the content's folder. */
+  readonly #folderModes: ReadonlyMap<string, number>;
+
+  constructor(layout: ContentLayout, manifest: Manifest, umask = currentUmask()) {
+    this.#layout = layout;
+    this.#manifest = manifest;
+    this.#umask = umask;
+    this.#folderModes = new Map(manifest.folders.map(({ path, mode }) => [path.join('/'), mode]));
+  }
+
+  complete(place: number): FileAttributes {
+    return { mode: modeOfCopy(this.#manifest.modes[place], this.#umask), mtimeUs: this.#manifest.mtimesUs[place] };
+  }
+
+  /** Others have no more rights than they will have, and the owner may write. */
+  unfinished(place: number): FileAttributes {
+    return { mode: this.complete(place).mode | OWNER_WRITES };
+  }
+
+  isReadOnly(place: number): boolean {
+    return (this.complete(place).mode & OWNER_WRITES) === 0;
+  }
+
+  /** Returns how to create a file that will be written later. */
+  newFile(place: number): NewFile {
+    return { ...this.unfinished(place), holes: this.#holes(place), folderMode: this.folderModes(place) };
+  }
+
+  /** Returns the modes with which the folders of a file are created. */
+  folderModes(place: number): (depth: number) => number {
+    return (depth) => {
+      const path = sharedPathOf(this.#layout.files[place]).slice(0, depth);
+      return (this.#folderModes.get(path.join('/')) ?? MODE_BITS) | OWNER_DOES_ALL;
+    };
+  }
+
+  /** These only save the reservation. If the manifest lies, the bytes are written there all the same. */
+  #holes(place: number): ByteRange[] {
+    const { first, offsets, lengths, hashes } = this.#manifest.chunks;
+    const holes: ByteRange[] = [];
+    for (let chunk = first[place]; chunk < first[place + 1]; chunk++) {
+      if (lengths[chunk] < UNRESERVED_FROM_BYTES || hashes[chunk] !== ZEROS) continue;
+      const start = offsets[chunk] - this.#layout.files[place].offset;
+      holes.push({ start, end: start + lengths[chunk] });
+    }
+    return holes;
+  }
+}

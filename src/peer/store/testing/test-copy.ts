@@ -1,0 +1,111 @@
+import { readdirSync, statSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import type { TestContext } from 'node:test';
+import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
+import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
+import { type TestEntry, type TestTree, testManifest } from '../../folders/manifest/testing/test-manifest.ts';
+import type { NotCopied } from '../../folders/tree/tree.ts';
+import { hashOfPiece } from '../piece-hash.ts';
+import { type OpenContent, Storage } from '../storage.ts';
+import type { ContentToOpen } from '../threads/storage-messages.ts';
+import { partPath } from './part-path.ts';
+
+export const PIECE = 64 * 1024;
+
+/** A download into a real folder through `Storage` and its threads, without a network. */
+export class TestCopy {
+  readonly tree: TestTree;
+  readonly sha1: string;
+  readonly folder: string;
+  readonly storage = new Storage(temporaryFolder());
+  /** What each `finish` that applied a manifest has reported. */
+  readonly reports: (readonly NotCopied[])[] = [];
+  #isOpen = false;
+
+  constructor(t: TestContext, entries: Readonly<Record<string, TestEntry>>, folder = temporaryFolder()) {
+    this.tree = testManifest(entries, { pieceLength: PIECE });
+    this.sha1 = formatInfoHash(this.tree.info.infoHash);
+    this.folder = folder;
+    this.storage.has = () => true;
+    this.storage.applied = (_, notCopied) => this.reports.push(notCopied);
+    t.after(() => this.storage.close());
+  }
+
+  get pieces(): number[] {
+    return Array.from({ length: this.tree.info.pieceCount }, (_, piece) => piece);
+  }
+
+  /** @param name inside the content's folder */
+  path(name = ''): string {
+    return join(this.folder, this.tree.info.name, name);
+  }
+
+  part(name = ''): string {
+    return partPath(this.path(name), this.sha1);
+  }
+
+  /** Returns the paths of all files inside the content's folder. */
+  files(): string[] {
+    return readdirSync(this.path(), { recursive: true, withFileTypes: true })
+      .filter((entry) => entry.isFile())
+      .map((entry) => relative(this.path(), join(entry.parentPath, entry.name)))
+      .sort();
+  }
+
+  /** Opens the content, after a clean stop if it is open, and hashes its doubtful pieces. */
+  async open(options: Partial<ContentToOpen> = {}): Promise<OpenContent> {
+    const { sha1, folder, storage, tree } = this;
+    await this.close();
+    const opened = await storage.open({ sha1, folder, metainfo: tree.metainfo, ...options }, tree.info.pieceCount);
+    this.#isOpen = true;
+    for (const piece of opened.doubtful) if (await storage.check(sha1, piece)) opened.have.add(piece);
+    return opened;
+  }
+
+  async close(): Promise<void> {
+    if (this.#isOpen) await this.storage.closeContent(this.sha1);
+    this.#isOpen = false;
+  }
+
+  /** Opens the content, and checks that it can be downloaded. */
+  async begin(options: Partial<ContentToOpen> = {}, overwrite = false): Promise<OpenContent> {
+    const opened = await this.open(options);
+    await this.storage.claim(this.sha1, overwrite, false);
+    return opened;
+  }
+
+  async giveManifest(manifest = this.tree.manifest): Promise<void> {
+    await this.storage.saveManifest(this.sha1, manifest.bytes);
+  }
+
+  async put(pieces = this.pieces): Promise<void> {
+    for (const piece of pieces) {
+      const data = this.tree.data.subarray(piece * PIECE, (piece + 1) * PIECE);
+      const bytes = new Uint8Array(new SharedArrayBuffer(data.length));
+      bytes.set(data);
+      await this.storage.put(this.sha1, piece, bytes, hashOfPiece(this.tree.info, piece).slice());
+    }
+  }
+
+  /** Writes the missing pieces and finishes. @returns the pieces that the store would hash again */
+  async complete(): Promise<readonly number[]> {
+    await this.put();
+    return await this.storage.finish(this.sha1, true);
+  }
+
+  /** Reads all bytes as an upload does. */
+  async read(): Promise<Buffer> {
+    const into = new Uint8Array(new SharedArrayBuffer(this.tree.info.size));
+    if (!this.storage.readCached(this.sha1, 0, into)) await this.storage.read(this.sha1, 0, into);
+    return Buffer.from(into);
+  }
+}
+
+export function modeOf(path: string): number {
+  return statSync(path).mode & 0o7777;
+}
+
+/** Returns the disk space that a file takes. */
+export function usedBytes(path: string): number {
+  return statSync(path).blocks * 512;
+}

@@ -359,9 +359,7 @@ export class PeerContent implements AnnouncedContent {
     this.#options = { ...this.#options, manifestHash: hash };
     this.#download?.expectManifest(hash);
     this.addPeers(peers);
-    if (!wasSeeding || this.state === 'seeding') return;
-    this.#announcing?.changed();
-    this.#announcing?.morePeers();
+    if (wasSeeding && this.state !== 'seeding') this.#askForSeeders();
   }
 
   /** Pins the key of a trusted version of this sha1, and takes only its manifest. @param peers that may have it */
@@ -384,6 +382,18 @@ export class PeerContent implements AnnouncedContent {
       this.#announce();
     }
     this.#tell({ type: 'version', version });
+  }
+
+  /** True if it has finished without a manifest that is known to exist. */
+  get isManifestMissing(): boolean {
+    return this.#download?.state === 'seeding' && this.#download.manifest.isMissing;
+  }
+
+  /** Looks for a missing manifest again. */
+  retryManifest(): void {
+    if (!this.isManifestMissing) return;
+    this.#download?.seekManifest();
+    this.#askForSeeders();
   }
 
   /** Hashes all existing data again. @throws {StoreError} */
@@ -424,6 +434,11 @@ export class PeerContent implements AnnouncedContent {
     download.shrink();
     const speed = connections.upMeter.bytesPerSecond(nowMs) + connections.downMeter.bytesPerSecond(nowMs);
     return hasStrangers || speed > 0 || (state === 'seeding' && this.candidates.size > 0);
+  }
+
+  #askForSeeders(): void {
+    this.#announcing?.changed();
+    this.#announcing?.morePeers();
   }
 
   #askIfHungry(nowMs: number): void {

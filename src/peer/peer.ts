@@ -360,7 +360,9 @@ export class Peer {
       publisher,
       ...(sent && { sent }),
     };
-    return this.#add(options, start);
+    const content = await this.#add(options, start);
+    content.retryManifest();
+    return content;
   }
 
   /** Returns the version of a content of this or an earlier run, even if it is not open. @throws {StoreError} */

@@ -73,6 +73,10 @@ export const PeerContentSchema = z
       description:
         'Bytes that did not have to be received since the peer started: zeros, repeats and parts of earlier versions; missing if there are none',
     }),
+    isManifestMissing: z.boolean().optional().meta({
+      description:
+        'True if all files are there, but no peer sent the links, empty folders, modes and times that the content is known to have. Adding it again tries again',
+    }),
     downSpeed: bytes.meta({ description: 'Bytes per second' }),
     upSpeed: bytes.meta({ description: 'Bytes per second' }),
     peers: count.meta({ description: 'Connected peers' }),

@@ -19,6 +19,10 @@ export function progressOf(content: PeerContent): Progress {
   if (content.state === 'seeding' && !download?.have.isFull) {
     return { state: 'paused', bytesDone, bytesPerSecond, reason: 'its user chose only some of the files' };
   }
+  if (content.isManifestMissing) {
+    const reason = 'the files have arrived, but not their links, empty folders, modes and times';
+    return { state: 'paused', bytesDone, bytesPerSecond, reason };
+  }
   // The average speed falls for some seconds more, which nobody needs to hear.
   if (content.state === 'seeding') return { state: 'done', bytesDone, bytesPerSecond: 0, reason };
   return { state: content.state === 'paused' ? 'paused' : 'downloading', bytesDone, bytesPerSecond, reason };
@@ -53,6 +57,7 @@ async function check(content: PeerContent, mayDownload: boolean): Promise<Checke
   const isStopped = content.state === 'paused';
   if (!mayDownload && (isStopped || (missing !== undefined && content.state === 'seeding'))) return 'needs consent';
   await (isStopped ? content.resume() : download?.verify());
+  if (mayDownload) content.retryManifest();
   // Hashes say nothing about bytes that were appended.
   const isUnnoticed = longer !== undefined && content.state !== 'paused';
   return isUnnoticed ? { failure: `${longer} was changed there; move it away` } : 'checked';

@@ -318,7 +318,12 @@ export class Download implements DownloadStatus {
 
   /** From now on, takes only this manifest. A complete download that has another one downloads again until it has that. */
   expectManifest(hash: string): void {
-    if (this.#closed || !this.manifest.expect(hash)) return;
+    if (!this.#closed && this.manifest.expect(hash)) this.seekManifest();
+  }
+
+  /** Looks for the manifest, with new patience. A complete download is done again afterwards. */
+  seekManifest(): void {
+    this.manifest.begin();
     if (this.#state === 'seeding') this.#setState('downloading');
     this.connections.candidates.retryAll();
     this.#goOnAfterWait();

@@ -14,6 +14,7 @@ import { peerAddresses, peerRunningCommand } from '../peer-options.ts';
 import { peerSettings } from '../peer-settings.ts';
 import { stillPaused } from '../running/chosen-contents.ts';
 import { PIPE } from '../standard-input.ts';
+import { missingManifest } from '../view/missing-manifest.ts';
 import { averageRate } from '../view/transfer-lines.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { withPeer } from '../with-peer.ts';
@@ -134,7 +135,9 @@ async function getOne(
   const download = await peer.get(text, { ...choicesOf(options), signal, givesUp: true, onWarning, onFound });
   for (const warning of download.warnings) view.warn(warning);
   view.show(peer.content(download.sha1));
-  const { sha1, name, path, bytesDone: bytes, downloaded: fetched, reused = 0 } = await download.completed({ signal });
+  const content = await download.completed({ signal });
+  const { sha1, name, path, bytesDone: bytes, downloaded: fetched, reused = 0, isManifestMissing } = content;
+  if (isManifestMissing) view.warn(missingManifest(shownPath(path)));
   if (options.seed) view.watch(sha1);
   const ms = performance.now() - startedMs;
   const seconds = Math.round(ms) / MS;
@@ -152,6 +155,7 @@ async function getOne(
     reused,
     name,
     path,
+    isManifestMissing,
   });
 }
 

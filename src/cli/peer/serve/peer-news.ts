@@ -3,6 +3,7 @@ import type { ContentStatus } from '../../../peer/control/peer-control.ts';
 import type { UndecidedOffer } from '../../../peer/control/service/peer-service.ts';
 import { printJson, printLine } from '../../terminal/output.ts';
 import { formatBytes } from '../../terminal/table.ts';
+import { missingManifest } from '../view/missing-manifest.ts';
 
 /** Prints what the user of `swarmkeeper peer` must know without opening its pages. Nothing appears before `begin`. */
 export class PeerNews {
@@ -26,9 +27,10 @@ export class PeerNews {
   }
 
   hasArrived(content: ContentStatus): void {
-    const { sha1, name, bytesDone: bytes } = content;
+    const { sha1, name, bytesDone: bytes, isManifestMissing } = content;
     const path = pathOf(content);
-    this.#print(() => `${path} (${formatBytes(bytes)}) has arrived.`, { event: 'arrived', sha1, name, bytes, path });
+    const text = isManifestMissing ? `${missingManifest(path)}.` : `${path} (${formatBytes(bytes)}) has arrived.`;
+    this.#print(() => text, { event: 'arrived', sha1, name, bytes, path, isManifestMissing });
   }
 
   #print(text: (url: string) => string, json: object): void {

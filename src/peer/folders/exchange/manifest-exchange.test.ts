@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { hash, randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
+import { contentStatus } from '../../control/content-status.ts';
+import { progressOf } from '../../sending/received-content.ts';
 import type { Download } from '../../swarm/download.ts';
 import { manifestHash } from '../manifest/manifest-hash.ts';
 import { type TestEntry, type TestTree, testManifest } from '../manifest/testing/test-manifest.ts';
@@ -95,7 +97,7 @@ describe('A manifest', () => {
     assert.equal(download.manifest.hash, hashOf(first));
   });
 
-  it('is reported as missing after bounded waits if the only peer stalls', async (t) => {
+  it('is reported as missing after bounded waits if the only peer stalls, and can be fetched later', async (t) => {
     const machine = testNetwork(t);
     const [staller, receiver] = await Promise.all([machine(), machine()]);
     const wasAsked = misbehave(await staller.share(first), never);
@@ -108,7 +110,15 @@ describe('A manifest', () => {
     assert.ok(download.manifest.holdsDone());
     advance(DONE_MS + 1);
     await seeding(content);
-    assert.ok(download.manifest.isMissing);
+    assert.equal(contentStatus(content).isManifestMissing, true);
+    assert.equal(progressOf(content).state, 'paused');
+
+    const honest = await machine();
+    await honest.share(first);
+    content.retryManifest();
+    meet(honest);
+    await seeding(content);
+    assert.deepEqual([download.manifest.hash, progressOf(content).state], [hashOf(first), 'done']);
   });
 
   const garbage = randomBytes(100);

@@ -133,14 +133,13 @@ export class ManifestExchange implements BlobHolder {
     if (wasSeeking) this.#tellStatus();
   }
 
-  /** From now on, takes only this manifest. @returns true if it has to be fetched, and the search has begun */
+  /** From now on, takes only this manifest. @returns true if that changes the search, which must then `begin` */
   expect(hash: string): boolean {
     if (this.#owner.isShared || (hash === this.#expected && !this.#isEnded)) return false;
     const wasLacking = this.#isLacking;
     this.#expected = hash;
     this.#evidence = 'signed';
     if (!this.#isLacking && !wasLacking) return false;
-    this.begin();
     if (!this.#isLacking) this.#tellStatus();
     return true;
   }

@@ -159,6 +159,14 @@ function Trouble({ content }: { content: ReadonlySignal<PeerContentView> }) {
       </Banner>
     );
   }
+  if (content.value.isManifestMissing) {
+    return (
+      <Banner tone="warning" title="The copy is not exact">
+        All bytes are there, but no peer sent the modes, times, links and empty folders. Download it again while its
+        publisher is running.
+      </Banner>
+    );
+  }
   if (trackerWarning) {
     return (
       <Banner tone="warning" title="The tracker has a warning">

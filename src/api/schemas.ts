@@ -187,7 +187,12 @@ const ContentNumbersSchema = Object.fromEntries(
 ) as { [N in ContentNumber]: (typeof units)[(typeof CONTENT_NUMBERS)[N]['unit']] };
 
 export const ContentSchema = z
-  .object({ sha1: Sha1Schema, name: z.string().nullable(), ...ContentNumbersSchema })
+  .object({
+    sha1: Sha1Schema,
+    name: z.string().nullable(),
+    ...ContentNumbersSchema,
+    publisher: z.string().optional().meta({ description: 'Only in a list by `name`: the key that published it first' }),
+  })
   .meta({ id: 'Content' });
 
 export const ContentsSchema = z

@@ -2,7 +2,7 @@
 // a path on one machine, and each has a key of its own. The cluster concludes that a content replaces the one that was shared in
 // the same place before. Nobody else can claim the place, although announces are not secret.
 
-/** Place 32: an Ed25519 public key. Time 8: Unix milliseconds of the peer's clock, float64, little-endian. Signature 64. */
+/** Place 32: an Ed25519 public key. Time 8: Unix milliseconds as the peer counts them, float64, little-endian. Signature 64. */
 export const PUBLICATION_BYTES = 104;
 export const PLACE_BYTES = 32;
 /** Offsets of the fields. */

@@ -33,6 +33,8 @@ export interface WantedContent {
   readonly origin?: string | undefined;
   /** If it was found by its name: the versions that peers of this network name for it, one for each key. */
   readonly claimed?: readonly Version[] | undefined;
+  /** If it was found by its name: the key that published it first, as the cluster says. */
+  readonly listedKey?: string | undefined;
   /** Peers in a magnet link that must not be contacted (see `peersOfLink`). */
   readonly refusedPeers?: readonly PeerEndpoint[];
 }
@@ -69,7 +71,7 @@ export async function findWanted(
   // Accept only names that end in .torrent: a partly downloaded file has the name of its content.
   const isTorrent = text.toLowerCase().endsWith('.torrent');
   if (text.includes('/') || text.includes(sep) || (isTorrent && existsSync(text))) return await fromFile(text);
-  const { sha1, name, size, namesakes, origin, versions } = await directory.find(text);
+  const { sha1, name, size, namesakes, origin, versions, publisher } = await directory.find(text);
   return {
     infoHash: parseInfoHash(sha1),
     name: name ?? undefined,
@@ -77,6 +79,7 @@ export async function findWanted(
     size: size ?? undefined,
     namesakes,
     origin,
+    ...(publisher && { listedKey: publisher }),
     ...(versions && { claimed: versions }),
     ...nothing,
   };

@@ -148,7 +148,8 @@ export interface ContentsQuery {
 }
 
 export interface ContentsPage {
-  readonly contents: readonly Content[];
+  /** With `name`, a content also has the key of the place that it first came from, in hex, if there is one. */
+  readonly contents: readonly (Content & { readonly publisher?: string })[];
   /** Pass as `after` for the next page; null on the last. */
   readonly next: string | null;
   /** Number of matches on all pages. Null if the query has neither `search` nor `sort`. */

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import fc from 'fast-check';
+import { testVersion } from '../folders/versions/testing/test-versions.ts';
+import { encodeVersion } from '../folders/versions/version.ts';
 import type { PeerInfoRequester } from '../peer-info-requester.ts';
 import type { ContentsQuery, ListedContent } from './cluster/cluster-api.ts';
 import { COLLECT_MS, Directory } from './directory.ts';
@@ -57,6 +59,26 @@ test('of two contents with one name, neither wins, even if the first question to
     code: 'AMBIGUOUS_NAME',
     message: /pc-2 \(192\.0\.2\.2\).*pc-1 \(192\.0\.2\.1\)/,
   });
+});
+
+test('of two versions with one name, the higher number wins, whenever they were shared', async (t) => {
+  const { network, one, two, find, warnings } = open(t);
+  const [older, newer] = [testVersion(1), testVersion(2)];
+  one.add('lesson', { seed: 'version 1', sharedAt: 9_000, encodedVersion: encodeVersion(older) });
+  two.add('lesson', { seed: 'version 2', sharedAt: 1_000, encodedVersion: encodeVersion(newer) });
+  for (const typed of ['lesson', 'les']) {
+    const { sha1, versions } = await find(typed);
+    assert.deepEqual([sha1, versions], [newer.sha1, [newer]]);
+  }
+  await network.pass(6_000);
+  assert.deepEqual(warnings, []);
+});
+
+test('copies with a higher number do not hide what the publisher shares, because it may have lost its counter', async (t) => {
+  const { one, two, find } = open(t);
+  one.add('lesson', { seed: 'version 1', encodedVersion: encodeVersion(testVersion(1)) });
+  two.add('lesson', { seed: 'version 2', sharedAt: undefined, encodedVersion: encodeVersion(testVersion(2)) });
+  await assert.rejects(find('lesson'), { code: 'AMBIGUOUS_NAME' });
 });
 
 test('a content of the same name that turns up after the choice is reported', async (t) => {

@@ -28,6 +28,7 @@ export class ContentsReader {
   readonly #contents: ReadPage;
   readonly #byName: ContentsByName;
   readonly #content: StatementSync;
+  readonly #publisher: StatementSync;
   readonly #peers: StatementSync;
   readonly #listed: StatementSync;
 
@@ -47,6 +48,9 @@ export class ContentsReader {
     this.#contents = preparePages(db);
     this.#byName = new ContentsByName(db, this.#contents);
     this.#content = db.prepare(selectContents('= ?'));
+    this.#publisher = db.prepare(
+      'SELECT lower(hex(place)) AS publisher FROM SHARED WHERE sha1 = ? AND place IS NOT NULL',
+    );
     this.#peers = db.prepare(
       `SELECT CAST(id AS TEXT) AS id, host, port, "left", last_seen FROM CONTENTS JOIN PEER_INFO ON id = peer_id
        WHERE sha1 = ? AND peer_id > CAST(? AS INTEGER) ORDER BY peer_id LIMIT ?`,
@@ -65,7 +69,7 @@ export class ContentsReader {
       const rows =
         name === undefined
           ? (this.#contents(after, limit + 1) as Content[])
-          : this.#byName.page(name, after, limit + 1);
+          : this.#byName.page(name, after, limit + 1).map((row) => ({ ...row, ...this.#publisher.get(row.sha1) }));
       const { page, next } = cut(rows, limit, (row) => row.sha1);
       return { contents: page, next, appliedIndex: this.#appliedIndex() };
     });

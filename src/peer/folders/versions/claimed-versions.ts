@@ -10,6 +10,8 @@ export interface Claim {
   readonly sha1: string;
   readonly name: string;
   readonly isComplete: boolean;
+  /** True if the peer's user shares it, and has not downloaded it. */
+  readonly isShared: boolean;
   readonly version?: Uint8Array | undefined;
 }
 
@@ -18,6 +20,7 @@ interface Claimed {
   /** The highest version for each key. */
   readonly byKey: Map<string, Version>;
   hasSeeder: boolean;
+  isShared: boolean;
   /** A peer has it without a version that counts here. */
   isUnsigned: boolean;
 }
@@ -30,10 +33,16 @@ export class ClaimedVersions {
   readonly #bySha1 = new Map<string, Claimed>();
   readonly #checked = new Map<string, Version | undefined>();
 
-  add({ sha1, name, isComplete, version: bytes }: Claim): void {
+  add({ sha1, name, isComplete, isShared, version: bytes }: Claim): void {
     const known = this.#bySha1.get(sha1);
     if (!known && this.#bySha1.size >= MAX_CONTENTS) return;
-    const claimed = known ?? { names: new Set(), byKey: new Map(), hasSeeder: false, isUnsigned: false };
+    const claimed = known ?? {
+      names: new Set(),
+      byKey: new Map(),
+      hasSeeder: false,
+      isShared: false,
+      isUnsigned: false,
+    };
     this.#bySha1.set(sha1, claimed);
     claimed.names.add(name);
     const version = bytes && this.#check(bytes);
@@ -43,6 +52,7 @@ export class ClaimedVersions {
       return;
     }
     claimed.hasSeeder ||= isComplete;
+    claimed.isShared ||= isShared;
     if (version.number > (claimed.byKey.get(version.key)?.number ?? 0)) claimed.byKey.set(version.key, version);
   }
 
@@ -53,9 +63,12 @@ export class ClaimedVersions {
 
   /** Returns whether each of the content's keys has a later version of the same name that somebody seeds. */
   isReplaced({ sha1, name }: { readonly sha1: string; readonly name: string | null }): boolean {
-    const versions = this.of(sha1);
-    if (versions.length === 0 || this.#bySha1.get(sha1)?.isUnsigned) return false;
-    const seeded = [...this.#bySha1.values()].filter(({ hasSeeder, names }) => hasSeeder && names.has(name ?? ''));
+    const [claimed, versions] = [this.#bySha1.get(sha1), this.of(sha1)];
+    if (!claimed || claimed.isUnsigned || versions.length === 0) return false;
+    // Copies do not replace what the publisher still shares: it may have lost its counter.
+    const seeded = [...this.#bySha1.values()].filter(
+      ({ hasSeeder, isShared, names }) => hasSeeder && names.has(name ?? '') && (isShared || !claimed.isShared),
+    );
     return versions.every(({ key, number }) => seeded.some(({ byKey }) => (byKey.get(key)?.number ?? 0) > number));
   }
 

@@ -10,6 +10,8 @@ export interface VersionOptions {
   readonly version?: Version | undefined;
   /** The only key that counts, 64 digits. */
   readonly publisher?: string | undefined;
+  /** The key that published it first, as the cluster says. Its version counts before that of any other key. */
+  readonly listedKey?: string | undefined;
   /** Genuine versions of this sha1 that strangers have named. */
   readonly claimed?: readonly Version[] | undefined;
 }
@@ -26,10 +28,12 @@ export class ContentVersion {
   /** A second key that has signed this sha1. Undefined while the key is pinned. */
   #rivalKey: string | undefined;
   #pinnedKey: string | undefined;
+  #listedKey: string | undefined;
 
-  constructor(sha1: string, { version, publisher, claimed = [] }: VersionOptions) {
+  constructor(sha1: string, { version, publisher, listedKey, claimed = [] }: VersionOptions) {
     this.#sha1 = sha1;
     this.#pinnedKey = publisher;
+    this.#listedKey = listedKey;
     if (version) this.expect(version);
     for (const each of claimed) this.#claim(each);
   }
@@ -71,10 +75,11 @@ export class ContentVersion {
       return;
     }
     const [claimed, claimedRival] = isComplete ? [] : [this.current, this.#rivalKey];
+    if (isComplete) this.#listedKey = undefined;
     this.current = version;
     this.#rivalKey = Buffer.from(stored.subarray(VERSION_BYTES)).toString('hex') || undefined;
     if (claimed) this.#claim(claimed);
-    if (claimedRival !== version.key) this.#rivalKey ??= claimedRival;
+    if (this.#listedKey === undefined && claimedRival !== version.key) this.#rivalKey ??= claimedRival;
   }
 
   /** Takes what a peer of the unfinished download says. Anything but a genuine version of this content changes nothing. */
@@ -91,9 +96,12 @@ export class ContentVersion {
 
   #claim(version: Version): void {
     if (version.sha1 !== this.#sha1 || version.key !== (this.#pinnedKey ?? version.key)) return;
+    if (version.key === this.#listedKey && this.current?.key !== version.key) this.current = undefined;
     const verdict = this.current ? succession(this.current, version) : 'newer';
     if (verdict === 'newer') this.current = version;
-    else if (verdict === 'foreign') this.#rivalKey ??= version.key;
+    if (this.#pinnedKey !== undefined) return;
+    if (this.#listedKey === undefined) this.#rivalKey ??= verdict === 'foreign' ? version.key : undefined;
+    else this.#rivalKey = this.current?.key === this.#listedKey ? undefined : this.#listedKey;
   }
 }
 

@@ -49,6 +49,12 @@ test('if a stranger signs the same sha1, the download trusts neither key, also a
   assert.deepEqual([hearing(chosen, STOLEN, OLD).current, chosen.dispute], [OLD, undefined]);
 });
 
+test('the key that the cluster lists counts before any other, and without its version the content is disputed', () => {
+  const content = hearing(new ContentVersion(OLD.sha1, { listedKey: OLD.key }), STOLEN);
+  assert.match(content.dispute ?? '', new RegExp(OLD.key));
+  assert.deepEqual([hearing(content, OLD, STOLEN).current, content.dispute], [OLD, undefined]);
+});
+
 test('a stranger changes nothing about a version that is expected, or stored with a complete download', () => {
   const expected = hearing(new ContentVersion(OLD.sha1, { version: OLD }), STOLEN);
   const complete = new ContentVersion(OLD.sha1, { claimed: [STOLEN] });
@@ -62,7 +68,7 @@ test('among namesakes, a content is replaced only if everybody who has it names 
   ) => {
     const claimed = new ClaimedVersions();
     for (const [sha1, version, isComplete = true, name = 'lesson'] of claims) {
-      claimed.add({ sha1, name, isComplete, version: version && encodeVersion(version) });
+      claimed.add({ sha1, name, isComplete, isShared: false, version: version && encodeVersion(version) });
     }
     return claimed.isReplaced({ sha1: OLD.sha1, name: 'lesson' });
   };

@@ -36,6 +36,8 @@ export interface ListedContent {
   readonly completed: number;
   /** When it was shared, Unix time in milliseconds; null if the cluster does not know. */
   readonly sharedAt: number | null;
+  /** Only when asked by name: the key that published it first, 64 digits. Release 0.2.0 does not tell it. */
+  readonly publisher?: string | undefined;
   /** Only for contents that peers in this network have: see `NearbyContent`. */
   readonly sharedBy?: readonly string[];
   readonly origin?: string;
@@ -179,6 +181,10 @@ const PAGE_SCHEMA = z.object({
         completed: count,
         // Missing in release 0.1.0.
         sharedAt: z.number().nullable().default(null),
+        publisher: z
+          .string()
+          .regex(/^[0-9a-f]{64}$/)
+          .optional(),
       }),
     )
     .max(PAGE),

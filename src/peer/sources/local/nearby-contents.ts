@@ -48,7 +48,7 @@ export class NearbyContents {
       const count = this.#countOfHost.get(host) ?? 0;
       if (count >= MAX_CONTENTS_OF_HOST || this.#found.size >= MAX_NEARBY_CONTENTS) return false;
       this.#countOfHost.set(host, count + 1);
-      this.versions.add({ sha1, name, isComplete, version });
+      this.versions.add({ sha1, name, isComplete, isShared: sharedAt !== null, version });
       const key = `${sha1} ${name}`;
       const first = { sha1, name, size, seeders: 0, leechers: 0, completed: 0, sharedAt: null, sharedBy: [] };
       const found: Growing = this.#found.get(key) ?? { ...first, origin: `a copy on ${who}` };

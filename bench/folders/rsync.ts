@@ -29,7 +29,6 @@ export const rsync: FolderSystem = {
     const copy = (to: Seat) =>
       to.machine.run(() => run('rsync', [...options, `${url}${FOLDER}/`, join(to.home, FOLDER)]));
     return {
-      publisherPid: daemon.pid,
       async update() {
         await Promise.all(followers.map(copy));
         options = UPDATE;

@@ -76,11 +76,11 @@ export class Stage {
     return statSync(join(folderOf(this.#followers[0]), path)).blocks * 512;
   }
 
-  /** Returns the most resident memory that the publisher's process has had, in bytes. */
+  /** Returns the most resident memory that the publisher's process has had, in bytes; NaN if it has ended. */
   peakBytes(): number {
-    return (
-      Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${this.#running!.publisherPid}/status`, 'utf8'))![1]) * 1024
-    );
+    const pid = this.#running?.publisherPid;
+    if (pid === undefined) return Number.NaN;
+    return Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) * 1024;
   }
 
   async close(): Promise<void> {

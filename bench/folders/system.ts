@@ -17,8 +17,8 @@ export interface FolderSystem {
 }
 
 export interface RunningSystem {
-  /** The process that sends the folder. */
-  readonly publisherPid: number;
+  /** The process that sends the folder, unless a new one starts for each copy. */
+  readonly publisherPid?: number;
   /** Called at the start and after each change. Resolves once the system reports that all copies are complete, if it reports that. */
   update(): Promise<void>;
   stop(): Promise<void>;

@@ -4,9 +4,9 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { temporaryFolder } from '../../test/harness/start-swarmkeeper.ts';
 import { testNetwork } from '../../test/harness/test-network.ts';
 import { waitFor } from '../../test/harness/wait-for.ts';
+import { temporaryFolder } from '../runtime/testing/storage-faults.ts';
 import { startTracker } from './start-tracker.ts';
 
 const HOST = '127.0.0.1';
@@ -22,7 +22,7 @@ async function takePort(t: TestContext, protocol: 'udp' | 'tcp'): Promise<number
 }
 
 test('an instance that cannot listen never becomes visible to the other members', async (t) => {
-  await using folder = await temporaryFolder();
+  const folder = temporaryFolder();
   const { cluster, group, memberGroup } = testNetwork();
   const start = async (name: string, { hosts = [HOST], port = 0, memberPort = 0 }) => {
     const tracker = await startTracker({
@@ -35,7 +35,7 @@ test('an instance that cannot listen never becomes visible to the other members'
       expect: name === 'first' ? 1 : 2,
       group,
       key: null,
-      dataDir: join(folder.path, name),
+      dataDir: join(folder, name),
       intervalSeconds: 900,
     });
     t.after(() => tracker.close());

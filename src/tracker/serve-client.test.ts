@@ -1,16 +1,16 @@
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { RawConnection } from '../../test/harness/raw-connection.ts';
-import { temporaryFolder } from '../../test/harness/start-swarmkeeper.ts';
 import { testNetwork } from '../../test/harness/test-network.ts';
 import { waitFor } from '../../test/harness/wait-for.ts';
+import { temporaryFolder } from '../runtime/testing/storage-faults.ts';
 import { MAX_EARLY_CONNECTIONS } from './serve-client.ts';
 import { startTracker } from './start-tracker.ts';
 
 const HOST = '127.0.0.1';
 
 test('connections that arrive before the API starts are closed if there are too many', async (t) => {
-  await using folder = await temporaryFolder();
+  const folder = temporaryFolder();
   const { cluster, memberGroup } = testNetwork();
   const tracker = await startTracker({
     cluster,
@@ -20,7 +20,7 @@ test('connections that arrive before the API starts are closed if there are too 
     network: { transport: 'lan', host: HOST, port: 0, group: memberGroup },
     expect: 1,
     key: null,
-    dataDir: join(folder.path, 'data'),
+    dataDir: join(folder, 'data'),
     intervalSeconds: 900,
   });
   t.after(() => tracker.close());

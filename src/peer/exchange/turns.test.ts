@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { TURN_MS, Turns } from './turns.ts';
+import { LEFT_MS, TURN_MS, Turns } from './turns.ts';
 
 describe('The turn for a piece', () => {
   it('belongs to the first peer that asks, until it has had time to pass the piece on', () => {
@@ -14,6 +14,13 @@ describe('The turn for a piece', () => {
       [turns.request(TURN_MS + 1_000, 2, 7, 100), turns.request(TURN_MS + 1_000, 3, 7, 100)],
       [true, false],
     );
+  });
+
+  it('ends sooner if its peer leaves', () => {
+    const turns = new Turns(() => false);
+    turns.request(0, 1, 7, 100);
+    turns.left(50, 1);
+    assert.deepEqual([turns.request(LEFT_MS + 49, 2, 7, 100), turns.request(LEFT_MS + 50, 2, 7, 100)], [false, true]);
   });
 
   it('lasts while its blocks wait for a slow link, but not after its peer has left', () => {

@@ -2,6 +2,8 @@ import type { PeerNumber } from '../picking/active-piece.ts';
 
 /** After its last block was sent, the receiver of a piece has this long to pass it on. Then another one may request it. */
 export const TURN_MS = 5_000;
+/** A receiver that has left is complete or gone. Others that cannot reach it by then should wait no longer. */
+export const LEFT_MS = 1_000;
 
 interface Turn {
   readonly holder: PeerNumber;
@@ -43,6 +45,11 @@ export class Turns {
     if (turn?.holder !== peer) return;
     turn.owedBytes -= bytes;
     turn.untilMs = nowMs + TURN_MS;
+  }
+
+  left(nowMs: number, peer: PeerNumber): void {
+    for (const turn of this.#byPiece.values())
+      if (turn.holder === peer) turn.untilMs = Math.min(turn.untilMs, nowMs + LEFT_MS);
   }
 
   /** Forgets the turns that are over. */

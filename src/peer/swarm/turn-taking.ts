@@ -71,7 +71,7 @@ export class TurnTaking {
 
   leave(session: PeerSession): void {
     this.#waits.delete(session.number);
-    this.#takers.delete(session);
+    if (this.#takers.delete(session)) this.#turns?.left(this.#owner.download.now(), session.number);
   }
 
   /** Frees the memory that only transfers need. */

@@ -151,7 +151,10 @@ export class LocalPeer implements PeerControl {
     const needsCluster = found.trackers.length === 0 && found.peers.length === 0 && peers.length === 0;
     const isLink = found.metainfo !== undefined || (typeof what === 'string' && /^magnet:/i.test(what));
     const hope = () => {
-      const located = this.#clusterOrNeighbours(content);
+      const located = this.#clusterOrNeighbours(content).catch((error) => {
+        // The wait for a manifest ends by itself.
+        if (!content.download?.picker.isDone) throw error;
+      });
       return isLink ? explainMissingDht(content, located, options.onWarning) : located;
     };
     return contentHandle(this, {

@@ -1,5 +1,7 @@
 import type { DatabaseSync, StatementSync } from 'node:sqlite';
 import { closeQuietly, openSqliteFile, type SqliteFormat, storageError } from '../runtime/sqlite-file.ts';
+import type { NotCopiedGroup } from './folders/tree/not-copied.ts';
+import type { FollowedLinks } from './store/file-layer.ts';
 
 export const PEER_FILE = 'peer.db';
 
@@ -16,13 +18,14 @@ const BUSY_MS = 5_000;
  * - CONTENT: shared and downloaded contents with their folders. `clean` means that the last stop was clean, so that nothing was
  *   written after FILE. `added` is a Unix time in milliseconds, and NULL if an earlier release added the content. `unwanted` is a
  *   bit field of the files that the user does not want, by their index in the torrent; NULL if the user wants all. `renamed` is
- *   `RenamedPaths` as a JSON list of pairs; NULL if only earlier releases have opened the content. `version` is
+ *   `RenamedPaths` as a JSON list of pairs; NULL if only earlier releases have opened the content. `lacks` is a JSON list of
+ *   `NotCopiedGroup`; NULL if the copy lacks nothing. `version` is
  *   `ContentVersion.stored`; NULL if the content has no version.
  * - FILE: the state of each file when its rows of CHUNK became true, by its index in the torrent. If the file has another state
  *   now, another program changed it. `edited ` before the time marks such a file until its chunks are hashed again, because its new
  *   state may be saved earlier.
  * - SAVED: the name of the content's file or folder, and whether the content was shared from the user's own files. Release 0.1.0
- *   recorded neither.
+ *   recorded neither. `follows` is `FollowedLinks`, and NULL if the content is read through no link.
  * - MADE: the files that this peer created, by their index in the torrent. All others belong to the user. Words before an identity
  *   mark files that it may only complete (`MadeRecord`).
  * - APPLIED: how much of which manifest the files of a download have got (`Applied`).
@@ -87,6 +90,8 @@ const PEER_FORMAT: SqliteFormat = {
       done INTEGER NOT NULL
     ) WITHOUT ROWID;
     CREATE INDEX SAVED_BY_NAME ON SAVED (name);`,
+    `ALTER TABLE SAVED ADD COLUMN follows TEXT;
+    ALTER TABLE CONTENT ADD COLUMN lacks TEXT;`,
   ],
 };
 
@@ -100,6 +105,7 @@ export interface Content {
   /** The name of its file or folder there. Default: the name in the torrent. */
   readonly savedAs?: string;
   readonly renamed?: RenamedPaths;
+  readonly follows?: FollowedLinks | undefined;
 }
 
 /** The files of a content that its disk cannot store under their names: their paths inside the content's folder, by file index. */
@@ -110,6 +116,7 @@ export interface Saved {
   readonly name: string;
   /** True if the content was shared from the user's own files. */
   readonly isShared: boolean;
+  readonly follows?: FollowedLinks | undefined;
 }
 
 export interface Applied {
@@ -194,8 +201,9 @@ export class PeerDatabase {
   /** Returns undefined if the content is new, or if only release 0.1.0 has opened it. */
   saved(sha1: string): Saved | undefined {
     return this.#guard(() => {
-      const [row] = this.#all('SELECT name, shared FROM SAVED WHERE sha1 = ?', sha1);
-      return row && { name: String(row.name), isShared: row.shared === 1 };
+      const [row] = this.#all('SELECT name, shared, follows FROM SAVED WHERE sha1 = ?', sha1);
+      const follows = row?.follows as FollowedLinks | null | undefined;
+      return row && { name: String(row.name), isShared: row.shared === 1, ...(follows && { follows }) };
     });
   }
 
@@ -287,6 +295,18 @@ export class PeerDatabase {
     this.#guard(() => this.#run('INSERT OR REPLACE INTO APPLIED VALUES (?, ?, ?)', sha1, hash, isDone ? 1 : 0));
   }
 
+  notCopied(sha1: string): NotCopiedGroup[] | undefined {
+    return this.#guard(() => {
+      const [row] = this.#all('SELECT lacks FROM CONTENT WHERE sha1 = ?', sha1);
+      return row?.lacks ? JSON.parse(String(row.lacks)) : undefined;
+    });
+  }
+
+  saveNotCopied(sha1: string, notCopied: readonly NotCopiedGroup[] | undefined): void {
+    const lacks = notCopied ? JSON.stringify(notCopied) : '';
+    this.#guard(() => this.#run("UPDATE CONTENT SET lacks = nullif(?, '') WHERE sha1 = ?", lacks, sha1));
+  }
+
   saveUnwanted(sha1: string, unwanted: Uint8Array): void {
     this.#guard(() => this.#run('UPDATE CONTENT SET unwanted = ? WHERE sha1 = ?', unwanted, sha1));
   }
@@ -296,8 +316,9 @@ export class PeerDatabase {
     const paths = renamed && JSON.stringify([...renamed]);
     if (saved && paths) {
       const same = `SELECT 1 FROM CONTENT JOIN SAVED USING (sha1)
-        WHERE sha1 = ? AND folder = ? AND metainfo = ? AND renamed = ? AND name = ? AND shared = ?`;
-      const values = [sha1, folder, metainfo, paths, saved.name, saved.isShared ? 1 : 0];
+        WHERE sha1 = ? AND folder = ? AND metainfo = ? AND renamed = ? AND name = ? AND shared = ?
+          AND ifnull(follows, '') = ?`;
+      const values = [sha1, folder, metainfo, paths, saved.name, saved.isShared ? 1 : 0, saved.follows ?? ''];
       // At a start, hardly any content has changed, and none of them should wait for the disk.
       if (this.#guard(() => this.#all(same, ...values).length > 0)) return;
     }
@@ -315,7 +336,8 @@ export class PeerDatabase {
       // Files that this peer created under the former name do not exist under the new one.
       const hasOtherName = 'EXISTS (SELECT 1 FROM SAVED WHERE sha1 = MADE.sha1 AND name <> ?)';
       this.#run(`DELETE FROM MADE WHERE sha1 = ? AND ${hasOtherName}`, sha1, saved.name);
-      this.#run('INSERT OR REPLACE INTO SAVED VALUES (?, ?, ?)', sha1, saved.name, saved.isShared ? 1 : 0);
+      const values = [sha1, saved.name, saved.isShared ? 1 : 0, saved.follows ?? ''];
+      this.#run("INSERT OR REPLACE INTO SAVED VALUES (?, ?, ?, nullif(?, ''))", ...values);
     });
   }
 

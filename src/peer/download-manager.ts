@@ -12,6 +12,7 @@ import { RateLimiter } from './exchange/rate-limiter.ts';
 import { SpeedMeter } from './exchange/speed-meter.ts';
 import { BlobShelf } from './folders/exchange/blob-shelf.ts';
 import { EarlierVersions, earlierThread } from './folders/reuse/earlier-versions.ts';
+import { groupNotCopied, type NotCopiedGroup } from './folders/tree/not-copied.ts';
 import type { VersionNetwork } from './folders/versions/version-network.ts';
 import { newPeerId } from './new-peer-id.ts';
 import {
@@ -134,6 +135,7 @@ export class DownloadManager implements ContentHost {
     this.#storage = options.storage ?? new Storage(options.dataFolder);
     this.#storage.has = (sha1, piece) => this.download(sha1)?.have.has(piece) ?? false;
     this.#storage.failed = (sha1, error) => this.download(sha1)?.filesFailed(error);
+    this.#storage.applied = (sha1, notCopied) => this.#applied(sha1, groupNotCopied(notCopied));
     this.#storage.onManifest((sha1, hash) => this.download(sha1)?.manifest.replace(hash));
     this.peerId = newPeerId();
     this.#uploadLimiter = new RateLimiter(options.uploadRate ?? Number.POSITIVE_INFINITY, performance.now());
@@ -244,8 +246,8 @@ export class DownloadManager implements ContentHost {
   async openDownload(options: AddOptions, candidates: Candidates): Promise<Download> {
     const { info, webSeeds, createdBy } = readMetainfo(options.metainfo);
     const sha1 = formatInfoHash(info.infoHash);
-    const { folder, saveAs, hashedStates, areCopies = false, choices } = options;
-    const content = { sha1, folder, metainfo: options.metainfo, saveAs, isShared: hashedStates !== undefined };
+    const { folder, saveAs, hashedStates, follows, areCopies = false, choices } = options;
+    const content = { sha1, folder, metainfo: options.metainfo, saveAs, follows, isShared: hashedStates !== undefined };
     const asked = { isRequested: choices !== undefined, isSequential: choices?.sequential };
     const opened = await this.#storage.open({ ...content, ...asked, manifest: options.manifest }, info.pieceCount);
     const adopted = hashedStates && (await this.#storage.adopt(sha1, info.pieceCount, hashedStates, areCopies));
@@ -286,6 +288,13 @@ export class DownloadManager implements ContentHost {
       downloadLimiter: this.#downloadLimiter,
       ...(uploadSlots === undefined ? {} : { uploadSlots }),
     });
+  }
+
+  #applied(sha1: string, notCopied: readonly NotCopiedGroup[]): void {
+    const download = this.download(sha1);
+    if (!download || (!download.notCopied && notCopied.length === 0)) return;
+    download.notCopied = notCopied.length > 0 ? notCopied : undefined;
+    this.#storage.saveNotCopied(sha1, download.notCopied).catch((error) => download.filesFailed(error));
   }
 
   /**

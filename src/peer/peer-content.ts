@@ -15,6 +15,7 @@ import type { AnnouncedContent, Announcing, AnnouncingStatus, Progress } from '.
 import { refusalOf } from './sources/trackers/tracker-error.ts';
 import { withTimeout } from './sources/trackers/with-timeout.ts';
 import type { WebSeedProblem } from './sources/web/web-seed.ts';
+import type { FollowedLinks } from './store/file-layer.ts';
 import { readMetainfo } from './store/local-metainfo.ts';
 import type { SealedStates } from './store/ownership/sealed-files.ts';
 import { Candidates, type KnownPeer } from './swarm/candidates.ts';
@@ -86,6 +87,8 @@ export interface AddOptions {
   readonly hashedStates?: SealedStates | undefined;
   /** From `makeTorrent`. It is stored before any peer can ask for it. */
   readonly manifest?: Uint8Array | undefined;
+  /** With `hashedStates`: the links through which they were read. */
+  readonly follows?: FollowedLinks | undefined;
   /** True if this peer created these files, from an upload. They can then be deleted with the content. */
   readonly areCopies?: boolean | undefined;
   /** The name for its file or folder. Default: its former name or, for a new content, the torrent's. */

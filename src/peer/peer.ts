@@ -317,6 +317,7 @@ export class Peer {
       metainfo,
       manifest,
       hashedStates: states,
+      follows: torrent.follows,
       areCopies,
       areTrackersTyped: true,
       sharedMs: Date.now(),

@@ -24,6 +24,13 @@ export const bytes = z.number().nonnegative();
 export const count = z.int().nonnegative();
 export const text = z.string().min(1).max(MAX_TEXT);
 
+const NotCopiedSchema = z.object({
+  what: z.enum(['link', 'folder', 'mode', 'time']),
+  reason: z.string(),
+  count,
+  paths: z.array(z.string()).meta({ description: "The first 20, inside the content's folder; empty for that folder" }),
+});
+
 const WebSeedSchema = z
   .object({
     url: z.string().meta({ description: 'Without password and query' }),
@@ -72,6 +79,9 @@ export const PeerContentSchema = z
     reused: bytes.optional().meta({
       description:
         'Bytes that did not have to be received since the peer started: zeros, repeats and parts of earlier versions; missing if there are none',
+    }),
+    notCopied: z.array(NotCopiedSchema).optional().meta({
+      description: 'The links, folders, modes and times that could not be copied; missing if there are none',
     }),
     isManifestMissing: z.boolean().optional().meta({
       description:

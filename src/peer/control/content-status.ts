@@ -51,6 +51,7 @@ export function contentStatus(content: PeerContent): ContentStatus {
     bytesDone: download?.bytesDone ?? 0,
     bytesLeft: download?.picker.bytesLeft ?? null,
     downloaded: download?.connections.downMeter.total ?? 0,
+    ...(download?.notCopied ? { notCopied: [...download.notCopied] } : {}),
     ...(content.isManifestMissing ? { isManifestMissing: true } : {}),
     ...(download?.filler.reusedBytes ? { reused: download.filler.reusedBytes } : {}),
     uploaded: download?.connections.upMeter.total ?? 0,

@@ -163,7 +163,9 @@ export class LocalContent {
   /** Adds the files that match one of the patterns to the wanted ones. @throws {StoreError} */
   async alsoWant(patterns: readonly string[]): Promise<void> {
     const matches = fileFilter(patterns);
-    const files = this.#download.info.files.filter((file) => file.kind === 'file' && matches(file));
+    const files = this.#download.info.files.filter(
+      (file, place, all) => file.kind === 'file' && matches(file, place, all),
+    );
     await this.choose(
       files.map(({ path }) => path.join('/')),
       true,

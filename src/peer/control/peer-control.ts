@@ -90,6 +90,8 @@ export interface ContentStatus {
    * Another `get` of it tries again.
    */
   readonly isManifestMissing?: boolean | undefined;
+  /** The links, folders, modes and times that could not be copied, for example to exFAT. Missing if there are none. */
+  readonly notCopied?: NotCopiedGroup[] | undefined;
   readonly downSpeed: number;
   readonly upSpeed: number;
   /** Connected peers. */
@@ -104,6 +106,15 @@ export interface ContentStatus {
   readonly wrongFrom: string | null;
   /** The web seeds of its torrent that were tried; missing if there are none. They do not count as `peers`. */
   readonly webSeeds?: WebSeedStatus[] | undefined;
+}
+
+/** The things of one kind that a download lacks for one reason. */
+export interface NotCopiedGroup {
+  readonly what: 'link' | 'folder' | 'mode' | 'time';
+  readonly reason: string;
+  readonly count: number;
+  /** The first 20, inside the content's folder. An empty one is that folder itself. */
+  readonly paths: string[];
 }
 
 /** A web server that has the files of a content. */

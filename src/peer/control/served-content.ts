@@ -1,5 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { encodeMetainfo } from '../../bittorrent/metainfo-create.ts';
+import type { Manifest, ManifestInfo } from '../folders/manifest/manifest.ts';
+import { parseManifest } from '../folders/manifest/parse-manifest.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import type { StoreError } from '../store/threads/storage-messages.ts';
 import { StreamEndedError, streamContent } from '../swarm/content-stream.ts';
@@ -15,7 +17,12 @@ export interface ServedContent {
   find(path: string): ServedFile | undefined;
   /** Returns a torrent file that names this web seed, and no trackers: their URLs may contain the user's passkey. */
   torrent(webSeed: string): Uint8Array;
+  /** Returns what its manifest says; undefined if it has none. @throws {StoreError} */
+  details(): Promise<ServedDetails | undefined>;
 }
+
+/** Modes and times by `ServedFile.place`, and all folders and links. Their paths lack the name of the content. */
+export type ServedDetails = Pick<Manifest, 'modes' | 'mtimesUs' | 'folders' | 'links'>;
 
 export interface ServedFile {
   /** Its index in the torrent. */
@@ -51,7 +58,8 @@ export function withWebSeed(metainfo: Uint8Array, url: string): Uint8Array {
 }
 
 function indexed(download: Download, metainfo: Uint8Array): ServedContent {
-  const { name, isFolder, infoBytes, files: all } = readMetainfo(metainfo).info;
+  const { info } = readMetainfo(metainfo);
+  const { name, isFolder, infoBytes, files: all } = info;
   const files: ServedFile[] = [];
   const byPath = new Map<string, ServedFile>();
   for (const [place, { kind, path, torrentPath, offset, length, executable }] of all.entries()) {
@@ -74,6 +82,23 @@ function indexed(download: Download, metainfo: Uint8Array): ServedContent {
     files,
     find: (path) => byPath.get(path),
     torrent: (webSeed) => encodeMetainfo(infoBytes, { webSeeds: [webSeed] }),
+    details: detailsOf(download, info),
+  };
+}
+
+/** Parses each manifest of a content once, however many visitors ask. */
+function detailsOf(download: Download, info: ManifestInfo): ServedContent['details'] {
+  let known: { hash: string | undefined; details: Promise<ServedDetails | undefined> } | undefined;
+  const load = async (hash: string | undefined) => {
+    const bytes = hash && (await download.manifest.blob(hash)?.load());
+    if (!bytes) return undefined;
+    const { modes, mtimesUs, folders, links } = parseManifest(bytes, info);
+    return { modes, mtimesUs, folders, links };
+  };
+  return () => {
+    const hash = download.manifest.status.manifest;
+    if (!known || known.hash !== hash) known = { hash, details: load(hash) };
+    return known.details;
   };
 }
 

@@ -20,9 +20,10 @@ export function wantedPieces({ files, pieceLength, pieceCount }: ContentLayout, 
 /** Returns the indexes of the files that `wants` refuses. */
 export function unwantedFiles(
   { files }: ContentLayout,
-  wants: (file: ContentFile, place: number) => boolean,
+  wants: (file: ContentFile, place: number, all: readonly ContentFile[]) => boolean,
 ): Bitfield {
   const unwanted = new Bitfield(files.length);
-  for (const [place, file] of files.entries()) if (file.kind === 'file' && !wants(file, place)) unwanted.add(place);
+  for (const [place, file] of files.entries())
+    if (file.kind === 'file' && !wants(file, place, files)) unwanted.add(place);
   return unwanted;
 }

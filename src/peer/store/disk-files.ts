@@ -27,6 +27,7 @@ import {
   type FileLayer,
   type FilePath,
   type FileState,
+  type FollowedLinks,
   type NewFile,
   type WrittenFile,
 } from './file-layer.ts';
@@ -45,6 +46,8 @@ export interface DiskFilesOptions {
   readonly readOnly?: boolean;
   /** Whether to create the folder if it does not exist. Default: unless it is read only. */
   readonly createsFolder?: boolean;
+  /** For a content that the user shares through links. None of its files can be changed then. */
+  readonly follows?: FollowedLinks | undefined;
   /** Native system calls. Without them, slower ways are used. */
   readonly calls?: FileCalls;
 }
@@ -70,7 +73,7 @@ const START_WRITING_FROM_BYTES = 32 * 1024;
 export const SYNC_ALL_FROM = 16;
 
 /**
- * Files of a real folder. It follows no link below that folder and opens only regular files. Otherwise anyone who can place a
+ * Files of a real folder. It follows no link below that folder, unless told to, and opens only regular files. Otherwise anyone who can place a
  * link there could make this peer read or overwrite other files.
  */
 export class DiskFiles implements FileLayer {
@@ -78,6 +81,7 @@ export class DiskFiles implements FileLayer {
   /** The prefix of all paths in the folder. */
   readonly #inside: string;
   readonly #readOnly: boolean;
+  readonly #hasLinks: boolean;
   readonly #calls: FileCalls;
   readonly #folders: RealFolders;
   /** Descriptors by path, least recently used first. */
@@ -90,11 +94,12 @@ export class DiskFiles implements FileLayer {
   #last: Located | undefined;
 
   /** @throws {FileError} if the folder cannot be created or is not a folder */
-  constructor({ folder, readOnly = false, createsFolder = !readOnly, calls = {} }: DiskFilesOptions) {
+  constructor({ folder, readOnly = false, createsFolder = !readOnly, follows, calls = {} }: DiskFilesOptions) {
     this.#readOnly = readOnly;
+    this.#hasLinks = follows !== undefined;
     this.#calls = calls;
     this.#folder = openFolder(folder, createsFolder);
-    this.#folders = new RealFolders(this.#folder);
+    this.#folders = new RealFolders(this.#folder, follows);
     this.#inside = this.#folder.endsWith(sep) ? this.#folder : this.#folder + sep;
   }
 
@@ -108,7 +113,7 @@ export class DiskFiles implements FileLayer {
     const { place } = file;
     return this.#guard(place, () => {
       if (!this.#folders.has(file)) return undefined;
-      const stats = lstatSync(place, { bigint: true, throwIfNoEntry: false });
+      const stats = file.look(place, { bigint: true, throwIfNoEntry: false });
       if (!stats) return undefined;
       requireFile(place, stats);
       return stateOf(stats);
@@ -119,7 +124,7 @@ export class DiskFiles implements FileLayer {
     const file = this.#locate(path);
     const { place } = file;
     return this.#guard(place, () => {
-      const stats = this.#folders.has(file) ? lstatSync(place, { throwIfNoEntry: false }) : undefined;
+      const stats = this.#folders.has(file) ? file.look(place, { throwIfNoEntry: false }) : undefined;
       if (stats) requireFile(place, stats);
       return stats?.size;
     });
@@ -129,7 +134,7 @@ export class DiskFiles implements FileLayer {
     const file = this.#locate(path);
     const { place } = file;
     return this.#guard(place, () => {
-      const stats = this.#folders.has(file) ? lstatSync(place, { bigint: true, throwIfNoEntry: false }) : undefined;
+      const stats = this.#folders.has(file) ? file.look(place, { bigint: true, throwIfNoEntry: false }) : undefined;
       if (!stats) return undefined;
       if (kind === 'file') requireFile(place, stats);
       else requireFolder(place, stats);
@@ -138,7 +143,7 @@ export class DiskFiles implements FileLayer {
   }
 
   remove(path: FilePath): void {
-    const file = this.#locate(path);
+    const file = this.#locateToChange(path);
     const { place, folder } = file;
     this.#guard(place, () => {
       if (!this.#folders.has(file)) return;
@@ -152,7 +157,7 @@ export class DiskFiles implements FileLayer {
   }
 
   removeFolder(path: FilePath): void {
-    const file = this.#locate(path);
+    const file = this.#locateToChange(path);
     const { place, folder } = file;
     this.#guard(place, () => {
       if (!this.#folders.has(file)) return;
@@ -165,7 +170,7 @@ export class DiskFiles implements FileLayer {
   }
 
   create(path: FilePath, bytes: number, how = PLAIN_FILE): boolean {
-    const file = this.#locate(path);
+    const file = this.#locateToChange(path);
     return this.#guard(file.place, () => {
       this.#folders.make(file, this.#changedFolders, how.folderMode);
       const fd = openNew(file.place, how.mode);
@@ -178,7 +183,7 @@ export class DiskFiles implements FileLayer {
   }
 
   createWith(path: FilePath, bytes: Uint8Array, how: NewFile): WrittenFile | undefined {
-    const file = this.#locate(path);
+    const file = this.#locateToChange(path);
     return this.#guard(file.place, () => {
       this.#folders.make(file, this.#changedFolders, how.folderMode);
       this.#forget(file.place);
@@ -189,7 +194,7 @@ export class DiskFiles implements FileLayer {
 
   resize(path: FilePath, bytes: number, how = PLAIN_FILE): void {
     if (this.length(path) === undefined && this.create(path, bytes, how)) return;
-    const file = this.#locate(path);
+    const file = this.#locateToChange(path);
     this.#guard(file.place, () => {
       const fd = this.#descriptor(file, 'write');
       setLength(fd, fstatSync(fd).size, bytes, how.holes ?? [], this.#calls.preallocate);
@@ -197,13 +202,13 @@ export class DiskFiles implements FileLayer {
   }
 
   setAttributes(path: FilePath, attributes: FileAttributes): AttributeName[] {
-    const file = this.#locate(path);
+    const file = this.#locateToChange(path);
     this.#changedAttributes.add(file.place);
     return this.#guard(file.place, () => applyAttributes(this.#descriptor(file, 'read'), file.place, attributes));
   }
 
   rename(fromPath: FilePath, toPath: FilePath, replaces: boolean): boolean {
-    const [from, to] = [this.#locate(fromPath), this.#locate(toPath)];
+    const [from, to] = [this.#locateToChange(fromPath), this.#locate(toPath)];
     return this.#guard(to.place, () => {
       if (!this.#folders.has(from)) throw missing(from.place);
       this.#forget(from.place);
@@ -254,7 +259,7 @@ export class DiskFiles implements FileLayer {
   }
 
   write(path: FilePath, offset: number, bytes: Uint8Array, identity?: string): void {
-    const file = this.#locate(path);
+    const file = this.#locateToChange(path);
     this.#guard(file.place, () => {
       const fd = this.#descriptor(file, 'write', identity);
       writeWithHoles(fd, offset, bytes, this.#calls.punchHole);
@@ -358,12 +363,12 @@ export class DiskFiles implements FileLayer {
     if (!this.#folders.has(file)) throw missing(place);
     // Opening something else for reading does no harm, so reads save the first of the two checks.
     if (purpose !== 'read' || !NEVER_FOLLOWS) {
-      const there = lstatSync(place, { throwIfNoEntry: false });
+      const there = file.look(place, { throwIfNoEntry: false });
       if (!there) throw missing(place);
       requireFile(place, there);
     }
     const access = isWritable ? constants.O_RDWR : constants.O_RDONLY;
-    const fd = openSync(place, access | SAFE_FLAGS);
+    const fd = openSync(place, access | (file.look === lstatSync ? SAFE_FLAGS : FOLLOWING_FLAGS));
     try {
       // The file may have been replaced between the check and the opening.
       const stats = fstatSync(fd, { bigint: true });
@@ -384,8 +389,17 @@ export class DiskFiles implements FileLayer {
     const place = this.#inside + path.join(sep);
     const folder = path.length > 1 ? place.slice(0, place.lastIndexOf(sep)) : this.#folder;
     // Reuse the string: a Map finds one that it has seen before in half the time.
-    this.#last = { path, place, folder: folder === this.#last?.folder ? this.#last.folder : folder };
+    const look = this.#folders.mayBeLink(path.length - 1) ? statSync : lstatSync;
+    this.#last = { path, place, look, folder: folder === this.#last?.folder ? this.#last.folder : folder };
     return this.#last;
+  }
+
+  /** @throws {FileError} if the path may lead through a link */
+  #locateToChange(path: FilePath): Located {
+    const file = this.#locate(path);
+    if (!this.#hasLinks) return file;
+    const message = `${file.place} is shared through a link, and nothing is written through links; put it back, or share it again`;
+    throw new FileError('LEADS_ELSEWHERE', file.place, message);
   }
 
   #guard<Result>(place: string, act: () => Result): Result {
@@ -408,6 +422,8 @@ type Purpose = 'read' | 'write';
 interface Located {
   readonly path: FilePath;
   readonly place: string;
+  /** `statSync` if the file itself may be a link. */
+  readonly look: typeof lstatSync;
   /** The folder that contains it. */
   readonly folder: string;
 }
@@ -417,6 +433,7 @@ interface OpenFile {
   readonly isWritable: boolean;
 }
 
+const FOLLOWING_FLAGS = SAFE_FLAGS & ~(constants.O_NOFOLLOW ?? 0);
 /** Whether this system has `SAFE_FLAGS`. */
 const NEVER_FOLLOWS = constants.O_NOFOLLOW !== undefined && constants.O_NONBLOCK !== undefined;
 

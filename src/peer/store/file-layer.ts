@@ -1,6 +1,9 @@
 /** Names relative to the download folder, as checked by torrent-paths.ts. */
 export type FilePath = readonly string[];
 
+/** The links through which a shared content is read: only the one that the user named, or those inside its folder too. */
+export type FollowedLinks = 'top' | 'all';
+
 export interface FileState {
   readonly bytes: number;
   /** When its bytes and its attributes last changed. Programs can set back the first time, but not the second. */

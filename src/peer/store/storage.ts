@@ -21,6 +21,7 @@ import {
   type ContentToOpen,
   type FileNews,
   type FoundChunks,
+  type OpenedContent,
   type PlacedContent,
   type StoreError,
   toStoreError,
@@ -44,6 +45,7 @@ export interface OpenContent {
   readonly isShared: boolean;
   /** The hash of its stored manifest; undefined if it has none. */
   readonly manifestHash: string | undefined;
+  readonly notCopied?: OpenedContent['notCopied'];
   /** See `ContentVersion.stored`. */
   readonly version?: Uint8Array | undefined;
   /** See `earlierVersions`. */
@@ -115,10 +117,10 @@ export class Storage {
 
   /** Opens a content, and adds it if it is new. `pieceCount` must match its metainfo. */
   async open(wanted: ContentToOpen, pieceCount: number): Promise<OpenContent> {
-    const { news, parts, ...opened } = await this.#writing.call('open', wanted);
+    const { news, parts, follows, ...opened } = await this.#writing.call('open', wanted);
     const { savedAs, renamed } = opened;
     const { sha1, folder, metainfo } = wanted;
-    const content: PlacedContent = { sha1, folder, metainfo, savedAs, renamed, parts };
+    const content: PlacedContent = { sha1, folder, metainfo, savedAs, renamed, follows, parts };
     const bitfields = bitfieldsOf(opened, pieceCount);
     this.#hashing.open(content);
     if (!bitfields.have.isFull && !wanted.isShared) this.expectPieces();
@@ -136,6 +138,11 @@ export class Storage {
 
   async saveVersion(sha1: string, stored: Uint8Array | undefined): Promise<void> {
     await this.#writing.call('saveVersion', sha1, stored);
+  }
+
+  /** Remembers for later runs what a download lacks. */
+  async saveNotCopied(sha1: string, notCopied: OpenedContent['notCopied']): Promise<void> {
+    await this.#writing.call('saveNotCopied', sha1, notCopied);
   }
 
   /** Returns the stored manifest of a content, which need not be open; undefined if it has none. */

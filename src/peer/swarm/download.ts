@@ -7,6 +7,7 @@ import { ManifestExchange, type ManifestSetting } from '../folders/exchange/mani
 import type { ManifestErrorCode } from '../folders/manifest/manifest.ts';
 import type { EarlierVersions } from '../folders/reuse/earlier-versions.ts';
 import { PieceFiller } from '../folders/reuse/piece-filler.ts';
+import type { NotCopiedGroup } from '../folders/tree/not-copied.ts';
 import type { SessionVersion } from '../folders/versions/version-keeper.ts';
 import { Bitfield } from '../picking/bitfield.ts';
 import { wantedPieces } from '../picking/file-choice.ts';
@@ -45,8 +46,8 @@ export interface DownloadChoices {
   readonly sequential?: boolean | undefined;
   /** Allows replacing the user's files that are in the way. Otherwise such a file pauses the content, with the reason. */
   readonly overwrite?: boolean | undefined;
-  /** Returns whether to download a file of the torrent, given its index too. Default: as in an earlier run, or all files. */
-  readonly wants?: ((file: ContentFile, place: number) => boolean) | undefined;
+  /** Returns whether to download a file of the torrent, given its index and all files too. Default: as in an earlier run, or all files. */
+  readonly wants?: ((file: ContentFile, place: number, all: readonly ContentFile[]) => boolean) | undefined;
 }
 
 export interface DownloadOptions extends ConnectionsOptions {
@@ -72,6 +73,7 @@ export interface DownloadOptions extends ConnectionsOptions {
   readonly isSettled?: boolean;
   /** The hash of its stored manifest. */
   readonly manifestHash: string | undefined;
+  readonly notCopied?: readonly NotCopiedGroup[] | undefined;
   readonly manifestSetting: ManifestSetting;
   readonly sessionVersion?: SessionVersion | undefined;
   readonly now: () => number;
@@ -109,6 +111,8 @@ export class Download implements DownloadStatus {
   readonly filler: PieceFiller;
   readonly connections: Connections;
   readonly manifest: ManifestExchange;
+  /** What its manifest has and its disk lacks; undefined if nothing. */
+  notCopied: readonly NotCopiedGroup[] | undefined;
   readonly version: SessionVersion | undefined;
   readonly now: () => number;
   readonly #storage: Storage;
@@ -147,6 +151,7 @@ export class Download implements DownloadStatus {
     this.have = have;
     this.now = now;
     this.#storage = storage;
+    this.notCopied = options.notCopied;
     this.#overwrite = choices.overwrite ?? false;
     this.#isSequential = choices.sequential ?? false;
     this.#keepsEdits = options.keepsEdits ?? false;
@@ -304,6 +309,7 @@ export class Download implements DownloadStatus {
    * @throws {StoreError}
    */
   async choose(unwanted: Bitfield): Promise<void> {
+    const wantsMore = [...this.#unwanted].some((place) => !unwanted.has(place));
     // Set this first: the next change may be based on it before this one is saved.
     this.#unwanted = unwanted;
     await this.#storage.choose(this.sha1, unwanted);
@@ -312,7 +318,8 @@ export class Download implements DownloadStatus {
     this.#wantPieces();
     this.filler.start();
     this.connections.needsChanged();
-    if (this.#state === 'seeding' && !this.picker.isDone) await this.#goOn();
+    // Even if their pieces are there, more files may need their names, links or folders.
+    if (this.#state === 'seeding' && (wantsMore || !this.picker.isDone)) await this.#goOn();
     else if (this.#state === 'downloading') await this.#finishIfDone();
   }
 

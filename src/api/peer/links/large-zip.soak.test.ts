@@ -18,7 +18,7 @@ for (const [what, sizes] of [
     await using folder = await temporaryFolder();
     const path = join(folder.path, 'all.zip');
     await using file = await open(path, 'w');
-    const { size, bytes } = zipStream(filesOf(sizes), new AbortController().signal);
+    const { size, bytes } = await zipStream({ name: 'folder', files: filesOf(sizes) }, new AbortController().signal);
     let at = 0;
     for await (const part of bytes) {
       // Zeros become holes, so the archive takes no room.

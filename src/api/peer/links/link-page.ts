@@ -1,16 +1,17 @@
 import { createHash } from 'node:crypto';
-import type { ServedContent, ServedFile } from '../../../peer/control/served-content.ts';
+import type { ServedContent, ServedDetails, ServedFile } from '../../../peer/control/served-content.ts';
 import { formatBytes } from '../../../runtime/format-bytes.ts';
 import { visibleText } from '../../../runtime/visible-text.ts';
 import { formatLinkPath } from './link-path.ts';
 
 export const FILES_PER_PAGE = 500;
+const NAMED_LINKS = 5;
 
 const STYLE = `
 :root { color-scheme: light dark; background: Canvas; font: 1rem/1.4 system-ui, sans-serif; }
 body { max-width: 44rem; margin: 0 auto; padding: 1rem; }
 h1 { font-size: 1.4rem; margin-bottom: 0; }
-h1, li a { overflow-wrap: anywhere; }
+h1, p, li a { overflow-wrap: anywhere; }
 ul { list-style: none; padding: 0; }
 li { display: flex; gap: 1rem; align-items: baseline; border-top: 1px solid #8884; }
 li a { flex: 1; padding: 0.7rem 0; }
@@ -29,6 +30,7 @@ export function linkPage(
   { name, isFolder, files }: Pick<ServedContent, 'name' | 'isFolder'> & { readonly files: readonly ListedFile[] },
   token: string,
   after: number,
+  links: ServedDetails['links'] = [],
 ): string {
   const href = (path: string, query = '') => `href="${formatLinkPath(token, path)}${query}"`;
   const size = formatBytes(files.reduce((sum, file) => sum + file.size, 0));
@@ -52,6 +54,7 @@ export function linkPage(
 <h1><bdi>${text(name)}</bdi></h1>
 <p>${files.length === 1 ? '1 file' : `${files.length} files`}, ${size}</p>
 <p><a class="button" ${all}</a></p>
+${lacking(links)}
 <ul>
 ${rows.join('\n')}
 </ul>
@@ -60,6 +63,14 @@ ${turns.map((turn) => `<p>${turn}</p>`).join('\n')}
 </main>
 </html>
 `;
+}
+
+/** Says what a visitor does not get. */
+function lacking(links: ServedDetails['links']): string {
+  if (links.length === 0) return '';
+  const names = links.slice(0, NAMED_LINKS).map(({ path }) => `<bdi>${text(path.join('/'))}</bdi>`);
+  const more = links.length > names.length ? ` and ${links.length - names.length} more` : '';
+  return `<p>The ZIP archive and this list lack the folder's symbolic links: ${names.join(', ')}${more}. <code>swarmkeeper get</code> copies them too.</p>`;
 }
 
 type ListedFile = Pick<ServedFile, 'path' | 'size'>;

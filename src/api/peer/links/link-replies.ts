@@ -8,7 +8,7 @@ import { linkPage, PAGE_HEADERS } from './link-page.ts';
 import type { LinkPath } from './link-path.ts';
 import { zipStream } from './zip-stream.ts';
 
-/** The files of all archives that are being sent. Each takes about 500 bytes of memory meanwhile. */
+/** The files and folders of all archives that are being sent. Each takes about 500 bytes of memory meanwhile. */
 export const MAX_ZIPPED_FILES = 400_000;
 const TORRENT_TYPE = 'application/x-bittorrent';
 const HOST = /^(?:[\w.-]{1,253}|\[[\da-f:.]{2,45}\])(?::\d{1,5})?$/i;
@@ -38,7 +38,13 @@ export async function reply(visit: Visit): Promise<void> {
     const torrent = content.torrent(`http://${hostOf(request)}/${asked.token}/`);
     sendWhole(response, 200, fileHeaders(`${name}.torrent`, 'attachment'), torrent);
   } else if (file) await sendFile(visit, file);
-  else if (isWhole) sendWhole(response, 200, PAGE_HEADERS, linkPage(content, asked.token, asked.after));
+  else if (isWhole)
+    sendWhole(
+      response,
+      200,
+      PAGE_HEADERS,
+      linkPage(content, asked.token, asked.after, (await content.details())?.links),
+    );
   else if (path === `${name}.zip`) await sendZip(visit);
   else sendText(response, 404, 'This link has no such file.');
 }
@@ -75,21 +81,24 @@ async function sendFile({ request, response, asked, content, signal }: Visit, fi
   else await pipeline(file.read(start, end, signal), response);
 }
 
-async function sendZip({ request, response, content: { name, files }, signal }: Visit): Promise<void> {
-  if (zippedFiles + files.length > MAX_ZIPPED_FILES) {
+async function sendZip({ request, response, content, signal }: Visit): Promise<void> {
+  const { name, files } = content;
+  const details = await content.details();
+  const entries = files.length + (details?.folders.length ?? 0);
+  if (zippedFiles + entries > MAX_ZIPPED_FILES) {
     sendText(response, 503, 'Too many archives are being downloaded. Try again in a minute.', { 'retry-after': '60' });
     return;
   }
-  zippedFiles += files.length;
+  zippedFiles += entries;
   try {
     const isHead = request.method === 'HEAD';
-    const { size, bytes } = zipStream(files, isHead ? AbortSignal.abort() : signal);
+    const { size, bytes } = await zipStream({ name, files, details }, isHead ? AbortSignal.abort() : signal);
     const headers = fileHeaders(`${name}.zip`, 'attachment');
     response.writeHead(200, { ...headers, 'accept-ranges': 'none', 'content-length': size });
     if (isHead) response.end();
     else await pipeline(bytes, response);
   } finally {
-    zippedFiles -= files.length;
+    zippedFiles -= entries;
   }
 }
 

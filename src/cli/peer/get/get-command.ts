@@ -15,6 +15,7 @@ import { peerSettings } from '../peer-settings.ts';
 import { stillPaused } from '../running/chosen-contents.ts';
 import { PIPE } from '../standard-input.ts';
 import { missingManifest } from '../view/missing-manifest.ts';
+import { notCopiedLines } from '../view/not-copied-lines.ts';
 import { averageRate } from '../view/transfer-lines.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { withPeer } from '../with-peer.ts';
@@ -138,6 +139,7 @@ async function getOne(
   const content = await download.completed({ signal });
   const { sha1, name, path, bytesDone: bytes, downloaded: fetched, reused = 0, isManifestMissing } = content;
   if (isManifestMissing) view.warn(missingManifest(shownPath(path)));
+  for (const line of notCopiedLines(shownPath(path), content.notCopied)) view.warn(line);
   if (options.seed) view.watch(sha1);
   const ms = performance.now() - startedMs;
   const seconds = Math.round(ms) / MS;
@@ -156,6 +158,7 @@ async function getOne(
     name,
     path,
     isManifestMissing,
+    notCopied: content.notCopied,
   });
 }
 

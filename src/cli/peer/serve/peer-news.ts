@@ -4,6 +4,7 @@ import type { UndecidedOffer } from '../../../peer/control/service/peer-service.
 import { printJson, printLine } from '../../terminal/output.ts';
 import { formatBytes } from '../../terminal/table.ts';
 import { missingManifest } from '../view/missing-manifest.ts';
+import { notCopiedLines } from '../view/not-copied-lines.ts';
 
 /** Prints what the user of `swarmkeeper peer` must know without opening its pages. Nothing appears before `begin`. */
 export class PeerNews {
@@ -27,10 +28,11 @@ export class PeerNews {
   }
 
   hasArrived(content: ContentStatus): void {
-    const { sha1, name, bytesDone: bytes, isManifestMissing } = content;
+    const { sha1, name, bytesDone: bytes, isManifestMissing, notCopied } = content;
     const path = pathOf(content);
     const text = isManifestMissing ? `${missingManifest(path)}.` : `${path} (${formatBytes(bytes)}) has arrived.`;
-    this.#print(() => text, { event: 'arrived', sha1, name, bytes, path, isManifestMissing });
+    this.#print(() => text, { event: 'arrived', sha1, name, bytes, path, isManifestMissing, notCopied });
+    if (!this.#json) for (const line of notCopiedLines(path, notCopied)) this.#print(() => line, {});
   }
 
   #print(text: (url: string) => string, json: object): void {

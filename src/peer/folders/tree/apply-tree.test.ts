@@ -30,7 +30,7 @@ test('creates folders and links with their modes and times, and a second call ch
     '': { ...FOLDER, mode: 0o750, mtimeUs: 1_000_001 },
     'lib/z.so.1': 'z',
     'lib/z.so': { target: './z.so.1', mtimeUs: 1_234_567_890_123_457 },
-    'open/empty': { ...FOLDER, mode: 0o777, mtimeUs: 86_400_000_000 },
+    'open/empty': { ...FOLDER, mode: 0o777, mtimeUs: -86_400_000_000 },
     private: { ...FOLDER, mode: 0o700 },
     'private/up': { target: '../lib/' },
     dangling: { target: 'not/there' },
@@ -43,7 +43,7 @@ test('creates folders and links with their modes and times, and a second call ch
     ]);
     assert.deepEqual(attributesOf(place.top), { mode: 0o750, mtimeUs: 1_000_001 });
     assert.deepEqual(attributesOf(place.top, 'private'), { mode: 0o700, mtimeUs: TEST_MTIME_US });
-    assert.deepEqual(attributesOf(place.top, 'open/empty'), { mode: 0o755, mtimeUs: 86_400_000_000 });
+    assert.deepEqual(attributesOf(place.top, 'open/empty'), { mode: 0o755, mtimeUs: -86_400_000_000 });
     assert.equal(attributesOf(place.top, 'lib/z.so').mtimeUs, 1_234_567_890_123_457);
   }
 });

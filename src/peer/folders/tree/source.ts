@@ -1,6 +1,6 @@
 import { MAX_METAINFO_BYTES } from '../../../bittorrent/metainfo.ts';
 import type { SourceFile } from '../../../bittorrent/metainfo-create.ts';
-import type { FileState } from '../../store/file-layer.ts';
+import type { FileState, FollowedLinks } from '../../store/file-layer.ts';
 import type { Attributes, ManifestFolder } from '../manifest/manifest.ts';
 import type { Tree } from './tree.ts';
 
@@ -26,9 +26,6 @@ export type LeftOutReason =
   | 'temporary'
   | 'excluded'
   | 'ignored';
-
-/** The links that may be followed to read a shared content: only the one that the user named, or those inside its folder too. */
-export type FollowedLinks = 'top' | 'all';
 
 /** A file or folder to share, as it was found on the disk. */
 export interface Source extends Tree {

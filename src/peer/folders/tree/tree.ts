@@ -3,7 +3,7 @@ import type { Manifest } from '../manifest/manifest.ts';
 /** What a folder has besides its files: all its folders, each before those inside it, and its links. */
 export type Tree = Pick<Manifest, 'folders' | 'links'>;
 
-/** Something of the source that its copy lacks. The library declares this type too. */
+/** Something of the source that its copy lacks. */
 export interface NotCopied {
   /** Inside the content's folder, with slashes; empty for that folder itself. */
   readonly path: string;

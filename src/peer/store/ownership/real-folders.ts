@@ -1,8 +1,8 @@
-import { lstatSync, mkdirSync } from 'node:fs';
+import { lstatSync, mkdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { LazySet } from '../../../runtime/lazy-collections.ts';
 import { requireFolder } from '../disk-errors.ts';
-import type { FilePath } from '../file-layer.ts';
+import type { FilePath, FollowedLinks } from '../file-layer.ts';
 
 /**
  * A path that was found to be a folder is not checked again for this long, which is about the time that a chunk of many small
@@ -22,14 +22,21 @@ interface FileInFolder {
  */
 export class RealFolders {
   readonly #top: string;
+  readonly #follows: FollowedLinks | undefined;
   /** Folders that were checked since `#lookedAtMs` and are not links. */
   readonly #seen = new LazySet<string>();
   /** Folders that were found missing since then, or whose parent was. */
   readonly #missing = new LazySet<string>();
   #lookedAtMs = 0;
 
-  constructor(top: string) {
+  constructor(top: string, follows?: FollowedLinks) {
     this.#top = top;
+    this.#follows = follows;
+  }
+
+  /** Returns whether the user has allowed a link as the name with this index in a path. */
+  mayBeLink(depth: number): boolean {
+    return this.#follows === 'all' || (this.#follows === 'top' && depth === 0);
   }
 
   /** Returns whether all folders of the file's path exist. */
@@ -51,7 +58,7 @@ export class RealFolders {
     for (let depth = 0; depth < path.length - 1; depth++) {
       folder = join(folder, path[depth]);
       if (this.#seen.has(folder)) continue;
-      const stats = lstatSync(folder, { throwIfNoEntry: false });
+      const stats = (this.mayBeLink(depth) ? statSync : lstatSync)(folder, { throwIfNoEntry: false });
       if (!stats) return false;
       requireFolder(folder, stats);
       this.#seen.add(folder);

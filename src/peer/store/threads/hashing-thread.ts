@@ -34,7 +34,7 @@ function openContent(content: PlacedContent): OpenContent {
   const there = open.get(content.sha1);
   if (there) return there;
   const info = knownInfo(content);
-  const files = new DiskFiles({ folder: content.folder, readOnly: true });
+  const files = new DiskFiles({ folder: content.folder, follows: content.follows, readOnly: true });
   const opened = { info, files, names: new PartNames(info.files, content.sha1, content.parts) };
   open.set(content.sha1, opened);
   return opened;

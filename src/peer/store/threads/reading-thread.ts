@@ -19,7 +19,7 @@ const open = new Map<string, () => SealedFiles>();
 
 /** Replies before parsing the torrent. That happens when the thread is idle, or with the first read. */
 function openFiles(content: PlacedContent): void {
-  const layer = new DiskFiles({ folder: content.folder, readOnly: true });
+  const layer = new DiskFiles({ folder: content.folder, follows: content.follows, readOnly: true });
   let files: SealedFiles | undefined;
   const read = () => {
     if (files) return files;

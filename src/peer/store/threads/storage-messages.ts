@@ -1,6 +1,7 @@
 import type { LogSettings } from '../../../runtime/logger.ts';
 import type { Content, RenamedPaths } from '../../database.ts';
 import type { EarlierQuery } from '../../folders/exchange/earlier-blob.ts';
+import type { NotCopiedGroup } from '../../folders/tree/not-copied.ts';
 import type { NotCopied } from '../../folders/tree/tree.ts';
 import type { StoredVersion } from '../earlier-version.ts';
 import type { FileStates, Seal, SealedStates } from '../ownership/sealed-files.ts';
@@ -46,6 +47,7 @@ export interface WritingCalls {
   news(sha1: string): FileNews;
   /** Ends its group and closes its files until their next use. */
   forgetFiles(sha1: string): void;
+  saveNotCopied(sha1: string, notCopied: OpenedContent['notCopied']): void;
   close(sha1: string): void;
   /** Returns the indexes of the files that `remove` would delete. */
   deletable(sha1: string): number[];
@@ -140,6 +142,9 @@ export interface OpenedContent extends FoundChunks {
   /** The name of its file or folder. */
   readonly savedAs: string;
   readonly renamed: RenamedPaths;
+  readonly follows: Content['follows'];
+  /** As `saveNotCopied` last stored it. */
+  readonly notCopied: readonly NotCopiedGroup[] | undefined;
   /** Files that the user does not want, as a bit field of their indexes. */
   readonly unwanted: Uint8Array;
   /** When it was added, Unix time in milliseconds; undefined if an earlier release added it. */

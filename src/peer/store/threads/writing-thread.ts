@@ -10,6 +10,7 @@ import { PEER_FILE, PeerDatabase } from '../../database.ts';
 import { earlierBlob } from '../../folders/exchange/earlier-blob.ts';
 import { manifestHash } from '../../folders/manifest/manifest-hash.ts';
 import { parseManifest } from '../../folders/manifest/parse-manifest.ts';
+import { isWorthRetrying } from '../../folders/tree/not-copied.ts';
 import { Bitfield } from '../../picking/bitfield.ts';
 import { AppliedManifest } from '../applied-manifest.ts';
 import { ChunkStore } from '../chunk-store.ts';
@@ -73,8 +74,9 @@ function openContent(wanted: ContentToOpen): OpenedContent {
   const torrent = knownInfo({ sha1, metainfo });
   const saved = database.saved(sha1);
   // The folder of a shared content may be on a drive that is not mounted.
-  const files = new DiskFiles({ folder, calls, createsFolder: !isShared && (isRequested || !saved?.isShared) });
-  const former = saved ?? (database.hasContent(sha1) ? noteFormerFiles({ database, files, info: torrent }) : undefined);
+  const plain = new DiskFiles({ folder, calls, createsFolder: !isShared && (isRequested || !saved?.isShared) });
+  const former =
+    saved ?? (database.hasContent(sha1) ? noteFormerFiles({ database, files: plain, info: torrent }) : undefined);
   const isOpen = (other: string) => open.has(other);
   const mayBeOpen = (name: string) => places.has(placeOf(folder, name));
   const { name, firstChoice, renamed } = isShared
@@ -82,7 +84,9 @@ function openContent(wanted: ContentToOpen): OpenedContent {
     : placeDownload({ info: torrent, sha1, former: former?.name, folder, wanted: saveAs, database, isOpen, mayBeOpen });
   const isNewCopy = () => isRequested && !lstatSync(join(folder, name), { throwIfNoEntry: false });
   const isOfUser = isShared || (former?.isShared === true && !isNewCopy());
-  const save = () => database.saveContent({ sha1, folder, metainfo, renamed }, { name, isShared: isOfUser });
+  const follows = isShared ? wanted.follows : isOfUser ? former?.follows : undefined;
+  const files = follows ? new DiskFiles({ folder, calls, follows }) : plain;
+  const save = () => database.saveContent({ sha1, folder, metainfo, renamed }, { name, isShared: isOfUser, follows });
   // Opening the store of a new content syncs the database.
   if (former) save();
   else database.withoutSyncs(save);
@@ -91,6 +95,8 @@ function openContent(wanted: ContentToOpen): OpenedContent {
   const purpose = isShared ? 'share' : isRequested ? 'get' : 'resume';
   const store = ChunkStore.open({ database, files, info, purpose, isSequential });
   const applied = isOfUser ? undefined : new AppliedManifest({ database, store, info, folder: files.folder });
+  const notCopied = applied && database.notCopied(sha1);
+  if (isRequested && notCopied && isWorthRetrying(notCopied)) applied.reopen();
   const earlier = store.have.isFull
     ? []
     : earlierVersions({ info: torrent, sha1, savedAs: name, wanted: firstChoice, folder, database });
@@ -106,6 +112,8 @@ function openContent(wanted: ContentToOpen): OpenedContent {
   return {
     savedAs: name,
     renamed,
+    follows,
+    notCopied,
     added: database.added(sha1),
     unwanted: store.unwanted.bytes.slice(),
     isShared: isOfUser,
@@ -285,6 +293,7 @@ answerCalls<WritingCalls>({
     const content = contentOf(sha1);
     content.failure = undefined;
     content.store.doubtAll();
+    if (isWorthRetrying(database.notCopied(sha1) ?? [])) content.applied?.reopen();
     planFlush(content);
     return content.store.takeNews();
   },
@@ -293,6 +302,7 @@ answerCalls<WritingCalls>({
     if (content) endGroup(content);
     content?.applied?.rest();
   },
+  saveNotCopied: (sha1, notCopied) => database.saveNotCopied(sha1, notCopied),
   close: (sha1) => closeContent(sha1),
   deletable: (sha1) => contentOf(sha1).store.deletable(),
   remove(sha1, deletesFiles) {

@@ -30,6 +30,7 @@ import {
 } from './content-words.ts';
 import { FilesCard } from './files-card.tsx';
 import { InTheWay } from './in-the-way.tsx';
+import { NotCopied } from './not-copied.tsx';
 import { PeersCard } from './peers-card.tsx';
 import { PiecesCard } from './pieces-card.tsx';
 import { RemoveDialog } from './remove-dialog.tsx';
@@ -167,6 +168,7 @@ function Trouble({ content }: { content: ReadonlySignal<PeerContentView> }) {
       </Banner>
     );
   }
+  if (state === 'seeding' && content.value.notCopied) return <NotCopied groups={content.value.notCopied} />;
   if (trackerWarning) {
     return (
       <Banner tone="warning" title="The tracker has a warning">

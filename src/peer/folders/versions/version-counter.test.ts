@@ -23,7 +23,8 @@ test('a change gets the next number, no change keeps it, and old content gets a 
   assert.equal(last.number, 4);
   assert.equal((await counter.next(testSigner('other place'), testContent('a'))).number, 1);
   assert.deepEqual([await counter.later(last), await counter.later({ ...last, number: 3 })], [undefined, last]);
-  assert.deepEqual([readdirSync(join(folder, last.key)), statSync(folder).mode & 0o777], [['4'], 0o700]);
+  const files = readdirSync(join(folder, last.key.slice(0, 2))).filter((name) => name.startsWith(last.key));
+  assert.deepEqual([files, statSync(folder).mode & 0o777], [[`${last.key}.4`], 0o700]);
 });
 
 test('only the first version of a place looks at the clock', async (t) => {
@@ -57,7 +58,7 @@ test('a counter that was lost, restored or damaged continues above a version tha
 
   rmSync(folder, { recursive: true });
   assert.deepEqual(await next(folder, 'b', second), second);
-  writeFileSync(join(folder, second.key, '2'), Buffer.alloc(160));
+  writeFileSync(join(folder, second.key.slice(0, 2), `${second.key}.2`), Buffer.alloc(160));
   assert.equal((await next(folder, 'b')).number, 3);
 });
 

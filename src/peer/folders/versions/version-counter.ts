@@ -1,8 +1,8 @@
-// Gives each version of a place its number. All peers of a user share these files, without a lock: a folder for each key, and in it
-// the last version in a file that is named after its number. Creating that file fails if another process has taken the number.
+// Gives each version of a place its number. All peers of a user share these files, without a lock: the last version of each key is in
+// `ab/abcd...ef.NUMBER`. Creating that file fails if another process has taken the number.
 
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { SigningKey } from '../../../runtime/ed25519.ts';
 import type { Logger } from '../../../runtime/logger.ts';
 import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
@@ -83,11 +83,10 @@ export class VersionCounter {
   }
 
   async #last(key: string): Promise<Last> {
-    const folder = join(this.#folder, key);
-    const number = Math.max(0, ...(await numbersIn(folder)));
+    const number = Math.max(0, ...(await this.#numbersOf(key)));
     const unsaved = this.#unsaved.get(key);
     if (unsaved && unsaved.number >= number) return { number: unsaved.number, version: unsaved };
-    const bytes = number === 0 ? undefined : await readFile(join(folder, String(number))).catch(() => undefined);
+    const bytes = number === 0 ? undefined : await readFile(this.#fileOf(key, number)).catch(() => undefined);
     const version = bytes && parseVersion(bytes);
     return { number, version: version?.key === key && version.number === number ? version : undefined };
   }
@@ -95,28 +94,35 @@ export class VersionCounter {
   /** @returns false if another process was quicker */
   async #take(version: Version): Promise<boolean> {
     const { key, number } = version;
-    const folder = join(this.#folder, key);
+    const file = this.#fileOf(key, number);
+    const folder = dirname(file);
     for (const each of [this.#folder, folder]) await mkdir(each, PRIVATE_FOLDER).catch(unlessItExists);
     // Most places never get a second version, and should not wait for the disk. A lost number is repaired like a lost counter.
     const isSynced = number > 1;
     const options = { flag: 'wx', mode: PRIVATE_FILE, flush: isSynced };
-    const isNew = await writeFile(join(folder, String(number)), encodeVersion(version), options).then(
+    const isNew = await writeFile(file, encodeVersion(version), options).then(
       () => true,
       unlessItExists,
     );
     if (!isNew) return false;
     if (isSynced) await syncFolderAsync(folder);
-    const numbers = await numbersIn(folder);
+    const numbers = await this.#numbersOf(key);
     // The name may have been free only because another process has used it and moved on.
     if (numbers.some((other) => other > number)) return false;
-    for (const other of numbers) if (other < number) await rm(join(folder, String(other)), { force: true });
+    for (const other of numbers) if (other < number) await rm(this.#fileOf(key, other), { force: true });
     return true;
   }
-}
 
-async function numbersIn(folder: string): Promise<number[]> {
-  const names = await readdir(folder).catch(() => []);
-  return names.filter((name) => /^[1-9]\d*$/.test(name) && Number(name) <= MAX_VERSION_NUMBER).map(Number);
+  async #numbersOf(key: string): Promise<number[]> {
+    const names = await readdir(dirname(this.#fileOf(key, 1))).catch(() => []);
+    const endings = names.filter((name) => name.startsWith(`${key}.`)).map((name) => name.slice(key.length + 1));
+    return endings.filter((each) => /^[1-9]\d*$/.test(each) && Number(each) <= MAX_VERSION_NUMBER).map(Number);
+  }
+
+  /** The subfolders keep each listing short for a user with thousands of places. */
+  #fileOf(key: string, number: number): string {
+    return join(this.#folder, key.slice(0, 2), `${key}.${number}`);
+  }
 }
 
 function unlessItExists(error: NodeJS.ErrnoException): false {

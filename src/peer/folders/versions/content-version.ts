@@ -25,8 +25,8 @@ export class ContentVersion {
   /** The first peers that have named it. */
   tellers: readonly PeerEndpoint[] = NOBODY;
   readonly #sha1: string;
-  /** A second key that has signed this sha1. Undefined while the key is pinned. */
-  #rivalKey: string | undefined;
+  /** A version of this sha1 with another key, or only the key that the cluster lists. Undefined while the key is pinned. */
+  #rival: Version | { readonly key: string } | undefined;
   #pinnedKey: string | undefined;
   #listedKey: string | undefined;
 
@@ -40,13 +40,20 @@ export class ContentVersion {
 
   /** For the user: why the content's publisher is not known, although it has a version. */
   get dispute(): string | undefined {
-    if (!this.current || !this.#rivalKey) return undefined;
-    return `two publishers have signed this content, ${this.current.key} and ${this.#rivalKey}; ask yours which key is theirs, and give it with --publisher`;
+    if (!this.current || !this.#rival) return undefined;
+    return `two publishers have signed this content, ${this.current.key} and ${this.#rival.key}; ask yours which key is theirs, and give it with --publisher`;
   }
 
-  /** For `peer.db`: the version, and then the rival's key if there is one. */
+  /** For `peer.db`: the version, and then the rival version or key if there is one. */
   get stored(): Uint8Array | undefined {
-    return this.current && Buffer.concat([encodeVersion(this.current), Buffer.from(this.#rivalKey ?? '', 'hex')]);
+    const rival = this.#rival;
+    const rest = rival && 'signature' in rival ? encodeVersion(rival) : Buffer.from(rival?.key ?? '', 'hex');
+    return this.current && Buffer.concat([encodeVersion(this.current), rest]);
+  }
+
+  /** The current version and its rival, as far as they are known. */
+  get all(): Version[] {
+    return [this.current, this.#rival].filter((each): each is Version => each !== undefined && 'signature' in each);
   }
 
   /** Takes a version that the caller trusts, unless a later one of its key is known. */
@@ -58,9 +65,9 @@ export class ContentVersion {
 
   /** Lets only this key count from now on. */
   pin(key: string): void {
+    this.current = this.all.find((each) => each.key === key);
     this.#pinnedKey = key;
-    this.#rivalKey = undefined;
-    if (this.current?.key !== key) this.current = undefined;
+    this.#rival = undefined;
   }
 
   /**
@@ -70,16 +77,18 @@ export class ContentVersion {
   recall(stored: Uint8Array | undefined, isComplete: boolean): void {
     const version = stored && uncheckedVersion(stored.subarray(0, VERSION_BYTES));
     if (!stored || version?.sha1 !== this.#sha1) return;
+    const rest = stored.subarray(VERSION_BYTES);
+    const rival = uncheckedVersion(rest);
     if (this.#pinnedKey !== undefined) {
-      this.#claim(version);
+      for (const each of [version, rival]) if (each) this.#claim(each);
       return;
     }
-    const [claimed, claimedRival] = isComplete ? [] : [this.current, this.#rivalKey];
-    if (isComplete) this.#listedKey = undefined;
+    const claims = isComplete ? [] : this.all;
     this.current = version;
-    this.#rivalKey = Buffer.from(stored.subarray(VERSION_BYTES)).toString('hex') || undefined;
-    if (claimed) this.#claim(claimed);
-    if (this.#listedKey === undefined && claimedRival !== version.key) this.#rivalKey ??= claimedRival;
+    this.#rival = rival ?? (rest.length === 0 ? undefined : { key: Buffer.from(rest).toString('hex') });
+    // A cluster that has forgotten the content may list a stranger's key by now.
+    if (this.#listedKey !== version.key && this.#listedKey !== this.#rival?.key) this.#listedKey = undefined;
+    for (const each of claims) this.#claim(each);
   }
 
   /** Takes what a peer of the unfinished download says. Anything but a genuine version of this content changes nothing. */
@@ -100,8 +109,9 @@ export class ContentVersion {
     const verdict = this.current ? succession(this.current, version) : 'newer';
     if (verdict === 'newer') this.current = version;
     if (this.#pinnedKey !== undefined) return;
-    if (this.#listedKey === undefined) this.#rivalKey ??= verdict === 'foreign' ? version.key : undefined;
-    else this.#rivalKey = this.current?.key === this.#listedKey ? undefined : this.#listedKey;
+    const key = this.#listedKey;
+    if (key !== undefined) this.#rival = this.current?.key === key ? undefined : { key };
+    else if (verdict === 'foreign') this.#rival ??= version;
   }
 }
 

@@ -150,7 +150,7 @@ export class KeySwarm {
       member.close();
       return;
     }
-    const { host } = member.link.remote;
+    const [host] = member.link.remote.host.split('%');
     for (const report of reports) this.#pass({ ...report, host: report.hops === 0 ? host : report.host });
     if (!state) return;
     this.#reroute();

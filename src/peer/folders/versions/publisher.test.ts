@@ -47,6 +47,21 @@ test('a download learns its version before it is done, keeps it, and passes it o
   assert.deepEqual([copy.version, copy.download?.manifest.hash], [version, version.manifest]);
 });
 
+test('if two users share the same files, a download is disputed until its user names a key', async (t) => {
+  const user = testUsers(t, { localDiscovery: false });
+  const [teacher, stranger, student] = [user(), user(), user()];
+  const sharers = [await teacher.open(), await stranger.open()];
+  const versions = [await teacher.share(sharers[0], 'one'), await stranger.share(sharers[1], 'one')];
+  const peer = await student.open();
+  const content = await student.get(peer, versions[0].sha1, { claimed: versions, peers: sharers.flatMap(at) });
+  assert.match(content.versionDispute ?? '', /two publishers have signed/);
+  await student.get(peer, content.sha1, { publisher: '0'.repeat(64) });
+  assert.ok(content.version && content.versionDispute, 'an unknown key changes nothing');
+  const other = versions.find(({ key }) => key !== content.version?.key)!;
+  await student.get(peer, content.sha1, { publisher: other.key, peers: sharers.flatMap(at) });
+  assert.deepEqual([content.version, content.versionDispute], [other, undefined]);
+});
+
 test('private and sent contents have keys of their own, and leave the public number alone', async (t) => {
   const teacher = testUsers(t)();
   const peer = await teacher.open();

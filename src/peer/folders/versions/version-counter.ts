@@ -100,10 +100,7 @@ export class VersionCounter {
     // Most places never get a second version, and should not wait for the disk. A lost number is repaired like a lost counter.
     const isSynced = number > 1;
     const options = { flag: 'wx', mode: PRIVATE_FILE, flush: isSynced };
-    const isNew = await writeFile(file, encodeVersion(version), options).then(
-      () => true,
-      unlessItExists,
-    );
+    const isNew = await writeFile(file, encodeVersion(version), options).then(() => true, unlessItExists);
     if (!isNew) return false;
     if (isSynced) await syncFolderAsync(folder);
     const numbers = await this.#numbersOf(key);

@@ -44,7 +44,9 @@ export class VersionKeeper implements SessionVersion {
   /** Adds what a later caller knows. Strangers' claims count only if there is no version yet. */
   learn({ version, publisher, claimed = [] }: VersionOptions): void {
     this.#change(() => {
-      if (publisher !== undefined) this.known.pin(publisher);
+      // A mistyped key must not cost a complete download its version.
+      const isOpen = this.#owner.download?.state !== 'seeding' || this.known.all.some(({ key }) => key === publisher);
+      if (publisher !== undefined && isOpen) this.known.pin(publisher);
       if (version) this.known.expect(version);
       if (this.known.current || this.#owner.download?.isShared) return;
       for (const each of claimed) this.known.hear(encodeVersion(each), this.#owner.isPrivate, undefined);
@@ -55,14 +57,14 @@ export class VersionKeeper implements SessionVersion {
   opened(stored: Uint8Array | undefined, isComplete: boolean): void {
     this.known.recall(stored, isComplete);
     const now = this.known.stored;
-    if (!isSame(stored, now)) this.#owner.versionChanged(undefined, now);
+    if (now && !isSame(stored, now)) this.#owner.versionChanged(undefined, now);
   }
 
   #change(act: () => void): void {
     const { current, stored } = this.known;
     act();
     const now = this.known.stored;
-    if (!isSame(stored, now)) this.#owner.versionChanged(current, now);
+    if (now && !isSame(stored, now)) this.#owner.versionChanged(current, now);
   }
 }
 

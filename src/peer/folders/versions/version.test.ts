@@ -46,13 +46,20 @@ test('if a stranger signs the same sha1, the download trusts neither key, also a
 
   const chosen = new ContentVersion(OLD.sha1, { publisher: OLD.key, claimed: [STOLEN] });
   chosen.recall(content.stored, true);
-  assert.deepEqual([hearing(chosen, STOLEN, OLD).current, chosen.dispute], [OLD, undefined]);
+  assert.deepEqual([hearing(chosen, STOLEN).current, chosen.dispute], [OLD, undefined]);
 });
 
 test('the key that the cluster lists counts before any other, and without its version the content is disputed', () => {
   const content = hearing(new ContentVersion(OLD.sha1, { listedKey: OLD.key }), STOLEN);
   assert.match(content.dispute ?? '', new RegExp(OLD.key));
   assert.deepEqual([hearing(content, OLD, STOLEN).current, content.dispute], [OLD, undefined]);
+});
+
+test('a cluster that lists another key later does not replace the stored one', () => {
+  const resumed = new ContentVersion(OLD.sha1, { listedKey: STOLEN.key, claimed: [STOLEN] });
+  resumed.recall(encodeVersion(OLD), false);
+  assert.deepEqual(resumed.current, OLD);
+  assert.match(resumed.dispute ?? '', /two publishers/);
 });
 
 test('a stranger changes nothing about a version that is expected, or stored with a complete download', () => {

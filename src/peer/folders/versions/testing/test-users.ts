@@ -15,6 +15,8 @@ export type TestUser = ReturnType<ReturnType<typeof testUsers>>;
 /** Returns a function that adds a user to one network on loopback. By default it has multicast, and no tracker. */
 export function testUsers(t: TestContext, shared: Partial<PeerOptions> = {}) {
   const cluster = { group: testNetwork().group, interfaces: ['127.0.0.1'] };
+  const peers: Peer[] = [];
+  t.after(() => Promise.all(peers.map((peer) => peer.close())));
   return () => {
     const home = temporaryFolder();
     const lesson = join(home, 'lesson');
@@ -23,7 +25,7 @@ export function testUsers(t: TestContext, shared: Partial<PeerOptions> = {}) {
       const places = new PlaceKeys(join(home, PLACES_FILE), new Logger(SILENT));
       const dataFolder = options.remembers ? join(home, 'peer') : temporaryFolder();
       const peer = await Peer.open({ dataFolder, cluster, host: '127.0.0.1', places, ...shared, ...options });
-      t.after(() => peer.close());
+      peers.push(peer);
       return peer;
     };
     const write = (text: string) => writeFileSync(join(lesson, 'task.txt'), text);
@@ -31,8 +33,15 @@ export function testUsers(t: TestContext, shared: Partial<PeerOptions> = {}) {
       if (text !== undefined) write(text);
       return (await peer.share(lesson)).version!;
     };
-    const get = async (peer: Peer, what: string, options: Partial<GetOptions> = {}) => {
-      const content = await peer.get(await peer.find(what), { folder: join(home, 'downloads'), ...options });
+    const get = async (
+      peer: Peer,
+      what: string,
+      { claimed, ...options }: Partial<GetOptions> & { claimed?: Version[] } = {},
+    ) => {
+      const content = await peer.get(
+        { ...(await peer.find(what)), claimed },
+        { folder: join(home, 'downloads'), ...options },
+      );
       await waitFor('the end of the download', () => content.state === 'seeding');
       return content;
     };

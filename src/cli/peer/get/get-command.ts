@@ -36,7 +36,7 @@ function declare() {
       '--files <pattern...>',
       "Download only these files and folders of the content, such as '*.mkv' or 'photos/2026'",
     )
-    .option('--sequential', 'Download in order, from beginning to end')
+    .option('--sequential', 'Download in order, and give files their names from the start')
     .option('--overwrite', 'Replace existing files of yours that have the same names')
     .option('--no-seed', 'Exit when the download is complete instead of sharing it')
     .addOption(

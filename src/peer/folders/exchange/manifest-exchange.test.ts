@@ -32,6 +32,13 @@ async function getSlowly(machine: TestMachine, tree: TestTree, manifest?: string
   return { content, download, meet, advance: stopClock(download) };
 }
 
+/** Downloads by the sha1 and the hash of the manifest, which it awaits without a time limit. */
+async function getSigned(machine: TestMachine, tree: TestTree, from: TestMachine): Promise<Download> {
+  const content = await machine.get(tree, [from], { manifestHash: hashOf(tree) });
+  stopClock(await waitFor('the file list', () => content.download));
+  return await seeding(content);
+}
+
 /** Lets a sharer answer with other bytes. @returns whether it was asked */
 function misbehave({ manifest }: Download, load: () => Promise<Uint8Array>): () => boolean {
   let wasAsked = false;
@@ -69,7 +76,7 @@ describe('A manifest', () => {
     const [publisher, receiver] = await Promise.all([machine(), machine()]);
     const tree = testManifest({ nothing: '', link: { target: 'nothing' } });
     await publisher.share(tree);
-    const { manifest } = await seeding(await receiver.get(tree, [publisher], { manifestHash: hashOf(tree) }));
+    const { manifest } = await getSigned(receiver, tree, publisher);
     assert.equal(manifest.hash, hashOf(tree));
   });
 
@@ -81,6 +88,21 @@ describe('A manifest', () => {
     meet(other);
     const { manifest } = await seeding(content);
     assert.deepEqual([manifest.hash, manifest.isMissing], [undefined, false]);
+  });
+
+  it('still arrives if another client has sent all data while its peer was connecting', async (t) => {
+    const machine = testNetwork(t);
+    const [other, publisher, receiver] = await Promise.all([machine(), machine(), machine()]);
+    await other.share(first, null);
+    await publisher.share(first);
+    const { content, download, meet } = await getSlowly(receiver, first);
+    const release = publisher.delayConnections();
+    meet(other, publisher);
+    await waitFor('the data', () => download.have.isFull);
+    assert.ok(download.manifest.holdsDone());
+    release();
+    await seeding(content);
+    assert.equal(download.manifest.hash, hashOf(first));
   });
 
   it('comes from the next peer if the first one stalls', async (t) => {
@@ -214,9 +236,9 @@ describe('The file list and the manifest of a new version', () => {
     const machine = testNetwork(t);
     const [oldPublisher, publisher, receiver] = await Promise.all([machine(), machine(), machine()]);
     await oldPublisher.share(older);
-    await seeding(await receiver.get(older, [oldPublisher], { manifestHash: hashOf(older) }));
+    await getSigned(receiver, older, oldPublisher);
     await publisher.share(newer);
-    const { manifest } = await seeding(await receiver.get(newer, [publisher], { manifestHash: hashOf(newer) }));
+    const { manifest } = await getSigned(receiver, newer, publisher);
     assert.equal(manifest.hash, hashOf(newer));
     const [whole, difference] = [oldPublisher, publisher].map((each) => each.sent().length);
     assert.ok(difference < whole / 2, `${difference} of ${whole} bytes`);

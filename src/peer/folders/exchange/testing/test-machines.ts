@@ -22,6 +22,8 @@ export interface TestMachine {
   share(tree: TestTree, manifest?: Uint8Array | null): Promise<Download>;
   /** Starts a download. It knows only the sha1, unless the options say more. */
   get(tree: TestTree, from: readonly TestMachine[], options?: Partial<PeerContentOptions>): Promise<PeerContent>;
+  /** Leaves incoming connections unanswered until the returned function is called. */
+  delayConnections(): () => void;
   /** Returns what it has written to its links. */
   sent(): Buffer;
 }
@@ -41,13 +43,15 @@ export function testNetwork(t: TestContext): () => Promise<TestMachine> {
       };
       return link;
     };
+    let isAnswering = Promise.resolve();
     const plain = network.transport(address.host);
     const folder = temporaryFolder();
     const manager = new DownloadManager({
       dataFolder: join(folder, 'data'),
       transport: {
         connect: async (endpoint, options) => watched(await plain.connect(endpoint, options)),
-        listen: (host, port, onLink) => plain.listen(host, port, (link) => onLink(watched(link))),
+        listen: (host, port, onLink) =>
+          plain.listen(host, port, (link) => void isAnswering.then(() => onLink(watched(link)))),
       },
     });
     t.after(() => manager.close());
@@ -59,6 +63,11 @@ export function testNetwork(t: TestContext): () => Promise<TestMachine> {
       share: (tree, manifest = tree.manifest.bytes) => share(manager, tree, manifest ?? undefined),
       get: ({ info: { infoHash } }, from, options) =>
         manager.enter({ infoHash, folder, peers: from.map((each) => each.address), ...options }, {}),
+      delayConnections() {
+        const { promise, resolve } = Promise.withResolvers<void>();
+        isAnswering = promise;
+        return resolve;
+      },
       sent: () => Buffer.concat(written),
     };
   };

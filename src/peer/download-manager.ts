@@ -267,9 +267,7 @@ export class DownloadManager implements ContentHost {
       ...(unwanted && { unwanted }),
       choices,
       sessionVersion: listed?.versions,
-      earlier: opened.have.isFull
-        ? undefined
-        : this.#earlierVersions(options.replaces ? [options.replaces] : opened.earlier),
+      earlier: opened.have.isFull ? undefined : this.#earlierVersions(options.replaces, opened.earlier),
       manifestSetting: {
         shelf: this.#shelf,
         evidence: isNamed ? 'named' : createdBy?.startsWith('Swarmkeeper') ? 'likely' : 'none',
@@ -363,9 +361,11 @@ export class DownloadManager implements ContentHost {
     await Promise.all([this.#storage.close(), this.#earlierThread.end()]);
   }
 
-  #earlierVersions(sha1s: readonly string[]): EarlierVersions | undefined {
+  #earlierVersions(replaces: string | undefined, namesakes: readonly string[]): EarlierVersions | undefined {
+    const sha1s = replaces ? [replaces] : namesakes;
+    if (sha1s.length === 0) return undefined;
     const load = (sha1: string) => this.#storage.storedVersion(sha1);
-    return sha1s.length > 0 ? new EarlierVersions({ sha1s, load, thread: this.#earlierThread }) : undefined;
+    return new EarlierVersions({ sha1s, isSuccessor: replaces !== undefined, load, thread: this.#earlierThread });
   }
 
   #searchOf(content: PeerContent): TakeLink | undefined {

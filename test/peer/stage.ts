@@ -37,6 +37,8 @@ export interface Done {
   readonly seconds: number;
   /** Bytes received from peers. */
   readonly fetched: number;
+  /** Bytes that did not have to be received. */
+  readonly reused: number;
   /** Where the content was saved. */
   readonly path: string;
 }

@@ -37,28 +37,16 @@ export class EarlierFiles {
     this.#disk = disk;
   }
 
-  /** Returns whether the new content may be filled from this one. Its peers learn which of their chunks we have. */
-  serves({ audience }: Sought): boolean {
-    const own = audienceOf(this.#info);
-    return own === 'public' || own === audience;
-  }
-
   /** @param manifest of this version. Without one that fits, the files are chunked now */
   async search(sought: Sought, manifest: Uint8Array | undefined, signal: AbortSignal): Promise<Findings> {
-    const table = new ChunkTable(sought.chunks);
-    const offsets = new Float64Array(sought.chunks.lengths.length).fill(NOT_FOUND);
-    for (const chunk of offsets.keys()) table.add(chunk);
-    let missing = offsets.length;
-    const visit: Visit = (hash, length, offset) => {
-      const chunk = table.find(hash, length);
-      if (chunk === NO_CHUNK || offsets[chunk] !== NOT_FOUND) return;
-      offsets[chunk] = offset;
-      missing--;
+    // The peers of the new content learn which of its bytes we have. Chunks would let them test a guess for each small file.
+    const own = audienceOf(this.#info);
+    const givesChunks = own === 'public' || (own === sought.audience && sought.isSuccessor);
+    const givesPieces = givesChunks || (own === 'private' && sought.audience === 'private');
+    return {
+      offsets: givesChunks ? await this.#findChunks(sought, manifest, signal) : new Float64Array(),
+      namesakes: this.#namesakes(givesPieces ? sought.paths : []),
     };
-    const index = missing > 0 ? storedIndex(manifest, this.#info) : undefined;
-    if (index?.chunkScale === sought.chunkScale) visitAll(index.chunks, visit);
-    else await this.#chunkFiles(sought, visit, () => missing === 0 || signal.aborted);
-    return { offsets, namesakes: this.#namesakes(sought.paths) };
   }
 
   /** Fills `into` from a position in the torrent. Returns false if a file is gone, too short or unreadable. */
@@ -73,6 +61,23 @@ export class EarlierFiles {
   /** Closes the files until the next read. On some systems, an open file could be neither renamed nor deleted. */
   close(): void {
     this.#disk.close();
+  }
+
+  async #findChunks(sought: Sought, manifest: Uint8Array | undefined, signal: AbortSignal): Promise<Float64Array> {
+    const table = new ChunkTable(sought.chunks);
+    const offsets = new Float64Array(sought.chunks.lengths.length).fill(NOT_FOUND);
+    for (const chunk of offsets.keys()) table.add(chunk);
+    let missing = offsets.length;
+    const visit: Visit = (hash, length, offset) => {
+      const chunk = table.find(hash, length);
+      if (chunk === NO_CHUNK || offsets[chunk] !== NOT_FOUND) return;
+      offsets[chunk] = offset;
+      missing--;
+    };
+    const index = missing > 0 ? storedIndex(manifest, this.#info) : undefined;
+    if (index?.chunkScale === sought.chunkScale) visitAll(index.chunks, visit);
+    else await this.#chunkFiles(sought, visit, () => missing === 0 || signal.aborted);
+    return offsets;
   }
 
   #namesakes(paths: readonly string[]): Map<number, Namesake> {

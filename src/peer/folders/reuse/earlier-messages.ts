@@ -13,8 +13,10 @@ export interface Sought {
   readonly paths: readonly string[];
   /** How much to read and chunk if the earlier version has no manifest with such chunks. */
   readonly maxChunkedBytes: number;
-  /** Who may get the new content. An earlier version that is not public serves only a content of its own kind. */
+  /** Who may get the new content. */
   readonly audience: Audience;
+  /** True if the new content replaces the earlier one. Otherwise they only have the same name, which anybody can choose. */
+  readonly isSuccessor: boolean;
 }
 
 export type Audience = 'public' | 'private' | 'sent';

@@ -17,7 +17,7 @@ answerCalls<EarlierCalls>({
     const reader: Reader = readers.get(download) ?? { versions: new Map(), stop: new AbortController() };
     readers.set(download, reader);
     const files = reader.versions.get(version) ?? EarlierFiles.open(stored);
-    if (!files?.serves(sought)) return { offsets: new Float64Array(), namesakes: new Map() };
+    if (!files) return { offsets: new Float64Array(), namesakes: new Map() };
     const findings = await files.search(sought, stored.manifest, reader.stop.signal);
     const isOfUse = findings.namesakes.size > 0 || findings.offsets.some((offset) => offset !== NOT_FOUND);
     if (isOfUse) reader.versions.set(version, files);

@@ -24,6 +24,8 @@ export function earlierThread(): EarlierThread {
 export interface EarlierVersionsOptions {
   /** Their sha1s, newest first. */
   readonly sha1s: readonly string[];
+  /** See `Sought`. */
+  readonly isSuccessor: boolean;
   /** Returns undefined if the content was removed meanwhile. */
   readonly load: (sha1: string) => Promise<StoredVersion | undefined>;
   readonly thread: EarlierThread;
@@ -44,7 +46,7 @@ export class EarlierVersions {
 
   /** Tells `recipes` what the versions have of a content. @param index undefined if the content has no manifest */
   async search(info: TorrentInfo, index: ChunkIndex | undefined, recipes: Recipes): Promise<void> {
-    const { sha1s, load, thread } = this.#options;
+    const { sha1s, isSuccessor, load, thread } = this.#options;
     const number = this.#number;
     for (const [version, sha1] of sha1s.entries()) {
       const sought = recipes.sought();
@@ -61,6 +63,7 @@ export class EarlierVersions {
         paths: guessed.map((place) => sharedPathOf(info.files[place]).join('/')),
         maxChunkedBytes: isNewest ? Math.max(LEAST_CHUNKED_BYTES, MOST_CHUNKED_COPIES * info.size) : 0,
         audience: audienceOf(info),
+        isSuccessor,
       });
       for (const [at, offset] of offsets.entries())
         if (offset !== NOT_FOUND) recipes.found(sought[at], version, offset);

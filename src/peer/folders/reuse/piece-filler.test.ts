@@ -3,38 +3,26 @@ import { readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
-import { BLOCK_BYTES, type Block } from '../../../bittorrent/peer-wire.ts';
-import { readMetainfo } from '../../store/local-metainfo.ts';
+import { BLOCK_BYTES } from '../../../bittorrent/peer-wire.ts';
 import { streamContent } from '../../swarm/content-stream.ts';
-import type { Download } from '../../swarm/download.ts';
-import { hello } from '../../swarm/testing/test-download.ts';
-import { TestPeer } from '../../swarm/testing/test-peer.ts';
-import { AS_FAST_AS_POSSIBLE, KIB, peer, reached, SLOW_AT_FIRST } from '../../testing/test-managers.ts';
-import { TcpPeerTransport } from '../../transport/tcp-peer-transport.ts';
+import { AS_FAST_AS_POSSIBLE, peer, reached, SLOW_AT_FIRST } from '../../testing/test-managers.ts';
 import { chunksOf } from '../manifest/chunker.ts';
-import { encodeManifest } from '../manifest/encode-manifest.ts';
-import { chunkSizes, ZEROS } from '../manifest/manifest.ts';
-import { parseManifest } from '../manifest/parse-manifest.ts';
-import { assertCopy, type Files, fetched, noise, publish } from './testing/test-versions.ts';
+import {
+  assertCopy,
+  assertCounts,
+  assertNoBlame,
+  type Files,
+  fetched,
+  first,
+  MIB,
+  NO_MANIFEST,
+  noise,
+  photos,
+  publish,
+  video,
+} from './testing/test-versions.ts';
 
-const MIB = 1024 * KIB;
-const video = noise(MIB + 1_234, 1);
-const photos = (folder: string): Files =>
-  Object.fromEntries(Array.from({ length: 40 }, (_, i) => [`${folder}/${i}`, noise(5_000 + i, 100 + i)]));
-const first: Files = { ...photos('photos'), video };
 const inserted = Buffer.concat([Buffer.from('x'), video]);
-const NO_MANIFEST = { manifest: () => undefined };
-
-/** Checks that each byte is counted once, and that nobody is suspected. */
-function assertCounts(download: Download, fetchedBytes: number): void {
-  assert.equal(fetched(download), fetchedBytes);
-  assert.equal(download.filler.reusedBytes, download.info.size - fetchedBytes);
-  assertNoBlame(download);
-}
-
-function assertNoBlame({ judge }: Download): void {
-  assert.deepEqual([judge.wrongPieces, judge.lastFault], [0, undefined]);
-}
 
 describe('A first download', () => {
   it('fetches no zeros, and equal files once', async (t) => {
@@ -104,7 +92,7 @@ describe('A later version', () => {
     // A change inside a chunk costs no more than its piece.
     const download = await next({ ...first, video: Buffer.from(inserted).fill(0, 500_000, 500_001) });
     assert.ok(fetched(download) <= 5_007 + download.info.pieceLength, `${fetched(download)} bytes were fetched`);
-    assertCopy(receiver, { savedAs: 'trip' } as Download, first);
+    assertCopy(receiver, { savedAs: 'trip' }, first);
   });
 
   it('takes from older versions what the newest lacks', async (t) => {
@@ -159,78 +147,5 @@ describe('A later version', () => {
     const download = await (await publish(t, publisher, { video, z: noise(10, 10) })).get(receiver);
     assert.equal(download.filler.reusedBytes, 0);
     assertNoBlame(download);
-  });
-
-  it('asks other clients for whole blocks', async (t) => {
-    const receiver = await peer(t);
-    const { publisher, get } = await publish(t, undefined, first);
-    await get(receiver);
-    const files = { ...first, a: noise(100_000, 11) };
-    let manifest: Uint8Array | undefined;
-    const version = await publish(t, publisher, files, { manifest: (made) => (manifest = made) });
-    const { info } = version.download;
-    const bytes = Buffer.concat(info.files.map(({ path }) => files[path.slice(1).join('/') as 'a']));
-    const asked: Block[] = [];
-    const answer = (client: TestPeer, block: Block) => {
-      const at = block.piece * info.pieceLength + block.begin;
-      asked.push(block);
-      client.send(block, bytes.subarray(at, at + block.length));
-    };
-    const listener = await new TcpPeerTransport().listen(
-      '127.0.0.1',
-      0,
-      (link) => new TestPeer(link, hello(info.infoHash), answer),
-    );
-    t.after(() => listener.close());
-    const download = await version.get(receiver, { manifest, peers: [{ host: listener.host, port: listener.port }] });
-    assert.ok(asked.every(({ begin, length }) => begin % BLOCK_BYTES === 0 && length === BLOCK_BYTES));
-    assertCounts(download, Math.ceil(100_000 / BLOCK_BYTES) * BLOCK_BYTES);
-  });
-});
-
-describe('A stranger', () => {
-  it('whose index lies about zeros, repeats and earlier chunks changes no byte, and nobody is blamed', async (t) => {
-    const receiver = await peer(t);
-    const { publisher, get } = await publish(t, undefined, first);
-    await get(receiver);
-    const known = chunksOf(video)[0];
-    const lie = (made: Uint8Array, metainfo: Uint8Array) => {
-      const { info } = readMetainfo(metainfo);
-      const { folders, links, chunkScale, modes, mtimesUs } = parseManifest(made, info);
-      const lengths = Float64Array.of(known.length, 50_000, chunkSizes().max, chunkSizes().max, known.length);
-      const chunks = {
-        first: Uint32Array.of(0, 5),
-        lengths,
-        hashes: BigUint64Array.of(known.hash, ZEROS, 5n, 5n, known.hash),
-      };
-      return encodeManifest(info, {
-        files: [{ mode: modes[0], mtimeUs: mtimesUs[0] }],
-        folders,
-        links,
-        chunkScale,
-        chunks,
-      });
-    };
-    const other = noise(2 * known.length + 50_000 + 2 * chunkSizes().max, 12);
-    const download = await (await publish(t, publisher, { other }, { manifest: lie })).get(receiver);
-    assert.notEqual(download.manifest.hash, undefined);
-    assert.ok(fetched(download) <= 2 * other.length);
-    assert.equal(download.filler.reusedBytes, 0);
-    assertNoBlame(download);
-  });
-
-  it('learns nothing about contents of other names, private versions, or files that the user added', async (t) => {
-    const receiver = await peer(t);
-    const [secret, added] = [noise(100_000, 13), noise(100_000, 14)];
-    const { publisher, get } = await publish(t, undefined, { video }, { name: 'other' });
-    await get(receiver);
-    await (await publish(t, publisher, { secret }, { name: 'hidden', isPrivate: true })).get(receiver);
-    await (await publish(t, publisher, photos('photos'), NO_MANIFEST)).get(receiver);
-    writeFileSync(join(receiver.folder, 'trip', 'added'), added);
-    const probes = { video, secret, added };
-    for (const name of ['trip', 'hidden']) {
-      const download = await (await publish(t, publisher, probes, { name })).get(receiver);
-      assertCounts(download, download.info.size);
-    }
   });
 });

@@ -18,6 +18,13 @@ export function noise(length: number, seed: number): Buffer {
   return createCipheriv('aes-128-ctr', key, Buffer.alloc(16)).update(Buffer.alloc(length));
 }
 
+export const MIB = 1024 * 1024;
+export const video = noise(MIB + 1_234, 1);
+export const photos = (folder: string): Files =>
+  Object.fromEntries(Array.from({ length: 40 }, (_, i) => [`${folder}/${i}`, noise(5_000 + i, 100 + i)]));
+export const first: Files = { ...photos('photos'), video };
+export const NO_MANIFEST = { manifest: () => undefined };
+
 export interface PublishOptions extends MakeTorrentOptions {
   /** Default: `trip`. */
   readonly name?: string;
@@ -31,7 +38,7 @@ export interface Published {
   readonly metainfo: Uint8Array;
   readonly download: Download;
   readonly publisher: Peer;
-  /** Starts to download it. */
+  /** Starts to download it. The receiver has the manifest beforehand: a download waits for it only briefly, even on a busy machine. */
   begin(receiver: Peer, options?: Partial<AddOptions>): Promise<Download>;
   /** Downloads it, and compares all files. */
   get(receiver: Peer, options?: Partial<AddOptions>): Promise<Download>;
@@ -51,15 +58,16 @@ export async function publish(
   }
   const made = await makeTorrent(source, options);
   const { metainfo, folder, states: hashedStates } = made;
+  const told = manifest(made.manifest, metainfo);
   const download = await from.manager.add({
     metainfo,
     folder,
     hashedStates,
-    manifest: manifest(made.manifest, metainfo),
+    manifest: told,
   });
   await reached(download, 'seeding');
   const begin: Published['begin'] = ({ manager, folder }, more) =>
-    manager.add({ metainfo, folder, peers: [from.manager.address!], ...more });
+    manager.add({ metainfo, folder, manifest: told, peers: [from.manager.address!], ...more });
   const get: Published['get'] = async (receiver, more) => {
     const got = await begin(receiver, more);
     await reached(got, 'seeding');
@@ -69,7 +77,7 @@ export async function publish(
   return { files, metainfo, download, publisher: from, begin, get };
 }
 
-export function assertCopy({ folder }: Peer, { savedAs }: Download, files: Files): void {
+export function assertCopy({ folder }: Peer, { savedAs }: Pick<Download, 'savedAs'>, files: Files): void {
   for (const [path, bytes] of Object.entries(files)) {
     assert.ok(readFileSync(join(folder, savedAs, path)).equals(bytes), `${savedAs}/${path} differs`);
   }
@@ -78,4 +86,15 @@ export function assertCopy({ folder }: Peer, { savedAs }: Download, files: Files
 /** Returns the bytes of blocks that peers have sent. */
 export function fetched({ connections }: Download): number {
   return connections.downMeter.total;
+}
+
+/** Checks that each byte is counted once, and that nobody is suspected. */
+export function assertCounts(download: Download, fetchedBytes: number): void {
+  assert.equal(fetched(download), fetchedBytes);
+  assert.equal(download.filler.reusedBytes, download.info.size - fetchedBytes);
+  assertNoBlame(download);
+}
+
+export function assertNoBlame({ judge }: Download): void {
+  assert.deepEqual([judge.wrongPieces, judge.lastFault], [0, undefined]);
 }

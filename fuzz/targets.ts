@@ -41,6 +41,7 @@ import { snapshots } from './targets/snapshots.ts';
 import { storedMemberships } from './targets/stored-memberships.ts';
 import { udpReplies } from './targets/udp-replies.ts';
 import { udpRequests } from './targets/udp-requests.ts';
+import { updateRecords } from './targets/update-records.ts';
 import { urlData } from './targets/url-data.ts';
 import { utpForgeries } from './targets/utp-forgeries.ts';
 import { utpPackets } from './targets/utp-packets.ts';
@@ -92,6 +93,7 @@ export const TARGETS: readonly Target[] = [
   storedMemberships,
   udpReplies,
   udpRequests,
+  updateRecords,
   urlData,
   utpForgeries,
   utpPackets,

@@ -154,6 +154,11 @@ export class DownloadManager implements ContentHost {
     this.#timer = setInterval(() => this.#tick(), TICK_MS);
   }
 
+  /** For `Updates`, which reads and replaces what the database knows of a content. */
+  get storage(): Storage {
+    return this.#storage;
+  }
+
   /** The address that this peer listens on; undefined before `listen`. */
   get address(): PeerEndpoint | undefined {
     return this.#listener && { host: this.#listener.host, port: this.#listener.port };
@@ -249,25 +254,27 @@ export class DownloadManager implements ContentHost {
     const { folder, saveAs, hashedStates, follows, areCopies = false, choices } = options;
     const content = { sha1, folder, metainfo: options.metainfo, saveAs, follows, isShared: hashedStates !== undefined };
     const asked = { isRequested: choices !== undefined, isSequential: choices?.sequential };
-    const opened = await this.#storage.open({ ...content, ...asked, manifest: options.manifest }, info.pieceCount);
+    const staged = await options.staging?.(options.metainfo);
+    const storage = staged ?? this.#storage;
+    const opened = await storage.open({ ...content, ...asked, manifest: options.manifest }, info.pieceCount);
     const adopted = hashedStates && (await this.#storage.adopt(sha1, info.pieceCount, hashedStates, areCopies));
     const unwanted = choices?.wants && unwantedFiles(info, choices.wants);
-    if (unwanted) await this.#storage.choose(sha1, unwanted);
+    if (unwanted) await storage.choose(sha1, unwanted);
     // The user may have removed it meanwhile.
-    if (!this.contents.get(sha1)) await this.#storage.remove(sha1, false);
+    if (!this.contents.get(sha1) && !staged) await this.#storage.remove(sha1, false);
     const { uploadSlots, keepsEdits } = this.#options;
     const listed = this.contents.get(sha1);
     const isNamed = listed && this.#withManifest.has(listed);
     listed?.versions.opened(opened.version, opened.have.isFull);
     return new Download({
       info: infoSavedAs(info, opened.savedAs, opened.renamed),
-      storage: this.#storage,
+      storage,
       ...opened,
       ...adopted,
       ...(unwanted && { unwanted }),
       choices,
       sessionVersion: listed?.versions,
-      earlier: opened.have.isFull ? undefined : this.#earlierVersions(options.replaces, opened.earlier),
+      earlier: opened.have.isFull && !staged ? undefined : this.#earlierVersions(options.replaces, opened.earlier),
       manifestSetting: {
         shelf: this.#shelf,
         evidence: isNamed ? 'named' : createdBy?.startsWith('Swarmkeeper') ? 'likely' : 'none',
@@ -343,6 +350,15 @@ export class DownloadManager implements ContentHost {
     content.download?.close();
     const isSaved = content.wanted.metainfo !== undefined;
     await Promise.all([content.close(), isSaved && this.#storage.remove(sha1, deletesFiles)]);
+  }
+
+  /** Takes a content out of the list, but not out of the database. The caller must close it, which tells the trackers. */
+  async retire(content: PeerContent): Promise<void> {
+    this.#delete(content);
+    content.download?.close();
+    await this.#storage.closeContent(content.sha1).catch((error) => {
+      if (error.code !== 'NOT_OPEN') throw error;
+    });
   }
 
   /** Stops cleanly, so that the next start need not hash anything. May be called more than once. */

@@ -4,7 +4,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { makeFolder } from '../runtime/make-folder.ts';
 import { createPrivateFile, makePrivate, PRIVATE_FOLDER } from '../runtime/private-files.ts';
 
-const LOCK_FILE = 'lock.db';
+export const LOCK_FILE = 'lock.db';
 
 /** Another process uses the folder. */
 export class FolderInUseError extends Error {

@@ -3,6 +3,7 @@ import { formatInfoHash } from '../bittorrent/info-hash.ts';
 import type { Magnet, PeerEndpoint } from '../bittorrent/magnet.ts';
 import type { Metainfo, Sent } from '../bittorrent/metainfo.ts';
 import { LazySet } from '../runtime/lazy-collections.ts';
+import type { UpdateStatus } from './folders/update/update-status.ts';
 import type { VersionOptions } from './folders/versions/content-version.ts';
 import { fallbackPublicationOf, publicationOf } from './folders/versions/publications.ts';
 import type { Version } from './folders/versions/version.ts';
@@ -18,6 +19,7 @@ import type { WebSeedProblem } from './sources/web/web-seed.ts';
 import type { FollowedLinks } from './store/file-layer.ts';
 import { readMetainfo } from './store/local-metainfo.ts';
 import type { SealedStates } from './store/ownership/sealed-files.ts';
+import type { DownloadStorage } from './store/storage.ts';
 import { Candidates, type KnownPeer } from './swarm/candidates.ts';
 import type { Download, DownloadChoices } from './swarm/download.ts';
 import type { DownloadState } from './swarm/download-status.ts';
@@ -95,6 +97,8 @@ export interface AddOptions {
   readonly saveAs?: string | undefined;
   /** The sha1 of an earlier version. Its file list and its manifest are the base for differences. */
   readonly replaces?: string | undefined;
+  /** For an update: returns the storage for this torrent; undefined for the usual one. */
+  readonly staging?: ((metainfo: Uint8Array) => Promise<DownloadStorage | undefined>) | undefined;
 }
 
 export interface PeerContentOptions extends Omit<AddOptions, 'metainfo'>, VersionOptions {
@@ -130,6 +134,8 @@ export class PeerContent implements AnnouncedContent {
   readonly folder: string;
   /** Known addresses of its peers, from all sources. The search for metadata and the download both use them. */
   readonly candidates = new Candidates();
+  /** Set by `Updates` if it replaces an earlier download. */
+  update: UpdateStatus | undefined;
   readonly versions: VersionKeeper;
   #options: PeerContentOptions;
   readonly #manager: ContentHost;
@@ -189,6 +195,11 @@ export class PeerContent implements AnnouncedContent {
   /** Whether the user paused it, or wants to look at its files before it is downloaded. */
   get isPausedByHand(): boolean {
     return this.#mode !== 'run';
+  }
+
+  /** Whether `Updates` has started it, and so resumes it after a restart. */
+  get isStaged(): boolean {
+    return this.#options.staging !== undefined;
   }
 
   /** Whether the user has yet to look at its files and decide. */
@@ -271,6 +282,7 @@ export class PeerContent implements AnnouncedContent {
       ...this.#options,
       metainfo: this.#torrent,
       hashedStates: undefined,
+      staging: undefined,
       manifest: undefined,
       version: this.versionDispute ? undefined : this.version,
       peers: endpoints,

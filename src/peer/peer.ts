@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { formatInfoHash, parseInfoHash } from '../bittorrent/info-hash.ts';
 import { formatMagnet, type PeerEndpoint, parseMagnet } from '../bittorrent/magnet.ts';
-import type { Sent, TorrentInfo } from '../bittorrent/metainfo.ts';
+import type { TorrentInfo } from '../bittorrent/metainfo.ts';
 import { isLoopback } from '../net/address.ts';
 import { AddressWatch } from '../net/address-watch.ts';
 import type { MdnsSocket } from '../net/discovery/mdns-socket.ts';
@@ -18,10 +18,13 @@ import {
 import type { Content } from './database.ts';
 import { DownloadManager, type DownloadManagerOptions, type TransferRates } from './download-manager.ts';
 import type { TlsDoors } from './encryption/tls-doors.ts';
-import { ContentVersion, type VersionOptions } from './folders/versions/content-version.ts';
+import type { Intent } from './folders/update/update-intents.ts';
+import { Updates } from './folders/update/updates.ts';
+import { ContentVersion } from './folders/versions/content-version.ts';
 import { Publisher, type PublisherWarning } from './folders/versions/publisher.ts';
 import type { Version } from './folders/versions/version.ts';
 import { VersionNetwork } from './folders/versions/version-network.ts';
+import type { GetOptions } from './get-options.ts';
 import type { PeerContent, PeerContentOptions, PeerSources, StartMode } from './peer-content.ts';
 import { PeerInfoRequester } from './peer-info-requester.ts';
 import type { PlaceKeys } from './place-keys.ts';
@@ -33,7 +36,6 @@ import type { Blockage } from './sources/local/blockage.ts';
 import { Neighbourhood } from './sources/local/neighbourhood.ts';
 import { TrackerClient } from './sources/trackers/tracker-client.ts';
 import { readMetainfo } from './store/local-metainfo.ts';
-import type { DownloadChoices } from './swarm/download.ts';
 import { openPeerTransport } from './transport/open-peer-transport.ts';
 import type { PeerTransportError } from './transport/peer-transport.ts';
 import type { TransportMode } from './transport/transport-mode.ts';
@@ -80,21 +82,7 @@ export interface PeerOptions extends Omit<DownloadManagerOptions, 'transport' | 
   readonly remembers?: boolean;
 }
 
-export interface GetOptions extends Pick<VersionOptions, 'version' | 'publisher'> {
-  /** The folder for its files. */
-  readonly folder: string;
-  /** Peers to connect to, in addition to those from trackers. */
-  readonly peers?: readonly PeerEndpoint[];
-  readonly choices?: DownloadChoices;
-  /** By default the download starts immediately. */
-  readonly start?: StartMode;
-  /** For a content that another machine sends to this one. */
-  readonly sent?: Sent | undefined;
-  /** See `PeerContent.expectManifest`. It applies also if the peer has the content already. */
-  readonly manifestHash?: string | undefined;
-  /** See `AddOptions.replaces`. */
-  readonly replaces?: string | undefined;
-}
+export type { GetOptions };
 
 /** The user's decision about files that are in the way of a content. */
 export interface ResumeOptions {
@@ -127,6 +115,7 @@ export interface SharedPath extends Pick<MadeTorrent, 'leftOut'> {
 interface Sources extends Pick<PeerOptions, 'places' | 'hashes' | 'dataFolder'> {
   readonly neighbours: Neighbourhood | undefined;
   readonly directory: Directory;
+  readonly updates: Updates;
 }
 
 /**
@@ -144,6 +133,7 @@ export class Peer {
   readonly requester: PeerInfoRequester;
   readonly directory: Directory;
   readonly versions: VersionNetwork;
+  readonly updates: Updates;
   readonly #publisher: Publisher | undefined;
   readonly #manager: DownloadManager;
   readonly #trackers = new TrackerClient();
@@ -172,10 +162,12 @@ export class Peer {
       : undefined;
     const transport = neighbours?.transport ?? plain;
     const manager = new DownloadManager({ ...options, transport, keepsEdits: options.remembers });
+    const updates = new Updates(manager, options.dataFolder);
     let requester: PeerInfoRequester | undefined;
     try {
       const prefersNetwork = localDiscovery && !isLoopback(host ?? '');
       requester = await PeerInfoRequester.open({ ...cluster, prefersNetwork, onEvent });
+      const intents = await updates.recover();
       const remembered = await manager.savedContents();
       await listen(manager, options);
       // With --tracker, the user has said whose list counts.
@@ -183,6 +175,7 @@ export class Peer {
       const sources = {
         neighbours,
         directory,
+        updates,
         places: options.places,
         hashes: options.hashes,
         dataFolder: options.dataFolder,
@@ -192,10 +185,11 @@ export class Peer {
       const memory = new RememberedContents(options.dataFolder);
       const last = await memory.load();
       const peer = new Peer(requester, manager, remembered, memory, listeners, sources);
-      await peer.#restore(last);
+      await peer.#restore(last, intents);
       return peer;
     } catch (error) {
       // The first error is reported already.
+      await updates.close();
       await manager.close().catch(() => {});
       await requester?.close();
       neighbours?.close();
@@ -209,8 +203,10 @@ export class Peer {
     remembered: readonly Content[],
     memory: RememberedContents | undefined,
     listeners: Set<(event: PeerEvent) => void>,
-    { neighbours, directory, places, hashes, dataFolder }: Sources,
+    { neighbours, directory, updates, places, hashes, dataFolder }: Sources,
   ) {
+    this.updates = updates;
+    updates.get = (wanted, options) => this.get(wanted, options);
     this.directory = directory;
     this.#neighbours = neighbours;
     this.#hashes = hashes;
@@ -345,7 +341,18 @@ export class Peer {
    * @throws {StoreError} {@link WantedError} BAD_NAME
    */
   async get(wanted: WantedContent, getOptions: GetOptions): Promise<PeerContent> {
-    const { folder, peers = [], choices, start, sent, manifestHash, replaces, version, publisher } = getOptions;
+    const {
+      folder,
+      peers = [],
+      choices,
+      start,
+      sent,
+      manifestHash,
+      replaces,
+      staging,
+      version,
+      publisher,
+    } = getOptions;
     if (wanted.saveAs !== undefined) checkedName(wanted.saveAs);
     const sha1 = formatInfoHash(wanted.infoHash);
     const metainfo = wanted.metainfo ?? this.#remembered.get(sha1)?.metainfo;
@@ -357,6 +364,7 @@ export class Peer {
       choices,
       manifestHash,
       replaces,
+      staging,
       version,
       publisher,
       ...(sent && { sent }),
@@ -377,9 +385,11 @@ export class Peer {
 
   /** Removes a content. Its files stay, unless `deletesFiles` is true and this peer created them (`Download.deletable`). */
   async remove(sha1: string, deletesFiles = false): Promise<void> {
-    const version = this.content(sha1)?.version;
-    if (version) this.versions.withdraw(version);
-    await Promise.all([this.#manager.remove(sha1, deletesFiles), this.#remember()]);
+    const content = this.content(sha1);
+    if (!content) return;
+    if (content.version) this.versions.withdraw(content.version);
+    const remove = () => Promise.all([this.#manager.remove(sha1, deletesFiles), this.#remember()]);
+    await this.updates.remove(content, deletesFiles, remove);
   }
 
   /** Pauses a content until it is resumed, even across restarts. */
@@ -426,7 +436,7 @@ export class Peer {
   }
 
   /** Starts the contents of earlier runs. If one fails, the others still start. */
-  async #restore({ paused, magnets }: Remembered): Promise<void> {
+  async #restore({ paused, magnets }: Remembered, intents: readonly Intent[]): Promise<void> {
     const isPaused = new Set(paused);
     // A magnet link may have been saved before its metadata arrived. It then comes second, and changes nothing.
     const all: Iterable<PeerContentOptions> = [
@@ -447,6 +457,7 @@ export class Peer {
       }
     };
     await Promise.all(Array.from({ length: RESTORED_TOGETHER }, startNext));
+    await this.updates.resume(intents, isPaused);
     this.#isRestored = true;
     restored.resolve();
   }
@@ -454,7 +465,7 @@ export class Peer {
   async #remember(): Promise<void> {
     if (!this.#memory || !this.#isRestored) return;
     // As a magnet link, a sent content would be announced after a restart. Its sender offers it again instead.
-    const magnets = this.contents.filter(({ download, sent }) => !download && !sent);
+    const magnets = this.contents.filter(({ download, sent, isStaged }) => !download && !sent && !isStaged);
     await this.#memory.save({
       paused: this.contents.filter(({ isPausedByHand }) => isPausedByHand).map(({ sha1 }) => sha1),
       magnets: magnets.map(({ infoHash, name, tiers, folder, saveAs }) => {
@@ -479,6 +490,7 @@ export class Peer {
     this.versions.close();
     this.#neighbours?.close();
     try {
+      await this.updates.close();
       // Keep uploading until the trackers know that this peer leaves, which takes a few seconds at most.
       await Promise.all(this.contents.map((content) => content.close()));
       await Promise.all([this.#trackers.close(), this.requester.close()]);

@@ -59,7 +59,10 @@ export function peerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugin
       handler: async (request, reply) => {
         const { content: text, ...options } = request.body;
         const folder = await targetOf(options.folder, request);
-        const what = isTorrentPath(text) ? await folders.toReadTorrent(text, () => isOwnProgram(request)) : text;
+        const what =
+          isTorrentPath(text) && !options.previous
+            ? await folders.toReadTorrent(text, () => isOwnProgram(request))
+            : text;
         const { sha1, warnings } = await peer.get(what, { ...options, folder }).catch(refuse);
         const added = { ...(await peer.status(sha1)), ...(warnings.length > 0 && { warnings: [...warnings] }) };
         return reply.status(201).send(added);

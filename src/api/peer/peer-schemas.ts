@@ -44,6 +44,18 @@ const WebSeedSchema = z
   .meta({ id: 'WebSeed' });
 export type WebSeedView = z.infer<typeof WebSeedSchema>;
 
+const UpdateSchema = z
+  .object({
+    from: Sha1Schema.meta({ description: 'The version that is replaced' }),
+    state: z.enum(['updating', 'updated', 'unchanged']).meta({
+      description: '`updating`: the folder still has that version. `unchanged`: it had the new one already',
+    }),
+    kept: z
+      .array(z.object({ path: z.string(), keptAs: z.string(), why: z.enum(['edited', 'added']) }))
+      .meta({ description: 'Files of the user that have made way for the new version, by their absolute paths' }),
+  })
+  .meta({ id: 'Update', description: 'Only for a content that replaces an earlier download' });
+
 export const PeerContentSchema = z
   .object({
     sha1: Sha1Schema,
@@ -107,6 +119,7 @@ export const PeerContentSchema = z
       .string()
       .nullable()
       .meta({ description: 'HOST:PORT of the last peer that certainly sent wrong data; null if there is none' }),
+    update: UpdateSchema.optional(),
     webSeeds: z.array(WebSeedSchema).optional().meta({
       description:
         'The web seeds of its torrent that were tried; missing if there are none. They do not count as `peers`',
@@ -157,6 +170,13 @@ export const AddContentSchema = z.strictObject({
     description: 'Download only the files and folders that match one of these patterns, such as `*.mkv`',
   }),
   sequential: z.boolean().default(false).meta({ description: 'Download in order, from beginning to end' }),
+  update: z.boolean().default(false).meta({
+    description:
+      'Replace the earlier download of that name in the folder, and keep what the user has added or edited. A name leads only to a later version from the same publisher',
+  }),
+  previous: z.boolean().default(false).meta({
+    description: 'Bring back the version that the last update replaced; `content` is the name of the download',
+  }),
   paused: z.boolean().default(false).meta({ description: 'Add the content without starting the download' }),
   preview: z
     .boolean()
@@ -182,6 +202,7 @@ export const AddTorrentQuerySchema = z.object({
   saveAs,
   overwrite: flag,
   sequential: flag,
+  update: flag,
   paused: flag,
 });
 

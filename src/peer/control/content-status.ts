@@ -64,6 +64,7 @@ export function contentStatus(content: PeerContent): ContentStatus {
     trackerWarning: announcing?.warning ?? null,
     wrongPieces: judge?.wrongPieces ?? 0,
     wrongFrom: judge?.lastFault ? formatEndpoint(judge.lastFault.peer) : null,
+    ...(content.update && { update: content.update }),
     ...(webSeeds?.length ? { webSeeds } : {}),
   };
 }

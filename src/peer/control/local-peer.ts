@@ -14,6 +14,7 @@ import { ContentEvents } from './content-events.ts';
 import { contentStatus } from './content-status.ts';
 import { delivery } from './delivery.ts';
 import { fileFilter } from './file-filter.ts';
+import { findUpdate, getPrevious, startUpdate } from './get-update.ts';
 import { LocalContent } from './local-content.ts';
 import type {
   ContentHandle,
@@ -108,6 +109,7 @@ export class LocalPeer implements PeerControl {
     this.#options = options;
     this.sentOffers = new SentOffers(peer, options);
     for (const content of peer.contents) this.#watch(content);
+    peer.updates.on((sha1) => this.#closing.signal.aborted || this.#follow(sha1));
   }
 
   async share(path: string, options: ShareOptions = {}): Promise<SharedContent> {
@@ -131,19 +133,27 @@ export class LocalPeer implements PeerControl {
     const { folder = this.#options.downloads, peers = [], files, sequential, overwrite, paused, preview } = options;
     const signal = this.#signal(options.signal);
     signal.throwIfAborted();
-    const found =
+    const text = typeof what === 'string' ? what : undefined;
+    if (options.previous) return await this.#getPrevious(text ?? '', folder);
+    const find = async () =>
       typeof what === 'string'
         ? await untilAborted(this.#peer.find(what, signal), signal)
         : wantedTorrent(what.bytes, what.called);
+    const request = { text, find, folder, peers, saveAs: options.saveAs, signal };
+    const update = options.update ? await findUpdate(this.#peer, request) : undefined;
+    const found = update?.wanted ?? (await find());
     if (found.origin) options.onFound?.(`Found ${found.name}, ${found.origin}`);
     const wanted = { ...found, name: found.name ?? options.name, saveAs: options.saveAs ?? found.saveAs };
     // Without patterns, also download the files that an earlier run left out.
     const choices = { sequential, overwrite, wants: files ? fileFilter(files) : () => true };
     const start = paused ? 'paused' : preview ? 'preview' : 'run';
     const isKnown = this.#peer.content(formatInfoHash(found.infoHash)) !== undefined;
-    const content = await this.#get(wanted, { folder, peers, choices, start });
+    const content = update
+      ? await startUpdate(this.#peer, { ...update, wanted }, { peers, choices, start })
+      : await this.#get(wanted, { folder, peers, choices, start });
     const { sha1 } = content;
-    const warnings = warningsOf(found);
+    this.#follow(sha1);
+    const warnings = [...warningsOf(found), ...(update?.warnings ?? [])];
     if (isKnown && files) {
       if (content.download) await this.content(sha1).alsoWant(files);
       else warnings.push('the peer is already looking for this content; choose its files once they are known');
@@ -283,6 +293,12 @@ export class LocalPeer implements PeerControl {
     const parts = { ...this.#options, peer: this.#peer, hash: this.#hash, get: this.#get };
     this.#service = await PeerService.open(parts, options);
     return this.#service;
+  }
+
+  async #getPrevious(name: string, folder: string): Promise<ContentHandle> {
+    const { sha1 } = await getPrevious(this.#peer, name, folder);
+    const follow = (listener: (event: PeerEvent) => void) => this.#events.on(listener, sha1);
+    return contentHandle(this, { sha1, warnings: [], files: undefined, follow });
   }
 
   async #share(path: string, options: Parameters<Hash>[1]): Promise<SharedContent> {

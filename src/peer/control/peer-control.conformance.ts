@@ -13,7 +13,7 @@ import { parseMagnet } from '../../bittorrent/magnet.ts';
 import { folderOfSender } from '../sending/private/private-receiver.ts';
 import type { LocalPeer } from './local-peer.ts';
 import { openPeer } from './open-peer.ts';
-import type { PeerControl, PeerEvent } from './peer-control.ts';
+import type { GetOptions, PeerControl, PeerEvent } from './peer-control.ts';
 
 /** Nobody has this content. */
 const UNKNOWN = '7'.repeat(40);
@@ -226,6 +226,19 @@ export function peerControlConformance(
       assert.deepEqual([again.sha1, service.offers], [sha1, []]);
       assert.notEqual((await peer.share(file)).sha1, sha1);
       await assert.rejects(peer.send(file, []), { code: 'BAD_REQUEST' });
+    });
+
+    test('updates a download in place, names what it keeps, and brings the previous version back', async () => {
+      const peers = [{ host: '127.0.0.1', port: seeder.port }];
+      const get = async (what: string, options: GetOptions) => await (await peer.get(what, options)).completed();
+      const first = await get(await seeded('course/task'), { peers });
+      await write('downloads/course/more');
+      const second = await get(await seeded('course/task', 'course/more'), { peers, update: true });
+      const kept = [{ path: join(first.path, 'more'), keptAs: join(first.path, 'more (yours)'), why: 'added' }];
+      assert.deepEqual([second.path, second.update], [first.path, { from: first.sha1, state: 'updated', kept }]);
+      await assert.rejects(peer.status(first.sha1), { code: 'NOT_FOUND' });
+      assert.equal((await get('course', { previous: true })).sha1, first.sha1);
+      await assert.rejects(peer.get('no course', { previous: true }), { code: 'NO_EARLIER' });
     });
 
     test('refuses with the same codes', async () => {

@@ -106,6 +106,23 @@ export interface ContentStatus {
   readonly wrongFrom: string | null;
   /** The web seeds of its torrent that were tried; missing if there are none. They do not count as `peers`. */
   readonly webSeeds?: WebSeedStatus[] | undefined;
+  /** Only if it replaces an earlier download, or has done so since the peer started. */
+  readonly update?: UpdateStatus | undefined;
+}
+
+export interface UpdateStatus {
+  /** The sha1 of the version that is replaced. */
+  readonly from: string;
+  /** `updating`: the folder still has that version. `unchanged`: it had the new one already, and needed no repair. */
+  readonly state: 'updating' | 'updated' | 'unchanged';
+  readonly kept: KeptFile[];
+}
+
+/** A file, folder or link of the user that has made way for the new version. Both paths are absolute. */
+export interface KeptFile {
+  readonly path: string;
+  readonly keptAs: string;
+  readonly why: 'edited' | 'added';
 }
 
 /** The things of one kind that a download lacks for one reason. */
@@ -226,6 +243,17 @@ export interface GetOptions {
   readonly overwrite?: boolean | undefined;
   /** Adds the content without starting the download. */
   readonly paused?: boolean | undefined;
+  /**
+   * Replaces the earlier download of that name in the folder, if there is one, once the new version is complete. Files that the user
+   * has added or edited are kept (`ContentStatus.update`). A name leads only to a later version from the same publisher; otherwise
+   * `get` rejects with OTHER_PUBLISHER.
+   */
+  readonly update?: boolean | undefined;
+  /**
+   * Brings back the version that the last update replaced. `content` is then the name of the download in the folder. Rejects with
+   * NO_PREVIOUS, or with PARTLY_RESTORED if the user had edited or deleted some of its files.
+   */
+  readonly previous?: boolean | undefined;
   /** Cancels the search for a name. */
   readonly signal?: AbortSignal | undefined;
 }

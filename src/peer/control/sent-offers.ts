@@ -42,7 +42,9 @@ export class SentOffers {
     const { PrivateSender } = await import('../sending/private/private-sender.ts');
     const offers = await this.#opened();
     const { key } = this.#options;
-    const carrier = sent && new PrivateSender({ peer: this.#peer, key, secret: sent.secret, to, confirm });
+    const carrier =
+      sent &&
+      new PrivateSender({ peer: this.#peer, key, secret: sent.secret, version: content.encodedVersion, to, confirm });
     this.#sent.set(sha1, { to, recipients: offers.offer({ infoHash, name, size }, to, carrier) });
   }
 

@@ -50,7 +50,8 @@ async function check(content: PeerContent, mayDownload: boolean): Promise<Checke
   const { download } = content;
   if (download?.state === 'checking' && !download.isClosed) await hashed(download);
   if (content.isPausedByHand) return 'checked';
-  const { missing, longer } = await survey(content);
+  // Until an update is complete, the folder has the files of the earlier version.
+  const { missing, longer } = content.update?.state === 'updating' ? {} : await survey(content);
   if (missing !== undefined && download?.isShared) {
     return { failure: `its user shares the same content, but ${missing} no longer exists there` };
   }

@@ -6,6 +6,8 @@ import { workerUrl } from '../../runtime/worker-url.ts';
 import type { Content, RenamedPaths } from '../database.ts';
 import type { EarlierQuery } from '../folders/exchange/earlier-blob.ts';
 import type { NotCopied } from '../folders/tree/tree.ts';
+import type { Place } from '../folders/update/place.ts';
+import type { LiveRecord, NewRecord, PlacedRecord } from '../folders/update/records.ts';
 import { Bitfield } from '../picking/bitfield.ts';
 import type { FileRange } from '../transport/peer-transport.ts';
 import type { StoredVersion } from './earlier-version.ts';
@@ -56,6 +58,24 @@ export interface OpenContent {
   /** See `FoundChunks`. */
   readonly isSettled: boolean;
 }
+
+/** What a download needs of its storage. An update has one of its own (`StagedStorage`). */
+export type DownloadStorage = Pick<
+  Storage,
+  | 'open'
+  | 'choose'
+  | 'claim'
+  | 'put'
+  | 'check'
+  | 'doubtAll'
+  | 'finish'
+  | 'read'
+  | 'readCached'
+  | 'cachedRange'
+  | 'deletable'
+  | 'manifestBytes'
+  | 'saveManifest'
+>;
 
 type ManifestListener = (sha1: string, hash: string) => void;
 
@@ -394,6 +414,19 @@ export class Storage {
   async remove(sha1: string, deletesFiles: boolean): Promise<void> {
     await this.#stopReading(sha1);
     await this.#writing.call('remove', sha1, deletesFiles);
+  }
+
+  async recordAt(place: Place): Promise<PlacedRecord | undefined> {
+    return await this.#writing.call('recordAt', place);
+  }
+
+  async liveRecord(sha1: string): Promise<LiveRecord | undefined> {
+    return await this.#writing.call('liveRecord', sha1);
+  }
+
+  /** Replaces the contents at a place, none of which may be open, by one that an update has switched in. */
+  async install(place: Place, record: NewRecord): Promise<void> {
+    await this.#writing.call('install', place, record);
   }
 
   /** Closes all contents cleanly and ends the threads. */

@@ -14,7 +14,7 @@ import { wantedPieces } from '../picking/file-choice.ts';
 import { PiecePicker } from '../picking/piece-picker.ts';
 import type { Fault } from '../picking/trust.ts';
 import type { WebSeedProblem } from '../sources/web/web-seed.ts';
-import type { Storage } from '../store/storage.ts';
+import type { DownloadStorage } from '../store/storage.ts';
 import type { StoreError } from '../store/threads/storage-messages.ts';
 import { Connections, type ConnectionsOptions } from './connections.ts';
 import type { DownloadState, DownloadStatus } from './download-status.ts';
@@ -48,11 +48,13 @@ export interface DownloadChoices {
   readonly overwrite?: boolean | undefined;
   /** Returns whether to download a file of the torrent, given its index and all files too. Default: as in an earlier run, or all files. */
   readonly wants?: ((file: ContentFile, place: number, all: readonly ContentFile[]) => boolean) | undefined;
+  /** See `DownloadManagerOptions`, which has the default. */
+  readonly keepsEdits?: boolean | undefined;
 }
 
 export interface DownloadOptions extends ConnectionsOptions {
   readonly info: TorrentInfo;
-  readonly storage: Storage;
+  readonly storage: DownloadStorage;
   /** Name of its file or folder. */
   readonly savedAs: string;
   readonly choices?: DownloadChoices | undefined;
@@ -115,7 +117,7 @@ export class Download implements DownloadStatus {
   notCopied: readonly NotCopiedGroup[] | undefined;
   readonly version: SessionVersion | undefined;
   readonly now: () => number;
-  readonly #storage: Storage;
+  readonly #storage: DownloadStorage;
   readonly #intake: PieceIntake;
   /** Complete pieces being written to disk. These promises never reject. */
   readonly #takes = new LazySet<Promise<void>>();
@@ -154,7 +156,7 @@ export class Download implements DownloadStatus {
     this.notCopied = options.notCopied;
     this.#overwrite = choices.overwrite ?? false;
     this.#isSequential = choices.sequential ?? false;
-    this.#keepsEdits = options.keepsEdits ?? false;
+    this.#keepsEdits = choices.keepsEdits ?? options.keepsEdits ?? false;
     this.#doubtful = options.doubtful;
     this.#unwanted = options.unwanted;
     this.added = options.added;
@@ -380,7 +382,12 @@ export class Download implements DownloadStatus {
   }
 
   /** Handles a problem with the files. */
-  filesFailed({ code, message }: StoreError): void {
+  filesFailed({ code, message, pieces }: StoreError): void {
+    // An update reads unchanged files where they are, and the user may edit them at any time.
+    if (code === 'LOST_PIECES') {
+      if (pieces.length > 0) this.#checkAgain(pieces).catch((error) => this.filesFailed(error));
+      return;
+    }
     if (!HARMLESS_FAILURES.has(code)) this.#mustRecheck = true;
     this.pause(message, code);
   }

@@ -113,15 +113,20 @@ export class ConnectedPeer implements PeerControl {
   }
 
   async get(text: string, options: GetOptions = {}): Promise<ContentHandle> {
-    const { folder, saveAs, files, peers, sequential, overwrite, paused, signal } = options;
+    const { folder, saveAs, files, peers, sequential, overwrite, update, previous, paused, signal } = options;
     // A name that ends in .torrent, but is no file here, may be in the cluster's list.
-    const content = isTorrentPath(text) && (basename(text) !== text || existsSync(text)) ? resolve(text) : text;
+    const content =
+      !previous && isTorrentPath(text) && (basename(text) !== text || existsSync(text)) ? resolve(text) : text;
     const body = {
-      ...{ content, saveAs, files, sequential, overwrite, paused },
+      ...{ content, saveAs, files, sequential, overwrite, update, previous, paused },
       folder: folder === undefined ? undefined : resolve(folder),
       peers: peers?.map(({ host, port }) => ({ host, port })),
     };
-    const { sha1, warnings = [] } = await this.#json('POST', '/contents', AddedContentSchema, { body, signal });
+    const { sha1, warnings = [] } = await this.#json('POST', '/contents', AddedContentSchema, {
+      body,
+      signal,
+      isSlow: Boolean(update || previous),
+    });
     return contentHandle(this, { sha1, warnings, files, follow: (listener) => this.#listen(listener, sha1) });
   }
 

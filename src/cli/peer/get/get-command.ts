@@ -14,6 +14,7 @@ import { peerAddresses, peerRunningCommand } from '../peer-options.ts';
 import { peerSettings } from '../peer-settings.ts';
 import { stillPaused } from '../running/chosen-contents.ts';
 import { PIPE } from '../standard-input.ts';
+import { keptNews } from '../view/kept-lines.ts';
 import { missingManifest } from '../view/missing-manifest.ts';
 import { notCopiedLines } from '../view/not-copied-lines.ts';
 import { averageRate } from '../view/transfer-lines.ts';
@@ -38,6 +39,19 @@ function declare() {
     )
     .option('--sequential', 'Download in order, and give files their names from the start')
     .option('--overwrite', 'Replace existing files of yours that have the same names')
+    .addOption(
+      new Option(
+        '--update',
+        'Bring the earlier download to the new version in place; your edits and files are kept',
+      ).conflicts('overwrite'),
+    )
+    .addOption(
+      new Option('--previous', 'Undo the last update of the download with this name').conflicts([
+        'update',
+        'overwrite',
+        'files',
+      ]),
+    )
     .option('--no-seed', 'Exit when the download is complete instead of sharing it')
     .addOption(
       new Option('--background', 'Let your peer download it, start that peer if necessary, and return').conflicts(
@@ -77,10 +91,15 @@ export function getCommand() {
 }
 
 /** @throws {CommanderError} for wrong usage of `-o -` */
-function checkPipe(wanted: readonly string[], { json, background }: GetOptions, command: CommandUnknownOpts): void {
+function checkPipe(
+  wanted: readonly string[],
+  { json, background, update, previous }: GetOptions,
+  command: CommandUnknownOpts,
+): void {
   if (wanted.length > 1) command.error('error: -o - writes a single file; name only one content');
   if (json) command.error('error: -o - does not work with --json, because both use the standard output');
   if (background) command.error('error: -o - does not work with --background; give -o a folder');
+  if (update || previous) command.error('error: -o - keeps no download that could be updated; give -o a folder');
   // A stranger's bytes could control the terminal.
   if (process.stdout.isTTY) command.error('error: -o - does not write to a terminal; add `> FILE` or `| PROGRAM`');
 }
@@ -137,9 +156,10 @@ async function getOne(
   for (const warning of download.warnings) view.warn(warning);
   view.show(peer.content(download.sha1));
   const content = await download.completed({ signal });
-  const { sha1, name, path, bytesDone: bytes, downloaded: fetched, reused = 0, isManifestMissing } = content;
+  const { sha1, name, path, bytesDone: bytes, downloaded: fetched, reused = 0, isManifestMissing, update } = content;
   if (isManifestMissing) view.warn(missingManifest(shownPath(path)));
   for (const line of notCopiedLines(shownPath(path), content.notCopied)) view.warn(line);
+  tellKept(content, view);
   if (options.seed) view.watch(sha1);
   const ms = performance.now() - startedMs;
   const seconds = Math.round(ms) / MS;
@@ -147,7 +167,9 @@ async function getOne(
     reused > 0
       ? `${formatBytes(fetched)} fetched, ${formatBytes(reused)} reused`
       : `${formatBytes(averageRate(fetched, ms))}/s`;
-  const how = fetched + reused === 0 ? 'already complete' : `${seconds} s, ${amounts}`;
+  const isUpdated = update?.state === 'updated';
+  const transfer = fetched + reused === 0 && !isUpdated ? 'already complete' : `${seconds} s, ${amounts}`;
+  const how = options.previous ? 'previous version restored' : isUpdated ? `updated, ${transfer}` : transfer;
   view.say([`${shownPath(path)}  ${formatBytes(bytes)}  done: ${how}`], {
     event: 'done',
     sha1,
@@ -159,7 +181,12 @@ async function getOne(
     path,
     isManifestMissing,
     notCopied: content.notCopied,
+    ...(isUpdated && { replaced: update.from }),
   });
+}
+
+function tellKept({ update }: ContentStatus, view: TransferView): void {
+  for (const { line, event } of update?.kept.map(keptNews) ?? []) view.say([line], event);
 }
 
 /** Lets the user's peer download a content. @throws {CommandError} ELSEWHERE, PAUSED */
@@ -176,12 +203,13 @@ async function handOver(peer: PeerControl, text: string, options: GetOptions, vi
   }
   const { size, bytesDone, bytesLeft } = content;
   const isPartlyWanted = size !== null && bytesLeft !== null && bytesDone + bytesLeft < size;
-  if (isPartlyWanted && !options.files) await peer.choose(sha1, [''], true);
+  if (isPartlyWanted && !options.files && !options.previous) await peer.choose(sha1, [''], true);
   if (content.state === 'paused') await peer.resume(sha1, { overwrite: options.overwrite });
   content = await peer.status(sha1);
   if (hasFailed(content)) throw stillPaused(content);
   // A download is also over if --files matches nothing.
   if (content.state === 'seeding') await download.completed();
+  if (options.update || options.previous) tellKept(content, view);
   const { state, folder } = content;
   const what = state === 'seeding' ? 'is complete in' : 'is added; your peer will try to download it to';
   view.say([`${name} ${what} ${shownPath(folder)}; see \`swarmkeeper list\``], {
@@ -193,8 +221,8 @@ async function handOver(peer: PeerControl, text: string, options: GetOptions, vi
   });
 }
 
-function choicesOf({ output: folder, peer: peers, files, sequential, overwrite }: GetOptions) {
-  return { folder, peers, files, sequential, overwrite };
+function choicesOf({ output: folder, peer: peers, files, sequential, overwrite, update, previous }: GetOptions) {
+  return { folder, peers, files, sequential, overwrite, update, previous };
 }
 
 /** Alternatives if the user's own files or edits are in the way. They continue the reason, which ends with a first remedy. */

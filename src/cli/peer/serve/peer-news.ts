@@ -3,6 +3,7 @@ import type { ContentStatus } from '../../../peer/control/peer-control.ts';
 import type { UndecidedOffer } from '../../../peer/control/service/peer-service.ts';
 import { printJson, printLine } from '../../terminal/output.ts';
 import { formatBytes } from '../../terminal/table.ts';
+import { keptNews } from '../view/kept-lines.ts';
 import { missingManifest } from '../view/missing-manifest.ts';
 import { notCopiedLines } from '../view/not-copied-lines.ts';
 
@@ -30,6 +31,7 @@ export class PeerNews {
   hasArrived(content: ContentStatus): void {
     const { sha1, name, bytesDone: bytes, isManifestMissing, notCopied } = content;
     const path = pathOf(content);
+    for (const { line, event } of content.update?.kept.map(keptNews) ?? []) this.#print(() => line, event);
     const text = isManifestMissing ? `${missingManifest(path)}.` : `${path} (${formatBytes(bytes)}) has arrived.`;
     this.#print(() => text, { event: 'arrived', sha1, name, bytes, path, isManifestMissing, notCopied });
     if (!this.#json) for (const line of notCopiedLines(path, notCopied)) this.#print(() => line, {});

@@ -10,6 +10,8 @@ export type ChannelMessage =
   | { readonly kind: 'commitment' | 'nonce' | 'proof' | 'secret'; readonly bytes: Uint8Array }
   /** @property bytes an `Offer` or `Report` as in a datagram */
   | { readonly kind: 'offer' | 'report'; readonly bytes: Uint8Array }
+  /** @property bytes the signed version of the content, see `encodeVersion` */
+  | { readonly kind: 'version'; readonly bytes: Uint8Array }
   | { readonly kind: 'accept' | 'joined' }
   | { readonly kind: 'peers'; readonly peers: readonly PeerEndpoint[] }
   /** A message of a later release. */
@@ -76,6 +78,7 @@ function messageOf(fields: BencodeDictionary): ChannelMessage {
       return { kind, bytes: bytesOf(fields.get('bytes'), NONCE_BYTES) };
     case 'offer':
     case 'report':
+    case 'version':
       return { kind, bytes: bytesOf(fields.get('bytes')) };
     case 'accept':
     case 'joined':

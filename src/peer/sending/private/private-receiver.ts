@@ -6,6 +6,7 @@ import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { withoutZone } from '../../../net/address.ts';
 import { boundByDescriptors } from '../../../net/descriptor-limit.ts';
 import { SilentConnections } from '../../../net/tcp/silent-connections.ts';
+import { parseVersion, succession, type Version } from '../../folders/versions/version.ts';
 import { mayTellOf } from '../../named-by-strangers.ts';
 import type { Peer } from '../../peer.ts';
 import type { PeerContent } from '../../peer-content.ts';
@@ -23,7 +24,7 @@ const SILENCE_MS = 10_000;
 const MAX_SENDER_CHARACTERS = 50;
 
 export interface PrivateReceiverOptions {
-  readonly peer: Pick<Peer, 'doors' | 'admit' | 'content' | 'port'>;
+  readonly peer: Pick<Peer, 'doors' | 'admit' | 'content' | 'contents' | 'port' | 'updates'>;
   readonly get: Peer['get'];
   /** The key for sending. Without one, each channel has a short code. */
   readonly key: MemberKey | null;
@@ -96,6 +97,19 @@ export function folderOfSender(name: string): string {
   return `from-${harmless.replace(/\.$/, '_')}`;
 }
 
+/**
+ * Returns the folder that a version replaces: one that was sent before with the same key. The name of a machine proves nothing.
+ * @param folder the download folder, if the user has chosen one
+ */
+function earlierFolder(contents: readonly PeerContent[], version: Version, folder: string | undefined) {
+  const earlier = contents.filter(
+    (each) =>
+      each.sent && !each.sharedPath && each.version?.key === version.key && (folder ?? each.folder) === each.folder,
+  );
+  const areOlder = earlier.every((each) => succession(each.version!, version) === 'newer');
+  return areOlder ? earlier.findLast(({ download }) => download?.info.isFolder) : undefined;
+}
+
 /** The recipient's end of one channel. It is about one content. */
 class Visit implements PrivateWay {
   readonly code: string | undefined;
@@ -107,6 +121,8 @@ class Visit implements PrivateWay {
   /** That the sender knows the secret of the content. */
   #proof: Uint8Array | undefined;
   #sha1: string | undefined;
+  /** Signed by the sender's place, unless it has forwarded the content. */
+  #version: Version | undefined;
   #hasJoined = false;
   #forgetContent: (() => void) | undefined;
 
@@ -128,6 +144,7 @@ class Visit implements PrivateWay {
       for (;;) {
         const message = await this.#channel.next();
         if (message.kind === 'offer') this.#offered(decodeMessage(message.bytes));
+        else if (message.kind === 'version') this.#version ??= parseVersion(message.bytes);
         else if (message.kind === 'secret') this.#secret.resolve(message.bytes);
         else if (message.kind === 'peers') this.#introduced(message.peers);
       }
@@ -144,18 +161,29 @@ class Visit implements PrivateWay {
 
   /** @throws {ChannelError} if the sender is gone; as `Peer.get` */
   async get({ infoHash, name, size, from }: Offer, folder: string | undefined): Promise<PeerContent> {
-    const { get, downloads } = this.#options;
+    const { peer, get, downloads } = this.#options;
     this.#channel.send({ kind: 'accept' });
     const secret = await this.#secret.promise;
     if (!secret) throw new ChannelError(`the connection to ${from} has ended; it must send ${name} again`);
-    await get(
-      { infoHash, name, size, trackers: [], peers: [this.#sender] },
-      { folder: folder ?? join(downloads, folderOfSender(from)), sent: { from, secret } },
-    );
+    const wanted = { infoHash, name, size, trackers: [], peers: [this.#sender] };
+    const options = {
+      sent: { from, secret },
+      version: peer.content(formatInfoHash(infoHash)) ? undefined : this.#ownVersion,
+    };
+    const earlier = options.version && earlierFolder(peer.contents, options.version, folder);
+    const place = earlier && { folder: earlier.folder, savedAs: earlier.savedAs! };
+    if (place) await peer.updates.start(place, wanted, options);
+    else await get(wanted, { ...options, folder: folder ?? join(downloads, folderOfSender(from)) });
     const content = this.#content;
     if (!content) throw new ChannelError(`${from} has not proven that ${name} is its content`);
     this.#join();
     return content;
+  }
+
+  /** The version that the sender has named, if it is one of the offered content. */
+  get #ownVersion(): Version | undefined {
+    const version = this.#version;
+    return version?.isPrivate && version.sha1 === this.#sha1 ? version : undefined;
   }
 
   /** The content, once it is in the peer's list. A sender that knows only its sha1 must not learn that it is here. */
@@ -170,6 +198,11 @@ class Visit implements PrivateWay {
     const sha1 = formatInfoHash(offer.infoHash);
     this.#sha1 ??= sha1;
     if (sha1 !== this.#sha1) throw new ChannelError('the sender offers another content');
+    // The same files may come with other modes or links.
+    const [content, version] = [this.#content, this.#ownVersion];
+    if (content?.version && version && !content.sharedPath && succession(content.version, version) === 'newer') {
+      content.expectVersion(version, [this.#sender]);
+    }
     this.#options.hear(offer, this.#channel.host, this);
   }
 

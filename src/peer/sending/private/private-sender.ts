@@ -33,6 +33,8 @@ export interface PrivateSenderOptions {
   readonly key: MemberKey | null;
   /** The secret of the content. */
   readonly secret: Uint8Array;
+  /** Its signed version. A machine that has an earlier one from the same place updates that. */
+  readonly version?: Uint8Array | undefined;
   /** The machines and labels that the user named. */
   readonly to: readonly string[];
   /** Without a key: a machine gets the secret only when this has resolved. By default it gets it when it accepts. */
@@ -94,7 +96,7 @@ export class PrivateSender implements PrivateCarrier {
   }
 
   async #greet(channel: Channel): Promise<void> {
-    const { key, to, secret } = this.#options;
+    const { key, to, secret, version } = this.#options;
     const { calledAs, port } = await channel.expect('hello');
     if (!to.some((target) => sentAs(target) === calledAs)) return;
     if (key === null && !this.#pairings.take(performance.now())) return;
@@ -102,6 +104,7 @@ export class PrivateSender implements PrivateCarrier {
     const guest = { channel, calledAs, endpoint: { host: channel.host, port }, hasJoined: false, isDone: false };
     this.#guests.add(guest);
     channel.send({ kind: 'proof', bytes: channel.proofOf(secret) });
+    if (version) channel.send({ kind: 'version', bytes: version });
     if (this.#offerFor) sendOffer(channel, this.#offerFor(calledAs, channel.host));
     await this.#serve(guest, code).finally(() => this.#guests.delete(guest));
   }

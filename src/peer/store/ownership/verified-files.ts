@@ -6,7 +6,7 @@ import type { PartNames } from '../part-names.ts';
 import type { FileStates } from './sealed-files.ts';
 
 /** Precedes the time of an edited file in the database. */
-const EDITED = 'edited ';
+export const EDITED = 'edited ';
 
 /**
  * The state of each file when its chunks were verified. It is recorded before hashing a file and after writing to it, never on

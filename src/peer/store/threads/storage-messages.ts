@@ -3,6 +3,8 @@ import type { Content, RenamedPaths } from '../../database.ts';
 import type { EarlierQuery } from '../../folders/exchange/earlier-blob.ts';
 import type { NotCopiedGroup } from '../../folders/tree/not-copied.ts';
 import type { NotCopied } from '../../folders/tree/tree.ts';
+import type { Place } from '../../folders/update/place.ts';
+import type { LiveRecord, NewRecord, PlacedRecord } from '../../folders/update/records.ts';
 import type { StoredVersion } from '../earlier-version.ts';
 import type { FileStates, Seal, SealedStates } from '../ownership/sealed-files.ts';
 
@@ -52,6 +54,10 @@ export interface WritingCalls {
   /** Returns the indexes of the files that `remove` would delete. */
   deletable(sha1: string): number[];
   remove(sha1: string, deletesFiles: boolean): void;
+  /** These three are for updates; see their functions in `records.ts`. */
+  recordAt(place: Place): PlacedRecord | undefined;
+  liveRecord(sha1: string): LiveRecord | undefined;
+  install(place: Place, record: NewRecord): void;
   /** Closes all contents and the database. */
   stop(): void;
 }

@@ -11,6 +11,7 @@ import { earlierBlob } from '../../folders/exchange/earlier-blob.ts';
 import { manifestHash } from '../../folders/manifest/manifest-hash.ts';
 import { parseManifest } from '../../folders/manifest/parse-manifest.ts';
 import { isWorthRetrying } from '../../folders/tree/not-copied.ts';
+import { installRecord, liveRecord, recordAt } from '../../folders/update/records.ts';
 import { Bitfield } from '../../picking/bitfield.ts';
 import { AppliedManifest } from '../applied-manifest.ts';
 import { ChunkStore } from '../chunk-store.ts';
@@ -318,5 +319,12 @@ answerCalls<WritingCalls>({
       database.removeContent(sha1);
     }
   },
+  recordAt: (place) => recordAt(database, place),
+  liveRecord(sha1) {
+    const content = open.get(sha1);
+    if (content) endGroup(content);
+    return liveRecord(database, sha1);
+  },
+  install: (place, record) => installRecord(database, place, record),
   stop,
 });

@@ -1,0 +1,114 @@
+// Decides which download `get --update` replaces, and with which version.
+
+import { resolve } from 'node:path';
+import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
+import { type Place, pathOfPlace } from '../folders/update/place.ts';
+import { UpdateError } from '../folders/update/update-error.ts';
+import type { UpdateOptions } from '../folders/update/updates.ts';
+import { succession, type Version } from '../folders/versions/version.ts';
+import type { Peer } from '../peer.ts';
+import type { PeerContent } from '../peer-content.ts';
+import { visibleName } from '../store/ownership/saved-name.ts';
+import { checkedName, type WantedContent } from '../wanted-content.ts';
+import type { Address } from './peer-control.ts';
+
+export interface UpdateRequest {
+  /** What the user typed; undefined for the bytes of a torrent file. */
+  readonly text: string | undefined;
+  /** Looks it up, as for any download. */
+  readonly find: () => Promise<WantedContent>;
+  readonly folder: string;
+  readonly saveAs?: string | undefined;
+  readonly peers: readonly Address[];
+  /** The key that the user trusts, in place of that of the earlier download. */
+  readonly publisher?: string | undefined;
+  readonly signal: AbortSignal;
+}
+
+export interface FoundUpdate {
+  readonly wanted: WantedContent;
+  readonly folder: string;
+  /** Where the earlier download is. `none`: there is none. `unknown`: only the torrent can tell, which is not here yet. */
+  readonly place: Place | 'none' | 'unknown';
+  /** The version of `wanted`, if the publisher of the earlier download has signed it. */
+  readonly version?: Version | undefined;
+  readonly warnings: readonly string[];
+}
+
+/**
+ * Anybody can share something under a name, so a name leads only to a later version from the same publisher. A sha1, a link or a
+ * torrent file names one content, whoever has published it.
+ * @throws {UpdateError} OTHER_PUBLISHER; as `find`
+ */
+export async function findUpdate(peer: Peer, request: UpdateRequest): Promise<FoundUpdate> {
+  const { text, saveAs, signal } = request;
+  const folder = resolve(request.folder);
+  const [result] = await Promise.allSettled([request.find()]);
+  signal.throwIfAborted();
+  const found = result.status === 'fulfilled' ? result.value : undefined;
+  const isNamed = !found || found.saveAs !== undefined;
+  const savedAs = saveAs ?? (found ? (found.saveAs ?? nameOf(peer, found)) : text);
+  const place = savedAs === undefined ? undefined : { folder, savedAs };
+  const earlier = place && (await peer.updates.at(place));
+  if (place && earlier && isNamed && !earlier.isShared) {
+    const later = await laterVersion(peer, request, place, earlier.sha1, found);
+    if (later) return { folder, place, ...later };
+  }
+  if (result.status === 'rejected') throw result.reason;
+  return { wanted: result.value, folder, place: place ? (earlier ? place : 'none') : 'unknown', warnings: [] };
+}
+
+/** @throws as `Updates.start` */
+export function startUpdate(peer: Peer, found: FoundUpdate, options: UpdateOptions): Promise<PeerContent> {
+  const { wanted, folder, place, version } = found;
+  if (place === 'unknown') return peer.updates.startIn(folder, wanted, options);
+  if (place !== 'none') return peer.updates.start(place, wanted, { ...options, version });
+  return peer.get(wanted, { ...options, folder, choices: { ...options.choices, keepsEdits: true } });
+}
+
+/** Brings back the previous version of the download with this name. @throws as `Updates.revert` */
+export async function getPrevious(peer: Peer, name: string, folder: string): Promise<PeerContent> {
+  return await peer.updates.revert({ folder: resolve(folder), savedAs: checkedName(name.replace(/\/+$/, '')) });
+}
+
+/** Returns undefined if only the metadata can tell. The name in a magnet link proves nothing. */
+function nameOf(peer: Peer, { infoHash, metainfo, name }: WantedContent): string | undefined {
+  return metainfo && name !== undefined ? visibleName(name) : peer.content(formatInfoHash(infoHash))?.savedAs;
+}
+
+/** Returns undefined if nothing was found under the name, and the publisher does not answer either. */
+async function laterVersion(
+  peer: Peer,
+  { peers, publisher, signal }: UpdateRequest,
+  place: Place,
+  sha1: string,
+  found: WantedContent | undefined,
+): Promise<Omit<FoundUpdate, 'folder' | 'place'> | undefined> {
+  const path = pathOfPlace(place);
+  const foundSha1 = found && formatInfoHash(found.infoHash);
+  const { version: known, versionDispute } = await peer.versionOf(sha1);
+  if (versionDispute && publisher === undefined) throw new UpdateError('OTHER_PUBLISHER', `${path}: ${versionDispute}`);
+  const key = publisher ?? known?.key;
+  if (key === undefined) {
+    const unchecked = `${path} was not signed, so nothing shows that this version is from the same publisher; \`swarmkeeper get --previous\` undoes the update`;
+    return found && { wanted: found, warnings: foundSha1 === sha1 ? [] : [unchecked] };
+  }
+  const have = known?.key === key ? known : undefined;
+  const isAcceptable = (version: Version) =>
+    have ? ['newer', 'same'].includes(succession(have, version)) : version.key === key;
+  const claimed = found?.claimed?.find(isAcceptable);
+  if (found && claimed) return { wanted: found, version: claimed, warnings: [] };
+  const news = have && !have.isPrivate ? await peer.versions.newest(have, { peers, signal }) : undefined;
+  if (news) {
+    const { version } = news;
+    if (found && foundSha1 === version.sha1) return { wanted: found, version, warnings: [] };
+    const wanted = { infoHash: parseInfoHash(version.sha1), name: place.savedAs, trackers: [], peers: news.peers };
+    const other = `the list has another ${found?.name}, ${foundSha1}, which is not a later version from the publisher of ${path}`;
+    return { wanted, version, warnings: found && version.sha1 === sha1 ? [other] : [] };
+  }
+  if (!found || foundSha1 === sha1) return found && { wanted: found, version: have, warnings: [] };
+  throw new UpdateError(
+    'OTHER_PUBLISHER',
+    `nothing shows that the ${found.name} in the list is a later version from the publisher of ${path}, so the folder stays as it is. If you trust it, name it by its sha1: \`swarmkeeper get --update ${foundSha1}\``,
+  );
+}

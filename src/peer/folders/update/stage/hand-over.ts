@@ -1,0 +1,113 @@
+import { manifestHash } from '../../manifest/manifest-hash.ts';
+import type { NotCopied } from '../../tree/tree.ts';
+import type { Place } from '../place.ts';
+import type { NewRecord, VersionRecord } from '../records.ts';
+import { changedPaths, type KeptFile } from '../switch/change.ts';
+import type { StoredVersion } from '../switch/journal.ts';
+import type { Switched } from '../switch/work-folder.ts';
+import { LiveFiles } from './live-files.ts';
+import { LocalVersion } from './local-version.ts';
+
+/** A version whose files are in place, and that the store must take over. */
+export interface HandOver {
+  /** The sha1 of the version that it has replaced. */
+  readonly from: string;
+  readonly record: NewRecord;
+  readonly kept: readonly KeptFile[];
+  readonly notCopied: readonly NotCopied[];
+  /** False if the folder had this version already, and needed no repair. */
+  readonly hasChanged: boolean;
+}
+
+/** What the run that made a switch still knows. */
+export interface Verified {
+  readonly next: LocalVersion;
+  /** As it was seen right before the switch. */
+  readonly live: LiveFiles;
+}
+
+/** @param verified without it, the store hashes the content again */
+export function handOverOf(place: Place, { journal, kept, refused }: Switched, verified?: Verified): HandOver {
+  const { next: stored, change, standIn, from, isRepair } = journal;
+  const record = verified ? undefined : recordOf(stored);
+  const next = verified?.next ?? new LocalVersion(place, record!);
+  const live = new LiveFiles(place.folder);
+  const retouched = new Set(change.files.map(({ path }) => path));
+  const changed = new Set(changedPaths(change));
+  // A second name changes the state of a file too.
+  const isTouched = (path: string) =>
+    changed.has(path) || retouched.has(path) || (standIn !== undefined && path.startsWith(`${standIn.root}/`));
+  const [foreign, partial] = [new Set(stored.foreign), new Set(stored.partial)];
+  const seen = stored.marks.map((mark, at) => {
+    if (mark === null) return undefined;
+    const path = partial.has(at) ? next.partPath(at) : next.paths[at];
+    const there = verified && !isTouched(path) ? verified.live.seen(path) : live.seen(path);
+    const isAsSet = retouched.has(path) && there?.kind === 'file' && hasTime(there.mtimeUs, next, at);
+    // The store finds no record of any other file, and so hashes it and takes it for the user's.
+    return there?.mark === mark || (isAsSet && there.bytes === next.info.files[at].length) ? there : undefined;
+  });
+  const top = live.seen(place.savedAs);
+  const { sha1, metainfo, renamed, manifestBytes: manifest } = next;
+  return {
+    from,
+    kept,
+    notCopied: refused.slice(0, 1).map((path) => notKept(path, 'mode', refused.length)),
+    hasChanged: !isRepair || changed.size + retouched.size > 0,
+    record: {
+      ...{ sha1, metainfo, renamed, manifest, unwanted: next.unwanted.bytes },
+      manifestHash: manifest && manifestHash(manifest),
+      version: bytesOf(stored.version),
+      have: bytesOf(stored.have)!,
+      stamps: seen.map((each) => (each?.bytes ? each.changed : undefined)),
+      made: seen.map((each, at) => (foreign.has(at) ? undefined : each?.identity)),
+      madeFolder: stored.isOwnFolder && top?.kind === 'folder' ? top.identity : undefined,
+      isApplied: true,
+      isProven: verified !== undefined,
+    },
+  };
+}
+
+/** @param path as in a `Change` @param count of all entries whose attribute the disk refused */
+export function notKept(path: string, what: 'mode' | 'time', count: number): NotCopied {
+  const others = count > 1 ? `, nor that of ${count - 1} more` : '';
+  return { path: path.slice(path.indexOf('/') + 1), what, reason: `this disk does not keep it${others}` };
+}
+
+export function storedOf(local: LocalVersion, version: Uint8Array | undefined, isOwnFolder: boolean): StoredVersion {
+  const { sha1, metainfo, manifestBytes, renamed, unwanted } = local;
+  return {
+    sha1,
+    metainfo: textOf(metainfo),
+    manifest: manifestBytes && textOf(manifestBytes),
+    version: version && textOf(version),
+    renamed: [...renamed],
+    unwanted: textOf(unwanted.bytes),
+    isOwnFolder,
+  };
+}
+
+export function recordOf({ sha1, metainfo, manifest, renamed, unwanted }: StoredVersion): VersionRecord {
+  return {
+    sha1,
+    metainfo: bytesOf(metainfo)!,
+    manifest: bytesOf(manifest),
+    renamed: new Map(renamed),
+    unwanted: bytesOf(unwanted),
+  };
+}
+
+export function textOf(bytes: Uint8Array): string {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('base64');
+}
+
+export function bytesOf(text: string | undefined): Uint8Array | undefined {
+  return text === undefined ? undefined : new Uint8Array(Buffer.from(text, 'base64'));
+}
+
+/** FAT stores times in steps of two seconds. */
+const COARSEST_US = 2_000_000;
+
+function hasTime(mtimeUs: number, { manifest }: LocalVersion, place: number): boolean {
+  const offUs = mtimeUs - (manifest?.mtimesUs[place] ?? Number.NaN);
+  return offUs === 0 || (mtimeUs % 10_000 === 0 && Math.abs(offUs) <= COARSEST_US);
+}

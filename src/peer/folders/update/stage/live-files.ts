@@ -1,0 +1,94 @@
+import { type BigIntStats, readSync } from 'node:fs';
+import { stateOf } from '../../../store/disk-files.ts';
+import { identityOf } from '../../../store/file-identity.ts';
+import { attributesOf, codeOf, markOf, RealTree, withOpen } from '../switch/entries.ts';
+
+/** An entry of the live folder at one moment. */
+export interface Seen {
+  readonly kind: 'file' | 'folder' | 'other';
+  readonly bytes: number;
+  readonly mode: number;
+  readonly mtimeUs: number;
+  /** `FileState.changed`: no program can write to a file and keep it. */
+  readonly changed: string;
+  readonly identity: string;
+  readonly mark: string;
+}
+
+/** A file that gives one of these errors is not the one that was seen, or is of no use as a source. */
+const GONE: ReadonlySet<string> = new Set(['ENOENT', 'ENOTDIR', 'ELOOP', 'EISDIR', 'ENXIO', 'EACCES', 'EPERM']);
+
+export function isUnchanged(one: Seen | undefined, other: Seen | undefined): boolean {
+  return one?.changed === other?.changed && one?.identity === other?.identity && one?.bytes === other?.bytes;
+}
+
+/** Reads the live folder, in which the user may work at any time. It looks at each path once, until it is told to look again. */
+export class LiveFiles {
+  readonly #tree: RealTree;
+  readonly #seen = new Map<string, Seen | undefined>();
+
+  /** @param folder the download folder */
+  constructor(folder: string) {
+    this.#tree = new RealTree(folder);
+  }
+
+  /** Returns where a path is on the disk. */
+  at(path: string): string {
+    return this.#tree.at(path);
+  }
+
+  seen(path: string): Seen | undefined {
+    return this.#seen.get(path) ?? (this.#seen.has(path) ? undefined : this.lookAgain(path));
+  }
+
+  lookAgain(path: string): Seen | undefined {
+    const stats = this.#tree.look(path);
+    const seen = stats && seenOf(this.#tree.at(path), stats);
+    this.#seen.set(path, seen);
+    return seen;
+  }
+
+  /** Looks at everything again from now on. */
+  forget(): void {
+    this.#seen.clear();
+    this.#tree.forget();
+  }
+
+  /** Opens a file as it was seen. @returns false if it is another one, or has changed before `act` is over */
+  withFile(path: string, seen: Seen, act: (fd: number) => boolean): boolean {
+    const at = this.#tree.at(path);
+    let isOpen = false;
+    try {
+      return withOpen(at, (fd, stats) => {
+        if (!stats().isFile()) return false;
+        isOpen = true;
+        return act(fd) && isUnchanged(seenOf(at, stats()), seen);
+      });
+    } catch (error) {
+      if (!isOpen && GONE.has(codeOf(error))) return false;
+      throw error;
+    }
+  }
+
+  /** @returns false as `withFile` does; `into` may then hold the user's data */
+  read(path: string, seen: Seen, offset: number, into: Uint8Array): boolean {
+    return this.withFile(path, seen, (fd) => readAll(fd, offset, into));
+  }
+}
+
+/** @returns false if the file is too short */
+export function readAll(fd: number, offset: number, into: Uint8Array): boolean {
+  for (let at = 0; at < into.length; ) {
+    const count = readSync(fd, into, at, into.length - at, offset + at);
+    if (count === 0) return false;
+    at += count;
+  }
+  return true;
+}
+
+function seenOf(path: string, stats: BigIntStats): Seen {
+  const { bytes, changed } = stateOf(stats);
+  const { mode, mtimeUs } = attributesOf(stats);
+  const kind = stats.isFile() ? 'file' : stats.isDirectory() ? 'folder' : 'other';
+  return { kind, bytes, mode, mtimeUs, changed, identity: identityOf(stats).identity, mark: markOf(path, stats) };
+}

@@ -1,0 +1,128 @@
+import { piecesOf } from '../../../../bittorrent/content-layout.ts';
+import { Bitfield } from '../../../picking/bitfield.ts';
+import { isNumber } from '../../../store/file-identity.ts';
+import { parseRecord } from '../../../store/ownership/made-record.ts';
+import { hashOfPiece } from '../../../store/piece-hash.ts';
+import { hashChunk } from '../../manifest/chunker.ts';
+import { ZEROS } from '../../manifest/manifest.ts';
+import type { Place } from '../place.ts';
+import type { LiveRecord } from '../records.ts';
+import type { LiveFiles, Seen } from './live-files.ts';
+import { LocalVersion } from './local-version.ts';
+import { inSteps, isPieceRight, spansOf } from './piece-check.ts';
+import type { StagedFiles } from './staged-files.ts';
+
+/**
+ * - `ours`: this peer wrote it, and it has no byte of the user.
+ * - `edited`: it was a file of this version, and is not known to be unchanged.
+ * - `foreign`: the user brought it, even if it has the right bytes.
+ */
+export type Judgement = 'ours' | 'edited' | 'foreign';
+
+/** The version that the live folder has, and what the user has done to it. */
+export class LiveVersion extends LocalVersion {
+  readonly record: LiveRecord;
+  readonly #live: LiveFiles;
+  readonly #have: Bitfield;
+
+  constructor(place: Place, record: LiveRecord, live: LiveFiles) {
+    super(place, record);
+    this.record = record;
+    this.#live = live;
+    this.#have = Bitfield.fromWire(record.have, this.info.pieceCount);
+  }
+
+  /** Whether this peer created the content's folder, rather than adding files to one of the user. */
+  get isOwnFolder(): boolean {
+    const { madeFolder } = this.record;
+    const there = this.#live.seen(this.savedAs);
+    if (there?.kind !== 'folder') return true;
+    if (madeFolder === undefined) return false;
+    const { identity } = parseRecord(madeFolder);
+    return identity === there.identity || identity === '' || isNumber(identity);
+  }
+
+  get isComplete(): boolean {
+    return this.#have.isFull;
+  }
+
+  /** Returns whether this peer has created a file with this index. */
+  hasMade(place: number): boolean {
+    const made = this.record.made[place];
+    return made !== undefined && parseRecord(made).origin !== 'found';
+  }
+
+  /** Judges what is at the path of a file. Only a file with other times than those that were recorded is read. */
+  judge(place: number, seen: Seen): Judgement {
+    const isMade = this.hasMade(place);
+    if (!isMade && this.unwanted.has(place)) return 'foreign';
+    if (seen.kind !== 'file' || seen.bytes !== this.info.files[place].length) return 'edited';
+    const isUnchanged = this.#isAsMade(place, seen) || this.#hasRightBytes(place, seen);
+    return isUnchanged ? (isMade ? 'ours' : 'foreign') : 'edited';
+  }
+
+  /** Returns whether a piece of the next version is a verified one of this version, in the same untouched files. */
+  vouchesFor(next: LocalVersion, staged: StagedFiles, piece: number): boolean {
+    const spans = spansOf(next.info, piece);
+    const first = this.placeOf(next.paths[spans[0].file]);
+    if (first === undefined) return false;
+    const own = (this.info.files[first].offset + spans[0].offset) / this.info.pieceLength;
+    if (!Number.isInteger(own) || own >= this.info.pieceCount || !this.#have.has(own)) return false;
+    if (Buffer.compare(hashOfPiece(this.info, own), hashOfPiece(next.info, piece)) !== 0) return false;
+    const ownSpans = spansOf(this.info, own);
+    return (
+      ownSpans.length === spans.length &&
+      spans.every(({ file, offset, length }, at) => {
+        const other = ownSpans[at];
+        if (other.offset !== offset || other.length !== length) return false;
+        if (next.info.files[file].kind !== 'file') return this.info.files[other.file].kind !== 'file';
+        const seen = staged.borrowed(file);
+        return (
+          this.paths[other.file] === next.paths[file] && seen !== undefined && this.#isAsVerified(other.file, seen)
+        );
+      })
+    );
+  }
+
+  #isAsVerified(place: number, seen: Seen): boolean {
+    return this.record.stamps[place] === seen.changed && seen.bytes === this.info.files[place].length;
+  }
+
+  /** This also holds for an unfinished file, whose bytes cannot prove anything. */
+  #isAsMade(place: number, seen: Seen): boolean {
+    const made = this.record.made[place];
+    if (made === undefined || !this.#isAsVerified(place, seen)) return false;
+    const { identity, origin, isUnproven } = parseRecord(made);
+    return origin === 'made' && !isUnproven && (identity === seen.identity || isNumber(identity));
+  }
+
+  #hasRightBytes(place: number, seen: Seen): boolean {
+    const read = (file: number, offset: number, into: Uint8Array) => {
+      const there = this.#live.seen(this.paths[file]);
+      return there !== undefined && this.#live.read(this.paths[file], there, offset, into);
+    };
+    // A piece also fails if the user has edited a neighbour.
+    return (
+      piecesOf(this.info, place).every((piece) => isPieceRight(this.info, piece, read)) || this.#hasChunks(place, seen)
+    );
+  }
+
+  /** The author of a manifest could only make an edit pass that it knew beforehand, byte for byte. */
+  #hasChunks(place: number, seen: Seen): boolean {
+    if (!this.manifest) return false;
+    const { first, offsets, lengths, hashes } = this.manifest.chunks;
+    const start = this.info.files[place].offset;
+    const read = (offset: number, into: Uint8Array) => this.#live.read(this.paths[place], seen, offset, into);
+    for (let chunk = first[place]; chunk < first[place + 1]; chunk++) {
+      const offset = offsets[chunk] - start;
+      if (hashes[chunk] === ZEROS) {
+        if (!inSteps(offset, lengths[chunk], (at, bytes) => read(at, bytes) && bytes.every((byte) => byte === 0)))
+          return false;
+      } else {
+        const bytes = Buffer.allocUnsafe(lengths[chunk]);
+        if (!read(offset, bytes) || hashChunk(bytes) !== hashes[chunk]) return false;
+      }
+    }
+    return first[place + 1] > first[place];
+  }
+}

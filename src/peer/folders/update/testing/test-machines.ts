@@ -1,0 +1,49 @@
+import { hash } from 'node:crypto';
+import { join } from 'node:path';
+import type { TestContext } from 'node:test';
+import { testNetwork } from '../../../../../test/harness/test-network.ts';
+import { temporaryFolder } from '../../../../runtime/testing/storage-faults.ts';
+import type { LocalGetOptions, LocalPeer } from '../../../control/local-peer.ts';
+import { type OpenPeerOptions, openPeer } from '../../../control/open-peer.ts';
+import { entriesOf, readEntries, writeEntries } from './random-trees.ts';
+
+/** Keeps the message of a failed comparison short. */
+export function brief(text: string): string {
+  return text.length > 100 ? hash('sha1', text) : text;
+}
+
+/** Returns a function that adds a machine to one network on loopback. Each has a folder `lesson`, to share or to download. */
+export function testMachines(t: TestContext, localDiscovery = false) {
+  const cluster = { group: testNetwork().group, interfaces: ['127.0.0.1'] };
+  return async (keeps: OpenPeerOptions['keeps'] = 'everything') => {
+    const home = temporaryFolder();
+    const downloads = join(home, 'downloads');
+    const open = async () => {
+      const data = join(home, 'data');
+      const peer = await openPeer({ data, downloads, keeps, cluster, host: '127.0.0.1', localDiscovery });
+      t.after(() => peer.close());
+      return peer;
+    };
+    const machine = {
+      downloads,
+      lesson: join(downloads, 'lesson'),
+      peer: await open(),
+      async restart() {
+        await machine.peer.close();
+        machine.peer = await open();
+      },
+      /** Makes `lesson` hold these entries (see `Entries`), and shares it. Returns its sha1. */
+      async publish(entries: Readonly<Record<string, string>>) {
+        writeEntries(machine.lesson, entriesOf(entries));
+        return (await machine.peer.share(machine.lesson)).sha1;
+      },
+      start: (what: string, from: { peer: LocalPeer } | undefined, options: LocalGetOptions = {}) =>
+        machine.peer.get(what, { peers: from ? [{ host: '127.0.0.1', port: from.peer.port }] : [], ...options }),
+      get: async (what: string, from: { peer: LocalPeer } | undefined, options?: LocalGetOptions) =>
+        await (await machine.start(what, from, options)).completed(),
+      entries: () => Object.fromEntries([...readEntries(machine.lesson)].map(([path, text]) => [path, brief(text)])),
+      listed: () => machine.peer.contents.map(({ sha1 }) => sha1),
+    };
+    return machine;
+  };
+}

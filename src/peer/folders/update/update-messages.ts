@@ -1,0 +1,47 @@
+import type { RenamedPaths } from '../../database.ts';
+import type { Place } from './place.ts';
+import type { LiveRecord } from './records.ts';
+import type { HandOver } from './stage/hand-over.ts';
+import type { StagedUpdateOptions } from './stage/staged-update.ts';
+
+/** What the thread for updates offers. Each call is about one place, which must be locked. Bit fields are in wire format. */
+export interface UpdateThreadCalls {
+  /** Keeps other processes out until `unlock`. @throws IN_USE */
+  lock(place: Place): void;
+  /** Finishes or undoes a switch that was interrupted. */
+  recover(place: Place): Promise<HandOver | undefined>;
+  open(place: Place, old: LiveRecord, next: StagedUpdateOptions['next']): OpenedUpdate;
+  check(place: Place, piece: number): boolean;
+  /** Verifies a piece, and takes it if it is right. */
+  put(place: Place, piece: number, bytes: Uint8Array): boolean;
+  /** @throws LOST_PIECES, with `pieces` */
+  read(place: Place, offset: number, into: Uint8Array): void;
+  choose(place: Place, unwanted: Uint8Array): void;
+  /** Returns its hash. */
+  saveManifest(place: Place, bytes: Uint8Array): string;
+  doubtAll(place: Place): void;
+  /** See `StagedUpdate.finish`. */
+  finish(place: Place, version: Uint8Array | undefined): Promise<HandOver | { readonly lost: number[] }>;
+  /** Returns the sha1 of the previous version; undefined if there is none. */
+  previous(place: Place): Promise<string | undefined>;
+  /** See `StagedUpdate.revert`. */
+  revert(place: Place, old: LiveRecord): Promise<HandOver & { readonly lacking: string[] }>;
+  /** Call this once the database has what was handed over. */
+  handedOver(place: Place): void;
+  /**
+   * Deletes the work folder if nothing is left in it.
+   * @returns true if it has a switch that `recover` must finish; nothing is dropped then
+   */
+  unlock(place: Place, drops: Dropped): Promise<boolean>;
+}
+
+/** What is deleted from a work folder: the staged files, or the previous version too. */
+export type Dropped = 'nothing' | 'staged' | 'all';
+
+export interface OpenedUpdate {
+  readonly renamed: RenamedPaths;
+  readonly fileCount: number;
+  readonly unwanted: Uint8Array;
+  readonly have: Uint8Array;
+  readonly doubtful: Uint8Array;
+}

@@ -1,0 +1,27 @@
+import { join } from 'node:path';
+import type { HandOver } from './stage/hand-over.ts';
+import type { KeptFile } from './switch/change.ts';
+
+/** What an update does, or has done, to its folder. The library declares this type too. */
+export interface UpdateStatus {
+  /** The sha1 of the version that is replaced. */
+  readonly from: string;
+  /** `updating`: the folder still has that version. `unchanged`: it had the new one already, and needed no repair. */
+  readonly state: 'updating' | 'updated' | 'unchanged';
+  /** What the user had edited or added where the new version needs the name. The paths are absolute. */
+  readonly kept: KeptFile[];
+}
+
+/** @param untold an update of the same folder that an earlier run could not report */
+export function statusAfter(folder: string, { from, kept, hasChanged }: HandOver, untold?: UpdateStatus): UpdateStatus {
+  const absolute = kept.map(({ path, keptAs, why }) => ({
+    path: join(folder, path),
+    keptAs: join(folder, keptAs),
+    why,
+  }));
+  return {
+    from: untold?.from ?? from,
+    state: hasChanged || untold ? 'updated' : 'unchanged',
+    kept: [...(untold?.kept ?? []), ...absolute],
+  };
+}

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { copyFile } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
+import { makeEntries } from '../../src/peer/folders/tree/testing/disk-tree.ts';
 import { sendRange, serve, withWebSeeds } from '../../src/peer/sources/web/testing/test-web-seed.ts';
 import { testContent } from '../../src/peer/store/testing/test-content.ts';
 import { freePorts } from '../harness/free-ports.ts';
@@ -328,5 +329,25 @@ test('on a narrow phone, the download button is on the screen, even next to a lo
     assert.ok(box && box.x >= 0 && box.x + box.width <= width, JSON.stringify(box));
     // Fails if something covers it.
     await button.click({ trial: true });
+  });
+});
+
+test('the pages say what a share leaves out, and what a copy lacks', { skip: browserMissing }, async (t) => {
+  const stage = await Stage.open(t, cluster.network);
+  makeEntries(
+    stage.folder,
+    'course/task',
+    'course/<b>notes -> task',
+    'course/<i>up -> ..',
+    'b-downloads/course/<b>notes',
+  );
+  const [seeder, leecher] = await Promise.all([PeerDaemon.start(stage, 'a'), PeerDaemon.start(stage, 'b')]);
+  const sha1 = await seeder.share(stage.path('course'), 'course');
+  await leecher.download('course');
+  await browser.visit(`${seeder.url}share`, {}, async (page) => {
+    await page.getByText('Not shared: <i>up; these links lead outside the folder').waitFor();
+  });
+  await browser.visit(`${leecher.url}downloads/${sha1}`, {}, async (page) => {
+    await page.getByText('Links not copied: <b>notes; something else has its name.').waitFor();
   });
 });

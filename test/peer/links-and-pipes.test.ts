@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
 import { qrCodeLines } from '../../src/cli/terminal/qr-code.ts';
+import { attributesOf, makeEntries } from '../../src/peer/folders/tree/testing/disk-tree.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { missingLibtorrent, missingPrograms } from '../harness/programs.ts';
 import { RunningProcess } from '../harness/running-process.ts';
@@ -33,6 +34,9 @@ test('a link serves browsers, `get` and other clients until `share` ends', async
   await stage.write('big file.iso', 3_000_000);
   await stage.write('photos/a b/100% #1 grüße+.txt', 70_000);
   for (let i = 0; i < 20; i++) await stage.write(`photos/${i}`, 1 + 3_000 * i);
+  makeEntries(stage.path('photos'), 'empty/', 'best -> 7');
+  chmodSync(stage.path('photos/7'), 0o600);
+  utimesSync(stage.path('photos/7'), 1e9, 1e9);
   const share = shell(t, stage, 'sk share "big file.iso" photos --link-port 0');
   const printed = await share.until('both links', () => {
     const found = [...share.stdout.matchAll(/sha1 +(\w+)\n.*\n +torrent +(.*)\n +link +(\S+)\n/g)];
@@ -73,6 +77,9 @@ test('a link serves browsers, `get` and other clients until `share` ends', async
       env: { ...process.env, LC_ALL: 'C.UTF-8' },
     });
     await stage.assertSame('photos', 'zip/photos');
+    assert.deepEqual(attributesOf(stage.path('zip/photos/7')), { mode: 0o600, mtimeUs: 1e15 });
+    assert.deepEqual(readdirSync(stage.path('zip/photos/empty')), []);
+    assert.match(await (await fetch(folder.url)).text(), /lack the folder's symbolic links: <bdi>best<\/bdi>/);
   });
 
   await t.test('`get -o -` exits with 0 only if it has written the whole file', async () => {

@@ -3,6 +3,7 @@ import { cpSync, readdirSync, readFileSync, renameSync, rmSync, statSync, utimes
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { PLACE_BYTES } from '../../../src/bittorrent/publication.ts';
+import { listEntries, makeEntries } from '../../../src/peer/folders/tree/testing/disk-tree.ts';
 import { PLACES_FILE, PlaceKeys } from '../../../src/peer/place-keys.ts';
 import { currentPath, partPath } from '../../../src/peer/store/testing/part-path.ts';
 import { Logger, SILENT } from '../../../src/runtime/logger.ts';
@@ -61,6 +62,18 @@ test('a download resumes after a kill, a stop and remounts, with other names whe
   const { sha1, port } = await seedingOf(fromDrive);
   await stage.get(sha1, 'back', '--peer', `127.0.0.1:${port}`);
   await stage.assertSame('drive/out/folder', 'back/folder');
+});
+
+test('a download names the links and modes that the disk cannot store, and has the empty folders', async (t) => {
+  const stage = await Stage.open(t);
+  using _ = new ExfatDrive(stage.path('drive'));
+  makeEntries(stage.path('folder'), 'a: b/file', 'a: b/empty/', 'a: b/link -> file', 'why?/');
+  const ended = await stage.run('get', ...(await share(stage))).ended();
+  assert.match(ended.stderr, /not copied to .*: the link a_ b\/link; this disk cannot store links/);
+  assert.match(ended.stderr, /not copied to .*: the mode of .*; this disk does not keep it/);
+  assert.match(ended.stderr, /not copied to .*: the folder why\?; this disk does not allow its name/);
+  assert.match(JSON.stringify(doneOf(ended)), /"notCopied":.*"what":"link"/);
+  assert.deepEqual(listEntries(stage.path('drive/out/folder')), ['a_ b/', 'a_ b/empty/', 'a_ b/file']);
 });
 
 test("a user's file that has the path, the length and the number of a download's is left alone", async (t) => {

@@ -6,7 +6,7 @@ const WHAT = { link: 'link', folder: 'folder', mode: 'mode of', time: 'time of' 
 /** Returns a warning for each kind of thing that a download lacks. @param path of its file or folder */
 export function notCopiedLines(path: string, groups: readonly NotCopiedGroup[] = []): string[] {
   return groups.map(({ what, reason, count, paths }) => {
-    const names = paths.slice(0, MAX_NAMED).map((each) => each || '.');
+    const names = paths.slice(0, MAX_NAMED).map((each) => each || 'the top folder');
     const more = count > names.length ? ` and ${count - names.length} more` : '';
     return `not copied to ${path}: the ${WHAT[what]} ${names.join(', ')}${more}; ${reason}`;
   });

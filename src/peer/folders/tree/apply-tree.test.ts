@@ -134,7 +134,7 @@ test("the user's folder keeps its modes and times, and gets nothing hidden", () 
   const links = { '.envrc': { target: 'old/file' }, notes: { target: '.ssh/config' }, fine: { target: 'old' } };
   const place = { ...downloaded({ ...entries, ...links }), isOwnFolder: false, sinceMs: Date.now() + 60_000 };
   const old = attributesOf(place.top, 'old');
-  const expected = ['folder .git', 'link .envrc', 'link notes', 'mode ', 'time ', 'time old'];
+  const expected = ['folder .git', 'link .envrc', 'link notes', 'mode '];
   assert.deepEqual(inWords(applyTree(place)).sort(), expected);
   assert.deepEqual([attributesOf(place.top).mode, attributesOf(place.top, 'old')], [0o755, old]);
   assert.deepEqual(attributesOf(place.top, 'new'), { mode: 0o700, mtimeUs: TEST_MTIME_US });

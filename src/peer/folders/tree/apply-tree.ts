@@ -28,10 +28,11 @@ const COARSEST_US = 2_000_000;
 const NEW_LINK = '.swarmkeeper-link';
 /** With these errors, disks and systems say that they have no links, or none for this user. */
 const NO_LINKS: ReadonlySet<string> = new Set(['EPERM', 'ENOSYS', 'ENOTSUP', 'EOPNOTSUPP', 'EISDIR']);
+/** With these, disks refuse a name in a folder that exists. */
+const BAD_NAME: ReadonlySet<string> = new Set(['ENOENT', 'EINVAL', 'EILSEQ']);
 const FULL: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT']);
 const IN_THE_WAY = 'something else has its name';
 const NOT_KEPT = 'this disk does not keep it';
-const OF_THE_USER = 'this download did not create the folder';
 
 /**
  * Creates the wanted folders and links, and gives them their modes and times. Call it after the files are complete, because each new
@@ -112,7 +113,12 @@ class Applying {
     if (stats?.isDirectory()) return;
     if (stats) throw new Refusal(IN_THE_WAY);
     this.#requireHarmless(path);
-    mkdirSync(place, (mode & MODE_BITS) | OWNER_ENTERS | OWNER_WRITES);
+    try {
+      mkdirSync(place, (mode & MODE_BITS) | OWNER_ENTERS | OWNER_WRITES);
+    } catch (cause) {
+      if (!BAD_NAME.has((cause as NodeJS.ErrnoException).code ?? '')) throw cause;
+      throw new Refusal('this disk does not allow its name', { cause });
+    }
     this.#copy.created(place);
   }
 
@@ -171,7 +177,8 @@ class Applying {
     const now = modeOf(found);
     const isTooOpen = (current: number) => (current & ~(mode | OWNER_ENTERS)) !== 0;
     if (!this.#copy.isOurs(found)) {
-      if (isTooOpen(now)) throw new Refusal(OF_THE_USER);
+      if (isTooOpen(now))
+        throw new Refusal('this download did not create the folder, which is more open than its source');
       return;
     }
     // If the user has closed a folder, it stays closed.
@@ -186,10 +193,9 @@ class Applying {
   #setTime({ path, mtimeUs }: ManifestFolder | ManifestLink): void {
     const found = this.#copy.find(path);
     const offUs = ({ stats }: Found) => (stats ? Math.abs(Number(stats.mtimeNs / 1_000n) - mtimeUs) : 0);
-    if (offUs(found) === 0) return;
-    const isOurs = this.#copy.isOurs(found);
-    if (isOurs) ifPossible(() => lutimesSync(found.place, fileTime(mtimeUs), fileTime(mtimeUs)));
-    if (offUs(this.#copy.find(path)) > COARSEST_US) throw new Refusal(isOurs ? NOT_KEPT : OF_THE_USER);
+    if (offUs(found) === 0 || !this.#copy.isOurs(found)) return;
+    ifPossible(() => lutimesSync(found.place, fileTime(mtimeUs), fileTime(mtimeUs)));
+    if (offUs(this.#copy.find(path)) > COARSEST_US) throw new Refusal(NOT_KEPT);
   }
 
   #sync(): void {

@@ -11,7 +11,7 @@ export function NotCopied({ groups }: { groups: NonNullable<PeerContentView['not
   return (
     <Banner tone="warning" title="The copy is not exact">
       {groups.map(({ what, reason, count, paths }) => {
-        const names = paths.slice(0, NAMED).map((path) => path || '.');
+        const names = paths.slice(0, NAMED).map((path) => path || 'the top folder');
         return (
           <p key={`${what} ${reason}`}>
             {WHAT[what]} not copied: <Name value={names.join(', ')} />

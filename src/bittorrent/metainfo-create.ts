@@ -53,7 +53,7 @@ export function planContent(name: string, files: readonly SourceFile[], options:
     const gap = options.padFiles && length > 0 ? (pieceLength - (size % pieceLength)) % pieceLength : 0;
     // The same names as in libtorrent. Two pad files of one length share a name, but they are never written.
     if (gap > 0) padded.push({ path: [name, '.pad', String(gap)], length: gap, kind: 'pad', executable: false });
-    padded.push({ path: [name, ...path], length, kind: 'file', executable });
+    padded.push({ path: path.toSpliced(0, 0, name), length, kind: 'file', executable });
     size += gap + length;
   }
   const layout = layOut(name, isFolder, padded, pieceLength);

@@ -156,7 +156,7 @@ function readInfo(
   const name = text(info, 'name');
   if (name === undefined) throw missing('name');
   const isFolder = Array.isArray(info.get('files'));
-  for (const { path } of inFolder) path.unshift(name);
+  for (const file of inFolder) file.path = file.path.toSpliced(0, 0, name);
   const files = isFolder ? inFolder : [singleFile(info, name)];
   // A bigint is far above the limit, so the layout refuses the converted number as well.
   const layout = layOut(name, isFolder, files, Number(pieceLength));

@@ -1,7 +1,7 @@
 import type { ContentFile } from './content-layout.ts';
 
 /** An entry of `files`. Its path lacks the torrent's name, which may come later in the file. */
-export type FolderFile = Omit<ContentFile, 'offset' | 'path'> & { readonly path: string[] };
+export type FolderFile = Omit<ContentFile, 'offset' | 'path'> & { path: string[] };
 
 /** BitComet marks its pad files only by their names. They contain zeros, like those of BEP 47. */
 const BITCOMET_PAD = '_____padding_file_';
@@ -41,13 +41,13 @@ export class PlainFileEntries {
     if (!this.#skip(BEFORE_LENGTH)) return undefined;
     const length = this.#digits(MAX_LENGTH_DIGITS);
     if (length < 0 || !this.#skip(BEFORE_PATH)) return undefined;
-    const path: string[] = [];
+    let depth = 0;
     while (this.#bytes[this.#at] !== END) {
-      const name = path.length < MAX_NAMES ? this.#name(path.length) : undefined;
-      if (name === undefined) return undefined;
-      path.push(name);
+      if (depth === MAX_NAMES || this.#name(depth++) === undefined) return undefined;
     }
-    if (path.length === 0 || !this.#skip(BEHIND_PATH)) return undefined;
+    if (depth === 0 || !this.#skip(BEHIND_PATH)) return undefined;
+    // An array that grows has room for 17 names, which would double the memory of a file.
+    const path = this.#names.slice(0, depth);
     return { path, length, kind: kindByName(path), executable: false };
   }
 

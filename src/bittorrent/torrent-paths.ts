@@ -82,23 +82,26 @@ export function checkPaths(paths: Iterable<readonly string[]>, rules: PathRules 
       const key = rules.caseSensitive ? name : foldCase(name);
       const there = folder.get(key);
       if (there === undefined) {
-        const entry: Entry = { name, bytes: checkName(name, rules), inside: isFile ? undefined : new Map() };
-        bytes += entry.bytes;
+        const nameBytes = checkName(name, rules);
+        const entry: Entry = isFile ? name : { name, bytes: nameBytes, inside: new Map() };
+        bytes += nameBytes;
         folder.set(key, entry);
-        if (entry.inside) folder = entry.inside;
+        if (typeof entry !== 'string') folder = entry.inside;
         continue;
       }
-      bytes += there.bytes;
-      if (there.name !== name) {
+      const isFileThere = typeof there === 'string';
+      const nameThere = isFileThere ? there : there.name;
+      if (nameThere !== name) {
         checkName(name, rules);
-        throw new TorrentPathError('CASE_CLASH', `${show(path)} differs from ${quote(there.name)} in case only`);
+        throw new TorrentPathError('CASE_CLASH', `${show(path)} differs from ${quote(nameThere)} in case only`);
       }
-      if (isFile && there.inside === undefined) {
+      if (isFile && isFileThere) {
         throw new TorrentPathError('DUPLICATE_PATH', `${show(path)} is in the torrent twice`);
       }
-      if (isFile || there.inside === undefined) {
+      if (isFile || isFileThere) {
         throw new TorrentPathError('FILE_AND_FOLDER', `${show(path.slice(0, depth + 1))} is both a file and a folder`);
       }
+      bytes += there.bytes;
       folder = there.inside;
     }
     checkLength(path.length, bytes);
@@ -113,12 +116,14 @@ function checkLength(names: number, bytes: number): void {
   );
 }
 
-interface Entry {
+/** A folder, or the name of a file. */
+type Entry = Subfolder | string;
+
+interface Subfolder {
   readonly name: string;
   /** Length of the name in UTF-8. */
   readonly bytes: number;
-  /** The entries of a folder; undefined for a file. */
-  readonly inside: Folder | undefined;
+  readonly inside: Folder;
 }
 type Folder = Map<string, Entry>;
 

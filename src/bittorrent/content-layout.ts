@@ -62,7 +62,8 @@ export function piecesOf({ files, pieceLength }: ContentLayout, place: number): 
   const { offset, length } = files[place];
   const first = Math.floor(offset / pieceLength);
   const end = length === 0 ? first : Math.ceil((offset + length) / pieceLength);
-  return Array.from({ length: end - first }, (_, i) => first + i);
+  // Most files of a large folder lie in one piece, and `Array.from` is slow.
+  return end === first + 1 ? [first] : Array.from({ length: end - first }, (_, i) => first + i);
 }
 
 /**

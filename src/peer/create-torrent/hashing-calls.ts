@@ -7,10 +7,8 @@ import { type ChunkColumns, chunkSizes } from '../folders/manifest/manifest.ts';
 import { type Source, SourceError } from '../folders/tree/source.ts';
 import { DiskFiles } from '../store/disk-files.ts';
 import { PieceHasher } from './piece-hasher.ts';
-import { type OpenSource, readSpan } from './read-span.ts';
+import { type OpenSource, READ_BYTES, readSpan } from './read-span.ts';
 
-/** Shorter files are read sooner than they are searched for holes. */
-const HOLES_FROM_BYTES = 1 << 20;
 /** The unit of `Stats.blocks`. */
 const BLOCK_BYTES = 512;
 
@@ -70,13 +68,13 @@ export const hashing: Hashing = {
         left -= count;
         if (paths[index] === '') pieces.addZeros(count);
         if (paths[index] === '' || count === 0) continue;
-        const file = open(files, paths[index], length);
         const onChunk = (chunkBytes: number, hash: bigint) => {
           chunks.add(index, chunkBytes, hash);
           return false;
         };
-        const uses = { pieces, onChunk: needsChunks[index] ? onChunk : undefined };
-        readSpan(length < HOLES_FROM_BYTES ? file : await withHoles(file), from, from + count, sizes, uses);
+        const isSmall = count === length && length <= READ_BYTES;
+        const file = isSmall ? smallFile(files, paths[index], length) : await open(files, paths[index], length);
+        readSpan(file, from, from + count, sizes, { pieces, onChunk: needsChunks[index] ? onChunk : undefined });
       }
     } finally {
       files.close();
@@ -94,7 +92,7 @@ export const hashing: Hashing = {
       return stops.has(at);
     };
     try {
-      readSpan(await withHoles(open(files, path, length)), from, to, chunkSizes(place.chunkScale), { onChunk });
+      readSpan(await open(files, path, length), from, to, chunkSizes(place.chunkScale), { onChunk });
     } finally {
       files.close();
     }
@@ -102,24 +100,29 @@ export const hashing: Hashing = {
   },
 };
 
-interface OpenFile extends OpenSource {
-  descriptor(): number;
-}
-
 function filesOf(place: HashedPlace): DiskFiles {
   return new DiskFiles({ ...place, readOnly: true });
 }
 
-function open(files: DiskFiles, joined: string, length: number): OpenFile {
-  const path = joined.split('/');
-  if (files.open(path)?.bytes !== length) throw new SourceError('CHANGED', `${joined} was resized or deleted`);
-  return { length, read: (offset, into) => files.read(path, offset, into), descriptor: () => files.descriptor(path) };
+/** Returns a file that `readSpan` reads in one go. */
+function smallFile(files: DiskFiles, joined: string, length: number): OpenSource {
+  const read = (_: number, into: Uint8Array) => {
+    if (!files.readOnce(joined.split('/'), into, ({ bytes }) => bytes === length)) throw resized(joined);
+  };
+  return { length, read };
 }
 
-/** Loads the native calls only for a file that takes less space than its length, because loading them takes time. */
-async function withHoles(file: OpenFile): Promise<OpenSource> {
-  const fd = file.descriptor();
-  if (fstatSync(fd).blocks * BLOCK_BYTES >= file.length) return file;
+async function open(files: DiskFiles, joined: string, length: number): Promise<OpenSource> {
+  const path = joined.split('/');
+  if (files.open(path)?.bytes !== length) throw resized(joined);
+  const file: OpenSource = { length, read: (offset, into) => files.read(path, offset, into) };
+  const fd = files.descriptor(path);
+  // Loading the native calls takes time, so only a file that takes less space than its length is searched for holes.
+  if (fstatSync(fd).blocks * BLOCK_BYTES >= length) return file;
   const calls = await loadNative(() => import('./linux-holes.ts'));
   return { ...file, endOfHole: calls && ((offset) => calls.endOfHole(fd, offset)) };
+}
+
+function resized(path: string): SourceError {
+  return new SourceError('CHANGED', `${path} was resized or deleted`);
 }

@@ -4,8 +4,8 @@ import { endOfZeros, nextChunk } from '../folders/manifest/chunker.ts';
 import { type ChunkSizes, ZEROS } from '../folders/manifest/manifest.ts';
 import type { PieceHasher } from './piece-hasher.ts';
 
-/** Few enough to stay in the processor's cache while they are hashed, cut, and hashed again. */
-const READ_BYTES = 512 * 1024;
+/** A file of at most this many bytes takes one read. Few enough to stay in the processor's cache while they are hashed, cut, and hashed again. */
+export const READ_BYTES = 512 * 1024;
 
 export interface OpenSource {
   /** Of the whole file, in bytes. */

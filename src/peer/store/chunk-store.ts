@@ -281,7 +281,7 @@ export class ChunkStore {
       this.doubtful.remove(piece);
       rows.join(piece);
     }
-    this.flush();
+    this.#endGroup(false);
   }
 
   /** Reads bytes of the content. Pad files read as zeros. @throws {FileError} */
@@ -376,6 +376,11 @@ export class ChunkStore {
    * @throws {LostChunksError} if that fails; the store then no longer counts the chunks of the group
    */
   flush(): void {
+    this.#endGroup(true);
+  }
+
+  /** @param mayBeWritten false if the group has only chunks that were in their files when the states of those were recorded */
+  #endGroup(mayBeWritten: boolean): void {
     const { files, rows, own, edits, attributes } = this.#parts;
     const group = rows.takeGroup();
     if (group.length === 0) return;
@@ -389,7 +394,7 @@ export class ChunkStore {
       for (const place of dirty) {
         if (complete.has(place) && this.names.isPart(place) && this.#isAsWritten(place)) finished.push(place);
         // Writing to a deleted file and syncing it still succeeds while it is open.
-        else this.#writer.requireLength(place);
+        else if (mayBeWritten) this.#writer.requireLength(place);
       }
       rows.commit(group);
     } catch (error) {

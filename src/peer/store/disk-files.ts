@@ -241,21 +241,37 @@ export class DiskFiles implements FileLayer {
 
   read(path: FilePath, offset: number, into: Uint8Array): void {
     const file = this.#locate(path);
-    const read = this.#calls.read ?? readAnyway;
-    this.#guard(file.place, () => {
-      const fd = this.#descriptor(file, 'read');
-      for (let at = 0; at < into.length; ) {
-        const count = read(fd, at === 0 ? into : into.subarray(at), offset + at);
-        if (count === 0) {
-          throw new FileError(
-            'TOO_SHORT',
-            file.place,
-            `${file.place} ends before byte ${offset + into.length}; re-check the content`,
-          );
-        }
-        at += count;
+    this.#guard(file.place, () => this.#fill(this.#descriptor(file, 'read'), file.place, offset, into));
+  }
+
+  readOnce(path: FilePath, into: Uint8Array, accepts: (state: FileState) => boolean): boolean {
+    const file = this.#locate(path);
+    return this.#guard(file.place, () => {
+      const found = this.#folders.has(file) ? this.#openIfThere(file) : undefined;
+      if (!found) return false;
+      try {
+        if (!accepts(found.state)) return false;
+        this.#fill(found.opened.fd, file.place, 0, into);
+        return true;
+      } finally {
+        closeSync(found.opened.fd);
       }
     });
+  }
+
+  #fill(fd: number, place: string, offset: number, into: Uint8Array): void {
+    const read = this.#calls.read ?? readAnyway;
+    for (let at = 0; at < into.length; ) {
+      const count = read(fd, at === 0 ? into : into.subarray(at), offset + at);
+      if (count === 0) {
+        throw new FileError(
+          'TOO_SHORT',
+          place,
+          `${place} ends before byte ${offset + into.length}; re-check the content`,
+        );
+      }
+      at += count;
+    }
   }
 
   write(path: FilePath, offset: number, bytes: Uint8Array, identity?: string): void {

@@ -126,6 +126,11 @@ export interface FileLayer {
   /** Fills `into`. @throws {FileError} TOO_SHORT or MISSING */
   read(path: FilePath, offset: number, into: Uint8Array): void;
   /**
+   * Fills `into` from the start of a file, which does not stay open. For a small file, this costs less than `open` and `read`.
+   * @returns false, without reading, if there is no file or if its state is not accepted
+   */
+  readOnce?(path: FilePath, into: Uint8Array, accepts: (state: FileState) => boolean): boolean;
+  /**
    * Writes all of `bytes`, within the length of an existing file. Long runs of zeros become holes.
    * @param identity of the expected file; another file in its place is left unchanged
    * @throws {FileError} FILE_EXISTS

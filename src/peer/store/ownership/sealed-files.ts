@@ -14,6 +14,10 @@ export type FileStates = ReadonlyMap<number, FileState | undefined>;
 /** The state in which a file may be read, or `writing` while this peer writes to it. The writer then looks for changes itself. */
 export type Seal = FileState | undefined | 'writing';
 
+type Layer = Pick<FileLayer, 'stat' | 'open' | 'read' | 'readOnce' | 'close'>;
+
+/** With more files than this, a small one would be closed before it is needed again. */
+const FEW_FILES = 128;
 const NEVER = Number.NEGATIVE_INFINITY;
 
 interface Sealed {
@@ -31,18 +35,13 @@ interface Sealed {
 export class SealedFiles {
   /** All files, in the torrent's order. */
   readonly all: readonly ContentFile[];
-  readonly #layer: Pick<FileLayer, 'stat' | 'open' | 'read' | 'close'>;
+  readonly #layer: Layer;
   readonly #names: PartNames;
   readonly #now: () => number;
   /** By final path. */
   readonly #sealed = new Map<FilePath, Sealed>();
 
-  constructor(
-    all: readonly ContentFile[],
-    layer: Pick<FileLayer, 'stat' | 'open' | 'read' | 'close'>,
-    names: PartNames,
-    now = () => performance.now(),
-  ) {
+  constructor(all: readonly ContentFile[], layer: Layer, names: PartNames, now = () => performance.now()) {
     this.all = all;
     this.#layer = layer;
     this.#names = names;
@@ -79,6 +78,7 @@ export class SealedFiles {
 
   /** @param path the final one @throws {FileError} as `FileLayer.read`; CHANGED */
   read(path: FilePath, offset: number, into: Uint8Array): void {
+    if (this.all.length > FEW_FILES && this.#readWhole(path, into)) return;
     this.use(path, (now) => this.#layer.read(now, offset, into));
   }
 
@@ -97,6 +97,13 @@ export class SealedFiles {
 
   close(): void {
     this.#layer.close();
+  }
+
+  /** Reads a finished, unchanged file if all of it is wanted. @returns false if it is any other case */
+  #readWhole(path: FilePath, into: Uint8Array): boolean {
+    const sealed = this.#sealed.get(path);
+    if (sealed?.state?.bytes !== into.length || sealed.isWritten || this.#names.isPart(sealed.place)) return false;
+    return this.#layer.readOnce?.(path, into, (state) => isSameState(state, sealed.state)) ?? false;
   }
 
   #add(place: number): Sealed {

@@ -25,6 +25,8 @@ const LEAST_FILES = 100;
 /** A record that was not used for this long is deleted. */
 export const KEPT_MS = 180 * 24 * 60 * 60 * 1_000;
 const CHECKSUM_DIGITS = 40;
+/** As one text, the fingerprints of a large folder would take several times their size in memory. */
+const FILES_PER_LINE = 1_000;
 
 /** The files of a content, as they were found. */
 export interface Listed {
@@ -45,13 +47,11 @@ export interface Recalled {
   readonly chunks: ChunkColumns;
 }
 
-/** On disk, this is JSON that follows its SHA-1. */
+/** On disk, a SHA-1 precedes lines of JSON: this record, then the `fingerprint` of each file, in lists of FILES_PER_LINE. */
 interface HashRecord {
   readonly size: number;
   readonly pieceLength: number;
   readonly chunkScale: number;
-  /** From `fingerprints`. */
-  readonly files: readonly (string | null)[];
   readonly offsets: readonly number[];
   /** In base64. */
   readonly hashes: string;
@@ -90,10 +90,9 @@ export class HashMemory {
     const { known, hashes, earlier } = recalled;
     hashes.set(Buffer.from(record.hashes, 'base64').subarray(0, hashes.length));
     if (record.pieceLength === pieceLength) known.fill(1);
-    const before = new Map(record.files.map((file, place) => [file, place]));
-    for (const [place, file] of fingerprints(content).entries()) {
-      const { offset, length } = files[place];
-      earlier[place] = (file === null ? undefined : before.get(file)) ?? -1;
+    for (const [place, { offset, length }] of files.entries()) {
+      const file = fingerprint(content, place);
+      earlier[place] = (file === null ? undefined : record.places.get(file)) ?? -1;
       if (length === 0 || (earlier[place] >= 0 && record.offsets[earlier[place]] === offset)) continue;
       known.fill(0, Math.floor(offset / pieceLength), Math.ceil((offset + length) / pieceLength));
     }
@@ -111,19 +110,25 @@ export class HashMemory {
   async remember(path: string, content: Listed, hashes: Uint8Array, chunks: ChunkColumns): Promise<void> {
     const { size, pieceLength, files } = content.layout;
     if (!isWorthIt(content.layout)) return;
-    const json = JSON.stringify({
+    const head = JSON.stringify({
       size,
       pieceLength,
       chunkScale: content.chunkScale,
-      files: fingerprints(content),
       offsets: files.map(({ offset }) => offset),
       hashes: toBase64(hashes),
       chunks: { first: toBase64(chunks.first), lengths: toBase64(chunks.lengths), hashes: toBase64(chunks.hashes) },
     } satisfies HashRecord);
+    const parts = [Buffer.alloc(CHECKSUM_DIGITS), Buffer.from(head)];
+    for (let first = 0; first < files.length; first += FILES_PER_LINE) {
+      const line = files.slice(first, first + FILES_PER_LINE).map((_, i) => fingerprint(content, first + i));
+      parts.push(Buffer.from(`\n${JSON.stringify(line)}`));
+    }
+    const bytes = Buffer.concat(parts);
+    bytes.write(hash('sha1', bytes.subarray(CHECKSUM_DIGITS)));
     this.#writing = (this.#writing ?? this.#forgetUnused()).then(async () => {
       try {
         makeFolder(this.#folder, PRIVATE_FOLDER);
-        await replaceFile(this.#fileOf(path), hash('sha1', json) + json, { isSynced: false, hasOtherWriters: true });
+        await replaceFile(this.#fileOf(path), bytes, { isSynced: false, hasOtherWriters: true });
       } catch (error) {
         this.#logger.warn(`${path} will be hashed again the next time: ${(error as Error).message}`);
       }
@@ -131,13 +136,18 @@ export class HashMemory {
     await this.#writing;
   }
 
-  async #read(path: string): Promise<HashRecord | undefined> {
+  /** @returns also the index of each file, by its fingerprint */
+  async #read(path: string): Promise<(HashRecord & { readonly places: Map<string | null, number> }) | undefined> {
     const file = this.#fileOf(path);
     const text = await readFile(file, 'utf8').catch(() => '');
     const json = text.slice(CHECKSUM_DIGITS);
     if (hash('sha1', json) !== text.slice(0, CHECKSUM_DIGITS)) return undefined;
     await utimes(file, new Date(), new Date()).catch(() => {});
-    return JSON.parse(json);
+    const [head, ...lines] = json.split('\n');
+    const places = new Map<string | null, number>();
+    let place = 0;
+    for (const line of lines) for (const file of JSON.parse(line)) places.set(file, place++);
+    return { ...JSON.parse(head), places };
   }
 
   async #forgetUnused(): Promise<void> {
@@ -160,13 +170,12 @@ function isWorthIt({ size, files }: ContentLayout): boolean {
   return size >= LEAST_BYTES || files.length >= LEAST_FILES;
 }
 
-/** Returns a text for each file that is the same only for the same bytes; null if that cannot be known. */
-function fingerprints({ layout, states }: Listed): (string | null)[] {
-  return layout.files.map(({ path, offset, length, kind }, place) => {
-    if (kind !== 'file') return `pad ${offset} ${length}`;
-    const state = states[place];
-    return state ? `${length} ${state.inode} ${state.changed} /${path.join('/')}` : null;
-  });
+/** Returns a text for a file that is the same only for the same bytes; null if that cannot be known. */
+function fingerprint({ layout, states }: Listed, place: number): string | null {
+  const { path, offset, length, kind } = layout.files[place];
+  if (kind !== 'file') return `pad ${offset} ${length}`;
+  const state = states[place];
+  return state ? `${length} ${state.inode} ${state.changed} /${path.join('/')}` : null;
 }
 
 function toBase64({ buffer, byteOffset, byteLength }: ArrayBufferView): string {

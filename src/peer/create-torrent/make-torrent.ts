@@ -6,6 +6,7 @@ import { encodeManifest, type ManifestParts } from '../folders/manifest/encode-m
 import { chunkScaleFor, ManifestError } from '../folders/manifest/manifest.ts';
 import { manifestHash } from '../folders/manifest/manifest-hash.ts';
 import { SHARE_LESS } from '../folders/tree/source.ts';
+import { collectGarbage, LONG_LIST } from '../store/collect-garbage.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import { LOCAL_PATHS } from '../store/local-paths.ts';
 import type { SealedStates } from '../store/ownership/sealed-files.ts';
@@ -64,6 +65,13 @@ export interface MadeTorrent extends Pick<Source, 'leftOut' | 'follows'> {
  *   or a file cannot be read; CHANGED if a file was resized, added or deleted meanwhile
  */
 export async function makeTorrent(path: string, options: MakeTorrentOptions = {}): Promise<MadeTorrent> {
+  const made = await make(path, options);
+  // The garbage would still be there when the store's threads build their own lists.
+  if (made.states.length >= LONG_LIST) await collectGarbage();
+  return made;
+}
+
+async function make(path: string, options: MakeTorrentOptions): Promise<MadeTorrent> {
   const { pieceLength, padFiles = false, isPrivate = false, memory } = options;
   const source = options.source ?? (await findSource(path, options));
   const { folder, folders, links, skipped, leftOut, follows } = source;

@@ -1,5 +1,6 @@
 import type { ScannedFolder, ScanRequest } from '../folders/tree/scan-folder.ts';
 import type { FoundFile, FoundFolder } from '../folders/tree/source.ts';
+import { collectGarbage, LONG_LIST } from '../store/collect-garbage.ts';
 
 /** Files in one batch. Parsing it keeps the network thread busy for a few milliseconds. */
 const BATCH_FILES = 2_000;
@@ -29,6 +30,7 @@ export const scanning = {
       isCancelled: () => Atomics.load(cancelled, 0) !== 0,
     });
     endBatch();
+    if (batches.length * BATCH_FILES > LONG_LIST) setImmediate(collectGarbage);
     return { ...scanned, batches };
   },
   async haveSameEntries(top: string, folders: readonly FoundFolder[]) {

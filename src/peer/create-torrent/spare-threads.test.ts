@@ -1,6 +1,23 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { withHashingThread } from './spare-threads.ts';
+import { keepHashingThread, withHashingThread } from './spare-threads.ts';
+
+test('one thread outlasts the others while it is kept', async (t) => {
+  t.mock.timers.enable({ apis: ['setInterval'] });
+  const threads = new Set<unknown>();
+  const use = () => withHashingThread(async (thread) => void threads.add(thread));
+  const release = keepHashingThread();
+  for (const expected of [2, 3]) {
+    await Promise.all([use(), use()]);
+    assert.equal(threads.size, expected);
+    t.mock.timers.tick(60_000);
+  }
+  release();
+  t.mock.timers.tick(60_000);
+  await use();
+  assert.equal(threads.size, 4);
+  t.mock.timers.tick(60_000);
+});
 
 test('torrents that follow each other use one thread, until its work fails', async () => {
   const threads = new Set<unknown>();

@@ -9,11 +9,13 @@ const SPARE_MS = 500;
 
 /** Each with the timer that ends it. */
 const spare: { readonly thread: ThreadCalls<PieceHashing>; readonly timer: NodeJS.Timeout }[] = [];
+/** The number of callers of `keepHashingThread` that still want it. */
+let keepers = 0;
 
 /** Lends out a hashing thread for the time of `work`. If that fails, the thread is ended. */
 export async function withHashingThread(work: (thread: ThreadCalls<PieceHashing>) => Promise<void>): Promise<void> {
   const last = spare.pop();
-  clearTimeout(last?.timer);
+  clearInterval(last?.timer);
   const thread =
     last?.thread ??
     new ThreadCalls<PieceHashing>(workerUrl('./hashing-thread', import.meta.url), { toError: toStoreError });
@@ -23,7 +25,9 @@ export async function withHashingThread(work: (thread: ThreadCalls<PieceHashing>
     await thread.end();
     throw error;
   }
-  const timer = setTimeout(() => {
+  const timer = setInterval(() => {
+    if (keepers > 0 && spare.length === 1) return;
+    clearInterval(timer);
     spare.splice(
       spare.findIndex((each) => each.thread === thread),
       1,
@@ -31,4 +35,17 @@ export async function withHashingThread(work: (thread: ThreadCalls<PieceHashing>
     void thread.end();
   }, SPARE_MS);
   spare.push({ thread, timer });
+}
+
+/**
+ * Keeps one spare thread, with its compiled code, for a caller that will make more torrents. The thread keeps the process alive.
+ * @returns a function that ends this; it may be called more than once
+ */
+export function keepHashingThread(): () => void {
+  let isKept = true;
+  keepers++;
+  return () => {
+    if (isKept) keepers--;
+    isKept = false;
+  };
 }

@@ -9,7 +9,7 @@ import { ChunkStore, LostChunksError } from './chunk-store.ts';
 import { FileError } from './file-layer.ts';
 import { hashOfPiece } from './piece-hash.ts';
 import { PowerCutError, PowerCutFiles } from './testing/storage-faults.ts';
-import { statesOf, type TestContent, testContent } from './testing/test-content.ts';
+import { type TestContent, testContent } from './testing/test-content.ts';
 
 const PIECE = 1024;
 const single = (size = 5 * PIECE + 7) => testContent([{ path: [], length: size }], { pieceLength: PIECE });
@@ -323,10 +323,8 @@ describe('The chunk store', () => {
     );
     const place = setting(t, content);
     for (const [at, { path }] of content.info.files.entries()) place.files.place(path, content.file(at));
-    const states = statesOf(content.info, place.files);
-    place.files.place(['content', 'b'], content.file(1));
     const store = place.open();
-    store.adopt(states);
+    store.adopt(Uint8Array.of(1, 0));
     assert.deepEqual(
       [[...store.have], [...store.doubtful], rows(place)],
       [
@@ -337,7 +335,7 @@ describe('The chunk store', () => {
     );
     const other = setting(t);
     const empty = other.open();
-    empty.adopt(statesOf(other.content.info, other.files));
+    empty.adopt(new Uint8Array(other.content.info.files.length).fill(1));
     assert.deepEqual([empty.have.count, rows(other)], [0, []]);
   });
 

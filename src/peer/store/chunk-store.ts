@@ -9,12 +9,12 @@ import { ChunkRows } from './chunk-rows.ts';
 import { ChunkWriter, type ChunkWriterOptions } from './chunk-writer.ts';
 import { beginReplacement, surveyFiles } from './claim-files.ts';
 import { readContent } from './content-reader.ts';
-import { FileError, type FileLayer, isSameState } from './file-layer.ts';
+import { FileError, type FileLayer } from './file-layer.ts';
 import { ModesAndTimes } from './modes-and-times.ts';
 import { FileEdits } from './ownership/file-edits.ts';
 import { FinalNames } from './ownership/final-names.ts';
 import { OwnFiles } from './ownership/own-files.ts';
-import type { FileStates, SealedStates } from './ownership/sealed-files.ts';
+import type { FileStates } from './ownership/sealed-files.ts';
 import { VerifiedFiles } from './ownership/verified-files.ts';
 import { PartNames } from './part-names.ts';
 import type { SourceAttributes } from './source-attributes.ts';
@@ -264,17 +264,15 @@ export class ChunkStore {
 
   /**
    * Trusts files that were hashed a moment ago to create the torrent. Files changed since then stay doubtful.
-   * @param states of the files, recorded before they were hashed
+   * @param unchanged for each file, 1 if its recorded state is the one from before it was hashed
    * @param areCopies true if this peer created the files, from an upload
    * @throws {FileError} {@link LostChunksError}
    */
-  adopt(states: SealedStates, areCopies = false): void {
+  adopt(unchanged: Uint8Array, areCopies = false): void {
     const { info, rows, own, verified } = this.#parts;
     if (areCopies) own.areCopies();
     const changed = new Set(
-      verified.places
-        .filter((place) => !isSameState(states[place], verified.stateOf(place)))
-        .flatMap((place) => piecesOf(info, place)),
+      verified.places.filter((place) => unchanged[place] !== 1).flatMap((place) => piecesOf(info, place)),
     );
     for (const piece of [...this.doubtful]) {
       if (changed.has(piece)) continue;
@@ -384,10 +382,10 @@ export class ChunkStore {
     const { files, rows, own, edits, attributes } = this.#parts;
     const group = rows.takeGroup();
     if (group.length === 0) return;
-    const dirty = [...new Set(group.flatMap((piece) => this.#writer.spansOf(piece).map(({ file }) => file)))];
+    const dirty = [...new Set(group.values().flatMap((piece) => this.#writer.spansOf(piece).map(({ file }) => file)))];
     const finished: number[] = [];
     try {
-      const complete = new Set(dirty.filter((place) => this.#isSound(place)));
+      const complete = new Set(mayBeWritten ? dirty.filter((place) => this.#isSound(place)) : []);
       for (const place of complete) attributes.complete(place);
       own.save();
       files.sync(dirty.map((place) => this.names.path(place)));

@@ -246,7 +246,7 @@ export class Storage {
    * @param areCopies true if this peer created the files, from an upload
    */
   async adopt(sha1: string, pieceCount: number, states: SealedStates, areCopies: boolean): Promise<Found> {
-    const adopted = await this.#writing.call('adopt', sha1, states, areCopies);
+    const adopted = await this.#writing.call('adopt', sha1, this.#reading.sealedAs(sha1, states), areCopies);
     return bitfieldsOf(adopted, pieceCount);
   }
 

@@ -41,6 +41,27 @@ describe('Files read for uploads', () => {
     read();
   });
 
+  it('are checked at each read if they are small, and too many to stay open', (t) => {
+    const folder = temporaryFolder();
+    const all = Array.from({ length: 200 }, (_, i) => file(`${i}`, 3));
+    for (const { path } of all) writeFileSync(join(folder, ...path), 'abc');
+    const layer = new DiskFiles({ folder, readOnly: true });
+    t.after(() => layer.close());
+    const files = new SealedFiles(all, layer, new PartNames(all, '0'.repeat(40)), () => 0);
+    files.seal(statesOf({ files: all }, layer).entries());
+    const read = (place: number, offset = 0) => {
+      const into = Buffer.alloc(3 - offset);
+      files.read(all[place].path, offset, into);
+      return into.toString();
+    };
+    assert.deepEqual([read(0), read(1), read(2, 1)], ['abc', 'abc', 'bc']);
+    writeFileSync(join(folder, '0'), 'xyz');
+    utimesSync(join(folder, '0'), 1, 1);
+    renameSync(join(folder, '1'), join(folder, 'gone'));
+    assert.throws(() => read(0), refusal('CHANGED'));
+    assert.throws(() => read(1), refusal('MISSING'));
+  });
+
   it('are no longer read once they are changed, truncated or deleted, while others still are', () => {
     const changes: [string, (layer: PowerCutFiles) => void][] = [
       ['CHANGED', (layer) => layer.place(['a'], Uint8Array.of(3, 2, 1))],

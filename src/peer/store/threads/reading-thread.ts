@@ -31,7 +31,7 @@ function openFiles(content: PlacedContent): void {
   setImmediate(read);
 }
 
-/** @param seals those that changed since the last call */
+/** @param seals those that this thread does not know yet */
 function filesOf(sha1: string, seals: ReadonlyMap<number, Seal> = new Map()): SealedFiles {
   const files = open.get(sha1)?.();
   if (!files) throw notOpen(sha1);

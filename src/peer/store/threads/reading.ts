@@ -1,13 +1,14 @@
+import { fileSpans } from '../../../bittorrent/content-layout.ts';
 import { hasBatchedCalls } from '../../../net/platform.ts';
-import { LazyMap } from '../../../runtime/lazy-collections.ts';
+import { LazyMap, LazySet } from '../../../runtime/lazy-collections.ts';
 import { type LogSettings, SILENT } from '../../../runtime/logger.ts';
 import { ThreadCalls } from '../../../runtime/thread-calls.ts';
 import { workerUrl } from '../../../runtime/worker-url.ts';
 import type { FileRange } from '../../transport/peer-transport.ts';
 import { CachedFiles, MAX_CACHED_FILES } from '../cached-files.ts';
-import type { FileState } from '../file-layer.ts';
+import { type FileState, isSameState } from '../file-layer.ts';
 import { readMetainfo } from '../local-metainfo.ts';
-import type { FileStates, Seal } from '../ownership/sealed-files.ts';
+import type { FileStates, Seal, SealedStates } from '../ownership/sealed-files.ts';
 import {
   notOpen,
   type PlacedContent,
@@ -24,8 +25,8 @@ interface Readable {
   readonly states: Map<number, FileState | undefined>;
   /** The number of unfinished writes to each file that has any. */
   readonly writes: LazyMap<number, number>;
-  /** Seals that the thread does not know yet. They travel with the next call, so that a write costs it no message. */
-  untold: Map<number, Seal>;
+  /** Files whose seals the thread does not know yet. Each travels with the next call for its file, so a write costs no message. */
+  readonly untold: LazySet<number>;
   /** Settles once the thread has opened the content; undefined if it has not been asked to. */
   opened: Promise<unknown> | undefined;
 }
@@ -52,7 +53,7 @@ export class Reading {
       cached: null,
       states: new Map(),
       writes: new LazyMap(),
-      untold: new Map(),
+      untold: new LazySet(),
       opened: undefined,
     };
     this.#contents.set(content.sha1, readable);
@@ -84,7 +85,7 @@ export class Reading {
       if (cached.read(offset, into)) return;
     }
     await this.#openOnThread(readable);
-    await this.#thread.call('read', sha1, takeUntold(readable), offset, into);
+    await this.#thread.call('read', sha1, takeUntold(readable, filesIn(readable, offset, into.length)), offset, into);
   }
 
   /** From now on, reads these files only while they have these states. */
@@ -114,6 +115,14 @@ export class Reading {
     return () => count(-1);
   }
 
+  /** Returns for each file 1 if it is sealed in the given state. */
+  sealedAs(sha1: string, states: SealedStates): Uint8Array {
+    const sealed = this.#contents.get(sha1)?.states;
+    return Uint8Array.from(states, (state, place) =>
+      Number(state !== undefined && isSameState(state, sealed?.get(place))),
+    );
+  }
+
   /** Returns the states in which its files may be read, except for files that are being written. */
   sealed(sha1: string): FileStates {
     const readable = this.#contents.get(sha1);
@@ -130,7 +139,7 @@ export class Reading {
     if (!readable) throw notOpen(sha1);
     await this.#openOnThread(readable);
     const before = new Map(places.map((place) => [place, sealOf(readable, place)]));
-    const changed = await this.#thread.call('changed', sha1, takeUntold(readable), places);
+    const changed = await this.#thread.call('changed', sha1, takeUntold(readable, places), places);
     await catchUp?.();
     // The thread may have seen a write of this peer that began meanwhile.
     return new Map(changed.entries().filter(([place]) => sealOf(readable, place) === before.get(place)));
@@ -184,13 +193,23 @@ function sealOf({ states, writes }: Readable, place: number): Seal {
 }
 
 function updateSeals(readable: Readable, places: Iterable<number>): void {
-  const seals = Array.from(places, (place) => [place, sealOf(readable, place)] as const);
-  readable.cached?.seal(seals);
-  for (const [place, seal] of seals) readable.untold.set(place, seal);
+  for (const place of places) {
+    readable.cached?.seal([[place, sealOf(readable, place)]]);
+    readable.untold.add(place);
+  }
 }
 
-function takeUntold(readable: Readable): ReadonlyMap<number, Seal> {
-  const { untold } = readable;
-  readable.untold = new Map();
-  return untold;
+function takeUntold(readable: Readable, places: readonly number[]): ReadonlyMap<number, Seal> {
+  const seals = new Map<number, Seal>();
+  for (const place of places) {
+    if (!readable.untold.has(place)) continue;
+    readable.untold.delete(place);
+    seals.set(place, sealOf(readable, place));
+  }
+  return seals;
+}
+
+/** Returns the indexes of the files that a read needs. */
+function filesIn({ content }: Readable, offset: number, length: number): number[] {
+  return fileSpans(readMetainfo(content.metainfo).info.files, offset, offset + length).map(({ file }) => file);
 }

@@ -6,7 +6,7 @@ import type { NotCopied } from '../../folders/tree/tree.ts';
 import type { Place } from '../../folders/update/place.ts';
 import type { LiveRecord, NewRecord, PlacedRecord } from '../../folders/update/records.ts';
 import type { StoredVersion } from '../earlier-version.ts';
-import type { FileStates, Seal, SealedStates } from '../ownership/sealed-files.ts';
+import type { FileStates, Seal } from '../ownership/sealed-files.ts';
 
 // What the threads that hash, write and read offer to the network thread. Data is in shared memory, so it is never copied.
 
@@ -39,8 +39,8 @@ export interface WritingCalls {
   claim(sha1: string, overwrite: boolean, keepsEdits: boolean): ClaimedFiles & { readonly news: FileNews };
   /** Records which files the user does not want, as a bit field of file indexes. */
   choose(sha1: string, unwanted: Uint8Array): void;
-  /** Trusts the files, which were hashed in these states. @param areCopies true if this peer created them, from an upload */
-  adopt(sha1: string, states: SealedStates, areCopies: boolean): FoundChunks;
+  /** See `ChunkStore.adopt`. */
+  adopt(sha1: string, unchanged: Uint8Array, areCopies: boolean): FoundChunks;
   finish(sha1: string, looksForChanges: boolean): FinishedContent;
   /** Takes note that changed files were hashed again and are correct in these states. */
   verified(sha1: string, states: FileStates): void;
@@ -62,7 +62,7 @@ export interface WritingCalls {
   stop(): void;
 }
 
-/** The reading thread. `seals` are those that changed since the last call, by file index. */
+/** The reading thread. `seals` are those of the call's files that it does not know yet, by file index. */
 export interface ReadingCalls {
   openFiles(content: PlacedContent): void;
   read(sha1: string, seals: ReadonlyMap<number, Seal>, offset: number, into: Uint8Array): void;

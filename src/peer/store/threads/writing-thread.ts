@@ -15,6 +15,7 @@ import { installRecord, liveRecord, recordAt } from '../../folders/update/record
 import { Bitfield } from '../../picking/bitfield.ts';
 import { AppliedManifest } from '../applied-manifest.ts';
 import { ChunkStore } from '../chunk-store.ts';
+import { collectGarbage, LONG_LIST } from '../collect-garbage.ts';
 import { DiskFiles, type FileCalls } from '../disk-files.ts';
 import { earlierVersions, storedVersion } from '../earlier-version.ts';
 import { infoSavedAs, knownInfo } from '../known-info.ts';
@@ -105,6 +106,7 @@ function openContent(wanted: ContentToOpen): OpenedContent {
   countPlace(place, 1);
   open.set(sha1, { store, info, files, applied, place, groupTimer: undefined, failure: undefined });
   if (renamed.size > 0) logger.info({ sha1 }, `${renamed.size} files of ${name} have other names on this disk`);
+  if (isShared && info.files.length >= LONG_LIST) setImmediate(collectGarbage);
   const { have, doubtful } = store;
   logger.info(
     { sha1 },
@@ -282,9 +284,9 @@ answerCalls<WritingCalls>({
       if (Buffer.compare(unwanted, store.unwanted.bytes) !== 0) contentOf(sha1).applied?.reopen();
       store.choose(Bitfield.fromWire(unwanted, store.unwanted.size));
     }),
-  adopt: (sha1, states, areCopies) =>
+  adopt: (sha1, unchanged, areCopies) =>
     changeOnce(sha1, (store) => {
-      store.adopt(states, areCopies);
+      store.adopt(unchanged, areCopies);
       return bitfieldsOf(store);
     }),
   finish: (sha1, looksForChanges) => changeOnce(sha1, () => finish(contentOf(sha1), looksForChanges)),

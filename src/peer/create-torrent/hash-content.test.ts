@@ -6,7 +6,9 @@ import {
   mkdirSync,
   openSync,
   readFileSync,
+  rmSync,
   statSync,
+  truncateSync,
   writeFileSync,
   writeSync,
 } from 'node:fs';
@@ -24,6 +26,7 @@ import { readMetainfo } from '../store/local-metainfo.ts';
 import { type MakeTorrentOptions, makeTorrent } from './make-torrent.ts';
 import { PieceHasher } from './piece-hasher.ts';
 import { readSpan } from './read-span.ts';
+import { findSource } from './source-files.ts';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -133,3 +136,26 @@ test('an image of 16 GiB with little data is not read, and has three chunks', as
 function bytesRead(): number {
   return Number(/rchar: (\d+)/.exec(readFileSync('/proc/self/io', 'utf8'))![1]);
 }
+
+test('pad files get no chunks, nor does a file that every client takes for one', async () => {
+  const path = temporaryFolder();
+  for (const name of ['_____padding_file_0', 'a', 'b']) writeFileSync(join(path, name), name);
+  const { info, manifest } = await made(path, { padFiles: true });
+  assert.deepEqual(
+    info.files.map((_, place) => chunksAt(manifest.chunks, place)),
+    [[], [], chunksOf(Buffer.from('a')), [], chunksOf(Buffer.from('b'))],
+  );
+});
+
+test('a file that is resized or deleted after the scan is reported as a change', async () => {
+  const path = temporaryFolder();
+  const file = join(path, 'file');
+  for (const length of [10, MIB]) {
+    for (const change of [() => truncateSync(file, length + 1), () => truncateSync(file, 1), () => rmSync(file)]) {
+      writeFileSync(file, noise(length));
+      const source = await findSource(path);
+      change();
+      await assert.rejects(makeTorrent(path, { source }), { name: 'SourceError', code: 'CHANGED' });
+    }
+  }
+});

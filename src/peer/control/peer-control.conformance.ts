@@ -10,6 +10,7 @@ import { after, before, describe, test } from 'node:test';
 import { testNetwork } from '../../../test/harness/test-network.ts';
 import { waitFor } from '../../../test/harness/wait-for.ts';
 import { parseMagnet } from '../../bittorrent/magnet.ts';
+import { makeEntries } from '../folders/tree/testing/disk-tree.ts';
 import { folderOfSender } from '../sending/private/private-receiver.ts';
 import type { LocalPeer } from './local-peer.ts';
 import { openPeer } from './open-peer.ts';
@@ -64,6 +65,18 @@ export function peerControlConformance(
     after(async () => {
       for (const each of opened.reverse()) await each[Symbol.asyncDispose]();
       await rm(root, { recursive: true, force: true });
+    });
+
+    test('leaves out what is excluded, follows links on request, and names what it does not share', async () => {
+      const folder = makeEntries(path('own/site'), 'index', 'a.log', '../logo', 'logo -> ../logo', 'gone -> ../gone');
+      const { sha1, leftOut } = await peer.share(folder, { exclude: ['*.log'], followLinks: true });
+      const files = (await peer.files(sha1)).map((file) => file.path);
+      assert.deepEqual(files, ['site/index', 'site/logo']);
+      assert.deepEqual(leftOut, [
+        { path: 'a.log', reason: 'excluded' },
+        { path: 'gone', reason: 'broken-link' },
+      ]);
+      await peer.remove(sha1);
     });
 
     test('shares a path, and reports it as plain data', async () => {

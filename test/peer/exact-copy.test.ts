@@ -18,11 +18,15 @@ test('a git repository and its node_modules work after a copy and an update', {
   const stage = await Stage.open(t);
   const [source, copy] = [stage.path('project'), stage.path('here/project')];
   const git = (cwd: string, ...args: string[]) =>
-    execFileSync('git', ['-c', 'maintenance.auto=false', '-c', 'user.name=A', '-c', 'user.email=a@example.org', ...args], {
-      cwd,
-      env: GIT_ALONE,
-      encoding: 'utf8',
-    });
+    execFileSync(
+      'git',
+      ['-c', 'maintenance.auto=false', '-c', 'user.name=A', '-c', 'user.email=a@example.org', ...args],
+      {
+        cwd,
+        env: GIT_ALONE,
+        encoding: 'utf8',
+      },
+    );
   mkdirSync(source);
   cpSync(join(MODULES, 'mime'), join(source, 'node_modules/mime'), { recursive: true });
   makeEntries(source, 'README', 'docs/README -> ../README', 'node_modules/.bin/mime -> ../mime/bin/cli.js');

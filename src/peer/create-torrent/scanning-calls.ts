@@ -15,17 +15,32 @@ export interface Scanning {
   haveSameEntries(top: string, folders: readonly FoundFolder[]): boolean;
 }
 
+/** A `FoundFile` without the names of its fields, which would double the size of a batch. */
+type FileRow = ReturnType<typeof rowOf>;
+
+function rowOf({ path, length, executable = false, mode, mtimeUs, state, isSettled }: FoundFile) {
+  return [path, length, executable, mode, mtimeUs, state.changed, state.inode, isSettled] as const;
+}
+
+export function filesIn(batch: string): FoundFile[] {
+  return (JSON.parse(batch) as FileRow[]).map(
+    ([path, length, executable, mode, mtimeUs, changed, inode, isSettled]) => {
+      return { path, length, executable, mode, mtimeUs, state: { bytes: length, changed, inode }, isSettled };
+    },
+  );
+}
+
 const load = () => import('../folders/tree/scan-folder.ts');
 
 export const scanning = {
   async scan(request: ScanRequest, cancelled: Int32Array) {
     const batches: string[] = [];
-    const files: FoundFile[] = [];
+    const files: FileRow[] = [];
     const endBatch = () => batches.push(JSON.stringify(files.splice(0)));
     const scanned = (await load()).scanFolder({
       ...request,
       onFile(file) {
-        if (files.push(file) === BATCH_FILES) endBatch();
+        if (files.push(rowOf(file)) === BATCH_FILES) endBatch();
       },
       isCancelled: () => Atomics.load(cancelled, 0) !== 0,
     });

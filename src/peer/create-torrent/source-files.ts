@@ -13,7 +13,7 @@ import {
   SourceError,
   type SourceErrorCode,
 } from '../folders/tree/source.ts';
-import type { Scanning } from './scanning-calls.ts';
+import { filesIn, type Scanning } from './scanning-calls.ts';
 import { withHashingThread } from './spare-threads.ts';
 
 export { type FoundFile, listTooLong, type Source, SourceError } from '../folders/tree/source.ts';
@@ -51,7 +51,7 @@ export async function findSource(path: string, { exclude, followLinks, signal }:
   const { batches, hasFollowed, ...scanned } = await scan({ ...choices, path, beganNs }, signal);
   const files: FoundFile[] = [];
   while (batches.length > 0) {
-    files.push(...JSON.parse(batches.shift()!));
+    files.push(...filesIn(batches.shift()!));
     await nextTurn();
   }
   if (files.length === 0) throw noFiles(path, scanned.leftOut);

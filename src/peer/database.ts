@@ -7,6 +7,9 @@ export const PEER_FILE = 'peer.db';
 
 /** How long to wait while another process writes to the database. */
 const BUSY_MS = 5_000;
+const ROWS_TOGETHER = 32;
+
+type SqlValue = string | number | Uint8Array;
 
 /**
  * The peer's database, `peer.db`. Each write is on the disk when its method returns (synchronous = FULL).
@@ -406,13 +409,15 @@ export class PeerDatabase {
       each('INSERT OR IGNORE INTO CHUNK VALUES (?, ?)', change.addChunks);
       each('DELETE FROM TAIL WHERE sha1 = ? AND offset = ?', change.removeTail);
       each('INSERT OR IGNORE INTO TAIL VALUES (?, ?)', change.addTail);
+      const made: SqlValue[] = [];
       for (const [place, identity] of change.made ?? []) {
         if (identity === undefined) this.#run('DELETE FROM MADE WHERE sha1 = ? AND place = ?', sha1, place);
-        else this.#run('INSERT OR REPLACE INTO MADE VALUES (?, ?, ?)', sha1, place, identity);
+        else made.push(place, identity);
       }
-      for (const [place, { bytes, changed }] of change.files ?? []) {
-        this.#run('INSERT OR REPLACE INTO FILE VALUES (?, ?, ?, ?)', sha1, place, bytes, changed);
-      }
+      this.#replaceRows('MADE', sha1, 2, made);
+      const files: SqlValue[] = [];
+      for (const [place, { bytes, changed }] of change.files ?? []) files.push(place, bytes, changed);
+      this.#replaceRows('FILE', sha1, 3, files);
       if (change.clean !== undefined) {
         this.#run('UPDATE CONTENT SET clean = ? WHERE sha1 = ?', change.clean ? 1 : 0, sha1);
       }
@@ -422,6 +427,18 @@ export class PeerDatabase {
   /** May be called more than once. */
   close(): void {
     if (this.#db.isOpen) closeQuietly(this.#db);
+  }
+
+  /** Writes many rows with each statement, which halves their cost. @param values `columns` of them for each row, after its sha1 */
+  #replaceRows(table: string, sha1: string, columns: number, values: readonly SqlValue[]): void {
+    const row = `(:sha1${', ?'.repeat(columns)})`;
+    let at = 0;
+    for (const rows of [ROWS_TOGETHER, 1]) {
+      const step = rows * columns;
+      if (at + step > values.length) continue;
+      const statement = this.#prepare(`INSERT OR REPLACE INTO ${table} VALUES ${new Array(rows).fill(row).join(', ')}`);
+      for (; at + step <= values.length; at += step) statement.run({ sha1 }, ...values.slice(at, at + step));
+    }
   }
 
   #offsets(sql: string, sha1: string): number[] {
@@ -441,11 +458,11 @@ export class PeerDatabase {
     });
   }
 
-  #all(sql: string, ...values: (string | number | Uint8Array)[]) {
+  #all(sql: string, ...values: SqlValue[]) {
     return this.#prepare(sql).all(...values);
   }
 
-  #run(sql: string, ...values: (string | number | Uint8Array)[]): void {
+  #run(sql: string, ...values: SqlValue[]): void {
     this.#prepare(sql).run(...values);
   }
 

@@ -17,6 +17,18 @@ export interface DoubtedChunks {
   readonly strange: Bitfield;
 }
 
+/** A group of chunks did not reach the disk. No rows were written for them, and the store no longer counts them. */
+export class LostChunksError extends Error {
+  override readonly name = 'LostChunksError';
+  readonly code = 'CHUNKS_LOST';
+  readonly pieces: readonly number[];
+
+  constructor(pieces: readonly number[], cause: unknown) {
+    super(`${pieces.length} chunks did not reach the disk: ${(cause as Error).message}`, { cause });
+    this.pieces = pieces;
+  }
+}
+
 /** The chunks of one content in the tables CHUNK and TAIL. It never looks at a file: `ChunkStore` says when a row is true. */
 export class ChunkRows {
   /** Chunks that are written and verified, including those of the open group. */

@@ -5,7 +5,8 @@ import { describe, it, type TestContext } from 'node:test';
 import fc from 'fast-check';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { PEER_FILE, PeerDatabase } from '../database.ts';
-import { ChunkStore, LostChunksError } from './chunk-store.ts';
+import { LostChunksError } from './chunk-rows.ts';
+import { ChunkStore } from './chunk-store.ts';
 import { FileError } from './file-layer.ts';
 import { hashOfPiece } from './piece-hash.ts';
 import { PowerCutError, PowerCutFiles } from './testing/storage-faults.ts';
@@ -244,6 +245,26 @@ describe('The chunk store', () => {
     checkAll(last, place);
     last.claim(false, true);
     assert.deepEqual([...last.have], [0, 1, 2]);
+  });
+
+  it('knows that the user edited a file if it was killed right after giving the file its name', (t) => {
+    for (const length of [PIECE, 2 * PIECE]) {
+      const place = setting(t, single(length));
+      const killed = place.open();
+      place.files.rename = (...given) => {
+        PowerCutFiles.prototype.rename.apply(place.files, given);
+        throw new PowerCutError('killed');
+      };
+      assert.throws(() => {
+        putAll(killed, place);
+        killed.flush();
+      }, PowerCutError);
+      assert.deepEqual(place.files.content(['content']), place.content.bytes);
+      place.files.place(['content'], place.content.bytes.with(3, place.content.bytes[3] ^ 1));
+      const next = place.open();
+      checkAll(next, place);
+      assert.throws(() => next.claim(false, true), isInTheWay);
+    }
   });
 
   it('finds files at the end that changed while others were written', (t) => {

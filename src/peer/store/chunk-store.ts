@@ -6,10 +6,11 @@ import type { NotCopied } from '../folders/tree/tree.ts';
 import { Bitfield } from '../picking/bitfield.ts';
 import { wantedPieces } from '../picking/file-choice.ts';
 import { ChunkRows } from './chunk-rows.ts';
-import { ChunkWriter, type ChunkWriterOptions } from './chunk-writer.ts';
-import { beginReplacement, surveyFiles } from './claim-files.ts';
+import { ChunkWriter, type StoreParts } from './chunk-writer.ts';
+import { replaceFiles, surveyFiles } from './claim-files.ts';
 import { readContent } from './content-reader.ts';
-import { FileError, type FileLayer } from './file-layer.ts';
+import type { FileLayer } from './file-layer.ts';
+import { applyAttributes, beginAttributes, endGroup, finishFiles, isComplete } from './finish-files.ts';
 import { ModesAndTimes } from './modes-and-times.ts';
 import { FileEdits } from './ownership/file-edits.ts';
 import { FinalNames } from './ownership/final-names.ts';
@@ -33,18 +34,6 @@ export interface ChunkStoreOptions {
   readonly isSequential?: boolean | undefined;
   /** Default: GROUP_BYTES. */
   readonly groupBytes?: number;
-}
-
-/** A group of chunks did not reach the disk. No rows were written for them, and the store no longer counts them. */
-export class LostChunksError extends Error {
-  override readonly name = 'LostChunksError';
-  readonly code = 'CHUNKS_LOST';
-  readonly pieces: readonly number[];
-
-  constructor(pieces: readonly number[], cause: unknown) {
-    super(`${pieces.length} chunks did not reach the disk: ${(cause as Error).message}`, { cause });
-    this.pieces = pieces;
-  }
 }
 
 /**
@@ -71,7 +60,7 @@ export class ChunkStore {
   readonly #database: PeerDatabase;
   readonly #sha1: string;
   readonly #groupBytes: number;
-  readonly #parts: ChunkWriterOptions;
+  readonly #parts: StoreParts;
   readonly #writer: ChunkWriter;
   #restored: readonly number[] = [];
   /** Indexes of the files that the user does not want. */
@@ -165,28 +154,12 @@ export class ChunkStore {
    * @param isNew true if the files that are complete already do not have them yet. Call `applyAttributes` then
    */
   useAttributes(source: () => SourceAttributes, isNew: boolean): void {
-    const { info, rows, verified, edits, attributes, isWanted } = this.#parts;
-    // A file with all its rows was finished before, even if its chunks are doubtful now.
-    const isNewChunk = (piece: number) => !this.have.has(piece) && !rows.saved.has(piece);
-    const isDue = (place: number) => {
-      const { kind, length } = info.files[place];
-      if (kind !== 'file' || (length > 0 && !verified.stateOf(place))) return false;
-      if (isNew || !isWanted(place)) return isNew;
-      // The user may have changed the mode of a finished file that only shares a chunk with a lost one.
-      return this.names.isPart(place) || (!edits.has(place) && piecesOf(info, place).some(isNewChunk));
-    };
-    attributes.begin(source, [...info.files.keys()].filter(isDue));
+    beginAttributes(this.#parts, source, isNew);
   }
 
   /** Gives the existing files their attributes now, durably. No chunk may be doubtful. @throws {FileError} */
   applyAttributes(): void {
-    const { files, rows, attributes } = this.#parts;
-    const changed = attributes.due.filter((place) =>
-      this.#isComplete(place) ? attributes.complete(place) : attributes.unfinished(place),
-    );
-    if (changed.length === 0) return;
-    files.sync(changed.map((place) => this.names.path(place)));
-    rows.saveStamps();
+    applyAttributes(this.#parts);
   }
 
   /**
@@ -205,7 +178,7 @@ export class ChunkStore {
     const wanted = wantedPieces(info, this.#unwanted);
     const { ours, restored, replaced, dropped } = surveyFiles(this.#parts, { wanted, overwrite, keepsEdits });
     if (overwrite) own.allowNewFiles();
-    const lost = this.#replace(replaced, dropped);
+    const lost = replaceFiles(this.#parts, this.#writer, replaced, dropped);
     for (const place of ours) {
       if (overwrite && isWanted(place)) edits.forget(place);
       edits.overrule(place);
@@ -279,7 +252,7 @@ export class ChunkStore {
       this.doubtful.remove(piece);
       rows.join(piece);
     }
-    this.#endGroup(false);
+    endGroup(this.#parts, this.#writer, false);
   }
 
   /** Reads bytes of the content. Pad files read as zeros. @throws {FileError} */
@@ -310,17 +283,7 @@ export class ChunkStore {
    * @throws {FileError} FILE_EXISTS if the user has a file under the name of a wanted one
    */
   finish(): NotCopied[] {
-    const { files, rows, attributes, isWanted } = this.#parts;
-    this.applyAttributes();
-    try {
-      for (const place of this.names.parts) {
-        if (this.#isComplete(place)) this.#rename(place, isWanted(place));
-      }
-    } finally {
-      files.sync([]);
-      rows.saveStamps();
-    }
-    return attributes.end();
+    return finishFiles(this.#parts);
   }
 
   /**
@@ -355,7 +318,8 @@ export class ChunkStore {
   deletable(): number[] {
     const { own, verified, edits } = this.#parts;
     // If all chunks are correct, the other program has changed only the times.
-    const isEdited = (place: number) => verified.wasChanged(place) || (edits.has(place) && !this.#isComplete(place));
+    const isEdited = (place: number) =>
+      verified.wasChanged(place) || (edits.has(place) && !isComplete(this.#parts, place));
     return own.deletable().filter((place) => !isEdited(place));
   }
 
@@ -374,35 +338,7 @@ export class ChunkStore {
    * @throws {LostChunksError} if that fails; the store then no longer counts the chunks of the group
    */
   flush(): void {
-    this.#endGroup(true);
-  }
-
-  /** @param mayBeWritten false if the group has only chunks that were in their files when the states of those were recorded */
-  #endGroup(mayBeWritten: boolean): void {
-    const { files, rows, own, edits, attributes } = this.#parts;
-    const group = rows.takeGroup();
-    if (group.length === 0) return;
-    const dirty = [...new Set(group.values().flatMap((piece) => this.#writer.spansOf(piece).map(({ file }) => file)))];
-    const finished: number[] = [];
-    try {
-      const complete = new Set(mayBeWritten ? dirty.filter((place) => this.#isSound(place)) : []);
-      for (const place of complete) attributes.complete(place);
-      own.save();
-      files.sync(dirty.map((place) => this.names.path(place)));
-      for (const place of dirty) {
-        if (complete.has(place) && this.names.isPart(place) && this.#isAsWritten(place)) finished.push(place);
-        // Writing to a deleted file and syncing it still succeeds while it is open.
-        else if (mayBeWritten) this.#writer.requireLength(place);
-      }
-      rows.commit(group);
-    } catch (error) {
-      // After a failed sync, the disk may hold anything. Reading the data back from the page cache would prove nothing.
-      for (const piece of group) this.have.remove(piece);
-      throw new LostChunksError(group, error);
-    }
-    // The rows come first: after a crash, only they show that a change of a file under its final name is an edit.
-    for (const place of finished) if (!edits.isFromThisRun(place)) this.#tryRename(place);
-    if (finished.length > 0) rows.saveStamps();
+    endGroup(this.#parts, this.#writer);
   }
 
   /**
@@ -419,10 +355,10 @@ export class ChunkStore {
 
   /** Finds the files, and decides which chunks to trust. @param isSource true if the torrent was just made from the files */
   #begin(isSource: boolean): void {
-    const { info, rows, verified, edits, finalNames } = this.#parts;
+    const { info, rows, own, verified, edits, finalNames } = this.#parts;
     const known = this.#database.knownFiles(this.#sha1);
     rows.begin(known.isClean, () => {
-      for (const place of verified.places) {
+      for (const place of own.isAbsent() ? [] : verified.places) {
         // Renaming changes the state, so a part cannot have been saved with the state of the file that has its final name.
         const stamp = known.stamps.get(place);
         const state = stamp || isSource ? verified.note(place) : undefined;
@@ -433,61 +369,5 @@ export class ChunkStore {
       }
       return edits.compare(known);
     });
-  }
-
-  /** Prepares for files that take the place of others. @returns the chunks that are lost with those */
-  #replace(replaced: readonly number[], dropped: readonly number[]): number[] {
-    const { info, rows } = this.#parts;
-    const correct = (place: number) => piecesOf(info, place).filter((piece) => this.have.has(piece));
-    const lost = new Set(dropped.flatMap(correct));
-    const copies = replaced.map((place) => [place, correct(place)] as const);
-    const all = [...new Set([...lost, ...copies.flatMap(([, chunks]) => chunks)])];
-    // Otherwise the end of the group would write rows for these chunks.
-    if (all.length > 0) this.flush();
-    rows.drop(all);
-    for (const piece of all) {
-      if (rows.isSuspect(piece)) lost.add(piece);
-      this.have.remove(piece);
-      this.#writer.forgetChunk(piece);
-    }
-    try {
-      for (const [place, chunks] of copies) {
-        if (!beginReplacement(this.#parts, this.#writer, place, chunks)) for (const piece of chunks) lost.add(piece);
-      }
-    } catch (error) {
-      throw new LostChunksError(all, error);
-    }
-    return all.filter((piece) => lost.has(piece) || !this.#writer.count(piece));
-  }
-
-  #isComplete(place: number): boolean {
-    return piecesOf(this.#parts.info, place).every((piece) => this.have.has(piece));
-  }
-
-  /** Returns whether all chunks of a file have rows or are in the group, and none of them is in doubt. */
-  #isSound(place: number): boolean {
-    const { info, rows } = this.#parts;
-    const isSound = (piece: number) => this.have.has(piece) && !rows.isSuspect(piece) && !this.#writer.isEarly(piece);
-    return piecesOf(info, place).every(isSound);
-  }
-
-  #isAsWritten(place: number): boolean {
-    return this.#writer.isWhole(place) && !this.#parts.verified.wasChanged(place);
-  }
-
-  /** @param isNeeded false to leave the file a part if it cannot be renamed */
-  #rename(place: number, isNeeded: boolean): void {
-    this.#parts.edits.lookAt(place);
-    if (isNeeded) this.#parts.finalNames.take(place);
-    else this.#tryRename(place);
-  }
-
-  /** The other files can still arrive if this one stays a part. `finish` tries again, and reports the reason. */
-  #tryRename(place: number): void {
-    try {
-      this.#parts.finalNames.take(place);
-    } catch (error) {
-      if (!(error instanceof FileError)) throw error;
-    }
   }
 }

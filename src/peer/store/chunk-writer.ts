@@ -13,7 +13,8 @@ import { changeError } from './ownership/sealed-files.ts';
 import type { VerifiedFiles } from './ownership/verified-files.ts';
 import type { PartNames } from './part-names.ts';
 
-export interface ChunkWriterOptions {
+/** What the parts of a `ChunkStore` share. */
+export interface StoreParts {
   readonly info: TorrentInfo;
   readonly files: FileLayer;
   readonly names: PartNames;
@@ -28,34 +29,28 @@ export interface ChunkWriterOptions {
   readonly isWanted: (place: number) => boolean;
 }
 
-/** The bytes of a chunk that lie in one file. */
-interface ChunkSpan extends FileSpan {
-  /** Position in the chunk. */
-  readonly start: number;
-}
-
 /** Creates the files of a content, and writes chunks to them. `place` is a file's index in the torrent. Methods throw `FileError`. */
 export class ChunkWriter {
-  readonly #store: ChunkWriterOptions;
+  readonly #store: StoreParts;
   /** Files that were found to have their full length. */
   readonly #whole: Bitfield;
   /** Files of `#whole` that this peer may write to. */
-  readonly #ready = new LazySet<number>();
+  readonly #ready: Bitfield;
   /** Correct chunks in files that are still too short. They get rows only once the files have their full length. */
   readonly #early = new LazySet<number>();
 
-  constructor(options: ChunkWriterOptions) {
+  constructor(options: StoreParts) {
     this.#store = options;
     this.#whole = new Bitfield(options.info.files.length);
+    this.#ready = new Bitfield(options.info.files.length);
   }
 
   /** Returns the spans of a chunk, without those in pad files. */
-  spansOf(piece: number): ChunkSpan[] {
+  spansOf(piece: number): FileSpan[] {
     const { info } = this.#store;
     const first = piece * info.pieceLength;
-    return fileSpans(info.files, first, first + pieceBytes(info, piece))
-      .filter(({ file }) => info.files[file].kind === 'file')
-      .map(({ file, offset, length }) => ({ file, offset, length, start: info.files[file].offset + offset - first }));
+    const spans = fileSpans(info.files, first, first + pieceBytes(info, piece));
+    return spans.filter(({ file }) => info.files[file].kind === 'file');
   }
 
   /** Takes note that a file has its full length. */
@@ -75,7 +70,7 @@ export class ChunkWriter {
   /** Looks at a file again before its next use. */
   forgetFile(place: number): void {
     this.#whole.remove(place);
-    this.#ready.delete(place);
+    this.#ready.remove(place);
   }
 
   /** Takes note that a chunk is no longer known to be correct. */
@@ -85,20 +80,23 @@ export class ChunkWriter {
 
   /** Writes a verified chunk, and adds it to the open group. @throws {FileError} FILE_EXISTS if the user has a file there */
   write(piece: number, bytes: Uint8Array): void {
-    const { info, rows, own, isWanted } = this.#store;
-    const existing: [ChunkSpan, Uint8Array][] = [];
+    const { info, rows, own, verified, isWanted } = this.#store;
+    const existing: [FileSpan, Uint8Array][] = [];
     const filled = new Map<number, Uint8Array>();
     const missing: number[] = [];
     for (const span of this.spansOf(piece)) {
-      const { file, offset, start, length } = span;
+      const { file, offset, length } = span;
+      const start = info.files[file].offset + offset - piece * info.pieceLength;
       const part = bytes.subarray(start, start + length);
-      if (this.#ready.has(file) || this.makeReady(file)) {
+      const isAll = length === info.files[file].length && this.#needsPart(file);
+      // For a small file, looking again would cost more than it saves. Renaming finds a file that has appeared meanwhile.
+      const isNew = isAll && own.mayCreate && !verified.stateOf(file) && !this.#store.names.isPart(file);
+      if (!isNew && (this.#ready.has(file) || this.makeReady(file))) {
         own.requireGap(file, offset, part, isWanted(file));
         if (length === bytes.length || !this.#hasAlready(file, offset, part)) existing.push([span, part]);
         continue;
       }
       missing.push(file);
-      const isAll = length === info.files[file].length && this.#needsPart(file);
       if (isAll && findHoles(part, 0).length === 0) filled.set(file, part);
       else existing.push([span, part]);
     }

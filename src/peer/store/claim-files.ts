@@ -1,7 +1,9 @@
 import { piecesOf } from '../../bittorrent/content-layout.ts';
 import type { Bitfield } from '../picking/bitfield.ts';
-import type { ChunkWriter, ChunkWriterOptions } from './chunk-writer.ts';
+import { LostChunksError } from './chunk-rows.ts';
+import type { ChunkWriter, StoreParts } from './chunk-writer.ts';
 import { type FilePath, isSameState } from './file-layer.ts';
+import { endGroup } from './finish-files.ts';
 import { changeError } from './ownership/sealed-files.ts';
 
 // What must happen to the existing files of a content before its missing chunks can be written.
@@ -35,9 +37,10 @@ export interface Survey {
  * @throws {FileError} FILE_EXISTS or FOLDER_EXISTS, for the first of the user's files that is in the way; CHANGED for a file
  * that was edited while the store was open, because nobody has asked to restore it
  */
-export function surveyFiles(store: ChunkWriterOptions, { wanted, overwrite, keepsEdits }: ClaimRules): Survey {
+export function surveyFiles(store: StoreParts, { wanted, overwrite, keepsEdits }: ClaimRules): Survey {
   const { info, files, names, rows, own, edits, finalNames } = store;
   const survey: Survey = { ours: [], restored: [], replaced: [], dropped: [] };
+  if (own.isAbsent()) return survey;
   const missing: FilePath[] = [];
   for (const [place, { kind, path, length }] of info.files.entries()) {
     if (kind !== 'file') continue;
@@ -69,13 +72,47 @@ export function surveyFiles(store: ChunkWriterOptions, { wanted, overwrite, keep
 }
 
 /**
+ * Prepares for the files that take the place of others (`Survey`).
+ * @returns the chunks that are lost with those
+ * @throws {LostChunksError}
+ */
+export function replaceFiles(
+  store: StoreParts,
+  writer: ChunkWriter,
+  replaced: readonly number[],
+  dropped: readonly number[],
+): number[] {
+  const { info, rows } = store;
+  const correct = (place: number) => piecesOf(info, place).filter((piece) => rows.have.has(piece));
+  const lost = new Set(dropped.flatMap(correct));
+  const copies = replaced.map((place) => [place, correct(place)] as const);
+  const all = [...new Set([...lost, ...copies.flatMap(([, chunks]) => chunks)])];
+  // Otherwise the end of the group would write rows for these chunks.
+  if (all.length > 0) endGroup(store, writer);
+  rows.drop(all);
+  for (const piece of all) {
+    if (rows.isSuspect(piece)) lost.add(piece);
+    rows.have.remove(piece);
+    writer.forgetChunk(piece);
+  }
+  try {
+    for (const [place, chunks] of copies) {
+      if (!beginReplacement(store, writer, place, chunks)) for (const piece of chunks) lost.add(piece);
+    }
+  } catch (error) {
+    throw new LostChunksError(all, error);
+  }
+  return all.filter((piece) => lost.has(piece) || !writer.count(piece));
+}
+
+/**
  * Begins a part that will replace the user's file, and copies the correct chunks into it. The user's file is only read.
  * @param chunks those of the file that are correct. They must have no rows
  * @returns false if the file has changed since they were hashed, so that they are lost
  * @throws {FileError}
  */
-export function beginReplacement(
-  { info, files, names, own, verified, edits, finalNames }: ChunkWriterOptions,
+function beginReplacement(
+  { info, files, names, own, verified, edits, finalNames }: StoreParts,
   writer: ChunkWriter,
   place: number,
   chunks: readonly number[],

@@ -344,6 +344,7 @@ export class DiskFiles implements FileLayer {
   }
 
   #forget(place: string): void {
+    if (this.#open.size === 0) return;
     const open = this.#open.get(place);
     if (open) closeSync(open.fd);
     this.#open.delete(place);
@@ -402,12 +403,16 @@ export class DiskFiles implements FileLayer {
   /** Joins the path without normalizing it, as names in torrents contain no separators. */
   #locate(path: FilePath): Located {
     if (this.#last?.path === path) return this.#last;
-    const place = this.#inside + path.join(sep);
-    const folder = path.length > 1 ? place.slice(0, place.lastIndexOf(sep)) : this.#folder;
-    // Reuse the string: a Map finds one that it has seen before in half the time.
+    // Reuse the string: a Set finds one that it has seen before without reading it again.
+    const folder = this.#last && areNeighbours(this.#last.path, path) ? this.#last.folder : this.#folderOf(path);
+    const place = (path.length > 1 ? folder + sep : this.#inside) + path[path.length - 1];
     const look = this.#folders.mayBeLink(path.length - 1) ? statSync : lstatSync;
-    this.#last = { path, place, look, folder: folder === this.#last?.folder ? this.#last.folder : folder };
+    this.#last = { path, place, look, folder };
     return this.#last;
+  }
+
+  #folderOf(path: FilePath): string {
+    return path.length > 1 ? this.#inside + path.slice(0, -1).join(sep) : this.#folder;
   }
 
   /** @throws {FileError} if the path may lead through a link */
@@ -426,6 +431,13 @@ export class DiskFiles implements FileLayer {
       throw fileError(place, error);
     }
   }
+}
+
+/** Returns whether two files are in the same folder. */
+function areNeighbours(one: FilePath, other: FilePath): boolean {
+  if (one.length !== other.length) return false;
+  for (let depth = one.length - 2; depth >= 0; depth--) if (one[depth] !== other[depth]) return false;
+  return true;
 }
 
 function readAnyway(fd: number, into: Uint8Array, offset: number): number {

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ContentLayout, fileSpans } from '../../bittorrent/content-layout.ts';
+import { type ContentLayout, fileAt } from '../../bittorrent/content-layout.ts';
 import { type LogSettings, SILENT } from '../../runtime/logger.ts';
 import { ThreadCalls } from '../../runtime/thread-calls.ts';
 import { workerUrl } from '../../runtime/worker-url.ts';
@@ -144,7 +144,7 @@ export class Storage {
     const bitfields = bitfieldsOf(opened, pieceCount);
     this.#hashing.open(content);
     if (!bitfields.have.isFull && !wanted.isShared) this.expectPieces();
-    this.#reading.open(content);
+    this.#reading.open(content, bitfields.have.count > 0 || bitfields.doubtful.count > 0);
     const layout = infoSavedAs(readMetainfo(content.metainfo).info, savedAs, renamed);
     this.#layouts.set(content.sha1, layout);
     this.#learn(sha1, news);
@@ -218,7 +218,7 @@ export class Storage {
   async put(sha1: string, piece: number, bytes: Uint8Array, hash: Uint8Array): Promise<boolean> {
     if (!(await this.#hashing.verify({ bytes, hash }))) return false;
     this.#ownChanges++;
-    const endWrite = this.#reading.beginWrite(sha1, this.#filesOf(sha1, piece));
+    const endWrite = this.#reading.beginWrite(sha1, this.#outerFiles(sha1, piece));
     try {
       this.#learn(sha1, await this.#writing.call('put', sha1, piece, bytes));
     } finally {
@@ -330,13 +330,13 @@ export class Storage {
     ]);
   }
 
-  /** Returns the indexes of the files on disk that hold a piece. */
-  #filesOf(sha1: string, piece: number): number[] {
+  /** Returns the indexes of the files that a piece may share with others. Nobody reads those in between before it is there. */
+  #outerFiles(sha1: string, piece: number): number[] {
     const layout = this.#layouts.get(sha1);
     if (!layout) return [];
     const { files, pieceLength } = layout;
-    const spans = fileSpans(files, piece * pieceLength, (piece + 1) * pieceLength);
-    return spans.map(({ file }) => file).filter((place) => files[place].kind === 'file');
+    const ends = [piece * pieceLength, Math.min(layout.size, (piece + 1) * pieceLength) - 1];
+    return [...new Set(ends.map((offset) => fileAt(files, offset)))].filter((place) => files[place].kind === 'file');
   }
 
   /** Seals files as the writing thread left them. */

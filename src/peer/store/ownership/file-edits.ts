@@ -66,7 +66,9 @@ export class FileEdits {
       const isAsVerified = verified.recall(place, stamps.get(place));
       const wasEdited = verified.isEdited(place);
       const isKnown = isClean || isComplete || wasEdited;
-      if (wasEdited || (isKnown && !isAsVerified && stamps.has(place))) this.#noteEdit(place);
+      // The process may have been killed before it saved the first state of a file that it had just renamed.
+      const hadState = stamps.has(place) || (isComplete && !own.isFound(place));
+      if (wasEdited || (isKnown && !isAsVerified && hadState)) this.#noteEdit(place);
       own.recognize(place, isAsVerified && !wasEdited);
       const isOther = state && !isComplete && !own.isMade(place);
       // After a kill, such a file may also have chunks of ours without rows. They must not count as the user's data.

@@ -91,6 +91,11 @@ export class OwnFiles {
     if (!this.#mayCreate) throw changeError(this.#path(place), undefined);
   }
 
+  /** Returns whether the content is a folder that does not exist, so that no file needs a look. @throws {FileError} */
+  isAbsent(): boolean {
+    return this.#info.isFolder && this.#identify(TOP_FOLDER) === undefined;
+  }
+
   /** Takes note of a part. The process may have been killed before it saved the record. */
   foundPart(place: number): void {
     if (!this.#made.has(place)) this.#made.set(place, madeAs(''));

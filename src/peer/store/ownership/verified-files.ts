@@ -17,8 +17,8 @@ export class VerifiedFiles {
   readonly places: readonly number[];
   readonly #names: PartNames;
   readonly #layer: Pick<FileLayer, 'stat'>;
-  /** By file index; undefined if there was no file. */
-  readonly #states = new Map<number, FileState | undefined>();
+  /** By file index; undefined if there was no file, and null before the first look. */
+  readonly #states: (FileState | undefined | null)[];
   /** Indexes of files whose state is not in the database yet. */
   readonly #unsaved = new LazySet<number>();
   /** Indexes of files whose state the readers do not know yet. */
@@ -28,19 +28,21 @@ export class VerifiedFiles {
 
   constructor(all: readonly ContentFile[], layer: Pick<FileLayer, 'stat'>, names: PartNames) {
     this.#names = names;
+    this.#states = all.map(() => null);
     this.#layer = layer;
     this.places = [...all.keys()].filter((place) => all[place].kind === 'file' && all[place].length > 0);
   }
 
   /** Returns the latest recorded state. */
   stateOf(place: number): FileState | undefined {
-    return this.#states.get(place);
+    return this.#states[place] ?? undefined;
   }
 
   /** Returns the states that were recorded since the last call, and those of the files at `places`. */
   takeNew(places: readonly number[]): FileStates {
     for (const place of places) this.#untold.add(place);
-    const states = new Map(this.#untold.values().map((place) => [place, this.#states.get(place)]));
+    const states = new Map<number, FileState | undefined>();
+    for (const place of this.#untold) states.set(place, this.stateOf(place));
     this.#untold.clear();
     return states;
   }
@@ -59,8 +61,8 @@ export class VerifiedFiles {
   }
 
   #set(place: number, state: FileState | undefined): void {
-    if (this.#states.has(place) && isSameState(this.#states.get(place), state)) return;
-    this.#states.set(place, state);
+    if (this.#states[place] !== null && isSameState(this.stateOf(place), state)) return;
+    this.#states[place] = state;
     this.#untold.add(place);
     this.#unsaved.add(place);
   }
@@ -70,7 +72,7 @@ export class VerifiedFiles {
     const isEdited = saved?.changed.startsWith(EDITED) ?? false;
     if (isEdited) this.#edited.add(place);
     const changed = isEdited ? saved?.changed.slice(EDITED.length) : saved?.changed;
-    if (changed !== this.#states.get(place)?.changed) return false;
+    if (changed !== this.stateOf(place)?.changed) return false;
     this.#unsaved.delete(place);
     return true;
   }
@@ -89,26 +91,36 @@ export class VerifiedFiles {
 
   /** Returns whether an existing file has changed since its state was recorded. @throws {FileError} */
   wasChanged(place: number): boolean {
-    const state = this.#states.get(place);
+    const state = this.stateOf(place);
     return state !== undefined && !isSameState(state, this.#stat(place));
   }
 
   /** Returns whether a file is in this state now, which is not the recorded one. @throws {FileError} */
   hasChangedTo(place: number, state: FileState): boolean {
-    return !isSameState(state, this.#states.get(place)) && isSameState(state, this.#stat(place));
+    return !isSameState(state, this.stateOf(place)) && isSameState(state, this.#stat(place));
   }
 
   /** Returns whether a file has its recorded length and times, whatever its inode. @throws {FileError} */
   hasSameTimes(place: number): boolean {
-    const [state, now] = [this.#states.get(place), this.#stat(place)];
+    const [state, now] = [this.stateOf(place), this.#stat(place)];
     return state?.bytes === now?.bytes && state?.changed === now?.changed;
+  }
+
+  /** Leaves the states of these files out of `takeUnsaved` while `act` runs. */
+  withoutSaving(places: readonly number[], act: () => void): void {
+    const unsaved = places.filter((place) => this.#unsaved.delete(place));
+    try {
+      act();
+    } finally {
+      for (const place of unsaved) this.#unsaved.add(place);
+    }
   }
 
   /** Returns the states that are not in the database yet. The caller must save them. */
   takeUnsaved(): Map<number, FileStamp> {
     const stamps = new Map<number, FileStamp>();
     for (const place of this.#unsaved) {
-      const state = this.#states.get(place);
+      const state = this.stateOf(place);
       if (state) stamps.set(place, this.#edited.has(place) ? { ...state, changed: EDITED + state.changed } : state);
     }
     this.#unsaved.clear();

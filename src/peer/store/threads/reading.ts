@@ -47,7 +47,8 @@ export class Reading {
     });
   }
 
-  open(content: PlacedContent): void {
+  /** @param expectsReads false for a new download, which may never upload */
+  open(content: PlacedContent, expectsReads = true): void {
     const readable: Readable = {
       content,
       cached: null,
@@ -58,7 +59,7 @@ export class Reading {
     };
     this.#contents.set(content.sha1, readable);
     // Open it now, so that no upload waits while a torrent with many files is parsed. The first read reports any error.
-    if (readMetainfo(content.metainfo).info.files.length > MAX_CACHED_FILES)
+    if (expectsReads && readMetainfo(content.metainfo).info.files.length > MAX_CACHED_FILES)
       this.#openOnThread(readable).catch(() => {});
   }
 

@@ -1,0 +1,113 @@
+import { piecesOf } from '../../bittorrent/content-layout.ts';
+import type { NotCopied } from '../folders/tree/tree.ts';
+import { LostChunksError } from './chunk-rows.ts';
+import type { ChunkWriter, StoreParts } from './chunk-writer.ts';
+import { FileError } from './file-layer.ts';
+import type { SourceAttributes } from './source-attributes.ts';
+
+// Makes chunks durable, and gives complete files their attributes and their final names. `place` is a file's index in the torrent.
+
+export function isComplete({ info, rows }: StoreParts, place: number): boolean {
+  return piecesOf(info, place).every((piece) => rows.have.has(piece));
+}
+
+/**
+ * Ends the open group: syncs its files, writes its rows, and renames the files that are complete.
+ * @param mayBeWritten false if the group has only chunks that were in their files when the states of those were recorded
+ * @throws {LostChunksError} if that fails; the store then no longer counts the chunks of the group
+ */
+export function endGroup(store: StoreParts, writer: ChunkWriter, mayBeWritten = true): void {
+  const { info, files, names, rows, own, verified, edits, attributes } = store;
+  const group = rows.takeGroup();
+  if (group.length === 0) return;
+  // In the order of the torrent, neighbours share their folder and their page of the database.
+  const dirty = filesOf(writer, group);
+  const isSound = (piece: number) => rows.have.has(piece) && !rows.isSuspect(piece) && !writer.isEarly(piece);
+  const finished: number[] = [];
+  try {
+    const complete = new Set(mayBeWritten ? dirty.filter((place) => piecesOf(info, place).every(isSound)) : []);
+    for (const place of complete) attributes.complete(place);
+    own.save();
+    files.sync(dirty.map((place) => names.path(place)));
+    for (const place of mayBeWritten ? dirty : []) {
+      const isDue = complete.has(place) && names.isPart(place) && writer.isWhole(place) && !edits.isFromThisRun(place);
+      if (isDue && !verified.wasChanged(place)) finished.push(place);
+      // Writing to a deleted file and syncing it still succeeds while it is open.
+      else writer.requireLength(place);
+    }
+    // Renaming changes the state again. After a crash in between, a small file without a state is only hashed once more.
+    const small = finished.filter((place) => info.files[place].length <= info.pieceLength);
+    verified.withoutSaving(small, () => rows.commit(group));
+  } catch (error) {
+    // After a failed sync, the disk may hold anything. Reading the data back from the page cache would prove nothing.
+    for (const piece of group) rows.have.remove(piece);
+    throw new LostChunksError(group, error);
+  }
+  if (finished.length === 0) return;
+  // The rows come first: after a crash, only they show that a change of a file under its final name is an edit.
+  files.close();
+  for (const place of finished) tryRename(store, place);
+  rows.saveStamps();
+}
+
+/** See `ChunkStore.useAttributes`. */
+export function beginAttributes(store: StoreParts, source: () => SourceAttributes, isNew: boolean): void {
+  const { info, names, rows, verified, edits, attributes, isWanted } = store;
+  // A file with all its rows was finished before, even if its chunks are doubtful now.
+  const isNewChunk = (piece: number) => !rows.have.has(piece) && !rows.saved.has(piece);
+  const isDue = (place: number) => {
+    const { kind, length } = info.files[place];
+    if (kind !== 'file' || (length > 0 && !verified.stateOf(place))) return false;
+    if (isNew || !isWanted(place)) return isNew;
+    // The user may have changed the mode of a finished file that only shares a chunk with a lost one.
+    return names.isPart(place) || (!edits.has(place) && piecesOf(info, place).some(isNewChunk));
+  };
+  attributes.begin(source, [...info.files.keys()].filter(isDue));
+}
+
+/** Gives the existing files their attributes now, durably. No chunk may be doubtful. @throws {FileError} */
+export function applyAttributes(store: StoreParts): void {
+  const { files, names, rows, attributes } = store;
+  const changed = attributes.due.filter((place) =>
+    isComplete(store, place) ? attributes.complete(place) : attributes.unfinished(place),
+  );
+  if (changed.length === 0) return;
+  files.sync(changed.map((place) => names.path(place)));
+  rows.saveStamps();
+}
+
+/** See `ChunkStore.finish`. */
+export function finishFiles(store: StoreParts): NotCopied[] {
+  const { files, names, rows, edits, finalNames, attributes, isWanted } = store;
+  applyAttributes(store);
+  try {
+    for (const place of names.parts) {
+      if (!isComplete(store, place)) continue;
+      edits.lookAt(place);
+      if (isWanted(place)) finalNames.take(place);
+      else tryRename(store, place);
+    }
+  } finally {
+    files.sync([]);
+    rows.saveStamps();
+  }
+  return attributes.end();
+}
+
+/** The other files can still arrive if this one stays a part. `finishFiles` tries again, and reports the reason. */
+function tryRename({ finalNames }: StoreParts, place: number): void {
+  try {
+    finalNames.take(place);
+  } catch (error) {
+    if (!(error instanceof FileError)) throw error;
+  }
+}
+
+/** Returns the files that hold these chunks, in the order of the torrent. */
+function filesOf(writer: ChunkWriter, pieces: readonly number[]): number[] {
+  const places: number[] = [];
+  for (const piece of pieces.toSorted((a, b) => a - b)) {
+    for (const { file } of writer.spansOf(piece)) if (file !== places.at(-1)) places.push(file);
+  }
+  return places;
+}

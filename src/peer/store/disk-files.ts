@@ -138,7 +138,9 @@ export class DiskFiles implements FileLayer {
       if (!stats) return undefined;
       if (kind === 'file') requireFile(place, stats);
       else requireFolder(place, stats);
-      return identityOf(stats);
+      const owner = Number(stats.uid);
+      const isOfStranger = owner !== (process.geteuid?.() ?? owner) && owner !== statSync(file.folder).uid;
+      return { ...identityOf(stats), isOfStranger };
     });
   }
 

@@ -24,6 +24,8 @@ export interface FileIdentity {
   readonly bytes: number;
   /** Number of hard links. Writing through one name changes what the others show. */
   readonly links: number;
+  /** True if it belongs neither to this user nor to the owner of its folder. Anybody can put a file into `/tmp`. */
+  readonly isOfStranger?: boolean;
 }
 
 /** Bytes of a file; `end` is exclusive. */

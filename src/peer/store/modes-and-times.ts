@@ -1,11 +1,13 @@
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
-import { LazyMap, LazySet } from '../../runtime/lazy-collections.ts';
+import { LazySet } from '../../runtime/lazy-collections.ts';
 import type { NotCopied } from '../folders/tree/tree.ts';
 import type { AttributeName, FileAttributes, FileLayer } from './file-layer.ts';
 import type { FileEdits } from './ownership/file-edits.ts';
 import type { OwnFiles } from './ownership/own-files.ts';
 import type { PartNames } from './part-names.ts';
 import type { SourceAttributes } from './source-attributes.ts';
+
+const NOT_KEPT = 'this disk does not keep it';
 
 export interface ModesAndTimesOptions {
   readonly info: TorrentInfo;
@@ -25,8 +27,8 @@ export class ModesAndTimes {
   #source: (() => SourceAttributes) | undefined;
   /** Files that do not have their final attributes yet. Empty without `#source`. */
   readonly #due = new LazySet<number>();
-  /** The first file whose disk did not keep an attribute, and the number of such files. */
-  readonly #failures = new LazyMap<AttributeName, { readonly place: number; count: number }>();
+  /** What the disk did not keep. */
+  #failures: NotCopied[] = [];
 
   constructor(options: ModesAndTimesOptions) {
     this.#store = options;
@@ -69,30 +71,21 @@ export class ModesAndTimes {
   complete(place: number): boolean {
     if (!this.#source || !this.#due.has(place)) return false;
     const missing = this.#apply(place, this.#source().complete(place));
-    for (const name of missing ?? []) {
-      const failure = this.#failures.get(name) ?? { place, count: 0 };
-      failure.count++;
-      this.#failures.set(name, failure);
+    for (const what of missing ?? []) {
+      const { path } = this.#store.info.files[place];
+      this.#failures.push({ path: path.slice(path.length > 1 ? 1 : 0).join('/'), what, reason: NOT_KEPT });
     }
     // A file that is hashed again may turn out to be unchanged.
     if (missing) this.#due.delete(place);
     return missing !== undefined;
   }
 
-  /** Forgets the manifest. @returns what the disk did not keep, once for each attribute */
+  /** Forgets the manifest. @returns what the disk did not keep */
   end(): NotCopied[] {
-    const failures = [...this.#failures].map(([what, { place, count }]): NotCopied => {
-      const { path } = this.#store.info.files[place];
-      const others = count > 1 ? `, nor that of ${count - 1} other ${count === 2 ? 'file' : 'files'}` : '';
-      return {
-        path: path.slice(path.length > 1 ? 1 : 0).join('/'),
-        what,
-        reason: `this disk does not keep it${others}`,
-      };
-    });
+    const failures = this.#failures;
     this.#source = undefined;
     this.#due.clear();
-    for (const what of this.#failures.keys()) this.#failures.delete(what);
+    this.#failures = [];
     return failures;
   }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { existsSync, linkSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { chownSync, existsSync, linkSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { waitFor } from '../../../test/harness/wait-for.ts';
@@ -113,14 +113,27 @@ describe('An unfinished file', { concurrency: true }, () => {
     assert.deepEqual(await second.storage.deletable(second.sha1), [0, 1, 2]);
   });
 
-  it('keeps its final name from another content', async (t) => {
+  it('keeps both its names from other contents', async (t) => {
     const copy = new TestCopy(t, { '': THREE.c });
     await copy.begin();
     await copy.put([0]);
     await copy.close();
-    const { metainfo, info } = testManifest({ '': 'another version' });
-    const other = { sha1: formatInfoHash(info.infoHash), folder: copy.folder, metainfo };
-    assert.equal((await copy.storage.open(other, info.pieceCount)).savedAs, 'tree (2)');
+    const savedAs = async (name: string) => {
+      const { metainfo, info } = testManifest({ '': 'another content' }, { name });
+      const other = { sha1: formatInfoHash(info.infoHash), folder: copy.folder, metainfo };
+      return (await copy.storage.open(other, info.pieceCount)).savedAs;
+    };
+    assert.equal(await savedAs('tree'), 'tree (2)');
+    assert.equal(await savedAs(basename(copy.part())), `tree.${copy.sha1.slice(0, 8)}.swarmkeeper_part`);
+  });
+
+  it('is not one that another user has put in its place', { skip: process.getuid?.() !== 0 }, async (t) => {
+    const copy = new TestCopy(t, { '': THREE.c });
+    writeFileSync(copy.part(), '');
+    chownSync(copy.part(), 65_534, 65_534);
+    await assert.rejects(copy.begin(), { code: 'FILE_EXISTS' });
+    await assert.rejects(copy.put(), { code: 'FILE_EXISTS' });
+    assert.equal(readFileSync(copy.part()).length, 0);
   });
 
   for (const others of [0, MAX_CACHED_FILES]) {

@@ -25,6 +25,11 @@ export function singlePartName(name: string, sha1: string): string {
   return partName(name, partTag([{ path: [name] }], sha1), 0);
 }
 
+/** Returns a name for a download that the part of another one cannot have. */
+export function notLikePart(name: string): string {
+  return foldCase(name).endsWith(PART_ENDING) ? `${name.slice(0, -PART_ENDING.length)}.swarmkeeper_part` : name;
+}
+
 /** Returns the digits for the temporary names of a content. */
 export function partTag(files: readonly Pick<ContentFile, 'path'>[], sha1: string): string {
   const tag = sha1.slice(0, TAG_DIGITS);

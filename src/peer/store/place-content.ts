@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { RenamedPaths } from '../database.ts';
 import { pathsOfWindows, storableName, storablePaths } from './disk-names.ts';
 import { chooseName, type NameOptions, visibleName } from './ownership/saved-name.ts';
+import { notLikePart } from './part-names.ts';
 
 /** Where the files of a download are, within its download folder. */
 export interface Placed {
@@ -16,8 +17,9 @@ export interface Placed {
 /** Chooses the names of a download, which no other content has and its disk can store. @throws {FileError} as `chooseName` */
 export function placeDownload(options: NameOptions): Placed {
   const { info, sha1, folder, database } = options;
-  const [former, wanted] = [options.former, options.wanted].map((name) => name && storableName(folder, name));
-  const firstChoice = wanted ?? storableName(folder, visibleName(info.name));
+  const usable = (name: string) => notLikePart(storableName(folder, name));
+  const [former, wanted] = [options.former, options.wanted].map((name) => name && usable(name));
+  const firstChoice = wanted ?? usable(visibleName(info.name));
   const name = chooseName({
     ...options,
     info: { ...info, name: firstChoice },

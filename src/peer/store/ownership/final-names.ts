@@ -35,7 +35,7 @@ export class FinalNames {
     const isLeftOver = part?.links === 2 && isSameState(files.stat(names.partPath(place)), this.#stateAtName(place));
     if (isLeftOver) files.remove(names.partPath(place));
     names.setPart(place, part !== undefined && !isLeftOver);
-    if (names.isPart(place)) own.foundPart(place);
+    if (names.isPart(place) && !part?.isOfStranger) own.foundPart(place);
     if (info.files[place].length > 0) verified.note(place);
   }
 

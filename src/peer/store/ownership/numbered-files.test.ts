@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, statSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import type { SourceFile } from '../../../bittorrent/metainfo-create.ts';
@@ -162,6 +162,16 @@ describe('On a disk that numbers its files anew', () => {
     disk.mount++;
     download.restart();
     download.store.put(1, download.content.piece(1));
+    download.putAll();
+    download.assertComplete();
+  });
+
+  it('a download resumes after a power cut has left half of a small file', (t) => {
+    const { download, disk } = begin(t, [0]);
+    truncateSync(download.pathOf('content/.hidden'), 50);
+    disk.mount++;
+    download.restart();
+    download.store.claim();
     download.putAll();
     download.assertComplete();
   });

@@ -203,7 +203,7 @@ export class OwnFiles {
 
   /**
    * Checks a path right before it is written to. Deletes a part that the user allowed to be replaced.
-   * @param overwrite the user allows replacing the existing part. If a part of it is correct, only the rest will be replaced
+   * @param overwrite the user allows replacing the existing part. Only its wrong chunks will be replaced
    * @returns the existing file that may be written to; undefined if there is none
    * @throws {FileError} FILE_EXISTS if the file must not be changed
    */
@@ -405,7 +405,8 @@ export class OwnFiles {
     if (this.isShared && !this.#names.isPart(place)) return 'was changed since this peer began to share it';
     const isOurs = isMade ? this.#isAsMade(place, there.bytes) : length === 0 || this.#isPartial(place, there);
     if (!isOurs) return NOT_OURS;
-    if (!isMade && !overwrite && this.#evidence.hasOtherData(place, false)) return OTHER_DATA;
+    const mayDiffer = !isMade && !overwrite && !this.#isCutOff(place, there.bytes);
+    if (mayDiffer && this.#evidence.hasOtherData(place, false)) return OTHER_DATA;
     return there.links > 1
       ? 'has a second name on this disk (a hard link), so writing to it would change both'
       : undefined;
@@ -416,10 +417,15 @@ export class OwnFiles {
     return this.#hasNewLength(place, bytes) || this.#evidence.hasChunk(place);
   }
 
-  /** After a crash or with a full disk, a new file may be empty. A part may be cut anywhere, as it can be written in one go. */
+  /** After a crash or with a full disk, a new file may be empty. */
   #hasNewLength(place: number, bytes: number): boolean {
+    return bytes === 0 || bytes === this.#info.files[place].length || this.#isCutOff(place, bytes);
+  }
+
+  /** A small part is written in one go, without setting its length first. A crash may then end it anywhere. */
+  #isCutOff(place: number, bytes: number): boolean {
     const { length } = this.#info.files[place];
-    return bytes === 0 || bytes === length || (bytes < length && this.#names.isPart(place) && !this.#isEdited(place));
+    return bytes < length && length <= this.#info.pieceLength && this.#names.isPart(place) && !this.#isEdited(place);
   }
 
   /** Returns whether a file that its identity does not vouch for is a partial download, of this peer or of another program. */
@@ -434,7 +440,7 @@ export class OwnFiles {
       this.#evidence.unknownParts(place).filter(Boolean).take(limit).toArray().length;
     if (this.#isEdited(place)) return bytes === length && this.#evidence.hasChunk(place) && wholeUnknown(1) === 0;
     // A run that was killed may have written none of its chunks, and a part of one.
-    return bytes === 0 || (bytes === length && wholeUnknown(2) <= 1);
+    return bytes === 0 || this.#isCutOff(place, bytes) || (bytes === length && wholeUnknown(2) <= 1);
   }
 
   #note(place: number, record: MadeRecord | undefined): void {

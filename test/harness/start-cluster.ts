@@ -99,7 +99,9 @@ export class TestCluster implements AsyncDisposable {
    * listens.
    */
   async add(options: Pick<StartOptions, 'args' | 'dataDir'> = {}): Promise<SwarmkeeperInstance> {
-    const instance = await this.#launch(this.instances.length, options);
+    // With `--expect 1` it would found a cluster of its own if the others are slow to answer.
+    const args = ['--expect', String(Math.max(this.#count, 2)), ...(options.args ?? [])];
+    const instance = await this.#launch(this.instances.length, { ...options, args });
     this.instances.push(instance);
     return instance;
   }

@@ -6,7 +6,7 @@ import { MemoryTracker } from '../../../test/harness/memory-tracker.ts';
 import { temporaryFolder } from '../../../test/harness/start-swarmkeeper.ts';
 import { waitFor } from '../../../test/harness/wait-for.ts';
 import { NotMasterError } from '../../cluster/replicated-log.ts';
-import { ListFollower, LOOK_MS, readFollowedList } from './list-file.ts';
+import { ListFollower, LOOK_MS, QUIET_WAIT_MS, readFollowedList } from './list-file.ts';
 
 const [A, B, C] = ['a', 'b', 'c'].map((digit) => digit.repeat(40));
 
@@ -65,4 +65,23 @@ test('the newest list is stored once there is a master', async (t) => {
   tracker.failChangesWith = undefined;
   await waitFor('the list', () => said.length > 0);
   assert.deepEqual(await listed(), ['allow', B]);
+});
+
+test('a list that waits for long says once what it waits for', async (t) => {
+  const tracker = new MemoryTracker();
+  tracker.failChangesWith = new NotMasterError(undefined);
+  const { path, follower, said } = await follow(t, A, tracker);
+  t.mock.timers.tick(QUIET_WAIT_MS - LOOK_MS);
+  assert.equal(said.length, 0);
+  t.mock.timers.tick(3 * QUIET_WAIT_MS);
+  assert.deepEqual(said, [`${path} is not in force yet; still waiting for the master`]);
+  tracker.failChangesWith = undefined;
+  await waitFor('the list', () => said.length === 2);
+  t.mock.timers.tick(3 * QUIET_WAIT_MS);
+
+  const admission = t.mock.method(tracker, 'admission', () => new Promise<never>(() => {}));
+  follower.refresh();
+  await waitFor('the question', () => admission.mock.callCount() === 1);
+  t.mock.timers.tick(3 * QUIET_WAIT_MS);
+  assert.deepEqual(said.slice(2), [`${path} is not in force yet; still waiting for the tables of this instance`]);
 });

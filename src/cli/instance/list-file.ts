@@ -19,6 +19,8 @@ export interface ListFile extends InfoHashList {
 
 /** How often the file is looked at. Unlike events of the system, this also notices replaced links and changes on network drives. */
 export const LOOK_MS = 500;
+/** A list that has waited this long for the master or the tables says so, once. */
+export const QUIET_WAIT_MS = 5_000;
 const HASHES_A_CHANGE = 1_000;
 const HASHES_A_PAGE = 10_000;
 
@@ -66,6 +68,9 @@ export class ListFollower {
   /** The newest content of the file, until it is stored. */
   #wanted: ListFile | undefined;
   #isStoring = false;
+  /** What the storing waits for; undefined while it makes progress. */
+  #awaited: string | undefined;
+  #waitedMs = 0;
 
   constructor(
     file: ListFile,
@@ -98,10 +103,18 @@ export class ListFollower {
   }
 
   #look(): void {
+    this.#countWait();
     const before = this.#seen;
     this.#seen = versionOf(this.#path);
     // A file that is still being written lacks its end.
     if (this.#seen === before && this.#seen !== this.#read) this.refresh();
+  }
+
+  #countWait(): void {
+    if (this.#awaited === undefined || this.#waitedMs >= QUIET_WAIT_MS) return;
+    this.#waitedMs += LOOK_MS;
+    if (this.#waitedMs < QUIET_WAIT_MS) return;
+    this.#logger.warn(`${this.#path} is not in force yet; still waiting for ${this.#awaited}`);
   }
 
   async #store(newest: ListFile, onTried = () => {}): Promise<void> {
@@ -115,16 +128,21 @@ export class ListFollower {
       else if (this.#wanted === file) this.#wanted = undefined;
     }
     this.#isStoring = false;
+    this.#awaited = undefined;
+    this.#waitedMs = 0;
   }
 
   /** Returns false if it should be tried again. */
   async #tryToStore({ path, list, infoHashes }: ListFile): Promise<boolean> {
     const tracker = this.#tracker;
     try {
+      this.#awaited = 'the master';
       // After an empty change, this instance has all earlier ones.
       await tracker.changeAdmission({ list });
       const present = new Set<string>();
+      this.#awaited = 'the tables of this instance';
       let page = await tracker.admission({ list, limit: HASHES_A_PAGE });
+      this.#awaited = undefined;
       for (; ; page = await tracker.admission({ list, limit: HASHES_A_PAGE, after: page.next })) {
         for (const sha1 of page.sha1s) present.add(sha1);
         if (page.next === null) break;

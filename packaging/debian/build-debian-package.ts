@@ -50,12 +50,12 @@ export async function buildDebianPackage(platform: Platform, output: string, scr
     'OPERATING.md',
     'SECURITY.md',
     'USING.md',
-    ...['using', 'operating', 'monitoring'].flatMap((folder) =>
+    ...['using', 'operating', 'monitoring', 'postgresql'].flatMap((folder) =>
       readdirSync(join(ROOT, 'docs', folder)).map((name) => `${folder}/${name}`),
     ),
   ];
   for (const name of documents) {
-    addFile(join(ROOT, 'docs', name), `usr/share/doc/swarmkeeper/${name}`);
+    addFile(join(ROOT, 'docs', name), `usr/share/doc/swarmkeeper/${name}`, name.endsWith('.sh') ? 0o755 : 0o644);
   }
 
   const own = import.meta.dirname;

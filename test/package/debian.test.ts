@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { accessSync, constants, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -59,6 +59,7 @@ test('the package has the manual', { skip }, () => {
   for (const [page] of readFileSync(join(manual, 'OPERATING.md'), 'utf8').matchAll(/operating\/[\w-]+\.md/g)) {
     assert.ok(existsSync(join(manual, page)), `the package lacks ${page}`);
   }
+  accessSync(join(manual, 'postgresql/copy-totals.sh'), constants.X_OK);
 });
 
 test('the package runs every command', { skip }, async () => {

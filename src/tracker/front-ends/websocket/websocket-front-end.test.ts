@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
+import { registerHooks } from 'node:module';
 import type { AddressInfo, Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { MemoryLog } from '../../../../test/harness/memory-log.ts';
@@ -24,7 +25,9 @@ async function serve(t: TestContext, settings: WebSocketSettings = {}) {
   const judge: Judge = { catchUp: async () => {}, judge: async () => ({ denied: [] }) };
   const counters = newCounters();
   const log = Object.assign(new MemoryLog('one'), { claimMessages() {} });
-  const frontEnd = new WebSocketFrontEnd({ ...settings, log, judge, counters });
+  const errors: string[] = [];
+  const logger = { error: (message: unknown) => void errors.push(String(message)) };
+  const frontEnd = new WebSocketFrontEnd({ ...settings, log, judge, counters, logger });
   const accepted: Socket[] = [];
   const server = createServer().on('upgrade', (request, _socket, head) => {
     const { socket, url } = request;
@@ -43,6 +46,7 @@ async function serve(t: TestContext, settings: WebSocketSettings = {}) {
     judge,
     counters,
     accepted,
+    errors,
     open: (client = '192.0.2.1', options = {}) => TestSocket.open(`ws://127.0.0.1:${port}/${client}`, options),
     pass(ms: number) {
       now += ms;
@@ -180,4 +184,16 @@ test('a starting instance answers only when it has caught up, in order, and not 
   caughtUp.resolve();
   assert.equal((await staying.next('interval')).incomplete, 1);
   assert.equal((await staying.next('interval')).incomplete, 0);
+});
+
+test('if the library cannot be loaded, browsers are refused and the log says why, once', async (t) => {
+  const { open, errors } = await serve(t);
+  const hooks = registerHooks({
+    resolve: (specifier, context, next) => next(specifier === 'ws' ? 'missing-ws' : specifier, context),
+  });
+  t.after(() => hooks.deregister());
+  await assert.rejects(open(), /503/);
+  await assert.rejects(open(), /503/);
+  assert.equal(errors.length, 1);
+  assert.match(errors[0], /^cannot serve WebSocket: .*missing-ws/);
 });

@@ -3,6 +3,7 @@ import type { Socket } from 'node:net';
 import type { WebSocket, WebSocketServer } from 'ws';
 import type { MemberId, ReplicatedLog } from '../../../cluster/replicated-log.ts';
 import { sourceNetwork } from '../../../net/source-network.ts';
+import type { Logger } from '../../../runtime/logger.ts';
 import { COUNTER, type Counters } from '../../counters.ts';
 import { KIND_BROWSERS } from '../../forwarding/forward-messages.ts';
 import type { WebSocketRequest } from '../../tracker.ts';
@@ -25,6 +26,7 @@ export interface WebSocketFrontEndOptions extends WebSocketSettings {
   };
   readonly judge: Judge;
   readonly counters: Counters;
+  readonly logger: Pick<Logger, 'error'>;
 }
 
 const TURN_MS = 1_000;
@@ -36,19 +38,21 @@ export class WebSocketFrontEnd {
   readonly #origins: readonly string[] | undefined;
   readonly #socketsPerSource: number;
   readonly #counters: Counters;
+  readonly #logger: Pick<Logger, 'error'>;
   readonly #switchboard: Switchboard;
   readonly #queue: AdmissionQueue;
   readonly #browsers = new Set<BrowserSocket>();
   readonly #sources = new Map<string, Allowance>();
   readonly #turns: NodeJS.Timeout;
   readonly #stopFollowing: () => void;
-  #server: Promise<WebSocketServer> | undefined;
+  #server: Promise<WebSocketServer | undefined> | undefined;
   #isClosed = false;
 
-  constructor({ log, judge, counters, origins, socketsPerSource }: WebSocketFrontEndOptions) {
+  constructor({ log, judge, counters, logger, origins, socketsPerSource }: WebSocketFrontEndOptions) {
     this.#origins = origins;
     this.#socketsPerSource = socketsPerSource ?? DEFAULT_SOCKETS_PER_SOURCE;
     this.#counters = counters;
+    this.#logger = logger;
     const switchboard = new Switchboard((to, message) => log.send(to, message), counters);
     this.#switchboard = switchboard;
     this.#queue = new AdmissionQueue(judge, switchboard);
@@ -69,16 +73,19 @@ export class WebSocketFrontEnd {
   /** Completes the handshake or refuses it. Takes ownership of the socket. */
   async accept({ request, socket, head, client }: WebSocketRequest): Promise<void> {
     socket.on('error', destroy);
-    this.#server ??= newServer();
+    this.#server ??= newServer().catch((error: Error) => {
+      this.#logger.error(`cannot serve WebSocket: ${error.message}; check the installation, then restart the instance`);
+      return undefined;
+    });
     const server = await this.#server;
     const allowance = client === undefined ? undefined : this.#allowanceOf(client);
     const refusal = this.#refusal(request, allowance);
-    if (refusal === undefined) {
+    if (refusal === undefined && server !== undefined) {
       server.handleUpgrade(request, socket, head, (webSocket) => this.#serve(webSocket, socket, allowance!));
       return;
     }
     this.#counters[COUNTER.websocketRefused]++;
-    const [status, reason] = refusal;
+    const [status, reason] = refusal ?? [503, 'this instance cannot serve WebSocket; its log says why'];
     const headers = `Content-Type: text/plain\r\nContent-Length: ${reason.length}\r\nConnection: close`;
     socket.end(`HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n${headers}\r\n\r\n${reason}`, () => socket.destroy());
   }

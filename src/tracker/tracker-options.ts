@@ -1,0 +1,53 @@
+import type { EtcdAccess } from '../cluster/etcd/etcd.ts';
+import type { MemberKey } from '../cluster/transport/member-key.ts';
+import type { MemberNetwork } from '../cluster/transport/open-transport.ts';
+import type { LogSettings } from '../runtime/logger.ts';
+import type { SourceLimits } from './answering/source-quota.ts';
+import type { ClientPlace } from './client-place.ts';
+import type { WebSocketSettings } from './front-ends/websocket/websocket-front-end.ts';
+import type { MulticastGroup } from './tracker.ts';
+
+export interface TrackerOptions {
+  /** The cluster's name. */
+  readonly cluster: string;
+  /** The name by which users know this instance. */
+  readonly name: string;
+  /** IP addresses to listen on, by UDP and HTTP. 0.0.0.0 and :: stand for all of this machine, including later ones. */
+  readonly hosts: readonly string[];
+  /** Port for clients; 0 selects a free one. */
+  readonly port: number;
+  /** Further addresses and ports for clients. Their hosts may be wildcards too. */
+  readonly morePlaces?: readonly ClientPlace[] | undefined;
+  /** How the members reach each other. */
+  readonly network: MemberNetwork;
+  /** How many instances must be present to found a cluster if none is found: 1 to 7. */
+  readonly expect: number;
+  /** The group for multicast requests from peers; none by default. */
+  readonly group?: MulticastGroup | undefined;
+  /** The cluster's secret. With null, members can connect only on the loopback interface. */
+  readonly key: MemberKey | null;
+  /** Keeps the log in etcd. By default the instances keep it themselves. */
+  readonly etcd?: EtcdAccess | undefined;
+  /** A stall that is shorter than this causes no election, in milliseconds: 300 (the default) to 60,000. */
+  readonly electionTimeoutMs?: number | undefined;
+  /** How long a voter must be dead before a learner that has caught up replaces it, in milliseconds. */
+  readonly replaceAfterMs?: number | undefined;
+  /** How much of the log is kept for members that were offline, in memory and on disk, in bytes. */
+  readonly keepLogBytes?: number | undefined;
+  /** The data folder; created if it does not exist. */
+  readonly dataDir: string;
+  /** How often peers are asked to announce. */
+  readonly intervalSeconds: number;
+  /** Makes the cluster private, and serves no clients until it is. A private cluster stays private without this option. */
+  readonly isPrivate?: boolean | undefined;
+  /** Limits per client address that override DEFAULT_SOURCE_LIMITS. */
+  readonly sourceLimits?: Partial<SourceLimits> | undefined;
+  /** Clients on the internet get these addresses, one of each family, for peers with private or loopback addresses. */
+  readonly publicAddresses?: readonly string[] | undefined;
+  /** Addresses and networks (CIDR) of reverse proxies that may name the clients of HTTP requests; none by default. */
+  readonly trustedProxies?: readonly string[] | undefined;
+  /** Which browsers may announce, and how many; by default those of every site. */
+  readonly webSockets?: WebSocketSettings | undefined;
+  /** How the threads of the instance log. By default they do not. */
+  readonly logging?: LogSettings | undefined;
+}

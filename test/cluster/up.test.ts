@@ -198,3 +198,14 @@ test('a single instance can become a cluster of three and keeps its data, but ca
   assert.equal(fewer.code, 1);
   assert.match(fewer.stderr, /holds a cluster of more than 1 instance, .*: use --instances 3/);
 });
+
+test('up refuses to join with so many instances that they could found a cluster instead', async () => {
+  await using folder = await temporaryFolder();
+  const key = join(folder.path, 'key');
+  await runSwarmkeeper(['keygen', '--out', key]);
+  const joining = ['--member', `127.0.0.1:${freePorts(1)[0]}`, '--host', '127.0.0.1', '--key-file', key];
+  const own = ['--instances', '7', '--port', '0', '--data', folder.path, ...testNetwork().args];
+  const { code, stderr } = await runSwarmkeeper(['up', ...joining, ...own]);
+  assert.equal(code, 2);
+  assert.match(stderr, /would found a cluster of their own/);
+});

@@ -156,9 +156,9 @@ class ClusterRun {
       const view = await this.#watch.look();
       if (this.#stopping) return;
       this.#tellMaster(view);
-      if (performance.now() > warnAtMs) {
+      if (view !== undefined && performance.now() > warnAtMs) {
         warnAtMs = Number.POSITIVE_INFINITY;
-        if (view?.awaited) this.#tellNotJoined();
+        if (view.awaited) this.#tellNotJoined();
       }
       // The advice about awaited instances is for those who start each of them, and names an option of `tracker`.
       this.#view?.show(viewLines(this.#seen, view && { ...view, awaited: 0 }, this.#deadInstances(view)));

@@ -25,6 +25,8 @@ const NOT_PASSED_ON = ['name', 'port', 'data', 'instances', 'lan', 'member', 'pe
 /** Options that another machine needs too, to join the cluster. */
 const SAME_EVERYWHERE = ['cluster', 'group', 'memberGroup', 'interval', 'electionTimeout', 'replaceAfter'];
 const HIGHEST_PORT = 65_535;
+/** The highest value of `tracker --expect`. */
+const MOST_FOUNDERS = 7;
 
 function declare() {
   return instanceCommand('up')
@@ -98,11 +100,16 @@ async function planOf(options: UpOptions, command: CommandUnknownOpts): Promise<
       `error: ${count} instances starting at port ${options.port} need ports above ${HIGHEST_PORT}; choose a lower --port`,
     );
   }
+  if (member && count >= MOST_FOUNDERS && instancesIn(data) < count) {
+    command.error(
+      `error: ${count} new instances would found a cluster of their own if --member does not answer; choose fewer with --instances`,
+    );
+  }
   const common = givenArguments(command, NOT_PASSED_ON);
   const [host] = hostsOf(options);
   const firstPort = lan && options.transport === 'lan' ? await freeMemberPort(host) : 0;
   // Instances that cannot reach the cluster must not found another, not even with those of a second new machine.
-  const expected = member ? Math.min(2 * count + 1, 7) : count;
+  const expected = member ? Math.min(2 * count + 1, MOST_FOUNDERS) : count;
   const others = (member ?? []).map((each) => authority(each.host, each.port));
   const instances = instanceFolders(data, count).map((dataDir, i) => {
     const name = count === 1 ? instanceNameOf(options) : `${instanceNameOf(options).slice(0, LONGEST_STEM)}-${i + 1}`;

@@ -13,6 +13,7 @@ import { contentOffers } from './targets/content-offers.ts';
 import { encryptedHandshakes } from './targets/encrypted-handshakes.ts';
 import { etcdValues } from './targets/etcd-values.ts';
 import { extendedMessages } from './targets/extended-messages.ts';
+import { followingFile } from './targets/following-file.ts';
 import { forwardedMessages } from './targets/forwarded-messages.ts';
 import { httpQueries } from './targets/http-queries.ts';
 import { httpReplies } from './targets/http-replies.ts';
@@ -89,6 +90,7 @@ export const TARGETS: readonly Target[] = [
   sealedDatagrams,
   serviceRecords,
   settingsFiles,
+  followingFile,
   snapshots,
   storedMemberships,
   udpReplies,

@@ -151,7 +151,7 @@ export function peerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugin
       handler: async (request, reply) => {
         const { sha1 } = request.params;
         const { body } = request;
-        await readableContent(peer, service, sha1);
+        await readableContent(peer, service, (await peer.status(sha1)).sha1);
         // The reply waits until changed files are hashed again, however long that takes.
         reply.raw.setTimeout(0);
         await peer.resume(sha1, { ...body, folder: await targetOf(body?.folder, request) }).catch(refuse);

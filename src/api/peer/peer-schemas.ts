@@ -4,6 +4,7 @@
 import { z } from 'zod';
 import { MAX_ENTRIES, MAX_SAMPLES, PIECE_ACTIVE, PIECE_HERE, TARGET_PATTERN } from '../../peer/control/limits.ts';
 import { ContentSchema, ContentsSchema, Sha1Schema } from '../schemas.ts';
+import { FollowingSchema, VersionSchema } from './following-schemas.ts';
 
 export * from '../../peer/control/limits.ts';
 
@@ -124,6 +125,8 @@ export const PeerContentSchema = z
       description:
         'The web seeds of its torrent that were tried; missing if there are none. They do not count as `peers`',
     }),
+    version: VersionSchema.optional().meta({ description: 'Missing if its publisher is not known to number versions' }),
+    following: FollowingSchema.optional().meta({ description: 'Only if its path is watched or followed' }),
   })
   .meta({ id: 'PeerContent' });
 export type PeerContentView = z.infer<typeof PeerContentSchema>;
@@ -178,6 +181,14 @@ export const AddContentSchema = z.strictObject({
     description: 'Bring back the version that the last update replaced; `content` is the name of the download',
   }),
   paused: z.boolean().default(false).meta({ description: 'Add the content without starting the download' }),
+  follow: z.boolean().default(false).meta({
+    description: 'Keep it at the newest version of its publisher. This also works for a download that the peer has',
+  }),
+  publisher: z
+    .string()
+    .regex(/^[0-9a-f]{64}$/)
+    .optional()
+    .meta({ description: 'The key of the only publisher whose versions count' }),
   preview: z
     .boolean()
     .default(false)
@@ -295,6 +306,7 @@ const torrentChoices = {
     .optional()
     .meta({ description: 'URLs of trackers to put into the torrent' }),
   isPrivate: z.boolean().optional().meta({ description: 'Peers find each other only through `trackers`' }),
+  watch: z.boolean().optional().meta({ description: 'Publish a new version whenever the path has changed' }),
   exclude: z
     .array(text)
     .max(MAX_EXCLUDED)

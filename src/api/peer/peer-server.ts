@@ -19,6 +19,7 @@ import { contentRoutes } from './content-routes.ts';
 import { downloadFolderRoutes } from './download-folder-routes.ts';
 import { EventStreams } from './event-stream.ts';
 import { fileDataRoutes } from './file-data-routes.ts';
+import { followingRoutes } from './following-routes.ts';
 import { linkRoutes } from './links/link-routes.ts';
 import { Links, type LinksOptions } from './links/links.ts';
 import { offerRoutes } from './offer-routes.ts';
@@ -84,6 +85,7 @@ export async function startPeerApi(peer: LocalPeer, service: PeerService, option
       downloadFolderRoutes(service.folders),
       fileDataRoutes(peer, service),
       shareRoutes(service),
+      followingRoutes(peer),
       linkRoutes(peer, service, links),
       offerRoutes(peer, service),
       statusRoutes(service, run, (response) => events.listen(streams.open(response))),

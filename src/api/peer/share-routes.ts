@@ -47,9 +47,9 @@ export function shareRoutes(service: PeerService): FastifyPluginAsyncZod {
       },
       handler: async ({ body }, reply) => {
         const path = 'entry' in body ? await service.browsed.resolve(body.entry) : await service.toShare(body.path);
-        const { trackers, isPrivate, to, exclude, followLinks } = body;
+        const { trackers, isPrivate, to, exclude, followLinks, watch } = body;
         if (followLinks) service.requireFreeLinks();
-        return reply.status(202).send(shares.begin(path, { trackers, isPrivate, to, exclude, followLinks }));
+        return reply.status(202).send(shares.begin(path, { trackers, isPrivate, to, exclude, followLinks, watch }));
       },
     });
 

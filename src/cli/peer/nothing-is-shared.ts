@@ -6,7 +6,7 @@ import { CommandError } from '../command-error.ts';
 export function nothingIsShared(peer: LocalPeer): Promise<never> {
   return new Promise((_, reject) => {
     const look = () => {
-      if (!peer.contents.every(hasFailed)) return;
+      if (!peer.contents.every((content) => hasFailed(content) && !content.following)) return;
       reject(new CommandError('PAUSED', 'nothing is left to share; see the messages above'));
     };
     peer.on((event) => {

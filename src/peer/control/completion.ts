@@ -1,10 +1,12 @@
 // What "done" means for a download and for a share. Both implementations of `PeerControl` use it.
 
 import { join } from 'node:path';
+import { NEEDS_THE_USER } from '../folders/following/following.ts';
 import type {
   CompleteContent,
   ContentHandle,
   ContentStatus,
+  FollowingStatus,
   PeerControl,
   PeerEvent,
   SharedContent,
@@ -13,6 +15,7 @@ import type {
 import { closedError, PausedError, PeerError } from './peer-error.ts';
 
 const PROGRESS_MS = 250;
+const CANNOT_FOLLOW = new Set(['NO_VERSIONS', 'DISPUTED']);
 
 export interface StartedDownload {
   readonly sha1: string;
@@ -21,6 +24,8 @@ export interface StartedDownload {
   readonly files: readonly string[] | undefined;
   /** Calls the listener with the events of this content, until the returned function is called. */
   readonly follow: (listener: (event: PeerEvent) => void) => () => void;
+  /** True if it is followed. Its sha1 may then change, so `follow` must pass on the events of all contents. */
+  readonly isFollowed?: boolean | undefined;
   /** Rejects if waiting has become pointless. */
   readonly hope?: (() => Promise<unknown>) | undefined;
 }
@@ -32,7 +37,7 @@ export function contentHandle(peer: PeerControl, download: StartedDownload): Con
     warnings,
     async completed(options = {}): Promise<CompleteContent> {
       const content = await seeding(peer, download, options);
-      if (files && !(await peer.files(sha1)).some(({ isWanted }) => isWanted)) {
+      if (files && !(await peer.files(content.sha1)).some(({ isWanted }) => isWanted)) {
         const message = `${content.name} has no file that matches ${files.join(' or ')}; check --files`;
         throw new PeerError('NO_SUCH_FILE', message);
       }
@@ -49,6 +54,19 @@ export function pathOf({ folder, savedAs, name, sha1 }: ContentStatus): string {
 /** Returns whether a problem has stopped a content, rather than its user. */
 export function hasFailed({ state, reason }: ContentStatus): boolean {
   return state === 'paused' && reason !== null;
+}
+
+/** Returns whether a followed download has a problem that neither time nor another attempt will solve. */
+export function endsTheWait({ version, problem }: FollowingStatus): boolean {
+  return version === null && problem !== null && (CANNOT_FOLLOW.has(problem.code) || NEEDS_THE_USER.has(problem.code));
+}
+
+/** Returns the contents without the older of two versions of a path, which is there only during an update. */
+export function presentVersions(contents: readonly ContentStatus[]): ContentStatus[] {
+  const present = new Set(contents.map(({ sha1 }) => sha1));
+  return contents.filter(
+    ({ sha1, following }) => !following || following.sha1 === sha1 || !present.has(following.sha1),
+  );
 }
 
 /**
@@ -84,7 +102,7 @@ export async function untilAborted<Result>(promise: Promise<Result>, signal: Abo
 
 async function seeding(
   peer: PeerControl,
-  { sha1, follow, hope }: StartedDownload,
+  { sha1, follow, hope, isFollowed }: StartedDownload,
   { signal, onProgress }: WaitOptions<ContentStatus>,
 ): Promise<ContentStatus> {
   const { promise, resolve, reject } = Promise.withResolvers<ContentStatus>();
@@ -95,7 +113,13 @@ async function seeding(
       // An event may be older than a `resume` that the caller has just made, so only the present status counts.
       const content = await peer.status(sha1);
       if (!isOver) onProgress?.(content);
-      if (content.state === 'seeding') resolve(content);
+      const following = isFollowed ? content.following : undefined;
+      if (following && endsTheWait(following)) {
+        const { code, message } = following.problem!;
+        reject(CANNOT_FOLLOW.has(code) ? new PeerError(code, message) : new PausedError(content));
+      } else if (following) {
+        if (following.state === 'current' || following.problem?.code === 'EDITED') resolve(content);
+      } else if (content.state === 'seeding') resolve(content);
       else if (hasFailed(content)) reject(new PausedError(content));
     } catch (error) {
       reject(error instanceof PeerError && error.code === 'NOT_FOUND' ? removed() : error);

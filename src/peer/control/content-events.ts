@@ -1,4 +1,5 @@
-import type { ContentStatus, PeerEvent } from './peer-control.ts';
+import { isDeepStrictEqual } from 'node:util';
+import type { ContentStatus, FollowingStatus, PeerEvent } from './peer-control.ts';
 
 type Listener = (event: PeerEvent) => void;
 
@@ -14,6 +15,8 @@ interface Told extends Pick<ContentStatus, 'state' | 'reason'> {
  */
 export class ContentEvents {
   readonly #told = new Map<string, Told>();
+  /** What the listeners know about watched and followed paths, by their ID. */
+  readonly #followings = new Map<string, FollowingStatus>();
   /** By the sha1 that they listen to; undefined for all contents. */
   readonly #listeners = new Map<string | undefined, Set<Listener>>();
 
@@ -35,7 +38,9 @@ export class ContentEvents {
   /** Starts anew with these contents, without any event. */
   reset(contents: readonly ContentStatus[]): void {
     this.#told.clear();
+    this.#followings.clear();
     for (const content of contents) this.#remember(content);
+    for (const { following } of contents) if (following) this.#followings.set(following.id, following);
   }
 
   /** Reports how these contents differ from the known ones. */
@@ -53,6 +58,18 @@ export class ContentEvents {
     if (before?.state !== state || before.reason !== reason) this.#tell({ type: 'state', content }, [undefined, sha1]);
     const hasArrived = state === 'seeding' && downloaded + reused > 0 && bytesDone !== before?.completeBytes;
     if (hasArrived) this.#tell({ type: 'done', content }, [undefined, sha1]);
+    this.#updateFollowing(content);
+  }
+
+  #updateFollowing(content: ContentStatus): void {
+    const { sha1, following } = content;
+    if (following?.sha1 !== sha1) return;
+    const before = this.#followings.get(following.id);
+    if (isDeepStrictEqual(following, before)) return;
+    this.#followings.set(following.id, following);
+    this.#tell({ type: 'following', content }, [undefined, sha1]);
+    const isNew = following.version !== null && following.version !== before?.version;
+    if (isNew) this.#tell({ type: 'version', content }, [undefined, sha1]);
   }
 
   remove(sha1: string): void {

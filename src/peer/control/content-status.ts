@@ -1,4 +1,4 @@
-import type { ContentStatus } from './peer-control.ts';
+import type { ContentStatus, FollowingStatus } from './peer-control.ts';
 
 /** What a content is doing now: checking its files, or else downloading them. Amounts in bytes, speeds in bytes per second. */
 export interface Activity {
@@ -31,7 +31,8 @@ export interface ConnectedPeer {
 import { formatEndpoint } from '../../bittorrent/magnet.ts';
 import type { PeerContent } from '../peer-content.ts';
 
-export function contentStatus(content: PeerContent): ContentStatus {
+export function contentStatus(content: PeerContent, following: FollowingStatus | undefined): ContentStatus {
+  const { version, sharedPath } = content;
   const { sha1, name, size, folder, savedAs, state, reason, reasonCode, isPrivate, download, announcing } = content;
   const now = download?.now() ?? 0;
   const judge = download?.judge;
@@ -66,6 +67,8 @@ export function contentStatus(content: PeerContent): ContentStatus {
     wrongFrom: judge?.lastFault ? formatEndpoint(judge.lastFault.peer) : null,
     ...(content.update && { update: content.update }),
     ...(webSeeds?.length ? { webSeeds } : {}),
+    ...(version && { version: { number: version.number, key: version.key, isOwn: sharedPath !== undefined } }),
+    ...(following && { following }),
   };
 }
 

@@ -4,7 +4,7 @@ import type { PeerContent } from '../peer-content.ts';
 import { renamedFiles } from '../store/renamed-files.ts';
 import { streamContent } from '../swarm/content-stream.ts';
 import type { Download } from '../swarm/download.ts';
-import { type Activity, activityOf, type ConnectedPeer, connectedPeers, contentStatus } from './content-status.ts';
+import { type Activity, activityOf, type ConnectedPeer, connectedPeers } from './content-status.ts';
 import { type ContentFolder, changedChoice, contentFolder } from './file-choice.ts';
 import { fileFilter } from './file-filter.ts';
 import { bytesThere, type FilesPage, fileViews } from './file-views.ts';
@@ -48,8 +48,10 @@ export interface ContentFileData {
 export class LocalContent {
   readonly #content: PeerContent;
   readonly #isThere: () => boolean;
+  readonly #statusOf: (content: PeerContent) => ContentStatus;
 
-  constructor(content: PeerContent, isThere: () => boolean) {
+  constructor(content: PeerContent, isThere: () => boolean, statusOf: (content: PeerContent) => ContentStatus) {
+    this.#statusOf = statusOf;
     this.#content = content;
     this.#isThere = isThere;
   }
@@ -59,7 +61,7 @@ export class LocalContent {
   }
 
   get status(): ContentStatus {
-    return contentStatus(this.#content);
+    return this.#statusOf(this.#content);
   }
 
   get activity(): Activity {

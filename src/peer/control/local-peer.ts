@@ -14,6 +14,7 @@ import { ContentEvents } from './content-events.ts';
 import { contentStatus } from './content-status.ts';
 import { delivery } from './delivery.ts';
 import { fileFilter } from './file-filter.ts';
+import { FollowingControl, type FollowingOptions, type ShareOnce } from './following-control.ts';
 import { findUpdate, getPrevious, startUpdate } from './get-update.ts';
 import { LocalContent } from './local-content.ts';
 import type {
@@ -21,6 +22,7 @@ import type {
   ContentStatus,
   Delivery,
   FileStatus,
+  FollowerStatus,
   GetOptions,
   NearbyMachine,
   PeerControl,
@@ -41,7 +43,7 @@ import { explainMissingDht } from './without-dht.ts';
 /** News about trackers, clusters and the network. */
 export type { CodeQuestion, PeerNotice };
 
-export interface LocalPeerOptions {
+export interface LocalPeerOptions extends FollowingOptions {
   /** Where offers to other machines travel. */
   readonly place: OfferPlace;
   /** The cluster's key. Machines that have the same accept each other's offers without asking. */
@@ -91,6 +93,7 @@ export interface TorrentBytes {
  */
 export class LocalPeer implements PeerControl {
   readonly sentOffers: SentOffers;
+  readonly following: FollowingControl;
   readonly #peer: Peer;
   readonly #options: LocalPeerOptions;
   readonly #events = new ContentEvents();
@@ -108,7 +111,18 @@ export class LocalPeer implements PeerControl {
     this.#peer = peer;
     this.#options = options;
     this.sentOffers = new SentOffers(peer, options);
+    this.following = new FollowingControl(options, {
+      peer,
+      share: this.#hashOnce,
+      get: this.#get,
+      remove: (sha1) => this.#remove(sha1),
+      onChange: (content) => {
+        content.wake();
+        this.#tell(content);
+      },
+    });
     for (const content of peer.contents) this.#watch(content);
+    this.following.start();
     peer.updates.on((sha1) => this.#closing.signal.aborted || this.#follow(sha1));
   }
 
@@ -134,12 +148,14 @@ export class LocalPeer implements PeerControl {
     const signal = this.#signal(options.signal);
     signal.throwIfAborted();
     const text = typeof what === 'string' ? what : undefined;
+    if (options.follow) return await this.#getFollowed(what, options);
     if (options.previous) return await this.#getPrevious(text ?? '', folder);
     const find = async () =>
       typeof what === 'string'
         ? await untilAborted(this.#peer.find(what, signal), signal)
         : wantedTorrent(what.bytes, what.called);
-    const request = { text, find, folder, peers, saveAs: options.saveAs, signal };
+    const { publisher } = options;
+    const request = { text, find, folder, peers, publisher, saveAs: options.saveAs, signal };
     const update = options.update ? await findUpdate(this.#peer, request) : undefined;
     const found = update?.wanted ?? (await find());
     if (found.origin) options.onFound?.(`Found ${found.name}, ${found.origin}`);
@@ -149,8 +165,8 @@ export class LocalPeer implements PeerControl {
     const start = paused ? 'paused' : preview ? 'preview' : 'run';
     const isKnown = this.#peer.content(formatInfoHash(found.infoHash)) !== undefined;
     const content = update
-      ? await startUpdate(this.#peer, { ...update, wanted }, { peers, choices, start })
-      : await this.#get(wanted, { folder, peers, choices, start });
+      ? await startUpdate(this.#peer, { ...update, wanted }, { peers, choices, start, publisher })
+      : await this.#get(wanted, { folder, peers, choices, start, publisher });
     const { sha1 } = content;
     this.#follow(sha1);
     const warnings = [...warningsOf(found), ...(update?.warnings ?? [])];
@@ -183,15 +199,20 @@ export class LocalPeer implements PeerControl {
 
   async status(sha1: string): Promise<ContentStatus> {
     await this.#moves.get(sha1);
-    return contentStatus(this.#existing(sha1));
+    return this.#statusOf(this.#existing(await this.following.present(sha1)));
   }
 
   async pause(sha1: string): Promise<void> {
+    if (await this.following.pause(sha1)) return;
     this.#existing(sha1);
     await this.#peer.pause(sha1);
   }
 
-  async resume(sha1: string, { overwrite, folder, saveAs }: ResumeOptions = {}): Promise<void> {
+  async resume(sha1: string, options: ResumeOptions = {}): Promise<void> {
+    await this.following.resume(sha1, options, (each) => this.#resume(each, options));
+  }
+
+  async #resume(sha1: string, { overwrite, folder, saveAs }: ResumeOptions): Promise<void> {
     this.#existing(sha1);
     const options = { overwrite, saveAs, folder: folder === undefined ? undefined : resolve(folder) };
     const resumed = this.#peer.resume(sha1, options);
@@ -226,7 +247,23 @@ export class LocalPeer implements PeerControl {
   }
 
   async remove(sha1: string, { deleteFiles }: RemoveOptions = {}): Promise<void> {
-    this.#existing(sha1);
+    const staying = await this.following.end(sha1);
+    if (staying === undefined) this.#existing(sha1);
+    await this.#remove(staying ?? sha1, deleteFiles);
+  }
+
+  async stopFollowing(sha1: string): Promise<void> {
+    if ((await this.following.end(sha1)) === undefined) this.#existing(sha1);
+  }
+
+  async followers(sha1: string): Promise<FollowerStatus[]> {
+    const { version, following } = await this.status(sha1);
+    return this.following.followersOf(
+      following?.role === 'watch' ? following.key : version?.isOwn ? version.key : null,
+    );
+  }
+
+  async #remove(sha1: string, deleteFiles = false): Promise<void> {
     await this.#peer.remove(sha1, deleteFiles).finally(() => this.#follow(sha1));
   }
 
@@ -251,12 +288,12 @@ export class LocalPeer implements PeerControl {
 
   /** The same as `list`, for callers that cannot wait. */
   get contents(): ContentStatus[] {
-    return this.#peer.contents.map(contentStatus);
+    return this.#peer.contents.map(this.#statusOf);
   }
 
   watchStatuses(): StatusWatch {
     const { take, end } = this.#peer.watch();
-    const statusOf = (content: PeerContent | undefined) => content && contentStatus(content);
+    const statusOf = (content: PeerContent | undefined) => content && this.#statusOf(content);
     return {
       take: () =>
         new Map(
@@ -268,10 +305,14 @@ export class LocalPeer implements PeerControl {
     };
   }
 
+  has(sha1: string): boolean {
+    return this.#peer.content(sha1) !== undefined;
+  }
+
   /** Returns the details of a content. @throws {PeerError} NOT_FOUND */
   content(sha1: string): LocalContent {
     const content = this.#existing(sha1);
-    return new LocalContent(content, () => this.#peer.content(sha1) === content);
+    return new LocalContent(content, () => this.#peer.content(sha1) === content, this.#statusOf);
   }
 
   /** @returns a function that removes the listener */
@@ -316,7 +357,21 @@ export class LocalPeer implements PeerControl {
     });
   }
 
-  readonly #hash: Hash = async (path, options) => {
+  async #getFollowed(what: string | TorrentBytes, options: LocalGetOptions): Promise<ContentHandle> {
+    const text = typeof what === 'string' ? what : undefined;
+    const begin = () => this.get(what, { ...options, follow: false, update: true });
+    const started = await this.following.follow(text, options, begin);
+    const follow = (listener: (event: PeerEvent) => void) => this.#events.on(listener);
+    return contentHandle(this, { ...started, files: options.files, follow, isFollowed: true });
+  }
+
+  readonly #statusOf = (content: PeerContent): ContentStatus =>
+    contentStatus(content, this.following.statusOf(content));
+
+  readonly #hash: Hash = (path, options) =>
+    this.following.share(path, { ...options, signal: this.#signal(options.signal) });
+
+  readonly #hashOnce: ShareOnce = async (path, options) => {
     const { trackers = [], isPrivate = false, areCopies = false, onProgress, signal, to, confirm } = options;
     if (to?.length === 0) throw new PeerError('BAD_REQUEST', 'name at least one machine to send to');
     if (to && trackers.length > 0) throw new PeerError('BAD_REQUEST', 'what is sent privately can have no trackers');
@@ -328,6 +383,7 @@ export class LocalPeer implements PeerControl {
       areCopies,
       exclude: options.exclude,
       followLinks: options.followLinks,
+      source: options.source,
       sentBy: to && hostname(),
       createdBy: 'Swarmkeeper',
       signal: stop,
@@ -375,11 +431,13 @@ export class LocalPeer implements PeerControl {
 
   #watch(content: PeerContent): void {
     this.#watched.set(content.sha1, content);
-    content.on(({ type }) => {
-      const isCurrent = this.#peer.content(content.sha1) === content && !this.#closing.signal.aborted;
-      if (type === 'state' && isCurrent) this.#events.update(contentStatus(content));
-    });
-    this.#events.update(contentStatus(content));
+    content.on(({ type }) => type === 'state' && this.#tell(content));
+    this.#tell(content);
+  }
+
+  #tell(content: PeerContent): void {
+    const isCurrent = this.#peer.content(content.sha1) === content && !this.#closing.signal.aborted;
+    if (isCurrent) this.#events.update(this.#statusOf(content));
   }
 
   #existing(sha1: string): PeerContent {
@@ -397,6 +455,7 @@ export class LocalPeer implements PeerControl {
     this.#closing.abort(closedError());
     this.#events.close();
     try {
+      await this.following.close();
       await Promise.all([this.#service?.close(), this.sentOffers.close(), Promise.allSettled(this.#hashing)]);
       await this.#peer.close();
     } finally {

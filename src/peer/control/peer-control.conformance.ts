@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { hostname, tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { after, before, describe, test } from 'node:test';
@@ -77,6 +77,49 @@ export function peerControlConformance(
         { path: 'gone', reason: 'broken-link' },
       ]);
       await peer.remove(sha1);
+    });
+
+    test('follows a path from version to version, under its first sha1 too', async () => {
+      await write('seeded/course/task');
+      const first = await seeder.share(path('seeded/course'), { watch: true });
+      const versions: unknown[] = [];
+      const forget = peer.on((event) => event.type === 'version' && versions.push(event.content.following?.version));
+      const download = await peer.get(first.sha1, { ...fromSeeder(), follow: true });
+      const { following, version } = await download.completed();
+      assert.deepEqual([following?.role, following?.version, version?.isOwn], ['follow', 1, false]);
+      const status = async () => (await peer.status(first.sha1)).following;
+      await waitFor('the event', () => versions.includes(1));
+
+      await peer.pause(first.sha1);
+      await rename(await write('saved'), path('seeded/course/task'));
+      await waitFor('the news', async () => (await status())?.newest === 2);
+      assert.deepEqual([(await status())?.state, (await status())?.version], ['paused', 1]);
+      await peer.resume(first.sha1);
+      await waitFor('the next version', () => versions.includes(2));
+      await assertArrived('course/task');
+      await waitFor('the report', async () => (await seeder.followers(first.sha1))[0]?.version === 2);
+      forget();
+
+      const { sha1 } = await peer.status(first.sha1);
+      await peer.stopFollowing(first.sha1);
+      assert.equal((await peer.status(sha1)).following, undefined);
+      await assert.rejects(peer.status(first.sha1), { code: 'NOT_FOUND' });
+      await Promise.all([peer.remove(sha1), seeder.remove(first.sha1)]);
+    });
+
+    test('watches a path until it is removed', async () => {
+      await write('own/diary');
+      const { sha1 } = await peer.share(path('own/diary'), { watch: true });
+      await assert.rejects(peer.share(path('own/diary'), { watch: true, isPrivate: true }), { code: 'BAD_REQUEST' });
+      await assert.rejects(peer.get(sha1, { follow: true }), { code: 'SHARED' });
+      await rename(await write('saved'), path('own/diary'));
+      await waitFor('the next version', async () => (await peer.status(sha1)).following?.version === 2);
+      assert.deepEqual(await peer.followers(sha1), []);
+      await peer.remove(sha1);
+      assert.deepEqual(
+        (await peer.list()).filter(({ name }) => name === 'diary'),
+        [],
+      );
     });
 
     test('shares a path, and reports it as plain data', async () => {

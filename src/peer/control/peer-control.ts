@@ -8,6 +8,9 @@
  *
  * Errors have a `code`. Methods that take a sha1 reject with NOT_FOUND if the peer does not have the content, and all reject with
  * CLOSED after `close`.
+ *
+ * A watched or followed path gets another sha1 with each version. `status`, `pause`, `resume`, `remove`, `stopFollowing` and
+ * `followers` also take its first sha1 and its recent ones, and act on its present version.
  */
 export interface PeerControl extends AsyncDisposable {
   /** Hashes a file or folder, and resolves once others can download it. It replaces an earlier version from the same path. */
@@ -46,7 +49,12 @@ export interface PeerControl extends AsyncDisposable {
    * @param to as for `offer`
    */
   send(path: string, to: readonly string[], options?: SendOptions): Promise<SentContent>;
+  /** Also ends the watching or following of its path. */
   remove(sha1: string, options?: RemoveOptions): Promise<void>;
+  /** Ends `watch` or `follow`. The content stays, with the version that it has. Does nothing for other contents. */
+  stopFollowing(sha1: string): Promise<void>;
+  /** Lists the machines that follow a content that is shared here, with the version that each of them claims to have. */
+  followers(sha1: string): Promise<FollowerStatus[]>;
   /** Calls the listener with each later event. Returns a function that removes it. */
   on(listener: (event: PeerEvent) => void): () => void;
   /** Stops a peer of this process, or disconnects from one that runs in another. May be called more than once. */
@@ -106,6 +114,10 @@ export interface ContentStatus {
   readonly wrongFrom: string | null;
   /** The web seeds of its torrent that were tried; missing if there are none. They do not count as `peers`. */
   readonly webSeeds?: WebSeedStatus[] | undefined;
+  /** Missing if its publisher is not known to number versions. `isOwn`: it is shared here. */
+  readonly version?: { readonly number: number; readonly key: string; readonly isOwn: boolean } | undefined;
+  /** Only for a content whose path is watched or followed. */
+  readonly following?: FollowingStatus | undefined;
   /** Only if it replaces an earlier download, or has done so since the peer started. */
   readonly update?: UpdateStatus | undefined;
 }
@@ -134,6 +146,46 @@ export interface NotCopiedGroup {
   readonly paths: string[];
 }
 
+/** A path whose changes this peer publishes (`watch`), or that it keeps at the newest version (`follow`). */
+export interface FollowingStatus {
+  /** Stays the same from version to version, and across restarts. */
+  readonly id: string;
+  readonly role: 'watch' | 'follow';
+  /** The content that stands for this path. During an update, the peer has two, and this is the new one. */
+  readonly sha1: string;
+  /** The publisher's key, 64 digits; null until a version is known. */
+  readonly key: string | null;
+  /** The version that was published last, or that is whole in the folder. */
+  readonly version: number | null;
+  /** The highest version that is known. */
+  readonly newest: number | null;
+  /** `changing`: the source has changes that are not published yet. `waiting`: a problem prevents the next version. */
+  readonly state: 'current' | 'changing' | 'updating' | 'waiting' | 'paused';
+  /** It ends by itself when its cause does. Some problems, such as NO_EVENTS, prevent nothing. */
+  readonly problem: { readonly code: string; readonly message: string } | null;
+  /** The last 100 files of the user that updates have given other names. */
+  readonly kept: KeptFile[];
+  /** The first 100 entries of the source that are not published, without the excluded ones. `reason` is a `LeftOutReason`. */
+  readonly leftOut: { readonly path: string; readonly reason: string }[];
+}
+
+/** A machine that follows a content. Anybody who can download the content can claim to be one. */
+export interface FollowerStatus {
+  /** Distinguishes machines of the same name. */
+  readonly id: string;
+  readonly name: string;
+  /** Its IP address, if known. */
+  readonly host: string | null;
+  /** The version that is whole there; null if none is. */
+  readonly version: number | null;
+  /** `away`: it has stopped following, or is not heard from. */
+  readonly state: 'current' | 'updating' | 'paused' | 'failed' | 'away';
+  /** The code of its problem, such as DISK_FULL. */
+  readonly problem: string | null;
+  /** Unix time in milliseconds. */
+  readonly lastSeen: number;
+}
+
 /** A web server that has the files of a content. */
 export interface WebSeedStatus {
   /** Without password and query. */
@@ -160,6 +212,10 @@ export type PeerEvent =
   | { readonly type: 'state'; readonly content: ContentStatus }
   /** A download has become complete. */
   | { readonly type: 'done'; readonly content: ContentStatus }
+  /** `content.following` has changed: its version, its state or its problem. */
+  | { readonly type: 'following'; readonly content: ContentStatus }
+  /** A watched path has published a version, or a followed one has a new version whole. */
+  | { readonly type: 'version'; readonly content: ContentStatus }
   | { readonly type: 'removed'; readonly sha1: string }
   /** The last event: the peer has stopped, or the connection to it has ended. */
   | { readonly type: 'closed' };
@@ -203,6 +259,8 @@ export type LeftOutReason =
   | 'ignored';
 
 export interface ShareOptions extends SourceChoices {
+  /** Publishes a new version whenever the path has changed and become quiet. A path that is watched already stays so without this. */
+  readonly watch?: boolean | undefined;
   /** URLs of trackers to put into the torrent, for other BitTorrent clients. */
   readonly trackers?: readonly string[] | undefined;
   /** Peers find each other only through `trackers`. */
@@ -254,6 +312,13 @@ export interface GetOptions {
    * NO_PREVIOUS, or with PARTLY_RESTORED if the user had edited or deleted some of its files.
    */
   readonly previous?: boolean | undefined;
+  /**
+   * Keeps it at the newest version of its publisher, and takes over an earlier download of that publisher. `completed` then waits
+   * through problems that the peer retries, and rejects with NO_VERSIONS or DISPUTED if the content cannot be followed.
+   */
+  readonly follow?: boolean | undefined;
+  /** The key of the only publisher whose versions count, 64 digits. By default it is the one that the first download names. */
+  readonly publisher?: string | undefined;
   /** Cancels the search for a name. */
   readonly signal?: AbortSignal | undefined;
 }

@@ -37,10 +37,20 @@ export async function remove(sha1: string, deletesFiles: boolean): Promise<void>
  * Downloads a content.
  * @param content its sha1, magnet link or name, or the path of a torrent file
  * @param preview gets only the list of files, so that the user can choose
+ * @param follow keeps it at the newest version
  * @throws {ApiFailure}
  */
-export async function download(content: string, preview: boolean): Promise<PeerContentView> {
-  return await send<PeerContentView>('POST', CONTENTS, { content, preview });
+export async function download(content: string, preview: boolean, follow: boolean): Promise<PeerContentView> {
+  return await send<PeerContentView>('POST', CONTENTS, { content, preview, follow });
+}
+
+/** Keeps a download at the newest version from now on. */
+export async function follow({ sha1 }: PeerContentView): Promise<void> {
+  await send('POST', CONTENTS, { content: sha1, follow: true }).catch(toastError);
+}
+
+export async function stopFollowing(sha1: string): Promise<void> {
+  await send('DELETE', `${CONTENTS}/${sha1}/following`).catch(toastError);
 }
 
 /** Chooses whether to download files or folders of a content, given by their paths inside it. */
@@ -64,9 +74,9 @@ export async function downloadTorrent(file: Blob, preview: boolean): Promise<Pee
   return await sendFile<PeerContentView>(`/api/v1/torrents?paused=${preview}`, file, 'application/x-bittorrent');
 }
 
-/** Shares a file or folder on the peer's machine without copying it. @throws {ApiFailure} */
-export async function share(what: { path: string } | { entry: string }): Promise<ShareView> {
-  return await send<ShareView>('POST', '/api/v1/shares', what);
+/** Shares a file or folder on the peer's machine without copying it. @param watch publishes each change @throws {ApiFailure} */
+export async function share(what: { path: string } | { entry: string }, watch: boolean): Promise<ShareView> {
+  return await send<ShareView>('POST', '/api/v1/shares', { ...what, watch });
 }
 
 /** Cancels a share in progress, or removes a finished one from the list. */

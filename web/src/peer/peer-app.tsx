@@ -73,8 +73,7 @@ function CurrentPage() {
     if (first === 'share') return <SharePage />;
     if (first === 'transfer') return <TransferPage />;
   }
-  if (rest.length === 0 && first === 'downloads' && second !== undefined)
-    return <ContentPage key={second} sha1={second} />;
+  if (rest.length === 0 && first === 'downloads' && second !== undefined) return <ContentPage sha1={second} />;
   return (
     <Page title="Page not found">
       <EmptyState icon="search" title="There is no page at this address" action={<a href="/">Go to downloads</a>} />

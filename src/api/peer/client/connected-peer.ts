@@ -10,6 +10,7 @@ import type {
   ContentStatus,
   Delivery,
   FileStatus,
+  FollowerStatus,
   GetOptions,
   LeftOut,
   NearbyMachine,
@@ -25,6 +26,7 @@ import type {
 import { PeerError, unknownContent } from '../../../peer/control/peer-error.ts';
 import { isTorrentPath } from '../../../peer/control/torrent-path.ts';
 import { FilesSchema, type FilesView, MAX_FILES_PAGE } from '../file-schemas.ts';
+import { FollowersSchema } from '../following-schemas.ts';
 import { LinkSchema, type LinkView } from '../links/link-schemas.ts';
 import { NearbyMachinesSchema } from '../machine-schemas.ts';
 import {
@@ -75,7 +77,7 @@ export class ConnectedPeer implements PeerControl {
     signal?.throwIfAborted();
     // This request is never cancelled: only its reply tells which share to cancel.
     const { id } = await this.#json('POST', '/shares', ShareSchema, {
-      body: { path: resolve(path), trackers, isPrivate, exclude, followLinks, to },
+      body: { path: resolve(path), trackers, isPrivate, exclude, followLinks, to, watch: options.watch || undefined },
     });
     return await this.#shared(id, path, { onProgress, signal });
   }
@@ -120,14 +122,18 @@ export class ConnectedPeer implements PeerControl {
     const body = {
       ...{ content, saveAs, files, sequential, overwrite, update, previous, paused },
       folder: folder === undefined ? undefined : resolve(folder),
+      follow: options.follow || undefined,
+      publisher: options.publisher,
       peers: peers?.map(({ host, port }) => ({ host, port })),
     };
     const { sha1, warnings = [] } = await this.#json('POST', '/contents', AddedContentSchema, {
       body,
       signal,
-      isSlow: Boolean(update || previous),
+      isSlow: Boolean(update || previous || options.follow),
     });
-    return contentHandle(this, { sha1, warnings, files, follow: (listener) => this.#listen(listener, sha1) });
+    const isFollowed = options.follow;
+    const follow = (listener: (event: PeerEvent) => void) => this.#listen(listener, isFollowed ? undefined : sha1);
+    return contentHandle(this, { sha1, warnings, files, follow, isFollowed });
   }
 
   async list(): Promise<ContentStatus[]> {
@@ -202,6 +208,14 @@ export class ConnectedPeer implements PeerControl {
 
   async remove(sha1: string, { deleteFiles = false }: RemoveOptions = {}): Promise<void> {
     await this.#bytes('DELETE', `${at(sha1)}?deleteFiles=${deleteFiles}`);
+  }
+
+  async stopFollowing(sha1: string): Promise<void> {
+    await this.#bytes('DELETE', `${at(sha1)}/following`);
+  }
+
+  async followers(sha1: string): Promise<FollowerStatus[]> {
+    return (await this.#json('GET', `${at(sha1)}/followers`, FollowersSchema)).followers;
   }
 
   on(listener: (event: PeerEvent) => void): () => void {

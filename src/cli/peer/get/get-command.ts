@@ -1,4 +1,4 @@
-import { type CommandUnknownOpts, Option } from '@commander-js/extra-typings';
+import { type CommandUnknownOpts, InvalidArgumentError, Option } from '@commander-js/extra-typings';
 import { hasFailed } from '../../../peer/control/completion.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import type { ContentStatus, PeerControl } from '../../../peer/control/peer-control.ts';
@@ -9,6 +9,7 @@ import { stopSignal } from '../../stop-signal.ts';
 import { errorLines, printJson, shownPath, watchedTerminal } from '../../terminal/output.ts';
 import { formatBytes } from '../../terminal/table.ts';
 import { allOrReport } from '../all-or-report.ts';
+import type { FollowingView } from '../following/following-view.ts';
 import { nothingIsShared } from '../nothing-is-shared.ts';
 import { peerAddresses, peerRunningCommand } from '../peer-options.ts';
 import { peerSettings } from '../peer-settings.ts';
@@ -48,9 +49,16 @@ function declare() {
     .addOption(
       new Option('--previous', 'Undo the last update of the download with this name').conflicts([
         'update',
+        'follow',
         'overwrite',
         'files',
       ]),
+    )
+    .option('--follow', 'Keep it at the newest version of its publisher. Files that you edit or add are kept')
+    .option(
+      '--publisher <key>',
+      'Take versions only from the publisher with this key, which `share --watch` prints',
+      key,
     )
     .option('--no-seed', 'Exit when the download is complete instead of sharing it')
     .addOption(
@@ -60,8 +68,13 @@ function declare() {
     )
     .addHelpText(
       'after',
-      '\nExample:\n  swarmkeeper get big.iso -o ./downloads --no-seed\n  swarmkeeper get backup.tar -o - | tar x',
+      '\nExample:\n  swarmkeeper get big.iso -o ./downloads --no-seed\n  swarmkeeper get lesson --follow\n  swarmkeeper get backup.tar -o - | tar x',
     );
+}
+
+function key(value: string): string {
+  if (/^[0-9a-f]{64}$/i.test(value)) return value.toLowerCase();
+  throw new InvalidArgumentError('A key has 64 hexadecimal digits.');
 }
 
 type GetOptions = OptionsOf<typeof declare>;
@@ -69,6 +82,7 @@ type GetOptions = OptionsOf<typeof declare>;
 export function getCommand() {
   return declare().action(async (contents, options, command) => {
     const wanted = [...new Set(contents)];
+    if (options.follow) checkFollow(options, command);
     if (options.output === PIPE) {
       checkPipe(wanted, options, command);
       const { getToPipe } = await import('./get-to-pipe.ts');
@@ -88,6 +102,13 @@ export function getCommand() {
       getAll(peer, wanted, options, view, signalled),
     );
   });
+}
+
+/** @throws {CommanderError} for what does not work with --follow */
+function checkFollow({ output, seed }: GetOptions, command: CommandUnknownOpts): void {
+  if (output === PIPE) command.error('error: --follow does not work with -o -; give -o a folder');
+  if (!seed)
+    command.error('error: --follow never ends, so it does not work with --no-seed; to update once, use --update');
 }
 
 /** @throws {CommanderError} for wrong usage of `-o -` */
@@ -113,16 +134,18 @@ async function getAll(
 ): Promise<void> {
   const stop = new AbortController();
   void signalled.then(() => stop.abort());
+  const { FollowingView } = options.follow ? await import('../following/following-view.ts') : {};
+  const versions = FollowingView && new FollowingView(peer, view, { json: options.json === true, isAwaited: true });
   let failure: Error | undefined;
   await forEach(wanted, options, view, (text) =>
-    getOne(peer, text, options, view, stop.signal).catch((error) => {
+    getOne(peer, text, options, view, stop.signal, versions).catch((error) => {
       if (error !== stop.signal.reason) throw error instanceof PausedError ? reportPause(error.content, view) : error;
       throw new CommandError('INTERRUPTED', `${text} is incomplete. Run the same command again to resume`);
     }),
   ).catch((error: Error) => {
     failure = error;
   });
-  const isSeeding = peer.contents.some(({ state }) => state === 'seeding');
+  const isSeeding = peer.contents.some(({ state, following }) => (versions ? following?.version : state === 'seeding'));
   if (options.seed && isSeeding) await Promise.race([signalled, nothingIsShared(peer)]);
   if (failure) throw failure;
 }
@@ -148,18 +171,22 @@ async function getOne(
   options: GetOptions,
   view: TransferView,
   signal: AbortSignal,
+  versions: FollowingView | undefined,
 ): Promise<void> {
   const startedMs = performance.now();
   const onWarning = (message: string) => view.warn(message);
   const onFound = (message: string) => watchedTerminal() && view.hint(message);
   const download = await peer.get(text, { ...choicesOf(options), signal, givesUp: true, onWarning, onFound });
   for (const warning of download.warnings) view.warn(warning);
-  view.show(peer.content(download.sha1));
+  if (versions) await versions.add(download.sha1);
+  else view.show(peer.content(download.sha1));
   const content = await download.completed({ signal });
   const { sha1, name, path, bytesDone: bytes, downloaded: fetched, reused = 0, isManifestMissing, update } = content;
-  if (isManifestMissing) view.warn(missingManifest(shownPath(path)));
-  for (const line of notCopiedLines(shownPath(path), content.notCopied)) view.warn(line);
-  tellKept(content, view);
+  if (!versions) {
+    if (isManifestMissing) view.warn(missingManifest(shownPath(path)));
+    for (const line of notCopiedLines(shownPath(path), content.notCopied)) view.warn(line);
+    tellKept(content, view);
+  }
   if (options.seed) view.watch(sha1);
   const ms = performance.now() - startedMs;
   const seconds = Math.round(ms) / MS;
@@ -203,7 +230,7 @@ async function handOver(peer: PeerControl, text: string, options: GetOptions, vi
   }
   const { size, bytesDone, bytesLeft } = content;
   const isPartlyWanted = size !== null && bytesLeft !== null && bytesDone + bytesLeft < size;
-  if (isPartlyWanted && !options.files && !options.previous) await peer.choose(sha1, [''], true);
+  if (isPartlyWanted && !options.files && !options.previous && !options.follow) await peer.choose(sha1, [''], true);
   if (content.state === 'paused') await peer.resume(sha1, { overwrite: options.overwrite });
   content = await peer.status(sha1);
   if (hasFailed(content)) throw stillPaused(content);
@@ -211,7 +238,8 @@ async function handOver(peer: PeerControl, text: string, options: GetOptions, vi
   if (content.state === 'seeding') await download.completed();
   if (options.update || options.previous) tellKept(content, view);
   const { state, folder } = content;
-  const what = state === 'seeding' ? 'is complete in' : 'is added; your peer will try to download it to';
+  const added = options.follow ? 'keep its newest version in' : 'download it to';
+  const what = state === 'seeding' && !options.follow ? 'is complete in' : `is added; your peer will try to ${added}`;
   view.say([`${name} ${what} ${shownPath(folder)}; see \`swarmkeeper list\``], {
     event: 'added',
     sha1,
@@ -221,8 +249,9 @@ async function handOver(peer: PeerControl, text: string, options: GetOptions, vi
   });
 }
 
-function choicesOf({ output: folder, peer: peers, files, sequential, overwrite, update, previous }: GetOptions) {
-  return { folder, peers, files, sequential, overwrite, update, previous };
+function choicesOf({ output: folder, peer: peers, files, sequential, overwrite, ...rest }: GetOptions) {
+  const { update, previous, follow, publisher } = rest;
+  return { folder, peers, files, sequential, overwrite, update, previous, follow, publisher };
 }
 
 /** Alternatives if the user's own files or edits are in the way. They continue the reason, which ends with a first remedy. */

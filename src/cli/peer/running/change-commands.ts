@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { type CommandUnknownOpts, Option } from '@commander-js/extra-typings';
-import { hasFailed, pathOf } from '../../../peer/control/completion.ts';
+import { endsTheWait, hasFailed, pathOf, presentVersions } from '../../../peer/control/completion.ts';
 import type { ContentStatus, PeerControl } from '../../../peer/control/peer-control.ts';
 import { printError, printJson, printLine, shownPath } from '../../terminal/output.ts';
 import { allOrReport } from '../all-or-report.ts';
@@ -48,7 +48,7 @@ export function resumeCommand() {
       changeEach(texts, options, command, async (peer, { sha1 }) => {
         await peer.resume(sha1, { overwrite: options.overwrite });
         const content = await peer.status(sha1);
-        if (hasFailed(content)) throw stillPaused(content);
+        if (hasFailed(content) && (!content.following || endsTheWait(content.following))) throw stillPaused(content);
         return { event: 'resumed', text: 'resumed', state: content.state };
       }),
     );
@@ -84,7 +84,7 @@ async function changeEach(
   if (all ? texts.length > 0 : texts.length === 0) command.error('error: either name the contents, or give --all');
   await withRunningPeer(which, async (peer) => {
     const contents = await peer.list();
-    const jobs = (all ? contents : chosenContents(contents, texts)).map((content) => async () => {
+    const jobs = (all ? presentVersions(contents) : chosenContents(contents, texts)).map((content) => async () => {
       const { event, text, ...more } = await change(peer, content);
       const path = pathOf(content);
       if (json) printJson({ event, sha1: content.sha1, name: content.name, path, ...more });

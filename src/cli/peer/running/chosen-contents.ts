@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { pathOf } from '../../../peer/control/completion.ts';
+import { pathOf, presentVersions } from '../../../peer/control/completion.ts';
 import type { ContentStatus } from '../../../peer/control/peer-control.ts';
 import { CommandError } from '../../command-error.ts';
 
@@ -13,7 +13,7 @@ const MAX_CANDIDATES = 10;
  * @throws {CommandError} NO_SUCH_CONTENT, AMBIGUOUS_NAME
  */
 export function chosenContents(all: readonly ContentStatus[], texts: readonly string[]): ContentStatus[] {
-  return [...new Set(texts.map((text) => chosenContent(all, text)))];
+  return [...new Set(texts.map((text) => chosenContent(presentVersions(all), text)))];
 }
 
 /** Returns the error for a content that a problem keeps paused. */

@@ -1,7 +1,8 @@
-import { hasFailed, pathOf } from '../../../peer/control/completion.ts';
+import { endsTheWait, hasFailed, pathOf, presentVersions } from '../../../peer/control/completion.ts';
 import type { ContentState, ContentStatus } from '../../../peer/control/peer-control.ts';
 import { printError, printJson, printLine, shownPath } from '../../terminal/output.ts';
 import { type Column, formatBytes, tableLines } from '../../terminal/table.ts';
+import { followingLines, followingState } from '../following/listed-following.ts';
 import { stillPaused } from './chosen-contents.ts';
 import { runningPeerCommand, withRunningPeer } from './with-running-peer.ts';
 
@@ -14,18 +15,21 @@ export function listCommand() {
     .addHelpText('after', '\nExample:\n  swarmkeeper list')
     .action(({ json, ...which }) =>
       withRunningPeer(which, async (peer) => {
-        const contents = await peer.list();
+        const contents = presentVersions(await peer.list());
         if (json) for (const content of contents) printJson({ ...content, path: pathOf(content) });
-        else if (contents.length > 0) printContents(contents);
+        else if (contents.length > 0) printContents(contents, await followingLines(peer, contents));
         else printError('The peer has no contents. Add one with `swarmkeeper share --background PATH`.');
       }),
     );
 }
 
-function printContents(contents: readonly ContentStatus[]): void {
-  for (const line of tableLines(COLUMNS, contents)) printLine(line);
+function printContents(contents: readonly ContentStatus[], notes: readonly string[]): void {
+  const columns = contents.some(({ following }) => following) ? COLUMNS.toSpliced(2, 0, VERSION) : COLUMNS;
+  for (const line of tableLines(columns, contents)) printLine(line);
+  const isStopped = (each: ContentStatus) => hasFailed(each) && (!each.following || endsTheWait(each.following));
   const problems = new Set([
-    ...contents.filter(hasFailed).map((content) => stillPaused(content).message),
+    ...notes,
+    ...contents.filter(isStopped).map((content) => stillPaused(content).message),
     ...contents.flatMap(({ trackerError }) => trackerError ?? []),
   ]);
   if (problems.size > 0) printLine();
@@ -40,10 +44,16 @@ const STATES: Readonly<Record<ContentState, string>> = {
   paused: 'paused',
 };
 
+const VERSION: Column<ContentStatus> = {
+  title: 'VERSION',
+  align: 'right',
+  cell: ({ following, version }) => String((following ? following.version : version?.number) ?? '-'),
+};
+
 /** The path can be long, so it comes last. */
 const COLUMNS: readonly Column<ContentStatus>[] = [
   { title: 'SHA1', align: 'left', cell: ({ sha1 }) => sha1.slice(0, SHA1_DIGITS) },
-  { title: 'STATE', align: 'left', cell: ({ state }) => STATES[state] },
+  { title: 'STATE', align: 'left', cell: (content) => followingState(content) ?? STATES[content.state] },
   { title: 'DONE', align: 'right', cell: percentDone },
   { title: 'SIZE', align: 'right', cell: ({ size }) => formatBytes(size) },
   { title: 'DOWN', align: 'right', cell: ({ state, downSpeed }) => speed(state === 'downloading' ? downSpeed : 0) },

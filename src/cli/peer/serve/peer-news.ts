@@ -1,14 +1,20 @@
 import { pathOf } from '../../../peer/control/completion.ts';
 import type { ContentStatus } from '../../../peer/control/peer-control.ts';
 import type { UndecidedOffer } from '../../../peer/control/service/peer-service.ts';
-import { printJson, printLine } from '../../terminal/output.ts';
+import { printError, printJson, printLine } from '../../terminal/output.ts';
 import { formatBytes } from '../../terminal/table.ts';
+import { FollowingNews } from '../following/following-news.ts';
 import { keptNews } from '../view/kept-lines.ts';
 import { missingManifest } from '../view/missing-manifest.ts';
 import { notCopiedLines } from '../view/not-copied-lines.ts';
 
 /** Prints what the user of `swarmkeeper peer` must know without opening its pages. Nothing appears before `begin`. */
 export class PeerNews {
+  readonly following = new FollowingNews({
+    say: (lines, json) => this.#later(() => (this.#json ? [printJson(json)] : lines.map((line) => printLine(line)))),
+    hint: () => {},
+    warn: (message) => this.#later(() => printError(`swarmkeeper: ${message}`)),
+  });
   readonly #json: boolean;
   readonly #url = Promise.withResolvers<string>();
 
@@ -29,6 +35,7 @@ export class PeerNews {
   }
 
   hasArrived(content: ContentStatus): void {
+    if (content.following) return;
     const { sha1, name, bytesDone: bytes, isManifestMissing, notCopied } = content;
     const path = pathOf(content);
     for (const { line, event } of content.update?.kept.map(keptNews) ?? []) this.#print(() => line, event);
@@ -38,6 +45,10 @@ export class PeerNews {
   }
 
   #print(text: (url: string) => string, json: object): void {
-    void this.#url.promise.then((url) => (this.#json ? printJson(json) : printLine(text(url))));
+    this.#later((url) => (this.#json ? printJson(json) : printLine(text(url))));
+  }
+
+  #later(print: (url: string) => unknown): void {
+    void this.#url.promise.then(print);
   }
 }

@@ -1,10 +1,17 @@
+import { rmSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { type CommandUnknownOpts, Option } from '@commander-js/extra-typings';
 import type { LinkView } from '../../../api/peer/links/link-schemas.ts';
-import { parseMagnet } from '../../../bittorrent/magnet.ts';
+import { parseInfoHash } from '../../../bittorrent/info-hash.ts';
+import { formatMagnet, parseMagnet } from '../../../bittorrent/magnet.ts';
 import { KEY_VARIABLE, readMemberKey } from '../../../cluster/transport/member-key.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
-import type { PeerControl, SharedContent, ShareOptions as TorrentOptions } from '../../../peer/control/peer-control.ts';
+import type {
+  ContentStatus,
+  PeerControl,
+  SharedContent,
+  ShareOptions as TorrentOptions,
+} from '../../../peer/control/peer-control.ts';
 import { peerFolder } from '../../../peer/control/peer-folder.ts';
 import { withWebSeed } from '../../../peer/control/served-content.ts';
 import { systemReason } from '../../../runtime/file-problem.ts';
@@ -37,6 +44,7 @@ function declare() {
     .description('Share files and folders until Ctrl-C')
     .argument('<path...>', 'Files and folders; a folder is shared as a whole. - reads the standard input')
     .option('--name <name>', 'File name for what - reads', pipeName)
+    .option('--watch', 'Publish a new version whenever it has changed, for machines that run `get --follow`')
     .addOption(excludeOption())
     .addOption(followLinksOption())
     .option(
@@ -73,7 +81,7 @@ function declare() {
     .addHelpText(
       'after',
       '\nOn other machines, `swarmkeeper get` downloads them by name, sha1, magnet link or torrent file.\n' +
-        '\nExample:\n  swarmkeeper share big.iso ./photos\n  swarmkeeper share ./photos --link\n  tar c photos | swarmkeeper share - --name photos.tar\n  swarmkeeper share big.iso --to all --wait',
+        '\nExample:\n  swarmkeeper share big.iso ./photos\n  swarmkeeper share ./photos --link\n  swarmkeeper share ./lesson --watch\n  tar c photos | swarmkeeper share - --name photos.tar\n  swarmkeeper share big.iso --to all --wait',
     );
 }
 
@@ -94,9 +102,19 @@ export function shareCommand() {
     }
     if (options.wait && !options.to) command.error('error: --wait needs --to: say which machines to wait for');
     checkPipe(paths, options, command);
+    if (options.watch) checkWatch(paths, options, command);
     if (!paths.includes(PIPE)) return await run(paths, undefined, options, command);
     await withPrivateFolder((folder) => run(paths, join(folder, options.name!), options, command));
   });
+}
+
+/** @throws {CommanderError} for what does not work with --watch */
+function checkWatch(paths: readonly string[], options: ShareOptions, command: CommandUnknownOpts): void {
+  const refuse = (other: string, why: string) => command.error(`error: --watch does not work with ${other}: ${why}`);
+  if (paths.includes(PIPE)) refuse('-', 'the standard input cannot change; save it, and watch that file');
+  if (options.private) refuse('--private', 'private contents cannot be followed');
+  if (options.to) refuse('--to', 'an offer is for one version; run `swarmkeeper get --follow` on those machines');
+  if (options.link) refuse('--link', 'a link is for one version');
 }
 
 /** @throws {CommanderError} for wrong usage of `-` and --name */
@@ -184,6 +202,7 @@ async function shareAll(
   const { peer, view, options, signal } = sharing;
   if (!options.private) void warnOfNobody(peer, view, options);
   const shared = new Map<string, SharedContent>();
+  const versions = options.watch ? await showVersions(peer, view, options) : undefined;
   const jobs = paths.map((path) => async () => {
     const content = await hash(path, sharing);
     await publish(path, content, sharing).catch(async (error) => {
@@ -191,6 +210,7 @@ async function shareAll(
       throw error;
     });
     shared.set(content.sha1, content);
+    if (versions) return await versions.add(content.sha1);
     view.show(peer.content(content.sha1));
     view.watch(content.sha1);
     await machines?.send(content);
@@ -205,7 +225,7 @@ async function shareAll(
   const [first] = shared.values();
   if (first) {
     // Machines named by --to need no command.
-    if (!options.private && !machines) view.hint(getHint(first));
+    if (!options.private && !machines) view.hint(getHint(first, options));
     if (machines) view.hint(PUBLIC_HINT);
     await Promise.race([options.wait ? machines!.everywhere(signalled) : signalled, nothingIsShared(peer)]);
   }
@@ -232,7 +252,7 @@ async function handOver(paths: readonly string[], sharing: Sharing): Promise<voi
     if (!signal.aborted) throw error;
     throw new CommandError('INTERRUPTED', 'not everything is shared; `swarmkeeper list` shows what is');
   });
-  if (first && !options.private) view.hint(options.to ? PUBLIC_HINT : getHint(first));
+  if (first && !options.private) view.hint(options.to ? PUBLIC_HINT : getHint(first, options));
 }
 
 function report(error: Error & { code?: string }, { view, options, signal }: Sharing): void {
@@ -244,14 +264,14 @@ function report(error: Error & { code?: string }, { view, options, signal }: Sha
 const PUBLIC_HINT =
   'Everybody in the network can list and get this. To give it only to some machines, use `swarmkeeper send`.';
 
-function getHint({ name }: SharedContent): string {
-  return `Next: run \`${formatCommand(['swarmkeeper', 'get', name])}\` on another machine`;
+function getHint({ name }: SharedContent, { watch }: ShareOptions): string {
+  return `Next: run \`${formatCommand(['swarmkeeper', 'get', name, ...(watch ? ['--follow'] : [])])}\` on another machine`;
 }
 
 async function hash(path: string, { share, view, options, signal }: Sharing): Promise<SharedContent> {
   const row = view.hashing(basename(path));
-  const { exclude, followLinks } = options;
-  const choices = { trackers: options.announce, isPrivate: options.private, exclude, followLinks };
+  const { exclude, followLinks, watch } = options;
+  const choices = { trackers: options.announce, isPrivate: options.private, exclude, followLinks, watch };
   const content = await share(path, { ...choices, onProgress: row.progress, signal }).finally(row.end);
   tellLeftOut(path, content, view);
   return content;
@@ -261,9 +281,9 @@ async function hash(path: string, { share, view, options, signal }: Sharing): Pr
 async function publish(path: string, content: SharedContent, sharing: Sharing): Promise<void> {
   const { peer, port, view, options, piped } = sharing;
   const { sha1, name, size, magnet } = content;
-  const { torrents, data } = options;
-  const folder = torrents === undefined ? join(peerFolder(data), 'torrents') : resolve(torrents);
-  const torrent = join(folder, `${sha1}.torrent`);
+  const { torrents } = options;
+  const torrent = torrentPath(sha1, options);
+  const { number: version, key } = (await peer.status(sha1)).version ?? {};
   const link = await sharing.link?.(sha1);
   const lines = link && (await import('./link-lines.ts'));
   const bytes = await peer.torrent(sha1);
@@ -274,10 +294,42 @@ async function publish(path: string, content: SharedContent, sharing: Sharing): 
       `  sha1     ${sha1}`,
       `  magnet   ${magnet}`,
       `  torrent  ${torrent}`,
+      ...(options.watch ? [`  key      ${key}`] : []),
     ],
-    { event: 'seeding', sha1, name, size, path: path === piped ? PIPE : path, magnet, torrent, port },
+    { event: 'seeding', sha1, name, size, path: path === piped ? PIPE : path, magnet, torrent, port, version, key },
   );
   if (link) lines?.printLink(sha1, link, view);
+}
+
+function torrentPath(sha1: string, { torrents, data }: ShareOptions): string {
+  return join(torrents === undefined ? join(peerFolder(data), 'torrents') : resolve(torrents), `${sha1}.torrent`);
+}
+
+/** Shows the versions of watched paths, and writes a torrent file for each. Only a folder that the user named keeps the old ones. */
+async function showVersions(peer: LocalPeer, view: TransferView, options: ShareOptions) {
+  const { FollowingView } = await import('../following/following-view.ts');
+  const isOurs = options.torrents === undefined;
+  const last = new Map<string, string>();
+  const published = ({ sha1, name, size, following }: ContentStatus) => {
+    const link = {
+      infoHash: parseInfoHash(sha1),
+      name: name!,
+      size: size!,
+      trackers: options.announce ?? [],
+      peers: [],
+    };
+    const [magnet, torrent, former] = [formatMagnet(link), torrentPath(sha1, options), last.get(following!.id)];
+    try {
+      writeWhole(torrent, peer.content(sha1).torrent(), isOurs);
+      if (isOurs && former !== undefined && former !== torrent) rmSync(former, { force: true });
+      last.set(following!.id, torrent);
+      return { magnet, torrent };
+    } catch (error) {
+      view.warn((error as Error).message);
+      return { magnet };
+    }
+  };
+  return new FollowingView(peer, view, { json: options.json === true, published });
 }
 
 /** Warns if no tracker answers although the user needs one, or has named one. The peer keeps looking for it. */

@@ -7,7 +7,7 @@ import type { TransferView } from './transfer-view.ts';
 export function tellLeftOut(
   path: string,
   { skipped, leftOut }: Pick<SharedContent, 'skipped' | 'leftOut'>,
-  view: TransferView,
+  view: Pick<TransferView, 'say' | 'hint' | 'warn'>,
 ): void {
   if (skipped.length > 0) view.say([], { event: 'skipped', path, names: skipped });
   if (leftOut.length > 0) view.say([], { event: 'left-out', path, entries: leftOut });

@@ -38,6 +38,7 @@ export class TransferView {
   readonly #rows = new Set<() => Transfer>();
   /** By sha1. */
   readonly #contents = new Map<string, LocalContent>();
+  readonly #rowOf = new Map<LocalContent, () => Transfer>();
   /** The sha1s of the contents that must stay shared. */
   readonly #watched = new Set<string>();
   readonly #more: ((rows: number) => readonly string[])[] = [];
@@ -106,9 +107,12 @@ export class TransferView {
 
   show(content: LocalContent): void {
     const { sha1 } = content.status;
+    this.#forgetRemoved();
     if (this.#contents.has(sha1)) return;
+    const row = () => transferOf(content);
     this.#contents.set(sha1, content);
-    this.#rows.add(() => transferOf(content));
+    this.#rowOf.set(content, row);
+    this.#rows.add(row);
     const faults = new Set<string>();
     const refusals = new Set<string>();
     content.onNotice((notice) => {
@@ -127,13 +131,24 @@ export class TransferView {
     });
   }
 
+  /** A newer version replaces a content. */
+  #forgetRemoved(): void {
+    for (const [sha1, content] of this.#contents) {
+      if (!content.isRemoved) continue;
+      this.#rows.delete(this.#rowOf.get(content)!);
+      this.#rowOf.delete(content);
+      this.#contents.delete(sha1);
+      this.#reported.delete(sha1);
+    }
+  }
+
   /** Warns when the peer stops sharing a content because something is wrong with its files. */
   watch(sha1: string): void {
     this.#watched.add(sha1);
   }
 
-  #tellUnshared({ sha1, name, reason }: ContentStatus): void {
-    if (!this.#watched.has(sha1)) return;
+  #tellUnshared({ sha1, name, reason, following }: ContentStatus): void {
+    if (!this.#watched.has(sha1) || following) return;
     if (this.#json) printJson({ event: 'paused', sha1, reason });
     this.warn(`${name ?? sha1} is no longer shared: ${reason}; then run this command again`);
   }
@@ -204,6 +219,7 @@ export class TransferView {
   }
 
   #draw(): void {
+    this.#forgetRemoved();
     const { columns, rows } = this.#terminal ?? {};
     const transfers = [...this.#rows].map((row) => row());
     const last = this.#hasNoTracker ? ['no tracker answers'] : [];
@@ -218,6 +234,7 @@ export class TransferView {
   }
 
   #report(): void {
+    this.#forgetRemoved();
     for (const [sha1, content] of this.#contents) {
       const transfer = transferOf(content);
       const { state, done, total, downSpeed, peers, webSeeds } = transfer;

@@ -31,7 +31,7 @@ export interface ShareView {
 type Hashed = Pick<SharedContent, 'sha1' | 'magnet' | 'skipped' | 'leftOut'>;
 
 export interface TorrentChoices
-  extends Pick<ShareOptions, 'trackers' | 'isPrivate' | 'exclude' | 'followLinks'>,
+  extends Pick<ShareOptions, 'trackers' | 'isPrivate' | 'exclude' | 'followLinks' | 'watch'>,
     Pick<PrivateSenderOptions, 'confirm'> {
   /** Sends it privately to these machines, instead of sharing it with everybody. */
   readonly to?: readonly string[] | undefined;

@@ -12,6 +12,7 @@ export function AddDownloadDialog({ open, onClose }: { open: boolean; onClose: (
   const [error, setError] = useState<string>();
   const [busy, setBusy] = useState(false);
   const [preview, setPreview] = useState(false);
+  const [follows, setFollows] = useState(false);
   const file = useRef<HTMLInputElement>(null);
   // Not `useEffect`, which runs later and would delete what the user has already typed.
   useLayoutEffect(() => {
@@ -36,7 +37,7 @@ export function AddDownloadDialog({ open, onClose }: { open: boolean; onClose: (
   const addText = () => {
     const wanted = text.trim();
     if (wanted === '') setError('Enter a magnet link, a sha1, a name or a URL, or choose a torrent file.');
-    else void add(() => download(wanted, preview));
+    else void add(() => download(wanted, preview && !follows, follows));
   };
   const addFiles = async (files: readonly File[]) => {
     const [first, ...rest] = files;
@@ -73,9 +74,15 @@ export function AddDownloadDialog({ open, onClose }: { open: boolean; onClose: (
           hint="You can download everything on the Contents page by its name."
         />
       </form>
-      <CheckBox label="Let me choose the files and the folder first" checked={preview} onChange={setPreview} />
+      <CheckBox
+        label="Let me choose the files and the folder first"
+        checked={preview && !follows}
+        disabled={follows}
+        onChange={setPreview}
+      />
+      <CheckBox label="Follow it: always keep the newest version" checked={follows} onChange={setFollows} />
       <div>
-        <Button size="small" icon="file" onClick={() => file.current?.click()}>
+        <Button size="small" icon="file" disabled={follows} onClick={() => file.current?.click()}>
           Choose torrent files
         </Button>
       </div>

@@ -1,5 +1,5 @@
 import type { ReadonlySignal } from '@preact/signals';
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
 import { Badge } from '../../components/badge.tsx';
 import { Banner } from '../../components/banner.tsx';
@@ -11,9 +11,12 @@ import { ProgressBar } from '../../components/progress-bar.tsx';
 import { CopyButton, Name, Sha1 } from '../../components/text.tsx';
 import { formatBytes, formatRate } from '../../formatting/bytes.ts';
 import { formatCount, formatPercent, formatPlural } from '../../formatting/numbers.ts';
-import { navigate } from '../../routing/router.ts';
+import { navigate, path } from '../../routing/router.ts';
+import { FollowersCard } from '../following/followers-card.tsx';
+import { FollowingProblem, VersionsCard } from '../following/versions-card.tsx';
 import { LinkCard } from '../links/link-card.tsx';
 import { peer } from '../live/peer-live.ts';
+import { idOf } from '../live/peer-state.ts';
 import { MachinesCard } from '../offers/machines-card.tsx';
 import { pause, recheck, resume } from '../peer-actions.ts';
 import { type ContentLive, useContentLive } from './content-live.ts';
@@ -59,13 +62,15 @@ export function ContentPage({ sha1 }: { sha1: string }) {
       </Page>
     );
   }
-  return <Content key={sha1} content={content} />;
+  return <Content key={idOf(content.peek())} content={content} />;
 }
 
 function Content({ content }: { content: ReadonlySignal<PeerContentView> }) {
   const { sha1, name } = content.value;
-  const live = useContentLive(sha1);
-  const undecided = isUndecided(content.value);
+  // A new version has another sha1, and the address must still work after a reload.
+  useEffect(() => {
+    if (path.peek().startsWith('/downloads/')) navigate(`/downloads/${sha1}`, { replace: true });
+  }, [sha1]);
   return (
     <Page
       title={name ?? sha1}
@@ -75,6 +80,17 @@ function Content({ content }: { content: ReadonlySignal<PeerContentView> }) {
       actions={<Actions content={content} />}
     >
       <Trouble content={content} />
+      <Cards key={sha1} content={content} />
+    </Page>
+  );
+}
+
+function Cards({ content }: { content: ReadonlySignal<PeerContentView> }) {
+  const { sha1, name } = content.value;
+  const live = useContentLive(sha1);
+  const undecided = isUndecided(content.value);
+  return (
+    <>
       {undecided ? (
         <div class="content-columns">
           <FilesCard content={content} />
@@ -83,6 +99,8 @@ function Content({ content }: { content: ReadonlySignal<PeerContentView> }) {
       ) : (
         <>
           <Numbers content={content} />
+          <VersionsCard content={content} />
+          <FollowersCard content={content} />
           <div class="content-columns">
             <FilesCard content={content} />
             <PeersCard name={name ?? sha1} live={live} />
@@ -94,7 +112,7 @@ function Content({ content }: { content: ReadonlySignal<PeerContentView> }) {
         </>
       )}
       <Details content={content} live={live} />
-    </Page>
+    </>
   );
 }
 
@@ -108,11 +126,11 @@ function State({ content }: { content: ReadonlySignal<PeerContentView> }) {
 }
 
 function Actions({ content }: { content: ReadonlySignal<PeerContentView> }) {
-  const { sha1, state, reason } = content.value;
+  const { sha1, state, reason, following } = content.value;
   const [asking, setAsking] = useState(false);
   return (
     <>
-      {isUndecided(content.value) ? null : state === 'paused' ? (
+      {isUndecided(content.value) ? null : (following?.state ?? state) === 'paused' ? (
         // If something is wrong, the banner offers the better way.
         <Button variant={reason === null ? 'primary' : 'secondary'} icon="play" onClick={() => resume(sha1)}>
           Resume
@@ -143,9 +161,11 @@ function Actions({ content }: { content: ReadonlySignal<PeerContentView> }) {
 
 /** Says why the download does not make progress, or why others may not find the content. */
 function Trouble({ content }: { content: ReadonlySignal<PeerContentView> }) {
-  const { sha1, state, reason, reasonCode, webSeeds, trackerError, trackerWarning } = content.value;
+  const { sha1, state, reason, reasonCode, webSeeds, trackerError, trackerWarning, following } = content.value;
   if (reasonCode === 'FILE_EXISTS' || reasonCode === 'FOLDER_EXISTS') return <InTheWay content={content.value} />;
-  if (reason !== null) {
+  if (following?.problem) return <FollowingProblem following={following} />;
+  // An edit stops a watched content only until it is published.
+  if (reason !== null && !following) {
     return (
       <Banner
         tone="danger"

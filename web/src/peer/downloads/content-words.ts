@@ -5,6 +5,7 @@ import type { Tone } from '../../components/badge.tsx';
 import type { IconName } from '../../components/icon.tsx';
 import { formatDuration } from '../../formatting/durations.ts';
 import { formatPlural } from '../../formatting/numbers.ts';
+import { followingLook } from '../following/following-words.ts';
 
 export interface StateWords {
   readonly label: string;
@@ -13,7 +14,8 @@ export interface StateWords {
 }
 
 /** Returns whether the files of a content are known and wait for the user's choice. */
-export function isUndecided({ state, reason, size, bytesDone, bytesLeft }: PeerContentView): boolean {
+export function isUndecided({ state, reason, size, bytesDone, bytesLeft, following }: PeerContentView): boolean {
+  if (following?.version) return false;
   return state === 'paused' && reason === null && bytesLeft !== null && bytesDone === 0 && size !== 0;
 }
 
@@ -27,7 +29,9 @@ function usesWebSeed({ webSeeds = [] }: PeerContentView): boolean {
 }
 
 export function stateOf(content: PeerContentView): StateWords {
-  const { state, reason, downSpeed } = content;
+  const { state, reason, downSpeed, following } = content;
+  const look = following && followingLook(following);
+  if (look) return look;
   switch (state) {
     case 'metadata':
       return { label: 'Getting file list', icon: 'search', tone: 'info' };

@@ -8,6 +8,8 @@ import { ProgressBar } from '../../components/progress-bar.tsx';
 import { Name, RelativeTime } from '../../components/text.tsx';
 import { formatBytes, formatRate } from '../../formatting/bytes.ts';
 import { formatCount, formatPercent } from '../../formatting/numbers.ts';
+import { versionText } from '../following/following-words.ts';
+import { idOf } from '../live/peer-state.ts';
 import { pause, resume } from '../peer-actions.ts';
 import { progressOf, stateOf, timeLeft } from './content-words.ts';
 import { useRowsInView } from './rows-in-view.ts';
@@ -20,8 +22,8 @@ const COLUMNS = 8;
 /** Renders only the visible rows, however long the list is. Each row re-renders when its content changes. */
 export function DownloadsTable({ contents }: { contents: readonly ReadonlySignal<PeerContentView>[] }) {
   const body = useRef<HTMLTableSectionElement>(null);
-  const sha1s = contents.map((content) => content.peek().sha1);
-  const count = sha1s.filter((sha1) => selected.value.has(sha1)).length;
+  const ids = contents.map((content) => idOf(content.peek()));
+  const count = ids.filter((id) => selected.value.has(id)).length;
   const { first, end } = useRowsInView(body, contents.length, ROW_HEIGHT);
   return (
     <div class="table-scroll">
@@ -35,7 +37,7 @@ export function DownloadsTable({ contents }: { contents: readonly ReadonlySignal
                   label="Select all"
                   hideLabel
                   checked={count === contents.length ? true : count === 0 ? false : undefined}
-                  onChange={(isSelected) => select(sha1s, isSelected)}
+                  onChange={(isSelected) => select(ids, isSelected)}
                 />
                 Name
               </div>
@@ -66,7 +68,7 @@ export function DownloadsTable({ contents }: { contents: readonly ReadonlySignal
         <tbody ref={body}>
           <Space rows={first} />
           {contents.slice(first, end).map((content, i) => (
-            <Row key={content.peek().sha1} content={content} index={first + i + 2} />
+            <Row key={idOf(content.peek())} content={content} index={first + i + 2} />
           ))}
           <Space rows={contents.length - end} />
         </tbody>
@@ -88,11 +90,12 @@ function Space({ rows }: { rows: number }) {
 
 function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; index: number }) {
   const view = content.value;
-  const { sha1, name, state, downSpeed, upSpeed, peers, reason, added, sentBy } = view;
+  const { sha1, name, state, downSpeed, upSpeed, peers, added, sentBy, following } = view;
+  const reason = following ? (following.problem?.message ?? null) : view.reason;
   const { label, icon, tone } = stateOf(view);
   const progress = progressOf(view);
   const called = name ?? sha1;
-  const isPaused = state === 'paused';
+  const isPaused = (following?.state ?? state) === 'paused';
   return (
     <tr aria-rowindex={index}>
       <th scope="row" class="cell-grow">
@@ -100,8 +103,8 @@ function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; ind
           <CheckBox
             label={`Select ${called}`}
             hideLabel
-            checked={selected.value.has(sha1)}
-            onChange={(isSelected) => select([sha1], isSelected)}
+            checked={selected.value.has(idOf(view))}
+            onChange={(isSelected) => select([idOf(view)], isSelected)}
           />
           <div class="file-text">
             <a class="cell-link" href={`/downloads/${sha1}`}>
@@ -114,6 +117,7 @@ function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; ind
                     private, from <bdi>{sentBy}</bdi> ·{' '}
                   </>
                 )}
+                {following && `${versionText(following)} · `}
                 {sizeText(view)}
                 {added !== null && state !== 'downloading' && (
                   <span class="hide-below-tablet">

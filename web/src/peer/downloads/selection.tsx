@@ -3,17 +3,18 @@ import { useState } from 'preact/hooks';
 import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
 import { Button } from '../../components/button.tsx';
 import { formatCount } from '../../formatting/numbers.ts';
+import { idOf } from '../live/peer-state.ts';
 import { pause, resume } from '../peer-actions.ts';
 import { RemoveDialog } from './remove-dialog.tsx';
 
-/** Sha1s of the contents that the user has selected in the list. */
+/** The contents that the user has selected in the list, by `idOf`. */
 export const selected = signal<ReadonlySet<string>>(new Set());
 
-export function select(sha1s: readonly string[], isSelected: boolean): void {
+export function select(ids: readonly string[], isSelected: boolean): void {
   const next = new Set(selected.value);
-  for (const sha1 of sha1s) {
-    if (isSelected) next.add(sha1);
-    else next.delete(sha1);
+  for (const id of ids) {
+    if (isSelected) next.add(id);
+    else next.delete(id);
   }
   selected.value = next;
 }
@@ -21,7 +22,7 @@ export function select(sha1s: readonly string[], isSelected: boolean): void {
 /** Actions for all selected contents. @param contents those in the list; others are not selected, whatever they were before */
 export function SelectionBar({ contents }: { contents: readonly ReadonlySignal<PeerContentView>[] }) {
   const [removed, setRemoved] = useState<readonly PeerContentView[]>([]);
-  const chosen = contents.filter((content) => selected.value.has(content.peek().sha1));
+  const chosen = contents.filter((content) => selected.value.has(idOf(content.peek())));
   const each = async (act: (sha1: string) => Promise<void>) => {
     for (const content of chosen) await act(content.peek().sha1);
   };

@@ -15,7 +15,7 @@ const TITLE = 'Link for phones and browsers';
 
 /** Creates, shows and ends the link of a complete content. */
 export function LinkCard({ content }: { content: ReadonlySignal<PeerContentView> }) {
-  const { sha1, state, size, bytesDone, sentBy } = content.value;
+  const { sha1, state, size, bytesDone, sentBy, following } = content.value;
   const [busy, setBusy] = useState(false);
   const path = `/api/v1/contents/${sha1}/link`;
   // A paused content keeps its link, so the user must still be able to end it.
@@ -49,7 +49,10 @@ export function LinkCard({ content }: { content: ReadonlySignal<PeerContentView>
   return (
     <Card title={TITLE}>
       <div class="link-text">
-        <p class="soft">With a link, people can download this without Swarmkeeper.</p>
+        <p class="soft">
+          With a link, people can download this without Swarmkeeper.
+          {following && ' The link ends with the next version.'}
+        </p>
         <Button icon="link" busy={busy} onClick={() => change('PUT')}>
           Create a link
         </Button>

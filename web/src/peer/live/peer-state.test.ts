@@ -83,3 +83,18 @@ test('appends samples and drops the oldest', () => {
   const { at, samples: kept, downloaded } = state.transfer.value!;
   assert.deepEqual([at, kept.length, kept[0], kept.at(-1), downloaded], [2, MAX_SAMPLES, [1, 0], [7, 8], 2]);
 });
+
+test('a followed content keeps its row and its signal from version to version', () => {
+  const version = (sha1: string, shown: string) => ({ sha1, following: { id: 'f', sha1: shown } }) as PeerContentView;
+  const state = new PeerState();
+  state.snapshot(snapshot({ contents: [version('v1', 'v1'), content('b')] }));
+  const row = state.content('v1');
+  state.changes({ contents: [version('v1', 'v2'), version('v2', 'v2')] });
+  assert.deepEqual(sha1s(state), ['b', 'v2']);
+  state.changes({ contents: [version('v3', 'v2')], removedContents: ['v1', 'v2'] });
+  assert.deepEqual(sha1s(state), ['b', 'v3']);
+  assert.equal(state.content('v1'), row);
+  state.changes({ contents: [content('v3')] });
+  assert.deepEqual(sha1s(state), ['v3', 'b']);
+  assert.equal(state.content('v1'), undefined);
+});

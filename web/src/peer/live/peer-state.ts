@@ -14,6 +14,8 @@ import type {
 
 /** Samples kept for the chart, the same number as in a snapshot. */
 export const MAX_SAMPLES = 600;
+/** This many sha1s of earlier versions still lead to their content. */
+const MAX_FORMER = 1_000;
 
 export class PeerState {
   /** Undefined until the first snapshot. */
@@ -25,12 +27,16 @@ export class PeerState {
   /** Contents that other machines want to send. */
   readonly offers = signal<readonly OfferView[]>([]);
   readonly transfer = signal<TransferView | undefined>(undefined);
-  /** By sha1, in the order in which they were added. */
+  /** By `idOf`, in the order in which they were added. */
   readonly #contents = new Map<string, Signal<PeerContentView>>();
+  /** By `idOf` and then by sha1. During an update, the peer has two versions of a content. */
+  readonly #versions = new Map<string, Map<string, PeerContentView>>();
+  /** The IDs of watched and followed contents, by their present and former sha1s. */
+  readonly #ids = new Map<string, string>();
 
-  /** Returns the content with this sha1. The caller should also subscribe to `contents`, which says when it appears or goes. */
+  /** Returns the content with this sha1, or its present version. `contents` says when it appears or goes. */
   content(sha1: string): ReadonlySignal<PeerContentView> | undefined {
-    return this.#contents.get(sha1);
+    return this.#contents.get(this.#ids.get(sha1) ?? sha1);
   }
 
   snapshot({ peer, contents, shares, offers, transfer }: PeerSnapshot): void {
@@ -39,7 +45,7 @@ export class PeerState {
       const known = new Set(contents.map(({ sha1 }) => sha1));
       this.#change(
         contents,
-        [...this.#contents.keys()].filter((sha1) => !known.has(sha1)),
+        [...this.#versions.values()].flatMap((versions) => [...versions.keys()]).filter((sha1) => !known.has(sha1)),
       );
       this.shares.value = shares;
       this.offers.value = offers;
@@ -67,17 +73,45 @@ export class PeerState {
   }
 
   #change(contents: readonly PeerContentView[], removed: readonly string[]): void {
-    let isOther = false;
+    const touched = new Set<string>();
+    const leave = (sha1: string) => {
+      const id = this.#ids.get(sha1) ?? sha1;
+      this.#versions.get(id)?.delete(sha1);
+      touched.add(id);
+    };
     for (const content of contents) {
-      const known = this.#contents.get(content.sha1);
-      if (known) {
-        known.value = content;
-        continue;
-      }
-      this.#contents.set(content.sha1, signal(content));
-      isOther = true;
+      const id = idOf(content);
+      leave(content.sha1);
+      this.#versions.set(id, (this.#versions.get(id) ?? new Map()).set(content.sha1, content));
+      touched.add(id);
+      this.#ids.delete(content.sha1);
+      if (content.following) this.#ids.set(content.sha1, id);
     }
-    for (const sha1 of removed) isOther = this.#contents.delete(sha1) || isOther;
+    for (const sha1 of removed) leave(sha1);
+    for (const [sha1, id] of this.#ids) {
+      if (this.#ids.size <= MAX_FORMER) break;
+      if (!this.#versions.get(id)?.has(sha1)) this.#ids.delete(sha1);
+    }
+    const isOther = [...touched].map((id) => this.#show(id)).includes(true);
     if (isOther) this.contents.value = [...this.#contents.values()].reverse();
   }
+
+  /** Returns whether the list has gained or lost a content. */
+  #show(id: string): boolean {
+    const versions = [...(this.#versions.get(id)?.values() ?? [])];
+    const shown = versions.find(({ sha1, following }) => sha1 === following?.sha1) ?? versions.at(-1);
+    if (!shown) {
+      this.#versions.delete(id);
+      return this.#contents.delete(id);
+    }
+    const known = this.#contents.get(id);
+    if (known) known.value = shown;
+    else this.#contents.set(id, signal(shown));
+    return !known;
+  }
+}
+
+/** Identifies a row of the list. That of a watched or followed content stays the same when its sha1 changes. */
+export function idOf({ sha1, following }: PeerContentView): string {
+  return following?.id ?? sha1;
 }

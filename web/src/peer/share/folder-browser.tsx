@@ -18,7 +18,7 @@ import { TallBox } from '../tall-box.tsx';
 type Entry = FolderView['entries'][number];
 
 /** Browses the folder from which the operator allows these pages to share. */
-export function FolderBrowser() {
+export function FolderBrowser({ watches }: { watches: boolean }) {
   const [folder, setFolder] = useState('');
   const path = `/api/v1/folder?path=${encodeURIComponent(folder)}`;
   const { data, error, busy, reload } = useResource(path, (signal) => getJson<FolderView>(path, signal));
@@ -38,7 +38,7 @@ export function FolderBrowser() {
       <TallBox label="Files and folders">
         <DataTable
           caption="Files and folders"
-          columns={columnsOf((name) => setFolder(within(name)), within)}
+          columns={columnsOf((name) => setFolder(within(name)), within, watches)}
           rows={data?.entries ?? []}
           rowKey={({ name }) => name}
           busy={busy}
@@ -54,7 +54,11 @@ export function FolderBrowser() {
   );
 }
 
-function columnsOf(open: (name: string) => void, within: (name: string) => string): TableColumn<Entry>[] {
+function columnsOf(
+  open: (name: string) => void,
+  within: (name: string) => string,
+  watches: boolean,
+): TableColumn<Entry>[] {
   return [
     {
       key: 'name',
@@ -78,16 +82,16 @@ function columnsOf(open: (name: string) => void, within: (name: string) => strin
       key: 'action',
       title: 'Share',
       align: 'end',
-      cell: ({ name }) => <ShareButton name={name} entry={within(name)} />,
+      cell: ({ name }) => <ShareButton name={name} entry={within(name)} watches={watches} />,
     },
   ];
 }
 
-function ShareButton({ name, entry }: { name: string; entry: string }) {
+function ShareButton({ name, entry, watches }: { name: string; entry: string; watches: boolean }) {
   const [busy, setBusy] = useState(false);
   const begin = async () => {
     setBusy(true);
-    await share({ entry }).catch(toastError);
+    await share({ entry }, watches).catch(toastError);
     setBusy(false);
   };
   return (

@@ -4,7 +4,7 @@ import { TextField } from '../../components/field.tsx';
 import { share } from '../peer-actions.ts';
 
 /** Shares a file or folder by its path on the peer's machine, without copying it. */
-export function PathForm() {
+export function PathForm({ watches }: { watches: boolean }) {
   const [path, setPath] = useState('');
   const [error, setError] = useState<string>();
   const [busy, setBusy] = useState(false);
@@ -14,7 +14,7 @@ export function PathForm() {
     setBusy(true);
     setError(undefined);
     try {
-      await share({ path: path.trim() });
+      await share({ path: path.trim() }, watches);
       setPath('');
     } catch (failure) {
       setError((failure as Error).message);
@@ -30,7 +30,7 @@ export function PathForm() {
         value={path}
         onValue={setPath}
         error={error}
-        hint="A folder is shared with everything in it. Do not change files while you share them."
+        hint={`A folder is shared with everything in it.${watches ? '' : ' Do not change files while you share them.'}`}
       />
       <Button type="submit" icon="share" busy={busy}>
         Share

@@ -1,4 +1,6 @@
+import { useState } from 'preact/hooks';
 import { Card } from '../../components/card.tsx';
+import { CheckBox } from '../../components/field.tsx';
 import { Page } from '../../components/page.tsx';
 import { peer } from '../live/peer-live.ts';
 import { ReachBanner, whoFinds } from '../reach.tsx';
@@ -10,6 +12,7 @@ import { SharesCard } from './shares-card.tsx';
 /** Shares files that the user uploads, or files that are already on the peer's machine. */
 export function SharePage() {
   const { uploads, shareFolder, browseFolder } = peer.status.value!;
+  const [watches, setWatches] = useState(false);
   return (
     <Page title="Share" note={whoFinds()}>
       <ReachBanner />
@@ -18,8 +21,11 @@ export function SharePage() {
           <DropZone folder={uploads} />
         </Card>
         <Card title="Share without copying" note={<bdi class="wrap">{browseFolder}</bdi>} flush>
-          {browseFolder !== null && <FolderBrowser />}
-          {shareFolder === null && <PathForm />}
+          <div class="watch-choice">
+            <CheckBox label="Publish each change to followers" checked={watches} onChange={setWatches} />
+          </div>
+          {browseFolder !== null && <FolderBrowser watches={watches} />}
+          {shareFolder === null && <PathForm watches={watches} />}
         </Card>
       </div>
       <SharesCard />

@@ -1,0 +1,37 @@
+import type { FollowerStatus } from '../../../peer/control/peer-control.ts';
+import { type Column, tableLines } from '../../terminal/table.ts';
+
+/** Formats the followers of a content as a table that ends with a count. Those that are behind come first. @param rows maximum */
+export function followerLines(
+  name: string,
+  followers: readonly FollowerStatus[],
+  newest: number | null,
+  rows: number,
+): string[] {
+  const columns: Column<FollowerStatus>[] = [
+    { title: 'MACHINE', align: 'left', cell: (each) => each.name },
+    { title: 'ADDRESS', align: 'left', cell: ({ host }) => host ?? '-' },
+    { title: 'VERSION', align: 'right', cell: ({ version }) => String(version ?? '-') },
+    { title: 'STATE', align: 'left', cell: (each) => stateText(each, newest) },
+  ];
+  const sorted = followers.toSorted((a, b) => (a.version ?? 0) - (b.version ?? 0) || a.name.localeCompare(b.name));
+  const room = rows - 2;
+  const shown = sorted.length <= room ? sorted : sorted.slice(0, Math.max(0, room - 1));
+  const rest = sorted.length - shown.length;
+  const table = shown.length === 0 ? [] : [...tableLines(columns, shown), ...(rest > 0 ? [`and ${rest} more`] : [])];
+  return [...table, followerCount(name, followers, newest)];
+}
+
+export function followerCount(name: string, followers: readonly FollowerStatus[], newest: number | null): string {
+  if (followers.length === 0) return `no machine follows ${name} yet`;
+  const count = followers.filter(({ version }) => version === newest).length;
+  const all = `${followers.length} ${followers.length === 1 ? 'follower' : 'followers'}`;
+  return `${count} of ${all} ${count === 1 ? 'has' : 'have'} version ${newest} of ${name}`;
+}
+
+function stateText({ state, version, problem }: FollowerStatus, newest: number | null): string {
+  if (state === 'failed')
+    return `has a problem${problem === null ? '' : `: ${problem.toLowerCase().replaceAll('_', ' ')}`}`;
+  if (state === 'current') return version === newest ? 'up to date' : 'updating';
+  return state;
+}

@@ -1,0 +1,126 @@
+import { endsTheWait, pathOf } from '../../../peer/control/completion.ts';
+import type { ContentStatus, FollowingStatus, LeftOut } from '../../../peer/control/peer-control.ts';
+import { shownPath } from '../../terminal/output.ts';
+import { formatBytes } from '../../terminal/table.ts';
+import { keptNews } from '../view/kept-lines.ts';
+import { tellLeftOut } from '../view/left-out-lines.ts';
+import { missingManifest } from '../view/missing-manifest.ts';
+import { notCopiedLines } from '../view/not-copied-lines.ts';
+import type { TransferView } from '../view/transfer-view.ts';
+
+const MS = 1_000;
+
+type Printer = Pick<TransferView, 'say' | 'hint' | 'warn'>;
+
+/** What the user has heard of one path. */
+interface Told {
+  readonly following: FollowingStatus;
+  /** The version on its way, and since when. */
+  readonly update: { readonly number: number; readonly sinceMs: number } | undefined;
+}
+
+export interface NewsOptions {
+  /** Returns further fields for the event of a published version. */
+  readonly published?: (content: ContentStatus) => object;
+  /** True if the command itself fails with problems that end the wait for a download. */
+  readonly isAwaited?: boolean;
+}
+
+/** Prints each new version, kept edit and problem of watched and followed paths, once. */
+export class FollowingNews {
+  readonly #view: Printer;
+  readonly #options: NewsOptions;
+  /** By `FollowingStatus.id`. */
+  readonly #told = new Map<string, Told>();
+
+  constructor(view: Printer, options: NewsOptions = {}) {
+    this.#view = view;
+    this.#options = options;
+  }
+
+  /** Takes this as known, so that only what happens later is printed. */
+  know({ following }: ContentStatus): void {
+    if (following) this.#told.set(following.id, { following, update: undefined });
+  }
+
+  hear(content: ContentStatus): void {
+    const { following, sha1 } = content;
+    if (following?.sha1 !== sha1) return;
+    const { id, role, version, newest, state } = following;
+    const { following: before, update: former } = this.#told.get(id) ?? {};
+    const path = pathOf(content);
+    let update = former;
+    if (state === 'updating' && newest !== null && newest !== update?.number && content.state !== 'seeding') {
+      update = { number: newest, sinceMs: performance.now() };
+      this.#view.say([], { event: 'updating', path, version: newest, sha1 });
+    }
+    this.#tellProblem(content, following, before);
+    this.#tellKept(content, following, before);
+    if (version !== null && version !== before?.version) {
+      if (role === 'watch') this.#tellPublished(content, following);
+      else this.#tellUpdated(content, following, update?.sinceMs);
+    }
+    this.#tellLeftOut(path, following, before);
+    this.#told.set(id, { following, update });
+  }
+
+  #tellPublished(content: ContentStatus, { version, key }: FollowingStatus): void {
+    const { sha1, name, size } = content;
+    const path = pathOf(content);
+    const event = { event: 'published', path, name, version, sha1, size, key, ...this.#options.published?.(content) };
+    this.#view.say([`${shownPath(path)}  ${formatBytes(size)}  published version ${version}`], event);
+  }
+
+  #tellUpdated(content: ContentStatus, { version, key }: FollowingStatus, sinceMs = performance.now()): void {
+    const { sha1, name, bytesDone: bytes, downloaded: fetched, isManifestMissing, notCopied } = content;
+    const path = pathOf(content);
+    if (isManifestMissing) this.#view.warn(missingManifest(shownPath(path)));
+    for (const line of notCopiedLines(shownPath(path), notCopied)) this.#view.warn(line);
+    const seconds = Math.round(performance.now() - sinceMs) / MS;
+    const cost = fetched === 0 ? '' : `; downloaded ${formatBytes(fetched)}`;
+    const event = {
+      event: 'updated',
+      path,
+      name,
+      version,
+      sha1,
+      bytes,
+      fetched,
+      seconds,
+      key,
+      isManifestMissing,
+      notCopied,
+    };
+    this.#view.say([`${shownPath(path)}  ${formatBytes(bytes)}  has version ${version}${cost}`], event);
+  }
+
+  #tellKept(content: ContentStatus, { kept }: FollowingStatus, before: FollowingStatus | undefined): void {
+    const known = new Set(before?.kept.map(({ keptAs }) => keptAs));
+    if (kept.every(({ keptAs }) => known.has(keptAs))) return;
+    // The status of the path lists only the last ones.
+    for (const file of [...(content.update?.kept ?? []), ...kept]) {
+      if (known.has(file.keptAs)) continue;
+      known.add(file.keptAs);
+      const { line, event } = keptNews(file);
+      this.#view.say([line], event);
+    }
+  }
+
+  #tellProblem(content: ContentStatus, now: FollowingStatus, before: FollowingStatus | undefined): void {
+    const { problem, state } = now;
+    const path = pathOf(content);
+    if (problem?.message === before?.problem?.message || state === 'paused') return;
+    if (!problem) this.#view.say([`${shownPath(path)}  the problem is over`], { event: 'recovered', path });
+    else if (!(this.#options.isAwaited && endsTheWait(now))) {
+      this.#view.say([], { event: 'problem', path, ...problem });
+      this.#view.warn(problem.message);
+    }
+  }
+
+  /** The command has named those of the first version. */
+  #tellLeftOut(path: string, { leftOut }: FollowingStatus, before: FollowingStatus | undefined): void {
+    const known = new Set(before?.leftOut.map((each) => each.path));
+    const added = before ? leftOut.filter((each) => !known.has(each.path)) : [];
+    if (added.length > 0) tellLeftOut(path, { skipped: [], leftOut: added as LeftOut[] }, this.#view);
+  }
+}

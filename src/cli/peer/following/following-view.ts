@@ -1,0 +1,77 @@
+import { pathOf } from '../../../peer/control/completion.ts';
+import type { LocalPeer } from '../../../peer/control/local-peer.ts';
+import type { ContentStatus, FollowerStatus } from '../../../peer/control/peer-control.ts';
+import { watchedTerminal } from '../../terminal/output.ts';
+import type { TransferView } from '../view/transfer-view.ts';
+import { followerLines } from './follower-lines.ts';
+import { FollowingNews, type NewsOptions } from './following-news.ts';
+
+/** A path that the command has announced. */
+interface Shown {
+  content: ContentStatus;
+  followers: readonly FollowerStatus[];
+}
+
+/** What `share --watch` and `get --follow` show while they run: the progress of each version, news, and the followers. */
+export class FollowingView {
+  readonly #peer: LocalPeer;
+  readonly #view: TransferView;
+  readonly #news: FollowingNews;
+  /** A terminal has a table of the followers instead of a line for each change. */
+  readonly #hasTable: boolean;
+  /** By `FollowingStatus.id`. */
+  readonly #shown = new Map<string, Shown>();
+
+  constructor(peer: LocalPeer, view: TransferView, options: NewsOptions & { readonly json: boolean }) {
+    this.#peer = peer;
+    this.#view = view;
+    this.#news = new FollowingNews(view, options);
+    this.#hasTable = !options.json && watchedTerminal() !== undefined;
+    peer.on((event) => event.type === 'following' && this.#hear(event.content));
+    peer.following.onFollowers(() => {
+      for (const shown of this.#shown.values()) this.#hearFollowers(shown);
+    });
+    view.addLines((rows) => this.#lines(rows));
+  }
+
+  /** Shows the path of this content from now on. */
+  async add(sha1: string): Promise<void> {
+    const content = await this.#peer.status(sha1);
+    if (!content.following || this.#shown.has(content.following.id)) return;
+    const shown = { content, followers: [] };
+    this.#shown.set(content.following.id, shown);
+    this.#hear(content);
+    this.#hearFollowers(shown);
+  }
+
+  #hear(content: ContentStatus): void {
+    const shown = this.#shown.get(content.following?.id ?? '');
+    if (!shown) return;
+    shown.content = content;
+    if (this.#peer.has(content.sha1)) this.#view.show(this.#peer.content(content.sha1));
+    this.#news.hear(content);
+  }
+
+  #hearFollowers(shown: Shown): void {
+    const { content } = shown;
+    if (content.following?.role !== 'watch') return;
+    const before = new Map(shown.followers.map(({ id, version }) => [id, version]));
+    shown.followers = this.#peer.following.followersOf(content.following.key);
+    for (const { id, name, host, version } of shown.followers) {
+      if (version === null || version === before.get(id)) continue;
+      const lines = this.#hasTable
+        ? []
+        : [`${name}${host === null ? '' : ` (${host})`} has version ${version} of ${content.name}`];
+      this.#view.say(lines, { event: 'follower', path: pathOf(content), id, name, host, version });
+    }
+  }
+
+  #lines(rows: number): string[] {
+    const watched = [...this.#shown.values()].filter(({ content }) => content.following?.role === 'watch');
+    const each = Math.max(1, Math.floor(rows / watched.length));
+    const lines = watched.flatMap(({ content: { name, following }, followers }) =>
+      followerLines(name ?? '', followers, following!.version, each),
+    );
+    return lines.slice(0, rows);
+  }
+}

@@ -1,0 +1,29 @@
+// What `list` says about watched and followed paths.
+
+import { endsTheWait, hasFailed, pathOf } from '../../../peer/control/completion.ts';
+import type { ContentStatus, PeerControl } from '../../../peer/control/peer-control.ts';
+import { shownPath } from '../../terminal/output.ts';
+import { keptNews } from '../view/kept-lines.ts';
+import { followerCount } from './follower-lines.ts';
+
+/** Returns undefined if the state of the content says more. */
+export function followingState({ following }: ContentStatus): string | undefined {
+  if (!following || (following.state === 'updating' && following.version === null)) return undefined;
+  if (following.state !== 'current') return following.state;
+  return following.role === 'watch' ? 'watching' : 'following';
+}
+
+/** Returns the lines below the table: problems, kept edits, and how many followers are up to date. */
+export async function followingLines(peer: PeerControl, contents: readonly ContentStatus[]): Promise<string[]> {
+  const lines: string[] = [];
+  for (const content of contents) {
+    const { sha1, following } = content;
+    if (!following) continue;
+    const { role, version, problem, kept } = following;
+    // `list` itself advises on a download that needs the user.
+    if (problem && !(hasFailed(content) && endsTheWait(following))) lines.push(problem.message);
+    for (const file of kept) lines.push(keptNews(file).line);
+    if (role === 'watch') lines.push(followerCount(shownPath(pathOf(content)), await peer.followers(sha1), version));
+  }
+  return lines;
+}

@@ -1,0 +1,111 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { waitFor } from '../../../test/harness/wait-for.ts';
+import { testContent } from '../store/testing/test-content.ts';
+import { seeder } from '../testing/test-managers.ts';
+import { Room } from './testing/room.ts';
+
+describe('Following', { concurrency: 4 }, () => {
+  it('survives restarts: a change made meanwhile is published, and a follower catches up in one step', async (t) => {
+    const room = new Room(t);
+    await room.write('lesson/task', 'one');
+    await room.write('lesson/answers', 'secret');
+    let [teacher, pupil] = await Promise.all([room.open('teacher'), room.open('pupil')]);
+    await teacher.share(room.path('lesson'), { watch: true, exclude: ['answers'] });
+    await (await pupil.get('lesson', { follow: true })).completed();
+    const { id } = (await room.has(pupil, 1)).following!;
+    await Promise.all([teacher.close(), pupil.close()]);
+
+    await room.write('lesson/task', 'two');
+    teacher = await room.open('teacher');
+    await room.has(teacher, 2);
+    await room.write('lesson/task', 'three');
+    await room.has(teacher, 3);
+    pupil = await room.open('pupil');
+    const seen: unknown[] = [];
+    pupil.on((event) => event.type === 'version' && seen.push(event.content.following?.version));
+    const { sha1, following } = await room.has(pupil, 3);
+    assert.equal(following?.id, id);
+    assert.ok(!seen.includes(2));
+    assert.equal(await room.read('pupil/lesson/task'), 'three');
+    assert.deepEqual(
+      (await pupil.files(sha1)).map(({ path }) => path),
+      ['lesson/task'],
+    );
+  });
+
+  it('takes over an earlier download, keeps edits, and continues without the publisher', async (t) => {
+    const room = new Room(t);
+    await room.write('lesson/task', 'one');
+    const teacher = await room.open('teacher');
+    await teacher.share(room.path('lesson'), { watch: true });
+    let pupil = await room.open('pupil', 'downloads');
+    await (await pupil.get('lesson')).completed();
+    await pupil.close();
+    await room.write('pupil/lesson/task', 'my answer');
+    await room.write('pupil/lesson/notes', 'mine');
+    await room.write('lesson/task', 'two');
+    const { sha1 } = await room.has(teacher, 2);
+
+    pupil = await room.open('pupil', 'downloads');
+    const { path, following } = await (await pupil.get(sha1, { follow: true })).completed();
+    assert.deepEqual([path, following?.version], [room.path('pupil/lesson'), 2]);
+    assert.deepEqual(
+      following!.kept.map((each) => each.path),
+      [room.path('pupil/lesson/task')],
+    );
+    assert.equal(await room.read(following!.kept[0].keptAs), 'my answer');
+    assert.deepEqual([await room.read('pupil/lesson/task'), await room.read('pupil/lesson/notes')], ['two', 'mine']);
+    await room.write('lesson/task', 'three');
+    await room.has(pupil, 3);
+    await Promise.all([teacher.close(), pupil.close()]);
+
+    // Nobody has this sha1 any more.
+    pupil = await room.open('pupil', 'downloads');
+    const again = await (await pupil.get(sha1, { follow: true })).completed();
+    assert.deepEqual([again.following?.version, again.state], [3, 'seeding']);
+  });
+
+  it('passes versions on, and rolls back under a higher number', async (t) => {
+    const room = new Room(t);
+    await room.write('notes.txt', 'good');
+    let [teacher, early, late] = await Promise.all(['teacher', 'early', 'late'].map((name) => room.open(name)));
+    await teacher.share(room.path('notes.txt'), { watch: true });
+    for (const each of [early, late]) await (await each.get('notes.txt', { follow: true })).completed();
+    await room.write('notes.txt', 'wrong');
+    await Promise.all([room.has(early, 2), room.has(late, 2)]);
+    await late.close();
+    await room.write('notes.txt', 'good');
+    await room.has(early, 3);
+    await teacher.close();
+    late = await room.open('late');
+    await room.has(late, 3);
+    assert.equal(await room.read('late/notes.txt'), 'good');
+  });
+
+  it('an edit that was noticed stops the seeding until resume restores the folder', async (t) => {
+    const room = new Room(t);
+    await room.write('lesson/task', 'one');
+    const [teacher, pupil] = await Promise.all([room.open('teacher'), room.open('pupil')]);
+    await teacher.share(room.path('lesson'), { watch: true });
+    const { sha1 } = await (await pupil.get('lesson', { follow: true })).completed();
+    await room.write('pupil/lesson/task', 'own');
+    await pupil.content(sha1).recheck();
+    await waitFor('the problem', async () => (await pupil.status(sha1)).following?.problem?.code === 'EDITED');
+    assert.equal(await room.read('pupil/lesson/task'), 'own');
+    await pupil.resume(sha1);
+    const { following } = await room.has(pupil, 1);
+    assert.equal(await room.read('pupil/lesson/task'), 'one');
+    assert.equal(await room.read(following!.kept[0].keptAs), 'own');
+  });
+
+  it('says that a content without versions cannot be followed', async (t) => {
+    const room = new Room(t);
+    const content = testContent([{ path: [], length: 1_000 }], { pieceLength: 16_384 });
+    const { manager } = await seeder(t, content);
+    const pupil = await room.open('pupil');
+    const torrent = { bytes: content.metainfo, called: 'the torrent' };
+    const download = await pupil.get(torrent, { follow: true, peers: [manager.address!] });
+    await assert.rejects(download.completed(), { code: 'NO_VERSIONS', message: /cannot be followed/ });
+  });
+});

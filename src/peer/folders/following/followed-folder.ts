@@ -1,0 +1,319 @@
+// Keeps a download at the newest version of its publisher.
+
+import { lstat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { parseInfoHash } from '../../../bittorrent/info-hash.ts';
+import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import type { Peer } from '../../peer.ts';
+import type { PeerContent } from '../../peer-content.ts';
+import type { DownloadChoices } from '../../swarm/download.ts';
+import type { Version } from '../versions/version.ts';
+import { Doorbell } from './doorbell.ts';
+import {
+  type Following,
+  type FollowingState,
+  MAX_LISTED,
+  NEEDS_THE_USER,
+  numbersOf,
+  type Problem,
+  problemOf,
+} from './following.ts';
+import type { SavedFollow } from './following-file.ts';
+
+/** After a failure. The time doubles with each further one. */
+const FIRST_RETRY_MS = 1_000;
+const LONGEST_RETRY_MS = 30_000;
+
+export interface FollowParts {
+  readonly peer: Pick<Peer, 'content' | 'resume' | 'updates' | 'versions'>;
+  readonly get: Peer['get'];
+  remove(sha1: string): Promise<void>;
+  fileFilter(patterns: readonly string[]): NonNullable<DownloadChoices['wants']>;
+  onChange(): void;
+}
+
+export class FollowedFolder implements Following<SavedFollow> {
+  readonly #parts: FollowParts;
+  readonly #bell = new Doorbell();
+  #saved: SavedFollow;
+  /** The sha1 of the update under way. */
+  #next: string | undefined;
+  /** The version that `#content` is, or becomes. */
+  #goal: Version | undefined;
+  /** Those who told of the newest version. */
+  #hints: readonly PeerEndpoint[] = [];
+  #subscription: ReturnType<Peer['versions']['follow']> | undefined;
+  #failure: Problem | undefined;
+  #conflict: Problem | undefined;
+  #retryMs = FIRST_RETRY_MS;
+  #retryAtMs: number | undefined;
+  #heard: { readonly content: PeerContent; readonly forget: () => void } | undefined;
+  /** The last content whose arrival was recorded. */
+  #arrived: PeerContent | undefined;
+  /** If this is true and the content is gone, the user has put another one in its place. */
+  #hadContent = false;
+  #beginning: Promise<unknown> | undefined;
+  #run: { readonly stop: AbortController; readonly ended: Promise<void> } | undefined;
+
+  constructor(saved: SavedFollow, parts: FollowParts) {
+    this.#saved = saved;
+    this.#parts = parts;
+  }
+
+  get path(): string | undefined {
+    const { folder, savedAs } = this.#saved;
+    return savedAs === undefined ? undefined : join(folder, savedAs);
+  }
+
+  get sha1s(): string[] {
+    return [...new Set([this.#saved.sha1, this.#next ?? this.#saved.sha1])];
+  }
+
+  get saved(): SavedFollow {
+    return this.#saved;
+  }
+
+  get state(): FollowingState {
+    const { sha1, version, newest, isPaused, kept } = this.#saved;
+    const problem = isPaused ? undefined : this.#problem;
+    const state = isPaused ? 'paused' : problem ? 'waiting' : this.#isWhole ? 'current' : 'updating';
+    return {
+      sha1: this.#next ?? sha1,
+      ...numbersOf(version, newest),
+      state,
+      problem: problem ?? this.#conflict ?? null,
+      kept,
+      leftOut: [],
+    };
+  }
+
+  /** Whether the user has changed files of the version in the folder. Only an update may replace these, because it keeps them. */
+  get isEdited(): boolean {
+    return this.#saved.version !== undefined && this.#next === undefined && this.#content?.reason !== undefined;
+  }
+
+  /** Whether an update or a restoration of the user has replaced the content. */
+  get isReplaced(): boolean {
+    return this.#hadContent && !this.#content;
+  }
+
+  /** Resolves when no update is about to enter the list. The path may have no content until then. */
+  async begun(): Promise<void> {
+    await Promise.allSettled([this.#beginning]);
+  }
+
+  /** Lets the next `start` bring an edited folder back to its version. */
+  repair(): void {
+    this.#goal = undefined;
+    this.#next = this.#saved.sha1;
+    this.#arrived = this.#content;
+  }
+
+  start(): void {
+    this.#saved = { ...this.#saved, isPaused: false };
+    this.#retryAtMs = undefined;
+    this.#retryMs = FIRST_RETRY_MS;
+    this.#hadContent = false;
+    this.#bell.ring();
+    if (this.#run) return;
+    const stop = new AbortController();
+    this.#run = { stop, ended: this.#loop(stop.signal) };
+  }
+
+  async pause(): Promise<void> {
+    await this.#stop();
+    this.#saved = { ...this.#saved, isPaused: true };
+    this.#tell();
+  }
+
+  async close(): Promise<void> {
+    await this.#stop();
+    this.#subscription?.close();
+    this.#subscription = undefined;
+  }
+
+  async #stop(): Promise<void> {
+    this.#run?.stop.abort();
+    await this.#run?.ended;
+    this.#run = undefined;
+    this.#heard?.forget();
+    this.#heard = undefined;
+  }
+
+  async #loop(stop: AbortSignal): Promise<void> {
+    const forget = this.#parts.peer.updates.on(this.#bell.ring);
+    while (!stop.aborted) {
+      try {
+        await this.#bell.wait(stop, this.#retryAtMs && this.#retryAtMs - performance.now());
+        await this.#step();
+      } catch (error) {
+        if (stop.aborted) break;
+        this.#failure = problemOf(error);
+        this.#retryLater();
+      }
+      this.#tell();
+    }
+    forget();
+  }
+
+  /** Does what the present state asks for, whatever has led to it. */
+  async #step(): Promise<void> {
+    await this.#observe();
+    const { newest } = this.#saved;
+    const isWaiting = this.#retryAtMs !== undefined && performance.now() < this.#retryAtMs;
+    if (isWaiting) return;
+    const isRetry = this.#retryAtMs !== undefined;
+    this.#retryAtMs = undefined;
+    if (this.isReplaced) return;
+    const content = this.#content;
+    if (newest && (!content || this.#goal?.number !== newest.number)) {
+      this.#hadContent = false;
+      this.#beginning = this.#begin(newest);
+      await this.#beginning;
+      this.#bell.ring();
+    } else if (content?.reason !== undefined && !this.isEdited && !NEEDS_THE_USER.has(content.reasonCode ?? '')) {
+      if (!isRetry) return this.#retryLater();
+      await content.resume();
+      this.#bell.ring();
+    }
+    this.#failure = undefined;
+  }
+
+  /** Learns the place, the publisher and the progress from the content. */
+  async #observe(): Promise<void> {
+    const content = this.#content;
+    if (content) this.#hadContent = true;
+    if (content && content !== this.#heard?.content) {
+      this.#heard?.forget();
+      this.#heard = { content, forget: content.on(this.#bell.ring) };
+    }
+    if (content?.savedAs !== undefined && join(content.folder, content.savedAs) !== this.path) {
+      this.#saved = { ...this.#saved, folder: content.folder, savedAs: content.savedAs, version: undefined };
+    }
+    const isDisputed = content?.versionDispute !== undefined && this.#saved.version === undefined;
+    if (isDisputed) this.#unpin();
+    const version = isDisputed ? undefined : content?.version;
+    const isRepairing = content !== undefined && content === this.#arrived && this.#next !== undefined;
+    const { newest } = this.#saved;
+    if (version && !version.isPrivate && version.key === (newest ?? version).key && !isRepairing) {
+      this.#goal = version;
+      if (version.number > (newest?.number ?? 0)) this.#saved = { ...this.#saved, newest: version };
+    }
+    this.#subscribe();
+    if (content?.state === 'seeding' && this.#goal && !isRepairing) await this.#arrive(content, this.#goal);
+  }
+
+  /** The first peer of a download may have lied about its publisher. */
+  #unpin(): void {
+    this.#saved = { ...this.#saved, newest: undefined };
+    this.#goal = undefined;
+    this.#subscription?.close();
+    this.#subscription = undefined;
+  }
+
+  #subscribe(): void {
+    const { newest, peers } = this.#saved;
+    if (!newest) return;
+    this.#subscription ??= this.#parts.peer.versions.follow(newest, {
+      peers: [...(this.#content?.versions.known.tellers ?? []), ...peers.map((each) => ({ ...each, isNamed: true }))],
+      onVersion: ({ version, peers: hints }) => {
+        if (version.number <= this.#saved.newest!.number) return;
+        this.#saved = { ...this.#saved, newest: version };
+        this.#hints = hints;
+        this.#conflict = undefined;
+        this.#retryAtMs = undefined;
+        this.#bell.ring();
+        if (!this.#run) this.#tell();
+      },
+      onProblem: (message) => {
+        this.#conflict = { code: 'CONFLICT', message };
+        this.#tell();
+      },
+    });
+  }
+
+  async #arrive(content: PeerContent, version: Version): Promise<void> {
+    if (content === this.#arrived && version.number === this.#saved.version?.number) return;
+    const all = [...this.#saved.kept, ...(content === this.#arrived ? [] : (content.update?.kept ?? []))];
+    const last = all.slice(-MAX_LISTED);
+    // The user has dealt with those that are gone.
+    const found = await Promise.all(last.map(({ keptAs }) => lstat(keptAs).catch(() => undefined)));
+    this.#saved = { ...this.#saved, sha1: content.sha1, version, kept: last.filter((_, at) => found[at]) };
+    this.#arrived = content;
+    this.#next = undefined;
+    this.#retryMs = FIRST_RETRY_MS;
+    this.#retryAtMs = undefined;
+    this.#failure = undefined;
+    // Tell of this version, even if the next one begins immediately.
+    this.#tell();
+  }
+
+  async #begin(version: Version): Promise<void> {
+    const { peer, get, remove } = this.#parts;
+    const { sha1, folder, savedAs, peers, files } = this.#saved;
+    const first = peer.content(sha1);
+    const [name, trackers] = [first?.name ?? savedAs, first?.tiers.flat() ?? []];
+    const wanted = { infoHash: parseInfoHash(version.sha1), name, trackers, peers: [] };
+    const choices = { keepsEdits: true, ...(files && { wants: this.#parts.fileFilter(files) }) };
+    const options = { folder, peers, version, choices };
+    let content: PeerContent;
+    if (savedAs !== undefined && (await peer.updates.at({ folder, savedAs })) !== undefined) {
+      content = await peer.updates.start({ folder, savedAs }, wanted, options);
+      this.#next = content.sha1;
+    } else {
+      // Nothing of the first version has arrived yet.
+      if (first) await remove(sha1);
+      content = await get({ ...wanted, saveAs: savedAs ?? first?.saveAs }, options);
+      this.#saved = { ...this.#saved, sha1: content.sha1 };
+    }
+    content.addPeers(this.#hints);
+    // An earlier run may have begun this update, and paused it.
+    if (content.isPausedByHand) await peer.resume(content.sha1);
+    this.#goal = version;
+    this.#arrived = undefined;
+  }
+
+  #retryLater(): void {
+    this.#retryAtMs = performance.now() + this.#retryMs;
+    this.#retryMs = Math.min(LONGEST_RETRY_MS, 2 * this.#retryMs);
+  }
+
+  #tell(): void {
+    const { state, version, problem } = this.state;
+    const told = state === 'waiting' ? 'failed' : state === 'changing' ? 'updating' : state;
+    this.#subscription?.report({ number: version ?? 0, state: told, ...(problem && { problem: problem.code }) });
+    this.#parts.onChange();
+  }
+
+  get #content(): PeerContent | undefined {
+    return this.#parts.peer.content(this.#next ?? this.#saved.sha1);
+  }
+
+  get #isWhole(): boolean {
+    const { version, newest } = this.#saved;
+    return version !== undefined && version.number === newest?.number && this.#next === undefined;
+  }
+
+  get #problem(): Problem | undefined {
+    const content = this.#content;
+    if (this.isReplaced) {
+      return {
+        code: 'REPLACED',
+        message: `${this.path} has another version by your choice; resume it to follow again`,
+      };
+    }
+    if (this.#failure || !content) return this.#failure;
+    const { name = content.sha1, reason, reasonCode = 'PAUSED', state, version, versionDispute } = content;
+    if (reason !== undefined && this.isEdited) {
+      const message = `files of ${this.path} were changed here, so it is not passed on to others. The next version keeps your edits under other names`;
+      return { code: 'EDITED', message };
+    }
+    if (reason !== undefined) return { code: reasonCode, message: `${name} is incomplete: ${reason}` };
+    if (this.#saved.newest) return undefined;
+    if (versionDispute !== undefined) return { code: 'DISPUTED', message: versionDispute };
+    if (content.isPrivate) return { code: 'NO_VERSIONS', message: `${name} is private, so it cannot be followed` };
+    if (state !== 'seeding' || version) return undefined;
+    const message = `${name} is complete, but cannot be followed: none of its peers knows a version of it. Its publisher must share it with Swarmkeeper 0.3.0 or later`;
+    return { code: 'NO_VERSIONS', message };
+  }
+}

@@ -1,0 +1,41 @@
+// Describes watched and followed contents in words. Pure, so that it can be tested.
+
+import type { FollowerView, FollowingView } from '../../../../src/api/peer/following-schemas.ts';
+import type { Tone } from '../../components/badge.tsx';
+import type { IconName } from '../../components/icon.tsx';
+
+interface Look {
+  readonly label: string;
+  readonly icon: IconName;
+  readonly tone: Tone;
+}
+
+/** Returns the state of a content if watching or following decides it. While it downloads, the download says more. */
+export function followingLook({ role, state }: FollowingView): Look | undefined {
+  switch (state) {
+    case 'current':
+      return { label: role === 'watch' ? 'Watching' : 'Following', icon: 'refresh', tone: 'ok' };
+    case 'changing':
+      return { label: 'Changing', icon: 'clock', tone: 'info' };
+    case 'waiting':
+      return { label: 'Needs attention', icon: 'warning', tone: 'warning' };
+    case 'paused':
+      return { label: 'Paused', icon: 'pause', tone: 'neutral' };
+    case 'updating':
+      return undefined;
+  }
+}
+
+/** For example "version 3", or "version 3 → 5" while a newer one is known. */
+export function versionText({ version, newest }: FollowingView): string {
+  if (version === null) return newest === null ? 'no version yet' : `getting version ${newest}`;
+  return newest === null || newest === version ? `version ${version}` : `version ${version} → ${newest}`;
+}
+
+export function followerLook({ state, version }: FollowerView, newest: number | null): Look {
+  if (state === 'away') return { label: 'Away', icon: 'leave', tone: 'neutral' };
+  if (state === 'paused') return { label: 'Paused', icon: 'pause', tone: 'neutral' };
+  if (state === 'failed') return { label: 'Has a problem', icon: 'error', tone: 'danger' };
+  if (state === 'current' && version === newest) return { label: 'Up to date', icon: 'check', tone: 'ok' };
+  return { label: 'Updating', icon: 'download', tone: 'info' };
+}

@@ -6,6 +6,7 @@
 import { realpath } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { findSource, SourceError } from '../../../create-torrent/source-files.ts';
+import { keepHashingThread } from '../../../create-torrent/spare-threads.ts';
 import type { PeerContent } from '../../../peer-content.ts';
 import type { LeftOut, LeftOutReason, Source } from '../../tree/source.ts';
 import { Doorbell } from '../doorbell.ts';
@@ -123,7 +124,7 @@ export class WatchedSource implements Following<SavedWatch> {
     if (this.#run) return;
     this.#adopt();
     const stop = new AbortController();
-    this.#run = { stop, ended: this.#loop(stop.signal) };
+    this.#run = { stop, ended: this.#loop(stop.signal).finally(keepHashingThread()) };
     this.#parts.onChange();
   }
 

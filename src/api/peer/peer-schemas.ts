@@ -93,6 +93,7 @@ export const PeerContentSchema = z
       description:
         'Bytes that did not have to be received since the peer started: zeros, repeats and parts of earlier versions; missing if there are none',
     }),
+    reuseSpeed: bytes.optional().meta({ description: 'Bytes per second by which `reused` grows' }),
     notCopied: z.array(NotCopiedSchema).optional().meta({
       description: 'The links, folders, modes and times that could not be copied; missing if there are none',
     }),

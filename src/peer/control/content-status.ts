@@ -6,6 +6,8 @@ export interface Activity {
   readonly total: number;
   readonly downSpeed: number;
   readonly upSpeed: number;
+  /** Of bytes that need not be received. */
+  readonly reuseSpeed?: number;
   /** The number of connected peers that use uTP; the others use TCP. */
   readonly utpPeers: number;
   readonly encryptedPeers: number;
@@ -36,6 +38,7 @@ export function contentStatus(content: PeerContent, following: FollowingStatus |
   const { sha1, name, size, folder, savedAs, state, reason, reasonCode, isPrivate, download, announcing } = content;
   const now = download?.now() ?? 0;
   const judge = download?.judge;
+  const filled = download?.filler.meter;
   const webSeeds = download?.connections.webSeeds?.statuses();
   return {
     sha1,
@@ -54,7 +57,9 @@ export function contentStatus(content: PeerContent, following: FollowingStatus |
     downloaded: download?.connections.downMeter.total ?? 0,
     ...(download?.notCopied ? { notCopied: [...download.notCopied] } : {}),
     ...(content.isManifestMissing ? { isManifestMissing: true } : {}),
-    ...(download?.filler.reusedBytes ? { reused: download.filler.reusedBytes } : {}),
+    ...(filled?.total
+      ? { reused: filled.total, reuseSpeed: state === 'downloading' ? Math.round(filled.bytesPerSecond(now)) : 0 }
+      : {}),
     uploaded: download?.connections.upMeter.total ?? 0,
     downSpeed: Math.round(download?.connections.downMeter.bytesPerSecond(now) ?? 0),
     upSpeed: Math.round(download?.connections.upMeter.bytesPerSecond(now) ?? 0),
@@ -102,6 +107,7 @@ export function activityOf({ state, download }: PeerContent): Activity {
     total: isChecked ? bytesToCheck : bytesDone + picker.bytesLeft,
     downSpeed: (isChecked ? checkMeter : connections.downMeter).bytesPerSecond(now),
     upSpeed: connections.upMeter.bytesPerSecond(now),
+    reuseSpeed: download.filler.meter.bytesPerSecond(now),
     utpPeers: links.filter(({ transport }) => transport === 'utp').length,
     encryptedPeers: links.filter(({ isEncrypted }) => isEncrypted).length,
   };

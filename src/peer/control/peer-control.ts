@@ -93,6 +93,7 @@ export interface ContentStatus {
   readonly uploaded: number;
   /** Did not have to be received, since the peer started: zeros, repeats and parts of earlier versions. Missing if none. */
   readonly reused?: number | undefined;
+  readonly reuseSpeed?: number | undefined;
   /**
    * True if all files are there, but no peer sent the links, empty folders, modes and times that the content is known to have.
    * Another `get` of it tries again.

@@ -29,6 +29,10 @@ test('shows progress, size, speed, peers and time left, or what matters in the s
       'big.iso  [#####...............]  25.0%   100.0 MiB     5.0 MiB/s  1 peer  0:15 left  sending 1.0 MiB/s',
     ],
     [{ downSpeed: 0, peers: 0 }, 'big.iso  [#####...............]  25.0%   100.0 MiB         0 B/s  0 peers  waiting'],
+    [
+      { reuseSpeed: 20 * 1024 * 1024 },
+      'big.iso  [#####...............]  25.0%   100.0 MiB     5.0 MiB/s  3 peers  0:03 left  reusing 20.0 MiB/s',
+    ],
     [{ state: 'hashing' }, 'big.iso  [#####...............]  25.0%   100.0 MiB  hashing     5.0 MiB/s  0:15 left'],
     [
       { state: 'checking', done: 100 * MIB },

@@ -22,6 +22,8 @@ export interface Transfer {
   readonly total: number;
   readonly downSpeed: number;
   readonly upSpeed: number;
+  /** Of bytes that need not be received. Default: 0. */
+  readonly reuseSpeed?: number;
   /** Bytes sent since the start. */
   readonly sent: number;
   readonly peers: number;
@@ -58,7 +60,7 @@ function rank({ state, downSpeed, upSpeed }: Transfer): number {
 }
 
 function transferText(transfer: Transfer): string {
-  const { state, reason, done, total, downSpeed, upSpeed, sent, webSeeds = 0 } = transfer;
+  const { state, reason, done, total, downSpeed, upSpeed, reuseSpeed = 0, sent, webSeeds = 0 } = transfer;
   const web = webSeeds === 0 ? '' : `, ${webSeeds} ${webSeeds === 1 ? 'web seed' : 'web seeds'}`;
   const peers = `${transfer.peers} ${transfer.peers === 1 ? 'peer' : 'peers'}${web}`;
   if (state === 'paused') return reason === undefined ? 'paused' : `paused: ${reason}`;
@@ -69,24 +71,26 @@ function transferText(transfer: Transfer): string {
   if (state === 'hashing') return `${begin}  hashing  ${rate(downSpeed)}  ${leftText(total - done, downSpeed)}`;
   if (state === 'checking') return `${begin}  checking  ${rate(downSpeed)}  ${leftText(total - done, downSpeed)}`;
   const up = upSpeed < 1 ? '' : `  sending ${rate(upSpeed).trimStart()}`;
-  return `${begin}  ${rate(downSpeed)}  ${peers}  ${leftText(total - done, downSpeed)}${up}`;
+  const reusing = reuseSpeed < 1 ? '' : `  reusing ${rate(reuseSpeed).trimStart()}`;
+  return `${begin}  ${rate(downSpeed)}  ${peers}  ${leftText(total - done, downSpeed + reuseSpeed)}${reusing}${up}`;
 }
 
 /** `12 in total: 3 downloading, 9 sharing  55.0 MiB/s down  1:10 left  1.0 MiB/s up`. */
 function summaryLine(transfers: readonly Transfer[]): string {
   const counts = new Map<string, number>();
-  let [down, up, left] = [0, 0, 0];
-  for (const { state, done, total, downSpeed, upSpeed } of transfers) {
+  let [down, reuse, up, left] = [0, 0, 0, 0];
+  for (const { state, done, total, downSpeed, reuseSpeed = 0, upSpeed } of transfers) {
     counts.set(WORDS[state], (counts.get(WORDS[state]) ?? 0) + 1);
     if (state === 'downloading') {
       down += downSpeed;
+      reuse += reuseSpeed;
       left += total - done;
     }
     up += upSpeed;
   }
   const what = [...counts].map(([word, count]) => `${count} ${word}`).join(', ');
   const speeds = [
-    ...(counts.has(WORDS.downloading) ? [`${rate(down).trimStart()} down`, leftText(left, down)] : []),
+    ...(counts.has(WORDS.downloading) ? [`${rate(down).trimStart()} down`, leftText(left, down + reuse)] : []),
     ...(up >= 1 ? [`${rate(up).trimStart()} up`] : []),
   ];
   return [`${transfers.length} in total: ${what}`, ...speeds].join('  ');

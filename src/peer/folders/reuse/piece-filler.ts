@@ -1,4 +1,5 @@
 import { LazyMap, LazySet } from '../../../runtime/lazy-collections.ts';
+import { SpeedMeter } from '../../exchange/speed-meter.ts';
 import type { NeededBytes } from '../../picking/needed-bytes.ts';
 import type { LocalBytes } from '../../picking/piece-picker.ts';
 import { StoreError } from '../../store/threads/storage-messages.ts';
@@ -37,7 +38,7 @@ export interface FillerOwner {
  */
 export class PieceFiller implements LocalBytes {
   /** Bytes of verified pieces that did not travel, in this run. */
-  reusedBytes = 0;
+  readonly meter: SpeedMeter;
   readonly #owner: FillerOwner;
   #stage: 'unprepared' | 'preparing' | 'prepared' = 'unprepared';
   /** Counts preparations, so that only the latest one takes effect. */
@@ -57,6 +58,11 @@ export class PieceFiller implements LocalBytes {
 
   constructor(owner: FillerOwner) {
     this.#owner = owner;
+    this.meter = new SpeedMeter(owner.download.now());
+  }
+
+  get reusedBytes(): number {
+    return this.meter.total;
   }
 
   /** Call this when the download starts or resumes, or needs other pieces than before. */
@@ -149,7 +155,7 @@ export class PieceFiller implements LocalBytes {
 
   /** Takes the result of hashing a piece that was filled. @param localBytes bytes that no peer sent */
   judged(recipe: Recipe, isRight: boolean, localBytes: number): void {
-    if (isRight) this.reusedBytes += localBytes;
+    if (isRight) this.meter.add(this.#owner.download.now(), localBytes);
     else this.#recipes?.failed(recipe);
   }
 

@@ -58,6 +58,7 @@ test('estimates the time left from the current speed', () => {
   assert.equal(timeLeft(content({ downSpeed: 10 })), '1 min 40 s');
   assert.equal(timeLeft(content({ downSpeed: 10, bytesDone: 1_000 })), '1 s');
   assert.equal(timeLeft(content({ downSpeed: 0 })), undefined);
+  assert.equal(timeLeft(content({ downSpeed: 1, reuseSpeed: 9 })), '1 min 40 s');
   assert.equal(timeLeft(content({ downSpeed: 1, size: 1e15 })), 'more than a year');
   assert.equal(timeLeft(content({ downSpeed: 10, state: 'paused' })), undefined);
 });

@@ -29,7 +29,7 @@ function usesWebSeed({ webSeeds = [] }: PeerContentView): boolean {
 }
 
 export function stateOf(content: PeerContentView): StateWords {
-  const { state, reason, downSpeed, following } = content;
+  const { state, reason, downSpeed, reuseSpeed = 0, following } = content;
   const look = following && followingLook(following);
   if (look) return look;
   switch (state) {
@@ -38,6 +38,7 @@ export function stateOf(content: PeerContentView): StateWords {
     case 'checking':
       return { label: 'Checking', icon: 'refresh', tone: 'info' };
     case 'downloading':
+      if (reuseSpeed > 0) return { label: 'Downloading', icon: 'download', tone: 'info' };
       if (!hasSources(content)) return { label: 'Looking for peers', icon: 'search', tone: 'warning' };
       return downSpeed > 0
         ? { label: 'Downloading', icon: 'download', tone: 'info' }
@@ -60,9 +61,10 @@ export function progressOf({ bytesDone, bytesLeft, state }: PeerContentView): nu
 }
 
 /** Estimates the time left at the current speed; undefined if the content is not being downloaded. */
-export function timeLeft({ state, bytesLeft, downSpeed }: PeerContentView): string | undefined {
-  if (state !== 'downloading' || bytesLeft === null || downSpeed < 1) return undefined;
-  const ms = (bytesLeft / downSpeed) * 1_000;
+export function timeLeft({ state, bytesLeft, downSpeed, reuseSpeed = 0 }: PeerContentView): string | undefined {
+  const speed = downSpeed + reuseSpeed;
+  if (state !== 'downloading' || bytesLeft === null || speed < 1) return undefined;
+  const ms = (bytesLeft / speed) * 1_000;
   return ms > MOST_MS ? 'more than a year' : formatDuration(Math.max(1_000, ms));
 }
 

@@ -420,6 +420,10 @@ export class Storage {
     return await this.#writing.call('recordAt', place);
   }
 
+  async isUnfinished(sha1: string): Promise<boolean> {
+    return await this.#writing.call('isUnfinished', sha1);
+  }
+
   async liveRecord(sha1: string): Promise<LiveRecord | undefined> {
     return await this.#writing.call('liveRecord', sha1);
   }

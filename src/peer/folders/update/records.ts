@@ -1,5 +1,4 @@
 import type { PeerDatabase, RenamedPaths } from '../../database.ts';
-import { Bitfield } from '../../picking/bitfield.ts';
 import { knownInfo } from '../../store/known-info.ts';
 import { TOP_FOLDER } from '../../store/ownership/own-files.ts';
 import { EDITED } from '../../store/ownership/verified-files.ts';
@@ -21,20 +20,20 @@ export interface LiveRecord extends VersionRecord {
   readonly manifestHash: string | undefined;
   /** See `ContentVersion.stored`. */
   readonly version: Uint8Array | undefined;
-  /** The verified pieces, as a bit field. */
-  readonly have: Uint8Array;
+  /** The offsets of the verified pieces. */
+  readonly chunks: readonly number[];
   /** By file index: `FileStamp.changed`, and the text of its `MadeRecord`. */
   readonly stamps: readonly (string | undefined)[];
   readonly made: readonly (string | undefined)[];
   readonly madeFolder: string | undefined;
   /** Whether the folder has got the modes, times and links of the manifest. */
   readonly isApplied: boolean;
-  /** True if pieces were never downloaded, and no edit is known. */
-  readonly isUnfinished?: boolean;
 }
 
 /** A version that was switched in. */
 export interface NewRecord extends LiveRecord {
+  /** Of the files, by their index. */
+  readonly lengths: Float64Array;
   /** False if the store must hash the pieces before it trusts them. */
   readonly isProven: boolean;
 }
@@ -59,13 +58,11 @@ export function recordAt(database: PeerDatabase, { folder, savedAs }: Place): Pl
 export function liveRecord(database: PeerDatabase, sha1: string): LiveRecord | undefined {
   const metainfo = database.metainfo(sha1);
   if (!metainfo) return undefined;
-  const { pieceCount, pieceLength, files } = knownInfo({ sha1, metainfo });
-  const have = new Bitfield(pieceCount);
-  const isChunk = (offset: number) => offset % pieceLength === 0 && offset / pieceLength < pieceCount;
-  for (const offset of database.chunks(sha1).filter(isChunk)) have.add(offset / pieceLength);
-  const isWhole = have.isFull;
-  for (const offset of database.tail(sha1).filter(isChunk)) have.remove(offset / pieceLength);
-  const [{ stamps }, made] = [database.knownFiles(sha1), database.madeFiles(sha1)];
+  const doubtful = new Set(database.tail(sha1));
+  const [stamps, made]: (string | undefined)[][] = [[], []];
+  for (const [place, { changed }] of database.knownFiles(sha1).stamps) stamps[place] = changed;
+  const madeFiles = database.madeFiles(sha1);
+  for (const [place, record] of madeFiles) if (place !== TOP_FOLDER) made[place] = record;
   return {
     sha1,
     metainfo,
@@ -74,19 +71,24 @@ export function liveRecord(database: PeerDatabase, sha1: string): LiveRecord | u
     version: database.version(sha1),
     renamed: database.renamed(sha1)?.paths ?? new Map(),
     unwanted: database.unwanted(sha1),
-    have: have.bytes,
-    stamps: files.map((_, place) => stamps.get(place)?.changed),
-    made: files.map((_, place) => made.get(place)),
-    madeFolder: made.get(TOP_FOLDER),
+    chunks: database.chunks(sha1).filter((offset) => !doubtful.has(offset)),
+    stamps,
+    made,
+    madeFolder: madeFiles.get(TOP_FOLDER),
     isApplied: database.applied(sha1)?.isDone ?? false,
-    isUnfinished: !isWhole && !stamps.values().some(({ changed }) => changed.startsWith(EDITED)),
   };
+}
+
+/** Returns whether a content lacks pieces, and no edit is known that could have spoiled them. */
+export function isUnfinished(database: PeerDatabase, sha1: string): boolean {
+  const metainfo = database.metainfo(sha1);
+  if (!metainfo || database.chunks(sha1).length >= knownInfo({ sha1, metainfo }).pieceCount) return false;
+  return !database.knownFiles(sha1).stamps.values().some(({ changed }) => changed.startsWith(EDITED));
 }
 
 /** Replaces the contents at a place, none of which may be open. After a crash in between, the journal has this done again. */
 export function installRecord(database: PeerDatabase, { folder, savedAs }: Place, record: NewRecord): void {
-  const { sha1, metainfo, renamed, manifest, manifestHash, unwanted, version } = record;
-  const { pieceCount, pieceLength, files } = knownInfo({ sha1, metainfo });
+  const { sha1, metainfo, renamed, manifest, manifestHash, unwanted, version, chunks, lengths } = record;
   database.withoutSyncs(() => {
     const replaced = database.savedIn(folder).flatMap((each) => (each.name === savedAs ? each.sha1 : []));
     for (const each of new Set([...replaced, sha1])) database.removeContent(each);
@@ -97,14 +99,13 @@ export function installRecord(database: PeerDatabase, { folder, savedAs }: Place
     database.saveManifest(sha1, manifestHash, manifest);
     database.saveApplied(sha1, { hash: manifestHash, isDone: record.isApplied });
   });
-  const offsets = [...Bitfield.fromWire(record.have, pieceCount)].map((piece) => piece * pieceLength);
   const stamps = record.stamps.flatMap((changed, place) =>
-    changed === undefined ? [] : [[place, { bytes: files[place].length, changed }] as const],
+    changed === undefined ? [] : [[place, { bytes: lengths[place], changed }] as const],
   );
   const made = [...record.made.entries(), [TOP_FOLDER, record.madeFolder] as const];
   database.change(sha1, {
-    addChunks: offsets,
-    addTail: record.isProven ? [] : offsets,
+    addChunks: chunks,
+    addTail: record.isProven ? [] : chunks,
     files: new Map(stamps),
     made: made.filter(([, identity]) => identity !== undefined),
     clean: true,

@@ -1,5 +1,6 @@
 import type { ThreadCalls } from '../../../runtime/thread-calls.ts';
 import { Bitfield } from '../../picking/bitfield.ts';
+import { readMetainfo } from '../../store/local-metainfo.ts';
 import type { DownloadStorage, OpenContent, Storage } from '../../store/storage.ts';
 import { type ClaimedFiles, type ContentToOpen, toStoreError } from '../../store/threads/storage-messages.ts';
 import type { FileRange } from '../../transport/peer-transport.ts';
@@ -190,10 +191,11 @@ export class StagedStorage implements DownloadStorage {
   async #handOver(handOver: HandOver, { install, onSwitched }: StagedStorageOptions): Promise<number[]> {
     const { wanted, pieceCount } = this.#opened!;
     await install(handOver);
+    const { pieceLength } = readMetainfo(wanted.metainfo).info;
     const { have } = await this.#store.open({ ...wanted, saveAs: this.#place.savedAs, isRequested: false }, pieceCount);
     await this.#thread.call('handedOver', this.#place);
     [this.#options, this.#opened, this.#manifest] = [undefined, undefined, undefined];
     onSwitched(handOver);
-    return [...Bitfield.fromWire(handOver.record.have, pieceCount)].filter((piece) => !have.has(piece));
+    return handOver.record.chunks.map((offset) => offset / pieceLength).filter((piece) => !have.has(piece));
   }
 }

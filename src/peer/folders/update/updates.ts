@@ -312,7 +312,7 @@ export class Updates {
   /** A download that merely lacks pieces resumes. One with edits needs an update, which keeps them. */
   async #isUnfinished(place: Place, sha1: string): Promise<boolean> {
     if (EDITS.has(this.#places.listedAt(place, sha1)?.reasonCode ?? '')) return false;
-    return (await this.#manager.storage.liveRecord(sha1))?.isUnfinished ?? false;
+    return await this.#manager.storage.isUnfinished(sha1);
   }
 
   async #metainfoOf(sha1: string): Promise<Uint8Array | undefined> {

@@ -54,8 +54,9 @@ export interface WritingCalls {
   /** Returns the indexes of the files that `remove` would delete. */
   deletable(sha1: string): number[];
   remove(sha1: string, deletesFiles: boolean): void;
-  /** These three are for updates; see their functions in `records.ts`. */
+  /** These four are for updates; see their functions in `records.ts`. */
   recordAt(place: Place): PlacedRecord | undefined;
+  isUnfinished(sha1: string): boolean;
   liveRecord(sha1: string): LiveRecord | undefined;
   install(place: Place, record: NewRecord): void;
   /** Closes all contents and the database. */

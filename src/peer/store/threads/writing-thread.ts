@@ -11,7 +11,7 @@ import { earlierBlob } from '../../folders/exchange/earlier-blob.ts';
 import { manifestHash } from '../../folders/manifest/manifest-hash.ts';
 import { parseManifest } from '../../folders/manifest/parse-manifest.ts';
 import { isWorthRetrying } from '../../folders/tree/not-copied.ts';
-import { installRecord, liveRecord, recordAt } from '../../folders/update/records.ts';
+import { installRecord, isUnfinished, liveRecord, recordAt } from '../../folders/update/records.ts';
 import { Bitfield } from '../../picking/bitfield.ts';
 import { AppliedManifest } from '../applied-manifest.ts';
 import { ChunkStore } from '../chunk-store.ts';
@@ -322,6 +322,7 @@ answerCalls<WritingCalls>({
     }
   },
   recordAt: (place) => recordAt(database, place),
+  isUnfinished: (sha1) => isUnfinished(database, sha1),
   liveRecord(sha1) {
     const content = open.get(sha1);
     if (content) endGroup(content);

@@ -1,3 +1,4 @@
+import { Bitfield } from '../../../picking/bitfield.ts';
 import { manifestHash } from '../../manifest/manifest-hash.ts';
 import type { NotCopied } from '../../tree/tree.ts';
 import type { Place } from '../place.ts';
@@ -48,6 +49,7 @@ export function handOverOf(place: Place, { journal, kept, refused }: Switched, v
   });
   const top = live.seen(place.savedAs);
   const { sha1, metainfo, renamed, manifestBytes: manifest } = next;
+  const { files, pieceCount, pieceLength } = next.info;
   return {
     from,
     kept,
@@ -57,7 +59,8 @@ export function handOverOf(place: Place, { journal, kept, refused }: Switched, v
       ...{ sha1, metainfo, renamed, manifest, unwanted: next.unwanted.bytes },
       manifestHash: manifest && manifestHash(manifest),
       version: bytesOf(stored.version),
-      have: bytesOf(stored.have)!,
+      chunks: [...Bitfield.fromWire(bytesOf(stored.have)!, pieceCount)].map((piece) => piece * pieceLength),
+      lengths: Float64Array.from(files, ({ length }) => length),
       stamps: seen.map((each) => (each?.bytes ? each.changed : undefined)),
       made: seen.map((each, at) => (foreign.has(at) ? undefined : each?.identity)),
       madeFolder: stored.isOwnFolder && top?.kind === 'folder' ? top.identity : undefined,

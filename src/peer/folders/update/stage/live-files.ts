@@ -16,7 +16,7 @@ export interface Seen {
 }
 
 /** A file that gives one of these errors is not the one that was seen, or is of no use as a source. */
-const GONE: ReadonlySet<string> = new Set(['ENOENT', 'ENOTDIR', 'ELOOP', 'EISDIR', 'ENXIO', 'EACCES', 'EPERM']);
+const GONE: ReadonlySet<string> = new Set(['ENOENT', 'ENOTDIR', 'ELOOP', 'EISDIR', 'ESPIPE', 'ENXIO', 'EACCES', 'EPERM']);
 
 export function isUnchanged(one: Seen | undefined, other: Seen | undefined): boolean {
   return one?.changed === other?.changed && one?.identity === other?.identity && one?.bytes === other?.bytes;
@@ -54,25 +54,18 @@ export class LiveFiles {
     this.#tree.forget();
   }
 
-  /** Opens a file as it was seen. @returns false if it is another one, or has changed before `act` is over */
-  withFile(path: string, seen: Seen, act: (fd: number) => boolean): boolean {
+  /**
+   * @param seen the state that the file must still have afterwards; undefined if the caller looks at it again later
+   * @returns false if it is gone or has changed; `into` may then hold the user's data
+   */
+  read(path: string, seen: Seen | undefined, offset: number, into: Uint8Array): boolean {
     const at = this.#tree.at(path);
-    let isOpen = false;
     try {
-      return withOpen(at, (fd, stats) => {
-        if (!stats().isFile()) return false;
-        isOpen = true;
-        return act(fd) && isUnchanged(seenOf(at, stats()), seen);
-      });
+      return withOpen(at, (fd, stats) => readAll(fd, offset, into) && (!seen || isUnchanged(seenOf(at, stats()), seen)));
     } catch (error) {
-      if (!isOpen && GONE.has(codeOf(error))) return false;
+      if (GONE.has(codeOf(error))) return false;
       throw error;
     }
-  }
-
-  /** @returns false as `withFile` does; `into` may then hold the user's data */
-  read(path: string, seen: Seen, offset: number, into: Uint8Array): boolean {
-    return this.withFile(path, seen, (fd) => readAll(fd, offset, into));
   }
 }
 

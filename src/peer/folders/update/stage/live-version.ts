@@ -1,4 +1,5 @@
 import { piecesOf } from '../../../../bittorrent/content-layout.ts';
+import type { TorrentInfo } from '../../../../bittorrent/metainfo.ts';
 import { Bitfield } from '../../../picking/bitfield.ts';
 import { isNumber } from '../../../store/file-identity.ts';
 import { parseRecord } from '../../../store/ownership/made-record.ts';
@@ -25,11 +26,15 @@ export class LiveVersion extends LocalVersion {
   readonly #live: LiveFiles;
   readonly #have: Bitfield;
 
-  constructor(place: Place, record: LiveRecord, live: LiveFiles) {
-    super(place, record);
+  constructor(place: Place, record: LiveRecord, live: LiveFiles, info?: TorrentInfo) {
+    super(place, record, info);
     this.record = record;
     this.#live = live;
-    this.#have = Bitfield.fromWire(record.have, this.info.pieceCount);
+    const { pieceCount, pieceLength } = this.info;
+    this.#have = new Bitfield(pieceCount);
+    for (const piece of record.chunks.map((offset) => offset / pieceLength)) {
+      if (Number.isInteger(piece) && piece < pieceCount) this.#have.add(piece);
+    }
   }
 
   /** Whether this peer created the content's folder, rather than adding files to one of the user. */

@@ -84,7 +84,9 @@ export class StagedFiles {
 
   /** Hashes a piece in its files. */
   check(piece: number): boolean {
-    const isRight = this.have.has(piece) || isPieceRight(this.#options.version.info, piece, this.#readFile);
+    // `takeLost` notices if a file has changed meanwhile.
+    const read = (place: number, offset: number, into: Uint8Array) => this.#readFile(place, offset, into, false);
+    const isRight = this.have.has(piece) || isPieceRight(this.#options.version.info, piece, read);
     if (isRight) this.#got(piece);
     return isRight;
   }
@@ -183,17 +185,17 @@ export class StagedFiles {
     this.#sources[place] = this.#borrow(place);
   }
 
-  readonly #readFile = (place: number, offset: number, into: Uint8Array): boolean => {
+  #readFile(place: number, offset: number, into: Uint8Array, mustBeAsSeen = true): boolean {
     const { live, version } = this.#options;
     const source = this.#sources[place];
     if (source === undefined) return false;
     const isRead =
       source === 'staged'
         ? look(this.pathOf(place)) !== undefined && withOpen(this.pathOf(place), (fd) => readAll(fd, offset, into))
-        : live.read(version.paths[place], source, offset, into);
+        : live.read(version.paths[place], mustBeAsSeen ? source : undefined, offset, into);
     if (!isRead) this.#changed(place);
     return isRead;
-  };
+  }
 
   #isBorrowedAs(place: number, offset: number, bytes: Uint8Array): boolean {
     if (!this.borrowed(place)) return false;

@@ -1,5 +1,6 @@
 import { copyFileSync } from 'node:fs';
-import { piecesOf } from '../../../../bittorrent/content-layout.ts';
+import { type ContentFile, piecesOf } from '../../../../bittorrent/content-layout.ts';
+import type { TorrentInfo } from '../../../../bittorrent/metainfo.ts';
 import type { RenamedPaths } from '../../../database.ts';
 import { Bitfield } from '../../../picking/bitfield.ts';
 import { wantedPieces } from '../../../picking/file-choice.ts';
@@ -46,12 +47,12 @@ export class StagedUpdate {
 
   /** @throws {FileError} */
   constructor(options: StagedUpdateOptions) {
-    const { place, work, calls, next } = options;
+    const { place, work, calls, old, next } = options;
     this.#options = options;
     this.#live = new LiveFiles(place.folder);
-    this.#old = new LiveVersion(place, options.old, this.#live);
-    const torrent = knownInfo({ sha1: next.sha1, metainfo: next.metainfo });
-    const renamed = next.renamed ?? storablePaths({ info: torrent, ...place, former: new Map() });
+    this.#old = new LiveVersion(place, old, this.#live, infoSavedAs(torrentOf(old), place.savedAs, old.renamed));
+    const torrent = torrentOf(next);
+    const renamed = next.renamed ?? this.#storablePaths(torrent);
     this.next = new LocalVersion(place, { ...next, renamed }, infoSavedAs(torrent, place.savedAs, renamed));
     if (!next.unwanted) this.#carryChoiceOver();
     this.#requireUpdatable();
@@ -186,6 +187,14 @@ export class StagedUpdate {
     return true;
   }
 
+  #storablePaths(torrent: TorrentInfo): RenamedPaths {
+    const old = this.#old;
+    // Most versions bring no new name, and trying all names on the disk takes time.
+    const isKnown = ({ kind, path }: ContentFile) => kind !== 'file' || old.placeOf(path.join('/')) !== undefined;
+    if (old.renamed.size === 0 && torrent.name === old.savedAs && torrent.files.every(isKnown)) return new Map();
+    return storablePaths({ info: torrent, ...this.#options.place, former: new Map() });
+  }
+
   /** A new file is wanted, unless the nearest folder that the old version has holds only unwanted files. */
   #carryChoiceOver(): void {
     const old = this.#old;
@@ -224,3 +233,11 @@ export class StagedUpdate {
 }
 
 const NOTHING = new Uint8Array(0);
+
+/** The torrent that was parsed last. The next update usually replaces that one. */
+let last: { readonly sha1: string; readonly torrent: TorrentInfo } | undefined;
+
+function torrentOf({ sha1, metainfo }: Pick<VersionRecord, 'sha1' | 'metainfo'>): TorrentInfo {
+  if (last?.sha1 !== sha1) last = { sha1, torrent: knownInfo({ sha1, metainfo }) };
+  return last.torrent;
+}

@@ -35,7 +35,7 @@ export class TestPlace {
     this.#calls = calls;
     const { metainfo, info } = testManifest({ nothing: 'x' }, { name: 'lesson' });
     const unknown = { manifest: undefined, manifestHash: undefined, version: undefined, unwanted: undefined };
-    const files = { have: new Uint8Array(1), stamps: [], made: [], madeFolder: undefined, isApplied: false };
+    const files = { chunks: [], stamps: [], made: [], madeFolder: undefined, isApplied: false };
     this.#record = { sha1: formatInfoHash(info.infoHash), metainfo, renamed: new Map(), ...unknown, ...files };
   }
 
@@ -85,7 +85,7 @@ export class TestPlace {
 
   #take<Result extends HandOver>(locked: LockedPlace, handOver: Result): Result {
     const { record, kept } = handOver;
-    this.#record = record.isProven ? record : { ...record, have: new Uint8Array(record.have.length) };
+    this.#record = record.isProven ? record : { ...record, chunks: [] };
     this.kept.push(...kept);
     locked.handedOver();
     return handOver;

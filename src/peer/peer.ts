@@ -383,6 +383,12 @@ export class Peer {
     return { version: known.current, versionDispute: known.dispute };
   }
 
+  /** Returns whether a key is the one with which any peer of this user signs what it shares from a path. */
+  isKeyOf(path: string, key: string): boolean {
+    const own = this.#sources.places?.keyOf(path, 'public').publicKey;
+    return own !== undefined && Buffer.from(own).toString('hex') === key;
+  }
+
   /** Removes a content. Its files stay, unless `deletesFiles` is true and this peer created them (`Download.deletable`). */
   async remove(sha1: string, deletesFiles = false): Promise<void> {
     const content = this.content(sha1);

@@ -3,7 +3,7 @@
 import { resolve } from 'node:path';
 import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
 import { type Place, pathOfPlace } from '../folders/update/place.ts';
-import { UpdateError } from '../folders/update/update-error.ts';
+import { sharedError, UpdateError } from '../folders/update/update-error.ts';
 import type { UpdateOptions } from '../folders/update/updates.ts';
 import { succession, type Version } from '../folders/versions/version.ts';
 import type { Peer } from '../peer.ts';
@@ -50,6 +50,7 @@ export async function findUpdate(peer: Peer, request: UpdateRequest): Promise<Fo
   const savedAs = saveAs ?? (found ? (found.saveAs ?? nameOf(peer, found)) : text);
   const place = savedAs === undefined ? undefined : { folder, savedAs };
   const earlier = place && (await peer.updates.at(place));
+  if (place && earlier) await requireNotOwn(peer, place, earlier.sha1, found);
   if (place && earlier && isNamed && !earlier.isShared) {
     const later = await laterVersion(peer, request, place, earlier.sha1, found);
     if (later) return { folder, place, ...later };
@@ -69,6 +70,14 @@ export function startUpdate(peer: Peer, found: FoundUpdate, options: UpdateOptio
 /** Brings back the previous version of the download with this name. @throws as `Updates.revert` */
 export async function getPrevious(peer: Peer, name: string, folder: string): Promise<PeerContent> {
   return await peer.updates.revert({ folder: resolve(folder), savedAs: checkedName(name.replace(/\/+$/, '')) });
+}
+
+/** Another process of the user may share the folder. A `get` there has then found the files complete, and recorded them. */
+async function requireNotOwn(peer: Peer, place: Place, sha1: string, found: WantedContent | undefined): Promise<void> {
+  const { version } = await peer.versionOf(sha1);
+  const keys = [version?.key, found?.listedKey, ...(found?.claimed ?? []).map(({ key }) => key)];
+  const path = pathOfPlace(place);
+  if (keys.some((key) => key !== undefined && peer.isKeyOf(path, key))) throw sharedError(path);
 }
 
 /** Returns undefined if only the metadata can tell. The name in a magnet link proves nothing. */

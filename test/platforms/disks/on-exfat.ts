@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { PLACE_BYTES } from '../../../src/bittorrent/publication.ts';
 import { listEntries, makeEntries } from '../../../src/peer/folders/tree/testing/disk-tree.ts';
+import { entriesOf, readEntries, writeEntries } from '../../../src/peer/folders/update/testing/random-trees.ts';
 import { PLACES_FILE, PlaceKeys } from '../../../src/peer/place-keys.ts';
 import { currentPath, partPath } from '../../../src/peer/store/testing/part-path.ts';
 import { Logger, SILENT } from '../../../src/runtime/logger.ts';
@@ -122,4 +123,28 @@ test('the key of a place is kept on a disk without hard links', async (t) => {
     new PlaceKeys(join(drive.folder, PLACES_FILE), new Logger(SILENT)).publish('/a', new Uint8Array(20), 1);
   assert.deepEqual(key().subarray(0, PLACE_BYTES), key().subarray(0, PLACE_BYTES));
   assert.deepEqual(readdirSync(drive.folder), [PLACES_FILE]);
+});
+
+test('an update after a remount keeps a file of the user, follows a name that only changes its case, and can be undone', async (t) => {
+  const stage = await Stage.open(t);
+  using drive = new ExfatDrive(stage.path('drive'));
+  const deliver = async (entries: Record<string, string>) => {
+    writeEntries(stage.path('folder'), entriesOf(entries));
+    doneOf(await stage.run('get', ...(await share(stage)), '--update').ended());
+    drive.remount();
+  };
+  const copy = stage.path('drive/out/folder');
+  const one = { readme: 'one', 'what?': 'one', 'gone/file': 'gone', 'Docs/a': 'same', same: 'same' };
+  await deliver(one);
+  const first = readEntries(copy);
+  writeFileSync(join(copy, 'mine'), 'mine');
+  await deliver({ README: 'two', 'what?': 'two', mine: 'published', 'docs/a': 'same', same: 'same', link: '-> same' });
+  const odd = [...first.keys()].find((name) => name.startsWith('what'))!;
+  const kept = { 'mine (yours)': 'mine' };
+  assert.deepEqual(
+    readEntries(copy),
+    entriesOf({ README: 'two', [odd]: 'two', 'docs/a': 'same', mine: 'published', same: 'same', ...kept }),
+  );
+  await stage.get('folder', 'drive/out', '--previous');
+  assert.deepEqual(readEntries(copy), entriesOf({ ...Object.fromEntries(first), ...kept }));
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdirSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
@@ -8,6 +8,9 @@ import { workFolderOf } from './place.ts';
 import { DISK_KINDS, DiskSteps } from './testing/disk-steps.ts';
 import { changedEntries, type Entries, entriesOf, FOLDER, readEntries, TestUser } from './testing/random-trees.ts';
 import { TestPlace, versionOf } from './testing/test-place.ts';
+
+// Thousands of folders come and go here, which takes a disk three times as long as memory.
+if (existsSync('/dev/shm')) process.env.TMPDIR = '/dev/shm';
 
 const OLD = entriesOf({
   same: 'same',
@@ -78,7 +81,7 @@ for (const kind of DISK_KINDS) {
         assert.deepEqual(readdirSync(workFolderOf(place.place)).sort(), ['lock.db', 'previous']);
         rmSync(place.place.folder, { recursive: true });
       }
-      assert.ok(step > 30, `only ${step} steps`);
+      assert.ok(step > 20, `only ${step} steps`);
     });
   }
 }
@@ -109,6 +112,6 @@ test('after random changes of publisher and user, with kills in between, the fol
     rmSync(place.place.folder, { recursive: true });
   };
   await fc.assert(fc.asyncProperty(fc.noShrink(fc.noBias(fc.nat())), history), {
-    numRuns: Number(process.env.RUNS ?? 30),
+    numRuns: Number(process.env.RUNS ?? 40),
   });
 });

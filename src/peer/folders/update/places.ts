@@ -7,7 +7,7 @@ import { toStoreError } from '../../store/threads/storage-messages.ts';
 import { type Place, pathOfPlace } from './place.ts';
 import type { LiveRecord, PlacedRecord } from './records.ts';
 import type { HandOver } from './stage/hand-over.ts';
-import { UpdateError } from './update-error.ts';
+import { sharedError, UpdateError } from './update-error.ts';
 import { type Intent, UpdateIntents } from './update-intents.ts';
 import type { Dropped, UpdateThreadCalls } from './update-messages.ts';
 import { statusAfter, type UpdateStatus } from './update-status.ts';
@@ -104,10 +104,7 @@ export class Places {
     const path = pathOfPlace(place);
     const record = await this.#manager.storage.recordAt(place);
     if (record?.isShared || this.#manager.contents.sharedFrom(path).length > 0) {
-      throw new UpdateError(
-        'SHARED',
-        `${path} is shared from your own files, so it is never updated; choose another folder`,
-      );
+      throw sharedError(path);
     }
     if (!record) throw noEarlier(place);
     return record;

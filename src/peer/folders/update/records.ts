@@ -83,7 +83,10 @@ export function liveRecord(database: PeerDatabase, sha1: string): LiveRecord | u
 export function isUnfinished(database: PeerDatabase, sha1: string): boolean {
   const metainfo = database.metainfo(sha1);
   if (!metainfo || database.chunks(sha1).length >= knownInfo({ sha1, metainfo }).pieceCount) return false;
-  return !database.knownFiles(sha1).stamps.values().some(({ changed }) => changed.startsWith(EDITED));
+  return !database
+    .knownFiles(sha1)
+    .stamps.values()
+    .some(({ changed }) => changed.startsWith(EDITED));
 }
 
 /** Replaces the contents at a place, none of which may be open. After a crash in between, the journal has this done again. */

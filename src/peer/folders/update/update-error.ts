@@ -26,3 +26,10 @@ export class UpdateError extends Error {
     this.code = code;
   }
 }
+
+export function sharedError(path: string): UpdateError {
+  return new UpdateError(
+    'SHARED',
+    `${path} is shared from your own files, so it is never updated; choose another folder`,
+  );
+}

@@ -89,6 +89,9 @@ describe('updates of a peer', { concurrency: true }, () => {
     assert.equal((await student.get('lesson', teacher, UPDATE)).sha1, two);
     assert.deepEqual(student.entries(), teacher.entries());
     await assert.rejects(teacher.get(forged, stranger, UPDATE), /is shared from your own files/);
+    const command = await teacher.open('downloads');
+    await (await command.get(two, { peers: [{ host: '127.0.0.1', port: teacher.peer.port }] })).completed();
+    await assert.rejects(command.get(forged, { ...UPDATE, saveAs: 'lesson' }), { code: 'SHARED' });
     assert.deepEqual(student.entries(), teacher.entries());
   });
 

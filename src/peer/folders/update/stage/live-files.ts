@@ -16,7 +16,16 @@ export interface Seen {
 }
 
 /** A file that gives one of these errors is not the one that was seen, or is of no use as a source. */
-const GONE: ReadonlySet<string> = new Set(['ENOENT', 'ENOTDIR', 'ELOOP', 'EISDIR', 'ESPIPE', 'ENXIO', 'EACCES', 'EPERM']);
+const GONE: ReadonlySet<string> = new Set([
+  'ENOENT',
+  'ENOTDIR',
+  'ELOOP',
+  'EISDIR',
+  'ESPIPE',
+  'ENXIO',
+  'EACCES',
+  'EPERM',
+]);
 
 export function isUnchanged(one: Seen | undefined, other: Seen | undefined): boolean {
   return one?.changed === other?.changed && one?.identity === other?.identity && one?.bytes === other?.bytes;
@@ -24,6 +33,8 @@ export function isUnchanged(one: Seen | undefined, other: Seen | undefined): boo
 
 /** Reads the live folder, in which the user may work at any time. It looks at each path once, until it is told to look again. */
 export class LiveFiles {
+  /** Nothing is seen at the paths for which this returns true. */
+  isHidden: (path: string) => boolean = () => false;
   readonly #tree: RealTree;
   readonly #seen = new Map<string, Seen | undefined>();
 
@@ -42,7 +53,7 @@ export class LiveFiles {
   }
 
   lookAgain(path: string): Seen | undefined {
-    const stats = this.#tree.look(path);
+    const stats = this.isHidden(path) ? undefined : this.#tree.look(path);
     const seen = stats && seenOf(this.#tree.at(path), stats);
     this.#seen.set(path, seen);
     return seen;
@@ -61,7 +72,10 @@ export class LiveFiles {
   read(path: string, seen: Seen | undefined, offset: number, into: Uint8Array): boolean {
     const at = this.#tree.at(path);
     try {
-      return withOpen(at, (fd, stats) => readAll(fd, offset, into) && (!seen || isUnchanged(seenOf(at, stats()), seen)));
+      return withOpen(
+        at,
+        (fd, stats) => readAll(fd, offset, into) && (!seen || isUnchanged(seenOf(at, stats()), seen)),
+      );
     } catch (error) {
       if (GONE.has(codeOf(error))) return false;
       throw error;

@@ -1,5 +1,6 @@
 import { piecesOf } from '../../../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../../../bittorrent/metainfo.ts';
+import { foldCase } from '../../../../bittorrent/torrent-paths.ts';
 import { Bitfield } from '../../../picking/bitfield.ts';
 import { isNumber } from '../../../store/file-identity.ts';
 import { parseRecord } from '../../../store/ownership/made-record.ts';
@@ -8,6 +9,7 @@ import { hashChunk } from '../../manifest/chunker.ts';
 import { ZEROS } from '../../manifest/manifest.ts';
 import type { Place } from '../place.ts';
 import type { LiveRecord } from '../records.ts';
+import { parentOf, withParents } from '../switch/change.ts';
 import type { LiveFiles, Seen } from './live-files.ts';
 import { LocalVersion } from './local-version.ts';
 import { inSteps, isPieceRight, spansOf } from './piece-check.ts';
@@ -25,11 +27,15 @@ export class LiveVersion extends LocalVersion {
   readonly record: LiveRecord;
   readonly #live: LiveFiles;
   readonly #have: Bitfield;
+  /** The paths of all its files, links and folders, as they are and in one case. */
+  #allPaths: ReadonlySet<string> | undefined;
+  #foldedPaths: ReadonlySet<string> | undefined;
 
   constructor(place: Place, record: LiveRecord, live: LiveFiles, info?: TorrentInfo) {
     super(place, record, info);
     this.record = record;
     this.#live = live;
+    live.isHidden = (path) => this.#isRespelled(path);
     const { pieceCount, pieceLength } = this.info;
     this.#have = new Bitfield(pieceCount);
     for (const piece of record.chunks.map((offset) => offset / pieceLength)) {
@@ -87,6 +93,18 @@ export class LiveVersion extends LocalVersion {
         );
       })
     );
+  }
+
+  /** Some disks find `readme` as `README`. It would pass for a file of the next version, and then leave with this one. */
+  #isRespelled(path: string): boolean {
+    if (path === this.savedAs || this.placeOf(path) !== undefined) return false;
+    if (!this.#allPaths) {
+      const { folders, links } = this.tree;
+      this.#allPaths = withParents([...this.paths, ...folders.keys(), ...links.keys()]);
+    }
+    if (this.#allPaths.has(path)) return false;
+    this.#foldedPaths ??= new Set(this.#allPaths.values().map((each) => foldCase(each)));
+    return this.#foldedPaths.has(foldCase(path)) || this.#isRespelled(parentOf(path));
   }
 
   #isAsVerified(place: number, seen: Seen): boolean {

@@ -9,6 +9,7 @@ import {
   parentOf,
   type Touched,
   type TouchedFile,
+  withParents,
 } from '../switch/change.ts';
 import { linkMark } from '../switch/entries.ts';
 import type { LiveFiles } from './live-files.ts';
@@ -173,13 +174,6 @@ export class ChangePlan {
     const mode = isAsApplied ? allowed(after.mode) : seen.mode & (after.mode | OWNER_ENTERS);
     return { path, mode: (seen.mode & ~MODE_BITS) | mode, mtimeUs: after.mtimeUs };
   }
-}
-
-/** Returns these folders and those that contain them, without the download folder. */
-function withParents(paths: Iterable<string>): Set<string> {
-  const all = new Set<string>();
-  for (const path of paths) for (let at = path; at !== '' && !all.has(at); at = parentOf(at)) all.add(at);
-  return all;
 }
 
 function parentsFirst(paths: Iterable<string>): string[] {

@@ -62,3 +62,10 @@ export function changedPaths({ leaving, goneFolders, newFolders, arriving }: Cha
 export function parentOf(path: string): string {
   return path.slice(0, Math.max(0, path.lastIndexOf('/')));
 }
+
+/** Returns these paths and the folders that contain them, without the download folder. */
+export function withParents(paths: Iterable<string>): Set<string> {
+  const all = new Set<string>();
+  for (const path of paths) for (let at = path; at !== '' && !all.has(at); at = parentOf(at)) all.add(at);
+  return all;
+}

@@ -90,14 +90,13 @@ export class DiskSteps {
 
   #step<Result>(needsSpace: boolean, act: () => Result): Result {
     const armed = this.#armed;
-    if (!armed || this.#isInside) return act();
+    if (!armed || this.#isInside || (armed.mishap === 'full' && !needsSpace)) return act();
     this.#isInside = true;
     try {
       const left = armed.left--;
       if (typeof armed.mishap === 'function') {
         if (left === 0) armed.mishap();
-      } else if (left <= 0 && armed.mishap === 'kill') throw new Injected('KILLED');
-      else if (left <= 0 && needsSpace) throw new Injected('ENOSPC');
+      } else if (left <= 0) throw new Injected(armed.mishap === 'kill' ? 'KILLED' : 'ENOSPC');
       return act();
     } finally {
       this.#isInside = false;

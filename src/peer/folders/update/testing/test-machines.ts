@@ -18,9 +18,9 @@ export function testMachines(t: TestContext, localDiscovery = false) {
   return async (keeps: OpenPeerOptions['keeps'] = 'everything') => {
     const home = temporaryFolder();
     const downloads = join(home, 'downloads');
-    const open = async () => {
+    const open = async (kept = keeps) => {
       const data = join(home, 'data');
-      const peer = await openPeer({ data, downloads, keeps, cluster, host: '127.0.0.1', localDiscovery });
+      const peer = await openPeer({ data, downloads, keeps: kept, cluster, host: '127.0.0.1', localDiscovery });
       t.after(() => peer.close());
       return peer;
     };
@@ -28,6 +28,8 @@ export function testMachines(t: TestContext, localDiscovery = false) {
       downloads,
       lesson: join(downloads, 'lesson'),
       peer: await open(),
+      /** Opens another peer of the same user. */
+      open,
       async restart() {
         await machine.peer.close();
         machine.peer = await open();

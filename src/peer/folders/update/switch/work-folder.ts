@@ -1,5 +1,6 @@
 import { appendFileSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { PRIVATE_FOLDER } from '../../../../runtime/private-files.ts';
 import { syncFolder } from '../../../../runtime/sync-to-disk.ts';
 import { type Place, pathOfPlace, workFolderOf } from '../place.ts';
@@ -14,6 +15,11 @@ import { buildStandIn } from './stand-in.ts';
 /** The journal has the name of the last step that is complete and durable. */
 const PHASES = ['begun', 'removed', 'added'] as const;
 type Phase = (typeof PHASES)[number];
+
+/** With these errors, an entry was not as it had just been seen. */
+const SURPRISES: ReadonlySet<string> = new Set(['ENOENT', 'EEXIST', 'ENOTDIR', 'EISDIR', 'ENOTEMPTY']);
+/** The user may have changed it. Or the kernel still finds it under another spelling, which it does for a second with FUSE. */
+const PAUSES_MS = [0, 1_100];
 
 /** A switch whose files are in place. */
 export interface Switched {
@@ -85,7 +91,7 @@ export class WorkFolder {
       this.#dissolveStandIn(standIn);
     }
     this.#begin(plain);
-    this.#apply(plain.change, live, 'begun');
+    await this.#apply(plain.change, live, 'begun');
     return await this.#finish(plain);
   }
 
@@ -95,11 +101,11 @@ export class WorkFolder {
     if (phase === undefined) return void this.clear();
     const journal = await readJournal(this.#journal(phase));
     const { standIn, change } = journal;
-    if (!standIn) this.#apply(change, this.#live(), phase);
+    if (!standIn) await this.#apply(change, this.#live(), phase);
     else if (phase === 'added') this.#dissolveStandIn(standIn);
     else if (String(look(this.#standIn)?.ino) === standIn.inode) {
       // The user may have worked in the stand-in for days, so it stays.
-      this.#apply(change, new RealTree(this.#standIn, standIn.root), phase);
+      await this.#apply(change, new RealTree(this.#standIn, standIn.root), phase);
       this.#dissolveStandIn(standIn);
     } else {
       this.#dissolveStandIn(standIn);
@@ -130,7 +136,7 @@ export class WorkFolder {
   async #switchBehind(journal: Journal, standIn: StandIn): Promise<Switched> {
     applyAttributes({ files: journal.change.files, folders: [] }, this.#live());
     await this.#calls.waitForReaders?.(this.#standIn);
-    this.#apply(journal.change, new RealTree(this.#standIn, standIn.root), 'begun');
+    await this.#apply(journal.change, new RealTree(this.#standIn, standIn.root), 'begun');
     if (this.#live().isFolder(standIn.root)) this.#exchange(standIn);
     await this.#calls.waitForReaders?.(this.#standIn);
     this.#dissolveStandIn(standIn);
@@ -144,13 +150,15 @@ export class WorkFolder {
     return true;
   }
 
-  #apply(change: Change, tree: RealTree, from: Phase): void {
+  async #apply(change: Change, tree: RealTree, from: Phase): Promise<void> {
     const retired = new RealTree(join(this.#retired, 'files'));
     const onKept = (kept: KeptFile) => this.#noteKept(kept);
     const steps = new TreeChange(change, { tree, staged: this.staged, retired, calls: this.#calls, onKept });
     let phase = from;
     const reach = (next: Phase) => {
-      const folders = [...new Set(changedPaths(change).map(parentOf))].filter((path) => tree.contains(path));
+      const folders = [...new Set(changedPaths(change).map(parentOf))].filter(
+        (path) => tree.contains(path) && tree.isFolder(path),
+      );
       syncEntries(
         this.path,
         folders.map((path) => tree.at(path)),
@@ -161,11 +169,11 @@ export class WorkFolder {
       phase = next;
     };
     if (phase === 'begun' && change.leaving.length + change.goneFolders.length > 0) {
-      steps.remove();
+      await despiteChanges(tree, () => steps.remove());
       reach('removed');
     }
     if (phase === 'added') return;
-    steps.add();
+    await despiteChanges(tree, () => steps.add());
     reach('added');
   }
 
@@ -242,6 +250,19 @@ export class WorkFolder {
   #isOurs(owner: bigint): boolean {
     return Number(owner) === (process.getuid?.() ?? Number(owner)) || owner === look(pathOfPlace(this.#place))?.uid;
   }
+}
+
+async function despiteChanges(tree: RealTree, step: () => void): Promise<void> {
+  for (const pauseMs of PAUSES_MS) {
+    try {
+      return step();
+    } catch (error) {
+      if (!SURPRISES.has(codeOf(error))) throw error;
+      await sleep(pauseMs);
+      tree.forget();
+    }
+  }
+  step();
 }
 
 /** Returns the entries of the old version that a change moves to the work folder. */

@@ -355,8 +355,7 @@ export class PeerDatabase {
   /** Returns the identities of the files that this peer created, by their index in the torrent; '' if not known yet. */
   madeFiles(sha1: string): Map<number, string> {
     return this.#guard(() => {
-      const rows = this.#all('SELECT place, identity FROM MADE WHERE sha1 = ?', sha1);
-      return new Map(rows.map(({ place, identity }) => [Number(place), String(identity)]));
+      return new Map(this.#rowsOf<[number, string]>('MADE', 'place, identity', sha1));
     });
   }
 
@@ -391,11 +390,10 @@ export class PeerDatabase {
   knownFiles(sha1: string): KnownFiles {
     return this.#guard(() => {
       const isClean = this.#all('SELECT 1 FROM CONTENT WHERE sha1 = ? AND clean = 1', sha1).length > 0;
-      const rows = this.#all('SELECT place, bytes, changed FROM FILE WHERE sha1 = ?', sha1);
-      const stamps = rows.map(
-        ({ place, bytes, changed }) => [Number(place), { bytes: Number(bytes), changed: String(changed) }] as const,
-      );
-      return { isClean, stamps: new Map(stamps) };
+      const stamps = new Map<number, FileStamp>();
+      const rows = this.#rowsOf<[number, number, string]>('FILE', 'place, bytes, changed', sha1);
+      for (const [place, bytes, changed] of rows) stamps.set(place, { bytes, changed });
+      return { isClean, stamps };
     });
   }
 
@@ -439,6 +437,15 @@ export class PeerDatabase {
       const statement = this.#prepare(`INSERT OR REPLACE INTO ${table} VALUES ${new Array(rows).fill(row).join(', ')}`);
       for (; at + step <= values.length; at += step) statement.run({ sha1 }, ...values.slice(at, at + step));
     }
+  }
+
+  /** Reads the rows of a content as one text, which costs a fraction of an object for each. */
+  #rowsOf<Row>(table: string, columns: string, sha1: string): Row[] {
+    const [{ text }] = this.#all(
+      `SELECT json_group_array(json_array(${columns})) AS text FROM ${table} WHERE sha1 = ?`,
+      sha1,
+    );
+    return JSON.parse(String(text));
   }
 
   #offsets(sql: string, sha1: string): number[] {

@@ -170,6 +170,9 @@ export class LocalPeer implements PeerControl {
     const { sha1 } = content;
     this.#follow(sha1);
     const warnings = [...warningsOf(found), ...(update?.warnings ?? [])];
+    for (const { path, keptAs } of this.#peer.updates.takeUntold()) {
+      warnings.push(`an interrupted update is finished now, and has kept your ${path} as ${keptAs}`);
+    }
     if (isKnown && files) {
       if (content.download) await this.content(sha1).alsoWant(files);
       else warnings.push('the peer is already looking for this content; choose its files once they are known');

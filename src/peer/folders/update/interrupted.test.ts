@@ -112,6 +112,7 @@ test('after random changes of publisher and user, with kills in between, the fol
     rmSync(place.place.folder, { recursive: true });
   };
   await fc.assert(fc.asyncProperty(fc.noShrink(fc.noBias(fc.nat())), history), {
+    examples: [[352353400], [968947236]],
     numRuns: Number(process.env.RUNS ?? 40),
   });
 });

@@ -113,7 +113,10 @@ export class LockedPlace {
     try {
       if (this.#work.hasJournal) return true;
       if (drops !== 'nothing') rmSync(staged, { recursive: true, force: true });
-      if (drops === 'all') await this.#work.dropPrevious();
+      if (drops === 'all') {
+        await this.#work.dropPrevious();
+        this.#work.close();
+      }
       this.#work.clear();
     } finally {
       this.#lock.release();

@@ -210,6 +210,13 @@ export class Updates {
     for (const intent of intents) await this.#resume(intent, paused).catch(() => {});
   }
 
+  /** Returns, once, what switches of earlier runs have kept, unless an update under way will report it. */
+  takeUntold(): UpdateStatus['kept'] {
+    const untold = [...this.#places.untold].filter(([path]) => !this.#jobs.has(path));
+    for (const [path] of untold) this.#places.untold.delete(path);
+    return untold.flatMap(([, { kept }]) => kept);
+  }
+
   /** Removes a content with `remove`, and ends the update that it is part of. */
   async remove(content: PeerContent, deletesFiles: boolean, remove: () => Promise<unknown>): Promise<void> {
     const { sha1, folder, savedAs } = content;

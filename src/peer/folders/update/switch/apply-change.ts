@@ -28,7 +28,7 @@ export interface ChangeOptions {
   readonly retired: RealTree;
   readonly calls: SwitchCalls;
   /** Is told before something of the user gets a new name. */
-  readonly onKept?: (kept: KeptFile) => void;
+  readonly onKept: (kept: KeptFile) => void;
 }
 
 /** Errors of `rmdir` for a folder that the user still needs. */
@@ -173,7 +173,7 @@ export class TreeChange {
   #keep(from: string, path: string, why: KeptFile['why'], isFolder: boolean): void {
     const { tree, onKept } = this.#options;
     const keptAs = keptPath(path, why, isFolder, (each) => this.#reserved.has(each) || tree.look(each) !== undefined);
-    onKept?.({ path, keptAs, why });
+    onKept({ path, keptAs, why });
     rename(from, tree.at(keptAs));
   }
 }

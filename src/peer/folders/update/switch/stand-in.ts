@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { applyAttributes, TreeChange, tryLink } from './apply-change.ts';
-import { type Change, changedPaths, parentOf } from './change.ts';
+import { type Change, changedPaths, type KeptFile, parentOf } from './change.ts';
 import { codeOf, look, RealTree, type SwitchCalls, syncEntries, unlock } from './entries.ts';
 import { cloneTree, deleteTree, listTree } from './hidden-tree.ts';
 import type { StandIn } from './journal.ts';
@@ -15,6 +15,8 @@ export interface StandInOptions {
   /** A path for a temporary folder. */
   readonly scratch: string;
   readonly calls: SwitchCalls;
+  /** After an interruption the stand-in may stay, with the names that it has given to the user's files. */
+  readonly onKept: (kept: KeptFile) => void;
 }
 
 /** The folder has something that cannot get a second name: another disk, or a file or folder of another user. */
@@ -25,7 +27,7 @@ const OBSTACLES: ReadonlySet<string> = new Set(['EXDEV', 'EPERM', 'EACCES', 'EML
  * @returns undefined if the change is a single step anyway, or if this folder cannot be exchanged
  */
 export function buildStandIn(change: Change, options: StandInOptions): StandIn | undefined {
-  const { live, top, scratch, calls } = options;
+  const { live, top, scratch, calls, onKept } = options;
   const paths = changedPaths(change);
   const root = paths.length > 1 ? commonFolder(paths, live) : '';
   if (root === '' || !calls.exchange) return undefined;
@@ -38,7 +40,7 @@ export function buildStandIn(change: Change, options: StandInOptions): StandIn |
     }
     cloneTree(live.at(root), top);
     const tree = new RealTree(top, root);
-    const steps = new TreeChange(change, { tree, staged, retired: new RealTree(retired), calls: {} });
+    const steps = new TreeChange(change, { tree, staged, retired: new RealTree(retired), calls: {}, onKept });
     steps.remove();
     steps.add();
     // Its files are those of the old version too, so they keep their attributes until the exchange.

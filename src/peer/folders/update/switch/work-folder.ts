@@ -82,7 +82,14 @@ export class WorkFolder {
     writeRecord(join(this.#retired, 'version.json'), previous);
     syncFolder(this.#retired);
     const scratch = join(this.path, 'scratch');
-    const options = { live, staged: this.staged, top: this.#standIn, scratch, calls: this.#calls };
+    const options = {
+      live,
+      staged: this.staged,
+      top: this.#standIn,
+      scratch,
+      calls: this.#calls,
+      onKept: this.#noteKept,
+    };
     const standIn = buildStandIn(plain.change, options);
     if (standIn) {
       this.#begin({ ...plain, standIn });
@@ -109,22 +116,21 @@ export class WorkFolder {
       this.#dissolveStandIn(standIn);
     } else {
       this.#dissolveStandIn(standIn);
-      this.close();
+      this.#deleteJournal();
       return void this.clear();
     }
     return await this.#finish(journal);
   }
 
-  /** Ends a switch. */
+  /** Ends a switch that was reported. */
   close(): void {
-    const phase = this.#phase();
-    if (phase !== undefined) rmSync(this.#journal(phase));
-    syncFolder(this.path);
+    this.#deleteJournal();
+    rmSync(this.#keptList, { force: true });
   }
 
   /** Deletes what was prepared for a switch that has no journal. */
   clear(): void {
-    for (const path of [this.#standIn, this.#retired, join(this.path, 'scratch'), this.#keptList]) deleteTree(path);
+    for (const path of [this.#standIn, this.#retired, join(this.path, 'scratch')]) deleteTree(path);
   }
 
   /** Deletes the previous version. Files in it that the user has changed, through a program that had them open, return. */
@@ -152,7 +158,7 @@ export class WorkFolder {
 
   async #apply(change: Change, tree: RealTree, from: Phase): Promise<void> {
     const retired = new RealTree(join(this.#retired, 'files'));
-    const onKept = (kept: KeptFile) => this.#noteKept(kept);
+    const onKept = this.#noteKept;
     const steps = new TreeChange(change, { tree, staged: this.staged, retired, calls: this.#calls, onKept });
     let phase = from;
     const reach = (next: Phase) => {
@@ -191,19 +197,25 @@ export class WorkFolder {
   }
 
   #dissolveStandIn({ root, known }: StandIn): void {
-    const onKept = (kept: KeptFile) => this.#noteKept(kept);
+    const onKept = this.#noteKept;
     dissolveTree(this.#standIn, { live: this.#live(), root, known: new Map(known), isTwin: true, onKept });
   }
 
   #dissolveVersion(folder: string, retired: PreviousVersion['retired']): void {
     const known = new Map(retired.map(([path, mark]) => [asBytes(`/${path}`), mark]));
-    const onKept = (kept: KeptFile) => this.#noteKept(kept);
+    const onKept = this.#noteKept;
     dissolveTree(join(folder, 'files'), { live: this.#live(), root: '', known, isTwin: false, onKept });
     deleteTree(folder);
   }
 
   #begin(journal: Journal): void {
     writeRecord(this.#journal('begun'), journal);
+    syncFolder(this.path);
+  }
+
+  #deleteJournal(): void {
+    const phase = this.#phase();
+    if (phase !== undefined) rmSync(this.#journal(phase));
     syncFolder(this.path);
   }
 
@@ -220,9 +232,9 @@ export class WorkFolder {
   }
 
   /** A run that finishes the switch reports these files too. The line break comes first, in case the last line was cut off. */
-  #noteKept({ why, path, keptAs }: KeptFile): void {
+  readonly #noteKept = ({ why, path, keptAs }: KeptFile): void => {
     appendFileSync(this.#keptList, `\n${why} ${encodeURIComponent(path)} ${encodeURIComponent(keptAs)} .`);
-  }
+  };
 
   #kept(): KeptFile[] {
     const live = this.#live();

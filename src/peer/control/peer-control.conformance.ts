@@ -287,14 +287,14 @@ export function peerControlConformance(
     test('updates a download in place, names what it keeps, and brings the previous version back', async () => {
       const peers = [{ host: '127.0.0.1', port: seeder.port }];
       const get = async (what: string, options: GetOptions) => await (await peer.get(what, options)).completed();
-      const first = await get(await seeded('course/task'), { peers });
-      await write('downloads/course/more');
-      const second = await get(await seeded('course/task', 'course/more'), { peers, update: true });
+      const first = await get(await seeded('term/task'), { peers });
+      await write('downloads/term/more');
+      const second = await get(await seeded('term/task', 'term/more'), { peers, update: true });
       const kept = [{ path: join(first.path, 'more'), keptAs: join(first.path, 'more (yours)'), why: 'added' }];
       assert.deepEqual([second.path, second.update], [first.path, { from: first.sha1, state: 'updated', kept }]);
       await assert.rejects(peer.status(first.sha1), { code: 'NOT_FOUND' });
-      assert.equal((await get('course', { previous: true })).sha1, first.sha1);
-      await assert.rejects(peer.get('no course', { previous: true }), { code: 'NO_EARLIER' });
+      assert.equal((await get('term', { previous: true })).sha1, first.sha1);
+      await assert.rejects(peer.get('no term', { previous: true }), { code: 'NO_EARLIER' });
     });
 
     test('refuses with the same codes', async () => {

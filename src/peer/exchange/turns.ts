@@ -1,7 +1,7 @@
 import type { PeerNumber } from '../picking/active-piece.ts';
 
 /** After its last block was sent, the receiver of a piece has this long to pass it on. Then another one may request it. */
-export const TURN_MS = 5_000;
+export const TURN_MS = 15_000;
 /** A receiver that has left is complete or gone. Others that cannot reach it by then should wait no longer. */
 export const LEFT_MS = 1_000;
 

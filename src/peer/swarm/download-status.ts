@@ -1,4 +1,5 @@
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
+import type { SpeedMeter } from '../exchange/speed-meter.ts';
 import type { ManifestExchange } from '../folders/exchange/manifest-exchange.ts';
 import type { SessionVersion } from '../folders/versions/version-keeper.ts';
 import type { Bitfield } from '../picking/bitfield.ts';
@@ -23,7 +24,7 @@ export interface DownloadStatus {
   readonly manifest?: ManifestExchange;
   readonly version?: SessionVersion | undefined;
   /** Undefined in simulations. */
-  readonly filler?: { mayRequest(): boolean };
+  readonly filler?: { readonly meter: SpeedMeter; mayRequest(): boolean };
   /** Milliseconds on a clock that never goes back. */
   now(): number;
 }

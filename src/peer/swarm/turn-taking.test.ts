@@ -13,7 +13,7 @@ const { info } = testContent([{ path: [], length: 3 * BLOCK_BYTES }], { pieceLen
 
 /** A receiver of an update that has just met the publisher, with a clock that the test sets. */
 function receiver(hasOtherPeer: boolean) {
-  let nowMs = 0;
+  let [nowMs, speed] = [0, 0];
   const have = new Bitfield(3);
   const picker = new PiecePicker({ layout: info, have, random: () => 0, maxActive: 3, sequential: true });
   const download = { info, have, picker, state: 'downloading', now: () => nowMs } as unknown as DownloadStatus;
@@ -27,7 +27,14 @@ function receiver(hasOtherPeer: boolean) {
   } as unknown as PeerSession;
   const sessions = new Map([[1, publisher]]);
   if (hasOtherPeer) sessions.set(2, {} as PeerSession);
-  const owner = { download, sessions, sources: sessions, planner: { update() {} }, firstCopy: { leave() {} } };
+  const owner = {
+    download,
+    sessions,
+    sources: sessions,
+    downMeter: { bytesPerSecond: () => speed },
+    planner: { update() {} },
+    firstCopy: { leave() {} },
+  };
   const turns = new TurnTaking(owner, true);
   turns.greeted(publisher);
   return {
@@ -41,7 +48,8 @@ function receiver(hasOtherPeer: boolean) {
       picker.release(1, blocks);
       turns.rejected(publisher, blocks[0].piece);
     },
-    pass(ms: number) {
+    pass(ms: number, bytesPerSecond = 0) {
+      speed = bytesPerSecond;
       nowMs += ms;
       turns.tick(nowMs);
     },
@@ -57,14 +65,26 @@ describe('A receiver of an update', () => {
     assert.deepEqual(askable(), [0, 1, 2]);
   });
 
-  it('spares the publisher the pieces that others have, and takes turns, but not for ever', () => {
-    const { picker, told, askable, pass } = receiver(true);
+  it('spares the publisher the pieces that others have, unless they are too slow', () => {
+    const { picker, askable, pass } = receiver(true);
     picker.availability.add(1);
-    pass(SPARING_MS - 1);
+    pass(10 * SPARING_MS);
+    assert.deepEqual(askable(), [0, 2], 'the wait for the manifest does not count');
+    pass(10 * SPARING_MS, BLOCK_BYTES);
+    pass(SPARING_MS - 1, 100);
     assert.deepEqual(askable(), [0, 2]);
+    pass(1, 100);
+    assert.deepEqual(askable(), [0, 1, 2]);
+  });
+
+  it('stops taking turns if the publisher keeps rejecting it', () => {
+    const { told, beRejected, pass } = receiver(true);
+    pass(10 * PATIENCE_MS);
+    beRejected();
+    pass(PATIENCE_MS - 1);
+    assert.deepEqual(told, [true]);
+    beRejected();
     pass(1);
-    assert.deepEqual([askable(), told], [[0, 1, 2], [true]]);
-    pass(PATIENCE_MS - SPARING_MS);
     assert.deepEqual(told, [true, false]);
   });
 

@@ -1,5 +1,6 @@
 import type { Block } from '../../bittorrent/peer-wire.ts';
 import { LazyMap, LazySet } from '../../runtime/lazy-collections.ts';
+import type { SpeedMeter } from '../exchange/speed-meter.ts';
 import { Turns } from '../exchange/turns.ts';
 import type { PeerNumber } from '../picking/active-piece.ts';
 import { Bitfield, type PieceSet } from '../picking/bitfield.ts';
@@ -7,9 +8,11 @@ import type { BlockSource } from './block-source.ts';
 import type { DownloadStatus } from './download-status.ts';
 import type { PeerSession } from './peer-session.ts';
 
-/** After this long without a block from the publisher, we also ask it for pieces that other peers have. They may be slow. */
+/** If the other peers are too slow for this long, we also ask the publisher for pieces that they have. */
 export const SPARING_MS = 10_000;
-/** After this long, we no longer take turns. A hostile peer could keep its turns for ever. */
+/** They are too slow if the rest would take longer than this. */
+const SLOW_SECONDS = 60;
+/** If the publisher only rejects us for this long, we no longer take turns. A hostile peer could keep its turns for ever. */
 export const PATIENCE_MS = 30_000;
 
 /** What `TurnTaking` needs from the connections of its download. */
@@ -17,6 +20,8 @@ export interface TurnsOwner {
   readonly download: DownloadStatus;
   readonly sessions: ReadonlyMap<PeerNumber, PeerSession>;
   readonly sources: ReadonlyMap<PeerNumber, BlockSource>;
+  /** Of all sources together. */
+  readonly downMeter: Pick<SpeedMeter, 'bytesPerSecond'>;
   readonly planner: { update(source: BlockSource): void };
   readonly firstCopy: { leave(session: PeerSession): void };
 }
@@ -26,9 +31,13 @@ interface Wait {
   readonly session: PeerSession;
   /** Pieces that were another peer's turn, since the last tick. */
   readonly refused: Set<number>;
-  /** When it last sent a block, or we last had no room for one. */
-  servedMs: number;
+  /** When it last sent a block, or a tick passed without a rejection. */
+  unrefusedMs: number;
+  /** When it last sent a block, or the others were last fast enough. */
+  suppliedMs: number;
   isSparing: boolean;
+  /** False while requests wait for something else, such as the manifest. */
+  mayAsk: boolean;
 }
 
 /**
@@ -61,10 +70,13 @@ export class TurnTaking {
   /** Call this every second, before the planner's tick. */
   tick(nowMs: number): void {
     this.#turns?.tick(nowMs);
+    const { download, downMeter } = this.#owner;
     for (const wait of this.#waits.values()) {
-      if (this.#owner.download.picker.room <= 0) wait.servedMs = nowMs;
-      if (nowMs - wait.servedMs >= SPARING_MS) wait.isSparing = false;
-      if (nowMs - wait.servedMs >= PATIENCE_MS) this.#insist(wait);
+      const speed = downMeter.bytesPerSecond(nowMs) + (download.filler?.meter.bytesPerSecond(nowMs) ?? 0);
+      if (!wait.mayAsk || download.picker.bytesLeft <= speed * SLOW_SECONDS) wait.suppliedMs = nowMs;
+      if (nowMs - wait.suppliedMs >= SPARING_MS) wait.isSparing = false;
+      if (wait.refused.size === 0) wait.unrefusedMs = nowMs;
+      if (nowMs - wait.unrefusedMs >= PATIENCE_MS) this.#insist(wait);
       wait.refused.clear();
     }
   }
@@ -86,7 +98,15 @@ export class TurnTaking {
     const { download, planner } = this.#owner;
     if (!this.#isUpdate || !session.hidesPieces || download.state !== 'downloading' || download.have.isFull) return;
     if (session.extensions.givesTurns) {
-      this.#waits.set(session.number, { session, refused: new Set(), servedMs: download.now(), isSparing: true });
+      const now = download.now();
+      this.#waits.set(session.number, {
+        session,
+        refused: new Set(),
+        unrefusedMs: now,
+        suppliedMs: now,
+        isSparing: true,
+        mayAsk: false,
+      });
       session.extensions.tellTakesTurns(true);
     }
     session.pieces.set(Bitfield.full(download.info.pieceCount));
@@ -97,6 +117,7 @@ export class TurnTaking {
   askable({ number, pieces: { bits } }: BlockSource): PieceSet {
     const wait = this.#waits.get(number);
     if (!wait) return bits;
+    wait.mayAsk = true;
     const { availability } = this.#owner.download.picker;
     const isSpared = (piece: number) => wait.isSparing && availability.of(piece) > this.#waits.size;
     return { size: bits.size, has: (piece) => bits.has(piece) && !wait.refused.has(piece) && !isSpared(piece) };
@@ -104,7 +125,9 @@ export class TurnTaking {
 
   blockArrived({ number }: BlockSource): void {
     const wait = this.#waits.get(number);
-    if (wait) wait.servedMs = this.#owner.download.now();
+    if (!wait) return;
+    wait.unrefusedMs = this.#owner.download.now();
+    wait.suppliedMs = wait.unrefusedMs;
   }
 
   rejected(session: PeerSession, piece: number): void {

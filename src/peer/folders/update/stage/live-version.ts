@@ -97,7 +97,7 @@ export class LiveVersion extends LocalVersion {
 
   /** Some disks find `readme` as `README`. It would pass for a file of the next version, and then leave with this one. */
   #isRespelled(path: string): boolean {
-    if (path === this.savedAs || this.placeOf(path) !== undefined) return false;
+    if (path === '' || path === this.savedAs || this.placeOf(path) !== undefined) return false;
     if (!this.#allPaths) {
       const { folders, links } = this.tree;
       this.#allPaths = withParents([...this.paths, ...folders.keys(), ...links.keys()]);

@@ -103,7 +103,7 @@ test('a torrent can be added by its URL, and the page lists its web seeds', { sk
     await page.getByRole('button', { name: 'Add a download' }).click();
     const dialog = page.getByRole('dialog');
     await dialog.getByRole('textbox').fill(`${url}x.torrent`);
-    await dialog.getByRole('checkbox').uncheck();
+    await dialog.getByRole('checkbox', { name: /choose the files/ }).uncheck();
     await dialog.getByRole('button', { name: 'Download', exact: true }).click();
     await waitFor('the download', async () => (await daemon.contents())[0]?.state === 'seeding');
     const seeds = page.getByRole('table', { name: 'Web seeds of content' });

@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
 import { describe, it } from 'node:test';
 import { waitFor } from '../../../test/harness/wait-for.ts';
 import { testContent } from '../store/testing/test-content.ts';
@@ -97,6 +99,26 @@ describe('Following', { concurrency: 4 }, () => {
     const { following } = await room.has(pupil, 1);
     assert.equal(await room.read('pupil/lesson/task'), 'one');
     assert.equal(await room.read(following!.kept[0].keptAs), 'own');
+  });
+
+  it('leaves a restored previous version alone until resume', async (t) => {
+    const room = new Room(t);
+    await room.write('lesson/task', 'one');
+    const [teacher, pupil] = await Promise.all([room.open('teacher'), room.open('pupil')]);
+    await teacher.share(room.path('lesson'), { watch: true });
+    const { sha1 } = await (await pupil.get('lesson', { follow: true })).completed();
+    // The first change keeps the sha1.
+    const changes = [() => mkdir(room.path('lesson/new')), () => room.write('lesson/new/file', 'two')];
+    for (const [index, added] of ['new', 'new/file'].entries()) {
+      await changes[index]();
+      await room.has(pupil, index + 2);
+      await (await pupil.get('lesson', { previous: true })).completed();
+      assert.equal((await pupil.status(sha1)).following?.problem?.code, 'REPLACED');
+      assert.ok(!existsSync(room.path(`pupil/lesson/${added}`)));
+      await pupil.resume(sha1);
+      await room.has(pupil, index + 2);
+      assert.ok(existsSync(room.path(`pupil/lesson/${added}`)));
+    }
   });
 
   it('says that a content without versions cannot be followed', async (t) => {

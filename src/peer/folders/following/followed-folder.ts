@@ -79,7 +79,7 @@ export class FollowedFolder implements Following<SavedFollow> {
     const state = isPaused ? 'paused' : problem ? 'waiting' : this.#isWhole ? 'current' : 'updating';
     return {
       sha1: this.#next ?? sha1,
-      ...numbersOf(version, newest),
+      ...numbersOf(this.isReplaced ? undefined : version, newest),
       state,
       problem: problem ?? this.#conflict ?? null,
       kept,
@@ -94,7 +94,12 @@ export class FollowedFolder implements Following<SavedFollow> {
 
   /** Whether an update or a restoration of the user has replaced the content. */
   get isReplaced(): boolean {
-    return this.#hadContent && !this.#content;
+    const content = this.#content;
+    if (!content) return this.#hadContent;
+    // The previous version has the same sha1 if only modes or links differ.
+    const isOlder =
+      content.download !== undefined && (content.version?.number ?? 0) < (this.#saved.version?.number ?? 0);
+    return this.#hadContent && this.#next === undefined && isOlder;
   }
 
   /** Resolves when no update is about to enter the list. The path may have no content until then. */
@@ -110,7 +115,7 @@ export class FollowedFolder implements Following<SavedFollow> {
   }
 
   start(): void {
-    this.#saved = { ...this.#saved, isPaused: false };
+    this.#saved = { ...this.#saved, isPaused: false, ...(this.isReplaced && { version: undefined }) };
     this.#retryAtMs = undefined;
     this.#retryMs = FIRST_RETRY_MS;
     this.#hadContent = false;
@@ -158,15 +163,16 @@ export class FollowedFolder implements Following<SavedFollow> {
 
   /** Does what the present state asks for, whatever has led to it. */
   async #step(): Promise<void> {
+    if (this.isReplaced) return;
     await this.#observe();
     const { newest } = this.#saved;
     const isWaiting = this.#retryAtMs !== undefined && performance.now() < this.#retryAtMs;
     if (isWaiting) return;
     const isRetry = this.#retryAtMs !== undefined;
     this.#retryAtMs = undefined;
-    if (this.isReplaced) return;
     const content = this.#content;
     if (newest && (!content || this.#goal?.number !== newest.number)) {
+      if (!content && this.#hadContent) return;
       this.#hadContent = false;
       this.#beginning = this.#begin(newest);
       await this.#beginning;
@@ -291,7 +297,8 @@ export class FollowedFolder implements Following<SavedFollow> {
 
   get #isWhole(): boolean {
     const { version, newest } = this.#saved;
-    return version !== undefined && version.number === newest?.number && this.#next === undefined;
+    const isNewest = version !== undefined && version.number === newest?.number;
+    return isNewest && this.#next === undefined && this.#content?.version?.number === version.number;
   }
 
   get #problem(): Problem | undefined {

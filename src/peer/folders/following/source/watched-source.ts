@@ -157,7 +157,7 @@ export class WatchedSource implements Following<SavedWatch> {
 
   /** Scans the source once it is quiet, and publishes it if that is right. Returns the time until the next look. */
   async #look(stop: AbortSignal): Promise<number> {
-    await this.#quiet(stop);
+    const quietAtMs = await this.#almostQuiet(stop);
     const wasHeard = this.#lastEventMs !== undefined;
     this.#lastEventMs = undefined;
     this.#outdated = new AbortController();
@@ -180,7 +180,8 @@ export class WatchedSource implements Following<SavedWatch> {
     const isProven = print === former || (wasHeard && wasCovered && !this.#problem);
     if (!isProven && former !== undefined) this.#giveUpFirst();
     if (!isProven) return this.#isDeaf || this.#events.failure ? this.#pace.pollMs : this.#pace.quietMs;
-    if (await this.#waitedForWriters(source, stop)) return 0;
+    await sleep(Math.max(0, quietAtMs - performance.now()), undefined, { signal: stop });
+    if (this.#outdated.signal.aborted || (await this.#waitedForWriters(source, stop))) return 0;
     return await this.#publish(source, print, stop);
   }
 
@@ -241,11 +242,14 @@ export class WatchedSource implements Following<SavedWatch> {
     if (this.#changingSinceMs === undefined) this.#changing();
   }
 
-  async #quiet(stop: AbortSignal): Promise<void> {
+  /** The scan can use the end of the wait, because any event makes it void. Returns when the wait is over, on the monotonic clock. */
+  async #almostQuiet(stop: AbortSignal): Promise<number> {
     const { quietMs, longestQuietMs } = this.#pace;
+    let quietAtMs = 0;
     while (this.#lastEventMs !== undefined) {
       const lastedMs = Math.max(0, this.#lastEventMs - (this.#changingSinceMs ?? this.#lastEventMs));
-      const leftMs = this.#lastEventMs + Math.min(longestQuietMs, quietMs + lastedMs / 2) - performance.now();
+      quietAtMs = this.#lastEventMs + Math.min(longestQuietMs, quietMs + lastedMs / 2);
+      const leftMs = quietAtMs - Math.min(this.#scanMs, quietMs / 2) - performance.now();
       if (leftMs <= 0) break;
       await sleep(leftMs, undefined, { signal: stop });
       this.#changing();
@@ -253,6 +257,7 @@ export class WatchedSource implements Following<SavedWatch> {
     }
     // These events are dealt with now.
     await this.#bell.wait(stop, 0);
+    return quietAtMs;
   }
 
   /** Closing a file sends no event, so this asks again and again. Returns whether there was a writer. */

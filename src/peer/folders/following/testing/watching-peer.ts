@@ -57,7 +57,8 @@ export class WatchingPeer implements AsyncDisposable {
     const followings = new Followings<{ sha1: string }>(
       {
         ...{ peer, watchFolder, file: undefined, logger: new Logger(SILENT, 'peer') },
-        pace: { quietMs: 20, pollMs: 50, rescanMs: NEVER_MS, ...pace },
+        // Even after half of this quiet, files count as settled, so no scan is published twice.
+        pace: { quietMs: 60, pollMs: 50, rescanMs: NEVER_MS, ...pace },
         share: async (path, { source, signal }) => {
           await beforeHashing?.();
           const { content } = await peer.share(path, { ...source.choices, source, signal });

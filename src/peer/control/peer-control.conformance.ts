@@ -80,8 +80,8 @@ export function peerControlConformance(
     });
 
     test('follows a path from version to version, under its first sha1 too', async () => {
-      await write('seeded/course/task');
-      const first = await seeder.share(path('seeded/course'), { watch: true });
+      await write('seeded/syllabus/task');
+      const first = await seeder.share(path('seeded/syllabus'), { watch: true });
       const versions: unknown[] = [];
       const forget = peer.on((event) => event.type === 'version' && versions.push(event.content.following?.version));
       const download = await peer.get(first.sha1, { ...fromSeeder(), follow: true });
@@ -91,12 +91,12 @@ export function peerControlConformance(
       await waitFor('the event', () => versions.includes(1));
 
       await peer.pause(first.sha1);
-      await rename(await write('saved'), path('seeded/course/task'));
+      await rename(await write('saved'), path('seeded/syllabus/task'));
       await waitFor('the news', async () => (await status())?.newest === 2);
       assert.deepEqual([(await status())?.state, (await status())?.version], ['paused', 1]);
       await peer.resume(first.sha1);
       await waitFor('the next version', () => versions.includes(2));
-      await assertArrived('course/task');
+      await assertArrived('syllabus/task');
       await waitFor('the report', async () => (await seeder.followers(first.sha1))[0]?.version === 2);
       forget();
 

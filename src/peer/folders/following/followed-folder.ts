@@ -149,7 +149,7 @@ export class FollowedFolder implements Following<SavedFollow> {
     const forget = this.#parts.peer.updates.on(this.#bell.ring);
     while (!stop.aborted) {
       try {
-        await this.#bell.wait(stop, this.#retryAtMs && this.#retryAtMs - performance.now());
+        await this.#bell.wait(stop, this.#retryAtMs && Math.max(0, this.#retryAtMs - performance.now()));
         await this.#step();
       } catch (error) {
         if (stop.aborted) break;

@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { FollowerStatus } from '../../../peer/control/peer-control.ts';
+import { followerLines } from './follower-lines.ts';
+
+const follower = (name: string, version: number | null, more: Partial<FollowerStatus> = {}): FollowerStatus => ({
+  ...{ id: name, name, host: '192.0.2.1', version, state: 'current', problem: null, lastSeen: 0 },
+  ...more,
+});
+const FOLLOWERS = [follower('a', 3), follower('b', 2, { state: 'failed', problem: 'DISK_FULL' }), follower('c', 3)];
+
+test('lists the followers that are behind first, and counts the others', () => {
+  const lines = followerLines('lesson', FOLLOWERS, 3, 10);
+  assert.match(lines[1], /^b +192\.0\.2\.1 +2 +has a problem: disk full$/);
+  assert.match(lines[2], /^a .* up to date$/);
+  assert.equal(lines.at(-1), '2 of 3 followers have version 3 of lesson');
+  assert.deepEqual(followerLines('lesson', [], 3, 10), ['no machine follows lesson yet']);
+});
+
+test('never takes more rows than there are', () => {
+  for (const rows of [1, 2, 3, 4, 5]) assert.ok(followerLines('lesson', FOLLOWERS, 3, rows).length <= rows);
+  assert.equal(followerLines('lesson', FOLLOWERS, 3, 4)[2], 'and 2 more');
+});

@@ -1,6 +1,17 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { chownSync, existsSync, linkSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chownSync,
+  existsSync,
+  linkSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { basename, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -210,7 +221,7 @@ describe("A user's file under the final name", { concurrency: true }, () => {
 
 describe('A shared content whose source has vanished', () => {
   it('gets neither a folder nor a file, until the user asks for a download', async (t) => {
-    const copy = new TestCopy(t, { a: THREE.a, empty: '' }, join(temporaryFolder(), 'drive'));
+    const copy = new TestCopy(t, { a: THREE.a, 'empty?': '' }, join(temporaryFolder(), 'drive'));
     await assert.rejects(copy.open({ isShared: true }), { code: 'MISSING' });
     mkdirSync(copy.path(), { recursive: true });
     writeFileSync(copy.path('a'), THREE.a);
@@ -223,11 +234,12 @@ describe('A shared content whose source has vanished', () => {
     assert.ok(!existsSync(copy.folder));
     // A mount point without its drive.
     mkdirSync(copy.folder);
+    utimesSync(copy.folder, 1, 1);
     await copy.begin();
     await assert.rejects(copy.put(), { code: 'MISSING', message: 'tree/a no longer exists; put it back' });
-    assert.deepEqual(readdirSync(copy.folder), []);
+    assert.deepEqual([readdirSync(copy.folder), statSync(copy.folder).mtimeMs], [[], 1_000]);
     assert.equal((await copy.begin({ isRequested: true })).isShared, false);
     await copy.complete();
-    assert.deepEqual(copy.files(), ['a', 'empty']);
+    assert.deepEqual(copy.files(), ['a', 'empty?']);
   });
 });

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { RenamedPaths } from '../database.ts';
+import type { PeerDatabase, RenamedPaths } from '../database.ts';
 import { pathsOfWindows, storableName, storablePaths } from './disk-names.ts';
 import { chooseName, type NameOptions, visibleName } from './ownership/saved-name.ts';
 import { notLikePart } from './part-names.ts';
@@ -12,6 +12,16 @@ export interface Placed {
   /** That name without the number that tells it from other contents. */
   readonly firstChoice: string;
   readonly renamed: RenamedPaths;
+}
+
+export function placedAs(name: string, renamed: RenamedPaths): Placed {
+  return { name, firstChoice: name, renamed };
+}
+
+/** Returns the names that a content had in the last run; undefined if only earlier releases have opened it. */
+export function placedAsBefore(database: PeerDatabase, sha1: string): Placed | undefined {
+  const [saved, renamed] = [database.saved(sha1), database.renamed(sha1)?.paths];
+  return saved && renamed && placedAs(saved.name, renamed);
 }
 
 /** Chooses the names of a download, which no other content has and its disk can store. @throws {FileError} as `chooseName` */

@@ -20,7 +20,7 @@ import { DiskFiles, type FileCalls } from '../disk-files.ts';
 import { earlierVersions, storedVersion } from '../earlier-version.ts';
 import { infoSavedAs, knownInfo } from '../known-info.ts';
 import { noteFormerFiles } from '../ownership/former-files.ts';
-import { placeDownload } from '../place-content.ts';
+import { placeDownload, placedAs, placedAsBefore } from '../place-content.ts';
 import {
   type ContentToOpen,
   type FinishedContent,
@@ -75,15 +75,18 @@ function openContent(wanted: ContentToOpen): OpenedContent {
   const { sha1, folder, metainfo, saveAs, isShared = false, isRequested = false, isSequential, manifest } = wanted;
   const torrent = knownInfo({ sha1, metainfo });
   const saved = database.saved(sha1);
-  // The folder of a shared content may be on a drive that is not mounted.
-  const plain = new DiskFiles({ folder, calls, createsFolder: !isShared && (isRequested || !saved?.isShared) });
-  const former =
-    saved ?? (database.hasContent(sha1) ? noteFormerFiles({ database, files: plain, info: torrent }) : undefined);
+  const isOfFirstRelease = !saved && database.hasContent(sha1);
+  // The folder of a shared content may be on a drive that is not mounted. Release 0.1.0 did not record which contents are shared.
+  const isSource = isShared || (!isRequested && (saved?.isShared ?? isOfFirstRelease));
+  const plain = new DiskFiles({ folder, calls, createsFolder: !isSource });
+  const former = isOfFirstRelease ? noteFormerFiles({ database, files: plain, info: torrent }) : saved;
   const isOpen = (other: string) => open.has(other);
   const mayBeOpen = (name: string) => places.has(placeOf(folder, name));
-  const { name, firstChoice, renamed } = isShared
-    ? { name: torrent.name, firstChoice: torrent.name, renamed: new Map() }
-    : placeDownload({ info: torrent, sha1, former: former?.name, folder, wanted: saveAs, database, isOpen, mayBeOpen });
+  // Choosing names may create trial files.
+  const known = isShared ? placedAs(torrent.name, new Map()) : isSource ? placedAsBefore(database, sha1) : undefined;
+  const { name, firstChoice, renamed } =
+    known ??
+    placeDownload({ info: torrent, sha1, former: former?.name, folder, wanted: saveAs, database, isOpen, mayBeOpen });
   const isNewCopy = () => isRequested && !lstatSync(join(folder, name), { throwIfNoEntry: false });
   const isOfUser = isShared || (former?.isShared === true && !isNewCopy());
   const follows = isShared ? wanted.follows : isOfUser ? former?.follows : undefined;

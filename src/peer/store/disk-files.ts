@@ -466,5 +466,3 @@ interface OpenFile {
 const FOLLOWING_FLAGS = SAFE_FLAGS & ~(constants.O_NOFOLLOW ?? 0);
 /** Whether this system has `SAFE_FLAGS`. */
 const NEVER_FOLLOWS = constants.O_NOFOLLOW !== undefined && constants.O_NONBLOCK !== undefined;
-
-export { stateOf };

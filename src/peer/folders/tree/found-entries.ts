@@ -1,5 +1,5 @@
 import type { BigIntStats } from 'node:fs';
-import { stateOf } from '../../store/disk-files.ts';
+import { stateOf } from '../../store/file-identity.ts';
 import { MODE_BITS } from '../manifest/manifest.ts';
 import type { FoundFile, FoundFolder } from './source.ts';
 

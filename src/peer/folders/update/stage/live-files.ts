@@ -1,6 +1,5 @@
 import { type BigIntStats, readSync } from 'node:fs';
-import { stateOf } from '../../../store/disk-files.ts';
-import { identityOf } from '../../../store/file-identity.ts';
+import { identityOf, stateOf } from '../../../store/file-identity.ts';
 import { attributesOf, codeOf, markOf, RealTree, withOpen } from '../switch/entries.ts';
 
 /** An entry of the live folder at one moment. */

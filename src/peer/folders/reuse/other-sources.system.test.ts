@@ -2,9 +2,11 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { waitFor } from '../../../../test/harness/wait-for.ts';
+import { EXTENDED_HANDSHAKE, encodeExtendedHandshake } from '../../../bittorrent/extension-protocol.ts';
 import { SENT_SECRET_BYTES } from '../../../bittorrent/metainfo.ts';
 import { encodeMetainfo } from '../../../bittorrent/metainfo-create.ts';
-import { BLOCK_BYTES, type Block } from '../../../bittorrent/peer-wire.ts';
+import { BLOCK_BYTES, type Block, encodeExtended } from '../../../bittorrent/peer-wire.ts';
 import { sendRange, serve } from '../../sources/web/testing/test-web-seed.ts';
 import { readMetainfo } from '../../store/local-metainfo.ts';
 import type { TestContent } from '../../store/testing/test-content.ts';
@@ -111,6 +113,26 @@ describe('A later version', () => {
     const download = await version.get(receiver);
     assertCounts(download, download.info.size % download.info.pieceLength);
   });
+});
+
+it('A seeder that hides its pieces hears of an offered piece that was filled without it', async (t) => {
+  const piece = noise(BLOCK_BYTES, 16);
+  const version = await publish(t, undefined, { a: piece, b: piece, c: noise(10, 17) }, { pieceLength: BLOCK_BYTES });
+  const complete = encodeExtendedHandshake({ extensions: new Map([['sk_complete', 5]]) });
+  let seeder: TestPeer | undefined;
+  const listener = await new TcpPeerTransport().listen('127.0.0.1', 0, (link) => {
+    seeder = new TestPeer(link, hello(version.download.info.infoHash), (own, block) => {
+      own.out.parts([encodeExtended(EXTENDED_HANDSHAKE, complete)]);
+      own.send(block, piece);
+    });
+    seeder.pieces = [0, 1];
+  });
+  t.after(() => listener.close());
+  const download = await version.begin(await peer(t), { peers: [{ host: listener.host, port: listener.port }] });
+  await waitFor('both offers to be confirmed', () =>
+    ['have 0', 'have 1'].every((have) => seeder?.heard.includes(have)),
+  );
+  assert.equal(fetched(download), BLOCK_BYTES);
 });
 
 describe('A stranger', () => {

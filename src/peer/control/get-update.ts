@@ -103,9 +103,9 @@ async function laterVersion(
     return found && { wanted: found, warnings: foundSha1 === sha1 ? [] : [unchecked] };
   }
   const have = known?.key === key ? known : undefined;
-  const isAcceptable = (version: Version) =>
-    have ? ['newer', 'same'].includes(succession(have, version)) : version.key === key;
-  const claimed = found?.claimed?.find(isAcceptable);
+  // A machine with the same version may just have answered sooner than the publisher.
+  const isLater = (version: Version) => (have ? succession(have, version) === 'newer' : version.key === key);
+  const claimed = found?.claimed?.find(isLater);
   if (found && claimed) return { wanted: found, version: claimed, warnings: [] };
   const news = have && !have.isPrivate ? await peer.versions.newest(have, { peers, signal }) : undefined;
   if (news) {

@@ -3,6 +3,7 @@ import type { ContentState, ContentStatus } from '../../../peer/control/peer-con
 import { printError, printJson, printLine, shownPath } from '../../terminal/output.ts';
 import { type Column, formatBytes, tableLines } from '../../terminal/table.ts';
 import { followingLines, followingState } from '../following/listed-following.ts';
+import { keptNews } from '../view/kept-lines.ts';
 import { stillPaused } from './chosen-contents.ts';
 import { runningPeerCommand, withRunningPeer } from './with-running-peer.ts';
 
@@ -29,6 +30,7 @@ function printContents(contents: readonly ContentStatus[], notes: readonly strin
   const isStopped = (each: ContentStatus) => hasFailed(each) && (!each.following || endsTheWait(each.following));
   const problems = new Set([
     ...notes,
+    ...contents.flatMap(({ update }) => update?.kept.map((file) => keptNews(file).line) ?? []),
     ...contents.filter(isStopped).map((content) => stillPaused(content).message),
     ...contents.flatMap(({ trackerError }) => trackerError ?? []),
   ]);

@@ -75,8 +75,7 @@ describe('updates of a peer', { concurrency: true }, () => {
   test('a name leads only to versions of the same publisher, also if only a mode has changed', async (t) => {
     const machine = testMachines(t, true);
     const [teacher, student] = await Promise.all([machine(), machine()]);
-    await teacher.publish(ONE);
-    await student.get('lesson', undefined);
+    await student.get(await teacher.publish(ONE), teacher);
     const two = await teacher.publish(TWO);
     assert.equal((await student.get('lesson', teacher, UPDATE)).sha1, two);
     chmodSync(join(teacher.lesson, 'task.txt'), 0o600);

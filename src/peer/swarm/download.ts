@@ -28,8 +28,8 @@ const HUGE_PIECE_BYTES = 64 * 1024 * 1024;
 /** Stored pieces that are hashed at the same time: two threads each work on a pair and have the next pair queued. */
 export const CHECKS_UNDER_WAY = 8;
 
-/** After these write failures, the pieces already on disk are still intact. */
-const HARMLESS_FAILURES: ReadonlySet<string> = new Set(['DISK_FULL', 'UNWRITABLE']);
+/** After these failures, the pieces already on disk are still intact. */
+const HARMLESS_FAILURES: ReadonlySet<string> = new Set(['DISK_FULL', 'UNWRITABLE', 'NO_MANIFEST']);
 
 /** These are the fault of the peer that sent the manifest, and not of our disk. */
 const BAD_MANIFESTS: ReadonlySet<string> = new Set<ManifestErrorCode>([

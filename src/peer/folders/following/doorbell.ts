@@ -14,7 +14,7 @@ export class Doorbell {
     if (!this.#hasRung) {
       const { promise, resolve } = Promise.withResolvers<void>();
       const wake = () => resolve();
-      const timer = atMostMs === undefined ? undefined : setTimeout(wake, atMostMs);
+      const timer = atMostMs === undefined ? undefined : setTimeout(wake, Math.max(0, atMostMs));
       this.#wake = wake;
       signal.addEventListener('abort', wake);
       await promise;

@@ -181,6 +181,9 @@ export class FollowedFolder implements Following<SavedFollow> {
       if (!isRetry) return this.#retryLater();
       await content.resume();
       this.#bell.ring();
+    } else if (content?.isManifestMissing) {
+      if (!isRetry) return this.#retryLater();
+      content.retryManifest();
     }
     this.#failure = undefined;
   }
@@ -316,6 +319,10 @@ export class FollowedFolder implements Following<SavedFollow> {
       return { code: 'EDITED', message };
     }
     if (reason !== undefined) return { code: reasonCode, message: `${name} is incomplete: ${reason}` };
+    if (this.#isWhole && content.download?.manifest.isMissing) {
+      const message = `${this.path} has all its bytes, but no peer has sent its modes, times, links and empty folders yet`;
+      return { code: 'NO_MANIFEST', message };
+    }
     if (this.#saved.newest) return undefined;
     if (versionDispute !== undefined) return { code: 'DISPUTED', message: versionDispute };
     if (content.isPrivate) return { code: 'NO_VERSIONS', message: `${name} is private, so it cannot be followed` };

@@ -4,7 +4,7 @@ import { readMetainfo } from '../../store/local-metainfo.ts';
 import type { DownloadStorage, OpenContent, Storage } from '../../store/storage.ts';
 import { type ClaimedFiles, type ContentToOpen, toStoreError } from '../../store/threads/storage-messages.ts';
 import type { FileRange } from '../../transport/peer-transport.ts';
-import type { Place } from './place.ts';
+import { type Place, pathOfPlace } from './place.ts';
 import type { LiveRecord } from './records.ts';
 import type { HandOver } from './stage/hand-over.ts';
 import type { UpdateThreadCalls } from './update-messages.ts';
@@ -20,6 +20,8 @@ export interface StagedStorageOptions {
   readonly unwanted: (metainfo: Uint8Array) => Bitfield | undefined;
   /** Returns `ContentVersion.stored` of the new version. */
   readonly version: () => Uint8Array | undefined;
+  /** Returns whether the switch must wait for a manifest that has not come. */
+  readonly lacksManifest: () => boolean;
   /** Replaces the old version in the list and in the database. */
   readonly install: (handOver: HandOver) => Promise<void>;
   /** Called when the store has the content. */
@@ -118,8 +120,9 @@ export class StagedStorage implements DownloadStorage {
 
   async finish(sha1: string, looksForChanges: boolean): Promise<readonly number[]> {
     if (!this.#options) return await this.#store.finish(sha1, looksForChanges);
-    return await this.#switch(async ({ version }) => {
+    return await this.#switch(async ({ version, lacksManifest }) => {
       const recovered = this.#isInterrupted ? await this.#staged.call('recover', this.#place) : undefined;
+      if (!recovered && lacksManifest()) throw noManifest(pathOfPlace(this.#place));
       return recovered ?? (await this.#staged.call('finish', this.#place, version()));
     });
   }
@@ -198,4 +201,9 @@ export class StagedStorage implements DownloadStorage {
     onSwitched(handOver);
     return handOver.record.chunks.map((offset) => offset / pieceLength).filter((piece) => !have.has(piece));
   }
+}
+
+function noManifest(path: string): Error {
+  const message = `no peer sent the modes, times, links and empty folders of the new version, so ${path} stays as it is; try again while its publisher is running`;
+  return toStoreError({ code: 'NO_MANIFEST', message });
 }

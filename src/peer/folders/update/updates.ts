@@ -266,7 +266,7 @@ export class Updates {
         return void (await this.#places.unlock(place, 'staged'));
       const repaired = from === sha1 && isNew ? this.#manager.contents.get(sha1) : undefined;
       if (repaired) await this.#places.retire(repaired, true);
-      const job = { place, sha1, from, repaired, storage: this.#storageFor(place, sha1, options) };
+      const job = { place, sha1, from, repaired, storage: this.#storageFor(place, from, sha1, options) };
       this.#jobs.set(pathOfPlace(place), job);
       return job;
     } catch (error) {
@@ -275,7 +275,7 @@ export class Updates {
     }
   }
 
-  #storageFor(place: Place, sha1: string, { choices }: UpdateOptions): StagedStorage {
+  #storageFor(place: Place, from: string, sha1: string, { choices, version }: UpdateOptions): StagedStorage {
     const { storage: store, contents } = this.#manager;
     return new StagedStorage({
       place,
@@ -284,6 +284,11 @@ export class Updates {
       old: () => this.#places.stopped(place),
       unwanted: (metainfo) => choices?.wants && unwantedFiles(readMetainfo(metainfo).info, choices.wants),
       version: () => contents.get(sha1)?.versions.known.stored,
+      lacksManifest: () => {
+        const manifest = contents.get(sha1)?.download?.manifest;
+        // A download that never had one can still be repaired.
+        return version !== undefined && manifest?.isMissing === true && (from !== sha1 || manifest.hash !== undefined);
+      },
       install: (handOver) => this.#places.install(place, handOver, sha1),
       onSwitched: (handOver) => {
         const job = this.#jobs.get(pathOfPlace(place))!;

@@ -78,10 +78,10 @@ export function setAttributes(path: string | Buffer, { mode, mtimeUs }: Attribut
   }
 }
 
-/** Lets this user change the entries of a read-only folder. */
-export function unlock(path: string | Buffer, stats: BigIntStats): void {
+/** Lets this user change the entries of a read-only folder. @returns whether its mode has changed */
+export function unlock(path: string | Buffer, stats: BigIntStats): boolean {
   const { mode } = attributesOf(stats);
-  if ((mode & OWNER_BITS) !== OWNER_BITS) setAttributes(path, { mode: mode | OWNER_BITS });
+  return (mode & OWNER_BITS) !== OWNER_BITS && setAttributes(path, { mode: mode | OWNER_BITS });
 }
 
 /** Returns a free path that says whose the file is, such as `task (edited).txt` or `notes (yours 2)`. */

@@ -109,10 +109,10 @@ export function dissolveTree(top: string, options: DissolveOptions): void {
   const keep = (from: string | Buffer, path: string, why: KeptFile['why']) => {
     const keptAs = keptPath(path, why, false, (each) => live.look(each) !== undefined);
     onKept({ path, keptAs, why });
-    renameSync(from, live.at(keptAs));
+    whileUnlocked(live.at(parentOf(path)), () => renameSync(from, live.at(keptAs)));
   };
-  const makeFolder = (path: string) =>
-    live.makeFolder(path, undefined, (taken) => keep(live.at(taken), taken, 'added'));
+  const makeFolder = (path: string, mode?: number) =>
+    live.makeFolder(path, mode, (taken) => keep(live.at(taken), taken, 'added'));
   const rescue = (inside: string, stats: BigIntStats) => {
     const [from, path] = [raw(hidden + inside), pathOf(inside)];
     const to = raw(shown + inside);
@@ -130,7 +130,8 @@ export function dissolveTree(top: string, options: DissolveOptions): void {
     if (!stats.isDirectory())
       return markOf(path, stats) === known.get(inside) ? unlinkSync(path) : rescue(inside, stats);
     unlock(path, stats);
-    if (isTwin && known.get(inside) !== markOf(path, stats)) makeFolder(pathOf(inside));
+    if (isTwin && known.get(inside) !== markOf(path, stats))
+      makeFolder(pathOf(inside), attributesOf(stats).mode | 0o700);
     for (let round = 1; ; round++) {
       for (const name of namesIn(hidden + inside)) dissolve(`${inside}/${name}`);
       try {
@@ -142,6 +143,16 @@ export function dissolveTree(top: string, options: DissolveOptions): void {
   };
   live.forget();
   dissolve('');
+}
+
+function whileUnlocked(folder: string, act: () => void): void {
+  const stats = look(folder);
+  const wasLocked = stats?.isDirectory() && unlock(folder, stats);
+  try {
+    act();
+  } finally {
+    if (stats && wasLocked) setAttributes(folder, { mode: attributesOf(stats).mode });
+  }
 }
 
 function namesIn(folder: string): string[] {

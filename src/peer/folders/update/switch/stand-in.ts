@@ -21,6 +21,7 @@ export interface StandInOptions {
 
 /** The folder has something that cannot get a second name: another disk, or a file or folder of another user. */
 const OBSTACLES: ReadonlySet<string> = new Set(['EXDEV', 'EPERM', 'EACCES', 'EMLINK', 'ENOTSUP', 'EOPNOTSUPP']);
+const OWNER_WRITES = 0o200;
 
 /**
  * Builds the smallest folder that holds all changes, as it will be afterwards, from hard links. It is durable when this returns.
@@ -64,5 +65,7 @@ function commonFolder(paths: readonly string[], live: RealTree): string {
   let root = parentOf(paths[0]);
   for (const path of paths) while (root !== '' && !path.startsWith(`${root}/`)) root = parentOf(root);
   while (!live.isFolder(root)) root = parentOf(root);
+  // A folder can be exchanged only if the one around it may be written to.
+  while (parentOf(root) !== '' && !(Number(live.look(parentOf(root))?.mode) & OWNER_WRITES)) root = parentOf(root);
   return root;
 }

@@ -1,3 +1,4 @@
+import { utf8Bytes } from '../../../bittorrent/torrent-paths.ts';
 import {
   type Attributes,
   type ChunkColumns,
@@ -5,6 +6,7 @@ import {
   MANIFEST_VERSION,
   MAX_CHUNKS,
   MAX_MANIFEST_BYTES,
+  MAX_TREE_BYTES,
   MAX_TREE_ENTRIES,
   ManifestError,
   type ManifestFolder,
@@ -66,8 +68,16 @@ function writeTree(out: FieldWriter, { folders, links }: ManifestParts): void {
     throw new ManifestError('TOO_LARGE', `it has more than ${MAX_TREE_ENTRIES} folders and links`);
   }
   out.count(entries.length);
+  let treeBytes = 0;
   for (const entry of entries) {
     const isLink = 'target' in entry;
+    treeBytes += utf8Bytes(entry.path.join('/')) + (isLink ? utf8Bytes(entry.target) : 0);
+    if (treeBytes > MAX_TREE_BYTES) {
+      throw new ManifestError(
+        'TOO_LARGE',
+        `the paths of its folders and links have more than ${MAX_TREE_BYTES >> 20} MiB`,
+      );
+    }
     out.count(2 * entry.path.length + Number(isLink));
     out.text(entry.path.at(-1) ?? '');
     out.time(entry.mtimeUs);

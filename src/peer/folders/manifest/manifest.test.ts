@@ -4,7 +4,8 @@ import { planContent } from '../../../bittorrent/metainfo-create.ts';
 import { infoSavedAs } from '../../store/known-info.ts';
 import { compareManifests } from './compare-manifests.ts';
 import { encodeManifest, type ManifestParts } from './encode-manifest.ts';
-import { chunkAt, MAX_CHUNKS, MAX_TREE_ENTRIES, ZEROS } from './manifest.ts';
+import { chunkAt, MAX_CHUNKS, MAX_TREE_BYTES, MAX_TREE_ENTRIES, ZEROS } from './manifest.ts';
+import { FieldWriter } from './manifest-bytes.ts';
 import { parseManifest } from './parse-manifest.ts';
 import { noise } from './testing/test-data.ts';
 import { TEST_MTIME_US, testManifest } from './testing/test-manifest.ts';
@@ -115,6 +116,32 @@ describe('A manifest', () => {
       assert.deepEqual(parseWith({ links: links(target) }).links, links(target));
     }
     assert.throws(() => parseWith({ links: [link('l', 'a'), link('l/inside', '.')] }), { code: 'MALFORMED' });
+  });
+
+  it('is refused if its paths would take far more memory than its bytes', () => {
+    const name = 'x'.repeat(250);
+    const deep = Array.from({ length: 8 }, (_, depth) => ({ ...folder(''), path: Array(depth).fill(name) }));
+    const many = Array.from({ length: MAX_TREE_BYTES / (7 * name.length) }, (_, i) => ({
+      ...folder(''),
+      path: [...deep[7].path, String(i).padStart(5, '0')],
+    }));
+    const folders = [...deep, ...many];
+    const { info, parts, manifest } = testManifest({ a: '' });
+    assert.throws(() => encodeManifest(info, { ...parts, folders }), { code: 'TOO_LARGE' });
+
+    const forged = new FieldWriter();
+    // The head, up to the number of entries.
+    forged.bytes(manifest.bytes.subarray(0, 27));
+    forged.count(folders.length);
+    for (const { path, mode } of folders) {
+      forged.count(2 * path.length);
+      forged.text(path.at(-1) ?? '');
+      forged.time(mtimeUs);
+      forged.uint16(mode);
+    }
+    // The only file.
+    forged.bytes(manifest.bytes.subarray(-11));
+    assert.throws(() => parseManifest(forged.finish(), info), { code: 'TOO_LARGE' });
   });
 
   it('drops the chunks of the files with the most, if there are too many', () => {

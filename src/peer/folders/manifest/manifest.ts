@@ -11,6 +11,8 @@ export const MAX_MANIFEST_BYTES = 48 * 1024 * 1024;
 export const MAX_CHUNKS = 1 << 20;
 /** Folders and links together. */
 export const MAX_TREE_ENTRIES = 200_000;
+/** Their whole paths and their targets together. A manifest lists each name once, so its own size does not bound this. */
+export const MAX_TREE_BYTES = 32 * 1024 * 1024;
 /** The sizes of chunks are doubled at most this many times. */
 export const MAX_CHUNK_SCALE = 8;
 export const MAX_LINK_TARGET_BYTES = 4095;

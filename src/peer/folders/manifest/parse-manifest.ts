@@ -6,7 +6,7 @@ import {
   POSIX_PATHS,
   utf8Bytes,
 } from '../../../bittorrent/torrent-paths.ts';
-import { staysInside } from './link-target.ts';
+import { type Entries, staysInside } from './link-target.ts';
 import {
   chunkSizes,
   MANIFEST_MAGIC,
@@ -14,6 +14,7 @@ import {
   MAX_CHUNK_SCALE,
   MAX_CHUNKS,
   MAX_MANIFEST_BYTES,
+  MAX_TREE_BYTES,
   MAX_TREE_ENTRIES,
   type Manifest,
   ManifestError,
@@ -28,9 +29,6 @@ import { FieldReader, malformed } from './manifest-bytes.ts';
 /** A length and a hash. */
 const LEAST_CHUNK_BYTES = 9;
 const SHOWN_CHARACTERS = 100;
-
-/** The folders in a folder by name, and its links as null. */
-type Entries = Map<string, Entries | null>;
 
 /**
  * Parses a manifest, which may come from a stranger. Only canonical bytes are accepted.
@@ -74,6 +72,7 @@ function readTree(fields: FieldReader, info: ManifestInfo): Pick<Manifest, 'fold
   const root: Entries = new Map();
   /** The folders that the next entry may be in, by depth. */
   const open = [{ path: folders[0].path, pathBytes: -1, entries: root, lastName: '' }];
+  let treeBytes = 0;
   for (let i = 1; i < count; i++) {
     const head = fields.count();
     const depth = Math.floor(head / 2);
@@ -88,8 +87,11 @@ function readTree(fields: FieldReader, info: ManifestInfo): Pick<Manifest, 'fold
     if (name <= parent.lastName) throw badPath(path, 'is listed twice, or out of order');
     parent.lastName = name;
     const mtimeUs = fields.time();
-    if (head % 2 === 1) {
-      links.push({ path, mtimeUs, target: fields.text() });
+    const target = head % 2 === 1 ? fields.text() : undefined;
+    treeBytes += pathBytes + utf8Bytes(target ?? '');
+    if (treeBytes > MAX_TREE_BYTES) throw tooLarge(`${MAX_TREE_BYTES} bytes in the paths of its folders and links`);
+    if (target !== undefined) {
+      links.push({ path, mtimeUs, target });
       parent.entries.set(name, null);
     } else {
       const entries: Entries = new Map();
@@ -98,24 +100,23 @@ function readTree(fields: FieldReader, info: ManifestInfo): Pick<Manifest, 'fold
       open.push({ path, pathBytes, entries, lastName: '' });
     }
   }
-  const isFolder = (path: readonly string[]) => folderAt(root, path, 0, path.length) !== undefined;
   for (const { path, target } of links) {
-    if (!staysInside(path, target, isFolder)) throw badPath(path, 'is a link that may lead outside the folder');
+    if (!staysInside(path, target, root)) throw badPath(path, 'is a link that may lead outside the folder');
   }
   for (const file of info.files) {
     if (file.kind !== 'file') continue;
     const path = file.torrentPath ?? file.path;
-    const entries = folderAt(root, path, 1, path.length - 1);
+    const entries = folderOf(root, path);
     if (!entries) throw disagrees(`it lacks the folder of ${show(path)}`);
     if (entries.has(path.at(-1)!)) throw disagrees(`${show(path)} is a file there`);
   }
   return { folders, links };
 }
 
-/** Follows the names of `path` from the index `start` up to, but not including, `end`. */
-function folderAt(root: Entries, path: readonly string[], start: number, end: number): Entries | undefined {
+/** Returns the folder of a file. @param path begins with the name of the content */
+function folderOf(root: Entries, path: readonly string[]): Entries | undefined {
   let entries: Entries | null | undefined = root;
-  for (let depth = start; entries && depth < end; depth++) entries = entries.get(path[depth]);
+  for (let depth = 1; entries && depth < path.length - 1; depth++) entries = entries.get(path[depth]);
   return entries ?? undefined;
 }
 

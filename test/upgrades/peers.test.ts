@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
+import { globSync } from 'node:fs';
+import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
+import { PEER_FILE, PeerDatabase } from '../../src/peer/database.ts';
 import { SWARMKEEPER, SwarmkeeperProcess, startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { bytesOf, doneOf, listed, Stage } from '../peer/stage.ts';
 import { programOf, RELEASES } from './releases.ts';
@@ -9,6 +12,21 @@ const MIB = 2 ** 20;
 /** Starts a command of any release. Commands with the same `data` have the same data folder. */
 function start(stage: Stage, program: string, data: string, command: string, ...args: string[]) {
   return new SwarmkeeperProcess([command, ...stage.args, '--data', stage.path(data), ...args], { program });
+}
+
+/** Returns a function that reads all rows of a database, from the tables and columns that it has now. */
+function readerOf(file: string): () => Record<string, unknown[]> {
+  const all = (sql: string) => {
+    const database = new DatabaseSync(file);
+    try {
+      return database.prepare(sql).all();
+    } finally {
+      database.close();
+    }
+  };
+  const tables = all(`SELECT t.name, group_concat(c.name) AS columns
+    FROM sqlite_schema t, pragma_table_info(t.name) c WHERE t.type = 'table' GROUP BY t.name`);
+  return () => Object.fromEntries(tables.map(({ name, columns }) => [name, all(`SELECT ${columns} FROM ${name}`)]));
 }
 
 for (const release of RELEASES) {
@@ -45,21 +63,39 @@ for (const release of RELEASES) {
     await stage.assertSame('empty.txt', 'out/empty.txt');
   });
 
-  test(`a download that ${release.version} began resumes`, async (t) => {
+  test(`the database of ${release.version} opens whole, and its unfinished download resumes`, async (t) => {
     const old = await programOf(release);
     const stage = await Stage.open(t);
     await stage.write('folder/a.iso', MIB);
     await stage.write('folder/b.iso', 24 * MIB);
-    const [{ sha1, port, size }] = (await stage.share(stage.path('folder'))).shared;
-    const args = [sha1, '-o', stage.path('out'), '--no-seed', '--peer', `127.0.0.1:${port}`];
+    await stage.write('finished/task.txt', 100_000);
+    const { shared } = await stage.share(stage.path('folder'), stage.path('finished'));
+    const [{ sha1, port, size }, finished] = ['folder', 'finished'].map(
+      (name) => shared.find((each) => each.name === name)!,
+    );
+    const options = ['-o', stage.path('out'), '--no-seed', '--peer', `127.0.0.1:${port}`];
+    await using first = start(stage, old, 'getter', 'get', finished.sha1, ...options);
+    doneOf(await first.ended());
+    const args = [sha1, ...options];
     await using begun = start(stage, old, 'getter', 'get', ...args, '--sequential', '--download-rate', '2048');
     await begun.until('the first file and more have arrived', () => bytesOf(begun) > 3 * MIB);
     begun.kill('SIGINT');
     await begun.ended();
 
+    const [file] = globSync(`**/${PEER_FILE}`, { cwd: stage.path('getter') }).map((each) => stage.path('getter', each));
+    const read = readerOf(file);
+    const before = read();
+    assert.equal(before.CONTENT.length, 2);
+    PeerDatabase.open(file).close();
+    assert.deepEqual(read(), before);
+
     await using resumed = start(stage, SWARMKEEPER, 'getter', 'get', ...args);
     const { fetched } = doneOf(await resumed.ended());
     assert.ok(fetched > 0 && fetched < size, `it fetched ${fetched} of ${size} bytes`);
     await stage.assertSame('folder', 'out/folder');
+    await using again = start(stage, SWARMKEEPER, 'getter', 'get', finished.sha1, ...options);
+    const done = doneOf(await again.ended());
+    assert.deepEqual([done.fetched, done.path], [0, stage.path('out/finished')]);
+    await stage.assertSame('finished', 'out/finished');
   });
 }

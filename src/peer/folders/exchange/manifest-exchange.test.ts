@@ -7,6 +7,9 @@ import { progressOf } from '../../sending/received-content.ts';
 import type { Download } from '../../swarm/download.ts';
 import { manifestHash } from '../manifest/manifest-hash.ts';
 import { type TestEntry, type TestTree, testManifest } from '../manifest/testing/test-manifest.ts';
+import { MAX_RAISES_OF_HOST } from '../versions/content-version.ts';
+import { testVersion } from '../versions/testing/test-versions.ts';
+import { encodeVersion } from '../versions/version.ts';
 import { OVERDUE_MS } from './blob-search.ts';
 import { DONE_MS, HOLD_MS, RUMOUR_MS } from './manifest-wait.ts';
 import { seeding, stopClock, type TestMachine, testNetwork } from './testing/test-machines.ts';
@@ -103,6 +106,31 @@ describe('A manifest', () => {
     release();
     await seeding(content);
     assert.equal(download.manifest.hash, hashOf(first));
+  });
+
+  it('is not awaited for ever from a stranger who keeps signing higher versions', async (t) => {
+    const machine = testNetwork(t);
+    const [other, receiver] = await Promise.all([machine(), machine()]);
+    await other.share(first, null);
+    const { content, download, meet, advance } = await getSlowly(receiver, first);
+    let number = 0;
+    const sign = () => {
+      const version = testVersion(++number, { sha1: content.sha1, by: 'stranger' });
+      content.versions.hear(encodeVersion(version), { host: '10.0.0.99', port: 1 });
+    };
+    sign();
+    download.manifest.holdsRequests();
+    advance(HOLD_MS);
+    meet(other);
+    await waitFor('the data', () => download.have.isFull);
+    for (let round = 0; round < MAX_RAISES_OF_HOST + 2; round++) {
+      sign();
+      download.manifest.holdsDone();
+      advance(DONE_MS - 1);
+    }
+    assert.equal(download.manifest.holdsDone(), false);
+    await seeding(content);
+    assert.ok(content.isManifestMissing);
   });
 
   it('comes from the next peer if the first one stalls', async (t) => {

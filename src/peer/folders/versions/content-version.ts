@@ -3,6 +3,12 @@ import { encodeVersion, parseVersion, succession, uncheckedVersion, VERSION_BYTE
 
 /** Peers that are remembered as a way into the swarm of the version's key. */
 const MAX_TELLERS = 4;
+/**
+ * How often one address, and all together, may raise the number of a key that nobody vouches for. Each version makes the download wait for
+ * its manifest anew, and a stranger can sign any number of them.
+ */
+export const MAX_RAISES_OF_HOST = 4;
+const MAX_RAISES = 16;
 
 /** What the caller of a download knows about its version. */
 export interface VersionOptions {
@@ -29,6 +35,8 @@ export class ContentVersion {
   #rival: Version | { readonly key: string } | undefined;
   #pinnedKey: string | undefined;
   #listedKey: string | undefined;
+  /** The address of the peer for each raise that counts against `MAX_RAISES`. */
+  #raisers: readonly string[] | undefined;
 
   constructor(sha1: string, { version, publisher, listedKey, claimed = [] }: VersionOptions) {
     this.#sha1 = sha1;
@@ -95,12 +103,23 @@ export class ContentVersion {
   hear(bytes: Uint8Array, isPrivate: boolean, teller: PeerEndpoint | undefined): void {
     const isKnown = this.current && Buffer.compare(bytes, encodeVersion(this.current)) === 0;
     const version = isKnown ? this.current : parseVersion(bytes);
-    if (version?.isPrivate !== isPrivate) return;
+    if (version?.isPrivate !== isPrivate || !this.#admits(version, teller?.host)) return;
     this.#claim(version);
     const isNewTeller = teller && !this.tellers.some(({ host, port }) => host === teller.host && port === teller.port);
     if (isNewTeller && version.key === this.current?.key && this.tellers.length < MAX_TELLERS) {
       this.tellers = [...this.tellers, teller];
     }
+  }
+
+  /** Counts a raise of the number. @returns false if it is one too many */
+  #admits(version: Version, host = ''): boolean {
+    const isRaise = this.current && version.sha1 === this.#sha1 && succession(this.current, version) === 'newer';
+    if (!isRaise || version.key === (this.#pinnedKey ?? this.#listedKey)) return true;
+    const raisers = this.#raisers ?? [];
+    const ofHost = raisers.filter((each) => each === host);
+    if (raisers.length >= MAX_RAISES || ofHost.length >= MAX_RAISES_OF_HOST) return false;
+    this.#raisers = [...raisers, host];
+    return true;
   }
 
   #claim(version: Version): void {

@@ -37,7 +37,9 @@ export class MachineList {
   /** By name. */
   get all(): MachineVersion[] {
     const all = [...this.#byId.values()].map(({ machine }) => machine);
-    return all.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }) || (a.id < b.id ? -1 : 1));
+    // `localeCompare` would build a collator for each pair.
+    const { compare } = new Intl.Collator('en', { numeric: true });
+    return all.sort((a, b) => compare(a.name, b.name) || (a.id < b.id ? -1 : 1));
   }
 
   get hasPresent(): boolean {

@@ -37,6 +37,17 @@ test('a download takes the highest version that its peers name for its own sha1'
   assert.deepEqual([content.current, content.dispute], [rolledBack, undefined]);
 });
 
+test('replayed versions do not keep the newest one out, and a trusted key may rise without a limit', () => {
+  const versions = Array.from({ length: 30 }, (_, i) => testVersion(i + 1, { sha1: OLD.sha1 }));
+  const newest = versions.at(-1)!;
+  const content = hearing(new ContentVersion(OLD.sha1, {}), ...versions.slice(0, -1));
+  content.hear(encodeVersion(newest), false, { host: '10.0.0.1', port: 1 });
+  assert.deepEqual(content.current, newest);
+  for (const options of [{ publisher: OLD.key }, { listedKey: OLD.key }]) {
+    assert.deepEqual(hearing(new ContentVersion(OLD.sha1, options), ...versions).current, newest);
+  }
+});
+
 test('if a stranger signs the same sha1, the download trusts neither key, also after a restart, until the user names one', () => {
   const content = hearing(new ContentVersion(OLD.sha1, {}), STOLEN, OLD);
   assert.match(content.dispute ?? '', new RegExp(`${STOLEN.key} and ${OLD.key}`));

@@ -53,7 +53,9 @@ async function stop(process: RunningProcess): Promise<void> {
   await process.ended();
 }
 
-test('versions pass three firewalls without a tracker, also from a follower to one that was off', { skip }, async (t) => {
+test('versions pass three firewalls without a tracker, also from a follower to one that was off', {
+  skip,
+}, async (t) => {
   const place = await open(t, ['a', 'b', 'c']);
   const first = await place.share(1);
   const [b, c] = [place.follow('b'), place.follow('c')];

@@ -168,6 +168,7 @@ test('pipes refuse what cannot work', async () => {
     ['share', '-'],
     ['share', '-', '--name', '../x'],
     ['get', 'a', '-o', '-', '--json'],
+    ['get', 'a', '-o', '-', '--publisher', 'a'.repeat(64)],
   ]) {
     assert.equal((await runSwarmkeeper(args)).code, 2, args.join(' '));
   }

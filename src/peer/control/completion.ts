@@ -22,6 +22,8 @@ export interface StartedDownload {
   readonly warnings: readonly string[];
   /** The patterns that chose its files, if any. */
   readonly files: readonly string[] | undefined;
+  /** The key that must have signed it. */
+  readonly publisher?: string | undefined;
   /** Calls the listener with the events of this content, until the returned function is called. */
   readonly follow: (listener: (event: PeerEvent) => void) => () => void;
   /** True if it is followed. Its sha1 may then change, so `follow` must pass on the events of all contents. */
@@ -31,7 +33,7 @@ export interface StartedDownload {
 }
 
 export function contentHandle(peer: PeerControl, download: StartedDownload): ContentHandle {
-  const { sha1, warnings, files } = download;
+  const { sha1, warnings, files, publisher } = download;
   return {
     sha1,
     warnings,
@@ -41,7 +43,12 @@ export function contentHandle(peer: PeerControl, download: StartedDownload): Con
         const message = `${content.name} has no file that matches ${files.join(' or ')}; check --files`;
         throw new PeerError('NO_SUCH_FILE', message);
       }
-      return { ...content, path: pathOf(content) };
+      const path = pathOf(content);
+      if (publisher !== undefined && content.version?.key !== publisher) {
+        const message = `${path} is complete, but nothing shows that it is from the publisher ${publisher}; check the key before you use these files`;
+        throw new PeerError('OTHER_PUBLISHER', message);
+      }
+      return { ...content, path };
     },
   };
 }

@@ -103,7 +103,7 @@ export class FollowingControl {
     if (publisher !== undefined && pinned !== publisher) {
       throw new PeerError(
         'OTHER_PUBLISHER',
-        `${former?.path} follows the publisher ${pinned}; remove it from the peer first`,
+        `${former?.path} follows the publisher ${pinned}; to follow another, remove it from the peer and move its files away first`,
       );
     }
     if (publisher !== undefined) content.versions.learn({ publisher });

@@ -121,6 +121,34 @@ describe('Following', { concurrency: 4 }, () => {
     }
   });
 
+  it('reports success only for the publisher that the user has named', async (t) => {
+    const room = new Room(t);
+    await room.write('lesson/task', 'one');
+    const [teacher, once, follower, right] = await Promise.all(
+      ['teacher', 'once', 'follower', 'right'].map((name) => room.open(name)),
+    );
+    await teacher.share(room.path('lesson'), { watch: true });
+    const key = (await room.has(teacher, 1)).following!.key!;
+    assert.equal((await (await right.get('lesson', { publisher: key })).completed()).version?.key, key);
+    const publisher = 'a'.repeat(64);
+    const message = /nothing shows that it is from the publisher a{64}; check the key/;
+    await assert.rejects((await once.get('lesson', { publisher })).completed(), { code: 'OTHER_PUBLISHER', message });
+    const followed = await follower.get('lesson', { publisher, follow: true });
+    await assert.rejects(followed.completed(), { code: 'NO_VERSIONS', message });
+  });
+
+  it('never updates the folder that another process of the user publishes', async (t) => {
+    const room = new Room(t);
+    await room.write('teacher/lesson/task', 'one');
+    const teacher = await room.open('teacher');
+    const { sha1 } = await teacher.share(room.path('teacher/lesson'), { watch: true });
+    const command = await room.open('teacher', 'downloads');
+    await (await command.get('lesson', { follow: true })).completed();
+    await room.write('teacher/lesson/new', 'two');
+    await waitFor('the refusal', async () => (await command.status(sha1)).following?.problem?.code === 'SHARED');
+    assert.ok(!existsSync(room.path('teacher/.swarmkeeper-update-lesson')));
+  });
+
   it('says that a content without versions cannot be followed', async (t) => {
     const room = new Room(t);
     const content = testContent([{ path: [], length: 1_000 }], { pieceLength: 16_384 });

@@ -190,6 +190,7 @@ export class LocalPeer implements PeerControl {
       sha1,
       warnings,
       files,
+      publisher,
       follow: (listener) => this.#events.on(listener, sha1),
       hope: options.givesUp && needsCluster ? hope : undefined,
     });

@@ -318,7 +318,10 @@ export interface GetOptions {
    * through problems that the peer retries, and rejects with NO_VERSIONS or DISPUTED if the content cannot be followed.
    */
   readonly follow?: boolean | undefined;
-  /** The key of the only publisher whose versions count, 64 digits. By default it is the one that the first download names. */
+  /**
+   * The key of the only publisher whose versions count, 64 digits. By default it is the one that the first download names. If no peer
+   * names a version with this key, the files arrive, but `completed` rejects with OTHER_PUBLISHER, or with NO_VERSIONS for `follow`.
+   */
   readonly publisher?: string | undefined;
   /** Cancels the search for a name. */
   readonly signal?: AbortSignal | undefined;

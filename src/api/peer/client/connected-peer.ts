@@ -133,7 +133,8 @@ export class ConnectedPeer implements PeerControl {
     });
     const isFollowed = options.follow;
     const follow = (listener: (event: PeerEvent) => void) => this.#listen(listener, isFollowed ? undefined : sha1);
-    return contentHandle(this, { sha1, warnings, files, follow, isFollowed });
+    const publisher = previous || isFollowed ? undefined : options.publisher;
+    return contentHandle(this, { sha1, warnings, files, publisher, follow, isFollowed });
   }
 
   async list(): Promise<ContentStatus[]> {

@@ -52,6 +52,7 @@ function declare() {
         'follow',
         'overwrite',
         'files',
+        'publisher',
       ]),
     )
     .option('--follow', 'Keep it at the newest version of its publisher. Files that you edit or add are kept')
@@ -114,13 +115,14 @@ function checkFollow({ output, seed }: GetOptions, command: CommandUnknownOpts):
 /** @throws {CommanderError} for wrong usage of `-o -` */
 function checkPipe(
   wanted: readonly string[],
-  { json, background, update, previous }: GetOptions,
+  { json, background, update, previous, publisher }: GetOptions,
   command: CommandUnknownOpts,
 ): void {
   if (wanted.length > 1) command.error('error: -o - writes a single file; name only one content');
   if (json) command.error('error: -o - does not work with --json, because both use the standard output');
   if (background) command.error('error: -o - does not work with --background; give -o a folder');
   if (update || previous) command.error('error: -o - keeps no download that could be updated; give -o a folder');
+  if (publisher) command.error('error: -o - cannot check --publisher before it writes; give -o a folder');
   // A stranger's bytes could control the terminal.
   if (process.stdout.isTTY) command.error('error: -o - does not write to a terminal; add `> FILE` or `| PROGRAM`');
 }
@@ -239,7 +241,9 @@ async function handOver(peer: PeerControl, text: string, options: GetOptions, vi
   if (options.update || options.previous) tellKept(content, view);
   const { state, folder } = content;
   const added = options.follow ? 'keep its newest version in' : 'download it to';
-  const what = state === 'seeding' && !options.follow ? 'is complete in' : `is added; your peer will try to ${added}`;
+  const outcome =
+    state === 'seeding' && !options.follow ? 'is complete in' : `is added; your peer will try to ${added}`;
+  const what = options.previous ? 'has its previous version again in' : outcome;
   view.say([`${name} ${what} ${shownPath(folder)}; see \`swarmkeeper list\``], {
     event: 'added',
     sha1,

@@ -7,6 +7,7 @@ import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { Peer } from '../../peer.ts';
 import type { PeerContent } from '../../peer-content.ts';
 import type { DownloadChoices } from '../../swarm/download.ts';
+import { sharedError } from '../update/update-error.ts';
 import type { Version } from '../versions/version.ts';
 import { Doorbell } from './doorbell.ts';
 import {
@@ -25,7 +26,7 @@ const FIRST_RETRY_MS = 1_000;
 const LONGEST_RETRY_MS = 30_000;
 
 export interface FollowParts {
-  readonly peer: Pick<Peer, 'content' | 'resume' | 'updates' | 'versions'>;
+  readonly peer: Pick<Peer, 'content' | 'isKeyOf' | 'resume' | 'updates' | 'versions'>;
   readonly get: Peer['get'];
   remove(sha1: string): Promise<void>;
   fileFilter(patterns: readonly string[]): NonNullable<DownloadChoices['wants']>;
@@ -267,6 +268,9 @@ export class FollowedFolder implements Following<SavedFollow> {
     const options = { folder, peers, version, choices };
     let content: PeerContent;
     if (savedAs !== undefined && (await peer.updates.at({ folder, savedAs })) !== undefined) {
+      // Another process of the user publishes this path. An update would put aside what the user has saved since.
+      const path = join(folder, savedAs);
+      if (peer.isKeyOf(path, version.key)) throw sharedError(path);
       content = await peer.updates.start({ folder, savedAs }, wanted, options);
       this.#next = content.sha1;
     } else {
@@ -327,7 +331,11 @@ export class FollowedFolder implements Following<SavedFollow> {
     if (versionDispute !== undefined) return { code: 'DISPUTED', message: versionDispute };
     if (content.isPrivate) return { code: 'NO_VERSIONS', message: `${name} is private, so it cannot be followed` };
     if (state !== 'seeding' || version) return undefined;
-    const message = `${name} is complete, but cannot be followed: none of its peers knows a version of it. Its publisher must share it with Swarmkeeper 0.3.0 or later`;
-    return { code: 'NO_VERSIONS', message };
+    const { pinnedKey } = content.versions.known;
+    const why =
+      pinnedKey === undefined
+        ? 'none of its peers knows a version of it. Its publisher must share it with Swarmkeeper 0.3.0 or later'
+        : `nothing shows that it is from the publisher ${pinnedKey}; check the key before you use these files`;
+    return { code: 'NO_VERSIONS', message: `${name} is complete, but cannot be followed: ${why}` };
   }
 }

@@ -52,6 +52,11 @@ export class ContentVersion {
     return `two publishers have signed this content, ${this.current.key} and ${this.#rival.key}; ask yours which key is theirs, and give it with --publisher`;
   }
 
+  /** The only key that counts, if there is one. */
+  get pinnedKey(): string | undefined {
+    return this.#pinnedKey;
+  }
+
   /** For `peer.db`: the version, and then the rival version or key if there is one. */
   get stored(): Uint8Array | undefined {
     const rival = this.#rival;

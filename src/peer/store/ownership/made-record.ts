@@ -14,7 +14,7 @@ export interface MadeRecord {
   readonly isUnproven: boolean;
 }
 
-/** The record of a part that belongs to the user, who has edited it. No file has this identity. */
+/** Marks an unfinished file that the user has edited, and so now owns. No file has this identity. */
 export const GIVEN_BACK: MadeRecord = { identity: 'none', origin: 'found', isUnproven: false };
 
 export function madeAs(identity: string): MadeRecord {

@@ -5,15 +5,17 @@ download is complete.
 """
 
 import json
+import os
 import sys
 
 import libtorrent
 
-POLL_MS = 100
-
 
 def main(mode, host, port, torrent, folder, transport):
     session = libtorrent.session(settings(host, port, transport))
+    # libtorrent writes a byte to this pipe when alerts arrive. Not wait_for_alert: it can crash, see test/clients/README.md.
+    alerts_arrived, notify = os.pipe()
+    session.set_alert_fd(notify)
     parameters = libtorrent.add_torrent_params()
     parameters.ti = libtorrent.torrent_info(torrent)
     parameters.save_path = folder
@@ -25,10 +27,10 @@ def main(mode, host, port, torrent, folder, transport):
     if mode == "seed":
         say("ready")
     while True:
-        session.wait_for_alert(POLL_MS)
         for alert in session.pop_alerts():
             if mode == "leech" and isinstance(alert, libtorrent.torrent_finished_alert):
                 say("done")
+        os.read(alerts_arrived, 1)
 
 
 def settings(host, port, transport):

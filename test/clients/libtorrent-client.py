@@ -15,10 +15,11 @@ import json
 import queue
 import sys
 import threading
+import time
 
 import libtorrent
 
-POLL_MS = 100
+POLL_S = 0.02
 ALL_TRACKERS = -1
 FAILURES = (libtorrent.tracker_error_alert, libtorrent.scrape_failed_alert, libtorrent.listen_failed_alert)
 
@@ -35,7 +36,8 @@ def main(host, port, torrent, folder):
     words = queue.SimpleQueue()
     threading.Thread(target=read_words, args=(words,), daemon=True).start()
     while True:
-        session.wait_for_alert(POLL_MS)
+        # Not wait_for_alert: it can crash, see README.md.
+        time.sleep(POLL_S)
         for alert in session.pop_alerts():
             report(alert, handle)
         while not words.empty():

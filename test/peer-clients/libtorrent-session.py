@@ -22,10 +22,11 @@ import json
 import queue
 import sys
 import threading
+import time
 
 import libtorrent
 
-POLL_MS = 50
+POLL_S = 0.02
 FLAGS = ("handshake", "connecting", "interesting", "choked", "remote_interested", "remote_choked", "seed", "upload_only",
          "outgoing_connection", "rc4_encrypted", "plaintext_encrypted", "supports_extensions")
 SOURCES = ("tracker", "pex", "dht", "lsd", "resume_data")
@@ -46,7 +47,8 @@ def main(given):
     threading.Thread(target=read_words, args=(words,), daemon=True).start()
     say(event="ready")
     while True:
-        session.wait_for_alert(POLL_MS)
+        # Not wait_for_alert: it can crash, see ../clients/README.md.
+        time.sleep(POLL_S)
         for alert in session.pop_alerts():
             report(alert)
         while not words.empty():

@@ -1,3 +1,4 @@
+import { AssertionError } from 'node:assert';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { DEADLINE_MS, waitFor } from './wait-for.ts';
@@ -77,15 +78,15 @@ export class RunningProcess {
       async () => {
         // Read this first, so that anything the process did just before its end still counts.
         ended = !this.running;
-        return (await condition()) || ended;
+        return ended ? (await lastTry(condition)) || true : await condition();
       },
       deadlineMs,
     );
     if (found !== true || !ended) return found as NonNullable<T>;
-    const { code, stdout, stderr } = await this.ended();
-    const last = await condition();
+    const { code, signal, stdout, stderr } = await this.ended();
+    const last = await lastTry(condition);
     if (last) return last;
-    throw new Error(`the process ended with ${code} before ${what}:\n${stdout}${stderr}`);
+    throw new Error(`the process ended with ${signal ?? code} before ${what}:\n${stdout}${stderr}`);
   }
 
   /** Waits for the end of the process, and kills it at the deadline. */
@@ -97,5 +98,15 @@ export class RunningProcess {
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.running) this.kill('SIGKILL');
     await this.#ended;
+  }
+}
+
+/** As in `waitFor`, an error other than a failed assertion means that the condition does not hold. */
+async function lastTry<T>(condition: () => T | Promise<T>): Promise<T | undefined> {
+  try {
+    return await condition();
+  } catch (error) {
+    if (error instanceof AssertionError) throw error;
+    return undefined;
   }
 }

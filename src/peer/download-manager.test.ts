@@ -5,7 +5,7 @@ import { describe, it } from 'node:test';
 import { waitFor } from '../../test/harness/wait-for.ts';
 import { temporaryFolder } from '../runtime/testing/storage-faults.ts';
 import { type TestContent, testContent } from './store/testing/test-content.ts';
-import { CHECKS_UNDER_WAY } from './swarm/download.ts';
+import { CHECKS_UNDER_WAY } from './swarm/doubtful-pieces.ts';
 import {
   AS_FAST_AS_POSSIBLE,
   assertFiles,

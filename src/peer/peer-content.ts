@@ -3,62 +3,39 @@ import { formatInfoHash } from '../bittorrent/info-hash.ts';
 import type { Magnet, PeerEndpoint } from '../bittorrent/magnet.ts';
 import type { Metainfo, Sent } from '../bittorrent/metainfo.ts';
 import { LazySet } from '../runtime/lazy-collections.ts';
+import type { AddOptions, PeerContentOptions, StartMode } from './content-options.ts';
 import type { UpdateStatus } from './folders/update/update-status.ts';
-import type { VersionOptions } from './folders/versions/content-version.ts';
 import { fallbackPublicationOf, publicationOf } from './folders/versions/publications.ts';
 import type { Version } from './folders/versions/version.ts';
 import { VersionKeeper } from './folders/versions/version-keeper.ts';
 import type { Bitfield } from './picking/bitfield.ts';
-import type { Fault } from './picking/trust.ts';
 import type { PlaceKeys } from './place-keys.ts';
-import { type Askable, announceEverywhere } from './sources/announce-everywhere.ts';
-import type { AnnouncedContent, Announcing, AnnouncingStatus, Progress } from './sources/announcement.ts';
+import type { AnnouncedContent, AnnouncingStatus, Progress } from './sources/announcement.ts';
+import { type AnnouncePlaces, ContentPresence } from './sources/content-presence.ts';
 import { refusalOf } from './sources/trackers/tracker-error.ts';
-import { withTimeout } from './sources/trackers/with-timeout.ts';
-import type { WebSeedProblem } from './sources/web/web-seed.ts';
-import type { FollowedLinks } from './store/file-layer.ts';
 import { readMetainfo } from './store/local-metainfo.ts';
-import type { SealedStates } from './store/ownership/sealed-files.ts';
-import type { DownloadStorage } from './store/storage.ts';
 import { Candidates, type KnownPeer } from './swarm/candidates.ts';
-import type { Download, DownloadChoices } from './swarm/download.ts';
+import type { Download, DownloadEvent } from './swarm/download.ts';
 import type { DownloadState } from './swarm/download-status.ts';
 
-/** If no connected peer has anything we need, ask the trackers for more peers after this time. The delay doubles each time. */
-export const FIRST_HUNGER_MS = 5_000;
-export const LONGEST_HUNGER_MS = 30_000;
-
-/** How long the `stopped` announce waits for the reply to the first announce. */
-const FIRST_ANSWER_MS = 1_000;
-/** A tracker may word its warning differently each time. */
-const MAX_WARNINGS_TOLD = 5;
-const NEVER_RAISED = new AbortController().signal;
+export type { AddOptions, PeerContentOptions, StartMode };
 
 /** `metadata`: the torrent file is being fetched from peers. */
 export type ContentState = 'metadata' | DownloadState;
-
-/** How to start a content. */
-export type StartMode = 'run' | 'paused' | 'preview';
 
 export type ContentEvent =
   | { readonly type: 'state'; readonly state: ContentState; readonly reason: string | undefined }
   /** The torrent file of a content that was known only by its sha1 has arrived. */
   | { readonly type: 'metainfo'; readonly metainfo: Uint8Array }
-  /** A peer sent a wrong piece, which will be downloaded again. */
-  | ({ readonly type: 'fault' } & Fault)
   /** A tracker refused the content, or must not be asked. */
   | { readonly type: 'refused'; readonly message: string }
-  /** A web seed fails, lacks a file, or has another version of it. */
-  | ({ readonly type: 'web seed' } & WebSeedProblem)
-  /** A manifest has arrived, and is stored. */
-  | { readonly type: 'manifest'; readonly hash: string }
   /** Its version has become known, or is another one now. */
   | { readonly type: 'version'; readonly version: Version }
-  /** The content is complete. */
-  | { readonly type: 'done' };
+  /** These events of its download are passed on. */
+  | Extract<DownloadEvent, { readonly type: 'fault' | 'web seed' | 'manifest' | 'done' }>;
 
 /** What all contents of a peer use to find other peers, and to be found. */
-export interface PeerSources extends Pick<Askable, 'cluster' | 'trackers' | 'neighbours'> {
+export interface PeerSources extends AnnouncePlaces {
   readonly places?: PlaceKeys | undefined;
   /** Receives each warning of a tracker once. */
   readonly warned?: (content: PeerContent, message: string) => void;
@@ -77,52 +54,6 @@ export interface ContentHost {
   wake(content: PeerContent): void;
 }
 
-export interface AddOptions {
-  /** A torrent file. */
-  readonly metainfo: Uint8Array;
-  /** The folder of its files, an absolute path. */
-  readonly folder: string;
-  /** Peers to connect to first. */
-  readonly peers?: readonly KnownPeer[] | undefined;
-  readonly choices?: DownloadChoices | undefined;
-  /** File states from `makeTorrent`, if the torrent was just created from this folder. Unchanged files are not hashed again. */
-  readonly hashedStates?: SealedStates | undefined;
-  /** From `makeTorrent`. It is stored before any peer can ask for it. */
-  readonly manifest?: Uint8Array | undefined;
-  /** With `hashedStates`: the links through which they were read. */
-  readonly follows?: FollowedLinks | undefined;
-  /** True if this peer created these files, from an upload. They can then be deleted with the content. */
-  readonly areCopies?: boolean | undefined;
-  /** The name for its file or folder. Default: its former name or, for a new content, the torrent's. */
-  readonly saveAs?: string | undefined;
-  /** The sha1 of an earlier version. Its file list and its manifest are the base for differences. */
-  readonly replaces?: string | undefined;
-  /** For an update: returns the storage for this torrent; undefined for the usual one. */
-  readonly staging?: ((metainfo: Uint8Array) => Promise<DownloadStorage | undefined>) | undefined;
-}
-
-export interface PeerContentOptions extends Omit<AddOptions, 'metainfo'>, VersionOptions {
-  /** 20 bytes. */
-  readonly infoHash: Uint8Array;
-  /** A torrent file. If omitted, it is fetched from peers. */
-  readonly metainfo?: Uint8Array | undefined;
-  /** See `expectManifest`. */
-  readonly manifestHash?: string | undefined;
-  /** Its name and its size in bytes, if known without a torrent file. */
-  readonly name?: string | undefined;
-  readonly size?: number | undefined;
-  /** For a content that another machine sends to this one. Its torrent file must have the same secret. */
-  readonly sent?: Sent | undefined;
-  /** Trackers from a magnet link. */
-  readonly trackers?: readonly string[] | undefined;
-  /** When the user shared it in this run, Unix time in milliseconds. */
-  readonly sharedMs?: number | undefined;
-  /** If it is complete, it is not announced before this resolves. */
-  readonly turn?: Promise<void> | undefined;
-  /** True if the user chose the torrent's trackers, rather than a stranger who created it. */
-  readonly areTrackersTyped?: boolean | undefined;
-}
-
 /**
  * One content that this peer shares or downloads, together with its announces. It is announced while it downloads or seeds. When
  * it is paused, by the user or because of an error, the trackers are told that this peer has left.
@@ -139,17 +70,12 @@ export class PeerContent implements AnnouncedContent {
   readonly versions: VersionKeeper;
   #options: PeerContentOptions;
   readonly #manager: ContentHost;
-  readonly #askable: PeerSources;
+  readonly #sources: PeerSources;
+  readonly #presence: ContentPresence;
   readonly #listeners = new LazySet<(event: ContentEvent) => void>();
-  readonly #warnings = new LazySet<string>();
   /** Its torrent file, once that is known. */
   #torrent: Uint8Array | undefined;
   #download: Download | undefined;
-  #announcing: Announcing | undefined;
-  /** Settles once a tracker has replied or failed. */
-  #answered: Promise<void> = Promise.resolve();
-  /** The last `stopped` announce. Later announces must not overtake it. */
-  #farewell: Promise<unknown> = Promise.resolve();
   /** Aborts the search for metadata. */
   #search: AbortController | undefined;
   /** What the user wants. A problem can pause a content in mode `run` too. */
@@ -158,13 +84,12 @@ export class PeerContent implements AnnouncedContent {
   /** Why there is no download. Once there is one, it has the reasons. */
   #reason: string | undefined;
   #publication: Uint8Array | undefined;
-  #hungerMs = FIRST_HUNGER_MS;
-  #hungryAtMs = 0;
   #closed = false;
 
-  constructor(manager: ContentHost, askable: PeerSources, options: PeerContentOptions) {
+  constructor(manager: ContentHost, sources: PeerSources, options: PeerContentOptions) {
     this.#manager = manager;
-    this.#askable = askable;
+    this.#sources = sources;
+    this.#presence = new ContentPresence(this, sources);
     this.#options = options;
     this.infoHash = options.infoHash;
     this.sha1 = formatInfoHash(options.infoHash);
@@ -238,12 +163,12 @@ export class PeerContent implements AnnouncedContent {
 
   /** Undefined for a downloaded content. */
   get publication(): Uint8Array | undefined {
-    this.#publication ??= publicationOf(this, this.#askable.places);
+    this.#publication ??= publicationOf(this, this.#sources.places);
     return this.#publication;
   }
 
   get fallbackPublication(): Uint8Array | undefined {
-    return fallbackPublicationOf(this, this.#askable.places, this.#options.sharedMs !== undefined);
+    return fallbackPublicationOf(this, this.#sources.places, this.#options.sharedMs !== undefined);
   }
 
   /** Undefined if it comes from other clients or earlier releases, and until a peer has named it. */
@@ -310,7 +235,7 @@ export class PeerContent implements AnnouncedContent {
 
   /** The latest replies of the trackers; undefined while it is not announced. */
   get announcing(): AnnouncingStatus | undefined {
-    return this.#announcing?.status;
+    return this.#presence.announcing?.status;
   }
 
   get peerId(): Uint8Array {
@@ -361,7 +286,7 @@ export class PeerContent implements AnnouncedContent {
     await this.#download?.choose(unwanted);
     this.wake();
     // While nothing was missing, it may have lost touch with the peers that have everything.
-    if (this.#isHungry) this.#announcing?.morePeers();
+    if (this.#isHungry) this.#presence.announcing?.morePeers();
   }
 
   /**
@@ -392,8 +317,8 @@ export class PeerContent implements AnnouncedContent {
     this.expectManifest(version.manifest);
     for (const { extensions } of this.#download?.connections.sessions.values() ?? []) extensions.tellVersion();
     // Other contents of the place may have come in between, and the cluster reads a publication only from a peer that is new to it.
-    if (this.sharedPath && this.#announcing && version.number !== (before?.number ?? 0) + 1) {
-      this.#silence();
+    if (this.sharedPath && this.#presence.announcing && version.number !== (before?.number ?? 0) + 1) {
+      this.#presence.leave();
       this.#announce();
     }
     this.#tell({ type: 'version', version });
@@ -428,7 +353,7 @@ export class PeerContent implements AnnouncedContent {
 
   /** Tells the trackers immediately that this machine has new addresses, and tries all known peers again. */
   moved(): void {
-    this.#announcing?.changed();
+    this.#presence.announcing?.changed();
     this.candidates.retryAll();
   }
 
@@ -437,14 +362,14 @@ export class PeerContent implements AnnouncedContent {
    * @returns false if it is idle: it is paused, or it seeds and knows of no peer. It then needs no more calls until it wakes
    */
   tick(nowMs: number): boolean {
-    this.#askIfHungry(nowMs);
+    this.#presence.tick(nowMs, this.#isHungry);
     const download = this.#download;
     if (!download) return this.state === 'metadata';
     const { connections, state } = download;
     connections.tick();
     if (state === 'checking' || state === 'downloading') return true;
     const hasStrangers =
-      state === 'seeding' && connections.seeksPeers && this.#announcing?.meetLeechers(connections.leechers);
+      state === 'seeding' && connections.seeksPeers && this.#presence.announcing?.meetLeechers(connections.leechers);
     if (connections.sources.size > 0) return true;
     download.shrink();
     const speed = connections.upMeter.bytesPerSecond(nowMs) + connections.downMeter.bytesPerSecond(nowMs);
@@ -452,27 +377,16 @@ export class PeerContent implements AnnouncedContent {
   }
 
   #askForSeeders(): void {
-    this.#announcing?.changed();
-    this.#announcing?.morePeers();
-  }
-
-  #askIfHungry(nowMs: number): void {
-    if (!this.#isHungry) {
-      this.#hungerMs = FIRST_HUNGER_MS;
-      this.#hungryAtMs = nowMs + this.#hungerMs;
-    } else if (nowMs >= this.#hungryAtMs) {
-      this.#announcing?.morePeers();
-      this.#hungerMs = Math.min(2 * this.#hungerMs, LONGEST_HUNGER_MS);
-      this.#hungryAtMs = nowMs + this.#hungerMs;
-    }
+    this.#presence.announcing?.changed();
+    this.#presence.announcing?.morePeers();
   }
 
   /** Tells the trackers that this peer has left. The manager ends the download itself. May be called more than once. */
   async close(): Promise<void> {
     this.#closed = true;
     this.#search?.abort();
-    this.#silence();
-    await this.#farewell;
+    this.#presence.leave();
+    await this.#presence.farewell;
   }
 
   /** A preview pauses once the metadata is known. */
@@ -521,7 +435,7 @@ export class PeerContent implements AnnouncedContent {
         this.#learn(metainfo);
         await this.#begin(metainfo);
         this.#tell({ type: 'metainfo', metainfo });
-        this.#announcing?.changed();
+        this.#presence.announcing?.changed();
       })
       .catch((error: Error) => {
         if (this.#closed || search.signal.aborted) return;
@@ -535,7 +449,7 @@ export class PeerContent implements AnnouncedContent {
     this.#search?.abort();
     this.#search = undefined;
     this.#reason = reason;
-    this.#silence();
+    this.#presence.leave();
     this.#tell({ type: 'state', state: 'paused', reason });
   }
 
@@ -547,7 +461,7 @@ export class PeerContent implements AnnouncedContent {
     this.#download = download;
     download.on((event) => {
       if (event.type === 'state') this.#stateChanged(event);
-      if (event.type === 'done') this.#announcing?.changed();
+      if (event.type === 'done') this.#presence.announcing?.changed();
       if (event.type !== 'state' && event.type !== 'piece' && event.type !== 'closed') this.#tell(event);
     });
     const manifestHash = this.#options.manifestHash ?? this.version?.manifest;
@@ -560,7 +474,7 @@ export class PeerContent implements AnnouncedContent {
   #stateChanged(event: ContentEvent & { type: 'state' }): void {
     // While files are being hashed, it is unknown what is missing. A tracker told now would count a finished download afterwards.
     if (event.state === 'downloading' || event.state === 'seeding') this.#announce();
-    else if (event.state === 'paused') this.#silence();
+    else if (event.state === 'paused') this.#presence.leave();
     this.#tell(event);
   }
 
@@ -570,29 +484,18 @@ export class PeerContent implements AnnouncedContent {
     const everyTier = this.#options.metainfo === undefined;
     const areTyped = this.#options.areTrackersTyped ?? false;
     const turn = this.state === 'seeding' ? this.#options.turn : undefined;
-    void (turn?.then(() => this.#farewell) ?? this.#farewell).then(() => {
+    void this.#presence.ready(turn).then(() => {
       const isWanted = !this.#isPaused && this.state !== 'paused' && !this.#closed;
-      if (this.#announcing || !isWanted) return;
+      if (this.#presence.announcing || !isWanted) return;
       this.wake();
-      const answered = Promise.withResolvers<void>();
-      this.#answered = answered.promise;
-      this.#announcing = announceEverywhere(
-        this,
-        { ...this.#askable, tiers, everyTier, areTyped },
+      this.#presence.enter(
+        { tiers, everyTier, areTyped },
         {
-          peers: (peers, { kind }) => {
-            if (kind !== 'local') answered.resolve();
-            this.addPeers(peers);
-          },
+          peers: (peers) => this.addPeers(peers),
           switched: () => this.#download?.connections.leaveSwarm(),
           counted: this.wake,
-          warned: (message) => {
-            if (this.#warnings.has(message) || this.#warnings.size >= MAX_WARNINGS_TOLD) return;
-            this.#warnings.add(message);
-            this.#askable.warned?.(this, message);
-          },
+          warned: (message) => this.#sources.warned?.(this, message),
           failed: (error) => {
-            answered.resolve();
             this.wake();
             const refusal = refusalOf(error);
             if (refusal) this.#tell({ type: 'refused', message: refusal.message });
@@ -600,20 +503,6 @@ export class PeerContent implements AnnouncedContent {
         },
       );
     });
-  }
-
-  #silence(): void {
-    const announcing = this.#announcing;
-    this.#announcing = undefined;
-    if (announcing) this.#farewell = this.#takeLeave(announcing, this.#answered);
-  }
-
-  /** Waits for the first announce. If `stopped` overtook it, the tracker would list this peer until it expires. */
-  async #takeLeave(announcing: Announcing, answered: Promise<void>): Promise<void> {
-    // A cluster that has not answered since the start has had its time.
-    const spentMs = this.tiers.length === 0 ? (this.#askable.cluster?.aloneMs ?? 0) : 0;
-    await withTimeout(Math.max(0, FIRST_ANSWER_MS - spentMs), NEVER_RAISED, answered);
-    await announcing.stop();
   }
 
   #tell(event: ContentEvent): void {

@@ -1,20 +1,12 @@
-import { join, resolve } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { isDeepStrictEqual } from 'node:util';
-import { formatInfoHash, parseInfoHash } from '../bittorrent/info-hash.ts';
-import { formatMagnet, type PeerEndpoint, parseMagnet } from '../bittorrent/magnet.ts';
-import type { TorrentInfo } from '../bittorrent/metainfo.ts';
+import { resolve } from 'node:path';
+import { formatInfoHash } from '../bittorrent/info-hash.ts';
+import type { PeerEndpoint } from '../bittorrent/magnet.ts';
 import { isLoopback } from '../net/address.ts';
 import { AddressWatch } from '../net/address-watch.ts';
 import type { MdnsSocket } from '../net/discovery/mdns-socket.ts';
+import type { PeerContentOptions, StartMode } from './content-options.ts';
 import type { ContentWatch } from './content-registry.ts';
 import type { HashMemory } from './create-torrent/hash-memory.ts';
-import {
-  changedMeanwhile,
-  type MadeTorrent,
-  type MakeTorrentOptions,
-  makeTorrent,
-} from './create-torrent/make-torrent.ts';
 import type { Content } from './database.ts';
 import { DownloadManager, type DownloadManagerOptions, type TransferRates } from './download-manager.ts';
 import type { TlsDoors } from './encryption/tls-doors.ts';
@@ -22,30 +14,24 @@ import type { Intent } from './folders/update/update-intents.ts';
 import { Updates } from './folders/update/updates.ts';
 import { ContentVersion } from './folders/versions/content-version.ts';
 import { Publisher, type PublisherWarning } from './folders/versions/publisher.ts';
-import type { Version } from './folders/versions/version.ts';
 import { VersionNetwork } from './folders/versions/version-network.ts';
 import type { GetOptions } from './get-options.ts';
-import type { PeerContent, PeerContentOptions, PeerSources, StartMode } from './peer-content.ts';
+import type { PeerContent, PeerSources } from './peer-content.ts';
 import { PeerInfoRequester } from './peer-info-requester.ts';
 import type { PlaceKeys } from './place-keys.ts';
 import type { Remembered, RememberedContents } from './remembered-contents.ts';
+import { restoreContents, toRemember } from './restore-contents.ts';
+import { type SharedPath, type ShareOptions, sharePath } from './share-path.ts';
 import type { ClusterPlace } from './sources/cluster/cluster-lanes.ts';
 import type { LinkEvent } from './sources/cluster/cluster-link.ts';
 import { Directory, type LateNamesake } from './sources/directory.ts';
 import type { Blockage } from './sources/local/blockage.ts';
 import { Neighbourhood } from './sources/local/neighbourhood.ts';
 import { TrackerClient } from './sources/trackers/tracker-client.ts';
-import { readMetainfo } from './store/local-metainfo.ts';
 import { openPeerTransport } from './transport/open-peer-transport.ts';
 import type { PeerTransportError } from './transport/peer-transport.ts';
 import type { TransportMode } from './transport/transport-mode.ts';
 import { checkedName, findWanted, type WantedContent } from './wanted-content.ts';
-
-/** Contents that are opened at the same time at a start, so that the threads exchange their messages in batches. */
-const RESTORED_TOGETHER = 64;
-/** Complete contents are announced after that, this many at a time, so that the user and other peers are served meanwhile. */
-const ANNOUNCED_TOGETHER = 50;
-const BETWEEN_ANNOUNCES_MS = 100;
 
 /** What changed around the peer. After an outage or a move, it has told the trackers immediately, or will when one answers. */
 export type PeerEvent =
@@ -82,7 +68,7 @@ export interface PeerOptions extends Omit<DownloadManagerOptions, 'transport' | 
   readonly remembers?: boolean;
 }
 
-export type { GetOptions };
+export type { GetOptions, SharedPath, ShareOptions };
 
 /** The user's decision about files that are in the way of a content. */
 export interface ResumeOptions {
@@ -91,25 +77,6 @@ export interface ResumeOptions {
   /** Saves the content in another folder, given by its absolute path, or under another name. */
   readonly folder?: string | undefined;
   readonly saveAs?: string | undefined;
-}
-
-export interface ShareOptions extends Omit<MakeTorrentOptions, 'sent'> {
-  /** The name of this machine, to make it a sent content (`PeerContent.sent`). Needs `PeerOptions.places`. */
-  readonly sentBy?: string | undefined;
-  /** See `AddOptions.areCopies`. */
-  readonly areCopies?: boolean;
-}
-
-export interface SharedPath extends Pick<MadeTorrent, 'leftOut'> {
-  readonly content: PeerContent;
-  /** A torrent file. */
-  readonly metainfo: Uint8Array;
-  /** Files and folders below the path that are not shared because of their names. */
-  readonly skipped: readonly string[];
-  /** The sha1s of the earlier versions that were removed. */
-  readonly replaced: readonly string[];
-  /** Undefined without `PeerOptions.places`. */
-  readonly version: Version | undefined;
 }
 
 interface Sources extends Pick<PeerOptions, 'places' | 'hashes' | 'dataFolder'> {
@@ -210,9 +177,8 @@ export class Peer {
     this.directory = directory;
     this.#neighbours = neighbours;
     this.#hashes = hashes;
-    const warned = ({ sha1, name }: PeerContent, message: string) => {
-      for (const listener of listeners) listener({ type: 'tracker warning', sha1, name, message });
-    };
+    const warned = ({ sha1, name }: PeerContent, message: string) =>
+      this.#tell({ type: 'tracker warning', sha1, name, message });
     this.#sources = { cluster: requester, trackers: this.#trackers, neighbours, places, warned };
     this.#listeners = listeners;
     this.#addresses = new AddressWatch((addresses) => this.#moved(addresses));
@@ -224,11 +190,7 @@ export class Peer {
     const member = { peerId, port: this.port, transport, identity: dataFolder, random: Math.random };
     this.versions = new VersionNetwork({ ...member, cluster: requester, neighbours });
     manager.versions = this.versions;
-    this.#publisher =
-      places &&
-      new Publisher(places, this.versions, (warning) => {
-        for (const listener of listeners) listener(warning);
-      });
+    this.#publisher = places && new Publisher(places, this.versions, (warning) => this.#tell(warning));
   }
 
   get contents(): readonly PeerContent[] {
@@ -293,47 +255,15 @@ export class Peer {
    * Creates a torrent from a file or folder, and shares it. It replaces an earlier version that was shared from the same path.
    * @throws as `makeTorrent`; {@link StoreError}
    */
-  async share(path: string, options: ShareOptions = {}): Promise<SharedPath> {
-    const { sentBy } = options;
-    const sent = sentBy === undefined ? undefined : (info: Uint8Array) => this.#sources.places!.sent(sentBy, info);
-    const torrent = await makeTorrent(path, { ...options, sent, memory: this.#hashes });
-    const { metainfo, manifest, folder, states, skipped, leftOut } = torrent;
-    const { info } = readMetainfo(metainfo);
-    const { infoHash } = info;
-    const isNew = !this.content(formatInfoHash(infoHash));
-    const { areCopies } = options;
-    const audience = sent ? 'sent' : info.isPrivate ? 'private' : 'public';
-    const place = { path: join(folder, info.name), audience } as const;
-    const earlier = this.#manager.contents.sharedFrom(place.path);
-    const version = await this.#publisher?.number(place, formatInfoHash(infoHash), torrent.manifestHash, earlier);
-    const made = {
-      ...(isNew && { version }),
-      infoHash,
-      folder,
-      metainfo,
-      manifest,
-      hashedStates: states,
-      follows: torrent.follows,
-      areCopies,
-      areTrackersTyped: true,
-      sharedMs: Date.now(),
-    };
-    const content = await this.#add(made);
-    await content.download?.settled();
-    if (isNew && content.state === 'downloading') {
-      await this.remove(content.sha1);
-      throw changedMeanwhile(path);
-    }
-    // A download keeps the manifest of its publisher.
-    if (!isNew && content.download?.isShared) await this.#manager.saveManifest(content.sha1, manifest);
-    if (version) this.#publisher?.publish(place, version, content);
-    // The same data may be shared twice, for example as a private torrent too.
-    const replaced = this.#manager.contents
-      .sharedFrom(content.sharedPath ?? '')
-      .filter((other) => other !== content && (hasKeyOf(other, version) || !hasSameFiles(other.download!.info, info)))
-      .map(({ sha1 }) => sha1);
-    for (const sha1 of replaced) await this.remove(sha1);
-    return { content, metainfo, skipped, leftOut, replaced, version };
+  share(path: string, options: ShareOptions = {}): Promise<SharedPath> {
+    return sharePath(path, options, {
+      manager: this.#manager,
+      publisher: this.#publisher,
+      places: this.#sources.places,
+      hashes: this.#hashes,
+      add: (made) => this.#add(made),
+      remove: (sha1) => this.remove(sha1),
+    });
   }
 
   /**
@@ -441,44 +371,19 @@ export class Peer {
     return content;
   }
 
-  /** Starts the contents of earlier runs. If one fails, the others still start. */
-  async #restore({ paused, magnets }: Remembered, intents: readonly Intent[]): Promise<void> {
-    const isPaused = new Set(paused);
-    // A magnet link may have been saved before its metadata arrived. It then comes second, and changes nothing.
-    const all: Iterable<PeerContentOptions> = [
-      ...this.#remembered
-        .values()
-        .map(({ sha1, folder, metainfo }) => ({ infoHash: parseInfoHash(sha1), folder, metainfo })),
-      ...magnets.map(({ magnet, ...place }) => ({ ...parseMagnet(magnet), ...place })),
-    ].values();
+  /** Resumes the contents and the updates of earlier runs. */
+  async #restore(last: Remembered, intents: readonly Intent[]): Promise<void> {
     const restored = Promise.withResolvers<void>();
-    let [turn, count] = [restored.promise, 0];
-    const startNext = async () => {
-      for (const options of all) {
-        if (++count % ANNOUNCED_TOGETHER === 0)
-          turn = turn.then(() => sleep(BETWEEN_ANNOUNCES_MS, undefined, { ref: false }));
-        const mode = isPaused.has(formatInfoHash(options.infoHash)) ? 'paused' : 'run';
-        const content = await this.#manager.enter({ ...options, turn }, this.#sources, mode, 'pause');
-        this.#publisher?.restore(content);
-      }
-    };
-    await Promise.all(Array.from({ length: RESTORED_TOGETHER }, startNext));
-    await this.updates.resume(intents, isPaused);
+    const peer = { manager: this.#manager, sources: this.#sources, publisher: this.#publisher };
+    await restoreContents(this.#remembered, last, peer, restored.promise);
+    await this.updates.resume(intents, new Set(last.paused));
     this.#isRestored = true;
     restored.resolve();
   }
 
   async #remember(): Promise<void> {
     if (!this.#memory || !this.#isRestored) return;
-    // As a magnet link, a sent content would be announced after a restart. Its sender offers it again instead.
-    const magnets = this.contents.filter(({ download, sent, isStaged }) => !download && !sent && !isStaged);
-    await this.#memory.save({
-      paused: this.contents.filter(({ isPausedByHand }) => isPausedByHand).map(({ sha1 }) => sha1),
-      magnets: magnets.map(({ infoHash, name, tiers, folder, saveAs }) => {
-        const link = { infoHash, trackers: tiers.flat(), peers: [], ...(name === undefined ? {} : { name }) };
-        return { magnet: formatMagnet(link), folder, saveAs };
-      }),
-    });
+    await this.#memory.save(toRemember(this.contents));
   }
 
   /** @param addresses new ones; none if the machine only woke up */
@@ -486,8 +391,11 @@ export class Peer {
     this.#neighbours?.moved();
     this.versions.moved();
     for (const content of this.contents) content.moved();
-    if (addresses.length === 0) return;
-    for (const listener of this.#listeners) listener({ type: 'moved', addresses });
+    if (addresses.length > 0) this.#tell({ type: 'moved', addresses });
+  }
+
+  #tell(event: PeerEvent): void {
+    for (const listener of this.#listeners) listener(event);
   }
 
   async #close(): Promise<void> {
@@ -504,15 +412,6 @@ export class Peer {
       await this.#manager.close();
     }
   }
-}
-
-/** Returns whether two torrents have the same bytes in the same files. A new name of a file need not change any piece. */
-function hasSameFiles(one: TorrentInfo, other: TorrentInfo): boolean {
-  return Buffer.compare(one.pieceHashes, other.pieceHashes) === 0 && isDeepStrictEqual(one.files, other.files);
-}
-
-function hasKeyOf(content: PeerContent, version: Version | undefined): boolean {
-  return version !== undefined && content.version?.key === version.key;
 }
 
 /** Listens on both IPv4 and IPv6 if the system supports them. */

@@ -2,31 +2,32 @@ import { type ContentFile, pieceBytes } from '../../bittorrent/content-layout.ts
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
-import { SpeedMeter } from '../exchange/speed-meter.ts';
-import { ManifestExchange, type ManifestSetting } from '../folders/exchange/manifest-exchange.ts';
+import type { SpeedMeter } from '../exchange/speed-meter.ts';
+import { ManifestExchange } from '../folders/exchange/manifest-exchange.ts';
 import type { ManifestErrorCode } from '../folders/manifest/manifest.ts';
-import type { EarlierVersions } from '../folders/reuse/earlier-versions.ts';
 import { PieceFiller } from '../folders/reuse/piece-filler.ts';
 import type { NotCopiedGroup } from '../folders/tree/not-copied.ts';
 import type { SessionVersion } from '../folders/versions/version-keeper.ts';
-import { Bitfield } from '../picking/bitfield.ts';
+import type { Bitfield } from '../picking/bitfield.ts';
 import { wantedPieces } from '../picking/file-choice.ts';
 import { PiecePicker } from '../picking/piece-picker.ts';
 import type { Fault } from '../picking/trust.ts';
 import type { WebSeedProblem } from '../sources/web/web-seed.ts';
 import type { DownloadStorage } from '../store/storage.ts';
 import type { StoreError } from '../store/threads/storage-messages.ts';
-import { Connections, type ConnectionsOptions } from './connections.ts';
+import { Connections } from './connections.ts';
+import { DoubtfulPieces } from './doubtful-pieces.ts';
+import type { DownloadChoices, DownloadOptions } from './download-options.ts';
 import type { DownloadState, DownloadStatus } from './download-status.ts';
 import { Judge } from './judge.ts';
 import { PieceIntake } from './piece-intake.ts';
+
+export type { DownloadChoices };
 
 /** Memory for the unfinished pieces of one download. There is room for two pieces, unless they are huge. */
 export const PIECE_MEMORY_BYTES = 24 * 1024 * 1024;
 /** Only one piece that is longer than this is in memory at a time. */
 const HUGE_PIECE_BYTES = 64 * 1024 * 1024;
-/** Stored pieces that are hashed at the same time: two threads each work on a pair and have the next pair queued. */
-export const CHECKS_UNDER_WAY = 8;
 
 /** After these failures, the pieces already on disk are still intact. */
 const HARMLESS_FAILURES: ReadonlySet<string> = new Set(['DISK_FULL', 'UNWRITABLE', 'NO_MANIFEST']);
@@ -39,47 +40,6 @@ const BAD_MANIFESTS: ReadonlySet<string> = new Set<ManifestErrorCode>([
   'OTHER_TORRENT',
   'BAD_PATH',
 ]);
-
-/** What the user can choose for a download. `Peer.get` passes this object on to the `Download` as it is. */
-export interface DownloadChoices {
-  /** Downloads in order, from beginning to end. */
-  readonly sequential?: boolean | undefined;
-  /** Allows replacing the user's files that are in the way. Otherwise such a file pauses the content, with the reason. */
-  readonly overwrite?: boolean | undefined;
-  /** Returns whether to download a file of the torrent, given its index and all files too. Default: as in an earlier run, or all files. */
-  readonly wants?: ((file: ContentFile, place: number, all: readonly ContentFile[]) => boolean) | undefined;
-  /** See `DownloadManagerOptions`, which has the default. */
-  readonly keepsEdits?: boolean | undefined;
-}
-
-export interface DownloadOptions extends ConnectionsOptions {
-  readonly info: TorrentInfo;
-  readonly storage: DownloadStorage;
-  /** Name of its file or folder. */
-  readonly savedAs: string;
-  readonly choices?: DownloadChoices | undefined;
-  /** See `DownloadManagerOptions`. */
-  readonly keepsEdits?: boolean | undefined;
-  /** Pieces that were present and verified when the content was opened, and pieces to hash. */
-  readonly have: Bitfield;
-  readonly doubtful: Bitfield;
-  /** Indexes of files that the user does not want. */
-  readonly unwanted: Bitfield;
-  /** When it was added, Unix time in milliseconds; undefined if an earlier release added it. */
-  readonly added: number | undefined;
-  /** Whether the user shares it from their own files. */
-  readonly isShared?: boolean;
-  /** Versions on this disk that may have some of the missing bytes. */
-  readonly earlier?: EarlierVersions | undefined;
-  /** Whether the storage has just found it complete, with nothing left to do. */
-  readonly isSettled?: boolean;
-  /** The hash of its stored manifest. */
-  readonly manifestHash: string | undefined;
-  readonly notCopied?: readonly NotCopiedGroup[] | undefined;
-  readonly manifestSetting: ManifestSetting;
-  readonly sessionVersion?: SessionVersion | undefined;
-  readonly now: () => number;
-}
 
 export type DownloadEvent =
   | { readonly type: 'state'; readonly state: DownloadState; readonly reason: string | undefined }
@@ -122,10 +82,8 @@ export class Download implements DownloadStatus {
   /** Complete pieces being written to disk. These promises never reject. */
   readonly #takes = new LazySet<Promise<void>>();
   readonly #listeners = new Set<(event: DownloadEvent) => void>();
-  #doubtful: Bitfield;
+  readonly #doubtful: DoubtfulPieces;
   #unwanted: Bitfield;
-  #checkMeter: SpeedMeter;
-  #bytesToCheck = 0;
   /** True if files turned out to be changed, so that everything must be hashed again. */
   #mustRecheck = false;
   /** True if complete files that another program changed were already hashed again. */
@@ -157,10 +115,9 @@ export class Download implements DownloadStatus {
     this.#overwrite = choices.overwrite ?? false;
     this.#isSequential = choices.sequential ?? false;
     this.#keepsEdits = choices.keepsEdits ?? options.keepsEdits ?? false;
-    this.#doubtful = options.doubtful;
+    this.#doubtful = new DoubtfulPieces(options.doubtful, { info, sha1, storage, now });
     this.#unwanted = options.unwanted;
     this.added = options.added;
-    this.#checkMeter = new SpeedMeter(now());
     const maxActive = Math.max(pieceLength > HUGE_PIECE_BYTES ? 1 : 2, Math.floor(PIECE_MEMORY_BYTES / pieceLength));
     this.picker = new PiecePicker({ layout: info, have, random, maxActive, sequential: choices.sequential });
     if (options.unwanted.count > 0) this.#wantPieces();
@@ -236,12 +193,12 @@ export class Download implements DownloadStatus {
 
   /** Bytes hashed since the state became `checking`, and the speed. */
   get checkMeter(): SpeedMeter {
-    return this.#checkMeter;
+    return this.#doubtful.meter;
   }
 
   /** Bytes that had to be hashed at that time. */
   get bytesToCheck(): number {
-    return this.#bytesToCheck;
+    return this.#doubtful.bytesToCheck;
   }
 
   /** The progress to report to trackers, in bytes. */
@@ -263,20 +220,12 @@ export class Download implements DownloadStatus {
     const isSettled = this.#isSettled;
     this.#isSettled = false;
     this.#setState('checking');
-    this.#checkMeter = new SpeedMeter(this.now());
-    this.#bytesToCheck = Math.min(this.info.size, this.#doubtful.count * this.info.pieceLength);
-    const doubtful = this.#doubtful[Symbol.iterator]();
-    const check = async () => {
-      for (const piece of doubtful) {
-        if (this.#closed || this.#state !== 'checking') return;
-        const isRight = await this.#storage.check(this.sha1, piece);
-        this.#doubtful.remove(piece);
-        this.#checkMeter.add(this.now(), pieceBytes(this.info, piece));
-        if (isRight && !this.have.has(piece)) this.#got(piece);
-      }
-    };
-    // Check several pieces at a time, so that the hashing threads always have the next one.
-    await Promise.all(Array.from({ length: Math.min(CHECKS_UNDER_WAY, this.#doubtful.count) }, check));
+    await this.#doubtful.check(
+      () => !this.#closed && this.#state === 'checking',
+      (piece) => {
+        if (!this.have.has(piece)) this.#got(piece);
+      },
+    );
     if (this.#state !== 'checking' || this.#doubtful.count > 0 || this.#closed) return;
     if (isSettled && !this.manifest.holdsDone()) this.#seed();
     else await this.#goOn();
@@ -345,7 +294,7 @@ export class Download implements DownloadStatus {
     this.#mustRecheck = false;
     for (const piece of this.have) this.picker.failed(piece);
     for (const piece of [...this.have]) this.have.remove(piece);
-    this.#doubtful = Bitfield.full(this.info.pieceCount);
+    this.#doubtful.addAll();
     await this.start();
   }
 
@@ -545,7 +494,7 @@ export class Download implements DownloadStatus {
   async #checkAgain(pieces: readonly number[]): Promise<void> {
     // Once is enough: the storage detects later changes when it reads the files for uploads.
     this.#hasRechecked = true;
-    for (const piece of pieces) this.#doubtful.add(piece);
+    this.#doubtful.add(pieces);
     const isPaused = this.#state === 'paused';
     // Do this first, so that we do not request pieces that are probably intact.
     if (!isPaused) this.#setState('checking');

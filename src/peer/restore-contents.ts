@@ -1,0 +1,65 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { formatInfoHash, parseInfoHash } from '../bittorrent/info-hash.ts';
+import { formatMagnet, parseMagnet } from '../bittorrent/magnet.ts';
+import type { PeerContentOptions } from './content-options.ts';
+import type { Content } from './database.ts';
+import type { DownloadManager } from './download-manager.ts';
+import type { Publisher } from './folders/versions/publisher.ts';
+import type { PeerContent, PeerSources } from './peer-content.ts';
+import type { Remembered } from './remembered-contents.ts';
+
+/** Contents that are opened at the same time at a start, so that the threads exchange their messages in batches. */
+const RESTORED_TOGETHER = 64;
+/** Complete contents are announced after that, this many at a time, so that the user and other peers are served meanwhile. */
+const ANNOUNCED_TOGETHER = 50;
+const BETWEEN_ANNOUNCES_MS = 100;
+
+/** The parts of a `Peer` that a restart needs. */
+interface RestoringPeer {
+  readonly manager: Pick<DownloadManager, 'enter'>;
+  readonly sources: PeerSources;
+  readonly publisher: Publisher | undefined;
+}
+
+/**
+ * Starts the contents of earlier runs. If one fails, the others still start.
+ * @param saved the contents in the database, by sha1
+ * @param mayAnnounce complete contents are not announced before this resolves
+ */
+export function restoreContents(
+  saved: ReadonlyMap<string, Content>,
+  { paused, magnets }: Remembered,
+  { manager, sources, publisher }: RestoringPeer,
+  mayAnnounce: Promise<void>,
+): Promise<unknown> {
+  const isPaused = new Set(paused);
+  // A magnet link may have been saved before its metadata arrived. It then comes second, and changes nothing.
+  const all: Iterable<PeerContentOptions> = [
+    ...saved.values().map(({ sha1, folder, metainfo }) => ({ infoHash: parseInfoHash(sha1), folder, metainfo })),
+    ...magnets.map(({ magnet, ...place }) => ({ ...parseMagnet(magnet), ...place })),
+  ].values();
+  let [turn, count] = [mayAnnounce, 0];
+  const startNext = async () => {
+    for (const options of all) {
+      if (++count % ANNOUNCED_TOGETHER === 0)
+        turn = turn.then(() => sleep(BETWEEN_ANNOUNCES_MS, undefined, { ref: false }));
+      const mode = isPaused.has(formatInfoHash(options.infoHash)) ? 'paused' : 'run';
+      const content = await manager.enter({ ...options, turn }, sources, mode, 'pause');
+      publisher?.restore(content);
+    }
+  };
+  return Promise.all(Array.from({ length: RESTORED_TOGETHER }, startNext));
+}
+
+/** Returns what `restoreContents` needs in the next run, besides the database. */
+export function toRemember(contents: readonly PeerContent[]): Remembered {
+  // As a magnet link, a sent content would be announced after a restart. Its sender offers it again instead.
+  const magnets = contents.filter(({ download, sent, isStaged }) => !download && !sent && !isStaged);
+  return {
+    paused: contents.filter(({ isPausedByHand }) => isPausedByHand).map(({ sha1 }) => sha1),
+    magnets: magnets.map(({ infoHash, name, tiers, folder, saveAs }) => {
+      const link = { infoHash, trackers: tiers.flat(), peers: [], ...(name === undefined ? {} : { name }) };
+      return { magnet: formatMagnet(link), folder, saveAs };
+    }),
+  };
+}

@@ -1,0 +1,75 @@
+import { pieceBytes } from '../../bittorrent/content-layout.ts';
+import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
+import { SpeedMeter } from '../exchange/speed-meter.ts';
+import { Bitfield } from '../picking/bitfield.ts';
+import type { DownloadStorage } from '../store/storage.ts';
+
+/** Stored pieces that are hashed at the same time: two threads each work on a pair and have the next pair queued. */
+export const CHECKS_UNDER_WAY = 8;
+
+interface StoredContent {
+  readonly info: TorrentInfo;
+  readonly sha1: string;
+  readonly storage: Pick<DownloadStorage, 'check'>;
+  readonly now: () => number;
+}
+
+/** The pieces of a download that may be on the disk, but must be hashed before they count, and the progress of that. */
+export class DoubtfulPieces {
+  readonly #content: StoredContent;
+  #pieces: Bitfield;
+  #meter: SpeedMeter;
+  #bytesToCheck = 0;
+
+  constructor(pieces: Bitfield, content: StoredContent) {
+    this.#content = content;
+    this.#pieces = pieces;
+    this.#meter = new SpeedMeter(content.now());
+  }
+
+  get count(): number {
+    return this.#pieces.count;
+  }
+
+  /** Bytes hashed since the last `check` began, and the speed. */
+  get meter(): SpeedMeter {
+    return this.#meter;
+  }
+
+  /** Bytes that had to be hashed at that time. */
+  get bytesToCheck(): number {
+    return this.#bytesToCheck;
+  }
+
+  add(pieces: readonly number[]): void {
+    for (const piece of pieces) this.#pieces.add(piece);
+  }
+
+  addAll(): void {
+    this.#pieces = Bitfield.full(this.#content.info.pieceCount);
+  }
+
+  /**
+   * Hashes the pieces. A piece is no longer doubtful afterwards, whether it is right or wrong.
+   * @param mayContinue is asked before each piece. After false, the remaining pieces wait for the next call
+   * @param onRight is called for each piece that is right
+   * @throws {StoreError}
+   */
+  check(mayContinue: () => boolean, onRight: (piece: number) => void): Promise<unknown> {
+    const { info, sha1, storage, now } = this.#content;
+    this.#meter = new SpeedMeter(now());
+    this.#bytesToCheck = Math.min(info.size, this.count * info.pieceLength);
+    const pieces = this.#pieces[Symbol.iterator]();
+    const checkNext = async () => {
+      for (const piece of pieces) {
+        if (!mayContinue()) return;
+        const isRight = await storage.check(sha1, piece);
+        this.#pieces.remove(piece);
+        this.#meter.add(now(), pieceBytes(info, piece));
+        if (isRight) onRight(piece);
+      }
+    };
+    // Check several pieces at a time, so that the hashing threads always have the next one.
+    return Promise.all(Array.from({ length: Math.min(CHECKS_UNDER_WAY, this.count) }, checkNext));
+  }
+}

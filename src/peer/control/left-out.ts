@@ -16,7 +16,8 @@ export interface LeftOutGroup {
 /** Surprises come first. */
 const WHY: Readonly<Record<LeftOutReason, string>> = {
   unreadable: 'you have no permission to read them; make them readable, or share them as another user',
-  'invalid-name': 'rename them, because a torrent cannot contain names that are not UTF-8 or have backslashes',
+  'invalid-name':
+    'rename them, because a torrent cannot contain names that are not UTF-8 or have backslashes, very long paths, or files named like padding',
   'outside-link': 'these links lead outside the folder; --follow-links shares what is behind them',
   'broken-link': 'these links lead to nothing',
   'link-loop': 'these links lead in a circle',

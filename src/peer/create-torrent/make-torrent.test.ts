@@ -3,8 +3,11 @@ import { chmodSync, linkSync, mkdirSync, symlinkSync, writeFileSync } from 'node
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { MAX_METAINFO_BYTES } from '../../bittorrent/metainfo.ts';
+import { MAX_PATH_BYTES } from '../../bittorrent/torrent-paths.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { DownloadManager } from '../download-manager.ts';
+import { parseManifest } from '../folders/manifest/parse-manifest.ts';
+import { makeEntries } from '../folders/tree/testing/disk-tree.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import { makeTorrent } from './make-torrent.ts';
 import { findSource, SourceError } from './source-files.ts';
@@ -67,6 +70,48 @@ describe('A torrent created from files', () => {
     assert.deepEqual(skipped, ['b/AC\\DC.mp3', 'caf\ufffd.jpg', '\ufffdber']);
     const names = readMetainfo(metainfo).info.files.map((file) => file.path.slice(1).join('/'));
     assert.deepEqual(names, ['a', 'b/deep/file', 'caf\ufffd.jpg', 'empty']);
+  });
+
+  it('names files that every client would take for padding, and keeps those of zeros, as release 0.2.0 does', async (t) => {
+    const path = folderOf();
+    writeFileSync(join(path, '_____padding_file_0'), new Uint8Array(100));
+    writeFileSync(join(path, '_____padding_file_1'), 'data');
+    const made = await makeTorrent(path);
+    assert.deepEqual(made.skipped, ['_____padding_file_0', '_____padding_file_1']);
+    const pads = readMetainfo(made.metainfo).info.files.filter(({ kind }) => kind === 'pad');
+    assert.deepEqual(
+      pads.map(({ length }) => length),
+      [100],
+    );
+    const manager = new DownloadManager({ dataFolder: temporaryFolder() });
+    t.after(() => manager.close());
+    const download = await manager.add(made);
+    await download.settled();
+    assert.equal(download.state, 'seeding');
+  });
+
+  it('leaves out and names whatever has a path that is too long', async () => {
+    const path = folderOf();
+    const deep = Array<string>(8).fill('d'.repeat(250)).join('/');
+    const longest = `${deep}/`.padEnd(MAX_PATH_BYTES - 'shared/'.length, 'a');
+    const [file, folder, link] = [`${longest}a`, `${deep}/${'b'.repeat(100)}`, `${deep}/${'c'.repeat(100)}`];
+    // The target fits a link only until it has to climb out of its folder.
+    const far = `${'e/'.repeat(60)}far`;
+    const target = `${path}/`.padEnd(4_090, `${'x'.repeat(250)}/`);
+    makeEntries(path, longest, file, `${folder}/`, `${link} -> x`, `${far} -> ${target}`);
+    const { metainfo, manifest, skipped } = await makeTorrent(path);
+    assert.deepEqual(skipped, [file, folder, link, far]);
+    const { info } = parseManifest(manifest, readMetainfo(metainfo).info);
+    assert.ok(info.files.some((each) => each.path.join('/') === `shared/${longest}`));
+  });
+
+  it('is refused if an empty file gets data while the others are hashed', async (t) => {
+    const path = folderOf();
+    // Only in a folder that has settled are the files not scanned again.
+    const realNow = Date.now;
+    t.mock.method(Date, 'now', () => realNow() + 60_000);
+    const making = makeTorrent(path, { onProgress: () => writeFileSync(join(path, 'empty'), 'data') });
+    await assert.rejects(making, refusal('CHANGED'));
   });
 
   it('is the same for the same files, and differs if it is private or its hashes differ', async () => {

@@ -12,7 +12,7 @@ export interface Scanning {
    * @returns the files in batches of JSON. As objects, they would all arrive in one long step
    */
   scan(request: ScanRequest, cancelled: Int32Array): ScannedFolder & { readonly batches: string[] };
-  haveSameEntries(top: string, folders: readonly FoundFolder[]): boolean;
+  haveSameEntries(top: string, folders: readonly FoundFolder[], empty: readonly string[]): boolean;
 }
 
 /** A `FoundFile` without the names of its fields, which would double the size of a batch. */
@@ -48,7 +48,7 @@ export const scanning = {
     if (batches.length * BATCH_FILES > LONG_LIST) setImmediate(collectGarbage);
     return { ...scanned, batches };
   },
-  async haveSameEntries(top: string, folders: readonly FoundFolder[]) {
-    return (await load()).haveSameEntries(top, folders);
+  async haveSameEntries(top: string, folders: readonly FoundFolder[], empty: readonly string[]) {
+    return (await load()).haveSameEntries(top, folders, empty);
   },
 };

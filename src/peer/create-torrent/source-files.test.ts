@@ -8,7 +8,7 @@ import { nowNs } from '../folders/tree/found-entries.ts';
 import { IGNORE_FILE, ignoreRules } from '../folders/tree/ignore-rules.ts';
 import { scanFolder } from '../folders/tree/scan-folder.ts';
 import { asOrdinaryUser, makeEntries } from '../folders/tree/testing/disk-tree.ts';
-import { findSource, isStillAsFound, type ScanOptions, type Source } from './source-files.ts';
+import { type FoundFile, findSource, isStillAsFound, type ScanOptions, type Source } from './source-files.ts';
 
 /** Returns the folder `app` with these entries. Those that begin with `../` lie beside it. */
 const app = (...entries: string[]) =>
@@ -129,6 +129,18 @@ describe('The scan of a folder', () => {
     }
   });
 
+  it('does not enter a folder that became a link after it was listed', () => {
+    const path = app('a', 'b/file', '../private/empty/', '../private/secret');
+    const files: string[] = [];
+    const onFile = (file: FoundFile) => {
+      if (files.push(file.path.join('/')) > 1) return;
+      renameSync(join(path, 'b'), join(path, '../b'));
+      makeEntries(path, 'b -> ../private');
+    };
+    const { folders } = scanFolder({ path, beganNs: nowNs(), onFile, isCancelled: () => false });
+    assert.deepEqual([files, pathsOf(folders)], [['a'], ['']]);
+  });
+
   it('says why a folder has nothing to share', async () => {
     const refused = (path: string, message: RegExp, options?: ScanOptions) =>
       assert.rejects(findSource(path, options), { code: 'EMPTY', message });
@@ -193,7 +205,15 @@ describe('Patterns', () => {
 
   it('of the command line may be paths as a shell completes them', async () => {
     const path = app('answers/x', 'sub/answers/x');
-    for (const typed of ['./answers', 'app/answers/', './data/app/answers', '../app/answers', `${path}/answers`]) {
+    const joined = ['app//answers', 'app/./answers', './/answers', `${path}//answers`];
+    for (const typed of [
+      './answers',
+      'app/answers/',
+      './data/app/answers',
+      '../app/answers',
+      `${path}/answers`,
+      ...joined,
+    ]) {
       assert.deepEqual(await shared(path, { exclude: [typed] }), ['sub/answers/x'], typed);
     }
     const odd = app('#1#', 'take[1].wav', 'cafe\u0301', '...', 'x');
@@ -205,6 +225,33 @@ describe('Patterns', () => {
     await assert.rejects(findSource(join(path, 'secret.txt'), { exclude: ['*.txt'] }), { code: 'EXCLUDED' });
     await assert.rejects(findSource(path, { exclude: ['app/'] }), { code: 'EXCLUDED' });
     assert.deepEqual(await shared(path, { exclude: ['*', '!*.jpg'] }), ['a.jpg']);
+  });
+
+  it('exclude such a path however the shell has completed both', async () => {
+    const path = app('private/x', 'a.key', 'public/x', 'public/private/x');
+    for (const way of ['./', 'app/', './data/app//', '../app/', `${path}/`]) {
+      for (const [name, typed] of [
+        ['private', 'private'],
+        ['private', 'private/'],
+        ['a.key', '*.key'],
+      ]) {
+        const exclude = [way + typed];
+        await assert.rejects(findSource(join(path, name), { exclude }), { code: 'EXCLUDED' }, exclude[0]);
+        assert.ok((await shared(join(path, 'public'), { exclude })).includes('x'), exclude[0]);
+      }
+    }
+    for (const typed of ['/private', 'other/private', 'pp/private', '*/private']) {
+      assert.deepEqual(await shared(join(path, 'private'), { exclude: [typed] }), ['x'], typed);
+    }
+  });
+
+  it('of the command line may be absolute paths that lead to the folder through links', async () => {
+    const path = app('answers/x', 'sub/answers/x', '../../home -> data', '../latest -> app');
+    const [latest, home] = [join(path, '../latest'), join(path, '../../home')];
+    assert.deepEqual(await shared(path, { exclude: [`${home}/app/answers`] }), ['sub/answers/x']);
+    assert.deepEqual(await shared(latest, { exclude: [`${path}/answers/`] }), ['sub/answers/x']);
+    assert.deepEqual(await shared(path, { exclude: ['x', `!${latest}/sub/*/x`] }), ['sub/answers/x']);
+    await assert.rejects(findSource(path, { exclude: [`${home}/app`] }), { code: 'EXCLUDED' });
   });
 
   it('are read in the encodings of Windows, and an ignore file in any other one is an error', async () => {

@@ -13,6 +13,7 @@ import {
   SourceError,
   type SourceErrorCode,
 } from '../folders/tree/source.ts';
+import { withSpellingsOf } from '../folders/tree/typed-patterns.ts';
 import { filesIn, type Scanning } from './scanning-calls.ts';
 import { withHashingThread } from './spare-threads.ts';
 
@@ -26,10 +27,12 @@ export interface ScanOptions extends SourceChoices {
  * Finds what to share: the file `path`, or everything below it. If `path` is a link, it is followed.
  * @throws {SourceError}
  */
-export async function findSource(path: string, { exclude, followLinks, signal }: ScanOptions = {}): Promise<Source> {
+export async function findSource(path: string, options: ScanOptions = {}): Promise<Source> {
+  const { followLinks, signal } = options;
   const whole = resolve(path);
   const beganNs = nowNs();
   const { stats, isLink } = await lookAt(path);
+  const exclude = options.exclude?.length ? await withSpellingsOf(whole, options.exclude) : undefined;
   const choices = { exclude, followLinks };
   const top = {
     name: basename(whole),
@@ -40,9 +43,9 @@ export async function findSource(path: string, { exclude, followLinks, signal }:
   if (!stats.isFile() && !stats.isDirectory()) {
     throw new SourceError('NOT_FOUND', `${path} cannot be shared: it is not a regular file or folder`);
   }
-  const rules = exclude?.length ? await import('../folders/tree/ignore-rules.ts') : undefined;
-  if (rules?.excludesItself(top.name, stats.isDirectory(), exclude)) {
-    throw new SourceError('EXCLUDED', `${path} is not shared, because its own name matches --exclude`);
+  if (exclude && (await import('../folders/tree/ignore-rules.ts')).excludesItself(top, stats.isDirectory(), exclude)) {
+    const advice = stats.isDirectory() ? '; to match only inside it, begin the pattern with /' : '';
+    throw new SourceError('EXCLUDED', `${path} is not shared, because its own name matches --exclude${advice}`);
   }
   if (stats.isFile()) {
     const files = [foundFile([], stats, beganNs)];
@@ -60,14 +63,16 @@ export async function findSource(path: string, { exclude, followLinks, signal }:
 }
 
 /**
- * Returns whether a source still has the files that were found. If no folder has changed, it does not look at each file: the store
- * compares their states before it shares them.
+ * Returns whether a source still has the files that were found. If no folder has changed, it looks only at the empty files: the store
+ * compares the states of the others before it shares them.
  * @throws {SourceError}
  */
 export async function isStillAsFound(source: Source, { signal }: ScanOptions = {}): Promise<boolean> {
   const { folders, files, choices } = source;
   const whole = join(source.folder, source.name);
-  if (folders.length > 0 && (await onThread((thread) => thread.call('haveSameEntries', whole, folders)))) return true;
+  const empty = files.filter(({ length }) => length === 0).map(({ path }) => path.join('/'));
+  if (folders.length > 0 && (await onThread((thread) => thread.call('haveSameEntries', whole, folders, empty))))
+    return true;
   const now = (await findSource(whole, { ...choices, signal })).files;
   return now.length === files.length && now.every((file, at) => isLaidOutAlike(file, files[at]));
 }

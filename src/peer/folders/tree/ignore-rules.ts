@@ -1,7 +1,8 @@
-import { join, sep } from 'node:path';
+import { join } from 'node:path';
 import ignore, { type Ignore } from 'ignore';
 import { isOwnName } from './own-names.ts';
 import type { Source } from './source.ts';
+import { meaningsOf, nameIn } from './typed-patterns.ts';
 
 /** Lists what is not shared of its folder, in the syntax of `.gitignore`. */
 export const IGNORE_FILE = '.swarmkeeperignore';
@@ -79,32 +80,17 @@ export function ignoreRules(
 }
 
 /**
- * Returns whether `--exclude` matches the name of the shared file or folder itself, as in `share * --exclude private`. Patterns that
+ * Returns whether `--exclude` matches the shared file or folder itself, as in `share * --exclude private`. Patterns that
  * pick files out of a folder (`*`, `!*.jpg`) do not exclude that folder.
  */
-export function excludesItself(name: string, isFolder: boolean, exclude: readonly string[] = []): boolean {
+export function excludesItself(
+  { folder, name }: Pick<Source, 'folder' | 'name'>,
+  isFolder: boolean,
+  exclude: readonly string[],
+): boolean {
   if (isFolder && exclude.some((pattern) => pattern.startsWith('!'))) return false;
-  const names = exclude.filter((pattern) => !pattern.slice(0, -1).includes('/'));
+  const names = exclude.flatMap((pattern) => nameIn(folder, pattern));
   return name !== '' && IgnoreRules.of('', names).test([name], isFolder) !== undefined;
-}
-
-/**
- * Returns a pattern of the command line with what else it may mean, because a shell completes paths: `./build`, `lesson/answers` for
- * the folder `lesson`, and `take[1].wav` as an exact name.
- */
-function meaningsOf(typed: string, root: string): string[] {
-  const sign = typed.startsWith('!') ? '!' : '';
-  const pattern = typed.slice(sign.length).normalize('NFC').replaceAll(sep, '/');
-  const path = pattern.replace(/^(?:\.\.?\/)+/, '/');
-  const meanings = [path.replace(/^#/, '\\#')];
-  const names = root.normalize('NFC').split(sep);
-  for (let first = 0; first < names.length; first++) {
-    const way = `${names.slice(first).join('/')}/`;
-    const start = [way, `/${way}`].find((each) => path.startsWith(each) && path.length > each.length);
-    if (start) meanings.push(`/${path.slice(start.length)}`);
-  }
-  const exact = meanings.filter((each) => each.includes('[')).map((each) => each.replace(/(?<!\\)[[\]]/g, '\\$&'));
-  return [...meanings, ...exact].map((each) => sign + each);
 }
 
 function compile(patterns: readonly (string | Ignore)[]): Ignore {

@@ -9,17 +9,20 @@ import {
   lstatSync,
   openSync,
   readdirSync,
+  readFileSync,
   readlinkSync,
   statSync,
 } from 'node:fs';
-import { join, resolve, sep } from 'node:path';
+import { basename, join, resolve, sep } from 'node:path';
 import { MAX_FILES } from '../../../bittorrent/content-layout.ts';
 import { MAX_METAINFO_BYTES } from '../../../bittorrent/metainfo.ts';
-import { isStorable, MAX_PATH_NAMES } from '../../../bittorrent/torrent-paths.ts';
+import { LONGEST_CHOSEN_PIECE } from '../../../bittorrent/metainfo-create.ts';
+import { kindByName } from '../../../bittorrent/plain-file-entries.ts';
+import { isStorable, MAX_PATH_BYTES, MAX_PATH_NAMES, utf8Bytes } from '../../../bittorrent/torrent-paths.ts';
 import { fileProblem } from '../../../runtime/file-problem.ts';
 import { readUserText } from '../../../runtime/user-text.ts';
 import { LOCAL_PATHS } from '../../store/local-paths.ts';
-import { MAX_TREE_ENTRIES, type ManifestLink } from '../manifest/manifest.ts';
+import { MAX_LINK_TARGET_BYTES, MAX_TREE_ENTRIES, type ManifestLink } from '../manifest/manifest.ts';
 import { foundFile, foundFolder, mtimeUsOf, stampOf } from './found-entries.ts';
 import { IGNORE_FILE, IgnoreRules } from './ignore-rules.ts';
 import { isOwnName } from './own-names.ts';
@@ -71,6 +74,8 @@ export interface ScannedFolder {
 interface Inside extends Root {
   readonly rules: IgnoreRules;
   readonly roots: readonly Root[];
+  /** Bytes that its path leaves for a name. */
+  readonly room: number;
 }
 
 /** A file or folder that is shared, if it can be read. */
@@ -86,10 +91,14 @@ export function scanFolder(scan: FolderScan): ScannedFolder {
   return new Scan(scan).run();
 }
 
-/** Returns whether no entry was added to these folders, or removed from them. @param top the content's folder */
-export function haveSameEntries(top: string, folders: readonly FoundFolder[]): boolean {
+/**
+ * Returns whether no entry was added to these folders or removed from them, and these files are still empty.
+ * @param top the content's folder
+ */
+export function haveSameEntries(top: string, folders: readonly FoundFolder[], empty: readonly string[]): boolean {
   try {
-    return folders.every(({ path, stamp }) => stamp === stampOf(statSync(join(top, ...path), BIG)));
+    const isSame = ({ path, stamp }: FoundFolder) => stamp === stampOf(statSync(join(top, ...path), BIG));
+    return folders.every(isSame) && empty.every((path) => statSync(join(top, path)).size === 0);
   } catch {
     return false;
   }
@@ -97,6 +106,8 @@ export function haveSameEntries(top: string, folders: readonly FoundFolder[]): b
 
 class Scan {
   readonly #scan: FolderScan;
+  /** Of the content. */
+  readonly #name: string;
   readonly #found: ScannedFolder = { folders: [], links: [], leftOut: [], ignoreFiles: [], hasFollowed: false };
   readonly #user = BigInt(process.geteuid?.() ?? -1);
   #files = 0;
@@ -105,6 +116,7 @@ class Scan {
 
   constructor(scan: FolderScan) {
     this.#scan = scan;
+    this.#name = basename(resolve(scan.path));
   }
 
   run(): ScannedFolder {
@@ -130,12 +142,15 @@ class Scan {
     // The dot needs the permission to enter the folder, which listing it does not.
     const stats = statSync(`${place}${sep}.`, BIG);
     const listed = list(place);
+    // It may have become a link since its parent was listed. Like any entry that is newer than that list, the link is not shared.
+    if (!lstatSync(place).isDirectory()) return;
     this.#found.folders.push(foundFolder(path, stats, this.#scan.beganNs));
     this.#requireRoom();
     const hasIgnoreFile = listed.some((each) => each.name.toString() === IGNORE_FILE && !each.isDirectory());
     const text = hasIgnoreFile ? readIgnoreFile(join(place, IGNORE_FILE)) : undefined;
     if (text !== undefined) this.#found.ignoreFiles.push({ folder: path, text });
-    const folder = { place, path, roots, rules: outer.inside(path, text) };
+    const room = MAX_PATH_BYTES - Buffer.byteLength([this.#name, ...path, ''].join('/'));
+    const folder = { place, path, roots, room, rules: outer.inside(path, text) };
     const entries = listed.flatMap((each) => this.#choose(each, folder) ?? []).sort((a, b) => compare(a.key, b.key));
     const folderBytes = path.reduce((sum, name) => sum + nameBytes(name), 0);
     for (const entry of entries) {
@@ -156,7 +171,8 @@ class Scan {
     const isFolder = listed.isDirectory();
     const unwanted = folder.rules.test(path, isFolder);
     if (unwanted) return this.#leaveOut(path, unwanted);
-    if (!isText(listed.name) || !isStorable(name, LOCAL_PATHS)) return this.#leaveOut(path, 'invalid-name');
+    const isValid = isText(listed.name) && isStorable(name, LOCAL_PATHS) && utf8Bytes(name) <= folder.room;
+    if (!isValid) return this.#leaveOut(path, 'invalid-name');
     if (isOwnName(name)) return this.#leaveOut(path, 'temporary');
     if (isFolder || listed.isFile()) return entryOf({ path, place }, isFolder, false);
     if (!listed.isSymbolicLink()) return this.#leaveOut(path, 'special-file');
@@ -174,7 +190,7 @@ class Scan {
     if (end.kind === 'loop') return this.#leaveOut(path, 'link-loop');
     if (end.kind === 'inside') {
       const isValid = end.target.split('/').every((name) => /^\.{0,2}$/.test(name) || isStorable(name, LOCAL_PATHS));
-      if (!isValid) return this.#leaveOut(path, 'invalid-name');
+      if (!isValid || utf8Bytes(end.target) > MAX_LINK_TARGET_BYTES) return this.#leaveOut(path, 'invalid-name');
       this.#found.links.push({ path, target: end.target, mtimeUs: mtimeUsOf(lstatSync(place, BIG)) });
       this.#requireRoom();
       return undefined;
@@ -197,6 +213,12 @@ class Scan {
       return;
     }
     if (!this.#isOwnAndReadable(stats)) closeSync(openSync(place, constants.O_RDONLY | (constants.O_NONBLOCK ?? 0)));
+    if (kindByName(path) === 'pad') {
+      // No client stores such a file, and all take it for zeros. If it is zeros, it stays in the torrent, which so keeps its sha1.
+      const isZeros = stats.size <= LONGEST_CHOSEN_PIECE && readFileSync(place).every((byte) => byte === 0);
+      this.#leaveOut(path, 'invalid-name');
+      if (!isZeros) return;
+    }
     this.#files++;
     this.#requireRoom();
     this.#bytes += ENTRY_BYTES + folderBytes + nameBytes(path.at(-1)!);

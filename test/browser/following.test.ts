@@ -6,8 +6,7 @@ import { assertAccessibleIn, browserMissing, TestBrowser } from './browser.ts';
 import { PeerDaemon } from './peer-daemon.ts';
 
 const PHONE = [{ colorScheme: 'light', width: 390 }] as const;
-// A page may ask for details of a version just as the next one replaces it.
-const VISIT = { width: 390, refusals: true } as const;
+const VISIT = { width: 390 } as const;
 
 test('a folder is watched on one page and followed on another', { skip: browserMissing }, async (t) => {
   const stage = await Stage.open(t);

@@ -17,6 +17,8 @@ import { PeerContentSchema, PeersSchema, PiecesSchema } from './peer-schemas.ts'
 
 /** Routes for the details of one content: its pieces, peers and files. */
 export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPluginAsyncZod {
+  // A client learns of a new version only after the peer has replaced the old one, and may ask in between.
+  const present = async (sha1: string) => peer.content(await peer.following.present(sha1));
   return async (app) => {
     app.route({
       method: 'GET',
@@ -28,7 +30,7 @@ export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPl
         response: { 200: PiecesSchema, 404: ErrorSchema, 409: ErrorSchema },
       },
       handler: async ({ params: { sha1 } }) => {
-        const { have, ...layout } = peer.content(sha1).pieces();
+        const { have, ...layout } = (await present(sha1)).pieces();
         return { ...layout, have: Buffer.from(have).toString('base64') };
       },
     });
@@ -42,7 +44,7 @@ export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPl
         params: Sha1ParamsSchema,
         response: { 200: PeersSchema, 404: ErrorSchema },
       },
-      handler: async ({ params: { sha1 } }) => ({ peers: peer.content(sha1).peers }),
+      handler: async ({ params: { sha1 } }) => ({ peers: (await present(sha1)).peers }),
     });
 
     app.route({
@@ -55,7 +57,7 @@ export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPl
         querystring: FilesQuerySchema,
         response: { 200: FilesSchema, 400: ErrorSchema, 404: ErrorSchema, 409: ErrorSchema },
       },
-      handler: async ({ params: { sha1 }, query: { after, limit } }) => peer.content(sha1).files(after, limit),
+      handler: async ({ params: { sha1 }, query: { after, limit } }) => (await present(sha1)).files(after, limit),
     });
 
     app.route({
@@ -69,7 +71,7 @@ export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPl
         response: { 200: ContentFolderSchema, 400: ErrorSchema, 404: ErrorSchema, 409: ErrorSchema },
       },
       handler: async ({ params: { sha1 }, query: { path, after, limit } }) =>
-        peer.content(sha1).folder(path, after, limit),
+        (await present(sha1)).folder(path, after, limit),
     });
 
     app.route({
@@ -99,7 +101,7 @@ export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPl
         response: { 200: DeletableFilesSchema, 404: ErrorSchema, 422: ErrorSchema },
       },
       handler: async ({ params: { sha1 } }) => {
-        const all = await peer.content(sha1).deletable();
+        const all = await (await present(sha1)).deletable();
         const bytes = all.reduce((sum, { size }) => sum + size, 0);
         return { files: all.slice(0, MAX_FILES_PAGE), total: all.length, bytes };
       },
@@ -126,7 +128,7 @@ export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPl
         params: Sha1ParamsSchema,
       },
       handler: async ({ params: { sha1 } }, reply) => {
-        tellContent(peer.content(sha1), streams.open(reply.raw));
+        tellContent(await present(sha1), streams.open(reply.raw));
         reply.hijack();
       },
     });

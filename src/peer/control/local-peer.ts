@@ -230,7 +230,7 @@ export class LocalPeer implements PeerControl {
   }
 
   async files(sha1: string): Promise<FileStatus[]> {
-    return this.content(sha1).files().files;
+    return this.content(await this.following.present(sha1)).files().files;
   }
 
   async choose(sha1: string, paths: readonly string[], isWanted: boolean): Promise<void> {

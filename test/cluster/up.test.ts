@@ -199,13 +199,25 @@ test('a single instance can become a cluster of three and keeps its data, but ca
   assert.match(fewer.stderr, /holds a cluster of more than 1 instance, .*: use --instances 3/);
 });
 
-test('up refuses to join with so many instances that they could found a cluster instead', async () => {
+test('three new machines wait for the member that they are to join, and say so', async () => {
   await using folder = await temporaryFolder();
   const key = join(folder.path, 'key');
   await runSwarmkeeper(['keygen', '--out', key]);
-  const joining = ['--member', `127.0.0.1:${freePorts(1)[0]}`, '--host', '127.0.0.1', '--key-file', key];
-  const own = ['--instances', '7', '--port', '0', '--data', folder.path, ...testNetwork().args];
-  const { code, stderr } = await runSwarmkeeper(['up', ...joining, ...own]);
-  assert.equal(code, 2);
-  assert.match(stderr, /would found a cluster of their own/);
+  const [port] = freePorts(1);
+  const common = ['--json', '--host', '127.0.0.1', '--port', '0', '--key-file', key, ...testNetwork().args];
+  const own = (name: string) => [...common, '--name', name, '--data', join(folder.path, name)];
+  const joining = (name: string) => new SwarmkeeperProcess(['up', '--member', `127.0.0.1:${port}`, ...own(name)]);
+  await using b = joining('b');
+  // Each takes the usual member port if it is free, so they start one after another.
+  await listeningLines(b, 1);
+  await using c = joining('c');
+  await listeningLines(c, 1);
+  await using d = joining('d');
+  for (const up of [b, c, d]) {
+    const told = await up.until('it says that it waits', () =>
+      up.jsonLines.find(({ event }) => event === 'not-joined'),
+    );
+    assert.match(String(told.message), new RegExp(`no cluster answers at 127.0.0.1:${port};`));
+  }
+  assert.ok([b, c, d].every(({ jsonLines }) => !jsonLines.some(({ event }) => event === 'master')));
 });

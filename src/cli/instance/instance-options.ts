@@ -202,6 +202,11 @@ export function singleInstanceCommand(name: string) {
       memberAddresses,
     )
     .option(
+      '--join <host:port>',
+      'Like --member, but wait for this instance: without it, form no cluster with other new ones',
+      memberAddresses,
+    )
+    .option(
       '--advertise <host[:port]>',
       'Address where the other instances reach this one, if it is not the first --host and --member-port, as with NAT and containers. Allows --host 0.0.0.0',
       hostAndPort,

@@ -17,7 +17,8 @@ import { hasLan, hostsOf, type InstanceOptions, memberPortOf, type SingleInstanc
 export function memberNetworkOf(options: SingleInstanceOptions): MemberNetwork {
   const [host] = hostsOf(options);
   if (options.transport === 'lan') {
-    const { host: given = [host], memberGroup: group, member: members, advertise } = options;
+    const { host: given = [host], memberGroup: group, member, join, advertise } = options;
+    const members = join ? [...join.map((each) => ({ ...each, isToJoin: true })), ...(member ?? [])] : member;
     return { transport: 'lan', host: given[0], port: memberPortOf(options), group, members, advertise };
   }
   return {
@@ -34,22 +35,23 @@ export function checkAddresses(
   options: InstanceOptions & Partial<SingleInstanceOptions>,
   command: CommandUnknownOpts,
 ): void {
-  const { host = [], member = [], advertise, transport } = options;
+  const { host = [], member = [], join = [], advertise, transport } = options;
   const wildcard = host.find(isWildcard);
   if (wildcard !== undefined && advertise === undefined) {
     const other = hasLan(command) ? 'Or let --lan choose one.' : 'Or add the address of this machine with --advertise.';
     command.error(`error: --host ${wildcard}: ${UNREACHABLE_HOST} ${other}`);
   }
   if (transport !== 'lan') {
-    if (member.length > 0) {
-      command.error('error: --member is for instances that connect directly, not through a broker');
+    if (member.length > 0 || join.length > 0) {
+      const option = member.length > 0 ? '--member' : '--join';
+      command.error(`error: ${option} is for instances that connect directly, not through a broker`);
     }
     if (advertise !== undefined && isIP(advertise.host) === 0) {
       command.error('error: with --transport jms, --advertise needs an IP address, which `status` and the pages show');
     }
     return;
   }
-  const distant = member.find((each) => each.host !== 'localhost' && !isLoopback(each.host));
+  const distant = [...member, ...join].find((each) => each.host !== 'localhost' && !isLoopback(each.host));
   if (distant !== undefined && advertise === undefined && hostsOf(options).every(isLoopback)) {
     command.error(
       `error: ${distant.host} is on another machine and cannot connect to this one: give this machine's address with --host`,

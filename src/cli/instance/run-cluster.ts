@@ -158,7 +158,7 @@ class ClusterRun {
       this.#tellMaster(view);
       if (view !== undefined && performance.now() > warnAtMs) {
         warnAtMs = Number.POSITIVE_INFINITY;
-        if (view.awaited) this.#tellNotJoined();
+        if (!view.members.some(({ voter }) => voter)) this.#tellNotJoined();
       }
       // The advice about awaited instances is for those who start each of them, and names an option of `tracker`.
       this.#view?.show(viewLines(this.#seen, view && { ...view, awaited: 0 }, this.#deadInstances(view)));

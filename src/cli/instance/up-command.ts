@@ -100,15 +100,10 @@ async function planOf(options: UpOptions, command: CommandUnknownOpts): Promise<
       `error: ${count} instances starting at port ${options.port} need ports above ${HIGHEST_PORT}; choose a lower --port`,
     );
   }
-  if (member && count >= MOST_FOUNDERS && instancesIn(data) < count) {
-    command.error(
-      `error: ${count} new instances would found a cluster of their own if --member does not answer; choose fewer with --instances`,
-    );
-  }
   const common = givenArguments(command, NOT_PASSED_ON);
   const [host] = hostsOf(options);
   const firstPort = lan && options.transport === 'lan' ? await freeMemberPort(host) : 0;
-  // Instances that cannot reach the cluster must not found another, not even with those of a second new machine.
+  // If the named machine is new too, it takes three machines to found a cluster.
   const expected = member ? Math.min(2 * count + 1, MOST_FOUNDERS) : count;
   const others = (member ?? []).map((each) => authority(each.host, each.port));
   const instances = instanceFolders(data, count).map((dataDir, i) => {
@@ -117,8 +112,8 @@ async function planOf(options: UpOptions, command: CommandUnknownOpts): Promise<
     // Only one instance per machine can listen on the fixed member port.
     const memberPort = options.host === undefined ? [] : ['--member-port', String(i === 0 ? firstPort : 0)];
     // Without an IPv4 address, the instances cannot find each other by multicast.
-    const known = i > 0 && firstPort > 0 ? [...others, authority(host, firstPort)] : others;
-    const args = [...common, ...own, ...memberPort, ...known.flatMap((each) => ['--member', each])];
+    const first = i > 0 && firstPort > 0 ? ['--member', authority(host, firstPort)] : [];
+    const args = [...common, ...own, ...memberPort, ...first, ...others.flatMap((each) => ['--join', each])];
     return { name, dataDir, port: options.port === 0 ? 0 : options.port + i, args };
   });
   const invitation = lan && invitationOf(options, command);

@@ -63,10 +63,10 @@ export class Founding {
     });
   }
 
-  /** How many more instances must start before they can found a cluster with this one; 0 if there is a cluster. */
+  /** How many more instances must start before they can found a cluster with this one; 0 if it has or awaits a cluster. */
   get awaited(): number {
     const { transport, expect } = this.#options;
-    if (this.#cluster !== null) return 0;
+    if (this.#cluster !== null || transport.isWaitingToJoin) return 0;
     const peers = transport.peers();
     if (peers.some(({ cluster }) => cluster !== null)) return 0;
     return Math.max(0, expect - 1 - new Set(peers.map(({ incarnation }) => incarnation.member)).size);
@@ -88,6 +88,8 @@ export class Founding {
   /** @throws {MalformedError} */
   message(from: MemberId, body: Uint8Array): void {
     const message = decodeGenesisMessage(body);
+    // Endorsing a record would found a cluster too. The sender repeats its message.
+    if (this.#cluster === null && this.#options.transport.isWaitingToJoin) return;
     if (message.from === from) this.#step({ type: 'message', message });
   }
 

@@ -52,6 +52,41 @@ describe('an instance that was told of another member', () => {
     await until(() => masters()[0] !== undefined && masters()[0] === masters()[1], 'both are in one cluster');
   });
 
+  it('with an address to join, neither proposes nor endorses a cluster of new instances, and joins later', async (t) => {
+    const [port] = freePorts(1);
+    const lan = { ...loopbackNetwork(), transport: 'lan', host: '127.0.0.1', port: 0 } as const;
+    const network = { ...lan, members: [{ host: '127.0.0.1', port, isToJoin: true }] };
+    const cluster = new TestCluster(t, { expect: 2, network });
+    const startFirst = () => cluster.start('first', { expect: 1, network: { ...lan, port } });
+    await startFirst();
+    await (await cluster.master()).close();
+    // The lowest ID proposes, and IDs are random. So this one often asks the others to endorse.
+    const plain = await cluster.start('plain', { network: lan });
+    const joining = [await cluster.start('b'), await cluster.start('c')];
+    await until(() => plain.client.status.awaited === 0, 'enough new instances are in sight');
+    await sleep(1_000);
+    for (const { client } of [plain, ...joining]) {
+      assert.deepEqual(
+        client.status.members.filter(({ voter }) => voter),
+        [],
+      );
+    }
+    await plain.close();
+    await startFirst();
+    await cluster.knownMaster();
+  });
+
+  it('founds one with others that are all told to join the same new instance', async (t) => {
+    const [port] = freePorts(1);
+    const members = [{ host: '127.0.0.1', port, isToJoin: true }];
+    const network = { ...loopbackNetwork(), transport: 'lan', host: '127.0.0.1', port: 0, members } as const;
+    const cluster = new TestCluster(t, { expect: 3, network });
+    await cluster.start('b');
+    await cluster.start('c');
+    await cluster.start('a', { network: { ...network, port } });
+    await cluster.knownMaster();
+  });
+
   it('founds one if the address is its own', async (t) => {
     const [port] = freePorts(1);
     const cluster = new TestCluster(t, { expect: 1 });

@@ -52,10 +52,15 @@ export interface MemberTransport {
    */
   introduce?(host: string, port: number): void;
   /**
-   * True while none of the members that the operator named has been reached. They may have a cluster, so this instance must not found
-   * another one.
+   * True if the operator has named members, and no instance has been reached yet. They may have a cluster, so this instance must not
+   * found another one.
    */
   readonly isSearching?: boolean;
+  /**
+   * True while neither a member that this instance must join (`--join`) nor any formed cluster has been reached. Other new instances
+   * may be in sight, but this one must not found a cluster with them. `isSearching` is then true too.
+   */
+  readonly isWaitingToJoin?: boolean;
   /**
    * Says goodbye and releases everything. This run never speaks again, so stop answering clients first. Can be called twice.
    * Resolves when the peers have been told, or after a bounded time.

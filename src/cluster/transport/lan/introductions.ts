@@ -17,6 +17,8 @@ import {
 export interface MemberAddress {
   readonly host: string;
   readonly port: number;
+  /** True if this instance is meant to join the cluster there. See `MemberTransport.isWaitingToJoin`. */
+  readonly isToJoin?: boolean;
 }
 
 export interface IntroductionsHost {
@@ -37,6 +39,7 @@ interface Place {
   readonly port: number;
   /** Named by the operator: never forgotten. */
   readonly given: boolean;
+  isToJoin: boolean;
   /** The instance that replied last. Its card may name another address, if there is NAT in between. */
   who: string | undefined;
   greetAt: number;
@@ -93,8 +96,16 @@ export class Introductions {
     if (missing && !this.#resolving && now >= this.#resolveAt) void this.#resolve();
   }
 
-  /** True while nobody has been reached, unless all given addresses are this instance's own. */
+  /** See `MemberTransport`. An address to join that is this instance's own counts as reached. */
+  get isWaitingToJoin(): boolean {
+    if (!this.#given.some(({ isToJoin }) => isToJoin)) return false;
+    if (this.#host.peers().some(({ cluster }) => cluster !== null)) return false;
+    return !this.#places.values().some((place) => place.isToJoin && this.#isPresent(place));
+  }
+
+  /** True while it waits to join, or nobody has been reached, unless all given addresses are this instance's own. */
   get isSearching(): boolean {
+    if (this.isWaitingToJoin) return true;
     if (this.#given.length === 0 || this.#host.peers().length > 0) return false;
     const places = [...this.#places.values()];
     return places.length === 0 || places.some(({ who }) => who !== this.#self);
@@ -102,7 +113,7 @@ export class Introductions {
 
   /** Remembers where a member is linked, in case it is lost and no longer finds this instance by itself. */
   remember({ host, port }: MemberAddress): void {
-    this.#add(host, port, false);
+    this.#add({ host, port }, false);
   }
 
   close(): void {
@@ -114,7 +125,8 @@ export class Introductions {
     if (!this.isSearching) this.#warnAt = Number.POSITIVE_INFINITY;
     else if (this.#warnAt === Number.POSITIVE_INFINITY) this.#warnAt = this.#now + this.#warnPauseMs;
     else if (this.#now >= this.#warnAt) {
-      const all = this.#given.map(({ host, port }) => authority(host, port)).join(', ');
+      const toJoin = this.#given.filter(({ isToJoin }) => isToJoin);
+      const all = (toJoin.length > 0 ? toJoin : this.#given).map(({ host, port }) => authority(host, port)).join(', ');
       this.#host.warn(
         `no instance of this cluster answers at ${all}; check that it runs, that its port is open, and that it has the same --cluster name and key. Trying again`,
       );
@@ -142,11 +154,11 @@ export class Introductions {
   async #resolve(): Promise<void> {
     this.#resolving = true;
     const found = await Promise.all(
-      this.#given.map(async ({ host, port }) => {
-        if (isIP(host) !== 0) return [{ host, port }];
+      this.#given.map(async (given) => {
+        if (isIP(given.host) !== 0) return [given];
         // A name that does not exist yet will be tried again: its members may start later.
-        const addresses = await this.#lookup(host).catch(() => []);
-        return addresses.map((address) => ({ host: address, port }));
+        const addresses = await this.#lookup(given.host).catch(() => []);
+        return addresses.map((host) => ({ ...given, host }));
       }),
     );
     if (this.#closed) return;
@@ -157,18 +169,20 @@ export class Introductions {
     if (current.size > 0) {
       for (const [key, place] of this.#places) if (place.given && !current.has(key)) this.#places.delete(key);
     }
-    for (const { host, port } of found.flat()) this.#add(host, port, true);
+    for (const address of found.flat()) this.#add(address, true);
   }
 
-  #add(host: string, port: number, given: boolean): void {
+  #add({ host, port, isToJoin = false }: MemberAddress, given: boolean): void {
     const key = keyOf({ host, port });
     const known = this.#places.get(key);
+    if (known && isToJoin) known.isToJoin = true;
     if (known?.given || (known && !given)) return;
     this.#places.delete(key);
     this.#places.set(key, {
       host,
       port,
       given,
+      isToJoin,
       who: undefined,
       greetAt: 0,
       presentAt: this.#now,

@@ -213,6 +213,10 @@ class LanTransport implements MemberTransport, IntroductionsHost {
     return [...this.book.linked];
   }
 
+  get isWaitingToJoin(): boolean {
+    return this.#introductions.isWaitingToJoin;
+  }
+
   get isSearching(): boolean {
     return this.#introductions.isSearching;
   }

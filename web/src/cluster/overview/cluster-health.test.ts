@@ -67,6 +67,10 @@ test('reports a lost quorum before everything else', () => {
   );
 });
 
+test('reports an instance that waits to join, which has no quorum to lose', () => {
+  assert.deepEqual(kinds(clusterOf([member('a', { voter: false })], { master: null, quorum: 1 })), ['joining']);
+});
+
 test('reports an election while a majority has no master', () => {
   const cluster = clusterOf([member('a', { alive: false }), member('b'), member('c')], { master: null });
   assert.equal(healthOf(cluster).state, 'electing');

@@ -18,7 +18,7 @@ export interface ClusterHealth {
 }
 
 export type Finding =
-  | { readonly kind: 'no-quorum' | 'election' }
+  | { readonly kind: 'no-quorum' | 'election' | 'joining' }
   | { readonly kind: 'founding'; readonly awaited: number }
   | { readonly kind: 'diverged' | 'dead' | 'lagging' | Problem; readonly members: readonly Member[] }
   | { readonly kind: 'earlier-cluster'; readonly address: string }
@@ -48,6 +48,7 @@ function findingsOf(cluster: Cluster, quorumLost: boolean): Finding[] {
   const master = members.find(({ id }) => id === masterId);
   const findings: Finding[] = [];
   if (awaited > 0) findings.push({ kind: 'founding', awaited });
+  else if (masterId === null && !members.some(({ voter }) => voter)) findings.push({ kind: 'joining' });
   else if (quorumLost) findings.push({ kind: 'no-quorum' });
   else if (masterId === null) findings.push({ kind: 'election' });
 
@@ -74,6 +75,6 @@ export function differs(member: Member, master: Member): boolean {
 function stateOf(findings: readonly Finding[]): ClusterHealth['state'] {
   const [first] = findings;
   if (first === undefined) return 'healthy';
-  if (first.kind === 'no-quorum' || first.kind === 'founding') return 'no-quorum';
+  if (first.kind === 'no-quorum' || first.kind === 'founding' || first.kind === 'joining') return 'no-quorum';
   return first.kind === 'election' ? 'electing' : 'degraded';
 }

@@ -28,6 +28,12 @@ function FindingBanner({ finding, health }: { finding: Finding; health: ClusterH
           Clients get no replies yet. Start the other instances with the same cluster name and key.
         </Banner>
       );
+    case 'joining':
+      return (
+        <Banner tone="warning" title="This instance has not joined a cluster yet">
+          Clients get no replies yet. Check that the cluster runs, and that it has the same name and key.
+        </Banner>
+      );
     case 'no-quorum':
       return (
         <Banner tone="danger" title="Too few voting instances are alive">

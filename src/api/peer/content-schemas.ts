@@ -1,0 +1,263 @@
+// The contents of a peer: their state, how to add and resume them, their pieces and peers, and the list of the cluster.
+
+import { z } from 'zod';
+import { PIECE_ACTIVE, PIECE_HERE } from '../../peer/control/limits.ts';
+import { ContentSchema, ContentsSchema, Sha1Schema } from '../schemas.ts';
+import { bytes, count, flag, MAX_TEXT, newFolder, text } from './field-schemas.ts';
+import { FollowingSchema, VersionSchema } from './following-schemas.ts';
+
+/** Maximum number of peers, and of patterns, in a request. */
+const MAX_PEERS = 100;
+const MAX_PATTERNS = 100;
+
+const NotCopiedSchema = z.object({
+  what: z.enum(['link', 'folder', 'mode', 'time']),
+  reason: z.string(),
+  count,
+  paths: z.array(z.string()).meta({ description: "The first 20, inside the content's folder; empty for that folder" }),
+});
+
+const WebSeedSchema = z
+  .object({
+    url: z.string().meta({ description: 'Without password and query' }),
+    state: z.enum(['idle', 'active', 'resting', 'refused']).meta({
+      description: '`resting`: it failed and will be tried again. `refused`: a torrent may not name this address',
+    }),
+    downloaded: bytes,
+    downSpeed: bytes,
+    problem: z.string().nullable().meta({ description: 'Its latest problem, such as a file that it lacks' }),
+  })
+  .meta({ id: 'WebSeed' });
+export type WebSeedView = z.infer<typeof WebSeedSchema>;
+
+const UpdateSchema = z
+  .object({
+    from: Sha1Schema.meta({ description: 'The version that is replaced' }),
+    state: z.enum(['updating', 'updated', 'unchanged']).meta({
+      description: '`updating`: the folder still has that version. `unchanged`: it had the new one already',
+    }),
+    kept: z
+      .array(z.object({ path: z.string(), keptAs: z.string(), why: z.enum(['edited', 'added']) }))
+      .meta({ description: 'Files of the user that have made way for the new version, by their absolute paths' }),
+  })
+  .meta({ id: 'Update', description: 'Only for a content that replaces an earlier download' });
+
+export const PeerContentSchema = z
+  .object({
+    sha1: Sha1Schema,
+    name: z.string().nullable(),
+    size: bytes.nullable().meta({ description: 'Bytes; null until the metadata is known' }),
+    folder: z.string().meta({ description: 'Folder that contains the file or folder of this content' }),
+    savedAs: z
+      .string()
+      .nullable()
+      .meta({ description: 'Name of its file or folder on disk; null until the metadata is known' }),
+    state: z.enum(['metadata', 'checking', 'downloading', 'seeding', 'paused']).meta({
+      description: '`metadata`: looking for peers that know its files. `seeding`: complete and shared with others',
+    }),
+    reason: z.string().nullable().meta({ description: 'Why it is paused; null if the user paused it' }),
+    reasonCode: z.string().nullable().meta({
+      description:
+        'The reason as a code. FILE_EXISTS or FOLDER_EXISTS: a file or folder of the user has the same name; resume with `overwrite`, `folder` or `saveAs`',
+    }),
+    isPrivate: z.boolean(),
+    sentBy: z.string().optional().meta({
+      description: 'Only for a content that was sent privately: the name of the sending machine, as it claims',
+    }),
+    added: z
+      .number()
+      .nullable()
+      .meta({ description: 'When it was added, Unix time in milliseconds; null if an earlier release added it' }),
+    bytesDone: bytes.meta({ description: 'Bytes downloaded and verified' }),
+    bytesLeft: bytes.nullable().meta({
+      description: 'Missing bytes of the files that the user wants; null until the metadata is known',
+    }),
+    downloaded: bytes.meta({ description: 'Bytes received from peers since the peer started' }),
+    uploaded: bytes.meta({ description: 'Bytes sent to peers since the peer started' }),
+    reused: bytes.optional().meta({
+      description:
+        'Bytes that did not have to be received since the peer started: zeros, repeats and parts of earlier versions; missing if there are none',
+    }),
+    reuseSpeed: bytes.optional().meta({ description: 'Bytes per second by which `reused` grows' }),
+    notCopied: z.array(NotCopiedSchema).optional().meta({
+      description: 'The links, folders, modes and times that could not be copied; missing if there are none',
+    }),
+    isManifestMissing: z.boolean().optional().meta({
+      description:
+        'True if all files are there, but no peer sent the links, empty folders, modes and times that the content is known to have. Adding it again tries again',
+    }),
+    downSpeed: bytes.meta({ description: 'Bytes per second' }),
+    upSpeed: bytes.meta({ description: 'Bytes per second' }),
+    peers: count.meta({ description: 'Connected peers' }),
+    seeders: count
+      .nullable()
+      .meta({ description: 'Peers with the complete content, as last reported by the trackers' }),
+    leechers: count
+      .nullable()
+      .meta({ description: 'Peers that are still downloading, as last reported by the trackers' }),
+    trackerError: z.string().nullable().meta({ description: 'Why the last announce failed' }),
+    trackerWarning: z.string().nullable().meta({
+      description: 'Message for the user in the last reply of a tracker, for example that it does not list this peer',
+    }),
+    wrongPieces: count.meta({
+      description: 'Pieces that arrived with wrong data since the peer started; they are downloaded again',
+    }),
+    wrongFrom: z
+      .string()
+      .nullable()
+      .meta({ description: 'HOST:PORT of the last peer that certainly sent wrong data; null if there is none' }),
+    update: UpdateSchema.optional(),
+    webSeeds: z.array(WebSeedSchema).optional().meta({
+      description:
+        'The web seeds of its torrent that were tried; missing if there are none. They do not count as `peers`',
+    }),
+    version: VersionSchema.optional().meta({ description: 'Missing if its publisher is not known to number versions' }),
+    following: FollowingSchema.optional().meta({ description: 'Only if its path is watched or followed' }),
+  })
+  .meta({ id: 'PeerContent' });
+export type PeerContentView = z.infer<typeof PeerContentSchema>;
+
+export const PeerContentsSchema = z.object({ contents: z.array(PeerContentSchema) }).meta({ id: 'PeerContents' });
+
+const saveAs = text.optional().meta({
+  description:
+    'Name for the file or folder on disk; by default the name given as `content`, or else the name in the torrent',
+});
+
+/** What to do if a file or folder of the user has the same name. */
+export const ResumeSchema = z
+  .strictObject({
+    overwrite: z.boolean().optional().meta({ description: 'Replace the existing files' }),
+    folder: text.optional().meta({ description: 'Start again in another folder, an absolute path' }),
+    saveAs: text.optional().meta({ description: 'Start again under another name' }),
+  })
+  .nullish();
+
+export const AddContentSchema = z.strictObject({
+  content: text.meta({
+    description: 'A sha1, a magnet link, the path or URL of a torrent file, or a name from the list of contents',
+  }),
+  name: z
+    .string()
+    .max(MAX_TEXT)
+    .optional()
+    .meta({ description: 'Name to show until the metadata is known, if `content` is a sha1' }),
+  folder: newFolder,
+  saveAs,
+  overwrite: z
+    .boolean()
+    .default(false)
+    .meta({ description: 'Replace existing files of the user that have the same names' }),
+  peers: z
+    .array(z.strictObject({ host: z.string().min(1).max(253), port: z.int().min(1).max(65_535) }))
+    .max(MAX_PEERS)
+    .default([]),
+  files: z.array(text).min(1).max(MAX_PATTERNS).optional().meta({
+    description: 'Download only the files and folders that match one of these patterns, such as `*.mkv`',
+  }),
+  sequential: z.boolean().default(false).meta({ description: 'Download in order, from beginning to end' }),
+  update: z.boolean().default(false).meta({
+    description:
+      'Replace the earlier download of that name in the folder, and keep what the user has added or edited. A name leads only to a later version from the same publisher',
+  }),
+  previous: z.boolean().default(false).meta({
+    description: 'Bring back the version that the last update replaced; `content` is the name of the download',
+  }),
+  paused: z.boolean().default(false).meta({ description: 'Add the content without starting the download' }),
+  follow: z.boolean().default(false).meta({
+    description: 'Keep it at the newest version of its publisher. This also works for a download that the peer has',
+  }),
+  publisher: z
+    .string()
+    .regex(/^[0-9a-f]{64}$/)
+    .optional()
+    .meta({ description: 'The key of the only publisher whose versions count' }),
+  preview: z
+    .boolean()
+    .default(false)
+    .meta({ description: 'Get only the list of files. Choose among them, then resume the content to download it' }),
+});
+
+export const AddedContentSchema = PeerContentSchema.extend({
+  warnings: z
+    .array(z.string())
+    .optional()
+    .meta({ description: 'Things that the user should know; omitted if there are none' }),
+}).meta({ id: 'AddedContent' });
+
+/** The same options for an uploaded torrent file. */
+export const AddTorrentQuerySchema = z.object({
+  folder: newFolder,
+  saveAs,
+  overwrite: flag,
+  sequential: flag,
+  update: flag,
+  paused: flag,
+});
+
+// ---- The list of the cluster ----
+
+/** The reply of an instance without its log index. */
+export const ClusterContentsSchema = ContentsSchema.omit({ appliedIndex: true })
+  .extend({
+    contents: z.array(
+      ContentSchema.extend({
+        sharedBy: z.array(z.string()).optional().meta({
+          description:
+            'Machines in this network whose users shared it, as they call themselves; missing if no machine there has it',
+        }),
+      }),
+    ),
+  })
+  .meta({ id: 'ClusterContents' });
+export type ClusterContentsView = z.infer<typeof ClusterContentsSchema>;
+
+// ---- Pieces and peers of a content ----
+
+export const PiecesSchema = z
+  .object({
+    pieceLength: count.meta({ description: 'Bytes per piece; the last one may be shorter' }),
+    pieceCount: count,
+    have: z.string().meta({
+      description: 'Base64 of a bit field with one bit per piece, starting with the highest bit of the first byte',
+    }),
+  })
+  .meta({ id: 'Pieces' });
+
+export const PieceMapSchema = z
+  .object({
+    pieceLength: count.meta({ description: 'Bytes per piece; the last one may be shorter' }),
+    pieceCount: count,
+    map: z.base64().meta({
+      description: `Base64 of one byte per piece: ${PIECE_HERE} if the peer has it, ${PIECE_ACTIVE} if it is being downloaded, otherwise the number of connected peers that have it`,
+    }),
+  })
+  .meta({ id: 'PieceMap' });
+export type PieceMapView = z.infer<typeof PieceMapSchema>;
+
+/** A run of changed pieces: the index of the first one, and their bytes in the piece map as base64. */
+export const PieceRunSchema = z.tuple([count, z.base64()]);
+export type PieceRun = z.infer<typeof PieceRunSchema>;
+
+export const ConnectedPeerSchema = z
+  .object({
+    host: z.string(),
+    port: z.int(),
+    incoming: z.boolean().meta({
+      description: 'Whether the other peer opened the connection; if so, `port` is not the port on which it listens',
+    }),
+    transport: z.enum(['tcp', 'utp']),
+    isEncrypted: z.boolean().meta({ description: 'Whether the connection is encrypted' }),
+    client: z.string(),
+    pieces: count.meta({ description: 'Number of pieces that it has' }),
+    downSpeed: bytes,
+    upSpeed: bytes,
+    isChoking: z.boolean().meta({ description: 'Whether it currently refuses to send us data' }),
+    amChoking: z.boolean().meta({ description: 'Whether we currently refuse to send it data' }),
+    isInterested: z.boolean().meta({ description: 'Whether it wants data from us' }),
+    amInterested: z.boolean().meta({ description: 'Whether we want data from it' }),
+  })
+  .meta({ id: 'ConnectedPeer' });
+export type ConnectedPeerView = z.infer<typeof ConnectedPeerSchema>;
+
+export const PeersSchema = z.object({ peers: z.array(ConnectedPeerSchema) }).meta({ id: 'ConnectedPeers' });

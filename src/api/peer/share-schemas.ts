@@ -1,0 +1,185 @@
+// Sharing and sending: what to share, the progress of a share, uploads, the folders to choose from, and offers between machines.
+
+import { z } from 'zod';
+import { MAX_ENTRIES, TARGET_PATTERN } from '../../peer/control/limits.ts';
+import { Sha1Schema } from '../schemas.ts';
+import { bytes, count, MAX_NAME_BYTES, MAX_TEXT, newFolder, text } from './field-schemas.ts';
+
+/** Maximum number of names of machines, of trackers, and of patterns in a request. */
+const MAX_TARGETS = 1_000;
+const MAX_TRACKERS = 100;
+const MAX_EXCLUDED = 1_000;
+
+export const SendSchema = z.strictObject({
+  to: z.array(z.string().regex(TARGET_PATTERN)).min(1).max(MAX_TARGETS).meta({
+    description: 'Names or IP addresses of machines, labels that they were given with `peer --label`, or `all`',
+  }),
+});
+
+const privatelyTo = SendSchema.shape.to
+  .optional()
+  .meta({ description: 'Sends it privately to these machines, labels or addresses, instead of sharing it' });
+
+const torrentChoices = {
+  to: privatelyTo,
+  trackers: z
+    .array(text.regex(/^(?:udp|https?):\/\/\S+$/i, 'must be the URL of a tracker'))
+    .max(MAX_TRACKERS)
+    .optional()
+    .meta({ description: 'URLs of trackers to put into the torrent' }),
+  isPrivate: z.boolean().optional().meta({ description: 'Peers find each other only through `trackers`' }),
+  watch: z.boolean().optional().meta({ description: 'Publish a new version whenever the path has changed' }),
+  exclude: z
+    .array(text)
+    .max(MAX_EXCLUDED)
+    .optional()
+    .meta({ description: 'Leaves out what matches these patterns, which have the syntax of `.gitignore`' }),
+  followLinks: z.boolean().optional().meta({
+    description: 'Shares what is behind links that lead outside the folder. A peer with a share folder refuses this',
+  }),
+};
+
+export const SharePathSchema = z.union([
+  z.strictObject({
+    path: text.meta({ description: 'A file or folder on the machine of the peer, as an absolute path' }),
+    ...torrentChoices,
+  }),
+  z.strictObject({
+    ...torrentChoices,
+    entry: z
+      .string()
+      .max(MAX_TEXT)
+      .meta({ description: 'A file or folder in `browseFolder`, as a relative path with slashes' }),
+  }),
+]);
+
+const leftOutReason = z.string().meta({
+  description:
+    'unreadable, invalid-name, outside-link, broken-link, link-loop, special-file, temporary, excluded or ignored. Later releases may add more',
+});
+
+const LeftOutGroupSchema = z.object({
+  reason: leftOutReason,
+  why: z.string().meta({ description: 'The reason in words' }),
+  count,
+  paths: z.array(z.string()).meta({ description: 'The first few, inside the shared folder' }),
+});
+
+export const ShareSchema = z
+  .object({
+    id: z.int().positive(),
+    path: z.string(),
+    state: z.enum(['receiving', 'waiting', 'hashing', 'done', 'failed']).meta({
+      description:
+        'An upload starts with `receiving`. `waiting`: other shares are being hashed first. `done`: it is shared',
+    }),
+    bytesReceived: bytes.nullable().meta({ description: 'Bytes of an upload; null if this is not an upload' }),
+    bytesHashed: bytes,
+    size: bytes.nullable().meta({ description: 'Total bytes; null until all files have been listed' }),
+    sha1: Sha1Schema.nullable().meta({ description: 'Known when the state is `done`' }),
+    skipped: count.meta({
+      description: 'Files and folders that are not shared because a torrent cannot contain their names',
+    }),
+    leftOut: z.array(LeftOutGroupSchema).optional().meta({ description: 'Everything that is not shared, by reason' }),
+    error: z.object({ code: z.string(), message: z.string() }).nullable(),
+  })
+  .meta({ id: 'Share' });
+export type ShareView = z.infer<typeof ShareSchema>;
+
+export const ShareDetailsSchema = ShareSchema.extend({
+  magnet: z.string().nullable().meta({ description: 'Known when the state is `done`' }),
+  skippedNames: z.array(z.string()).meta({ description: 'The files and folders that `skipped` counts' }),
+  leftOutEntries: z
+    .array(z.object({ path: z.string(), reason: leftOutReason }))
+    .optional()
+    .meta({ description: 'Each path that `leftOut` counts. A folder stands for everything in it' }),
+}).meta({ id: 'ShareDetails' });
+
+export const SharesSchema = z.object({ shares: z.array(ShareSchema) }).meta({ id: 'Shares' });
+export const ShareParamsSchema = z.object({ id: z.coerce.number().int().positive() });
+
+export const UploadQuerySchema = z.object({
+  name: z.string().min(1).max(MAX_NAME_BYTES).meta({ description: 'File name, without a path' }),
+  to: z.preprocess((to) => (typeof to === 'string' ? [to] : to), privatelyTo),
+});
+
+/** A folder that is being uploaded. The client chooses a new ID for each. */
+export const FolderUploadParamsSchema = z.object({ id: z.uuid() });
+export const FolderFileQuerySchema = z.object({
+  path: text.meta({ description: 'Path of the file inside the folder, with slashes' }),
+});
+export const ShareUploadedSchema = z.strictObject({
+  name: z.string().min(1).max(MAX_NAME_BYTES).meta({ description: 'Name of the folder' }),
+  to: privatelyTo,
+});
+
+export const FolderQuerySchema = z.object({
+  path: z
+    .string()
+    .max(MAX_TEXT)
+    .default('')
+    .meta({ description: 'Relative path with slashes; empty for `browseFolder` itself' }),
+});
+
+export const FolderSchema = z
+  .object({
+    path: z.string(),
+    entries: z
+      .array(
+        z.object({
+          name: z.string(),
+          kind: z.enum(['file', 'folder']),
+          size: bytes.nullable().meta({ description: 'Bytes of a file' }),
+          modified: z.number().meta({ description: 'Unix time, milliseconds' }),
+        }),
+      )
+      .meta({ description: 'Folders first, then files, each ordered by name. Links and hidden files are skipped' }),
+    isComplete: z
+      .boolean()
+      .meta({ description: `False if the folder has more than ${MAX_ENTRIES} entries; then some are missing` }),
+  })
+  .meta({ id: 'Folder' });
+export type FolderView = z.infer<typeof FolderSchema>;
+
+// ---- Sending to other machines ----
+
+export const OfferSchema = z
+  .object({
+    sha1: Sha1Schema,
+    name: z.string(),
+    size: bytes,
+    from: z.string().meta({ description: 'Name of the offering machine, as it claims' }),
+    host: z.string().meta({ description: 'Address of the offering machine' }),
+    isPrivate: z.literal(true).optional().meta({ description: 'It is sent privately, with `send`' }),
+    code: z.string().optional().meta({ description: 'For a private offer: accept it only if the sender shows this' }),
+  })
+  .meta({ id: 'Offer' });
+export type OfferView = z.infer<typeof OfferSchema>;
+
+export const OffersSchema = z.object({ offers: z.array(OfferSchema) }).meta({ id: 'Offers' });
+
+export const AcceptOfferSchema = z.strictObject({ folder: newFolder }).nullish();
+
+export const MachinesSchema = z
+  .object({
+    to: z.array(z.string()).meta({ description: 'Whom it is offered to; empty if it is not offered' }),
+    machines: z.array(
+      z.object({
+        id: z.string().meta({ description: 'Distinguishes machines of the same name' }),
+        name: z.string(),
+        host: z.string().nullable().meta({ description: 'null until it answers' }),
+        state: z.enum(['silent', 'asked', 'declined', 'downloading', 'paused', 'done']).meta({
+          description: '`silent`: no report for a while, or none yet. `asked`: its user has not decided yet',
+        }),
+        bytesDone: bytes,
+        bytesPerSecond: bytes,
+        reason: z.string().nullable().meta({ description: 'Why it does not continue' }),
+        code: z
+          .string()
+          .optional()
+          .meta({ description: 'For both users to compare, if it is sent privately without a key' }),
+      }),
+    ),
+  })
+  .meta({ id: 'Machines' });
+export type MachinesView = z.infer<typeof MachinesSchema>;

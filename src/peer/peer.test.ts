@@ -9,6 +9,7 @@ import { encode } from '../bittorrent/bencode.ts';
 import { temporaryFolder } from '../runtime/testing/storage-faults.ts';
 import { Peer } from './peer.ts';
 import { sha1 } from './store/local-metainfo.ts';
+import { Storage } from './store/storage.ts';
 import { MetadataPeer } from './swarm/testing/test-metadata-peer.ts';
 import { TcpPeerTransport } from './transport/tcp-peer-transport.ts';
 
@@ -73,6 +74,30 @@ describe('A peer', () => {
     });
     await withPeer((peer) => assert.deepEqual(peer.contents, []));
   });
+
+  const endings: Record<string, (peer: Peer, sha1: string) => Promise<void>> = {
+    'the content is removed': (peer, sha1) => peer.remove(sha1),
+    'the peer stops': (peer) => peer.close(),
+  };
+  for (const [ending, end] of Object.entries(endings)) {
+    it(`fails a share that waits for a check of its files when ${ending}`, async (t) => {
+      const { peer, folder } = await lonePeer(t);
+      const path = join(folder, 'film');
+      writeFileSync(path, 'bytes');
+      const { content } = await peer.share(path);
+      const verdict = Promise.withResolvers<boolean>();
+      t.mock.method(Storage.prototype, 'check', () => verdict.promise);
+      const checked = content.recheck();
+      await waitFor('the check to begin', () => content.state === 'checking');
+      const waits = t.mock.method(content.download!, 'settled');
+      const failed = assert.rejects(peer.share(path), { code: 'ABORTED', message: /film was cancelled/ });
+      await waitFor('the share to wait', () => waits.mock.callCount() > 0);
+
+      await end(peer, content.sha1);
+      verdict.resolve(true);
+      await Promise.all([failed, checked]);
+    });
+  }
 
   it('lets rate limits change while it runs', async (t) => {
     const { peer } = await lonePeer(t);

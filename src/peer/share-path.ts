@@ -11,6 +11,7 @@ import {
   makeTorrent,
 } from './create-torrent/make-torrent.ts';
 import type { DownloadManager } from './download-manager.ts';
+import { SourceError } from './folders/tree/source.ts';
 import type { Publisher } from './folders/versions/publisher.ts';
 import type { Version } from './folders/versions/version.ts';
 import type { PeerContent } from './peer-content.ts';
@@ -49,7 +50,7 @@ interface SharingPeer {
 
 /**
  * The steps of `Peer.share`: hashes a path, numbers its version, adds the content, publishes the version, and removes the earlier ones.
- * @throws as `makeTorrent`; {@link StoreError}
+ * @throws as `makeTorrent`; {@link StoreError}; ABORTED also if the content is removed while its files are checked
  */
 export async function sharePath(path: string, options: ShareOptions, peer: SharingPeer): Promise<SharedPath> {
   const { manager, publisher } = peer;
@@ -79,6 +80,12 @@ export async function sharePath(path: string, options: ShareOptions, peer: Shari
   };
   const content = await peer.add(made);
   await content.download?.settled();
+  if (content.download?.isClosed) {
+    throw new SourceError(
+      'ABORTED',
+      `sharing ${path} was cancelled, because its content was removed or the peer stopped`,
+    );
+  }
   if (isNew && content.state === 'downloading') {
     await peer.remove(content.sha1);
     throw changedMeanwhile(path);

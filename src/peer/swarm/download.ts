@@ -341,12 +341,13 @@ export class Download implements DownloadStatus {
     this.pause(message, code);
   }
 
-  /** Waits until hashing is over and it downloads, seeds, or is paused with a reason. */
+  /** Waits until hashing is over and it downloads, seeds, or is paused with a reason; or until it is closed. */
   async settled(): Promise<void> {
     if (this.#state !== 'checking' || this.#closed) return;
     await new Promise<void>((resolve) => {
       const forget = this.on((event) => {
-        if (event.type !== 'state' || event.state === 'checking') return;
+        const isOver = event.type === 'closed' || (event.type === 'state' && event.state !== 'checking');
+        if (!isOver) return;
         forget();
         resolve();
       });

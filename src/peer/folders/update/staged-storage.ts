@@ -28,6 +28,11 @@ export interface StagedStorageOptions {
   readonly onSwitched: (handOver: HandOver) => void;
 }
 
+interface Checks {
+  readonly pieces: number[];
+  readonly areRight: Promise<boolean[]>;
+}
+
 /**
  * The storage of a download that replaces an earlier one. Until the download is complete, its pieces go to the thread for updates.
  * `finish` then switches the new version in, and from then on every call goes to the store. So the download keeps its connections.
@@ -42,6 +47,8 @@ export class StagedStorage implements DownloadStorage {
   #manifest: Uint8Array | undefined;
   /** The switch under way. It resolves to the pieces that must be hashed again. */
   #switching: Promise<readonly number[]> | undefined;
+  /** The pieces to hash that are not sent to the thread yet. */
+  #checks: Checks | undefined;
   /** True if a switch has failed, so that it may be half done. */
   #isInterrupted = false;
   #isEnded = false;
@@ -108,8 +115,11 @@ export class StagedStorage implements DownloadStorage {
   }
 
   async check(sha1: string, piece: number): Promise<boolean> {
-    if (await this.#isStaged()) return await this.#staged.call('check', this.#place, piece);
-    return await this.#store.check(sha1, piece);
+    if (!(await this.#isStaged())) return await this.#store.check(sha1, piece);
+    this.#checks ??= this.#nextChecks();
+    const { pieces, areRight } = this.#checks;
+    const at = pieces.push(piece) - 1;
+    return (await areRight)[at];
   }
 
   async doubtAll(sha1: string): Promise<void> {
@@ -165,6 +175,16 @@ export class StagedStorage implements DownloadStorage {
   async #isStaged(): Promise<boolean> {
     while (this.#switching) await this.#switching.catch(() => {});
     return this.#options !== undefined;
+  }
+
+  /** Checks that begin together travel in one message, which costs as much as hashing a small piece. */
+  #nextChecks(): Checks {
+    const pieces: number[] = [];
+    const areRight = Promise.resolve().then(() => {
+      this.#checks = undefined;
+      return this.#staged.call('check', this.#place, pieces);
+    });
+    return { pieces, areRight };
   }
 
   async #recover(): Promise<void> {

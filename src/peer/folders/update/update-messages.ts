@@ -11,7 +11,8 @@ export interface UpdateThreadCalls {
   /** Finishes or undoes a switch that was interrupted. */
   recover(place: Place): Promise<HandOver | undefined>;
   open(place: Place, old: LiveRecord, next: StagedUpdateOptions['next']): OpenedUpdate;
-  check(place: Place, piece: number): boolean;
+  /** Hashes pieces in their files, and returns which are right. */
+  check(place: Place, pieces: readonly number[]): boolean[];
   /** Verifies a piece, and takes it if it is right. */
   put(place: Place, piece: number, bytes: Uint8Array): boolean;
   /** @throws LOST_PIECES, with `pieces` */

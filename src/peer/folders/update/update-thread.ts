@@ -43,7 +43,7 @@ answerCalls<UpdateThreadCalls>({
   },
   recover: at((place) => place.recover()),
   open: at((place, ...values: Parameters<LockedPlace['open']>) => place.open(...values)),
-  check: at((place, piece: number) => place.check(piece)),
+  check: at((place, pieces: readonly number[]) => pieces.map((piece) => place.check(piece))),
   put: at((place, piece: number, bytes: Uint8Array) => place.put(piece, bytes)),
   read: at((place, offset: number, into: Uint8Array) => place.read(offset, into)),
   choose: at((place, unwanted: Uint8Array) => place.choose(unwanted)),

@@ -37,8 +37,8 @@ export interface ListItems {
   readonly path: readonly string[];
   take(item: BencodeValue): void;
   /**
-   * A faster way to read simple items, if there is one. An item counts as one value.
-   * @returns the offset after the item at `at`, or undefined if it must be decoded
+   * A faster way to read simple items, if there is one. All that one call reads counts as one value.
+   * @returns the offset after the item at `at`, or after further ones; undefined if it must be decoded
    */
   read?(at: number): number | undefined;
 }

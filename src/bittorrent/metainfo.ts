@@ -9,14 +9,16 @@ import {
   BencodeDictionary,
   BencodeError,
   type BencodeValue,
+  DEFAULT_MAX_VALUES,
   type DecodeOptions,
   decodeDictionary,
   decodePrefix,
 } from './bencode.ts';
 import { readWebSeeds } from './bep19.ts';
 import { type ContentFile, type ContentLayout, layOut, MAX_FILES, pathsOnDisk } from './content-layout.ts';
+import { FileList, type FileListOptions, type KnownLists } from './file-list.ts';
 import { INFO_HASH_BYTES, VERSIONS_SUPPORTED } from './info-hash.ts';
-import { type FolderFile, kindByName, PlainFileEntries } from './plain-file-entries.ts';
+import { type FolderFile, kindByName } from './plain-file-entries.ts';
 import { repairedName, repairedPaths } from './repaired-paths.ts';
 import { checkPaths, type PathRules, PORTABLE_PATHS, TorrentPathError } from './torrent-paths.ts';
 
@@ -82,12 +84,44 @@ export class MetainfoError extends Error {
 
 /**
  * Parses a torrent file.
+ * @param known makes it faster for another version of a torrent that was parsed with it. `bytes` must not change afterwards then
  * @throws {BencodeError} if it is not a bencoded dictionary
  * @throws {MetainfoError} {@link ContentLayoutError} {@link TorrentPathError} if its fields are invalid
  */
-export function parseMetainfo(bytes: Uint8Array, sha1: Sha1, paths: PathRules = PORTABLE_PATHS): Metainfo {
-  const files: FolderFile[] = [];
-  const { value: root } = decodePrefix(bytes, decoding(bytes, ['info', 'files'], files));
+export function parseMetainfo(
+  bytes: Uint8Array,
+  sha1: Sha1,
+  paths: PathRules = PORTABLE_PATHS,
+  known?: KnownLists,
+): Metainfo {
+  const list = (mayReuse: boolean) => fileList(bytes, { path: ['info', 'files'], rules: paths, known, mayReuse });
+  if (known) {
+    const files = list(true);
+    try {
+      // With this limit, it accepts nothing that would be refused below.
+      return readTorrent(bytes, files, sha1, paths, DEFAULT_MAX_VALUES - MAX_FILES);
+    } catch (error) {
+      if (!files.isReused && (error as BencodeError).code !== 'TOO_MANY_VALUES') throw error;
+    }
+  }
+  return readTorrent(bytes, list(false), sha1, paths, DEFAULT_MAX_VALUES);
+}
+
+/** Like `parseMetainfo`, but for a bare info dictionary, the metadata of BEP 9. */
+export function parseInfo(infoBytes: Uint8Array, sha1: Sha1, paths: PathRules = PORTABLE_PATHS): TorrentInfo {
+  const items = fileList(infoBytes, { path: ['files'], rules: paths, known: undefined, mayReuse: false });
+  return readInfo(decodeDictionary(infoBytes, { ...DECODING, items }), items, infoBytes, sha1, paths);
+}
+
+const DECODING: DecodeOptions = { maxBytes: MAX_METAINFO_BYTES, lenient: true };
+
+function fileList(bytes: Uint8Array, options: Omit<FileListOptions, 'fileOf' | 'tooMany'>): FileList {
+  const tooMany = () => invalid('files', `has more than ${MAX_FILES} entries`);
+  return new FileList(bytes, { ...options, fileOf: folderFile, tooMany });
+}
+
+function readTorrent(bytes: Uint8Array, files: FileList, sha1: Sha1, paths: PathRules, maxValues: number): Metainfo {
+  const { value: root } = decodePrefix(bytes, { ...DECODING, maxValues, items: files });
   if (!(root instanceof BencodeDictionary)) throw new BencodeError('NOT_A_DICTIONARY', 0, 'a dictionary is expected');
   const infoBytes = root.span('info');
   const info = root.get('info');
@@ -104,37 +138,9 @@ export function parseMetainfo(bytes: Uint8Array, sha1: Sha1, paths: PathRules = 
   };
 }
 
-/** Like `parseMetainfo`, but for a bare info dictionary, the metadata of BEP 9. */
-export function parseInfo(infoBytes: Uint8Array, sha1: Sha1, paths: PathRules = PORTABLE_PATHS): TorrentInfo {
-  const files: FolderFile[] = [];
-  return readInfo(decodeDictionary(infoBytes, decoding(infoBytes, ['files'], files)), files, infoBytes, sha1, paths);
-}
-
-/** The list of files can be most of a torrent, so each entry is turned into a file immediately and not kept. */
-function decoding(bytes: Uint8Array, path: readonly string[], into: FolderFile[]): DecodeOptions {
-  const plain = new PlainFileEntries(bytes);
-  const add = (file: FolderFile) => {
-    if (into.length >= MAX_FILES) throw invalid('files', `has more than ${MAX_FILES} entries`);
-    into.push(file);
-  };
-  return {
-    maxBytes: MAX_METAINFO_BYTES,
-    lenient: true,
-    items: {
-      path,
-      read(at) {
-        const file = plain.read(at);
-        if (file) add(file);
-        return file && plain.end;
-      },
-      take: (entry) => add(folderFile(entry)),
-    },
-  };
-}
-
 function readInfo(
   info: BencodeDictionary,
-  inFolder: readonly FolderFile[],
+  inFolder: FileList,
   infoBytes: Uint8Array,
   sha1: Sha1,
   paths: PathRules,
@@ -156,8 +162,7 @@ function readInfo(
   const name = text(info, 'name');
   if (name === undefined) throw missing('name');
   const isFolder = Array.isArray(info.get('files'));
-  for (const file of inFolder) file.path = file.path.toSpliced(0, 0, name);
-  const files = isFolder ? inFolder : [singleFile(info, name)];
+  const files = isFolder ? inFolder.named(name) : [singleFile(info, name)];
   // A bigint is far above the limit, so the layout refuses the converted number as well.
   const layout = layOut(name, isFolder, files, Number(pieceLength));
   if (pieceHashes.length !== layout.pieceCount * PIECE_HASH_BYTES) {
@@ -173,7 +178,9 @@ function readInfo(
   const isPrivate = typeof secrecy === 'number' && secrecy !== 0;
   const sent = readSent(info.get(SENT_KEY));
   const isSent = sent && { isPrivate: true, sent };
-  return { ...withValidPaths(layout, paths), infoHash, infoBytes, pieceHashes, isPrivate, ...isSent };
+  const valid = isFolder && inFolder.hasKnownPaths ? layout : withValidPaths(layout, paths);
+  if (isFolder && valid === layout) inFolder.keep(layout.files);
+  return { ...valid, infoHash, infoBytes, pieceHashes, isPrivate, ...isSent };
 }
 
 function readSent(value: BencodeValue | undefined): Sent | undefined {

@@ -1,14 +1,19 @@
+import { KnownLists } from '../../bittorrent/file-list.ts';
 import { parseInfoHash } from '../../bittorrent/info-hash.ts';
 import { parseMetainfo, type TorrentInfo } from '../../bittorrent/metainfo.ts';
 import type { Content, RenamedPaths } from '../database.ts';
 import { LOCAL_PATHS } from './local-paths.ts';
 
+/** Of this thread. */
+export const KNOWN_LISTS = new KnownLists();
+
 /**
  * Parses the torrent of a content whose sha1 another thread has computed already. Loading `node:crypto` would add 5 to 8 ms to
- * the start of a thread, and most threads do not need it.
+ * the start of a thread, and most threads do not need it. The torrent's bytes must not change after the call.
  */
 export function knownInfo({ sha1, metainfo, savedAs, renamed }: Omit<Content, 'folder'>): TorrentInfo {
-  return infoSavedAs(parseMetainfo(metainfo, () => parseInfoHash(sha1), LOCAL_PATHS).info, savedAs, renamed);
+  const { info } = parseMetainfo(metainfo, () => parseInfoHash(sha1), LOCAL_PATHS, KNOWN_LISTS);
+  return infoSavedAs(info, savedAs, renamed);
 }
 
 /** Returns the torrent's info with the paths that its files have on this disk. */

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type Metainfo, parseMetainfo } from '../../bittorrent/metainfo.ts';
+import { KNOWN_LISTS } from './known-info.ts';
 import { LOCAL_PATHS } from './local-paths.ts';
 
 export function sha1(bytes: Uint8Array): Uint8Array {
@@ -16,7 +17,7 @@ const known = new WeakMap<Uint8Array, Metainfo>();
 export function readMetainfo(bytes: Uint8Array): Metainfo {
   let metainfo = known.get(bytes);
   if (!metainfo) {
-    metainfo = parseMetainfo(bytes, sha1, LOCAL_PATHS);
+    metainfo = parseMetainfo(bytes, sha1, LOCAL_PATHS, KNOWN_LISTS);
     known.set(bytes, metainfo);
   }
   return metainfo;

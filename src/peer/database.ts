@@ -153,6 +153,8 @@ export interface ContentChange {
   readonly made?: Iterable<readonly [place: number, identity: string | undefined]>;
   /** The states in which files were verified, by file index. */
   readonly files?: ReadonlyMap<number, FileStamp>;
+  /** Indexes of files whose states no longer count. */
+  readonly removeFiles?: Iterable<number>;
   /** True on a clean stop; false before the first write after it. */
   readonly clean?: boolean;
 }
@@ -413,6 +415,7 @@ export class PeerDatabase {
         else made.push(place, identity);
       }
       this.#replaceRows('MADE', sha1, 2, made);
+      each('DELETE FROM FILE WHERE sha1 = ? AND place = ?', change.removeFiles);
       const files: SqlValue[] = [];
       for (const [place, { bytes, changed }] of change.files ?? []) files.push(place, bytes, changed);
       this.#replaceRows('FILE', sha1, 3, files);

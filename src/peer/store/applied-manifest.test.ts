@@ -1,8 +1,17 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { chmodSync, readdirSync, readFileSync, readlinkSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { before, describe, it } from 'node:test';
+import {
+  chmodSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
+import { before, describe, it, type TestContext } from 'node:test';
 import { TEST_MTIME_US, testManifest } from '../folders/manifest/testing/test-manifest.ts';
 import { modeOf, PIECE, TestCopy } from './testing/test-copy.ts';
 
@@ -33,6 +42,16 @@ function assertExact(copy: TestCopy): void {
     ]),
   );
   assert.equal(readlinkSync(copy.path('way')), 'photo');
+}
+
+/** Returns a finished download that is not open. */
+async function completeCopy(t: TestContext): Promise<TestCopy> {
+  const copy = new TestCopy(t, THINGS);
+  await copy.begin();
+  await copy.giveManifest();
+  await copy.complete();
+  await copy.close();
+  return copy;
 }
 
 describe('The manifest of a download', { skip: process.platform === 'win32' }, () => {
@@ -69,11 +88,7 @@ describe('The manifest of a download', { skip: process.platform === 'win32' }, (
   });
 
   it('does not undo what the user changes later, even when it repairs another file', async (t) => {
-    const copy = new TestCopy(t, THINGS);
-    await copy.begin();
-    await copy.giveManifest();
-    await copy.complete();
-    await copy.close();
+    const copy = await completeCopy(t);
     chmodSync(copy.path('open'), 0o600);
     rmSync(copy.path('photo'));
     await copy.begin();
@@ -81,6 +96,58 @@ describe('The manifest of a download', { skip: process.platform === 'win32' }, (
     assert.equal(modeOf(copy.path('open')), 0o600);
     chmodSync(copy.path('open'), 0o644);
     assertExact(copy);
+  });
+
+  it('does not undo it either if a file in the same piece is repaired in a much later run', async (t) => {
+    const copy = await completeCopy(t);
+    chmodSync(copy.path('open'), 0o700);
+    utimesSync(copy.path('open'), 1, 1);
+    await copy.begin();
+    await copy.complete();
+    await copy.close();
+    rmSync(copy.path('photo'));
+    await copy.begin();
+    await copy.complete();
+    assert.deepEqual([modeOf(copy.path('open')), timeOf(copy.path('open'))], [0o700, 1_000_000]);
+    assert.equal(timeOf(copy.path('photo')), PHOTO_US);
+  });
+
+  it('does not undo it either if the next manifest changes only other files', async (t) => {
+    const copy = await completeCopy(t);
+    chmodSync(copy.path('open'), 0o700);
+    utimesSync(copy.path('open'), 1, 1);
+    await copy.begin();
+    await copy.giveManifest(testManifest({ ...THINGS, photo: 'old' }, { pieceLength: PIECE }).manifest);
+    await copy.complete();
+    assert.deepEqual([modeOf(copy.path('open')), timeOf(copy.path('open'))], [0o700, 1_000_000]);
+    assert.equal(timeOf(copy.path('photo')), TEST_MTIME_US);
+  });
+
+  it('does not open files again that the user has closed, if it arrives late or they are repaired', async (t) => {
+    const names = ['open', 'private/a-script'];
+    const late = new TestCopy(t, THINGS);
+    await late.begin();
+    await late.put([0]);
+    await late.close();
+    for (const copy of [late, await completeCopy(t)]) {
+      for (const name of names) {
+        if (copy !== late) writeFileSync(copy.path(name), 'x', { flag: 'r+' });
+        chmodSync(copy.path(name), 0o600);
+      }
+      await copy.begin();
+      await copy.giveManifest();
+      assert.deepEqual(await copy.complete(), []);
+      assert.deepEqual([names.map((name) => modeOf(copy.path(name))), copy.reports.at(-1)], [[0o600, 0o700], []]);
+    }
+  });
+
+  it('leaves no file open if it arrives late', { skip: process.platform !== 'linux' }, async (t) => {
+    const copy = new TestCopy(t, THINGS);
+    await copy.begin();
+    await copy.put([0]);
+    await copy.begin();
+    await copy.giveManifest();
+    assert.ok(!execFileSync('ls', ['-l', `/proc/${process.pid}/fd`], { encoding: 'utf8' }).includes(copy.folder));
   });
 
   it('can be replaced by one with other modes and links', async (t) => {

@@ -32,6 +32,8 @@ export class AppliedManifest {
   #loaded: { readonly manifest: Manifest; readonly attributes: SourceAttributes } | undefined;
   /** The manifest whose links and empty folders are on the disk, after another one has replaced it. */
   #former: Manifest | undefined;
+  /** The same for the modes and times of the files, which are applied sooner. */
+  #formerOfFiles: Manifest | undefined;
 
   constructor(options: AppliedManifestOptions) {
     this.#options = options;
@@ -49,8 +51,10 @@ export class AppliedManifest {
 
   /** Takes another manifest. @param save stores it in place of the current one */
   replace(hash: string, save: () => void): void {
-    if (this.#applied !== undefined && this.#applied.hash === this.#hash) this.#former ??= this.#load().manifest;
+    const former = this.#applied && this.#applied.hash === this.#hash ? this.#load().manifest : undefined;
     save();
+    this.#former ??= former;
+    this.#formerOfFiles = former;
     this.#hash = hash;
     this.#loaded = undefined;
     this.#tellStore();
@@ -78,6 +82,7 @@ export class AppliedManifest {
     const notCopied = this.#withTree((place) => applyTree(place, this.#former)) ?? [];
     this.#save(true);
     this.#former = undefined;
+    this.#formerOfFiles = undefined;
     return notCopied;
   }
 
@@ -97,7 +102,8 @@ export class AppliedManifest {
 
   #tellStore(): void {
     if (this.#hash === undefined) return;
-    this.#options.store.useAttributes(() => this.#load().attributes, this.#applied?.hash !== this.#hash);
+    const applied = this.#applied?.hash !== this.#hash ? 'nothing' : this.isDone ? 'all' : 'some';
+    this.#options.store.useAttributes(() => this.#load().attributes, applied);
   }
 
   #save(isDone: boolean): void {
@@ -111,7 +117,7 @@ export class AppliedManifest {
     if (!this.#loaded) {
       const { database, info } = this.#options;
       const manifest = parseManifest(database.manifest(this.#sha1)!, info);
-      this.#loaded = { manifest, attributes: new SourceAttributes(info, manifest) };
+      this.#loaded = { manifest, attributes: new SourceAttributes(info, manifest, this.#formerOfFiles) };
     }
     return this.#loaded;
   }

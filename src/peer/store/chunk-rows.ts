@@ -144,6 +144,11 @@ export class ChunkRows {
     for (const piece of pieces) this.saved.remove(piece);
   }
 
+  /** Deletes the saved states of files, by their indexes. */
+  dropStamps(places: readonly number[]): void {
+    if (places.length > 0) this.#database.change(this.#sha1, { removeFiles: places });
+  }
+
   /** Saves the states of files that have changed without a change of their chunks. */
   saveStamps(): void {
     const files = this.#takeStamps();

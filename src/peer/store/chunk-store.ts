@@ -10,7 +10,14 @@ import { ChunkWriter, type StoreParts } from './chunk-writer.ts';
 import { replaceFiles, surveyFiles } from './claim-files.ts';
 import { readContent } from './content-reader.ts';
 import type { FileLayer } from './file-layer.ts';
-import { applyAttributes, beginAttributes, endGroup, finishFiles, isComplete } from './finish-files.ts';
+import {
+  type AppliedSoFar,
+  applyAttributes,
+  beginAttributes,
+  endGroup,
+  finishFiles,
+  isComplete,
+} from './finish-files.ts';
 import { ModesAndTimes } from './modes-and-times.ts';
 import { FileEdits } from './ownership/file-edits.ts';
 import { FinalNames } from './ownership/final-names.ts';
@@ -151,10 +158,10 @@ export class ChunkStore {
   /**
    * From now on until `finish`, gives files the modes and times of a manifest when they are complete.
    * @param source is called only while there is something to do
-   * @param isNew true if the files that are complete already do not have them yet. Call `applyAttributes` then
+   * @param applied if it is `nothing`, call `applyAttributes` for the files that are complete already
    */
-  useAttributes(source: () => SourceAttributes, isNew: boolean): void {
-    beginAttributes(this.#parts, source, isNew);
+  useAttributes(source: () => SourceAttributes, applied: AppliedSoFar): void {
+    beginAttributes(this.#parts, source, applied);
   }
 
   /** Gives the existing files their attributes now, durably. No chunk may be doubtful. @throws {FileError} */

@@ -90,6 +90,8 @@ export function replaceFiles(
   // Otherwise the end of the group would write rows for these chunks.
   if (all.length > 0) endGroup(store, writer);
   rows.drop(all);
+  // After a kill, the store looks for no part of a file that has its saved state.
+  rows.dropStamps(replaced);
   for (const piece of all) {
     if (rows.isSuspect(piece)) lost.add(piece);
     rows.have.remove(piece);
@@ -121,6 +123,8 @@ function beginReplacement(
   const hashed = verified.stateOf(place);
   finalNames.giveUp(place);
   own.giveBack(place);
+  // `FinalNames.locate` has ignored such a part.
+  if (own.isShared && files.stat(names.partPath(place))) files.remove(names.partPath(place));
   names.setPart(place, true);
   if (length > 0) verified.note(place);
   edits.forget(place);

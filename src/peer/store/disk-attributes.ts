@@ -15,8 +15,9 @@ const HAS_MODES = process.platform !== 'win32';
  * @returns the attributes that the disk did not keep
  * @throws the system's error
  */
-export function applyAttributes(fd: number, place: string, wanted: FileAttributes): AttributeName[] {
+export function applyAttributes(fd: number, place: string, given: FileAttributes): AttributeName[] {
   const before = fstatSync(fd, { bigint: true });
+  const wanted = given.staysClosed ? { ...given, mode: given.mode & ~deniedRights(Number(before.mode)) } : given;
   if (!hasMode(before, wanted)) unlessRefused(() => fchmodSync(fd, wanted.mode));
   if (wanted.mtimeUs !== undefined && Number(before.mtimeNs / 1000n) !== wanted.mtimeUs) {
     const time = fileTime(wanted.mtimeUs);
@@ -41,6 +42,13 @@ export function unlessRefused(act: () => void): void {
   } catch (error) {
     if (!REFUSALS.has((error as NodeJS.ErrnoException).code ?? '')) throw error;
   }
+}
+
+/** Returns the rights that the group and others lack. Without a manifest, a file may lack the right to run it only by default. */
+function deniedRights(mode: number): number {
+  const lacked = ~mode & 0o077;
+  const runOfReaders = (mode & 0o044) >> 2;
+  return lacked & ~runOfReaders;
 }
 
 function hasMode(stats: BigIntStats, { mode }: FileAttributes): boolean {

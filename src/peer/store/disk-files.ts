@@ -1,6 +1,7 @@
 import {
   closeSync,
   constants,
+  existsSync,
   fstatSync,
   fsyncSync,
   lstatSync,
@@ -287,6 +288,8 @@ export class DiskFiles implements FileLayer {
 
   sync(paths: Iterable<FilePath>): void {
     const all = [...paths];
+    // The user may have taken away a folder as soon as its files had their names.
+    for (const folder of this.#changedFolders) if (!existsSync(folder)) this.#changedFolders.delete(folder);
     const isMany = all.length >= SYNC_ALL_FROM || this.#changedFolders.size >= SYNC_ALL_FROM;
     if (isMany && this.#syncAll(all)) this.#changedAttributes.clear();
     else {

@@ -39,6 +39,8 @@ export interface FileAttributes {
   readonly mode: number;
   /** When it was last modified, in whole microseconds since 1970. Default: unchanged. */
   readonly mtimeUs?: number | undefined;
+  /** If other users cannot read or write an existing file now, that stays so. Its owner may have closed it. */
+  readonly staysClosed?: boolean | undefined;
 }
 
 export type AttributeName = 'mode' | 'time';

@@ -50,17 +50,21 @@ export function endGroup(store: StoreParts, writer: ChunkWriter, mayBeWritten = 
   rows.saveStamps();
 }
 
+/** How much of a manifest the files have got: nothing, the attributes of those that are complete, or everything. */
+export type AppliedSoFar = 'nothing' | 'some' | 'all';
+
 /** See `ChunkStore.useAttributes`. */
-export function beginAttributes(store: StoreParts, source: () => SourceAttributes, isNew: boolean): void {
+export function beginAttributes(store: StoreParts, source: () => SourceAttributes, applied: AppliedSoFar): void {
   const { info, names, rows, verified, edits, attributes, isWanted } = store;
   // A file with all its rows was finished before, even if its chunks are doubtful now.
   const isNewChunk = (piece: number) => !rows.have.has(piece) && !rows.saved.has(piece);
   const isDue = (place: number) => {
     const { kind, length } = info.files[place];
     if (kind !== 'file' || (length > 0 && !verified.stateOf(place))) return false;
-    if (isNew || !isWanted(place)) return isNew;
+    if (applied === 'nothing' && source().isNew(place)) return true;
+    if (!isWanted(place)) return false;
     // The user may have changed the mode of a finished file that only shares a chunk with a lost one.
-    return names.isPart(place) || (!edits.has(place) && piecesOf(info, place).some(isNewChunk));
+    return names.isPart(place) || (applied !== 'all' && !edits.has(place) && piecesOf(info, place).some(isNewChunk));
   };
   attributes.begin(source, [...info.files.keys()].filter(isDue));
 }

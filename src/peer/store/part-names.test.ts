@@ -22,7 +22,7 @@ import { testManifest } from '../folders/manifest/testing/test-manifest.ts';
 import { isOwnName } from '../folders/tree/own-names.ts';
 import { Bitfield } from '../picking/bitfield.ts';
 import { MAX_CACHED_FILES } from './cached-files.ts';
-import { DiskFiles } from './disk-files.ts';
+import { DiskFiles, SYNC_ALL_FROM } from './disk-files.ts';
 import { FileError } from './file-layer.ts';
 import { LOOK_MS } from './ownership/sealed-files.ts';
 import { PartNames, partName, partTag } from './part-names.ts';
@@ -82,6 +82,20 @@ describe('An unfinished file', { concurrency: true }, () => {
     await copy.storage.remove(copy.sha1, true);
     assert.deepEqual(readdirSync(copy.folder), []);
   });
+
+  for (const folders of [1, SYNC_ALL_FROM]) {
+    it(`can be completed after the user has taken away one of ${folders} folders that were just finished`, async (t) => {
+      const finished = Object.fromEntries(Array.from({ length: folders }, (_, i) => [`d${i}/a`, randomBytes(PIECE)]));
+      const copy = new TestCopy(t, { ...finished, z: THREE.c });
+      await copy.begin();
+      await copy.put(copy.pieces.slice(0, folders));
+      // This ends the group.
+      await copy.storage.liveRecord(copy.sha1);
+      rmSync(copy.path('d0'), { recursive: true });
+      await copy.put(copy.pieces.slice(folders));
+      assert.deepEqual(await copy.storage.finish(copy.sha1, true), [0]);
+    });
+  }
 
   it('may have a name of 255 bytes', async (t) => {
     const names = ['a', 'b'].map((end) => 'x'.repeat(254) + end);
@@ -191,6 +205,38 @@ describe("A user's file under the final name", { concurrency: true }, () => {
     assert.deepEqual(readFileSync(copy.path()), mine);
     await copy.complete();
     assert.deepEqual([readdirSync(copy.folder), readFileSync(copy.path())], [['tree'], copy.tree.data]);
+  });
+
+  it('is replaced by the next run, and its part can be deleted, after a kill in the first group', (t) => {
+    for (const correct of [0, 1]) {
+      const download = new Download(t, [{ path: [], length: 3 * PIECE }], PIECE);
+      const mine = Buffer.from(download.content.bytes).fill('x', correct * PIECE);
+      const path = download.write('content', mine);
+      download.restart();
+      download.store.claim(true);
+      download.store.put(1, download.content.piece(1));
+      download.restart();
+      assert.deepEqual([download.store.deletable(), readFileSync(path).equals(mine)], [[0], true]);
+      download.store.claim(true);
+      download.putAll();
+      download.assertComplete();
+      assert.deepEqual(readdirSync(download.folder), ['content']);
+    }
+  });
+
+  it('is shared in spite of a part that an abandoned download has left, and can be restored on request', async (t) => {
+    const copy = new TestCopy(t, { '': THREE.c });
+    writeFileSync(copy.part(), Buffer.alloc(THREE.c.length));
+    writeFileSync(copy.path(), THREE.c);
+    await copy.open({ isShared: true });
+    await copy.close();
+    utimesSync(copy.path(), 1, 1);
+    assert.deepEqual([...(await copy.open()).have], copy.pieces);
+    await copy.close();
+    writeFileSync(copy.path(), MINE, { flag: 'r+' });
+    await copy.begin({}, true);
+    await copy.complete();
+    assert.deepEqual([readdirSync(copy.folder), readFileSync(copy.path()).equals(THREE.c)], [['tree'], true]);
   });
 
   it('stays if the user edits it after allowing to replace it, or deletes the download', async (t) => {

@@ -19,24 +19,36 @@ export function modeOfCopy(sourceMode: number, umask: number): number {
 export class SourceAttributes {
   readonly #layout: ContentLayout;
   readonly #manifest: Manifest;
+  readonly #former: Manifest | undefined;
   readonly #umask: number;
   /** By path inside the content's folder. */
   readonly #folderModes: ReadonlyMap<string, number>;
 
-  constructor(layout: ContentLayout, manifest: Manifest, umask = currentUmask()) {
+  /** @param former the manifest whose modes and times the complete files got before, if it is known */
+  constructor(layout: ContentLayout, manifest: Manifest, former?: Manifest, umask = currentUmask()) {
     this.#layout = layout;
     this.#manifest = manifest;
+    this.#former = former;
     this.#umask = umask;
     this.#folderModes = new Map(manifest.folders.map(({ path, mode }) => [path.join('/'), mode]));
   }
 
+  /** Returns false if the former manifest gave a file the same mode and time. */
+  isNew(place: number): boolean {
+    const [{ modes, mtimesUs }, former] = [this.#manifest, this.#former];
+    return former?.modes[place] !== modes[place] || former.mtimesUs[place] !== mtimesUs[place];
+  }
+
   complete(place: number): FileAttributes {
-    return { mode: modeOfCopy(this.#manifest.modes[place], this.#umask), mtimeUs: this.#manifest.mtimesUs[place] };
+    const { modes, mtimesUs } = this.#manifest;
+    const staysClosed = !this.#former || this.#former.modes[place] === modes[place];
+    return { mode: modeOfCopy(modes[place], this.#umask), mtimeUs: mtimesUs[place], staysClosed };
   }
 
   /** Others have no more rights than they will have, and the owner may write. */
   unfinished(place: number): FileAttributes {
-    return { mode: this.complete(place).mode | OWNER_WRITES };
+    const { mode, staysClosed } = this.complete(place);
+    return { mode: mode | OWNER_WRITES, staysClosed };
   }
 
   isReadOnly(place: number): boolean {

@@ -34,7 +34,9 @@ export class FinalNames {
     const part = files.identify(names.partPath(place));
     const isLeftOver = part?.links === 2 && isSameState(files.stat(names.partPath(place)), this.#stateAtName(place));
     if (isLeftOver) files.remove(names.partPath(place));
-    names.setPart(place, part !== undefined && !isLeftOver);
+    // An abandoned download must not hide the file that the user shares.
+    const isIgnored = part && own.isShared && this.#stateAtName(place) && !this.isGivenUp(place);
+    names.setPart(place, part !== undefined && !isLeftOver && !isIgnored);
     if (names.isPart(place) && !part?.isOfStranger) own.foundPart(place);
     if (info.files[place].length > 0) verified.note(place);
   }

@@ -268,6 +268,7 @@ answerCalls<WritingCalls>({
       // The manifest is not at fault.
       content.failure ??= error;
     }
+    content.files.close();
     return hash;
   },
   storedVersion: (sha1) => storedVersion(database, sha1),

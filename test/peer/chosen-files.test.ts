@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { symlinkSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
 import { Stage } from './stage.ts';
@@ -12,6 +13,7 @@ after(() => cluster[Symbol.asyncDispose]());
 test('`get --files` downloads only the files that match, and `get` without it gets the others', async (t) => {
   const stage = await Stage.open(t, cluster);
   for (const name of ['film.mkv', 'subs/en.srt', 'extras/long.mkv']) await stage.write(`all/${name}`, 100_000);
+  symlinkSync('film.mkv', stage.path('all/latest'));
   await stage.share(stage.path('all'));
   const get = (...files: string[]) =>
     stage.run('get', 'all', '-o', stage.path('here'), '--no-seed', '--files', ...files).ended();
@@ -21,7 +23,9 @@ test('`get --files` downloads only the files that match, and `get` without it ge
     assert.match(nothing.stderr, /all has no file that matches \*\.avi/);
   };
   await assertRefused();
-  assert.equal((await get('film.*', 'subs')).code, 0);
+  const some = await get('film.*', 'latest', 'subs');
+  assert.equal(some.code, 0);
+  assert.deepEqual(some.stderr.match(/all has no file that matches [^;]*/g), ['all has no file that matches latest']);
   await stage.assertSame('all/film.mkv', 'here/all/film.mkv');
   await stage.assertSame('all/subs', 'here/all/subs');
   const { bytes } = await stage.get('all', 'here');

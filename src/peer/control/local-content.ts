@@ -174,6 +174,15 @@ export class LocalContent {
     );
   }
 
+  /** Returns the patterns that match none of its files. */
+  unmatched(patterns: readonly string[]): string[] {
+    const { files } = this.#download.info;
+    return patterns.filter((pattern) => {
+      const matches = fileFilter([pattern]);
+      return !files.some((file, place, all) => file.kind === 'file' && matches(file, place, all));
+    });
+  }
+
   /** Returns the files that this peer created, and that nobody has changed since. */
   async deletable(): Promise<{ path: string; size: number }[]> {
     const files = (await this.#content.download?.deletable()) ?? [];

@@ -187,6 +187,11 @@ async function getOne(
   if (!versions) {
     if (isManifestMissing) view.warn(missingManifest(shownPath(path)));
     for (const line of notCopiedLines(shownPath(path), content.notCopied)) view.warn(line);
+    for (const pattern of options.files ? peer.content(sha1).unmatched(options.files) : []) {
+      view.warn(
+        `${name} has no file that matches ${pattern}; --files cannot choose a link or an empty folder by itself`,
+      );
+    }
     tellKept(content, view);
   }
   if (options.seed) view.watch(sha1);

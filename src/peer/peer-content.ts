@@ -209,6 +209,7 @@ export class PeerContent implements AnnouncedContent {
       hashedStates: undefined,
       staging: undefined,
       manifest: undefined,
+      publisher: this.versions.namedKey,
       version: this.versionDispute ? undefined : this.version,
       peers: endpoints,
     };
@@ -322,6 +323,13 @@ export class PeerContent implements AnnouncedContent {
       this.#announce();
     }
     this.#tell({ type: 'version', version });
+  }
+
+  /** For `versions`. A download that was paused for a wrong key resumes with the next one. */
+  awaitedKeyChanged(): void {
+    const download = this.#download;
+    const going = download?.reasonCode === 'OTHER_PUBLISHER' ? this.resume() : download?.checkPublisherAgain();
+    going?.catch((error: Error & { code?: string }) => download?.pause(error.message, error.code));
   }
 
   /** True if it has finished without a manifest that is known to exist. */

@@ -367,7 +367,8 @@ export class Peer {
   async #add(options: PeerContentOptions, start?: StartMode): Promise<PeerContent> {
     const content = await this.#manager.enter(options, this.#sources, start);
     // The database has all there is to know about the others.
-    if (content.isPausedByHand || !content.download) await this.#remember();
+    const hasPublisher = options.publisher !== undefined || this.#memory?.hasPublisher(content.sha1);
+    if (content.isPausedByHand || !content.download || hasPublisher) await this.#remember();
     return content;
   }
 

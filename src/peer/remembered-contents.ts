@@ -11,6 +11,8 @@ const SCHEMA = z.object({
   paused: z.array(sha1),
   /** Contents without a torrent file so far. */
   magnets: z.array(z.object({ magnet: z.string(), folder: z.string(), saveAs: z.string().optional() })),
+  /** By sha1, the keys that the user has named for unfinished downloads. */
+  publishers: z.record(sha1, z.string().regex(/^[0-9a-f]{64}$/)).optional(),
 });
 export type Remembered = z.infer<typeof SCHEMA>;
 
@@ -20,6 +22,7 @@ export class RememberedContents {
   /** Settles after the last write. Writes run one after another. */
   #writing: Promise<void> = Promise.resolve();
   #saved = '';
+  #publishers: Remembered['publishers'];
 
   constructor(dataFolder: string) {
     this.#path = join(dataFolder, FILE);
@@ -32,16 +35,24 @@ export class RememberedContents {
       throw error;
     });
     try {
-      return SCHEMA.parse(JSON.parse(text));
+      const remembered = SCHEMA.parse(JSON.parse(text));
+      this.#publishers = remembered.publishers;
+      return remembered;
     } catch (cause) {
       const message = `${this.#path} is damaged or belongs to another program; move it away, then start again`;
       throw Object.assign(new Error(message, { cause }), { code: 'CORRUPT_FILE' });
     }
   }
 
+  /** Returns whether the file has a key for this content. */
+  hasPublisher(sha1: string): boolean {
+    return this.#publishers?.[sha1] !== undefined;
+  }
+
   /** Saves the state atomically. It is durable when the promise resolves. */
   save(remembered: Remembered): Promise<void> {
     const text = JSON.stringify(remembered);
+    this.#publishers = remembered.publishers;
     const write = async () => {
       if (text === this.#saved) return;
       await replaceFile(this.#path, text);

@@ -28,7 +28,7 @@ interface RestoringPeer {
  */
 export function restoreContents(
   saved: ReadonlyMap<string, Content>,
-  { paused, magnets }: Remembered,
+  { paused, magnets, publishers = {} }: Remembered,
   { manager, sources, publisher }: RestoringPeer,
   mayAnnounce: Promise<void>,
 ): Promise<unknown> {
@@ -43,8 +43,9 @@ export function restoreContents(
     for (const options of all) {
       if (++count % ANNOUNCED_TOGETHER === 0)
         turn = turn.then(() => sleep(BETWEEN_ANNOUNCES_MS, undefined, { ref: false }));
-      const mode = isPaused.has(formatInfoHash(options.infoHash)) ? 'paused' : 'run';
-      const content = await manager.enter({ ...options, turn }, sources, mode, 'pause');
+      const sha1 = formatInfoHash(options.infoHash);
+      const mode = isPaused.has(sha1) ? 'paused' : 'run';
+      const content = await manager.enter({ ...options, turn, publisher: publishers[sha1] }, sources, mode, 'pause');
       publisher?.restore(content);
     }
   };
@@ -55,7 +56,11 @@ export function restoreContents(
 export function toRemember(contents: readonly PeerContent[]): Remembered {
   // As a magnet link, a sent content would be announced after a restart. Its sender offers it again instead.
   const magnets = contents.filter(({ download, sent, isStaged }) => !download && !sent && !isStaged);
+  const named = contents.filter(({ state, versions }) => versions.namedKey !== undefined && state !== 'seeding');
   return {
+    ...(named.length > 0 && {
+      publishers: Object.fromEntries(named.map((each) => [each.sha1, each.versions.namedKey!])),
+    }),
     paused: contents.filter(({ isPausedByHand }) => isPausedByHand).map(({ sha1 }) => sha1),
     magnets: magnets.map(({ infoHash, name, tiers, folder, saveAs }) => {
       const link = { infoHash, trackers: tiers.flat(), peers: [], ...(name === undefined ? {} : { name }) };

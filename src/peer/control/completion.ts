@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import { NEEDS_THE_USER } from '../folders/following/following.ts';
+import { PUBLISHER_VERDICT_MS } from '../folders/versions/publisher-check.ts';
 import type {
   CompleteContent,
   ContentHandle,
@@ -15,7 +16,7 @@ import type {
 import { closedError, PausedError, PeerError } from './peer-error.ts';
 
 const PROGRESS_MS = 250;
-const CANNOT_FOLLOW = new Set(['NO_VERSIONS', 'DISPUTED']);
+const CANNOT_FOLLOW = new Set(['NO_VERSIONS', 'DISPUTED', 'OTHER_PUBLISHER']);
 
 export interface StartedDownload {
   readonly sha1: string;
@@ -51,6 +52,29 @@ export function contentHandle(peer: PeerControl, download: StartedDownload): Con
       return { ...content, path };
     },
   };
+}
+
+/**
+ * Waits until a download has a version with the key that the user has named.
+ * @returns false if no peer has turned up in time. The download then keeps waiting
+ * @throws as `ContentHandle.completed`
+ */
+export async function isFromPublisher(download: ContentHandle, key: string): Promise<boolean> {
+  const stop = new AbortController();
+  const timer = setTimeout(() => stop.abort(), PUBLISHER_VERDICT_MS);
+  let isProven = false;
+  const onProgress = ({ version }: ContentStatus) => {
+    isProven = version?.key === key;
+    if (isProven) stop.abort();
+  };
+  try {
+    await download.completed({ signal: stop.signal, onProgress });
+  } catch (error) {
+    if (!stop.signal.aborted) throw error;
+  } finally {
+    clearTimeout(timer);
+  }
+  return isProven;
 }
 
 /** Returns where the file or folder of a content is, or will probably be. */
@@ -127,6 +151,7 @@ async function seeding(
       } else if (following) {
         if (following.state === 'current' || following.problem?.code === 'EDITED') resolve(content);
       } else if (content.state === 'seeding') resolve(content);
+      else if (content.reasonCode === 'OTHER_PUBLISHER') reject(new PeerError(content.reasonCode, content.reason!));
       else if (hasFailed(content)) reject(new PausedError(content));
     } catch (error) {
       reject(error instanceof PeerError && error.code === 'NOT_FOUND' ? removed() : error);

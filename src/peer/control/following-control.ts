@@ -86,7 +86,7 @@ export class FollowingControl {
    * Follows a content.
    * @param text what the user asked for; undefined for the bytes of a torrent file
    * @param begin starts its download, or the update of an earlier one
-   * @throws {PeerError} BAD_REQUEST, SHARED, ELSEWHERE; as `begin`
+   * @throws {PeerError} BAD_REQUEST, SHARED, ELSEWHERE, OTHER_PUBLISHER; as `begin`
    */
   async follow(text: string | undefined, options: GetOptions, begin: () => Promise<Started>): Promise<Started> {
     if (options.previous) throw new PeerError('BAD_REQUEST', 'the previous version cannot be followed');
@@ -94,20 +94,22 @@ export class FollowingControl {
     const folder = resolve(options.folder ?? this.#downloads);
     const request = text === undefined ? undefined : { text, folder, saveAs };
     const known = this.#peer.content(text ?? '') ?? (request && (await this.#continued(request, options)));
-    const { sha1, warnings } = known ? { sha1: known.sha1, warnings: [] } : await begin();
+    if (known) await requireOwnDownload(known, options.folder);
+    // A download of another publisher takes an update, which ends with an error unless a peer proves the new key.
+    const isUsable = known && (publisher === undefined || isOpenTo(known, publisher));
+    const { sha1, warnings } = isUsable ? { sha1: known.sha1, warnings: [] } : await begin();
     const content = this.#peer.content(sha1);
     if (!content) throw unknownContent(sha1);
     await requireOwnDownload(content, options.folder);
-    const former = this.#all.find(sha1);
-    const pinned = former?.state.key ?? publisher;
-    if (publisher !== undefined && pinned !== publisher) {
-      throw new PeerError(
-        'OTHER_PUBLISHER',
-        `${former?.path} follows the publisher ${pinned}; to follow another, remove it from the peer and move its files away first`,
-      );
-    }
     if (publisher !== undefined) content.versions.learn({ publisher });
-    const following = former?.sha1s.includes(sha1) ? former : await this.#all.follow(content, peers, options.files);
+    if (publisher !== undefined && content.versions.namedKey !== publisher) {
+      const message = `nothing shows that ${content.name ?? sha1} is from the publisher ${publisher}; check the key`;
+      throw new PeerError('OTHER_PUBLISHER', message);
+    }
+    const former = this.#all.find(sha1);
+    const isSame =
+      former?.sha1s.includes(sha1) && (publisher === undefined || (former.state.key ?? publisher) === publisher);
+    const following = former && isSame ? former : await this.#all.follow(content, peers, options.files);
     if (following === former && !former.saved.isPaused) former.start();
     if (request) this.#open.set(following.saved.id, request);
     this.#remember(following.saved);
@@ -197,6 +199,11 @@ export class FollowingControl {
       .then(() => this.#requests.remember(request, outcome))
       .catch(({ message }) => this.#logger.warn(`${request.text} will have to be looked up again: ${message}`));
   }
+}
+
+/** Returns whether a content has a version with this key, or still waits for its first one. */
+function isOpenTo({ versions }: PeerContent, key: string): boolean {
+  return versions.has(key) || versions.awaitedKey !== undefined;
 }
 
 /** A peer has each content only once. @throws {PeerError} SHARED, ELSEWHERE */

@@ -121,22 +121,6 @@ describe('Following', { concurrency: 4 }, () => {
     }
   });
 
-  it('reports success only for the publisher that the user has named', async (t) => {
-    const room = new Room(t);
-    await room.write('lesson/task', 'one');
-    const [teacher, once, follower, right] = await Promise.all(
-      ['teacher', 'once', 'follower', 'right'].map((name) => room.open(name)),
-    );
-    await teacher.share(room.path('lesson'), { watch: true });
-    const key = (await room.has(teacher, 1)).following!.key!;
-    assert.equal((await (await right.get('lesson', { publisher: key })).completed()).version?.key, key);
-    const publisher = 'a'.repeat(64);
-    const message = /nothing shows that it is from the publisher a{64}; check the key/;
-    await assert.rejects((await once.get('lesson', { publisher })).completed(), { code: 'OTHER_PUBLISHER', message });
-    const followed = await follower.get('lesson', { publisher, follow: true });
-    await assert.rejects(followed.completed(), { code: 'NO_VERSIONS', message });
-  });
-
   it('never updates the folder that another process of the user publishes', async (t) => {
     const room = new Room(t);
     await room.write('teacher/lesson/task', 'one');

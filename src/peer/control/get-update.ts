@@ -5,11 +5,13 @@ import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
 import { type Place, pathOfPlace } from '../folders/update/place.ts';
 import { sharedError, UpdateError } from '../folders/update/update-error.ts';
 import type { UpdateOptions } from '../folders/update/updates.ts';
+import { PUBLISHER_VERDICT_MS } from '../folders/versions/publisher-check.ts';
 import { succession, type Version } from '../folders/versions/version.ts';
 import type { Peer } from '../peer.ts';
 import type { PeerContent } from '../peer-content.ts';
 import { visibleName } from '../store/ownership/saved-name.ts';
 import { checkedName, type WantedContent } from '../wanted-content.ts';
+import { untilAborted } from './completion.ts';
 import type { Address } from './peer-control.ts';
 
 export interface UpdateRequest {
@@ -59,12 +61,44 @@ export async function findUpdate(peer: Peer, request: UpdateRequest): Promise<Fo
   return { wanted: result.value, folder, place: place ? (earlier ? place : 'none') : 'unknown', warnings: [] };
 }
 
-/** @throws as `Updates.start` */
-export function startUpdate(peer: Peer, found: FoundUpdate, options: UpdateOptions): Promise<PeerContent> {
-  const { wanted, folder, place, version } = found;
-  if (place === 'unknown') return peer.updates.startIn(folder, wanted, options);
-  if (place !== 'none') return peer.updates.start(place, wanted, { ...options, version });
-  return peer.get(wanted, { ...options, folder, choices: { ...options.choices, keepsEdits: true } });
+/**
+ * With `publisher`, it waits until a peer has proven the key. A wrong one must not leave a paused update, which would keep the place
+ * from being shared and followed.
+ * @throws {UpdateError} OTHER_PUBLISHER; as `Updates.start`
+ */
+export async function startUpdate(
+  peer: Peer,
+  { wanted, folder, place, version }: FoundUpdate,
+  options: UpdateOptions,
+  signal: AbortSignal,
+): Promise<PeerContent> {
+  if (place === 'none')
+    return await peer.get(wanted, { ...options, folder, choices: { ...options.choices, keepsEdits: true } });
+  const content = await (place === 'unknown'
+    ? peer.updates.startIn(folder, wanted, options)
+    : peer.updates.start(place, wanted, { ...options, version }));
+  const { publisher } = options;
+  if (publisher === undefined || content.isPausedByHand) return content;
+  await publisherChecked(content, signal);
+  const savedAs = content.savedAs ?? content.saveAs;
+  const isUnproven = content.versions.awaitedKey !== undefined && content.update?.state === 'updating';
+  if (!isUnproven || savedAs === undefined) return content;
+  await peer.updates.cancel({ folder, savedAs });
+  const message = `no peer shows that ${content.name ?? content.sha1} is from the publisher ${publisher}, so ${pathOfPlace({ folder, savedAs })} stays as it is; check the key, and that the publisher is running`;
+  throw new UpdateError('OTHER_PUBLISHER', message);
+}
+
+/** Resolves when the named key is proven, or the content is paused, or no peer has turned up in time. */
+async function publisherChecked(content: PeerContent, signal: AbortSignal): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const look = () => (content.versions.awaitedKey === undefined || content.state === 'paused') && resolve();
+  const forget = content.on(look);
+  const timer = setTimeout(resolve, PUBLISHER_VERDICT_MS);
+  look();
+  await untilAborted(promise, signal).finally(() => {
+    forget();
+    clearTimeout(timer);
+  });
 }
 
 /** Brings back the previous version of the download with this name. @throws as `Updates.revert` */

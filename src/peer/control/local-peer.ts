@@ -165,7 +165,7 @@ export class LocalPeer implements PeerControl {
     const start = paused ? 'paused' : preview ? 'preview' : 'run';
     const isKnown = this.#peer.content(formatInfoHash(found.infoHash)) !== undefined;
     const content = update
-      ? await startUpdate(this.#peer, { ...update, wanted }, { peers, choices, start, publisher })
+      ? await startUpdate(this.#peer, { ...update, wanted }, { peers, choices, start, publisher }, signal)
       : await this.#get(wanted, { folder, peers, choices, start, publisher });
     const { sha1 } = content;
     this.#follow(sha1);

@@ -319,8 +319,10 @@ export interface GetOptions {
    */
   readonly follow?: boolean | undefined;
   /**
-   * The key of the only publisher whose versions count, 64 digits. By default it is the one that the first download names. If no peer
-   * names a version with this key, the files arrive, but `completed` rejects with OTHER_PUBLISHER, or with NO_VERSIONS for `follow`.
+   * The key of the only publisher whose versions count, 64 digits. By default it is the one that the first download names. Nothing
+   * is written until a peer has a version with this key. If peers have only the content, it is paused after ten seconds, and `completed`
+   * rejects with OTHER_PUBLISHER. If it would replace an earlier download, `get` itself waits and rejects, and that download stays as it
+   * is. With `follow`, this changes the publisher of a followed folder.
    */
   readonly publisher?: string | undefined;
   /** Cancels the search for a name. */

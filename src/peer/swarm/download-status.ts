@@ -24,6 +24,8 @@ export interface DownloadStatus {
   readonly manifest?: ManifestExchange;
   readonly version?: SessionVersion | undefined;
   /** Undefined in simulations. */
+  readonly publisher?: { holds(): boolean };
+  /** Undefined in simulations. */
   readonly filler?: { readonly meter: SpeedMeter; mayRequest(): boolean };
   /** Milliseconds on a clock that never goes back. */
   now(): number;

@@ -7,6 +7,7 @@ import { ManifestExchange } from '../folders/exchange/manifest-exchange.ts';
 import type { ManifestErrorCode } from '../folders/manifest/manifest.ts';
 import { PieceFiller } from '../folders/reuse/piece-filler.ts';
 import type { NotCopiedGroup } from '../folders/tree/not-copied.ts';
+import { PublisherCheck } from '../folders/versions/publisher-check.ts';
 import type { SessionVersion } from '../folders/versions/version-keeper.ts';
 import type { Bitfield } from '../picking/bitfield.ts';
 import { wantedPieces } from '../picking/file-choice.ts';
@@ -76,6 +77,7 @@ export class Download implements DownloadStatus {
   /** What its manifest has and its disk lacks; undefined if nothing. */
   notCopied: readonly NotCopiedGroup[] | undefined;
   readonly version: SessionVersion | undefined;
+  readonly publisher = new PublisherCheck(this);
   readonly now: () => number;
   readonly #storage: DownloadStorage;
   readonly #intake: PieceIntake;
@@ -227,7 +229,7 @@ export class Download implements DownloadStatus {
       },
     );
     if (this.#state !== 'checking' || this.#doubtful.count > 0 || this.#closed) return;
-    if (isSettled && !this.manifest.holdsDone()) this.#seed();
+    if (isSettled && !this.publisher.isHeld && !this.manifest.holdsDone()) this.#seed();
     else await this.#goOn();
   }
 
@@ -265,9 +267,9 @@ export class Download implements DownloadStatus {
     this.#unwanted = unwanted;
     await this.#storage.choose(this.sha1, unwanted);
     // Check new files before requesting pieces for them, because files of the user may be in the way.
-    if (this.#state === 'downloading') await this.#claim();
+    if (this.#state === 'downloading' && !this.publisher.isHeld) await this.#claim();
     this.#wantPieces();
-    this.filler.start();
+    if (!this.publisher.isHeld) this.filler.start();
     this.connections.needsChanged();
     // Even if their pieces are there, more files may need their names, links or folders.
     if (this.#state === 'seeding' && (wantsMore || !this.picker.isDone)) await this.#goOn();
@@ -285,6 +287,11 @@ export class Download implements DownloadStatus {
     if (this.#state === 'seeding') this.#setState('downloading');
     this.connections.candidates.retryAll();
     this.#goOnAfterWait();
+  }
+
+  /** Call this when the user has named a publisher, or its version has become known. */
+  async checkPublisherAgain(): Promise<void> {
+    if (this.#state === 'downloading') await this.#goOn();
   }
 
   /** Hashes all stored pieces again. Disconnects all peers first, because until then we do not know what we can offer. */
@@ -364,6 +371,7 @@ export class Download implements DownloadStatus {
   close(): void {
     if (this.#closed) return;
     this.#closed = true;
+    this.publisher.end();
     this.manifest.end();
     this.filler.release();
     this.connections.close();
@@ -430,6 +438,12 @@ export class Download implements DownloadStatus {
   async #goOn(): Promise<void> {
     if (this.#closed) return;
     this.#setState('checking');
+    if (!this.publisher.begin()) {
+      // Only peers can name the version, and they connect in this state.
+      this.#setState('downloading');
+      this.connections.needsChanged();
+      return await this.#finishIfDone();
+    }
     await this.#claim();
     if (this.#state !== 'checking' || this.#closed) return;
     // Files may change again while the missing pieces arrive.
@@ -463,7 +477,7 @@ export class Download implements DownloadStatus {
   async #finishIfDone(): Promise<void> {
     const mayFinish = () => this.#state !== 'paused' && this.#state !== 'seeding' && !this.#closed;
     if (!this.picker.isDone || !mayFinish()) return;
-    if (this.manifest.holdsDone()) return this.#setState('downloading');
+    if (this.publisher.holds() || this.manifest.holdsDone()) return this.#setState('downloading');
     const { hash } = this.manifest;
     let changed: readonly number[];
     try {
@@ -515,6 +529,7 @@ export class Download implements DownloadStatus {
     this.#reasonCode = code;
     if (state === this.#state) return;
     this.#state = state;
+    if (state !== 'downloading') this.publisher.end();
     this.#tell({ type: 'state', state, reason });
   }
 

@@ -87,6 +87,7 @@ export class RequestPlanner {
     const { state, info, picker } = this.#download;
     if (state === 'downloading' && source.hidesPieces && picker.urgent.size > 0) this.#findUrgent(source);
     if (state !== 'downloading' || source.isClosed || !requests.amInterested) return;
+    if (this.#download.publisher?.holds()) return;
     if (requests.isChoking && requests.allowedPieces.size === 0) return;
     if (this.#download.manifest?.holdsRequests() || this.#download.filler?.mayRequest() === false) return;
     const now = this.#download.now();

@@ -98,9 +98,9 @@ export class FollowedFolder implements Following<SavedFollow> {
     const content = this.#content;
     if (!content) return this.#hadContent;
     // The previous version has the same sha1 if only modes or links differ.
-    const isOlder =
-      content.download !== undefined && (content.version?.number ?? 0) < (this.#saved.version?.number ?? 0);
-    return this.#hadContent && this.#next === undefined && isOlder;
+    const [there, ours] = [content.version, this.#saved.version];
+    const isOther = content.download && ours && (there?.key !== ours.key || there.number < ours.number);
+    return this.#hadContent && this.#next === undefined && isOther === true;
   }
 
   /** Resolves when no update is about to enter the list. The path may have no content until then. */
@@ -318,6 +318,7 @@ export class FollowedFolder implements Following<SavedFollow> {
     }
     if (this.#failure || !content) return this.#failure;
     const { name = content.sha1, reason, reasonCode = 'PAUSED', state, version, versionDispute } = content;
+    if (reason !== undefined && reasonCode === 'OTHER_PUBLISHER') return { code: reasonCode, message: reason };
     if (reason !== undefined && this.isEdited) {
       const message = `files of ${this.path} were changed here, so it is not passed on to others. The next version keeps your edits under other names`;
       return { code: 'EDITED', message };
@@ -331,11 +332,7 @@ export class FollowedFolder implements Following<SavedFollow> {
     if (versionDispute !== undefined) return { code: 'DISPUTED', message: versionDispute };
     if (content.isPrivate) return { code: 'NO_VERSIONS', message: `${name} is private, so it cannot be followed` };
     if (state !== 'seeding' || version) return undefined;
-    const { pinnedKey } = content.versions.known;
-    const why =
-      pinnedKey === undefined
-        ? 'none of its peers knows a version of it. Its publisher must share it with Swarmkeeper 0.3.0 or later'
-        : `nothing shows that it is from the publisher ${pinnedKey}; check the key before you use these files`;
+    const why = 'none of its peers knows a version of it. Its publisher must share it with Swarmkeeper 0.3.0 or later';
     return { code: 'NO_VERSIONS', message: `${name} is complete, but cannot be followed: ${why}` };
   }
 }

@@ -7,7 +7,7 @@ import type { Version } from '../versions/version.ts';
 /** A status lists at most this many files of each kind. */
 export const MAX_LISTED = 100;
 /** Trying again would not help a download that is paused with one of these codes, or would replace the user's files. */
-export const NEEDS_THE_USER = new Set(['FILE_EXISTS', 'FOLDER_EXISTS', 'CHANGED']);
+export const NEEDS_THE_USER = new Set(['FILE_EXISTS', 'FOLDER_EXISTS', 'CHANGED', 'OTHER_PUBLISHER']);
 
 /** Why there is no new version now. The message says what is wrong, and what happens next or what to do. */
 export interface Problem {

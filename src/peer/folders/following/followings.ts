@@ -242,9 +242,13 @@ export class Followings<Shared extends { readonly sha1: string }> {
   #changed(following: AnyFollowing): void {
     const sha1s = this.#all.get(following);
     if (!sha1s) return;
+    const { path, state } = following;
+    let isEarlier = true;
     for (const other of this.#all.keys()) {
-      // The user follows another publisher there now.
-      if (other instanceof FollowedFolder && other.isReplaced && other !== following && other.path === following.path) {
+      if (other === following) isEarlier = false;
+      else if (other instanceof FollowedFolder && path !== undefined && other.path === path) {
+        // The user follows another publisher there now. The next version of the former one would undo that.
+        if (!other.isReplaced && !(isEarlier && state.key !== null)) continue;
         this.#all.delete(other);
         void other.close();
       }

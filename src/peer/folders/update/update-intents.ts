@@ -18,6 +18,8 @@ export interface Intent {
   readonly metainfo?: string | undefined;
   /** As `encodeVersion` returns it. */
   readonly version?: string | undefined;
+  /** The key that the user has named. */
+  readonly publisher?: string | undefined;
 }
 
 /** The updates that are under way, one file for each in the data folder. They tell the next run where to look for a journal. */

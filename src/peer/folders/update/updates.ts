@@ -275,7 +275,7 @@ export class Updates {
     }
   }
 
-  #storageFor(place: Place, from: string, sha1: string, { choices, version }: UpdateOptions): StagedStorage {
+  #storageFor(place: Place, from: string, sha1: string, { choices, version, publisher }: UpdateOptions): StagedStorage {
     const { storage: store, contents } = this.#manager;
     return new StagedStorage({
       place,
@@ -287,7 +287,11 @@ export class Updates {
       lacksManifest: () => {
         const manifest = contents.get(sha1)?.download?.manifest;
         // A download that never had one can still be repaired.
-        return version !== undefined && manifest?.isMissing === true && (from !== sha1 || manifest.hash !== undefined);
+        return (
+          (version ?? publisher) !== undefined &&
+          manifest?.isMissing === true &&
+          (from !== sha1 || manifest.hash !== undefined)
+        );
       },
       install: (handOver) => this.#places.install(place, handOver, sha1),
       onSwitched: (handOver) => {
@@ -355,10 +359,11 @@ export class Updates {
   }
 
   async #resume(intent: Intent, paused: ReadonlySet<string>): Promise<void> {
-    const { folder, savedAs, magnet, metainfo, version } = intent;
+    const { folder, savedAs, magnet, metainfo, version, publisher } = intent;
     if (magnet === undefined) return;
     const wanted = { ...parseMagnet(magnet), ...(metainfo && { metainfo: Buffer.from(metainfo, 'base64') }) };
     const options = {
+      publisher,
       start: paused.has(formatInfoHash(wanted.infoHash)) ? ('paused' as const) : ('run' as const),
       version: version === undefined ? undefined : uncheckedVersion(Buffer.from(version, 'base64')),
     };
@@ -373,12 +378,13 @@ export class Updates {
 }
 
 /** As a magnet link, a sent content would be announced after a restart. Its sender offers it again instead. */
-function whatOf({ infoHash, name, trackers, metainfo }: WantedContent, { sent, version }: UpdateOptions) {
+function whatOf({ infoHash, name, trackers, metainfo }: WantedContent, { sent, version, publisher }: UpdateOptions) {
   if (sent) return {};
   return {
     magnet: formatMagnet({ infoHash, trackers, peers: [], ...(name !== undefined && { name }) }),
     metainfo: metainfo && Buffer.from(metainfo).toString('base64'),
     version: version && Buffer.from(encodeVersion(version)).toString('base64'),
+    publisher,
   };
 }
 

@@ -54,4 +54,5 @@ export const INTENT = z.object({
   magnet: z.string().optional(),
   metainfo: bytes.optional(),
   version: bytes.optional(),
+  publisher: z.string().optional(),
 });

@@ -63,7 +63,10 @@ export async function isFromPublisher(download: ContentHandle, key: string): Pro
   const stop = new AbortController();
   const timer = setTimeout(() => stop.abort(), PUBLISHER_VERDICT_MS);
   let isProven = false;
-  const onProgress = ({ version }: ContentStatus) => {
+  let hasMetadata = false;
+  const onProgress = ({ version, savedAs }: ContentStatus) => {
+    if (savedAs !== null && !hasMetadata) timer.refresh();
+    hasMetadata = savedAs !== null;
     isProven = version?.key === key;
     if (isProven) stop.abort();
   };

@@ -92,8 +92,8 @@ export async function startUpdate(
 async function publisherChecked(content: PeerContent, signal: AbortSignal): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   const look = () => (content.versions.awaitedKey === undefined || content.state === 'paused') && resolve();
-  const forget = content.on(look);
   const timer = setTimeout(resolve, PUBLISHER_VERDICT_MS);
+  const forget = content.on(({ type }) => (type === 'metainfo' ? timer.refresh() : look()));
   look();
   await untilAborted(promise, signal).finally(() => {
     forget();

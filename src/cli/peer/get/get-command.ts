@@ -1,5 +1,5 @@
 import { type CommandUnknownOpts, InvalidArgumentError, Option } from '@commander-js/extra-typings';
-import { hasFailed } from '../../../peer/control/completion.ts';
+import { hasFailed, isFromPublisher } from '../../../peer/control/completion.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import type { ContentStatus, PeerControl } from '../../../peer/control/peer-control.ts';
 import { PausedError } from '../../../peer/control/peer-error.ts';
@@ -58,7 +58,7 @@ function declare() {
     .option('--follow', 'Keep it at the newest version of its publisher. Files that you edit or add are kept')
     .option(
       '--publisher <key>',
-      'Take versions only from the publisher with this key, which `share --watch` prints',
+      'Download only versions from the publisher with this key, which `share --watch` prints',
       key,
     )
     .option('--no-seed', 'Exit when the download is complete instead of sharing it')
@@ -223,7 +223,7 @@ function tellKept({ update }: ContentStatus, view: TransferView): void {
   for (const { line, event } of update?.kept.map(keptNews) ?? []) view.say([line], event);
 }
 
-/** Lets the user's peer download a content. @throws {CommandError} ELSEWHERE, PAUSED */
+/** Lets the user's peer download a content. @throws {CommandError} ELSEWHERE, PAUSED; {PeerError} OTHER_PUBLISHER */
 async function handOver(peer: PeerControl, text: string, options: GetOptions, view: TransferView): Promise<void> {
   const download = await peer.get(text, choicesOf(options));
   const { sha1, warnings } = download;
@@ -239,8 +239,11 @@ async function handOver(peer: PeerControl, text: string, options: GetOptions, vi
   const isPartlyWanted = size !== null && bytesLeft !== null && bytesDone + bytesLeft < size;
   if (isPartlyWanted && !options.files && !options.previous && !options.follow) await peer.choose(sha1, [''], true);
   if (content.state === 'paused') await peer.resume(sha1, { overwrite: options.overwrite });
+  const isUnchecked = options.publisher !== undefined && !(await isFromPublisher(download, options.publisher));
   content = await peer.status(sha1);
   if (hasFailed(content)) throw stillPaused(content);
+  if (isUnchecked)
+    view.warn(`no peer has ${name} yet, so its publisher is not checked; nothing is written before that`);
   // A download is also over if --files matches nothing.
   if (content.state === 'seeding') await download.completed();
   if (options.update || options.previous) tellKept(content, view);

@@ -1,6 +1,6 @@
 /** How long a download that could continue waits for a peer with a version of the named publisher. */
 export const PUBLISHER_WAIT_MS = 10_000;
-/** How long a caller waits for the outcome. It includes the time to find a peer. */
+/** How long a caller waits for the metadata, and then again for the outcome. */
 export const PUBLISHER_VERDICT_MS = 2 * PUBLISHER_WAIT_MS;
 
 /** The download, as the check sees it. */

@@ -134,5 +134,37 @@ describe('Two peers', { concurrency: true }, () => {
     assert.equal(inner.opened(), 2);
     await visit();
     assert.equal(inner.opened(), 3);
+    await visit();
+    assert.equal(inner.opened(), 4);
+  });
+
+  it('return to plain handshakes if a peer has refused one only because it was busy', async (t) => {
+    const network = new MemoryPeerNetwork();
+    let exchanges = 0;
+    const findInfoHash = () => {
+      exchanges++;
+      return INFO_HASH;
+    };
+    const [near, far] = ['near', 'far'].map(
+      (host) => new EncryptingTransport(network.transport(host), { mode: 'allow', findInfoHash }),
+    );
+    let isBusy = true;
+    const listener = await far.listen('far', 6881, (link) => {
+      const chunk = () => {
+        if (isBusy) link.close();
+        else link.write([Uint8Array.of(1)]);
+        isBusy = false;
+      };
+      link.start({ chunk, drained: () => {}, closed: () => {} });
+    });
+    t.after(() => listener.close());
+    const exchangesAfterVisit = async () => {
+      const link = await near.connect({ host: 'far', port: 6881 }, { infoHash: INFO_HASH });
+      link.write([Buffer.from('\x13BitTorrent protocol')]);
+      await new Promise((resolve, reject) => link.start({ chunk: resolve, drained: () => {}, closed: reject }));
+      link.close();
+      return exchanges;
+    };
+    for (const expected of [1, 2, 2, 2]) assert.equal(await exchangesAfterVisit(), expected);
   });
 });

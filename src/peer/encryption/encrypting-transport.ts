@@ -46,7 +46,9 @@ export class EncryptingTransport implements PeerTransport {
     // If this fails too, the next attempt begins without encryption again.
     if (this.#refusingPlaintext.delete(name)) {
       const opening = await encrypted();
-      return new NegotiatedLink({ ...opening, agreed: () => this.#remember(name) });
+      // A peer that selects plaintext has probably refused for another reason, such as a check of its files.
+      const agreed = (isEncrypted: boolean) => isEncrypted && this.#remember(name);
+      return new NegotiatedLink({ ...opening, agreed });
     }
     const link = await this.#inner.connect(endpoint, options);
     const again = () => {

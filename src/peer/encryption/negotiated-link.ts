@@ -23,8 +23,8 @@ export interface Opening {
    * @param firstBytes written before the handshake began, for `initiate`
    */
   readonly negotiate?: (firstBytes: Uint8Array) => Negotiation;
-  /** Called when the handshake succeeded. */
-  readonly agreed?: () => void;
+  /** Called when the handshake succeeded. @param isEncrypted false if plaintext follows it */
+  readonly agreed?: (isEncrypted: boolean) => void;
   /** Opens another connection if the peer closes this one without having sent anything. */
   readonly again?: () => Promise<Opening>;
 }
@@ -200,7 +200,7 @@ export class NegotiatedLink implements PeerLink {
     this.#decrypt = encryptedBytes > 0 ? decrypt : undefined;
     this.#encryptedBytes = encryptedBytes;
     this.#isOpen = true;
-    this.#opening.agreed?.();
+    this.#opening.agreed?.(this.isEncrypted);
     const hasWaited = this.#waitingBytes >= WANTED_UNSENT_BYTES;
     this.#waitingBytes = 0;
     for (const { parts, done } of this.#waiting.splice(0)) this.#send(parts, done);

@@ -157,8 +157,10 @@ export class Connections implements SessionOwner {
 
   /** True if we open connections. Seeders do too, because leechers may not know their address or be able to reach it. */
   get seeksPeers(): boolean {
-    const { state } = this.download;
-    return state === 'downloading' || (state === 'seeding' && this.sessions.size < ENOUGH_TO_SEED);
+    const { state, have, manifest } = this.download;
+    // A download that lacks nothing is about to seed. Until then, it would not forget the other seeders that it meets.
+    if (state === 'downloading') return !have.isFull || manifest?.status.seeksManifest !== false;
+    return state === 'seeding' && this.sessions.size < ENOUGH_TO_SEED;
   }
 
   /** The number of connected peers that are incomplete. */

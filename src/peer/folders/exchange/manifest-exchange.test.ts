@@ -257,6 +257,28 @@ describe('A file list', () => {
   });
 });
 
+it('a download looks for peers until it has all pieces and the manifest, and again once it seeds', async (t) => {
+  const machine = testNetwork(t);
+  const [plain, publisher, receiver] = await Promise.all([machine(), machine(), machine()]);
+  await Promise.all([plain.share(first, null), publisher.share(first)]);
+  const { content, download, meet } = await getSlowly(receiver, first, hashOf(first));
+  const { storage } = receiver.manager;
+  const finish = storage.finish.bind(storage);
+  const seeksWhileFinishing = new Set<boolean>();
+  storage.finish = (...values) => {
+    seeksWhileFinishing.add(download.connections.seeksPeers);
+    return finish(...values);
+  };
+  t.mock.method(download.manifest, 'holdsRequests', () => false);
+  meet(plain);
+  await waitFor('all pieces', () => download.have.isFull);
+  assert.ok(download.connections.seeksPeers);
+  meet(publisher);
+  await seeding(content);
+  assert.deepEqual([...seeksWhileFinishing], [false]);
+  assert.ok(download.connections.seeksPeers);
+});
+
 describe('The file list and the manifest of a new version', () => {
   const [older, newer] = [manyFiles(), manyFiles({ '8': 'a new file in the middle' })];
 

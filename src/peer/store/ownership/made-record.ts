@@ -31,6 +31,8 @@ export function formatRecord({ identity, origin, isUnproven }: MadeRecord): stri
 }
 
 export function parseRecord(text: string): MadeRecord {
+  // Almost all records are of this kind, and a large folder has one for each file.
+  if (text.startsWith('born ')) return madeAs(text);
   const [, unproven, origin = 'made', identity] = /^(unproven )?(?:(found|resumed) )?(.*)$/s.exec(text)!;
   return { identity, origin: origin as MadeRecord['origin'], isUnproven: unproven !== undefined };
 }

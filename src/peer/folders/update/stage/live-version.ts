@@ -27,6 +27,7 @@ export class LiveVersion extends LocalVersion {
   readonly record: LiveRecord;
   readonly #live: LiveFiles;
   readonly #have: Bitfield;
+  #tree: LocalVersion['tree'] | undefined;
   /** The paths of all its files, links and folders, as they are and in one case. */
   #allPaths: ReadonlySet<string> | undefined;
   #foldedPaths: ReadonlySet<string> | undefined;
@@ -98,10 +99,10 @@ export class LiveVersion extends LocalVersion {
   /** Some disks find `readme` as `README`. It would pass for a file of the next version, and then leave with this one. */
   #isRespelled(path: string): boolean {
     if (path === '' || path === this.savedAs || this.placeOf(path) !== undefined) return false;
-    if (!this.#allPaths) {
-      const { folders, links } = this.tree;
-      this.#allPaths = withParents([...this.paths, ...folders.keys(), ...links.keys()]);
-    }
+    this.#tree ??= this.tree;
+    const { folders, links } = this.#tree;
+    if (folders.has(path) || links.has(path)) return false;
+    this.#allPaths ??= withParents([...this.paths, ...folders.keys(), ...links.keys()]);
     if (this.#allPaths.has(path)) return false;
     this.#foldedPaths ??= new Set(this.#allPaths.values().map((each) => foldCase(each)));
     return this.#foldedPaths.has(foldCase(path)) || this.#isRespelled(parentOf(path));

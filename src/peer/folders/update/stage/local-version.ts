@@ -8,6 +8,7 @@ import { parseManifest } from '../../manifest/parse-manifest.ts';
 import { wantedTree } from '../../tree/wanted-tree.ts';
 import type { Place } from '../place.ts';
 import type { VersionRecord } from '../records.ts';
+import { filePathsOf } from './file-paths.ts';
 
 /** A version of a content with the paths that its files have in one place. */
 export class LocalVersion {
@@ -20,7 +21,7 @@ export class LocalVersion {
   readonly paths: readonly string[];
   /** Indexes of the files that the user does not want. */
   unwanted: Bitfield;
-  readonly #places = new Map<string, number>();
+  readonly #places: ReadonlyMap<string, number>;
   readonly #parts: PartNames;
   #manifestBytes: Uint8Array | undefined;
   #manifest: Manifest | undefined;
@@ -34,8 +35,7 @@ export class LocalVersion {
     this.renamed = renamed;
     this.info = info ?? knownInfo({ sha1, metainfo, savedAs, renamed });
     const { files } = this.info;
-    this.paths = files.map(({ kind, path }) => (kind === 'file' ? path.join('/') : ''));
-    for (const [place, path] of this.paths.entries()) if (path !== '') this.#places.set(path, place);
+    ({ paths: this.paths, places: this.#places } = filePathsOf(files));
     this.unwanted = unwanted ? Bitfield.fromWire(unwanted, files.length) : new Bitfield(files.length);
     this.#parts = new PartNames(files, sha1);
     this.#manifestBytes = record.manifest;

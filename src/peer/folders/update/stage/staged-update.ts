@@ -1,5 +1,5 @@
 import { copyFileSync } from 'node:fs';
-import { type ContentFile, piecesOf } from '../../../../bittorrent/content-layout.ts';
+import { piecesOf } from '../../../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../../../bittorrent/metainfo.ts';
 import type { RenamedPaths } from '../../../database.ts';
 import { Bitfield } from '../../../picking/bitfield.ts';
@@ -16,6 +16,7 @@ import { parentOf } from '../switch/change.ts';
 import { look, markOf, type SwitchCalls, syncEntries, withOpen } from '../switch/entries.ts';
 import type { PreviousVersion } from '../switch/journal.ts';
 import { retiredBy, type WorkFolder } from '../switch/work-folder.ts';
+import { type FilePaths, filePathsOf } from './file-paths.ts';
 import { bytesOf, type HandOver, handOverOf, notKept, storedOf, textOf } from './hand-over.ts';
 import { LiveFiles } from './live-files.ts';
 import { LiveVersion } from './live-version.ts';
@@ -190,8 +191,10 @@ export class StagedUpdate {
   #storablePaths(torrent: TorrentInfo): RenamedPaths {
     const old = this.#old;
     // Most versions bring no new name, and trying all names on the disk takes time.
-    const isKnown = ({ kind, path }: ContentFile) => kind !== 'file' || old.placeOf(path.join('/')) !== undefined;
-    if (old.renamed.size === 0 && torrent.name === old.savedAs && torrent.files.every(isKnown)) return new Map();
+    const areKnown = ({ paths }: FilePaths) =>
+      paths === old.paths || paths.every((path) => path === '' || old.placeOf(path) !== undefined);
+    if (old.renamed.size === 0 && torrent.name === old.savedAs && areKnown(filePathsOf(torrent.files)))
+      return new Map();
     return storablePaths({ info: torrent, ...this.#options.place, former: new Map() });
   }
 

@@ -76,6 +76,8 @@ export class PeerContent implements AnnouncedContent {
   /** Its torrent file, once that is known. */
   #torrent: Uint8Array | undefined;
   #download: Download | undefined;
+  /** Defined while its files are being opened. */
+  #opening: Promise<void> | undefined;
   /** Aborts the search for metadata. */
   #search: AbortController | undefined;
   /** What the user wants. A problem can pause a content in mode `run` too. */
@@ -277,9 +279,22 @@ export class PeerContent implements AnnouncedContent {
   /** @param overwrite allows replacing the user's files that are in the way */
   async resume(overwrite = false): Promise<void> {
     this.#mode = 'run';
+    if (this.#opening) await this.#opening;
+    if (this.#closed || this.#mode !== 'run') return;
     if (this.#download) await this.#download.resume(overwrite);
     else if (this.#options.metainfo) await this.start();
     else if (!this.#search) this.#findMetadata();
+  }
+
+  /**
+   * Waits until its files are open and checked.
+   * @returns false if it was removed, or the peer has stopped
+   * @throws {StoreError}
+   */
+  async settled(): Promise<boolean> {
+    await this.#opening;
+    await this.#download?.settled();
+    return !this.#closed && !this.#download?.isClosed;
   }
 
   /** Changes which files are downloaded, see `Download.choose`. @throws {StoreError} */
@@ -461,7 +476,14 @@ export class PeerContent implements AnnouncedContent {
     this.#tell({ type: 'state', state: 'paused', reason });
   }
 
-  async #begin(metainfo: Uint8Array): Promise<void> {
+  #begin(metainfo: Uint8Array): Promise<void> {
+    this.#opening = this.#open(metainfo).finally(() => {
+      this.#opening = undefined;
+    });
+    return this.#opening;
+  }
+
+  async #open(metainfo: Uint8Array): Promise<void> {
     const download = await this.#manager.openDownload({ ...this.#options, metainfo }, this.candidates);
     // The store has these now, and they are large.
     this.#options = { ...this.#options, hashedStates: undefined, manifest: undefined };

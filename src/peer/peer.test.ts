@@ -7,6 +7,7 @@ import { testNetwork } from '../../test/harness/test-network.ts';
 import { waitFor } from '../../test/harness/wait-for.ts';
 import { encode } from '../bittorrent/bencode.ts';
 import { temporaryFolder } from '../runtime/testing/storage-faults.ts';
+import { DownloadManager } from './download-manager.ts';
 import { Peer } from './peer.ts';
 import { sha1 } from './store/local-metainfo.ts';
 import { Storage } from './store/storage.ts';
@@ -22,6 +23,24 @@ async function lonePeer(t: TestContext): Promise<{ peer: Peer; folder: string }>
   const peer = await Peer.open({ dataFolder: join(folder, 'data'), cluster, host: '127.0.0.1' });
   t.after(() => peer.close());
   return { peer, folder };
+}
+
+/** Begins a share, which gets its opened files only when the gate is resolved. */
+async function sharingHeldUp(t: TestContext) {
+  const { peer, folder } = await lonePeer(t);
+  const path = join(folder, 'film');
+  writeFileSync(path, 'bytes');
+  const [gate, reached] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const { openDownload } = DownloadManager.prototype;
+  const opens = t.mock.method(DownloadManager.prototype, 'openDownload', async function (...args) {
+    const download = await openDownload.apply(this, args);
+    reached.resolve();
+    await gate.promise;
+    return download;
+  });
+  const shared = peer.share(path);
+  await reached.promise;
+  return { peer, path, gate, opens, shared };
 }
 
 describe('A peer', () => {
@@ -97,7 +116,36 @@ describe('A peer', () => {
       verdict.resolve(true);
       await Promise.all([failed, checked]);
     });
+
+    it(`fails a share whose files are being opened when ${ending}`, async (t) => {
+      const { peer, gate, shared } = await sharingHeldUp(t);
+      const failed = assert.rejects(shared, { code: 'ABORTED', message: /film was cancelled/ });
+      await end(peer, peer.contents[0].sha1);
+      gate.resolve();
+      await failed;
+    });
   }
+
+  it('opens the files of a content once, although it is paused and resumed meanwhile', async (t) => {
+    const { peer, gate, opens, shared } = await sharingHeldUp(t);
+    const [content] = peer.contents;
+    await peer.pause(content.sha1);
+    const resumed = peer.resume(content.sha1);
+    gate.resolve();
+    await Promise.all([shared, resumed]);
+    assert.equal(opens.mock.callCount(), 1);
+    assert.equal(content.state, 'seeding');
+  });
+
+  it('ends a second share of a path only when the first one has opened the files', async (t) => {
+    const { peer, path, gate, shared } = await sharingHeldUp(t);
+    const enters = t.mock.method(DownloadManager.prototype, 'enter');
+    const second = peer.share(path).then(({ content }) => content.sharedPath);
+    await waitFor('the second share to find the content', () => enters.mock.callCount() > 0);
+    gate.resolve();
+    assert.equal(await second, path);
+    await shared;
+  });
 
   it('lets rate limits change while it runs', async (t) => {
     const { peer } = await lonePeer(t);

@@ -50,7 +50,7 @@ interface SharingPeer {
 
 /**
  * The steps of `Peer.share`: hashes a path, numbers its version, adds the content, publishes the version, and removes the earlier ones.
- * @throws as `makeTorrent`; {@link StoreError}; ABORTED also if the content is removed while its files are checked
+ * @throws as `makeTorrent`; {@link StoreError}; ABORTED also if the content is removed while its files are opened or checked
  */
 export async function sharePath(path: string, options: ShareOptions, peer: SharingPeer): Promise<SharedPath> {
   const { manager, publisher } = peer;
@@ -79,8 +79,7 @@ export async function sharePath(path: string, options: ShareOptions, peer: Shari
     sharedMs: Date.now(),
   };
   const content = await peer.add(made);
-  await content.download?.settled();
-  if (content.download?.isClosed) {
+  if (!(await content.settled())) {
     throw new SourceError(
       'ABORTED',
       `sharing ${path} was cancelled, because its content was removed or the peer stopped`,

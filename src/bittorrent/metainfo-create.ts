@@ -44,21 +44,31 @@ export function choosePieceLength(size: number): number {
  * @param files a single file without a path, or the files of the folder `name`
  * @throws {ContentLayoutError} {@link TorrentPathError} if a torrent cannot contain these files
  */
-export function planContent(name: string, files: readonly SourceFile[], options: PlanOptions = {}): ContentLayout {
-  const isFolder = files.length !== 1 || files[0].path.length > 0;
-  const pieceLength = options.pieceLength ?? choosePieceLength(files.reduce((sum, file) => sum + file.length, 0));
-  const padded: Omit<ContentFile, 'offset'>[] = [];
-  let size = 0;
-  for (const { path, length, executable = false } of files) {
-    const gap = options.padFiles && length > 0 ? (pieceLength - (size % pieceLength)) % pieceLength : 0;
-    // The same names as in libtorrent. Two pad files of one length share a name, but they are never written.
-    if (gap > 0) padded.push({ path: [name, '.pad', String(gap)], length: gap, kind: 'pad', executable: false });
-    padded.push({ path: path.toSpliced(0, 0, name), length, kind: 'file', executable });
-    size += gap + length;
-  }
+export function planContent(name: string, files: Iterable<SourceFile>, options: PlanOptions = {}): ContentLayout {
+  const listed = Array.from(files, ({ path, length, executable = false }): Unplaced => {
+    return { path: path.toSpliced(0, 0, name), length, kind: 'file', executable };
+  });
+  const isFolder = listed.length !== 1 || listed[0].path.length > 1;
+  const pieceLength = options.pieceLength ?? choosePieceLength(listed.reduce((sum, file) => sum + file.length, 0));
+  const padded = options.padFiles ? withPadFiles(name, listed, pieceLength) : listed;
   const layout = layOut(name, isFolder, padded, pieceLength);
   checkPaths(pathsOnDisk(layout), options.paths ?? PORTABLE_PATHS);
   return layout;
+}
+
+type Unplaced = Omit<ContentFile, 'offset'>;
+
+function withPadFiles(name: string, files: readonly Unplaced[], pieceLength: number): Unplaced[] {
+  const padded: Unplaced[] = [];
+  let size = 0;
+  for (const file of files) {
+    const gap = file.length > 0 ? (pieceLength - (size % pieceLength)) % pieceLength : 0;
+    // The same names as in libtorrent. Two pad files of one length share a name, but they are never written.
+    if (gap > 0) padded.push({ path: [name, '.pad', String(gap)], length: gap, kind: 'pad', executable: false });
+    padded.push(file);
+    size += gap + file.length;
+  }
+  return padded;
 }
 
 /**
@@ -73,13 +83,10 @@ export function encodeInfo(layout: ContentLayout, pieceHashes: Uint8Array, optio
 /** Returns `encodeInfo` for one layout. The list of files, which takes nearly all the time, is encoded only once. */
 export function infoEncoder(layout: ContentLayout): (pieceHashes: Uint8Array, options?: InfoOptions) => Uint8Array {
   // All of these keys sort before the others.
-  const head = encode({
-    ...(layout.isFolder
-      ? { files: layout.files.map((file) => fileFields(file, file.path.slice(1))) }
-      : fileFields(layout.files[0])),
-    name: layout.name,
-    'piece length': layout.pieceLength,
-  }).subarray(0, -1);
+  const rest = { name: layout.name, 'piece length': layout.pieceLength };
+  const head = layout.isFolder
+    ? joined([FILES_START, ...fileEntries(layout.files), LIST_END, encode(rest).subarray(1, -1)])
+    : encode({ ...fileFields(layout.files[0]), ...rest }).subarray(0, -1);
   return (pieceHashes, { isPrivate, sent } = {}) => {
     if (pieceHashes.length !== layout.pieceCount * PIECE_HASH_BYTES) {
       throw new MetainfoError(
@@ -92,10 +99,7 @@ export function infoEncoder(layout: ContentLayout): (pieceHashes: Uint8Array, op
       private: isPrivate || sent ? 1 : undefined,
       [SENT_KEY]: sent && { ...sent },
     }).subarray(1);
-    const out = new Uint8Array(head.length + tail.length);
-    out.set(head);
-    out.set(tail, head.length);
-    return out;
+    return joined([head, tail]);
   };
 }
 
@@ -123,11 +127,24 @@ export function encodeMetainfo(infoBytes: Uint8Array, fields: MetainfoFields = {
   // `info` is already encoded, so insert it between the keys that sort before it and those that sort after it.
   const head = encode(before).subarray(0, -1);
   const tail = encode({ 'url-list': fields.webSeeds?.length ? fields.webSeeds : undefined }).subarray(1);
-  const out = new Uint8Array(head.length + INFO_KEY.length + infoBytes.length + tail.length);
-  out.set(head, 0);
-  out.set(INFO_KEY, head.length);
-  out.set(infoBytes, head.length + INFO_KEY.length);
-  out.set(tail, out.length - tail.length);
+  return joined([head, INFO_KEY, infoBytes, tail]);
+}
+
+/** Encodes a few files at a time, because the fields of all would take several times the memory of the result. */
+function* fileEntries(files: readonly ContentFile[]): Generator<Uint8Array> {
+  for (let first = 0; first < files.length; first += ENCODED_TOGETHER) {
+    const some = files.slice(first, first + ENCODED_TOGETHER);
+    yield encode(some.map((file) => fileFields(file, file.path.slice(1)))).subarray(1, -1);
+  }
+}
+
+function joined(parts: readonly Uint8Array[]): Uint8Array {
+  const out = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0));
+  let at = 0;
+  for (const part of parts) {
+    out.set(part, at);
+    at += part.length;
+  }
   return out;
 }
 
@@ -136,4 +153,7 @@ function fileFields(file: ContentFile, path?: readonly string[]): { [key: string
   return { attr: attr === '' ? undefined : attr, length: file.length, path };
 }
 
+const ENCODED_TOGETHER = 500;
+const FILES_START = new TextEncoder().encode('d5:filesl');
+const LIST_END = new TextEncoder().encode('e');
 const INFO_KEY = new TextEncoder().encode('4:info');

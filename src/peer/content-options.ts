@@ -1,7 +1,7 @@
 import type { Sent } from '../bittorrent/metainfo.ts';
 import type { VersionOptions } from './folders/versions/content-version.ts';
 import type { FollowedLinks } from './store/file-layer.ts';
-import type { SealedStates } from './store/ownership/sealed-files.ts';
+import type { StateList } from './store/ownership/state-list.ts';
 import type { DownloadStorage } from './store/storage.ts';
 import type { KnownPeer } from './swarm/candidates.ts';
 import type { DownloadChoices } from './swarm/download-options.ts';
@@ -19,7 +19,7 @@ export interface AddOptions {
   readonly peers?: readonly KnownPeer[] | undefined;
   readonly choices?: DownloadChoices | undefined;
   /** File states from `makeTorrent`, if the torrent was just created from this folder. Unchanged files are not hashed again. */
-  readonly hashedStates?: SealedStates | undefined;
+  readonly hashedStates?: StateList | undefined;
   /** From `makeTorrent`. It is stored before any peer can ask for it. */
   readonly manifest?: Uint8Array | undefined;
   /** With `hashedStates`: the links through which they were read. */

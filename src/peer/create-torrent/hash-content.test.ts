@@ -139,7 +139,8 @@ function bytesRead(): number {
 
 test('pad files get no chunks, nor does a file that every client takes for one', async () => {
   const path = temporaryFolder();
-  for (const name of ['_____padding_file_0', 'a', 'b']) writeFileSync(join(path, name), name);
+  writeFileSync(join(path, '_____padding_file_0'), new Uint8Array(20));
+  for (const name of ['a', 'b']) writeFileSync(join(path, name), name);
   const { info, manifest } = await made(path, { padFiles: true });
   assert.deepEqual(
     info.files.map((_, place) => chunksAt(manifest.chunks, place)),

@@ -11,6 +11,7 @@ import type { ThreadCalls } from '../../runtime/thread-calls.ts';
 import { ChunkList } from '../folders/manifest/chunk-list.ts';
 import type { ChunkColumns } from '../folders/manifest/manifest.ts';
 import { SourceError } from '../folders/tree/source.ts';
+import { LONG_LIST } from '../store/collect-garbage.ts';
 import type { Recalled } from './hash-memory.ts';
 import type { Batch, HashedPlace, Hashing } from './hashing-calls.ts';
 import { withHashingThread } from './spare-threads.ts';
@@ -71,9 +72,11 @@ export async function hashContent(
   };
   const batches = Math.ceil((pieceCount - knownCount) / perBatch);
   const count = Math.min(MAX_HASHING_THREADS, availableParallelism(), Math.ceil(batches / 2));
+  // The next steps for a long list need the memory that the other threads take.
+  const kept = layout.files.length >= LONG_LIST ? 1 : count;
   // Each thread has two batches, so that it hashes one while the other waits for its turn.
-  const working = Array.from({ length: count }, () =>
-    withHashingThread(async (thread) => void (await Promise.all([work(thread), work(thread)]))),
+  const working = Array.from({ length: count }, (_, index) =>
+    withHashingThread(async (thread) => void (await Promise.all([work(thread), work(thread)])), index >= kept),
   );
   try {
     await Promise.all(working);

@@ -13,7 +13,7 @@ import { PRIVATE_FOLDER } from '../../runtime/private-files.ts';
 import { replaceFile } from '../../runtime/replace-file.ts';
 import { ChunkList } from '../folders/manifest/chunk-list.ts';
 import type { ChunkColumns } from '../folders/manifest/manifest.ts';
-import type { SealedStates } from '../store/ownership/sealed-files.ts';
+import { type StateList, stateIn } from '../store/ownership/state-list.ts';
 
 /** The folder in the folder of the user's peers. All of them use it. */
 export const HASHES_FOLDER = 'hashes';
@@ -31,8 +31,9 @@ const FILES_PER_LINE = 1_000;
 /** The files of a content, as they were found. */
 export interface Listed {
   readonly layout: ContentLayout;
-  /** Undefined for a file whose next change might not show in its state. */
-  readonly states: SealedStates;
+  readonly states: StateList;
+  /** Indexes of the files whose next change might not show in their state. */
+  readonly unsettled: ReadonlySet<number>;
   readonly chunkScale: number;
 }
 
@@ -171,10 +172,10 @@ function isWorthIt({ size, files }: ContentLayout): boolean {
 }
 
 /** Returns a text for a file that is the same only for the same bytes; null if that cannot be known. */
-function fingerprint({ layout, states }: Listed, place: number): string | null {
+function fingerprint({ layout, states, unsettled }: Listed, place: number): string | null {
   const { path, offset, length, kind } = layout.files[place];
   if (kind !== 'file') return `pad ${offset} ${length}`;
-  const state = states[place];
+  const state = unsettled.has(place) ? undefined : stateIn(states, place);
   return state ? `${length} ${state.inode} ${state.changed} /${path.join('/')}` : null;
 }
 

@@ -3,24 +3,17 @@ import type { ContentLayout } from '../../bittorrent/content-layout.ts';
 import { MAX_METAINFO_BYTES, type Sent } from '../../bittorrent/metainfo.ts';
 import { encodeMetainfo, infoEncoder, planContent } from '../../bittorrent/metainfo-create.ts';
 import { encodeManifest, type ManifestParts } from '../folders/manifest/encode-manifest.ts';
-import { chunkScaleFor, ManifestError } from '../folders/manifest/manifest.ts';
+import { type Attributes, chunkScaleFor, ManifestError } from '../folders/manifest/manifest.ts';
 import { manifestHash } from '../folders/manifest/manifest-hash.ts';
+import { filesIn } from '../folders/tree/packed-files.ts';
 import { SHARE_LESS } from '../folders/tree/source.ts';
 import { collectGarbage, LONG_LIST } from '../store/collect-garbage.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import { LOCAL_PATHS } from '../store/local-paths.ts';
-import type { SealedStates } from '../store/ownership/sealed-files.ts';
+import { listStates, type StateList } from '../store/ownership/state-list.ts';
 import { type HashingOptions, hashContent } from './hash-content.ts';
 import { type HashMemory, nothingRecalled } from './hash-memory.ts';
-import {
-  type FoundFile,
-  findSource,
-  isStillAsFound,
-  listTooLong,
-  type ScanOptions,
-  type Source,
-  SourceError,
-} from './source-files.ts';
+import { findSource, isStillAsFound, listTooLong, type ScanOptions, type Source, SourceError } from './source-files.ts';
 
 /** The codes with which reading fails if a file is not as it was found. */
 const CHANGES: ReadonlySet<string | undefined> = new Set(['CHANGED', 'MISSING', 'TOO_SHORT', 'NOT_A_FILE']);
@@ -54,7 +47,7 @@ export interface MadeTorrent extends Pick<Source, 'leftOut' | 'follows'> {
   /** The folder that contains the file or folder; the `folder` for `DownloadManager.add`. */
   readonly folder: string;
   /** The states of its files before they were hashed. */
-  readonly states: SealedStates;
+  readonly states: StateList;
   /** See `Source`. */
   readonly skipped: readonly string[];
 }
@@ -67,7 +60,7 @@ export interface MadeTorrent extends Pick<Source, 'leftOut' | 'follows'> {
 export async function makeTorrent(path: string, options: MakeTorrentOptions = {}): Promise<MadeTorrent> {
   const made = await make(path, options);
   // The garbage would still be there when the store's threads build their own lists.
-  if (made.states.length >= LONG_LIST) await collectGarbage();
+  if (made.states.ends.length >= LONG_LIST) await collectGarbage();
   return made;
 }
 
@@ -76,11 +69,11 @@ async function make(path: string, options: MakeTorrentOptions): Promise<MadeTorr
   const source = options.source ?? (await findSource(path, options));
   const { folder, folders, links, skipped, leftOut, follows } = source;
   const plan = { paths: LOCAL_PATHS, padFiles, ...(pieceLength === undefined ? {} : { pieceLength }) };
-  const layout = planContent(source.name, source.files, plan);
-  const files = byIndex(layout, source.files);
+  const layout = planContent(source.name, filesIn(source.files), plan);
+  const { attributes, states, unsettled } = byIndex(layout, source);
   const chunkScale = chunkScaleFor(layout.size);
   const whole = join(folder, source.name);
-  const listed = { layout, chunkScale, states: files.map((file) => (file?.isSettled ? file.state : undefined)) };
+  const listed = { layout, chunkScale, states, unsettled };
   const recalled = (await memory?.recall(whole, listed)) ?? nothingRecalled(layout);
   const { hashes, known } = recalled;
   const encodeInfo = infoEncoder(layout);
@@ -90,6 +83,8 @@ async function make(path: string, options: MakeTorrentOptions): Promise<MadeTorr
   };
   // The hashes do not change the length, so it is known before the long work.
   if (encode().length > MAX_METAINFO_BYTES) throw listTooLong(path);
+  // Hashing allocates so little that the garbage of the plan would stay until the end.
+  if (layout.files.length >= LONG_LIST && known.includes(0)) await collectGarbage();
 
   const place = { folder, follows, pieceLength: layout.pieceLength, chunkScale };
   const chunks = await hashContent(layout, place, recalled, options).catch((cause) => {
@@ -100,8 +95,7 @@ async function make(path: string, options: MakeTorrentOptions): Promise<MadeTorr
     await memory?.remember(whole, listed, hashes, chunks);
   }
   const metainfo = encode();
-  const manifest = manifestOf(path, metainfo, { files, folders, links, chunkScale, chunks });
-  const states = files.map((file) => file?.state);
+  const manifest = manifestOf(path, metainfo, { files: attributes, folders, links, chunkScale, chunks });
   return { metainfo, manifest, manifestHash: manifestHash(manifest), folder, states, skipped, leftOut, follows };
 }
 
@@ -110,10 +104,18 @@ export function changedMeanwhile(path: string, cause?: unknown): SourceError {
   return new SourceError('CHANGED', message, { cause });
 }
 
-/** Returns the files by index in the torrent, which may also have pad files. */
-function byIndex(layout: ContentLayout, files: readonly FoundFile[]): (FoundFile | undefined)[] {
-  const found = files.values();
-  return layout.files.map(({ kind }) => (kind === 'file' ? found.next().value : undefined));
+/** Returns what the layout lacks of each file, by its index in the torrent, which may also have pad files. */
+function byIndex({ files }: ContentLayout, source: Source) {
+  const found = filesIn(source.files);
+  const attributes: (Attributes | undefined)[] = [];
+  const unsettled = new Set<number>();
+  const states = listStates(files.length, (place) => {
+    const file = files[place].kind === 'file' ? found.next().value : undefined;
+    attributes.push(file && { mode: file.mode, mtimeUs: file.mtimeUs });
+    if (file?.isSettled === false) unsettled.add(place);
+    return file?.state;
+  });
+  return { attributes, states, unsettled };
 }
 
 function manifestOf(path: string, metainfo: Uint8Array, parts: ManifestParts): Uint8Array {

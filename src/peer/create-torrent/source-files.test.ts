@@ -6,6 +6,7 @@ import { describe, it } from 'node:test';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { nowNs } from '../folders/tree/found-entries.ts';
 import { IGNORE_FILE, ignoreRules } from '../folders/tree/ignore-rules.ts';
+import { filesIn } from '../folders/tree/packed-files.ts';
 import { scanFolder } from '../folders/tree/scan-folder.ts';
 import { asOrdinaryUser, makeEntries } from '../folders/tree/testing/disk-tree.ts';
 import { type FoundFile, findSource, isStillAsFound, type ScanOptions, type Source } from './source-files.ts';
@@ -14,10 +15,11 @@ import { type FoundFile, findSource, isStillAsFound, type ScanOptions, type Sour
 const app = (...entries: string[]) =>
   makeEntries(join(realpathSync(temporaryFolder()), 'data', 'app'), './', ...entries);
 const pathsOf = (entries: readonly { path: readonly string[] }[]) => entries.map(({ path }) => path.join('/'));
+const namesOf = ({ files }: Source) => pathsOf([...filesIn(files)]);
 const linksOf = ({ links }: Source) => links.map(({ path, target }) => `${path.join('/')} -> ${target}`);
 const leftOutOf = ({ leftOut }: Pick<Source, 'leftOut'>) => leftOut.map(({ path, reason }) => `${path}: ${reason}`);
 const shared = async (path: string, options?: ScanOptions) =>
-  pathsOf((await findSource(path, options)).files).filter((each) => !each.endsWith(IGNORE_FILE));
+  namesOf(await findSource(path, options)).filter((each) => !each.endsWith(IGNORE_FILE));
 
 describe('The scan of a folder', () => {
   it('finds files in the order of their whole paths, and all folders, with modes and times', async () => {
@@ -27,9 +29,9 @@ describe('The scan of a folder', () => {
     chmodSync(join(path, 'empty'), 0o2700);
     for (const name of ['a0', 'empty']) utimesSync(join(path, name), 0, 1_000.25);
     const source = await findSource(path);
-    assert.deepEqual(pathsOf(source.files), files);
+    assert.deepEqual(namesOf(source), files);
     assert.deepEqual(pathsOf(source.folders), ['', 'a', 'a.b', 'a/b.c', 'empty', 'empty/inside']);
-    const [file, folder] = [source.files[4], source.folders[4]];
+    const [file, folder] = [[...filesIn(source.files)][4], source.folders[4]];
     assert.deepEqual([file.mode, file.executable, file.mtimeUs], [0o750, true, 1_000_250_000]);
     assert.deepEqual([folder.mode, folder.mtimeUs, source.follows], [0o700, 1_000_250_000, undefined]);
   });
@@ -76,7 +78,7 @@ describe('The scan of a folder', () => {
       ...['loop: link-loop', 'pipe: special-file'],
     ];
     assert.deepEqual(leftOutOf(source).sort(), expected.sort());
-    assert.deepEqual([pathsOf(source.files), linksOf(source), source.skipped], [['file'], ['lib/top -> ..'], []]);
+    assert.deepEqual([namesOf(source), linksOf(source), source.skipped], [['file'], ['lib/top -> ..'], []]);
   });
 
   it('follows links that lead outside on request, but not in a circle', async () => {
@@ -84,7 +86,7 @@ describe('The scan of a folder', () => {
     makeEntries(path, '../pkg/other -> ../other', '../other/back -> ../pkg', '../other/x', 'inside -> file');
     makeEntries(path, 'one -> ../one', 'deps/pkg -> ../../pkg', 'up -> ..', 'gone -> ../gone', 'null -> /dev/null');
     const source = await findSource(path, { followLinks: true });
-    assert.deepEqual(pathsOf(source.files), ['deps/pkg/cli.js', 'deps/pkg/other/x', 'file', 'one']);
+    assert.deepEqual(namesOf(source), ['deps/pkg/cli.js', 'deps/pkg/other/x', 'file', 'one']);
     assert.deepEqual(linksOf(source), [
       ...[
         'deps/pkg/.bin/cli -> ../cli.js',
@@ -101,7 +103,7 @@ describe('The scan of a folder', () => {
     const path = app('file', '../latest -> app', '../one -> app/file', '../broken -> nothing');
     const found = async (name: string) => {
       const source = await findSource(join(dirname(path), name));
-      return [source.name, source.folder, source.follows, pathsOf(source.files)];
+      return [source.name, source.folder, source.follows, namesOf(source)];
     };
     assert.deepEqual(await found('latest'), ['latest', dirname(path), 'top', ['file']]);
     assert.deepEqual(await found('one'), ['one', dirname(path), 'top', ['']]);

@@ -1,8 +1,8 @@
 import { lstat, readlink, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { ThreadCalls } from '../../runtime/thread-calls.ts';
 import { foundFile, nowNs } from '../folders/tree/found-entries.ts';
+import { FilePacker, filesIn } from '../folders/tree/packed-files.ts';
 import type { ScanRequest } from '../folders/tree/scan-folder.ts';
 import {
   type FoundFile,
@@ -14,7 +14,7 @@ import {
   type SourceErrorCode,
 } from '../folders/tree/source.ts';
 import { withSpellingsOf } from '../folders/tree/typed-patterns.ts';
-import { filesIn, type Scanning } from './scanning-calls.ts';
+import type { Scanning } from './scanning-calls.ts';
 import { withHashingThread } from './spare-threads.ts';
 
 export { type FoundFile, listTooLong, type Source, SourceError } from '../folders/tree/source.ts';
@@ -48,18 +48,13 @@ export async function findSource(path: string, options: ScanOptions = {}): Promi
     throw new SourceError('EXCLUDED', `${path} is not shared, because its own name matches --exclude${advice}`);
   }
   if (stats.isFile()) {
-    const files = [foundFile([], stats, beganNs)];
+    const files = new FilePacker().add(foundFile([], stats, beganNs)).finish();
     return { ...top, files, folders: [], links: [], leftOut: [], skipped: [], ignoreFiles: [] };
   }
-  const { batches, hasFollowed, ...scanned } = await scan({ ...choices, path, beganNs }, signal);
-  const files: FoundFile[] = [];
-  while (batches.length > 0) {
-    files.push(...filesIn(batches.shift()!));
-    await nextTurn();
-  }
-  if (files.length === 0) throw noFiles(path, scanned.leftOut);
+  const { hasFollowed, ...scanned } = await scan({ ...choices, path, beganNs }, signal);
+  if (scanned.files.count === 0) throw noFiles(path, scanned.leftOut);
   const skipped = scanned.leftOut.filter(({ reason }) => reason === 'invalid-name').map((each) => each.path);
-  return { ...top, ...scanned, files, skipped, ...(hasFollowed && { follows: 'all' }) };
+  return { ...top, ...scanned, skipped, ...(hasFollowed && { follows: 'all' }) };
 }
 
 /**
@@ -70,11 +65,11 @@ export async function findSource(path: string, options: ScanOptions = {}): Promi
 export async function isStillAsFound(source: Source, { signal }: ScanOptions = {}): Promise<boolean> {
   const { folders, files, choices } = source;
   const whole = join(source.folder, source.name);
-  const empty = files.filter(({ length }) => length === 0).map(({ path }) => path.join('/'));
-  if (folders.length > 0 && (await onThread((thread) => thread.call('haveSameEntries', whole, folders, empty))))
+  if (folders.length > 0 && (await onThread((thread) => thread.call('haveSameEntries', whole, folders, files.empty))))
     return true;
   const now = (await findSource(whole, { ...choices, signal })).files;
-  return now.length === files.length && now.every((file, at) => isLaidOutAlike(file, files[at]));
+  const before = filesIn(files);
+  return now.count === files.count && filesIn(now).every((file) => isLaidOutAlike(file, before.next().value!));
 }
 
 /** Compares the properties that are in the torrent. Other changes, such as of its time, need not affect the bytes of a file. */

@@ -31,3 +31,10 @@ test('torrents that follow each other use one thread, until its work fails', asy
   await use();
   assert.equal(threads.size, 3);
 });
+
+test('a thread has ended when its last use returns', async () => {
+  const threads: Parameters<Parameters<typeof withHashingThread>[0]>[0][] = [];
+  await withHashingThread(async (thread) => void threads.push(thread), true);
+  await assert.rejects(threads[0].call('haveSameEntries', '.', [], []));
+  await withHashingThread(async (thread) => assert.ok(await thread.call('haveSameEntries', '.', [], [])));
+});

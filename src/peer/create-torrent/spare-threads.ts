@@ -12,8 +12,14 @@ const spare: { readonly thread: ThreadCalls<PieceHashing>; readonly timer: NodeJ
 /** The number of callers of `keepHashingThread` that still want it. */
 let keepers = 0;
 
-/** Lends out a hashing thread for the time of `work`. If that fails, the thread is ended. */
-export async function withHashingThread(work: (thread: ThreadCalls<PieceHashing>) => Promise<void>): Promise<void> {
+/**
+ * Lends out a hashing thread for the time of `work`. If that fails, the thread is ended.
+ * @param isLastUse ends it in any case, which frees its memory
+ */
+export async function withHashingThread(
+  work: (thread: ThreadCalls<PieceHashing>) => Promise<void>,
+  isLastUse = false,
+): Promise<void> {
   const last = spare.pop();
   clearInterval(last?.timer);
   const thread =
@@ -25,6 +31,7 @@ export async function withHashingThread(work: (thread: ThreadCalls<PieceHashing>
     await thread.end();
     throw error;
   }
+  if (isLastUse) return await thread.end();
   const timer = setInterval(() => {
     if (keepers > 0 && spare.length === 1) return;
     clearInterval(timer);

@@ -23,6 +23,7 @@ import { FileEdits } from './ownership/file-edits.ts';
 import { FinalNames } from './ownership/final-names.ts';
 import { OwnFiles } from './ownership/own-files.ts';
 import type { FileStates } from './ownership/sealed-files.ts';
+import type { StateList } from './ownership/state-list.ts';
 import { VerifiedFiles } from './ownership/verified-files.ts';
 import { PartNames } from './part-names.ts';
 import type { SourceAttributes } from './source-attributes.ts';
@@ -333,6 +334,11 @@ export class ChunkStore {
   /** Deletes these files, under the names that they have now. The content must then be removed. @throws {FileError} */
   deleteFiles(): void {
     this.#parts.own.delete(this.deletable());
+  }
+
+  /** Returns the states that were found on opening, which `takeNews` would otherwise have. */
+  takeStates(): StateList {
+    return this.#parts.verified.takeList();
   }
 
   /** Returns what threads that read the files must learn since the last call. */

@@ -51,8 +51,12 @@ export class PartNames {
   /** Several calls in a row usually ask for the same file, and `DiskFiles` is faster if it gets the same array. */
   #last: { readonly place: number; readonly path: FilePath } | undefined;
 
-  /** @param shared by default, all files have their final names */
-  constructor(files: readonly ContentFile[], sha1: string, shared?: Uint8Array) {
+  /**
+   * @param shared by default, all files have their final names
+   * @param tag from `partTag`; needed if `files` has gaps
+   */
+  constructor(files: readonly ContentFile[], sha1: string, shared?: Uint8Array, tag?: string) {
+    this.#tag = tag;
     this.#files = files;
     this.#sha1 = sha1;
     this.shared = shared ?? new Uint8Array(new SharedArrayBuffer(files.length));

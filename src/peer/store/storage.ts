@@ -15,7 +15,7 @@ import { IdleFiles } from './idle-files.ts';
 import { infoSavedAs } from './known-info.ts';
 import { readMetainfo } from './local-metainfo.ts';
 import { ChangedFiles } from './ownership/changed-files.ts';
-import type { SealedStates } from './ownership/sealed-files.ts';
+import type { StateList } from './ownership/state-list.ts';
 import { HashingThreads } from './threads/hashing-threads.ts';
 import { Reading } from './threads/reading.ts';
 import {
@@ -137,14 +137,14 @@ export class Storage {
 
   /** Opens a content, and adds it if it is new. `pieceCount` must match its metainfo. */
   async open(wanted: ContentToOpen, pieceCount: number): Promise<OpenContent> {
-    const { news, parts, follows, ...opened } = await this.#writing.call('open', wanted);
+    const { states, news, parts, follows, ...opened } = await this.#writing.call('open', wanted);
     const { savedAs, renamed } = opened;
     const { sha1, folder, metainfo } = wanted;
     const content: PlacedContent = { sha1, folder, metainfo, savedAs, renamed, follows, parts };
     const bitfields = bitfieldsOf(opened, pieceCount);
     this.#hashing.open(content);
     if (!bitfields.have.isFull && !wanted.isShared) this.expectPieces();
-    this.#reading.open(content, bitfields.have.count > 0 || bitfields.doubtful.count > 0);
+    this.#reading.open(content, bitfields.have.count > 0 || bitfields.doubtful.count > 0, states);
     const layout = infoSavedAs(readMetainfo(content.metainfo).info, savedAs, renamed);
     this.#layouts.set(content.sha1, layout);
     this.#learn(sha1, news);
@@ -245,7 +245,7 @@ export class Storage {
    * @param states of the files, recorded before they were hashed
    * @param areCopies true if this peer created the files, from an upload
    */
-  async adopt(sha1: string, pieceCount: number, states: SealedStates, areCopies: boolean): Promise<Found> {
+  async adopt(sha1: string, pieceCount: number, states: StateList, areCopies: boolean): Promise<Found> {
     const adopted = await this.#writing.call('adopt', sha1, this.#reading.sealedAs(sha1, states), areCopies);
     return bitfieldsOf(adopted, pieceCount);
   }

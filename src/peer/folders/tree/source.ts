@@ -34,7 +34,7 @@ export interface Source extends Tree {
   /** The folder that contains the file or folder `name`. */
   readonly folder: string;
   /** Sorted by path, so that equal folders give equal torrents. */
-  readonly files: readonly FoundFile[];
+  readonly files: PackedFiles;
   readonly folders: readonly FoundFolder[];
   /** Sorted by path. A folder stands for everything in it. */
   readonly leftOut: readonly LeftOut[];
@@ -45,6 +45,17 @@ export interface Source extends Tree {
   readonly choices: SourceChoices;
   /** Outer ones first. */
   readonly ignoreFiles: readonly IgnoreFile[];
+}
+
+/** The files of a source. `filesIn` (packed-files.ts) reads them. */
+export interface PackedFiles {
+  /** Equal for equal files. */
+  readonly batches: readonly string[];
+  readonly count: number;
+  /** The paths of the empty ones, with slashes. */
+  readonly empty: readonly string[];
+  /** Whether `isSettled` holds for all of them. */
+  readonly areSettled: boolean;
 }
 
 export interface FoundFile extends SourceFile, Attributes {

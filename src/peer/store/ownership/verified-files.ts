@@ -4,6 +4,7 @@ import type { FileStamp } from '../../database.ts';
 import { type FileLayer, type FileState, isSameState } from '../file-layer.ts';
 import type { PartNames } from '../part-names.ts';
 import type { FileStates } from './sealed-files.ts';
+import { listStates, type StateList } from './state-list.ts';
 
 /** Precedes the time of an edited file in the database. */
 export const EDITED = 'edited ';
@@ -45,6 +46,13 @@ export class VerifiedFiles {
     for (const place of this.#untold) states.set(place, this.stateOf(place));
     this.#untold.clear();
     return states;
+  }
+
+  /** Does the same as `takeNew`, for when most files have a new state. */
+  takeList(): StateList {
+    const list = listStates(this.#states.length, (place) => (this.#untold.has(place) ? this.stateOf(place) : null));
+    this.#untold.clear();
+    return list;
   }
 
   /** Records the state of a file that will be hashed now, or was just written. @throws {FileError} */

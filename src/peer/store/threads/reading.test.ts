@@ -1,14 +1,18 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { MAX_CACHED_FILES } from '../cached-files.ts';
 import { DiskFiles } from '../disk-files.ts';
+import { stateOf } from '../file-identity.ts';
 import { LOOK_MS } from '../ownership/sealed-files.ts';
+import { listStates } from '../ownership/state-list.ts';
+import { PartNames } from '../part-names.ts';
 import { statesOf, testContent } from '../testing/test-content.ts';
 import { keepCached } from '../testing/test-page-cache.ts';
+import { MAX_KNOWN_FILES } from './files-to-read.ts';
 import { Reading } from './reading.ts';
 import { StoreError } from './storage-messages.ts';
 
@@ -92,6 +96,48 @@ describe('Data read for uploads', () => {
     await reading.close(sha1);
     await assert.rejects(read(0, 1), code('NOT_OPEN'));
     assert.equal(reading.readCached(sha1, 0, new Uint8Array(new SharedArrayBuffer(1))), false);
+  });
+
+  it('is checked against its seals, however many other files the thread has read since', async (t) => {
+    const many = Array.from({ length: 3 * MAX_KNOWN_FILES }, (_, i) => ({ path: ['in', `${i}`], length: 10 }));
+    const content = testContent(many, { pieceLength: PIECE });
+    const { files } = content.info;
+    const folder = temporaryFolder();
+    const names = new PartNames(files, content.sha1);
+    names.setPart(1, true);
+    const placeOf = (place: number) => join(folder, 'saved', ...names.path(place).slice(1));
+    mkdirSync(dirname(placeOf(0)), { recursive: true });
+    for (const [place, { offset }] of files.entries())
+      writeFileSync(placeOf(place), content.bytes.subarray(offset, offset + 10));
+    const stateAt = (place: number) => stateOf(statSync(placeOf(place), { bigint: true }));
+    const reading = new Reading();
+    t.after(() => reading.end());
+    const { sha1, metainfo } = content;
+    reading.open(
+      { sha1, folder, metainfo, savedAs: 'saved', parts: names.shared },
+      true,
+      listStates(files.length, stateAt),
+    );
+    const read = async (from: number, to: number) => {
+      const into = new Uint8Array(new SharedArrayBuffer(to - from));
+      await reading.read(sha1, from, into);
+      return Buffer.from(into);
+    };
+    const readFrom = async (start: number) => {
+      for (let at = start; at + 70 <= content.info.size; at += 70) {
+        assert.deepEqual(await read(at, at + 70), Buffer.from(content.bytes.subarray(at, at + 70)));
+      }
+    };
+    await readFrom(5);
+    writeFileSync(join(folder, 'new'), 'abcdefghij');
+    renameSync(join(folder, 'new'), placeOf(0));
+    await assert.rejects(read(5, 10), code('CHANGED'));
+    const changed = await reading.changed(sha1, [0, 1, 2]);
+    assert.deepEqual(changed, new Map([[0, stateAt(0)]]));
+    reading.seal(sha1, changed);
+    await readFrom(10);
+    assert.equal((await read(5, 10)).toString(), 'fghij');
+    assert.deepEqual(reading.sealed(sha1), new Map(files.map((_, place) => [place, stateAt(place)])));
   });
 
   it('is available as soon as its folder exists', async (t) => {

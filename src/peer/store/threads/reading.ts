@@ -1,15 +1,20 @@
-import { fileSpans } from '../../../bittorrent/content-layout.ts';
+import { type ContentFile, fileSpans } from '../../../bittorrent/content-layout.ts';
 import { hasBatchedCalls } from '../../../net/platform.ts';
-import { LazyMap, LazySet } from '../../../runtime/lazy-collections.ts';
+import { LazyMap } from '../../../runtime/lazy-collections.ts';
 import { type LogSettings, SILENT } from '../../../runtime/logger.ts';
 import { ThreadCalls } from '../../../runtime/thread-calls.ts';
 import { workerUrl } from '../../../runtime/worker-url.ts';
 import type { FileRange } from '../../transport/peer-transport.ts';
 import { CachedFiles, MAX_CACHED_FILES } from '../cached-files.ts';
 import { type FileState, isSameState } from '../file-layer.ts';
+import { infoSavedAs } from '../known-info.ts';
 import { readMetainfo } from '../local-metainfo.ts';
-import type { FileStates, Seal, SealedStates } from '../ownership/sealed-files.ts';
+import type { FileStates, Seal } from '../ownership/sealed-files.ts';
+import { listStates, type StateList, stateIn } from '../ownership/state-list.ts';
+import { partTag } from '../part-names.ts';
+import { packFiles } from './files-to-read.ts';
 import {
+  type ContentToRead,
   notOpen,
   type PlacedContent,
   type ReadingCalls,
@@ -17,16 +22,19 @@ import {
   toStoreError,
 } from './storage-messages.ts';
 
+const NO_STATES = listStates(0, () => null);
+
 interface Readable {
   readonly content: PlacedContent;
   /** Reads from the page cache; undefined if the thread does all reads, and null before the first read. */
   cached: CachedFiles | undefined | null;
-  /** The states in which its files may be read, by file index. */
+  /** The states in which its files may be read: those from its opening, and by file index those that have replaced them. */
+  readonly found: StateList;
   readonly states: Map<number, FileState | undefined>;
   /** The number of unfinished writes to each file that has any. */
   readonly writes: LazyMap<number, number>;
-  /** Files whose seals the thread does not know yet. Each travels with the next call for its file, so a write costs no message. */
-  readonly untold: LazySet<number>;
+  /** With the paths that they have on this disk; undefined until the thread needs them. */
+  files: readonly ContentFile[] | undefined;
   /** Settles once the thread has opened the content; undefined if it has not been asked to. */
   opened: Promise<unknown> | undefined;
 }
@@ -47,18 +55,22 @@ export class Reading {
     });
   }
 
-  /** @param expectsReads false for a new download, which may never upload */
-  open(content: PlacedContent, expectsReads = true): void {
+  /**
+   * @param expectsReads false for a new download, which may never upload
+   * @param found seals these files, as `seal` does
+   */
+  open(content: PlacedContent, expectsReads = true, found = NO_STATES): void {
     const readable: Readable = {
       content,
       cached: null,
+      found,
       states: new Map(),
       writes: new LazyMap(),
-      untold: new LazySet(),
+      files: undefined,
       opened: undefined,
     };
     this.#contents.set(content.sha1, readable);
-    // Open it now, so that no upload waits while a torrent with many files is parsed. The first read reports any error.
+    // Open it now, so that no upload waits while the thread starts. The first read reports any error.
     if (expectsReads && readMetainfo(content.metainfo).info.files.length > MAX_CACHED_FILES)
       this.#openOnThread(readable).catch(() => {});
   }
@@ -86,7 +98,8 @@ export class Reading {
       if (cached.read(offset, into)) return;
     }
     await this.#openOnThread(readable);
-    await this.#thread.call('read', sha1, takeUntold(readable, filesIn(readable, offset, into.length)), offset, into);
+    const places = fileSpans(filesOf(readable), offset, offset + into.length).map(({ file }) => file);
+    await this.#thread.call('read', sha1, packed(readable, places), offset, into);
   }
 
   /** From now on, reads these files only while they have these states. */
@@ -117,17 +130,20 @@ export class Reading {
   }
 
   /** Returns for each file 1 if it is sealed in the given state. */
-  sealedAs(sha1: string, states: SealedStates): Uint8Array {
-    const sealed = this.#contents.get(sha1)?.states;
-    return Uint8Array.from(states, (state, place) =>
-      Number(state !== undefined && isSameState(state, sealed?.get(place))),
-    );
+  sealedAs(sha1: string, states: StateList): Uint8Array {
+    const readable = this.#contents.get(sha1);
+    return Uint8Array.from(states.ends, (_, place) => {
+      const state = stateIn(states, place);
+      return Number(!!readable && !!state && isSameState(state, stateOf(readable, place) ?? undefined));
+    });
   }
 
   /** Returns the states in which its files may be read, except for files that are being written. */
   sealed(sha1: string): FileStates {
     const readable = this.#contents.get(sha1);
-    return new Map(readable?.states.entries().filter(([place]) => !readable.writes.has(place)));
+    const states = new Map<number, FileState | undefined>();
+    for (const [place, seal] of readable ? sealsOf(readable) : []) if (seal !== 'writing') states.set(place, seal);
+    return states;
   }
 
   /**
@@ -139,11 +155,13 @@ export class Reading {
     const readable = this.#contents.get(sha1);
     if (!readable) throw notOpen(sha1);
     await this.#openOnThread(readable);
-    const before = new Map(places.map((place) => [place, sealOf(readable, place)]));
-    const changed = await this.#thread.call('changed', sha1, takeUntold(readable, places), places);
+    const laterSeal = (place: number) =>
+      readable.writes.has(place) ? 'writing' : readable.states.has(place) ? readable.states.get(place) : 'as found';
+    const before = new Map(places.map((place) => [place, laterSeal(place)]));
+    const changed = await this.#thread.call('changed', sha1, packed(readable, places));
     await catchUp?.();
     // The thread may have seen a write of this peer that began meanwhile.
-    return new Map(changed.entries().filter(([place]) => sealOf(readable, place) === before.get(place)));
+    return new Map(changed.entries().filter(([place]) => laterSeal(place) === before.get(place)));
   }
 
   /** Closes the files of a content until its next read. @throws {StoreError} */
@@ -169,7 +187,7 @@ export class Reading {
   }
 
   async #openOnThread(readable: Readable): Promise<void> {
-    readable.opened ??= this.#thread.call('openFiles', readable.content);
+    readable.opened ??= this.#thread.call('openFiles', contentToRead(readable));
     const { opened } = readable;
     try {
       await opened;
@@ -184,33 +202,43 @@ export class Reading {
 function cachedFiles(readable: Readable | undefined): CachedFiles | undefined {
   if (readable?.cached !== null) return readable?.cached;
   readable.cached = hasBatchedCalls ? CachedFiles.open(readable.content) : undefined;
-  const places = new Set([...readable.states.keys(), ...readable.writes.keys()]);
-  readable.cached?.seal(places.values().map((place) => [place, sealOf(readable, place)]));
+  readable.cached?.seal(sealsOf(readable));
   return readable.cached;
 }
 
-function sealOf({ states, writes }: Readable, place: number): Seal {
-  return writes.has(place) ? 'writing' : states.get(place);
+/** Returns null if the file was never sealed. */
+function stateOf({ found, states }: Readable, place: number): FileState | undefined | null {
+  return states.has(place) ? states.get(place) : stateIn(found, place);
+}
+
+function sealOf(readable: Readable, place: number): Seal | null {
+  return readable.writes.has(place) ? 'writing' : stateOf(readable, place);
+}
+
+function* sealsOf(readable: Readable): Generator<[number, Seal]> {
+  for (const place of readMetainfo(readable.content.metainfo).info.files.keys()) {
+    const seal = sealOf(readable, place);
+    if (seal !== null) yield [place, seal];
+  }
 }
 
 function updateSeals(readable: Readable, places: Iterable<number>): void {
-  for (const place of places) {
-    readable.cached?.seal([[place, sealOf(readable, place)]]);
-    readable.untold.add(place);
-  }
+  if (!readable.cached) return;
+  for (const place of places) readable.cached.seal([[place, sealOf(readable, place) ?? undefined]]);
 }
 
-function takeUntold(readable: Readable, places: readonly number[]): ReadonlyMap<number, Seal> {
-  const seals = new Map<number, Seal>();
-  for (const place of places) {
-    if (!readable.untold.has(place)) continue;
-    readable.untold.delete(place);
-    seals.set(place, sealOf(readable, place));
-  }
-  return seals;
+function filesOf(readable: Readable): readonly ContentFile[] {
+  const { metainfo, savedAs, renamed } = readable.content;
+  readable.files ??= infoSavedAs(readMetainfo(metainfo).info, savedAs, renamed).files;
+  return readable.files;
 }
 
-/** Returns the indexes of the files that a read needs. */
-function filesIn({ content }: Readable, offset: number, length: number): number[] {
-  return fileSpans(readMetainfo(content.metainfo).info.files, offset, offset + length).map(({ file }) => file);
+function contentToRead(readable: Readable): ContentToRead {
+  const { sha1, folder, follows, parts } = readable.content;
+  const files = filesOf(readable);
+  return { sha1, folder, follows, parts, fileCount: files.length, partTag: partTag(files, sha1) };
+}
+
+function packed(readable: Readable, places: readonly number[]): string {
+  return packFiles(filesOf(readable), places, (place) => sealOf(readable, place));
 }

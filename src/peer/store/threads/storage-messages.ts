@@ -6,7 +6,8 @@ import type { NotCopied } from '../../folders/tree/tree.ts';
 import type { Place } from '../../folders/update/place.ts';
 import type { LiveRecord, NewRecord, PlacedRecord } from '../../folders/update/records.ts';
 import type { StoredVersion } from '../earlier-version.ts';
-import type { FileStates, Seal } from '../ownership/sealed-files.ts';
+import type { FileStates } from '../ownership/sealed-files.ts';
+import type { StateList } from '../ownership/state-list.ts';
 
 // What the threads that hash, write and read offer to the network thread. Data is in shared memory, so it is never copied.
 
@@ -63,12 +64,19 @@ export interface WritingCalls {
   stop(): void;
 }
 
-/** The reading thread. `seals` are those of the call's files that it does not know yet, by file index. */
+/** A content as the reading thread knows it. */
+export interface ContentToRead extends Pick<PlacedContent, 'sha1' | 'folder' | 'follows'> {
+  readonly parts: PlacedContent['parts'];
+  readonly fileCount: number;
+  readonly partTag: string;
+}
+
+/** The reading thread. `files` are those that a call concerns, from `packFiles`. */
 export interface ReadingCalls {
-  openFiles(content: PlacedContent): void;
-  read(sha1: string, seals: ReadonlyMap<number, Seal>, offset: number, into: Uint8Array): void;
+  openFiles(content: ContentToRead): void;
+  read(sha1: string, files: string, offset: number, into: Uint8Array): void;
   /** Returns which of these files have changed since they were sealed. */
-  changed(sha1: string, seals: ReadonlyMap<number, Seal>, places: readonly number[]): FileStates;
+  changed(sha1: string, files: string): FileStates;
   /** Closes the files. The next read opens them again. */
   forgetFiles(sha1: string): void;
   closeFiles(sha1: string): void;
@@ -145,6 +153,8 @@ export interface ClaimedFiles {
 export interface OpenedContent extends FoundChunks {
   /** `PartNames.shared`. */
   readonly parts: Uint8Array;
+  /** The states in which its files were found. */
+  readonly states: StateList;
   readonly news: FileNews;
   /** The name of its file or folder. */
   readonly savedAs: string;

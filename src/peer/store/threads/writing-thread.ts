@@ -126,6 +126,7 @@ function openContent(wanted: ContentToOpen): OpenedContent {
     manifestHash: database.manifestHash(sha1),
     version: database.version(sha1),
     earlier,
+    states: store.takeStates(),
     news: store.takeNews(),
     parts: store.names.shared,
     ...bitfieldsOf(store),

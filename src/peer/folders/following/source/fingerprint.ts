@@ -2,9 +2,6 @@ import { createHash } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Source } from '../../tree/source.ts';
 
-/** Files that are hashed before other work gets its turn. */
-const BATCH = 2_000;
-
 /**
  * Returns a short text that differs if two scans found anything different. The times of folders do not count, because excluded files
  * change them too. A file that is not settled differs from itself later, so it is looked at again.
@@ -12,9 +9,8 @@ const BATCH = 2_000;
 export async function fingerprint({ files, folders, links }: Source): Promise<string> {
   const hash = createHash('sha256');
   hash.update(JSON.stringify([folders.map(({ path, mode }) => [path, mode]), links]));
-  for (let at = 0; at < files.length; at += BATCH) {
-    const batch = files.slice(at, at + BATCH);
-    hash.update(JSON.stringify(batch.map(({ path, state, mode, isSettled }) => [path, state, mode, isSettled])));
+  for (const batch of files.batches) {
+    hash.update(batch);
     await nextTurn();
   }
   return hash.digest('hex');

@@ -4,6 +4,7 @@ import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ContentFile } from '../../../../bittorrent/content-layout.ts';
 import { IGNORE_FILE } from '../../tree/ignore-rules.ts';
+import { filesIn } from '../../tree/packed-files.ts';
 import type { Source } from '../../tree/source.ts';
 import { type Problem, problemOf } from '../following.ts';
 import { mountedAmong } from './mount-points.ts';
@@ -31,7 +32,8 @@ export async function lossIn(source: Source, last: LastPublished): Promise<Probl
   }
   const lost = await unmounted(last.mounts);
   if (lost) return lost;
-  if (source.files.every(({ path, length }) => length === 0 || UNSEEN.has(path.at(-1) ?? ''))) return emptied(top);
+  if (filesIn(source.files).every(({ path, length }) => length === 0 || UNSEEN.has(path.at(-1) ?? '')))
+    return emptied(top);
   const unseen = source.leftOut.filter(({ reason }) => reason === 'unreadable' || reason === 'broken-link');
   if (unseen.length === 0) return undefined;
   const published = new Set(last.files.flatMap(({ path }) => path.map((_, at) => path.slice(1, at + 1).join('/'))));

@@ -27,6 +27,13 @@ test('publishes edits, new folders and deletions under rising numbers', async ()
   assert.equal(at.peer.contents.filter(({ name }) => name === 'lesson').length, 1);
 });
 
+test('hears a change that is made directly after the first version', async () => {
+  await at.write('first/task', 'a');
+  const { published, publishes } = await at.watch('first', { afterSharing: () => at.write('first/sub/late', 'ab') });
+  await publishes('sub/late:2 task:1');
+  assert.equal(published[0], 'task:1');
+});
+
 test('follows a file that an editor replaces by renaming', async () => {
   await at.write('notes.txt', 'a');
   const { publishes } = await at.watch('notes.txt');

@@ -70,6 +70,8 @@ export class WatchedSource implements Following<SavedWatch> {
   /** True while changes are found only by scanning. */
   #isDeaf = false;
   #scanMs = 0;
+  /** From the first version until `start`: the time until the next look. */
+  #firstWaitMs: number | undefined;
   #leftOut: LeftOut[] = [];
   #run: { readonly stop: AbortController; readonly ended: Promise<void> } | undefined;
   #forgetContent: (() => void) | undefined;
@@ -107,24 +109,33 @@ export class WatchedSource implements Following<SavedWatch> {
   async publishFirst(signal: AbortSignal): Promise<void> {
     const { path } = this.#saved;
     this.#saved = { ...this.#saved, isDirect: (await realpath(path).catch(() => path)) === path };
+    // A new thread would run the second scan at half the speed.
+    const releaseThread = keepHashingThread();
     try {
-      for (let waitMs = await this.#look(signal); this.#saved.sha1 === ''; waitMs = await this.#look(signal)) {
+      let waitMs = await this.#look(signal);
+      while (this.#saved.sha1 === '') {
         await this.#bell.wait(signal, waitMs);
+        waitMs = await this.#look(signal);
       }
+      this.#firstWaitMs = waitMs;
     } catch (error) {
       this.#events.close();
       throw error;
+    } finally {
+      releaseThread();
     }
   }
 
   start(): void {
     this.#saved = { ...this.#saved, isPaused: false };
     this.#failed = undefined;
-    this.#bell.ring();
+    const waitMs = this.#firstWaitMs;
+    this.#firstWaitMs = undefined;
+    if (waitMs === undefined) this.#bell.ring();
     if (this.#run) return;
     this.#adopt();
     const stop = new AbortController();
-    this.#run = { stop, ended: this.#loop(stop.signal).finally(keepHashingThread()) };
+    this.#run = { stop, ended: this.#loop(stop.signal, waitMs).finally(keepHashingThread()) };
     this.#parts.onChange();
   }
 
@@ -138,14 +149,15 @@ export class WatchedSource implements Following<SavedWatch> {
     this.#run?.stop.abort();
     await this.#run?.ended;
     this.#run = undefined;
+    this.#firstWaitMs = undefined;
     this.#events.close();
     this.#forgetContent?.();
     this.#stopPublishing?.();
     this.#stopPublishing = undefined;
   }
 
-  async #loop(stop: AbortSignal): Promise<void> {
-    for (let waitMs = 0; !stop.aborted; ) {
+  async #loop(stop: AbortSignal, firstWaitMs = 0): Promise<void> {
+    for (let waitMs = firstWaitMs; !stop.aborted; ) {
       try {
         await this.#bell.wait(stop, waitMs);
         waitMs = await this.#look(stop);
@@ -295,7 +307,7 @@ export class WatchedSource implements Following<SavedWatch> {
     this.#unconfirmed = undefined;
     this.#changingSinceMs = this.#lastEventMs;
     this.#parts.onChange();
-    if (this.#isDeaf || this.#events.failure || files.some(({ isSettled }) => !isSettled)) return this.#pollMs;
+    if (this.#isDeaf || this.#events.failure || !files.areSettled) return this.#pollMs;
     // A change between the scan and a new watch would go unheard.
     return wasCovered ? Math.max(this.#pace.rescanMs, this.#scanMs / this.#pace.scanShare) : this.#pace.quietMs;
   }

@@ -15,6 +15,8 @@ export const NEVER_MS = 3_600_000;
 export interface WatchSetting extends WatchOptions, Pick<WatchParts, 'pace' | 'watchFolder'> {
   /** Called between the scan and the hashing. */
   readonly beforeHashing?: () => Promise<void>;
+  /** Called once, before the watcher learns that its first version is shared. */
+  readonly afterSharing?: () => Promise<void>;
 }
 
 /** A real peer that watches paths in a temporary folder. */
@@ -50,7 +52,7 @@ export class WatchingPeer implements AsyncDisposable {
   }
 
   /** Watches a path. By default there are no regular scans, so only events can cause a version. */
-  async watch(name: string, { pace, watchFolder, beforeHashing, ...options }: WatchSetting = {}) {
+  async watch(name: string, { pace, watchFolder, beforeHashing, afterSharing, ...options }: WatchSetting = {}) {
     const { peer } = this;
     /** The files of each version, as `PATH:LENGTH` with spaces between them. */
     const published: string[] = [];
@@ -63,7 +65,7 @@ export class WatchingPeer implements AsyncDisposable {
           await beforeHashing?.();
           const { content } = await peer.share(path, { ...source.choices, source, signal });
           const files = content.download!.info.files.map(({ path, length }) => `${path.slice(1).join('/')}:${length}`);
-          published.push(files.join(' '));
+          if (published.push(files.join(' ')) === 1) await afterSharing?.();
           return content;
         },
         get: (wanted, how) => peer.get(wanted, how),

@@ -1,0 +1,79 @@
+// Each call to the reading thread brings the few files that it needs, so that thread never holds the whole list of a large folder.
+
+import type { ContentFile } from '../../../bittorrent/content-layout.ts';
+import type { FileLayer } from '../file-layer.ts';
+import { type Seal, SealedFiles } from '../ownership/sealed-files.ts';
+import { PartNames } from '../part-names.ts';
+import type { ContentToRead } from './storage-messages.ts';
+
+/** The thread forgets the files of a content when it knows more than this many. */
+export const MAX_KNOWN_FILES = 128;
+
+/** A file's index, the file, and its seal: false if it is sealed as missing, and null if it is not sealed. */
+type Row = readonly [
+  place: number,
+  path: ContentFile['path'],
+  offset: number,
+  length: number,
+  kind: ContentFile['kind'],
+  seal: Exclude<Seal, undefined> | false | null,
+];
+
+/** Returns some files of a content as JSON, which passes between threads faster than objects. @param sealOf null if there is none */
+export function packFiles(
+  all: readonly ContentFile[],
+  places: readonly number[],
+  sealOf: (place: number) => Seal | null,
+): string {
+  return JSON.stringify(
+    places.map((place): Row => {
+      const { path, offset, length, kind } = all[place];
+      const seal = sealOf(place);
+      return [place, path, offset, length, kind, seal === undefined ? false : seal];
+    }),
+  );
+}
+
+/** The files of one content that recent calls have brought. */
+export class FilesToRead {
+  readonly #layer: FileLayer;
+  readonly #names: PartNames;
+  /** By file index, with gaps. */
+  readonly #all: ContentFile[];
+  #known: number[] = [];
+  #sealed: SealedFiles;
+
+  constructor({ sha1, fileCount, parts, partTag }: ContentToRead, layer: FileLayer) {
+    this.#layer = layer;
+    this.#all = new Array(fileCount);
+    this.#names = new PartNames(this.#all, sha1, parts, partTag);
+    this.#sealed = new SealedFiles(this.#all, layer, this.#names);
+  }
+
+  /** Returns the files of `packFiles`, and their reader, which is valid until the next call. */
+  unpack(packed: string): { places: number[]; files: ContentFile[]; sealed: SealedFiles } {
+    if (this.#known.length > MAX_KNOWN_FILES) this.#forget();
+    const places: number[] = [];
+    const seals: [number, Seal][] = [];
+    for (const [place, path, offset, length, kind, seal] of JSON.parse(packed) as Row[]) {
+      if (!this.#all[place]) this.#known.push(place);
+      this.#all[place] ??= { path, offset, length, kind, executable: false };
+      places.push(place);
+      if (seal !== null) seals.push([place, seal || undefined]);
+    }
+    this.#sealed.seal(seals);
+    return { places, files: places.map((place) => this.#all[place]), sealed: this.#sealed };
+  }
+
+  close(): void {
+    this.#layer.close();
+  }
+
+  #forget(): void {
+    // Without its seal, nothing would show that an open file has been replaced.
+    this.close();
+    for (const place of this.#known) delete this.#all[place];
+    this.#known = [];
+    this.#sealed = new SealedFiles(this.#all, this.#layer, this.#names);
+  }
+}

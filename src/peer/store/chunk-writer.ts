@@ -13,6 +13,8 @@ import { changeError } from './ownership/sealed-files.ts';
 import type { VerifiedFiles } from './ownership/verified-files.ts';
 import type { PartNames } from './part-names.ts';
 
+const NO_BYTES = new Uint8Array(0);
+
 /** What the parts of a `ChunkStore` share. */
 export interface StoreParts {
   readonly info: TorrentInfo;
@@ -141,7 +143,8 @@ export class ChunkWriter {
     // A replacement is a part already.
     for (const place of places) if (this.#needsPart(place)) names.setPart(place, true);
     own.create(places, (place) => {
-      const bytes = filled?.get(place);
+      // An empty file must get its time now, because a later run would not know that it is due.
+      const bytes = info.files[place].length === 0 ? NO_BYTES : filled?.get(place);
       const path = names.path(place);
       const made = bytes && files.createWith(path, bytes, this.#completeFile(place));
       if (bytes ? !made : !files.create(path, info.files[place].length, this.#newFile(place))) return undefined;

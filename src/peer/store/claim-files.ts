@@ -44,6 +44,8 @@ export function surveyFiles(store: StoreParts, { wanted, overwrite, keepsEdits }
   const missing: FilePath[] = [];
   for (const [place, { kind, path, length }] of info.files.entries()) {
     if (kind !== 'file') continue;
+    // Opening the store finds only the parts that have bytes.
+    if (length === 0 && store.isWanted(place) && !names.isPart(place)) finalNames.locate(place);
     const pieces = piecesOf(info, place);
     const [isWanted, isPart] = [store.isWanted(place), names.isPart(place)];
     if (!isWanted && !pieces.some((piece) => wanted.has(piece))) continue;

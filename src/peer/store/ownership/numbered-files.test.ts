@@ -220,6 +220,18 @@ describe('On a disk that numbers its files anew', () => {
     assert.throws(() => download.store.claim(), { code: 'FOLDER_EXISTS' });
   });
 
+  it("the user's file is not taken for the empty one that was about to replace it", (t) => {
+    const { download } = begin(t, [2]);
+    download.write('content/empty', 'notes');
+    download.store.claim(true);
+    download.store.makeEmptyFiles();
+    download.restart();
+    assert.throws(() => download.store.claim(), { code: 'FILE_EXISTS' });
+    download.store.claim(true);
+    download.putAll();
+    download.assertComplete();
+  });
+
   it('a download of an earlier release resumes, whose identities were times of change', (t) => {
     const { download } = begin(t, [2, 5]);
     download.store.close();

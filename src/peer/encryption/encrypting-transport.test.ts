@@ -138,7 +138,7 @@ describe('Two peers', { concurrency: true }, () => {
     assert.equal(inner.opened(), 4);
   });
 
-  it('return to plain handshakes if a peer has refused one only because it was busy', async (t) => {
+  it('spare the key exchange with a peer that refuses a plain handshake only now and then', async (t) => {
     const network = new MemoryPeerNetwork();
     let exchanges = 0;
     const findInfoHash = () => {
@@ -161,10 +161,18 @@ describe('Two peers', { concurrency: true }, () => {
     const exchangesAfterVisit = async () => {
       const link = await near.connect({ host: 'far', port: 6881 }, { infoHash: INFO_HASH });
       link.write([Buffer.from('\x13BitTorrent protocol')]);
-      await new Promise((resolve, reject) => link.start({ chunk: resolve, drained: () => {}, closed: reject }));
+      await new Promise((resolve, reject) => {
+        link.start({ chunk: resolve, drained: () => {}, closed: () => reject(new Error('refused')) });
+      });
       link.close();
       return exchanges;
     };
     for (const expected of [1, 2, 2, 2]) assert.equal(await exchangesAfterVisit(), expected);
+    isBusy = true;
+    await assert.rejects(exchangesAfterVisit());
+    assert.equal(exchanges, 2);
+    // It may have begun to require encryption.
+    isBusy = true;
+    assert.equal(await exchangesAfterVisit(), 3);
   });
 });

@@ -11,7 +11,9 @@ import { NegotiatedLink, type Opening } from './negotiated-link.ts';
  */
 export type EncryptionMode = 'allow' | 'require';
 
-/** Peers for which we remember that they refuse connections without encryption. */
+type Beginning = 'plain' | 'encrypted';
+
+/** Peers for which we remember how connections must begin. */
 const MAX_REMEMBERED = 1_000;
 
 export interface EncryptingTransportOptions {
@@ -25,8 +27,8 @@ export class EncryptingTransport implements PeerTransport {
   readonly #inner: PeerTransport;
   readonly #options: EncryptingTransportOptions;
   readonly #exchanges = new ExchangeLimit(() => performance.now());
-  /** Least recently added first. */
-  readonly #refusingPlaintext = new Set<string>();
+  /** By endpoint, least recently added first. */
+  readonly #beginnings = new Map<string, Beginning>();
 
   constructor(inner: PeerTransport, options: EncryptingTransportOptions) {
     this.#inner = inner;
@@ -43,19 +45,24 @@ export class EncryptingTransport implements PeerTransport {
       negotiate: (firstBytes) => initiate({ infoHash, requiresRc4, firstBytes, random: randomBytes }),
     });
     if (requiresRc4) return new NegotiatedLink(await encrypted());
-    // If this fails too, the next attempt begins without encryption again.
-    if (this.#refusingPlaintext.delete(name)) {
+    // If this attempt fails, the next one tries both kinds again.
+    const known = this.#beginnings.get(name);
+    this.#beginnings.delete(name);
+    if (known === 'encrypted') {
       const opening = await encrypted();
       // A peer that selects plaintext has probably refused for another reason, such as a check of its files.
-      const agreed = (isEncrypted: boolean) => isEncrypted && this.#remember(name);
+      const agreed = (isEncrypted: boolean) => isEncrypted && this.#remember(name, 'encrypted');
       return new NegotiatedLink({ ...opening, agreed });
     }
     const link = await this.#inner.connect(endpoint, options);
+    const replied = () => this.#remember(name, 'plain');
+    // A peer that is connected to us already refuses without a word too, and a key exchange would not change that.
+    if (known === 'plain') return new NegotiatedLink({ link, replied });
     const again = () => {
-      this.#remember(name);
+      this.#remember(name, 'encrypted');
       return encrypted();
     };
-    return new NegotiatedLink({ link, again });
+    return new NegotiatedLink({ link, replied, again });
   }
 
   listen(host: string, port: number, onLink: (link: PeerLink) => void): Promise<PeerListener> {
@@ -71,10 +78,10 @@ export class EncryptingTransport implements PeerTransport {
     });
   }
 
-  #remember(name: string): void {
-    this.#refusingPlaintext.add(name);
-    if (this.#refusingPlaintext.size <= MAX_REMEMBERED) return;
-    const [oldest] = this.#refusingPlaintext;
-    this.#refusingPlaintext.delete(oldest);
+  #remember(name: string, beginning: Beginning): void {
+    this.#beginnings.set(name, beginning);
+    if (this.#beginnings.size <= MAX_REMEMBERED) return;
+    const [oldest] = this.#beginnings.keys();
+    this.#beginnings.delete(oldest);
   }
 }

@@ -25,6 +25,8 @@ export interface Opening {
   readonly negotiate?: (firstBytes: Uint8Array) => Negotiation;
   /** Called when the handshake succeeded. @param isEncrypted false if plaintext follows it */
   readonly agreed?: (isEncrypted: boolean) => void;
+  /** Called when the peer's first bytes arrive on a connection without a handshake. */
+  readonly replied?: () => void;
   /** Opens another connection if the peer closes this one without having sent anything. */
   readonly again?: () => Promise<Opening>;
 }
@@ -126,6 +128,7 @@ export class NegotiatedLink implements PeerLink {
     }
     this.#link.start({
       chunk: (bytes) => {
+        this.#opening.replied?.();
         this.#answered();
         if (this.#negotiation) this.#negotiate(bytes);
         else this.#receive(bytes);
@@ -178,7 +181,7 @@ export class NegotiatedLink implements PeerLink {
 
   /** The peer replied, so this is the right connection. */
   #answered(): void {
-    if (!this.#opening.again) return;
+    if (!this.#opening.again && !this.#opening.replied) return;
     this.#opening = { link: this.#link };
     this.#unanswered = [];
   }

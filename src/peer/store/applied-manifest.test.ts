@@ -147,7 +147,19 @@ describe('The manifest of a download', { skip: process.platform === 'win32' }, (
     await copy.put([0]);
     await copy.begin();
     await copy.giveManifest();
-    assert.ok(!execFileSync('ls', ['-l', `/proc/${process.pid}/fd`], { encoding: 'utf8' }).includes(copy.folder));
+    const targetOf = (fd: string) => {
+      try {
+        return readlinkSync(`/proc/self/fd/${fd}`);
+      } catch {
+        // It was closed meanwhile, like the one that listed them.
+        return '';
+      }
+    };
+    const open = readdirSync('/proc/self/fd').map(targetOf);
+    assert.deepEqual(
+      open.filter((path) => path.startsWith(copy.folder)),
+      [],
+    );
   });
 
   it('can be replaced by one with other modes and links', async (t) => {

@@ -44,7 +44,7 @@ export function unlessRefused(act: () => void): void {
   }
 }
 
-/** Returns the rights that the group and others lack. Without a manifest, a file may lack the right to run it only by default. */
+/** Returns the rights that the group and others lack, except for running a file that they can read: a new file lacks that anyway. */
 function deniedRights(mode: number): number {
   const lacked = ~mode & 0o077;
   const runOfReaders = (mode & 0o044) >> 2;

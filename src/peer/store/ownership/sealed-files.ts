@@ -5,9 +5,6 @@ import type { PartNames } from '../part-names.ts';
 /** A file is checked for changes at most this often while it is read, so wrong data is sent for no longer than this. */
 export const LOOK_MS = 100;
 
-/** States of a content's files when they were verified, by index; undefined if a file was missing or has no bytes on disk. */
-export type SealedStates = readonly (FileState | undefined)[];
-
 /** States of some files of a content, by index; undefined if a file is missing. */
 export type FileStates = ReadonlyMap<number, FileState | undefined>;
 

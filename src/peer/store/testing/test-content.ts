@@ -3,8 +3,7 @@ import { pieceBytes } from '../../../bittorrent/content-layout.ts';
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import { parseInfo, type Sent, type TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import { encodeInfo, encodeMetainfo, planContent, type SourceFile } from '../../../bittorrent/metainfo-create.ts';
-import type { FileLayer } from '../file-layer.ts';
-import type { SealedStates } from '../ownership/sealed-files.ts';
+import type { FileLayer, FileState } from '../file-layer.ts';
 
 /** A generated content for tests. */
 export interface TestContent {
@@ -20,7 +19,10 @@ export interface TestContent {
 }
 
 /** Returns the current states of the files, for sealing them. */
-export function statesOf({ files }: Pick<TorrentInfo, 'files'>, layer: Pick<FileLayer, 'stat'>): SealedStates {
+export function statesOf(
+  { files }: Pick<TorrentInfo, 'files'>,
+  layer: Pick<FileLayer, 'stat'>,
+): (FileState | undefined)[] {
   return files.map(({ kind, path }) => (kind === 'file' ? layer.stat(path) : undefined));
 }
 

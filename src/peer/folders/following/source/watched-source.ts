@@ -109,7 +109,7 @@ export class WatchedSource implements Following<SavedWatch> {
   async publishFirst(signal: AbortSignal): Promise<void> {
     const { path } = this.#saved;
     this.#saved = { ...this.#saved, isDirect: (await realpath(path).catch(() => path)) === path };
-    // A new thread would run the second scan at half the speed.
+    // The second scan comes so late that it would need a new thread.
     const releaseThread = keepHashingThread();
     try {
       let waitMs = await this.#look(signal);

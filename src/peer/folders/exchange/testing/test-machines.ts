@@ -7,6 +7,7 @@ import { temporaryFolder } from '../../../../runtime/testing/storage-faults.ts';
 import { DownloadManager } from '../../../download-manager.ts';
 import type { PeerContent, PeerContentOptions } from '../../../peer-content.ts';
 import { DiskFiles } from '../../../store/disk-files.ts';
+import { listStates } from '../../../store/ownership/state-list.ts';
 import { statesOf } from '../../../store/testing/test-content.ts';
 import type { Download } from '../../../swarm/download.ts';
 import { MemoryPeerNetwork } from '../../../transport/memory-peer-transport.ts';
@@ -95,7 +96,8 @@ async function share(manager: DownloadManager, tree: TestTree, manifest: Uint8Ar
     writeFileSync(join(folder, ...path), data.subarray(offset, offset + length));
   }
   const files = new DiskFiles({ folder, readOnly: true });
-  const hashedStates = statesOf(info, files);
+  const states = statesOf(info, files);
+  const hashedStates = listStates(states.length, (place) => states[place]);
   files.close();
   const download = await manager.add({ metainfo, folder, manifest, hashedStates });
   await waitFor('the share', () => download.state === 'seeding');

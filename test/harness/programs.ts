@@ -20,6 +20,7 @@ const PACKAGES = {
   keepalived: 'keepalived',
   keytool: 'openjdk-17-jre-headless',
   nft: 'nftables',
+  ss: 'iproute2',
   nginx: 'nginx-light',
   openssl: 'openssl',
   opentracker: 'opentracker',

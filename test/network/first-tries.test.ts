@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Stage, StageMember } from '../faults/stage.ts';
+import { findProgram, missingPrograms } from '../harness/programs.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { withoutElection } from './causes-no-election.ts';
 import { CUTS, cutOff, sourcesAfter } from './cuts.ts';
@@ -14,6 +16,8 @@ const STALL_MS = 400;
 const STALLS = 3;
 const SOME_ANSWERS = 100;
 
+const skip = missingForLan() || missingPrograms('nft', 'ss');
+
 interface Place {
   readonly stage: Stage;
   readonly lan: Lan;
@@ -22,7 +26,7 @@ interface Place {
   readonly tries: FirstTries;
 }
 
-test('clients get an answer to every request without retrying', { skip: missingForLan() }, (t) =>
+test('clients get an answer to every request without retrying', { skip }, (t) =>
   scenesOnLan(
     t,
     {},
@@ -61,6 +65,27 @@ test('clients get an answer to every request without retrying', { skip: missingF
             await sleep(FAULT_MS);
             await waitFor('an answer by HTTP', async () => (await slave.api.request('GET', '/scrape')).status === 200);
             await lan.heal();
+          });
+        },
+      ),
+
+      'at slaves, while the connection of one to the master hangs and is replaced': whileAsking(
+        'slaves',
+        async ({ stage, lan, master, slaves: [slave] }) => {
+          const run = (program: 'nft' | 'ss', ...args: string[]) =>
+            lan
+              .host(slave.name)
+              .namespace.within(() => execFileSync(findProgram(program)!, args, { encoding: 'utf8' }));
+          const connections = () =>
+            [...run('ss', '-Htn', 'state', 'established', 'dst', master.host).matchAll(/:(\d+) +\S+:(\d+)/g)].map(
+              ([, own, other]) => `tcp sport ${other} tcp dport ${own}`,
+            );
+          await withoutElection(stage, async () => {
+            const hanging = await waitFor('a connection', () => connections().length > 0 && connections());
+            const rules = hanging.map((ports) => `ip saddr ${master.host} ${ports} drop;`).join(' ');
+            run('nft', `table ip hang { chain input { type filter hook input priority 0; ${rules} }; }`);
+            await waitFor('another connection', () => connections().some((ports) => !hanging.includes(ports)));
+            run('nft', 'delete table ip hang');
           });
         },
       ),

@@ -115,6 +115,7 @@ function otherStatus(
     voter,
     alive,
     left: !alive && view?.left === true,
+    connectionNumber: view?.connectionNumber,
     lastKeepaliveMs: view === undefined ? UNHEARD_MS : Math.round(view.silentMs),
     appliedIndex: BigInt(appliedIndex),
     lag: BigInt(Math.max(0, self.commitIndex - appliedIndex)),

@@ -26,6 +26,8 @@ export interface MemberView {
   readonly silentMs: number;
   /** True if it stopped in an orderly way. */
   readonly left: boolean;
+  /** See `MemberStatus.connectionNumber`. */
+  readonly connectionNumber: number | undefined;
   /** Its last keepalive; null before the first. */
   readonly keepalive: Keepalive | null;
 }
@@ -48,6 +50,8 @@ export class FaultTolerance {
   /** The last keepalive of each member that the detector knows, by peer object. */
   readonly #keepalives = new Map<Peer, Keepalive | null>();
   readonly #left = new WeakSet<Peer>();
+  readonly #connectionNumbers = new WeakMap<Peer, number>();
+  #connectionCount = 0;
   readonly #ticker: NodeJS.Timeout;
   #keepaliveAt: number;
 
@@ -67,6 +71,7 @@ export class FaultTolerance {
       connected: (peer) => {
         this.#keepalives.set(peer, null);
         this.#left.delete(peer);
+        this.#connectionNumbers.set(peer, ++this.#connectionCount);
         this.#say(this.#detector.connected(peer.incarnation, performance.now()));
         listener.connected(peer);
         // Send a keepalive now, so that the new peer learns immediately who this is.
@@ -101,7 +106,9 @@ export class FaultTolerance {
     for (const [peer, keepalive] of this.#keepalives) {
       const life = lives.get(peer.incarnation);
       if (life === undefined) continue;
-      views.push({ peer, state: life.state, silentMs: life.silentMs, left: this.#left.has(peer), keepalive });
+      const { state, silentMs } = life;
+      const connectionNumber = this.#connectionNumbers.get(peer);
+      views.push({ peer, state, silentMs, left: this.#left.has(peer), connectionNumber, keepalive });
     }
     return views;
   }

@@ -66,7 +66,7 @@ export class ForwardReceiver {
       if (from === self) {
         this.#forwarder.takeBack(new BundleReader(message));
       } else if (role === 'master' && this.#heldBytes + message.length <= MOST_HELD_BYTES) {
-        // A slave sends its copies again only when the master changes.
+        // A slave sends its copies again only when its way to the master changes.
         this.#held.push({ from, message, at: performance.now(), term });
         this.#heldBytes += message.length;
       }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { otherMember } from '../../../test/harness/memory-tracker.ts';
 import { waitFor } from '../../../test/harness/wait-for.ts';
 import { EVENT_STARTED, EVENT_STOPPED } from '../../bittorrent/bep15.ts';
 import { MAX_MESSAGES_QUEUED_BYTES } from '../../cluster/engine/message-flow.ts';
@@ -216,6 +217,33 @@ describe('datagrams that the master has not answered', () => {
     own.receiver.answerHeld();
     assert.deepEqual(asked, [7]);
     assert.deepEqual(own.sockets[0].sent.map(transactionOf), [7]);
+  });
+
+  test('are forwarded again once for each new connection to the master, and for no other connection', async () => {
+    const instances = threeInstances();
+    const [master, { log, sockets, forwarder }] = instances;
+    const connected = (one: number, three: number) => {
+      log.members = Object.entries({ one, three }).map(([id, connectionNumber]) =>
+        otherMember({ id, connectionNumber }),
+      );
+      const before = log.sent.length;
+      log.setMaster('one');
+      return log.sent.slice(before).map(({ message }) => bundleCount(message));
+    };
+    elect(master, instances);
+    tracker(master);
+    connected(1, 2);
+    log.cutFrom(master.log);
+    sockets[0].arrive(connectRequest(1), connectRequest(2));
+    const asked = forwarder.ask({ type: 'http', path: '/scrape', query: '', ip: [127, 0, 0, 1] });
+    await nextTurn();
+    log.heal();
+    assert.deepEqual(connected(1, 3), []);
+    assert.deepEqual(connected(4, 3), [2]);
+    await assert.rejects(asked, { name: 'UncertainError', message: /connection to the master broke/ });
+    assert.deepEqual(connected(4, 3), []);
+    await waitFor('the answers', () => sockets[0].sent.length === 2);
+    assert.deepEqual(connected(5, 3), []);
   });
 
   test('are forwarded once to the next master, however often the client sent them', () => {

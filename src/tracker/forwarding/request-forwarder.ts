@@ -32,7 +32,7 @@ import { WayToMaster } from './way-to-master.ts';
 
 /**
  * Forwards client requests from a slave to the master, and sends each reply from the socket that received the request.
- * Datagrams are kept until they are answered. They are forwarded again when the master changes or a new route to it is found.
+ * Datagrams are kept until they are answered. They are forwarded again when the master, the route or the connection changes.
  */
 export class RequestForwarder {
   readonly #log: ReplicatedLog;
@@ -204,7 +204,7 @@ export class RequestForwarder {
    * Sends the master a request that is not a datagram, and returns its outcome.
    * @param isPassedOn true if the request comes from another slave; it must not be relayed a second time
    * @throws {NotMasterError} if no master can be reached, or too many requests are waiting; the request was not sent
-   * @throws {UncertainError} if the master was replaced or did not reply in time; the request may have taken effect
+   * @throws {UncertainError} if the master or the connection was replaced, or no reply came in time; the request may have taken effect
    */
   ask(request: ForwardedRequest, isPassedOn = false): Promise<Outcome> {
     const { next, isRelayed } = this.#way;
@@ -233,10 +233,11 @@ export class RequestForwarder {
   }
 
   #follow(status: ClusterStatus): void {
-    if (!this.#way.follow(status)) return;
-    for (const [id, { endsMastership }] of this.#waiting) {
-      if (!endsMastership) this.#giveUp(id, 'the master was replaced');
-    }
+    const isNewWay = this.#way.follow(status);
+    const isNewConnection = this.#way.followConnection(status);
+    if (!isNewWay && !isNewConnection) return;
+    const why = isNewWay ? 'the master was replaced' : 'the connection to the master broke';
+    for (const [id, { endsMastership }] of this.#waiting) if (!endsMastership) this.#giveUp(id, why);
     if (!this.canForward) return;
     for (const unanswered of [this.#unanswered[4], this.#unanswered[6]]) {
       unanswered.discard((tag) => (tag & OVERHEARD) !== 0);

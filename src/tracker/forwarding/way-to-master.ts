@@ -14,6 +14,7 @@ export class WayToMaster {
   #lostAt: number | undefined;
   /** When a relay was last chosen, or a reply last arrived; same clock. */
   #heardAt = 0;
+  #connectionNumber: number | undefined;
 
   /** The member to send requests to; undefined if none can be reached. */
   get next(): MemberId | undefined {
@@ -49,6 +50,16 @@ export class WayToMaster {
     this.#heardAt = now;
     this.#relay = nextRelay(status, this.#relay);
     return true;
+  }
+
+  /**
+   * Call this after each `follow`. A connection can be replaced so quickly that no status shows its member as unreachable.
+   * @returns true if the connection to `next` is another one than at the last call
+   */
+  followConnection({ members }: ClusterStatus): boolean {
+    const before = this.#connectionNumber;
+    this.#connectionNumber = members.find(({ id }) => id === this.next)?.connectionNumber;
+    return this.#connectionNumber !== before;
   }
 
   /** Records that a reply arrived by this route. */

@@ -54,7 +54,7 @@ export class WayToMaster {
 
   /**
    * Call this after each `follow`. A connection can be replaced so quickly that no status shows its member as unreachable.
-   * @returns true if the connection to `next` is another one than at the last call
+   * @returns true if the connection to `next` has changed since the last call
    */
   followConnection({ members }: ClusterStatus): boolean {
     const before = this.#connectionNumber;

@@ -8,10 +8,10 @@ import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { NEXT_LEVEL, nextRelease } from './next-release.ts';
-import { programOf, RELEASES } from './releases.ts';
+import { programOf, releasesFrom } from './releases.ts';
 
 // Release 0.1.0 has no backups.
-for (const release of RELEASES.slice(1)) {
+for (const release of releasesFrom('0.2.0')) {
   test(`a backup of ${release.version} is restored`, async () => {
     const program = await programOf(release);
     await using folder = await temporaryFolder();

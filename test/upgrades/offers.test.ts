@@ -5,10 +5,10 @@ import { test } from 'node:test';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
 import { SWARMKEEPER, SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
 import { Stage } from '../peer/stage.ts';
-import { programOf, RELEASES } from './releases.ts';
+import { programOf, releasesFrom } from './releases.ts';
 
-for (const release of RELEASES.filter(({ version }) => version !== '0.1.0')) {
-  test(`peers of ${release.version} and new ones send files to each other`, async (t) => {
+for (const release of releasesFrom('0.2.0')) {
+  test(`peers of ${release.version} and new ones offer files to each other`, async (t) => {
     const programs = { old: await programOf(release), new: SWARMKEEPER };
     const stage = await Stage.open(t);
     await writeFile(stage.path('key'), formatMemberKey(generateMemberKey()));

@@ -18,7 +18,13 @@ export interface Release {
 export const RELEASES: readonly Release[] = [
   { version: '0.1.0', commit: '58084bb', level: 1 },
   { version: '0.2.0', commit: '1971003', level: 2 },
+  { version: '0.3.0', commit: 'bcc293bf', level: 3 },
 ];
+
+/** Returns the releases from `version` on. */
+export function releasesFrom(version: string): readonly Release[] {
+  return RELEASES.slice(RELEASES.findIndex((release) => release.version === version));
+}
 
 /**
  * Returns the path of a release's `bin/swarmkeeper`. Its files come from the git history and stay in `releases/`, because Node's

@@ -6,7 +6,7 @@ import { Stage } from '../peer/stage.ts';
 import { programOf, RELEASES } from './releases.ts';
 
 // They know nothing of its secret, and would give it to anybody who knows its sha1.
-test('earlier releases refuse the data folder of a peer that has a sent content', async (t) => {
+test('releases without `send` refuse the data folder of a peer that has a sent content', async (t) => {
   const stage = await Stage.open(t);
   const data = stage.path('data');
   await stage.write('answer.txt', 1_000);
@@ -14,7 +14,7 @@ test('earlier releases refuse the data folder of a peer that has a sent content'
   await using peer = await openPeer({ ...place, data });
   await peer.send(stage.path('answer.txt'), ['teacher']);
   await peer.close();
-  for (const release of RELEASES) {
+  for (const release of RELEASES.filter(({ version }) => ['0.1.0', '0.2.0'].includes(version))) {
     const args = ['peer', ...stage.args, '--api-port', '0', '--data', data];
     const { code, stdout, stderr } = await runSwarmkeeper(args, { program: await programOf(release) });
     assert.equal(code, 1, release.version);

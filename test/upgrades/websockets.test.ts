@@ -8,7 +8,8 @@ import { newInfoHash, UdpClient } from '../harness/udp-client.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { programOf, RELEASES } from './releases.ts';
 
-const release = RELEASES[RELEASES.length - 1];
+/** The last release without WebSockets. */
+const release = RELEASES.find(({ version }) => version === '0.2.0')!;
 
 test(`browsers meet at two upgraded instances of a cluster that ${release.version} has founded`, async () => {
   await using old = await startSwarmkeeper({ program: await programOf(release) });

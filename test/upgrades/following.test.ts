@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict';
+import { appendFileSync, writeFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
+import { entriesOf, readEntries, writeEntries } from '../../src/peer/folders/update/testing/random-trees.ts';
+import { waitFor } from '../harness/wait-for.ts';
+import { DIRECTIONS, mixedPeers } from './mixed-peers.ts';
+import { releasesFrom } from './releases.ts';
+
+for (const release of releasesFrom('0.3.0')) {
+  for (const [from, to] of DIRECTIONS) {
+    const who = from === 'old' ? `a new peer follows ${release.version}` : `${release.version} follows a new peer`;
+    test(`${who}, keeps its user's work, and continues after an upgrade`, async (t) => {
+      await using peers = await mixedPeers(t, release);
+      const { stage } = peers;
+      const publish = (entries: Record<string, string>) => writeEntries(stage.path('lesson'), entriesOf(entries));
+      const watch = async () => {
+        const share = peers.run(from, 'share', stage.path('lesson'), '--watch');
+        await share.until('it seeds', () => share.jsonLines.find(({ event }) => event === 'seeding'));
+        return share;
+      };
+      const follow = () => peers.run(to, 'get', 'lesson', '--follow', '-o', stage.path('out'));
+
+      const first = { task: 'one', same: 'same', edited: 'old', 'gone/file': 'gone' };
+      publish(first);
+      let publisher = await watch();
+      let follower = follow();
+      await follower.until('it has the folder', () => follower.jsonLines.find(({ event }) => event === 'done'));
+      assert.deepEqual(readEntries(stage.path('out/lesson')), entriesOf(first));
+
+      appendFileSync(stage.path('out/lesson/edited'), ' and mine');
+      writeFileSync(stage.path('out/lesson/notes'), 'mine');
+      const own = { notes: 'mine', 'edited (edited)': 'old and mine' };
+      const arrives = async (entries: Record<string, string>) => {
+        await follower.until('it has the version', () =>
+          isDeepStrictEqual(readEntries(stage.path('out/lesson')), entriesOf({ ...entries, ...own })),
+        );
+        await waitFor('the publisher to hear of that', () => {
+          const { version } = follower.jsonLines.findLast(({ event }) => event === 'updated') ?? {};
+          return version && publisher.jsonLines.some((line) => line.event === 'follower' && line.version === version);
+        });
+      };
+      const second = { task: 'second', same: 'same', edited: 'newer', link: '-> same' };
+      publish(second);
+      await arrives(second);
+
+      for (const each of [follower, publisher]) {
+        each.kill('SIGINT');
+        assert.equal((await each.ended()).code, 0);
+      }
+      peers.upgrade();
+      const third = { task: 'the third', same: 'same', edited: 'newer', 'added/file': 'added' };
+      publish(third);
+      publisher = await watch();
+      follower = follow();
+      await arrives(third);
+    });
+  }
+}

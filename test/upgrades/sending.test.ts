@@ -1,0 +1,71 @@
+import assert from 'node:assert/strict';
+import { globSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { describe, test } from 'node:test';
+import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
+import { entriesOf, readEntries, writeEntries } from '../../src/peer/folders/update/testing/random-trees.ts';
+import { DIRECTIONS, mixedPeers } from './mixed-peers.ts';
+import { releasesFrom } from './releases.ts';
+
+for (const release of releasesFrom('0.3.0')) {
+  // Each `send` spends seconds waiting for further machines, so the tests run together.
+  describe(`send, beside ${release.version}`, { concurrency: true }, () => {
+    for (const [from, to] of DIRECTIONS) {
+      for (const hasKey of [true, false]) {
+        const who =
+          from === 'old' ? `${release.version} sends to a new peer` : `a new peer sends to ${release.version}`;
+        test(`${who} ${hasKey ? 'with' : 'without'} a key: a file, a folder twice, and again after an upgrade`, async (t) => {
+          await using peers = await mixedPeers(t, release);
+          const { stage } = peers;
+          writeFileSync(stage.path('key'), formatMemberKey(generateMemberKey()));
+          const key = hasKey ? ['--key-file', stage.path('key')] : [];
+          const startRecipient = async () => {
+            const options = ['--api-port', '0', '--label', 'lab', '--downloads', stage.path('in')];
+            const peer = peers.run(to, 'peer', ...options, ...key);
+            await peer.until('it listens', () => peer.jsonLines.find(({ event }) => event === 'listening'));
+            return peer;
+          };
+          let recipient = await startRecipient();
+
+          const send = async (name: string) => {
+            const sender = peers.run(from, 'send', stage.path(name), '--to', 'lab', ...key);
+            if (!hasKey) {
+              const { code } = await sender.until('it shows a code', () => sender.jsonLines.find((line) => line.code));
+              await recipient.until(`it shows the code ${code}`, () =>
+                recipient.jsonLines.find((line) => line.event === 'offer' && line.code === code),
+              );
+              const accepted = await peers.control(to, 'accept', String(code)).ended();
+              assert.equal(accepted.code, 0, accepted.stderr);
+            }
+            const { code, stdout, stderr } = await sender.ended();
+            assert.equal(code, 0, stdout + stderr);
+          };
+
+          await stage.write('answer.bin', 100_000);
+          await send('answer.bin');
+          const [file] = globSync('from-*/answer.bin', { cwd: stage.path('in') });
+          await stage.assertSame('answer.bin', join('in', file));
+
+          const arrived = stage.path('in', dirname(file), 'lesson');
+          const sendFolder = async (entries: Record<string, string>, own: Record<string, string> = {}) => {
+            writeEntries(stage.path('lesson'), entriesOf(entries));
+            await send('lesson');
+            assert.deepEqual(readEntries(arrived), entriesOf({ ...entries, ...own }));
+          };
+          await sendFolder({ task: 'one', same: 'same', 'gone/file': 'gone', link: '-> same' });
+          writeFileSync(join(arrived, 'notes'), 'mine');
+          await sendFolder({ task: 'second', same: 'same', 'added/file': 'added' }, { notes: 'mine' });
+
+          peers.upgrade();
+          if (to === 'old') {
+            recipient.kill('SIGINT');
+            assert.equal((await recipient.ended()).code, 0);
+            recipient = await startRecipient();
+          }
+          await sendFolder({ task: 'the third', same: 'same' }, { notes: 'mine' });
+          await stage.assertSame('answer.bin', join('in', file));
+        });
+      }
+    }
+  });
+}

@@ -8,7 +8,7 @@ import type { ContentsPage, ContentsQuery, InstanceFinder, ListedContent } from 
 import { IDENTITY_TIMEOUT_MS } from './sources/cluster/cluster-identity.ts';
 import type { ClusterPlace } from './sources/cluster/cluster-lanes.ts';
 import { ClusterLink, type LinkEvent } from './sources/cluster/cluster-link.ts';
-import { type FoundContent, findContent } from './sources/cluster/find-content.ts';
+import { type FoundContent, findContent, type NameMatch } from './sources/cluster/find-content.ts';
 import { type ObservedSwarm, type WatchedContent, watchSwarms } from './sources/cluster/swarm-watch.ts';
 import { ContentReport } from './sources/content-report.ts';
 import { TrackerAccount } from './sources/trackers/tracker-account.ts';
@@ -177,9 +177,9 @@ export class PeerInfoRequester {
    * Returns the content of that name or, if there is none, the only one whose name starts with it.
    * @throws {AmbiguousNameError} {@link TrackerError} NO_SUCH_CONTENT; as `contents`
    */
-  async find(name: string): Promise<FoundContent> {
+  async find(name: string, match?: NameMatch): Promise<FoundContent> {
     const { listNamed } = await clusterApi();
-    return await findContent(listNamed(this.#finder, name, this.#closing.signal), name);
+    return await findContent(listNamed(this.#finder, name, this.#closing.signal), name, match);
   }
 
   /** Returns the contents of that name or, if there are none, those whose names start with it. @throws as `find` */

@@ -24,6 +24,7 @@ import { restoreContents, toRemember } from './restore-contents.ts';
 import { type SharedPath, type ShareOptions, sharePath } from './share-path.ts';
 import type { ClusterPlace } from './sources/cluster/cluster-lanes.ts';
 import type { LinkEvent } from './sources/cluster/cluster-link.ts';
+import type { NameMatch } from './sources/cluster/find-content.ts';
 import { Directory, type LateNamesake } from './sources/directory.ts';
 import type { Blockage } from './sources/local/blockage.ts';
 import { Neighbourhood } from './sources/local/neighbourhood.ts';
@@ -247,8 +248,8 @@ export class Peer {
   }
 
   /** Finds a content by its sha1, magnet link, torrent file path or name. @throws as `findWanted` */
-  find(text: string, signal?: AbortSignal): Promise<WantedContent> {
-    return findWanted(text, this.directory, signal);
+  find(text: string, signal?: AbortSignal, match?: NameMatch): Promise<WantedContent> {
+    return findWanted(text, this.directory, signal, match);
   }
 
   /**

@@ -8,6 +8,7 @@ import { checkPath } from '../bittorrent/torrent-paths.ts';
 import { fileProblem } from '../runtime/file-problem.ts';
 import type { Version } from './folders/versions/version.ts';
 import { peersOfLink } from './peers-of-link.ts';
+import type { NameMatch } from './sources/cluster/find-content.ts';
 import type { Directory } from './sources/directory.ts';
 import { shownUrl } from './sources/web/web-error.ts';
 import { readMetainfo } from './store/local-metainfo.ts';
@@ -61,6 +62,7 @@ export async function findWanted(
   text: string,
   directory: Pick<Directory, 'find'>,
   signal?: AbortSignal,
+  match?: NameMatch,
 ): Promise<WantedContent> {
   const nothing = { trackers: [], peers: [] };
   if (text.length === INFO_HASH_DIGITS && /^[0-9a-f]+$/i.test(text)) {
@@ -71,7 +73,7 @@ export async function findWanted(
   // Accept only names that end in .torrent: a partly downloaded file has the name of its content.
   const isTorrent = text.toLowerCase().endsWith('.torrent');
   if (text.includes('/') || text.includes(sep) || (isTorrent && existsSync(text))) return await fromFile(text);
-  const { sha1, name, size, namesakes, origin, versions, publisher } = await directory.find(text);
+  const { sha1, name, size, namesakes, origin, versions, publisher } = await directory.find(text, match);
   return {
     infoHash: parseInfoHash(sha1),
     name: name ?? undefined,

@@ -36,6 +36,27 @@ describe('Following', { concurrency: 4 }, () => {
     );
   });
 
+  it('never takes a longer name for the typed one, which a plain download does', async (t) => {
+    const room = new Room(t);
+    await room.write('lesson/task', 'one');
+    await room.write('lesson-old/task', 'other');
+    const [teacher, stranger, pupil] = await Promise.all(
+      ['teacher', 'stranger', 'pupil'].map((name) => room.open(name)),
+    );
+    await teacher.share(room.path('lesson'));
+    await (await pupil.get('lesson')).completed();
+    await teacher.close();
+    const other = await stranger.share(room.path('lesson-old'));
+    const ask = (name: string) => [{ update: true }, { follow: true }].map((options) => pupil.get(name, options));
+    const outcomes = await Promise.allSettled([...ask('lesson'), ...ask('lesson-o')]);
+    assert.deepEqual(
+      outcomes.slice(2).map(({ status }) => status),
+      ['rejected', 'rejected'],
+    );
+    assert.equal(pupil.has(other.sha1), false);
+    assert.equal((await pupil.get('lesson-o')).sha1, other.sha1);
+  });
+
   it('takes over an earlier download, keeps edits, and continues without the publisher', async (t) => {
     const room = new Room(t);
     await room.write('lesson/task', 'one');

@@ -150,9 +150,11 @@ export class LocalPeer implements PeerControl {
     const text = typeof what === 'string' ? what : undefined;
     if (options.follow) return await this.#getFollowed(what, options);
     if (options.previous) return await this.#getPrevious(text ?? '', folder);
+    // Updates run unattended. While the publisher is away, a longer name would be somebody else's content.
+    const match = options.update ? 'whole' : 'start';
     const find = async () =>
       typeof what === 'string'
-        ? await untilAborted(this.#peer.find(what, signal), signal)
+        ? await untilAborted(this.#peer.find(what, signal, match), signal)
         : wantedTorrent(what.bytes, what.called);
     const { publisher } = options;
     const request = { text, find, folder, peers, publisher, saveAs: options.saveAs, signal };

@@ -2,7 +2,13 @@ import { parseInfoHash } from '../../bittorrent/info-hash.ts';
 import type { Version } from '../folders/versions/version.ts';
 import type { PeerInfoRequester } from '../peer-info-requester.ts';
 import type { ContentsPage, ContentsQuery, ListedContent } from './cluster/cluster-api.ts';
-import { AmbiguousNameError, type FoundContent, findContent, MAX_CANDIDATES } from './cluster/find-content.ts';
+import {
+  AmbiguousNameError,
+  type FoundContent,
+  findContent,
+  MAX_CANDIDATES,
+  type NameMatch,
+} from './cluster/find-content.ts';
 import type { NameSearch } from './local/names.ts';
 import type { NearbyContent } from './local/nearby-contents.ts';
 import type { Neighbourhood } from './local/neighbourhood.ts';
@@ -68,15 +74,15 @@ export class Directory {
    * Returns the content of that name or, if there is none, the only one whose name starts with it.
    * @throws {AmbiguousNameError} {@link TrackerError} NO_SUCH_CONTENT; NO_TRACKER if no cluster answers and no peer has the name
    */
-  async find(name: string): Promise<NamedFind> {
+  async find(name: string, match: NameMatch = 'start'): Promise<NamedFind> {
     const neighbours = this.#neighbours;
-    if (!neighbours) return await this.#cluster.find(name);
+    if (!neighbours) return await this.#cluster.find(name, match);
     // Its failure matters only if the network has no answer either.
     const listed = this.#cluster.named(name).catch((error: Error) => error);
     const { signal } = this.#closing;
     const answered = Promise.withResolvers<undefined>();
     const search = await this.#searches.run(signal, async () => {
-      const search = neighbours.names.search(name, () => answered.resolve(undefined));
+      const search = neighbours.names.search(name, () => answered.resolve(undefined), match);
       await search.asked;
       await pause(COLLECT_MS, signal).catch((error) => {
         search.end();
@@ -87,12 +93,14 @@ export class Directory {
     try {
       if (search.found.size === 0) {
         const first = await withTimeout(Number.POSITIVE_INFINITY, signal, Promise.race([listed, answered.promise]));
-        if (Array.isArray(first) && first.length === 0) await withTimeout(UNLISTED_MS, signal, answered.promise);
+        const counts = (each: ListedContent) => match === 'start' || each.name?.normalize() === name.normalize();
+        if (Array.isArray(first) && !first.some(counts)) await withTimeout(UNLISTED_MS, signal, answered.promise);
         if (search.found.size > 0) await pause(COLLECT_MS, signal);
       }
       // If several contents match, the cluster's list may tell which of them is current.
-      const alone = await choose(name, [], search).catch(() => undefined);
-      const found = alone && !(await this.#cluster.answersNow()) ? alone : await choose(name, await listed, search);
+      const alone = await choose(name, match, [], search).catch(() => undefined);
+      const found =
+        alone && !(await this.#cluster.answersNow()) ? alone : await choose(name, match, await listed, search);
       void this.#watchForLate(name, found, listed, search);
       const versions = search.found.versions.of(found.sha1);
       return versions.length > 0 ? { ...found, versions } : found;
@@ -165,12 +173,12 @@ function together(listed: readonly ListedContent[], { found }: NameSearch): List
   return [...listed.map(annotated), ...rest().filter((each) => !found.versions.isReplaced(each))];
 }
 
-async function choose(name: string, listed: Listed, search: NameSearch): Promise<FoundContent> {
+async function choose(name: string, match: NameMatch, listed: Listed, search: NameSearch): Promise<FoundContent> {
   if (listed instanceof Error && (search.found.size === 0 || (listed as TrackerError).code === 'AMBIGUOUS_NAME')) {
     throw (listed as TrackerError).code === 'NO_TRACKER' ? nobodyHas(JSON.stringify(name), listed) : listed;
   }
   const all = together(listed instanceof Error ? [] : listed, search);
-  const found = await findContent([all], name);
+  const found = await findContent([all], name, match);
   if (!search.hasMore || found.name?.normalize() === name.normalize()) return found;
   const problem = `many contents start with ${JSON.stringify(name)}; give more of the name, or the sha1 of one`;
   throw new AmbiguousNameError(problem, all.slice(0, MAX_CANDIDATES), all.length);

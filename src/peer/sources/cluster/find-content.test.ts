@@ -24,6 +24,11 @@ test('prefers an exact name to names that start with it, whatever their order', 
   assert.equal((await findContent(pages('a\u0301'), '\u00e1')).size, 0);
 });
 
+test('takes no longer name if the name must be whole', async () => {
+  assert.equal((await findContent(pages('lesson-old', 'lesson'), 'lesson', 'whole')).size, 1);
+  await assert.rejects(findContent(pages('lesson-old'), 'lesson', 'whole'), { code: 'NO_SUCH_CONTENT' });
+});
+
 test('lists several matches by sha1 and size', async () => {
   const same = findContent(pages('a', 'ab', 'a'), 'a');
   await assert.rejects(same, { code: 'AMBIGUOUS_NAME', message: /^2 contents are named "a"; give the sha1 of one:/ });

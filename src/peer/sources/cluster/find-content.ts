@@ -24,6 +24,9 @@ export class AmbiguousNameError extends TrackerError {
   }
 }
 
+/** `start` also takes a longer name, if nothing has the typed one. */
+export type NameMatch = 'whole' | 'start';
+
 export interface FoundContent extends ListedContent {
   /** How many other contents have exactly this name. */
   readonly namesakes: number;
@@ -38,6 +41,7 @@ export interface FoundContent extends ListedContent {
 export async function findContent(
   pages: AsyncIterable<readonly ListedContent[]> | Iterable<readonly ListedContent[]>,
   name: string,
+  match: NameMatch = 'start',
 ): Promise<FoundContent> {
   // Unicode has several forms of the same name, and some systems store a different form than they are given.
   const wanted = name.normalize();
@@ -46,7 +50,7 @@ export async function findContent(
     for (const content of page) {
       const has = content.name?.normalize();
       if (has === wanted) exact.add(content);
-      else if (wanted !== '' && has?.startsWith(wanted)) beginning.add(content);
+      else if (match === 'start' && wanted !== '' && has?.startsWith(wanted)) beginning.add(content);
     }
   }
   const found = exact.total > 0 ? exact : beginning;
@@ -55,9 +59,10 @@ export async function findContent(
   const shown = JSON.stringify(name);
   if (found.total === 0) {
     const noFile = name.toLowerCase().endsWith('.torrent') ? `there is no torrent file ${shown}, and ` : '';
+    const rule = match === 'start' ? ' or starts with it' : ', and --update and --follow need the whole name';
     throw new TrackerError(
       'NO_SUCH_CONTENT',
-      `${noFile}nothing shared is named ${shown} or starts with it; \`swarmkeeper contents\` lists everything that is shared`,
+      `${noFile}nothing shared is named ${shown}${rule}; \`swarmkeeper contents\` lists everything that is shared`,
     );
   }
   const what = found === exact ? `are named ${shown}` : `start with ${shown}`;

@@ -1,4 +1,5 @@
 import type { Heard, MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
+import type { NameMatch } from '../cluster/find-content.ts';
 import { Allowance } from './allowance.ts';
 import { NearbyContents } from './nearby-contents.ts';
 import { encodeNeighbourMessage, firstThatFit, MAX_KNOWN, parseNeighbourMessage } from './neighbour-messages.ts';
@@ -14,7 +15,7 @@ const MAX_ANSWERING_OF_HOST = 50;
 
 /** A search for a name that is under way. */
 export interface NameSearch {
-  /** The contents of that name so far, and those whose names start with it. */
+  /** The contents of that name so far and, unless it must be whole, those whose names start with it. */
   readonly found: NearbyContents;
   /** Whether a peer has more of them than it told. */
   readonly hasMore: boolean;
@@ -40,10 +41,12 @@ export class Names {
   }
 
   /** @param onAnswer is called when `found` has grown */
-  search(typed: string, onAnswer: () => void): NameSearch {
+  search(typed: string, onAnswer: () => void, match: NameMatch = 'start'): NameSearch {
     const name = comparable(typed);
+    const counts = (each: { readonly name: string }) =>
+      match === 'start' ? comparable(each.name).startsWith(name) : comparable(each.name) === name;
     const found = new NearbyContents();
-    found.add({ machine: this.#machine, host: undefined }, this.#own.named(name));
+    found.add({ machine: this.#machine, host: undefined }, [...this.#own.named(name)].filter(counts));
     /** Their addresses, by sender. */
     const answered = new Map<string, string>();
     const stopListening = this.#mdns.on(TOPIC, ({ kind, data, host, sender }) => {
@@ -58,7 +61,7 @@ export class Names {
         return;
       answered.set(sender, host);
       const { machine = host, contents = [], hasMore = false } = answer;
-      const matches = contents.filter((each) => comparable(each.name).startsWith(name));
+      const matches = contents.filter(counts);
       found.add({ machine, host }, matches);
       search.hasMore ||= hasMore;
       if (matches.length > 0) onAnswer();

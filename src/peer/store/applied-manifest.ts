@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
+import { atOnce } from '../../runtime/steps.ts';
 import type { Applied, PeerDatabase } from '../database.ts';
 import type { Manifest } from '../folders/manifest/manifest.ts';
 import { parseManifest } from '../folders/manifest/parse-manifest.ts';
@@ -66,7 +67,7 @@ export class AppliedManifest {
     if (this.#hash === undefined || store.doubtful.count > 0) return;
     this.#tellStore();
     if (this.isDone && !store.isUnfinished) return;
-    if (this.#applied) this.#withTree(unlockFolders);
+    if (this.#applied) this.#withTree((place) => atOnce(unlockFolders(place)));
     if (this.#applied?.hash !== this.#hash) store.applyAttributes();
     this.#save(false);
   }
@@ -79,7 +80,7 @@ export class AppliedManifest {
   /** The last step of a download, after `ChunkStore.finish`. @returns the folders and links that differ from their sources */
   finish(): NotCopied[] {
     if (this.isDone) return [];
-    const notCopied = this.#withTree((place) => applyTree(place, this.#former)) ?? [];
+    const notCopied = this.#withTree((place) => atOnce(applyTree(place, this.#former))) ?? [];
     this.#save(true);
     this.#former = undefined;
     this.#formerOfFiles = undefined;
@@ -90,9 +91,9 @@ export class AppliedManifest {
   deleteAll(): void {
     // Once the files are gone, nothing may show whose folder it is.
     const place = this.#hash !== undefined && this.#options.info.isFolder ? this.#treePlace() : undefined;
-    if (place) unlockFolders(place);
+    if (place) atOnce(unlockFolders(place));
     this.#options.store.deleteFiles();
-    if (place) removeTree(place);
+    if (place) atOnce(removeTree(place));
   }
 
   /** Frees the memory of the manifest until it is needed again. */

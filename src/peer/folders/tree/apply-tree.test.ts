@@ -1,17 +1,25 @@
 import assert from 'node:assert/strict';
-import { chmodSync, existsSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import fs, { chmodSync, existsSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { atOnce } from '../../../runtime/steps.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { infoSavedAs } from '../../store/known-info.ts';
 import { TEST_MTIME_US, type TestEntry, testManifest } from '../manifest/testing/test-manifest.ts';
-import { applyTree, removeTree, type TreePlace, unlockFolders } from './apply-tree.ts';
+import type { TreePlace } from './apply-tree.ts';
+import * as steps from './apply-tree.ts';
+import { judgeLinks, type PlannedEntry } from './judge-entries.ts';
 import { namesBelow, realPlace } from './source-links.ts';
 import { asOrdinaryUser, attributesOf, listEntries, makeEntries } from './testing/disk-tree.ts';
-import type { NotCopied } from './tree.ts';
+import type { NotCopied, Tree } from './tree.ts';
 
 process.umask(0o022);
+
+const applyTree = (place: TreePlace, former?: Tree) => atOnce(steps.applyTree(place, former));
+const unlockFolders = (place: TreePlace) => atOnce(steps.unlockFolders(place));
+const removeTree = (place: TreePlace) => atOnce(steps.removeTree(place));
 
 const FOLDER = { isFolder: true } as const;
 const newTop = () => join(realpathSync(temporaryFolder()), 'tree');
@@ -98,12 +106,53 @@ test("no link is created that leads outside, by itself or through the user's lin
       link('h', 'a\\..\\..'),
       link('../i', 'x'),
       link('.swarmkeeper-link', 'x'),
+      link('.SwarmKeeper-update', 'sub'),
+      link('j', 'SWARMK~1/journal'),
     ],
   ];
   const fine = [link('later', 'sub'), link('sub/up', '..'), link('via', 'sub/harmless/file'), link('self', 'self')];
   const notCopied = applyTree({ ...place, tree: { ...place.tree, links: [...refused, ...fine] } });
   assert.deepEqual(inWords(notCopied).sort(), refused.map(({ path }) => `link ${path.join('/')}`).sort());
   assert.deepEqual(listEntries(dirname(place.top)).filter((entry) => entry.includes('->')).length, fine.length + 2);
+});
+
+test('links are judged by what the copy will have, before any of them exists', () => {
+  const top = makeEntries(newTop(), 'sub/mine -> ../..', 'sub/far -> no/../../..', 'old -> sub', 'root -> /');
+  const links = ['new/mine', 'old/mine', 'sub/far/x', 'root/x', 'sub/mine/tree/sub'].map((to, at) => link(`${at}`, to));
+  const refused = (planned: PlannedEntry[]) =>
+    [...atOnce(judgeLinks(links, { top, isOwnFolder: true, planned })).keys()].map(({ target }) => target);
+  assert.deepEqual(refused([]), ['old/mine', 'sub/far/x', 'root/x']);
+  assert.deepEqual(refused([link('new', 'sub'), { path: ['old'] }]), ['new/mine', 'sub/far/x', 'root/x']);
+});
+
+test('each link costs a few looks at the disk, however long its target and its chain are', (t) => {
+  const place = downloaded({ file: 'x' });
+  const links = Array.from({ length: 100 }, (_, at) => [
+    link(`long${at}`, `${'a/'.repeat(400)}z`),
+    link(`chain${at}`, `${'./'.repeat(400)}chain${at + 1}/a`),
+  ]).flat();
+  const calls = [
+    t.mock.method(fs, 'lstatSync'),
+    t.mock.method(fs, 'readlinkSync'),
+    t.mock.method(realpathSync, 'native'),
+  ];
+  syncBuiltinESMExports();
+  const looks = () => calls.reduce((sum, { mock }) => sum + mock.callCount(), 0);
+  const applying = steps.applyTree({ ...place, tree: { ...place.tree, links } });
+  for (let before = 0; !applying.next().done; before = looks()) assert.ok(looks() - before < 10, 'a step is short');
+  assert.equal(listEntries(place.top).length, links.length + 1);
+  assert.ok(looks() > links.length && looks() < 20 * links.length, `${looks()} looks`);
+  const before = looks();
+  assert.equal(realPlace(join(place.top, 'long0')), join(place.top, links[0].target));
+  assert.ok(looks() - before < 50);
+  t.mock.restoreAll();
+  syncBuiltinESMExports();
+});
+
+test('a chain may be longer than the call stack', () => {
+  const top = makeEntries(newTop(), '20000 -> ..');
+  const planned = Array.from({ length: 20_000 }, (_, at) => link(`${at}`, `${at + 1}`));
+  assert.equal(atOnce(judgeLinks(planned, { top, isOwnFolder: true, planned })).size, planned.length);
 });
 
 test('whatever links two versions have, none leads outside', () => {

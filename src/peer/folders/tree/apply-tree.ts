@@ -2,22 +2,21 @@
 
 import { lstatSync, lutimesSync, mkdirSync, renameSync, symlinkSync, unlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { isStorable } from '../../../bittorrent/torrent-paths.ts';
 import { systemReason } from '../../../runtime/file-problem.ts';
 import { fileTime } from '../../../runtime/file-time.ts';
+import type { Steps } from '../../../runtime/steps.ts';
 import { syncFolder } from '../../../runtime/sync-to-disk.ts';
 import { currentUmask } from '../../../runtime/umask.ts';
 import { fileError } from '../../store/disk-errors.ts';
-import { LOCAL_PATHS } from '../../store/local-paths.ts';
 import { type ManifestFolder, type ManifestLink, MODE_BITS } from '../manifest/manifest.ts';
 import { CopyFolder, type Found, HAS_MODES, Refusal, setFolderMode, type TreePlace, targetOf } from './copy-folder.ts';
-import { plainTarget } from './link-target.ts';
-import { isOwnName } from './own-names.ts';
-import { namesBelow, realPlace } from './source-links.ts';
+import { judgeLinks, judgeNames } from './judge-entries.ts';
 import type { NotCopied, Tree } from './tree.ts';
 import { keyOf, wantedTree } from './wanted-tree.ts';
 
 export type { TreePlace };
+
+type TreeEntry = ManifestFolder | ManifestLink;
 
 /** Without these rights, the peer could neither verify the files in a folder nor pass them on. */
 const OWNER_ENTERS = 0o500;
@@ -41,23 +40,24 @@ const NOT_KEPT = 'this disk does not keep it';
  * @returns what the copy lacks
  * @throws {FileError} if the disk is full or fails
  */
-export function applyTree(place: TreePlace, former: Tree = { folders: [], links: [] }): NotCopied[] {
-  unlockFolders({ ...place, tree: former });
-  unlockFolders(place);
+export function* applyTree(place: TreePlace, former: Tree = { folders: [], links: [] }): Steps<NotCopied[]> {
+  yield* unlockFolders({ ...place, tree: former });
+  yield* unlockFolders(place);
   const [all, before] = [wantedTree(place.tree, place.files), wantedTree(former, place.files)];
   const copy = new CopyFolder(place);
-  remove(copy, { folders: without(before.folders, all.folders), links: without(before.links, all.links) });
-  return new Applying(copy, wantedTree(place.tree, place.files, place.unwanted), before).run();
+  const gone = { folders: yield* without(before.folders, all.folders), links: yield* without(before.links, all.links) };
+  yield* remove(copy, gone);
+  return yield* new Applying(copy, wantedTree(place.tree, place.files, place.unwanted), before).run();
 }
 
 /** Lets the owner write to this peer's folders that are read-only like their sources, until the next `applyTree`. */
-export function unlockFolders(place: TreePlace): void {
+export function* unlockFolders(place: TreePlace): Steps {
   const locked = place.tree.folders.filter(({ mode }) => (mode & OWNER_WRITES) === 0);
   if (locked.length === 0 || !HAS_MODES) return;
   const copy = new CopyFolder(place);
   for (const { path } of wantedTree({ folders: locked, links: [] }, place.files).folders) {
     // The next write to the folder reports the problem.
-    ifPossible(() => {
+    yield ifPossible(() => {
       const found = copy.find(path);
       if (!found.stats?.isDirectory() || !copy.isOurs(found)) return;
       setFolderMode(found.place, found.stats, modeOf(found) | OWNER_WRITES);
@@ -66,14 +66,14 @@ export function unlockFolders(place: TreePlace): void {
 }
 
 /** Removes this peer's links that still have their targets, and then its empty folders. Call it after the files are deleted. */
-export function removeTree(place: TreePlace): void {
-  unlockFolders(place);
-  remove(new CopyFolder(place), wantedTree(place.tree, place.files));
+export function* removeTree(place: TreePlace): Steps {
+  yield* unlockFolders(place);
+  yield* remove(new CopyFolder(place), wantedTree(place.tree, place.files));
 }
 
-function remove(copy: CopyFolder, { folders, links }: Tree): void {
-  for (const link of links) ifPossible(() => copy.removeLink(link));
-  for (const { path } of folders.toReversed()) ifPossible(() => copy.removeFolder(path));
+function* remove(copy: CopyFolder, { folders, links }: Tree): Steps {
+  for (const link of links) yield ifPossible(() => copy.removeLink(link));
+  for (const { path } of folders.toReversed()) yield ifPossible(() => copy.removeFolder(path));
 }
 
 class Applying {
@@ -88,31 +88,41 @@ class Applying {
     this.#former = former;
   }
 
-  run(): NotCopied[] {
-    const { folders, links } = this.#tree;
-    const formerTargets = new Map(this.#former.links.map(({ path, target }) => [keyOf(path), target]));
-    const formerModes = new Map(this.#former.folders.map(({ path, mode }) => [keyOf(path), mode]));
-    const made = folders.filter((folder) => this.#try(folder, 'folder', () => this.#makeFolder(folder)));
-    const linked = links.filter((link) =>
-      this.#try(link, 'link', () => this.#makeLink(link, formerTargets.get(keyOf(link.path)))),
-    );
-    for (const link of linked) {
-      if (!this.#try(link, 'link', () => this.#keepInside(link))) continue;
-      this.#try(link, 'time', () => this.#setTime(link));
-    }
+  *run(): Steps<NotCopied[]> {
+    const made = yield* this.#tryAll(this.#tree.folders, 'folder', (folder) => this.#makeFolder(folder));
+    yield* this.#tryAll(yield* this.#makeLinks(), 'time', (link) => this.#setTime(link));
+    const former = yield* byPath(this.#former.folders);
     for (const folder of made.toReversed()) {
-      this.#try(folder, 'mode', () => this.#setMode(folder, formerModes.get(keyOf(folder.path))));
+      this.#try(folder, 'mode', () => this.#setMode(folder, former.get(keyOf(folder.path))?.mode));
       this.#try(folder, 'time', () => this.#setTime(folder));
+      yield;
     }
-    if (made.length > 0) this.#sync();
+    if (made.length > 0) yield* this.#sync();
     return this.#notCopied;
+  }
+
+  /** Returns the links that the copy has afterwards. */
+  *#makeLinks(): Steps<ManifestLink[]> {
+    const former = yield* byPath(this.#former.links);
+    const formerTarget = ({ path }: ManifestLink) => former.get(keyOf(path))?.target;
+    const placed = yield* this.#tryAll(this.#tree.links, 'link', (link) => this.#findPlace(link, formerTarget(link)));
+    const { top, isOwn: isOwnFolder } = this.#copy;
+    const refused = yield* judgeLinks(placed, { top, isOwnFolder, planned: placed });
+    const linked = yield* this.#tryAll(placed, 'link', (link) => {
+      this.#removeIfRefused(link, refused.get(link));
+      this.#makeLink(link, formerTarget(link));
+    });
+    // Only the disk knows which names it takes for the same.
+    const late = yield* judgeLinks(linked, { top, isOwnFolder });
+    return yield* this.#tryAll(linked, 'link', (link) => this.#removeIfRefused(link, late.get(link)));
   }
 
   #makeFolder({ path, mode }: ManifestFolder): void {
     const { place, stats } = this.#copy.find(path);
     if (stats?.isDirectory()) return;
     if (stats) throw new Refusal(IN_THE_WAY);
-    this.#requireHarmless(path);
+    const problem = judgeNames(path, this.#copy.isOwn);
+    if (problem) throw new Refusal(problem);
     try {
       mkdirSync(place, (mode & MODE_BITS) | OWNER_ENTERS | OWNER_WRITES);
     } catch (cause) {
@@ -122,47 +132,27 @@ class Applying {
     this.#copy.created(place);
   }
 
-  #makeLink({ path, target }: ManifestLink, formerTarget: string | undefined): void {
-    const plain = plainTarget(target, path.length - 1);
-    if (!plain || path.length === 0) throw new Refusal('it could lead outside the folder');
-    if (!plain.names.every((name) => isStorable(name, LOCAL_PATHS))) {
-      throw new Refusal('this system does not allow the name of its target');
-    }
+  /** @throws {Refusal} unless the place of a link is free, or has this link or the former one */
+  #findPlace({ path, target }: ManifestLink, formerTarget: string | undefined): Found {
     const found = this.#copy.find(path);
-    const { place, stats } = found;
     const there = targetOf(found);
-    if (there === target) return;
     const isFormer = there !== undefined && there === formerTarget && this.#copy.isOurs(found);
-    if (stats && !isFormer) throw new Refusal(IN_THE_WAY);
-    this.#requireHarmless([...path, ...plain.names]);
-    this.#requireInside(place, target);
-    if (stats) replaceLink(target, place);
-    else createLink(target, place);
-    this.#copy.created(place);
+    if (found.stats && there !== target && !isFormer) throw new Refusal(IN_THE_WAY);
+    return found;
   }
 
-  /** A link that was created later may have completed a way to one of the user's links. */
-  #keepInside(link: ManifestLink): void {
-    try {
-      this.#requireInside(this.#copy.find(link.path).place, link.target);
-    } catch (error) {
-      if (error instanceof Refusal) this.#copy.removeLink(link);
-      throw error;
-    }
+  #makeLink(link: ManifestLink, formerTarget: string | undefined): void {
+    const found = this.#findPlace(link, formerTarget);
+    if (targetOf(found) === link.target) return;
+    if (found.stats) replaceLink(link.target, found.place);
+    else createLink(link.target, found.place);
+    this.#copy.created(found.place);
   }
 
-  /** The links of a tree stay inside by their form, but those that the user has there may lead anywhere. */
-  #requireInside(place: string, target: string): void {
-    const end = realPlace(join(dirname(place), target));
-    if (end === undefined || namesBelow(this.#copy.top, end)) return;
-    throw new Refusal('it would lead outside the folder, through a link that was there already');
-  }
-
-  /** Hidden entries can change what programs do, so the user's folder gets none, as it gets no hidden files (`OwnFiles`). */
-  #requireHarmless(names: readonly string[]): void {
-    if (names.some(isOwnName)) throw new Refusal('Swarmkeeper needs such names for itself');
-    if (this.#copy.isOwn || !names.some((name) => name.startsWith('.'))) return;
-    throw new Refusal('it is hidden or leads to something hidden, and this download did not create the folder');
+  #removeIfRefused(link: ManifestLink, reason: string | undefined): void {
+    if (reason === undefined) return;
+    this.#copy.removeLink(link);
+    throw new Refusal(reason);
   }
 
   #setMode({ path, mode }: ManifestFolder, formerMode: number | undefined): void {
@@ -190,7 +180,7 @@ class Applying {
     if (modeOf(this.#copy.find(path)) !== wanted) throw new Refusal(NOT_KEPT);
   }
 
-  #setTime({ path, mtimeUs }: ManifestFolder | ManifestLink): void {
+  #setTime({ path, mtimeUs }: TreeEntry): void {
     const found = this.#copy.find(path);
     const offUs = ({ stats }: Found) => (stats ? Math.abs(Number(stats.mtimeNs / 1_000n) - mtimeUs) : 0);
     if (offUs(found) === 0 || !this.#copy.isOurs(found)) return;
@@ -198,18 +188,33 @@ class Applying {
     if (offUs(this.#copy.find(path)) > COARSEST_US) throw new Refusal(NOT_KEPT);
   }
 
-  #sync(): void {
+  *#sync(): Steps {
     for (const folder of new Set([...this.#copy.changed, this.#copy.top])) {
       try {
         syncFolder(folder);
       } catch (error) {
         throw fileError(folder, error);
       }
+      yield;
     }
   }
 
+  /** Returns the entries for which it succeeded. */
+  *#tryAll<Entry extends TreeEntry>(
+    all: readonly Entry[],
+    what: NotCopied['what'],
+    act: (entry: Entry) => void,
+  ): Steps<Entry[]> {
+    const done: Entry[] = [];
+    for (const entry of all) {
+      if (this.#try(entry, what, () => act(entry))) done.push(entry);
+      yield;
+    }
+    return done;
+  }
+
   /** Returns whether it succeeded. One entry that cannot be created does not keep the others from arriving. */
-  #try({ path }: ManifestFolder | ManifestLink, what: NotCopied['what'], act: () => void): boolean {
+  #try({ path }: TreeEntry, what: NotCopied['what'], act: () => void): boolean {
     try {
       act();
       return true;
@@ -250,9 +255,22 @@ function modeOf({ stats }: Found): number {
   return Number(stats?.mode ?? 0) & MODE_BITS;
 }
 
-function without<Entry extends ManifestFolder | ManifestLink>(all: readonly Entry[], kept: readonly Entry[]): Entry[] {
-  const paths = new Set(all.length === 0 ? [] : kept.map(({ path }) => keyOf(path)));
-  return all.filter(({ path }) => !paths.has(keyOf(path)));
+function* byPath<Entry extends TreeEntry>(all: readonly Entry[]): Steps<Map<string, Entry>> {
+  const entries = new Map<string, Entry>();
+  for (const entry of all) {
+    entries.set(keyOf(entry.path), entry);
+    yield;
+  }
+  return entries;
+}
+
+function* without<Entry extends TreeEntry>(all: readonly Entry[], kept: readonly Entry[]): Steps<Entry[]> {
+  const rest = yield* byPath(all);
+  for (const { path } of all.length === 0 ? [] : kept) {
+    rest.delete(keyOf(path));
+    yield;
+  }
+  return [...rest.values()];
 }
 
 /** For steps whose failure shows in what stays on the disk. */

@@ -1,7 +1,7 @@
 // Finds out where a link in a shared folder leads, and which target has the same effect in a copy of that folder.
 
-import { readlinkSync, realpathSync } from 'node:fs';
-import { basename, dirname, isAbsolute, join, relative, sep } from 'node:path';
+import { existsSync, readlinkSync, realpathSync } from 'node:fs';
+import { isAbsolute, join, parse, relative, sep } from 'node:path';
 import { plainTarget, targetBetween } from './link-target.ts';
 
 /** Linux gives up on a path after as many links. */
@@ -41,10 +41,8 @@ export function endOfLink({ folder, target, roots }: FoundLink): LinkEnd {
   const isBelow = target.startsWith(root.place + sep) && !target.split(sep).includes('..');
   const text = isBelow ? targetBetween(folder.path, pathOf(target)!) : target.replaceAll(sep, '/');
   const plain = isAbsolute(text) ? undefined : plainTarget(text, folder.path.length - root.path.length);
-  if (plain) {
-    const start = join(folder.place, '../'.repeat(plain.ups));
-    const ends = plain.names.map((_, at) => realPlace(join(start, ...plain.names.slice(0, at + 1))));
-    if (ends.every((end) => end === undefined || pathOf(end))) return { kind: 'inside', target: text };
+  if (plain && isWayInside(join(folder.place, '../'.repeat(plain.ups)), plain.names, pathOf)) {
+    return { kind: 'inside', target: text };
   }
   const place = realPlace(from(folder.place, target));
   if (place === undefined) return { kind: 'loop' };
@@ -60,23 +58,56 @@ export function namesBelow(folder: string, place: string): string[] | undefined 
 }
 
 /** Resolves all links of an absolute path, even if its end does not exist. Returns undefined if they lead in a circle. */
-export function realPlace(place: string, hops = { left: MAX_HOPS }): string | undefined {
+export function realPlace(place: string, hopsLeft = MAX_HOPS): string | undefined {
+  const whole = resolved(place);
+  if (whole !== undefined) return whole;
+  const { root } = parse(place);
+  const names = place.slice(root.length).split(sep);
+  let folder = root;
+  // The disk is not asked about names below a missing one.
+  const missing: string[] = [];
+  for (const [at, name] of names.entries()) {
+    if (name === '' || name === '.') continue;
+    if (name === '..' && missing.pop() !== undefined) continue;
+    const next = missing.length === 0 ? resolved(join(folder, name)) : undefined;
+    const target = missing.length === 0 && next === undefined ? linkTarget(join(folder, name)) : undefined;
+    if (target !== undefined) {
+      return hopsLeft > 0
+        ? realPlace([from(folder, target), ...names.slice(at + 1)].join(sep), hopsLeft - 1)
+        : undefined;
+    }
+    if (next === undefined) missing.push(name);
+    else folder = next;
+  }
+  return join(folder, ...missing);
+}
+
+/** Returns whether each name of a way ends inside the content, until one is missing or leads in a circle. */
+function isWayInside(start: string, names: readonly string[], pathOf: (place: string) => unknown): boolean {
+  let end: string | undefined = start;
+  for (const name of names) {
+    end = realPlace(join(end, name));
+    if (end !== undefined && !pathOf(end)) return false;
+    if (end === undefined || !existsSync(end)) break;
+  }
+  return true;
+}
+
+function resolved(place: string): string | undefined {
   try {
     // The other variant removes `name/..` before it knows whether the name is a link.
     return realpathSync.native(place);
   } catch {
-    if (dirname(place) === place) return place;
+    return undefined;
   }
-  const folder = realPlace(dirname(place), hops);
-  if (folder === undefined) return undefined;
-  const last = join(folder, basename(place));
-  let target: string;
+}
+
+function linkTarget(place: string): string | undefined {
   try {
-    target = readlinkSync(last);
+    return readlinkSync(place);
   } catch {
-    return last;
+    return undefined;
   }
-  return hops.left-- > 0 ? realPlace(from(folder, target), hops) : undefined;
 }
 
 /** Unlike `resolve`, keeps each `..`. */

@@ -46,8 +46,8 @@ export interface ReplicatedLog {
    */
   send(to: MemberId, message: Uint8Array): void;
   /**
-   * Calls the listener with every message from another instance of the cluster. The listener owns the bytes. Returns a function
-   * that removes it. A message that arrives before the log's thread has learned of the listener is lost.
+   * Calls the listener with every message that arrives from another instance of the cluster from now on. The listener owns the bytes.
+   * Returns a function that removes it.
    */
   onMessage(listener: (from: MemberId, message: Uint8Array) => void): () => void;
   /** Releases everything. Can be called twice. */

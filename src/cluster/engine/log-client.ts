@@ -16,6 +16,7 @@ import {
 import { MAX_MEMBER_MESSAGE_BYTES, MessageFlow, ownBytes } from './message-flow.ts';
 import { OpenProposals } from './open-proposals.ts';
 import { type SubscribeOptions, type Subscriber, Subscription } from './subscription.ts';
+import { WantedMessages } from './wanted-messages.ts';
 
 /**
  * The log as one thread sees it, whatever engine runs behind the port.
@@ -36,6 +37,7 @@ export class LogClient implements ReplicatedLog {
   readonly #resolveFailed: (error: Error) => void;
   readonly #listeners = { role: new Set<StatusListener>(), members: new Set<StatusListener>() };
   readonly #flows: { readonly out: MessageFlow; readonly in: MessageFlow };
+  readonly #wanted: WantedMessages;
   readonly #messageListeners = new Set<MessageListener>();
   /** Undefined until a listener is added. */
   #events: EventFeed | undefined;
@@ -76,6 +78,7 @@ export class LogClient implements ReplicatedLog {
     this.#status = welcome.status;
     this.#shared = new SharedLogNumbers(welcome.shared);
     this.#flows = { out: new MessageFlow(welcome.flows.out), in: new MessageFlow(welcome.flows.in) };
+    this.#wanted = new WantedMessages(welcome.wanted);
     const { promise, resolve } = Promise.withResolvers<Error>();
     this.failed = promise;
     this.#resolveFailed = resolve;
@@ -171,10 +174,10 @@ export class LogClient implements ReplicatedLog {
 
   onMessage(listener: MessageListener): () => void {
     const call: MessageListener = (from, message) => listener(from, message);
-    const { size } = this.#messageListeners.add(call);
-    if (size === 1) this.#listen(true);
+    this.#messageListeners.add(call);
+    this.#wanted.listens = true;
     return () => {
-      if (this.#messageListeners.delete(call) && this.#messageListeners.size === 0) this.#listen(false);
+      if (this.#messageListeners.delete(call) && this.#messageListeners.size === 0) this.#wanted.listens = false;
     };
   }
 
@@ -184,7 +187,7 @@ export class LogClient implements ReplicatedLog {
    */
   claimMessages(kind: number, listener: MessageListener): void {
     this.#messageListeners.add(listener);
-    if (!this.#end && !this.#closing) this.#post({ type: 'claim', kind });
+    this.#wanted.claim(kind);
   }
 
   /**
@@ -197,10 +200,6 @@ export class LogClient implements ReplicatedLog {
       if (!this.#end && !this.#closing) this.#post({ type: 'watch' });
     }
     return this.#events.on(listener);
-  }
-
-  #listen(on: boolean): void {
-    if (!this.#end && !this.#closing) this.#post({ type: 'listen', on });
   }
 
   /**

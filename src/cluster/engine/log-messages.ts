@@ -54,10 +54,6 @@ export type ClientMessage =
     }
   /** A message for another instance. */
   | { readonly type: 'send'; readonly to: MemberId; readonly message: Uint8Array }
-  /** Whether the client wants messages from other instances. */
-  | { readonly type: 'listen'; readonly on: boolean }
-  /** Messages from other instances that begin with this byte are for this client alone. */
-  | { readonly type: 'claim'; readonly kind: number }
   /** The client wants the events of the cluster, from the oldest that is kept. */
   | { readonly type: 'watch' }
   /** The client answers clients of the tracker: it has everything that was committed before this instance became the master. */
@@ -74,6 +70,8 @@ export type ServerMessage =
       readonly diskLatencies: SharedLatencies;
       /** Bytes of `send` and `message` in flight: see MessageFlow. */
       readonly flows: { readonly out: SharedArrayBuffer; readonly in: SharedArrayBuffer };
+      /** See WantedMessages. */
+      readonly wanted: SharedArrayBuffer;
     }
   | {
       /** Committed entries for a subscriber, followed by the outcome of its own proposals. */

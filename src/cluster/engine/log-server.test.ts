@@ -39,6 +39,23 @@ async function setting(t: TestContext, commitIndex: number) {
   return { engine, server, client: await LogClient.connect(port2) };
 }
 
+// Both sides share a thread here, so the server reads its port only at `drain` or `await`. A lost message shows as a later one.
+it('gives a listener every message from the moment it is added, also after another was removed', async (t) => {
+  const { server, client } = await setting(t, 0);
+  for (const first of [1, 2]) {
+    const heard = Promise.withResolvers<number>();
+    server.message('b', Uint8Array.of(0));
+    const stop = client.onMessage((_from, [byte]) => heard.resolve(byte));
+    server.message('b', Uint8Array.of(first));
+    server.drain();
+    server.message('b', Uint8Array.of(9));
+    assert.equal(await heard.promise, first);
+    stop();
+    // The answer follows all messages that are on their way.
+    await client.transferMastership();
+  }
+});
+
 it('gives a claimed kind of messages to its client alone, and that client no others', async (t) => {
   const { server, client } = await setting(t, 0);
   const { port1, port2 } = new MessageChannel();
@@ -47,9 +64,11 @@ it('gives a claimed kind of messages to its client alone, and that client no oth
   const other = await LogClient.connect(port2);
   const claimed = new Promise((resolve) => client.claimMessages(7, (_from, message) => resolve([...message])));
   const rest = new Promise((resolve) => other.onMessage((_from, message) => resolve([...message])));
+  for (const kind of [7, 1]) server.message('b', Uint8Array.of(kind, 0));
   server.drain();
-  for (const kind of [7, 1]) server.message('b', Uint8Array.of(kind));
-  assert.deepEqual(await Promise.all([claimed, rest]), [[7], [1]]);
+  for (const kind of [7, 1]) server.message('b', Uint8Array.of(kind, 9));
+  assert.deepEqual(await claimed, [7, 0]);
+  assert.deepEqual(await rest, [1, 0]);
 });
 
 describe('a subscriber to the log of a new member', () => {

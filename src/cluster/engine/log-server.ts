@@ -16,6 +16,7 @@ import {
 } from './log-messages.ts';
 import { MessageFlow, ownBytes } from './message-flow.ts';
 import { SubscriberProgress } from './subscriber-progress.ts';
+import { WantedMessages } from './wanted-messages.ts';
 
 /**
  * The log thread's side of all LogClients, for any engine: collects proposals, delivers committed entries, trims the log.
@@ -60,8 +61,7 @@ export class LogServer {
       subscriber: undefined,
       snapshots: false,
       flows,
-      listens: false,
-      claims: undefined,
+      wanted: new WantedMessages(),
       watches: false,
     };
     this.#connections.add(connection);
@@ -74,6 +74,7 @@ export class LogServer {
       shared: this.#shared.buffer,
       diskLatencies: this.#diskLatencies,
       flows: { out: flows.out.buffer, in: flows.in.buffer },
+      wanted: connection.wanted.buffer,
     });
   }
 
@@ -180,13 +181,13 @@ export class LogServer {
   message(from: MemberId, bytes: Uint8Array): void {
     if (this.#ended) return;
     for (const connection of this.#connections) {
-      if (connection.claims === undefined || connection.claims !== bytes[0]) continue;
+      if (!connection.wanted.hasClaimed(bytes)) continue;
       if (connection.flows.in.admits(bytes.length)) this.#postMessage(connection, from, ownBytes(bytes));
       return;
     }
     let last: Connection | undefined;
     for (const connection of this.#connections) {
-      if (!connection.listens || !connection.flows.in.admits(bytes.length)) continue;
+      if (!connection.wanted.listens || !connection.flows.in.admits(bytes.length)) continue;
       // Each listener gets its own copy. The last one gets the original bytes.
       if (last !== undefined) this.#postMessage(last, from, new Uint8Array(bytes));
       last = connection;
@@ -280,12 +281,6 @@ export class LogServer {
       case 'send':
         connection.flows.out.received(message.message.length);
         this.#engine.send(message.to, message.message);
-        return;
-      case 'listen':
-        connection.listens = message.on;
-        return;
-      case 'claim':
-        connection.claims = message.kind;
         return;
       case 'watch':
         connection.watches = true;
@@ -451,10 +446,7 @@ interface Connection {
   snapshots: boolean;
   /** Bytes in flight of messages to and from other instances. */
   readonly flows: { readonly out: MessageFlow; readonly in: MessageFlow };
-  /** True if the client wants messages from other instances. */
-  listens: boolean;
-  /** The first byte of the messages that only this client gets. */
-  claims: number | undefined;
+  readonly wanted: WantedMessages;
   /** True if the client wants events. */
   watches: boolean;
 }

@@ -221,8 +221,6 @@ describe('instances that keep their log in etcd', { skip: missingPrograms('etcd'
     master.client.onMessage((from, message) => heard.push(`${from} ${Buffer.from(message)}`));
     const { self } = slave.client.status;
     await connected(cluster);
-    // The log's thread knows of the listener once it has answered a later call.
-    await master.client.propose(bytes('listening'));
     slave.client.send(master.log.identity.member, bytes('a request'));
     await until(() => heard.length > 0, 'the message arrives');
     assert.deepEqual(heard, [`${self} a request`]);

@@ -317,8 +317,6 @@ describe('raft log of three', () => {
     other.client.onMessage(() => assert.fail('it was for the master'));
     const replies: string[] = [];
     slave.client.onMessage((from, message) => replies.push(`${from} ${Buffer.from(message)}`));
-    // The log's thread knows of a listener once it has answered a later call of that client.
-    await Promise.all([master.client, second].map((client) => client.propose(bytes('listening'))));
     const sizes = [1, 64, 17_000, 65_000, MAX_MEMBER_MESSAGE_BYTES, 0, 5];
     for (const [i, size] of sizes.entries()) {
       slave.client.send(master.log.identity.member, new Uint8Array(size).fill(i));

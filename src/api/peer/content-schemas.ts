@@ -39,6 +39,10 @@ const UpdateSchema = z
     kept: z
       .array(z.object({ path: z.string(), keptAs: z.string(), why: z.enum(['edited', 'added']) }))
       .meta({ description: 'Files of the user that have made way for the new version, by their absolute paths' }),
+    replaced: z
+      .object({ folder: z.string(), files: z.int() })
+      .optional()
+      .meta({ description: 'After a repeated send: where the replaced and deleted files are kept, and their number' }),
   })
   .meta({ id: 'Update', description: 'Only for a content that replaces an earlier download' });
 

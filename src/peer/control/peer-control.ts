@@ -129,6 +129,8 @@ export interface UpdateStatus {
   /** `updating`: the folder still has that version. `unchanged`: it had the new one already, and needed no repair. */
   readonly state: 'updating' | 'updated' | 'unchanged';
   readonly kept: KeptFile[];
+  /** Only after a repeated `send`: the visible folder that has the files that the update replaced or deleted, and their number. */
+  readonly replaced?: { readonly folder: string; readonly files: number } | undefined;
 }
 
 /** A file, folder or link of the user that has made way for the new version. Both paths are absolute. */

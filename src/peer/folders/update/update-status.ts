@@ -10,6 +10,8 @@ export interface UpdateStatus {
   readonly state: 'updating' | 'updated' | 'unchanged';
   /** What the user had edited or added where the new version needs the name. The paths are absolute. */
   readonly kept: KeptFile[];
+  /** Only after a repeated `send`: the visible folder that has the files that the update replaced or deleted, and their number. */
+  readonly replaced?: { readonly folder: string; readonly files: number } | undefined;
 }
 
 /** @param untold an update of the same folder that an earlier run could not report */

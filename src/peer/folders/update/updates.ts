@@ -21,7 +21,10 @@ import type { Intent } from './update-intents.ts';
 import type { Dropped } from './update-messages.ts';
 import { statusAfter, type UpdateStatus } from './update-status.ts';
 
-export type UpdateOptions = Omit<GetOptions, 'folder' | 'replaces' | 'staging'>;
+export interface UpdateOptions extends Omit<GetOptions, 'folder' | 'replaces' | 'staging'> {
+  /** Moves the files that it replaces or deletes to a visible folder, where they stay. */
+  readonly keepsReplaced?: boolean | undefined;
+}
 
 /** An update that has its place locked. */
 interface Job {

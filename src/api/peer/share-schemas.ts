@@ -55,7 +55,7 @@ export const SharePathSchema = z.union([
 
 const leftOutReason = z.string().meta({
   description:
-    'unreadable, invalid-name, outside-link, broken-link, link-loop, special-file, temporary, excluded or ignored. Later releases may add more',
+    'unreadable, invalid-name, outside-link, broken-link, link-loop, special-file, temporary, own-data, excluded or ignored. Later releases may add more',
 });
 
 const LeftOutGroupSchema = z.object({
@@ -81,6 +81,9 @@ export const ShareSchema = z
       description: 'Files and folders that are not shared because a torrent cannot contain their names',
     }),
     leftOut: z.array(LeftOutGroupSchema).optional().meta({ description: 'Everything that is not shared, by reason' }),
+    secrets: z.array(z.string()).optional().meta({
+      description: 'The first 1,000 well-known secrets that it makes public, such as `.env`. Known before the hashing',
+    }),
     error: z.object({ code: z.string(), message: z.string() }).nullable(),
   })
   .meta({ id: 'Share' });

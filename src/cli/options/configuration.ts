@@ -133,7 +133,7 @@ export function variableOf(option: Option): string {
   return variableFor(keyOf(option));
 }
 
-function variableFor(key: string): string {
+export function variableFor(key: string): string {
   return `SWARMKEEPER_${key.replaceAll('-', '_').toUpperCase()}`;
 }
 

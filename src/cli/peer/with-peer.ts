@@ -1,6 +1,7 @@
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
 import { openPeer } from '../../peer/control/open-peer.ts';
 import { type PeerCommandOptions, type PeerPurpose, peerOptionsOf } from './peer-options.ts';
+import { secretPaths } from './secret-paths.ts';
 import { TransferView } from './view/transfer-view.ts';
 
 /**
@@ -14,7 +15,7 @@ export async function withPeer(
   view = new TransferView(options.json === true),
 ): Promise<void> {
   try {
-    const peer = await openPeer(peerOptionsOf(options, purpose));
+    const peer = await openPeer(peerOptionsOf(options, { ...purpose, secretPaths: await secretPaths(options) }));
     view.follow(peer);
     let failure: unknown;
     try {

@@ -7,6 +7,7 @@ import { Logger, SILENT } from '../../runtime/logger.ts';
 import { FollowedRequests, type FollowRequest } from '../folders/following/followed-requests.ts';
 import type { FollowingFile, SavedFollowing } from '../folders/following/following-file.ts';
 import { type AnyFollowing, Followings, type FollowingsParts } from '../folders/following/followings.ts';
+import type { OwnData } from '../folders/tree/own-data.ts';
 import type { Source } from '../folders/tree/source.ts';
 import type { Peer } from '../peer.ts';
 import type { PeerContent } from '../peer-content.ts';
@@ -29,6 +30,8 @@ export interface FollowingOptions {
   readonly downloads: string;
   /** For a peer that resumes its contents: the paths of earlier runs, and where to save them. */
   readonly following?: { readonly file: FollowingFile; readonly saved: readonly SavedFollowing[] } | undefined;
+  /** What is never shared or sent. */
+  readonly own?: OwnData | undefined;
   readonly logger?: Logger | undefined;
 }
 
@@ -48,7 +51,7 @@ export class FollowingControl {
   #remembering: Promise<void> = Promise.resolve();
 
   constructor(
-    { dataFolder, downloads, following, logger = new Logger(SILENT, 'peer') }: FollowingOptions,
+    { dataFolder, downloads, following, own, logger = new Logger(SILENT, 'peer') }: FollowingOptions,
     parts: Parts,
   ) {
     this.#peer = parts.peer;
@@ -58,7 +61,7 @@ export class FollowingControl {
     this.#requests = new FollowedRequests(dataFolder);
     const onSaved = (saved: SavedFollowing) => this.#remember(saved);
     this.#all = new Followings(
-      { ...parts, logger, onSaved, fileFilter, file: following?.file },
+      { ...parts, logger, own, onSaved, fileFilter, file: following?.file },
       following?.saved ?? [],
     );
   }

@@ -15,6 +15,7 @@ export interface LeftOutGroup {
 
 /** Surprises come first. */
 const WHY: Readonly<Record<LeftOutReason, string>> = {
+  'own-data': 'these are keys, tokens or data folders of Swarmkeeper, which are never shared or sent',
   unreadable: 'you have no permission to read them; make them readable, or share them as another user',
   'invalid-name':
     'rename them, because a torrent cannot contain names that are not UTF-8 or have backslashes, very long paths, or files named like padding',
@@ -26,6 +27,12 @@ const WHY: Readonly<Record<LeftOutReason, string>> = {
   excluded: 'they match --exclude',
   ignored: 'they match .swarmkeeperignore',
 };
+
+/** Returns `a, b, c and 7 more`. @param count of all paths, if these are only the first */
+export function firstPaths(paths: readonly string[], count = paths.length): string {
+  const named = paths.slice(0, MAX_NAMED);
+  return `${named.join(', ')}${count > named.length ? ` and ${count - named.length} more` : ''}`;
+}
 
 export function groupLeftOut(leftOut: readonly LeftOut[]): LeftOutGroup[] {
   const groups = Map.groupBy(leftOut, ({ reason }): string => reason);

@@ -389,6 +389,8 @@ export class LocalPeer implements PeerControl {
       areCopies,
       exclude: options.exclude,
       followLinks: options.followLinks,
+      own: this.#options.own,
+      onSecrets: to ? undefined : options.onSecrets,
       source: options.source,
       sentBy: to && hostname(),
       createdBy: 'Swarmkeeper',

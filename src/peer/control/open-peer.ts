@@ -30,6 +30,8 @@ export interface OpenPeerOptions
   readonly cluster: Omit<ClusterPlace, 'memory' | 'lastCluster'>;
   /** The cluster's key, for offers between machines. */
   readonly key?: MemberKey | null | undefined;
+  /** Other data folders, and files with keys, tokens or passwords. They are never shared or sent. */
+  readonly secretPaths?: readonly string[] | undefined;
   /** Bytes per second. Default: no limit. */
   readonly uploadRate?: number | undefined;
   readonly downloadRate?: number | undefined;
@@ -104,6 +106,7 @@ async function assemble(options: OpenPeerOptions, { path: dataFolder, release }:
     key,
     dataFolder,
     userFolder: data,
+    own: { paths: [data, dataFolder, ...(options.secretPaths ?? [])], key },
     downloads: resolve(options.downloads),
     logger: new Logger(logging, 'peer'),
     following,

@@ -79,6 +79,19 @@ export function peerControlConformance(
       await peer.remove(sha1);
     });
 
+    test('leaves out keys, also from a watched path, and names well-known secrets', async () => {
+      for (const watch of [false, true]) {
+        const folder = makeEntries(path(`own/app-${watch}`), `main-${watch}`, '.env');
+        await writeFile(join(folder, 'lab.key'), randomBytes(32).toString('hex'));
+        const told: unknown[] = [];
+        const { sha1, leftOut } = await peer.share(folder, { watch, onSecrets: (paths) => told.push(paths) });
+        assert.deepEqual([leftOut, told], [[{ path: 'lab.key', reason: 'own-data' }], [['.env']]]);
+        assert.equal((await peer.files(sha1)).length, 2);
+        await peer.remove(sha1);
+      }
+      await assert.rejects(peer.share(path('peer/places.key')), { code: 'OWN_DATA' });
+    });
+
     test('follows a path from version to version, under its first sha1 too', async () => {
       await write('seeded/syllabus/task');
       const first = await seeder.share(path('seeded/syllabus'), { watch: true });

@@ -256,6 +256,8 @@ export type LeftOutReason =
   | 'special-file'
   /** An unfinished download, or a work folder of a peer. */
   | 'temporary'
+  /** A key, a token or a data folder of Swarmkeeper. */
+  | 'own-data'
   /** By `exclude`. */
   | 'excluded'
   /** By an ignore file. */
@@ -268,6 +270,8 @@ export interface ShareOptions extends SourceChoices {
   readonly trackers?: readonly string[] | undefined;
   /** Peers find each other only through `trackers`. */
   readonly isPrivate?: boolean | undefined;
+  /** Called before the hashing if the path has well-known secrets, such as `.env` or `.ssh`. They are shared, unless you cancel. */
+  readonly onSecrets?: ((paths: readonly string[]) => void) | undefined;
   /** Called with the bytes hashed so far, and the total. */
   readonly onProgress?: ((done: number, total: number) => void) | undefined;
   /** Cancels hashing. */

@@ -21,6 +21,8 @@ const CHANGES: ReadonlySet<string | undefined> = new Set(['CHANGED', 'MISSING', 
 export interface MakeTorrentOptions extends ScanOptions, HashingOptions {
   /** What `findSource` has just returned for this path. By default, the path is scanned. */
   readonly source?: Source | undefined;
+  /** Is told `Source.secrets` before the hashing, if there are any. */
+  readonly onSecrets?: ((paths: readonly string[]) => void) | undefined;
   /** Bytes. Default: depends on the total size. */
   readonly pieceLength?: number;
   /** Starts each file at a new piece, by means of pad files (BEP 47). */
@@ -68,6 +70,7 @@ async function make(path: string, options: MakeTorrentOptions): Promise<MadeTorr
   const { pieceLength, padFiles = false, isPrivate = false, memory } = options;
   const source = options.source ?? (await findSource(path, options));
   const { folder, folders, links, skipped, leftOut, follows } = source;
+  if (source.secrets.length > 0) options.onSecrets?.(source.secrets);
   const plan = { paths: LOCAL_PATHS, padFiles, ...(pieceLength === undefined ? {} : { pieceLength }) };
   const layout = planContent(source.name, filesIn(source.files), plan);
   const { attributes, states, unsettled } = byIndex(layout, source);

@@ -1,25 +1,27 @@
-import { lstat, readlink, stat } from 'node:fs/promises';
+import { lstat, readlink, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import type { ThreadCalls } from '../../runtime/thread-calls.ts';
 import { foundFile, nowNs } from '../folders/tree/found-entries.ts';
+import { OwnDataCheck } from '../folders/tree/own-data.ts';
 import { FilePacker, filesIn } from '../folders/tree/packed-files.ts';
 import type { ScanRequest } from '../folders/tree/scan-folder.ts';
 import {
   type FoundFile,
   type LeftOut,
   reasonOf,
+  type ScanChoices,
   type Source,
-  type SourceChoices,
   SourceError,
   type SourceErrorCode,
 } from '../folders/tree/source.ts';
 import { withSpellingsOf } from '../folders/tree/typed-patterns.ts';
+import { secretPattern } from '../folders/tree/well-known-secrets.ts';
 import type { Scanning } from './scanning-calls.ts';
 import { withHashingThread } from './spare-threads.ts';
 
 export { type FoundFile, listTooLong, type Source, SourceError } from '../folders/tree/source.ts';
 
-export interface ScanOptions extends SourceChoices {
+export interface ScanOptions extends ScanChoices {
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -28,12 +30,12 @@ export interface ScanOptions extends SourceChoices {
  * @throws {SourceError}
  */
 export async function findSource(path: string, options: ScanOptions = {}): Promise<Source> {
-  const { followLinks, signal } = options;
+  const { followLinks, own, signal } = options;
   const whole = resolve(path);
   const beganNs = nowNs();
   const { stats, isLink } = await lookAt(path);
   const exclude = options.exclude?.length ? await withSpellingsOf(whole, options.exclude) : undefined;
-  const choices = { exclude, followLinks };
+  const choices = { exclude, followLinks, own };
   const top = {
     name: basename(whole),
     folder: dirname(whole),
@@ -47,14 +49,28 @@ export async function findSource(path: string, options: ScanOptions = {}): Promi
     const advice = stats.isDirectory() ? '; to match only inside it, begin the pattern with /' : '';
     throw new SourceError('EXCLUDED', `${path} is not shared, because its own name matches --exclude${advice}`);
   }
+  if (new OwnDataCheck(own).covers(await realpath(whole).catch(() => whole))) {
+    const message = `${path} is not shared or sent, because it holds a key, a token or data of Swarmkeeper; copy it in another way, such as with scp`;
+    throw new SourceError('OWN_DATA', message);
+  }
+  const asSecret = secretPattern(top.name) === undefined ? undefined : [top.name];
   if (stats.isFile()) {
     const files = new FilePacker().add(foundFile([], stats, beganNs)).finish();
-    return { ...top, files, folders: [], links: [], leftOut: [], skipped: [], ignoreFiles: [] };
+    return {
+      ...top,
+      files,
+      folders: [],
+      links: [],
+      leftOut: [],
+      skipped: [],
+      secrets: asSecret ?? [],
+      ignoreFiles: [],
+    };
   }
   const { hasFollowed, ...scanned } = await scan({ ...choices, path, beganNs }, signal);
   if (scanned.files.count === 0) throw noFiles(path, scanned.leftOut);
   const skipped = scanned.leftOut.filter(({ reason }) => reason === 'invalid-name').map((each) => each.path);
-  return { ...top, ...scanned, skipped, ...(hasFollowed && { follows: 'all' }) };
+  return { ...top, ...scanned, skipped, secrets: asSecret ?? scanned.secrets, ...(hasFollowed && { follows: 'all' }) };
 }
 
 /**
@@ -120,6 +136,7 @@ function noFiles(path: string, leftOut: readonly LeftOut[]): SourceError {
     [has('outside-link'), 'is a link that leads outside; add --follow-links to share what is behind it'],
     [has('unreadable'), 'cannot be read; make it readable, or share it as another user'],
     [has('excluded', 'ignored'), 'is excluded; check the patterns'],
+    [has('own-data'), 'is a key, a token or data of Swarmkeeper'],
     [has('invalid-name'), 'has a name that a torrent cannot contain; rename it'],
   ];
   const cause = causes.find(([name]) => name !== undefined)?.join(' ');

@@ -73,13 +73,13 @@ export class ConnectedPeer implements PeerControl {
   }
 
   async #share(path: string, options: ShareOptions, to: readonly string[] | undefined): Promise<SharedContent> {
-    const { trackers, isPrivate, exclude, followLinks, onProgress, signal } = options;
+    const { trackers, isPrivate, exclude, followLinks, signal } = options;
     signal?.throwIfAborted();
     // This request is never cancelled: only its reply tells which share to cancel.
     const { id } = await this.#json('POST', '/shares', ShareSchema, {
       body: { path: resolve(path), trackers, isPrivate, exclude, followLinks, to, watch: options.watch || undefined },
     });
-    return await this.#shared(id, path, { onProgress, signal });
+    return await this.#shared(id, path, options);
   }
 
   /** Copies a file into the peer's upload folder, and shares the copy. */
@@ -96,11 +96,17 @@ export class ConnectedPeer implements PeerControl {
   }
 
   /** Waits until a share is hashed, or cancels it. */
-  async #shared(id: number, path: string, { onProgress, signal }: HashingOptions): Promise<SharedContent> {
+  async #shared(id: number, path: string, options: ShareOptions): Promise<SharedContent> {
+    const { onProgress, signal } = options;
+    let { onSecrets } = options;
     for (let waitMs = FIRST_LOOK_MS; !signal?.aborted; waitMs = Math.min(2 * waitMs, LONGEST_LOOK_MS)) {
       const share = await this.#json('GET', `/shares/${id}`, ShareDetailsSchema);
       const { sha1, magnet, error, size } = share;
       if (error) throw new PeerError(error.code, error.message);
+      if (share.secrets?.length) {
+        onSecrets?.(share.secrets);
+        onSecrets = undefined;
+      }
       if (size !== null) onProgress?.(share.bytesHashed, size);
       if (sha1 && magnet) {
         const { skippedNames: skipped, leftOutEntries } = share;

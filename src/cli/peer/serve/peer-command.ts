@@ -30,6 +30,7 @@ import { openLog } from '../../terminal/log.ts';
 import { printJson, printLine } from '../../terminal/output.ts';
 import { DEFAULT_API_PORT, LINK_PORT, peerOptionsOf, peerRunningCommand } from '../peer-options.ts';
 import { type PeerSettings, peerSettings } from '../peer-settings.ts';
+import { secretPaths } from '../secret-paths.ts';
 import { renamedLines, warningOf } from '../view/peer-warning.ts';
 import { defaultDownloadFolders } from './download-folders.ts';
 import { PeerNews } from './peer-news.ts';
@@ -87,7 +88,13 @@ export function peerCommand() {
     const remotePages = await remotePagesOf(options, command, data);
     const [downloads, ...otherFolders] = options.downloads ?? defaultDownloadFolders(data, options.data !== undefined);
     const peer = await openPeer(
-      peerOptionsOf(options, { keeps: 'everything', downloads, key, logging: logger.settings }),
+      peerOptionsOf(options, {
+        keeps: 'everything',
+        downloads,
+        key,
+        secretPaths: await secretPaths(options),
+        logging: logger.settings,
+      }),
     );
     peer.onNotice((notice) => {
       const warning = warningOf(notice);

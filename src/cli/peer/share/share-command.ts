@@ -37,6 +37,7 @@ import { PIPE, pipeName, saveStandardInput } from '../standard-input.ts';
 import { tellLeftOut } from '../view/left-out-lines.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { withPeer } from '../with-peer.ts';
+import { secretsWarning } from './secret-lines.ts';
 import { excludeOption, followLinksOption } from './source-options.ts';
 
 function declare() {
@@ -272,7 +273,8 @@ async function hash(path: string, { share, view, options, signal }: Sharing): Pr
   const row = view.hashing(basename(path));
   const { exclude, followLinks, watch } = options;
   const choices = { trackers: options.announce, isPrivate: options.private, exclude, followLinks, watch };
-  const content = await share(path, { ...choices, onProgress: row.progress, signal }).finally(row.end);
+  const onSecrets = secretsWarning(path, exclude ?? [], view);
+  const content = await share(path, { ...choices, onSecrets, onProgress: row.progress, signal }).finally(row.end);
   tellLeftOut(path, content, view);
   return content;
 }

@@ -1,4 +1,4 @@
-import { groupLeftOut } from '../../../peer/control/left-out.ts';
+import { firstPaths, groupLeftOut } from '../../../peer/control/left-out.ts';
 import type { SharedContent } from '../../../peer/control/peer-control.ts';
 import { shownPath } from '../../terminal/output.ts';
 import type { TransferView } from './transfer-view.ts';
@@ -12,8 +12,7 @@ export function tellLeftOut(
   if (skipped.length > 0) view.say([], { event: 'skipped', path, names: skipped });
   if (leftOut.length > 0) view.say([], { event: 'left-out', path, entries: leftOut });
   for (const { reason, why, count, paths } of groupLeftOut(leftOut)) {
-    const names = `${paths.join(', ')}${count > paths.length ? ` and ${count - paths.length} more` : ''}`;
-    const line = `shared from ${shownPath(path)}: ${names}; ${why}`;
+    const line = `shared from ${shownPath(path)}: ${firstPaths(paths, count)}; ${why}`;
     if (reason === 'excluded' || reason === 'ignored') view.hint(`Not ${line}`);
     else view.warn(`not ${line}`);
   }

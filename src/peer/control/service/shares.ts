@@ -13,6 +13,8 @@ export const MAX_RECEIVING = 4;
 export const MAX_UNDER_WAY = 1_000;
 /** Number of finished shares that stay in the list. */
 export const MAX_KEPT = 100;
+/** Maximum number of well-known secrets that a share names. */
+const MAX_SECRETS = 1_000;
 
 /** The progress of a share. `ShareSchema` describes the fields. */
 export interface ShareView {
@@ -25,6 +27,7 @@ export interface ShareView {
   sha1: string | null;
   skipped: number;
   leftOut: LeftOutGroup[];
+  secrets: string[];
   error: { code: string; message: string } | null;
 }
 
@@ -178,6 +181,7 @@ export class Shares {
       sha1: null,
       skipped: 0,
       leftOut: [],
+      secrets: [],
       error: null,
     };
     const job = { view, stop: new AbortController(), choices };
@@ -207,6 +211,9 @@ export class Shares {
       job.hashed = await this.#hashFiles(view.path, {
         ...choices,
         signal: stop.signal,
+        onSecrets: (paths) => {
+          view.secrets = paths.slice(0, MAX_SECRETS);
+        },
         onProgress: (done, total) => {
           view.bytesHashed = done;
           view.size = total;

@@ -19,6 +19,7 @@ export type AnyFollowing = WatchedSource | FollowedFolder;
 export interface WatchOptions extends SourceChoices {
   readonly trackers?: readonly string[] | undefined;
   readonly onProgress?: ((done: number, total: number) => void) | undefined;
+  readonly onSecrets?: ((paths: readonly string[]) => void) | undefined;
 }
 
 export interface FollowingsParts<Shared>
@@ -31,6 +32,7 @@ export interface FollowingsParts<Shared>
   /** Contents are added and removed through these, so that listeners hear of it. */
   share(path: string, options: WatchOptions & { source: Source; signal: AbortSignal }): Promise<Shared>;
   readonly get: Peer['get'];
+  readonly own?: WatchParts['own'];
   remove(sha1: string, deletesFiles?: boolean): Promise<void>;
   /** The status of this content has changed. */
   onChange(content: PeerContent): void;
@@ -165,7 +167,7 @@ export class Followings<Shared extends { readonly sha1: string }> {
   }
 
   async #watch(path: string, options: WatchOptions, signal: AbortSignal): Promise<Shared> {
-    const { exclude, followLinks, trackers, onProgress } = options;
+    const { exclude, followLinks, trackers, onProgress, onSecrets } = options;
     const former = this.at(path);
     if (former instanceof FollowedFolder) {
       throw refusal(
@@ -177,7 +179,7 @@ export class Followings<Shared extends { readonly sha1: string }> {
     const nothingYet = { sha1: '', mounts: [], isDirect: false, isPaused: false };
     const saved = { ...nothingYet, id: former?.saved.id ?? newId(), path, exclude, followLinks, trackers };
     let shared: Shared | undefined;
-    const first = { exclude, followLinks, trackers, onProgress };
+    const first = { exclude, followLinks, trackers, onProgress, onSecrets };
     const following = this.#watcher({ ...saved, role: 'watch' }, first, (result) => {
       shared = result;
     });
@@ -203,13 +205,13 @@ export class Followings<Shared extends { readonly sha1: string }> {
   }
 
   #watcher(saved: SavedWatch, options: WatchOptions, onShared?: (shared: Shared) => void): WatchedSource {
-    const { peer, share, pace, watchFolder } = this.#parts;
+    const { peer, share, own, pace, watchFolder } = this.#parts;
     const { path, exclude, followLinks, trackers } = saved;
     const following: WatchedSource = new WatchedSource(saved, {
       content: (sha1) => peer.content(sha1),
       publish: async (source, signal) => {
-        const { onProgress } = options;
-        const shared = await share(path, { exclude, followLinks, trackers, onProgress, source, signal });
+        const { onProgress, onSecrets } = options;
+        const shared = await share(path, { exclude, followLinks, trackers, onProgress, onSecrets, source, signal });
         const content = peer.content(shared.sha1);
         if (content?.download && content.sharedPath !== path) {
           const other = join(content.folder, content.download.savedAs);
@@ -226,6 +228,7 @@ export class Followings<Shared extends { readonly sha1: string }> {
       },
       keepPublishing: (key) => peer.versions.keepPublishing(key),
       onChange: () => this.#changed(following),
+      own,
       pace,
       watchFolder,
     });

@@ -62,16 +62,19 @@ export class IgnoreRules {
 
 /** Returns a function that says whether the scan of a source would leave out a path by its name. It does not look at the disk. */
 export function ignoreRules(
-  source: Pick<Source, 'folder' | 'name' | 'choices' | 'ignoreFiles'>,
+  source: Pick<Source, 'folder' | 'name' | 'choices' | 'ignoreFiles' | 'leftOut'>,
 ): (path: readonly string[], isFolder: boolean) => boolean {
   const texts = new Map(source.ignoreFiles.map(({ folder, text }) => [folder.join('/'), text]));
   const top = IgnoreRules.of(join(source.folder, source.name), source.choices.exclude);
   const known = new Map<string, IgnoreRules>();
+  // A data folder changes all the time.
+  const own = new Set(source.leftOut.filter(({ reason }) => reason === 'own-data').map(({ path }) => path));
   return (path, isFolder) => {
     let rules = top;
     return path.some((name, depth) => {
       const folder = path.slice(0, depth);
       const key = folder.join('/');
+      if (own.has(key)) return true;
       rules = known.get(key) ?? rules.inside(folder, texts.get(key));
       known.set(key, rules);
       return isOwnName(name) || rules.test([...folder, name], isFolder || depth < path.length - 1) !== undefined;

@@ -25,6 +25,7 @@ import { LOCAL_PATHS } from '../../store/local-paths.ts';
 import { MAX_LINK_TARGET_BYTES, MAX_TREE_ENTRIES, type ManifestLink } from '../manifest/manifest.ts';
 import { foundFile, foundFolder, mtimeUsOf, stampOf } from './found-entries.ts';
 import { IGNORE_FILE, IgnoreRules } from './ignore-rules.ts';
+import { isOwnEntry, OwnDataCheck } from './own-data.ts';
 import { isOwnName } from './own-names.ts';
 import {
   type FoundFile,
@@ -34,11 +35,12 @@ import {
   type LeftOutReason,
   listTooLong,
   reasonOf,
+  type ScanChoices,
   SHARE_LESS,
-  type SourceChoices,
   SourceError,
 } from './source.ts';
 import { endOfLink, namesBelow, type Root, realPlace } from './source-links.ts';
+import { secretPattern } from './well-known-secrets.ts';
 
 /** Bytes of a file's entry in a torrent, at least, without its names: `d6:lengthi0e4:pathlee`. */
 const ENTRY_BYTES = 21;
@@ -47,7 +49,7 @@ const REFUSED = new Set(['EACCES', 'EPERM', 'EBUSY']);
 const VANISHED = new Set(['ENOENT', 'ENOTDIR']);
 const BIG = { bigint: true } as const;
 
-export interface ScanRequest extends SourceChoices {
+export interface ScanRequest extends ScanChoices {
   /** As the user gave it. */
   readonly path: string;
   /** From `nowNs`, before the scan. */
@@ -65,6 +67,7 @@ export interface ScannedFolder {
   readonly folders: FoundFolder[];
   readonly links: ManifestLink[];
   readonly leftOut: LeftOut[];
+  readonly secrets: string[];
   readonly ignoreFiles: IgnoreFile[];
   /** Whether a link inside the folder was followed. */
   hasFollowed: boolean;
@@ -76,6 +79,7 @@ interface Inside extends Root {
   readonly roots: readonly Root[];
   /** Bytes that its path leaves for a name. */
   readonly room: number;
+  readonly isDataFolder: boolean;
 }
 
 /** A file or folder that is shared, if it can be read. */
@@ -108,14 +112,23 @@ class Scan {
   readonly #scan: FolderScan;
   /** Of the content. */
   readonly #name: string;
-  readonly #found: ScannedFolder = { folders: [], links: [], leftOut: [], ignoreFiles: [], hasFollowed: false };
+  readonly #found: ScannedFolder = {
+    folders: [],
+    links: [],
+    leftOut: [],
+    secrets: [],
+    ignoreFiles: [],
+    hasFollowed: false,
+  };
   readonly #user = BigInt(process.geteuid?.() ?? -1);
+  readonly #own: OwnDataCheck;
   #files = 0;
   /** What the files take in a torrent, at least. */
   #bytes = 0;
 
   constructor(scan: FolderScan) {
     this.#scan = scan;
+    this.#own = new OwnDataCheck(scan.own);
     this.#name = basename(resolve(scan.path));
   }
 
@@ -144,13 +157,20 @@ class Scan {
     const listed = list(place);
     // It may have become a link since its parent was listed. Like any entry that is newer than that list, the link is not shared.
     if (!lstatSync(place).isDirectory()) return;
+    const names = listed.map(({ name }) => name.toString());
+    const isDataFolder = this.#own.isDataFolder(place, stats, names);
+    if (isDataFolder && path.length > 0) {
+      this.#leaveOut(path, 'own-data');
+      return;
+    }
+    this.#noteSecret(path);
     this.#found.folders.push(foundFolder(path, stats, this.#scan.beganNs));
     this.#requireRoom();
     const hasIgnoreFile = listed.some((each) => each.name.toString() === IGNORE_FILE && !each.isDirectory());
     const text = hasIgnoreFile ? readIgnoreFile(join(place, IGNORE_FILE)) : undefined;
     if (text !== undefined) this.#found.ignoreFiles.push({ folder: path, text });
     const room = MAX_PATH_BYTES - Buffer.byteLength([this.#name, ...path, ''].join('/'));
-    const folder = { place, path, roots, room, rules: outer.inside(path, text) };
+    const folder = { place, path, roots, room, isDataFolder, rules: outer.inside(path, text) };
     const entries = listed.flatMap((each) => this.#choose(each, folder) ?? []).sort((a, b) => compare(a.key, b.key));
     const folderBytes = path.reduce((sum, name) => sum + nameBytes(name), 0);
     for (const entry of entries) {
@@ -174,6 +194,7 @@ class Scan {
     const isValid = isText(listed.name) && isStorable(name, LOCAL_PATHS) && utf8Bytes(name) <= folder.room;
     if (!isValid) return this.#leaveOut(path, 'invalid-name');
     if (isOwnName(name)) return this.#leaveOut(path, 'temporary');
+    if (folder.isDataFolder && isOwnEntry(name)) return this.#leaveOut(path, 'own-data');
     if (isFolder || listed.isFile()) return entryOf({ path, place }, isFolder, false);
     if (!listed.isSymbolicLink()) return this.#leaveOut(path, 'special-file');
     try {
@@ -202,6 +223,7 @@ class Scan {
     if (folder.roots.some((root) => namesBelow(end.place, root.place))) return this.#leaveOut(path, 'link-loop');
     const unwanted = folder.rules.test(path, stats.isDirectory());
     if (unwanted) return this.#leaveOut(path, unwanted);
+    if (this.#own.covers(end.place)) return this.#leaveOut(path, 'own-data');
     this.#found.hasFollowed = true;
     return entryOf({ path, place: end.place }, stats.isDirectory(), true);
   }
@@ -213,6 +235,11 @@ class Scan {
       return;
     }
     if (!this.#isOwnAndReadable(stats)) closeSync(openSync(place, constants.O_RDONLY | (constants.O_NONBLOCK ?? 0)));
+    if (this.#own.isSecretFile(place, stats)) {
+      this.#leaveOut(path, 'own-data');
+      return;
+    }
+    this.#noteSecret(path);
     if (kindByName(path) === 'pad') {
       // No client stores such a file, and all take it for zeros. If it is zeros, it stays in the torrent, which so keeps its sha1.
       const isZeros = stats.size <= LONGEST_CHOSEN_PIECE && readFileSync(place).every((byte) => byte === 0);
@@ -224,6 +251,14 @@ class Scan {
     this.#bytes += ENTRY_BYTES + folderBytes + nameBytes(path.at(-1)!);
     if (this.#bytes > MAX_METAINFO_BYTES) throw listTooLong(this.#scan.path);
     this.#scan.onFile(foundFile(path, stats, this.#scan.beganNs));
+  }
+
+  #noteSecret(path: readonly string[]): void {
+    const { secrets } = this.#found;
+    if (path.length === 0 || secretPattern(path.at(-1)!) === undefined) return;
+    // A folder stands for everything in it.
+    const text = path.join('/');
+    if (secrets.length === 0 || !text.startsWith(`${secrets.at(-1)}/`)) secrets.push(text);
   }
 
   /** Saves opening most files just to see whether that is allowed. */

@@ -2,6 +2,7 @@ import { MAX_METAINFO_BYTES } from '../../../bittorrent/metainfo.ts';
 import type { SourceFile } from '../../../bittorrent/metainfo-create.ts';
 import type { FileState, FollowedLinks } from '../../store/file-layer.ts';
 import type { Attributes, ManifestFolder } from '../manifest/manifest.ts';
+import type { OwnData } from './own-data.ts';
 import type { Tree } from './tree.ts';
 
 // The library declares the first three types too, and explains them (../../control/peer-control.ts).
@@ -24,8 +25,13 @@ export type LeftOutReason =
   | 'link-loop'
   | 'special-file'
   | 'temporary'
+  | 'own-data'
   | 'excluded'
   | 'ignored';
+
+export interface ScanChoices extends SourceChoices {
+  readonly own?: OwnData | undefined;
+}
 
 /** A file or folder to share, as it was found on the disk. */
 export interface Source extends Tree {
@@ -42,7 +48,9 @@ export interface Source extends Tree {
   readonly skipped: readonly string[];
   /** The links through which its files must be read; undefined if there are none. */
   readonly follows: FollowedLinks | undefined;
-  readonly choices: SourceChoices;
+  /** The paths of the well-known secrets that it contains; its name if it is one itself. */
+  readonly secrets: readonly string[];
+  readonly choices: ScanChoices;
   /** Outer ones first. */
   readonly ignoreFiles: readonly IgnoreFile[];
 }
@@ -80,6 +88,7 @@ export type SourceErrorCode =
   | 'NOT_READABLE'
   | 'EMPTY'
   | 'EXCLUDED'
+  | 'OWN_DATA'
   | 'TOO_MANY_FILES'
   | 'LIST_TOO_LONG'
   | 'TOO_DEEP'

@@ -10,6 +10,8 @@ import { peer } from '../live/peer-live.ts';
 import { dismissShare } from '../peer-actions.ts';
 import { sentFolder, uploads } from './uploads.ts';
 
+const NAMED_SECRETS = 5;
+
 /** Files that are being shared or were shared recently, with their progress or result, newest first. */
 export function SharesCard() {
   const shares = peer.shares.value.toReversed();
@@ -75,6 +77,13 @@ function Share({ share }: { share: ShareView }) {
           </a>
         )}
         <span class={state === 'failed' ? 'share-error' : 'cell-sub'}>{error?.message ?? inWords(share)}</span>
+        {share.secrets !== undefined && share.secrets.length > 0 && (
+          <span class="cell-sub share-left-out">
+            Shared, but may be secret: <Name value={share.secrets.slice(0, NAMED_SECRETS).join(', ')} />
+            {share.secrets.length > NAMED_SECRETS && ' and more'}; to leave it out, list it in .swarmkeeperignore and
+            share again
+          </span>
+        )}
         {share.leftOut?.map(({ reason, why, count, paths }) => (
           <span key={reason} class="cell-sub share-left-out">
             Not shared: <Name value={paths.join(', ')} />

@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { findSource, SourceError } from '../../../create-torrent/source-files.ts';
 import { keepHashingThread } from '../../../create-torrent/spare-threads.ts';
 import type { PeerContent } from '../../../peer-content.ts';
+import type { OwnData } from '../../tree/own-data.ts';
 import type { LeftOut, LeftOutReason, Source } from '../../tree/source.ts';
 import { Doorbell } from '../doorbell.ts';
 import { type Following, type FollowingState, MAX_LISTED, numbersOf, type Problem, problemOf } from '../following.ts';
@@ -46,6 +47,7 @@ export interface WatchParts {
   /** Keeps the publisher within reach of followers, until the returned function is called. */
   keepPublishing(key: string): () => void;
   onChange(): void;
+  readonly own?: OwnData | undefined;
   readonly pace?: Partial<typeof WATCH_PACE> | undefined;
   readonly watchFolder?: WatchFolder | undefined;
 }
@@ -200,7 +202,7 @@ export class WatchedSource implements Following<SavedWatch> {
   async #scan(signal: AbortSignal): Promise<Source> {
     const { exclude, followLinks } = this.#saved;
     const beganMs = performance.now();
-    const source = await findSource(this.path, { exclude, followLinks, signal });
+    const source = await findSource(this.path, { exclude, followLinks, own: this.#parts.own, signal });
     this.#scanMs = performance.now() - beganMs;
     return source;
   }

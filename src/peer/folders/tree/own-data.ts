@@ -1,0 +1,93 @@
+// Recognises Swarmkeeper's own keys, tokens and data folders, which are never shared or sent. Other processes of the user may have other
+// options, so it also knows them by their looks.
+
+import { type BigIntStats, existsSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { type MemberKey, readMemberKey } from '../../../cluster/transport/member-key.ts';
+import { namesBelow } from './source-links.ts';
+
+/** A folder that has all paths of one of these lists is the data folder of a peer or a tracker. */
+const MARKS = [['places.key', 'versions'], ['peer/peer.db'], ['tracker.db', 'log.db'], ['tracker.db', 'etcd.db']];
+const FIRST_NAMES: ReadonlySet<string> = new Set(MARKS.map(([path]) => path.split('/')[0]));
+/** The state of a command that keeps nothing. */
+const TEMPORARY_STATE = /^swarmkeeper-share-\w{6}$/;
+/** `--data` may name a folder that has files of the user too. These entries are ours. */
+const OWN_ENTRY = /^(?:peer|get|versions|hashes|torrents|(?:trackers|machines)\.json|(?:tracker|log|etcd)\.db.*)$/;
+/** The files that those entries hold for the user. */
+const FOR_THE_USER = /^(?:peer\/(?:uploads|downloads)(?:\/|$)|torrents\/)/;
+const PLACES_KEY = { name: /^places\.key(?:\.|$)/, bytes: 32n };
+/** The digits of a key, and a line end. */
+const BARE_KEY_BYTES = [64n, 65n, 66n];
+
+/** What this process knows to be its own. */
+export interface OwnData {
+  /** Of data folders, and of files with keys, tokens and passwords. They need not exist. */
+  readonly paths: readonly string[];
+  /** Its key, which may have come from a file with any name. */
+  readonly key?: MemberKey | null | undefined;
+}
+
+/** All places are absolute and without links. */
+export class OwnDataCheck {
+  readonly #known: readonly BigIntStats[];
+  readonly #key: OwnData['key'];
+
+  constructor({ paths, key }: OwnData = { paths: [] }) {
+    // Some network disks give every file the inode 0.
+    this.#known = paths.flatMap((path) => statsOf(path) ?? []).filter(({ ino }) => ino !== 0n);
+    this.#key = key;
+  }
+
+  isSecretFile(place: string, stats: BigIntStats): boolean {
+    if (this.#isKnown(stats)) return true;
+    if (stats.size === PLACES_KEY.bytes) return PLACES_KEY.name.test(basename(place));
+    // The digits alone could be a checksum.
+    if (place.endsWith('.key')) return keyIn(place) !== undefined;
+    return Boolean(this.#key && BARE_KEY_BYTES.includes(stats.size) && keyIn(place)?.equals(this.#key));
+  }
+
+  /** @param names of its entries, if they are at hand */
+  isDataFolder(place: string, stats: BigIntStats, names?: readonly string[]): boolean {
+    if (this.#isKnown(stats) || TEMPORARY_STATE.test(basename(place))) return true;
+    if (names && !names.some((name) => FIRST_NAMES.has(name))) return false;
+    return MARKS.some((paths) => paths.every((path) => existsSync(join(place, path))));
+  }
+
+  /** Returns whether a place that a scan begins at, or jumps to by a link, is a secret or part of a data folder. */
+  covers(place: string): boolean {
+    const stats = statsOf(place);
+    if (stats?.isFile() && this.isSecretFile(place, stats)) return true;
+    for (let entry = place; dirname(entry) !== entry; entry = dirname(entry)) {
+      const folder = dirname(entry);
+      const around = isOwnEntry(basename(entry)) ? statsOf(folder) : undefined;
+      if (!around || !this.isDataFolder(folder, around)) continue;
+      if (!FOR_THE_USER.test(namesBelow(folder, place)!.join('/'))) return true;
+    }
+    return false;
+  }
+
+  #isKnown({ dev, ino }: BigIntStats): boolean {
+    return this.#known.some((each) => each.ino === ino && each.dev === dev);
+  }
+}
+
+/** Returns whether an entry of a data folder is Swarmkeeper's. */
+export function isOwnEntry(name: string): boolean {
+  return OWN_ENTRY.test(name);
+}
+
+function statsOf(path: string): BigIntStats | undefined {
+  try {
+    return statSync(path, { bigint: true });
+  } catch {
+    return undefined;
+  }
+}
+
+function keyIn(place: string): MemberKey | undefined {
+  try {
+    return readMemberKey(place, {});
+  } catch {
+    return undefined;
+  }
+}

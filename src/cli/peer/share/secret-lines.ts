@@ -1,6 +1,5 @@
 import { posix } from 'node:path';
-import { firstPaths } from '../../../peer/control/left-out.ts';
-import { secretPattern } from '../../../peer/folders/tree/well-known-secrets.ts';
+import { firstPaths, secretPattern } from '../../../peer/control/left-out.ts';
 import { formatCommand } from '../../instance/child-command.ts';
 import { shownPath } from '../../terminal/output.ts';
 import type { TransferView } from '../view/transfer-view.ts';

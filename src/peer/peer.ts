@@ -320,6 +320,13 @@ export class Peer {
     return own !== undefined && Buffer.from(own).toString('hex') === key;
   }
 
+  /** Returns whether any peer of this user has since shared other files from the path of a content. Never rejects. */
+  async isOutdated(sha1: string): Promise<boolean> {
+    const { sharedPath, version } = this.content(sha1) ?? {};
+    const later = sharedPath && version && (await this.#sources.places?.counter.later(version));
+    return later ? later.sha1 !== sha1 : false;
+  }
+
   /** Removes a content. Its files stay, unless `deletesFiles` is true and this peer created them (`Download.deletable`). */
   async remove(sha1: string, deletesFiles = false): Promise<void> {
     const content = this.content(sha1);

@@ -315,6 +315,11 @@ export class LocalPeer implements PeerControl {
     return this.#peer.content(sha1) !== undefined;
   }
 
+  /** See `Peer.isOutdated`. */
+  isOutdated(sha1: string): Promise<boolean> {
+    return this.#peer.isOutdated(sha1);
+  }
+
   /** Returns the details of a content. @throws {PeerError} NOT_FOUND */
   content(sha1: string): LocalContent {
     const content = this.#existing(sha1);

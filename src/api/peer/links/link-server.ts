@@ -33,7 +33,7 @@ const COMMON_HEADERS = new Map([
 ]);
 
 /** Returns the content of a token; `later` while it is paused or being checked; undefined if there is no such link. */
-export type FindContent = (token: string) => ServedContent | 'later' | undefined;
+export type FindContent = (token: string) => Promise<ServedContent | 'later' | undefined>;
 
 /** The HTTP server for links. Strangers can reach it, so it knows nothing of the peer but `FindContent`. */
 export class LinkServer {
@@ -94,7 +94,8 @@ export class LinkServer {
   /** A pipelined request opens no file until its turn comes. */
   #queue(request: IncomingMessage, response: ServerResponse): void {
     const { socket } = request;
-    if (response.socket) this.#answer(request, response);
+    const answer = () => void this.#answer(request, response).catch(() => response.destroy());
+    if (response.socket) answer();
     else if (this.#pipelinedCount >= LINK_LIMITS.pipelined || socket.destroyed) socket.destroy();
     else {
       this.#countPipelined(socket, 1);
@@ -102,7 +103,7 @@ export class LinkServer {
         if (socket.destroyed) return;
         this.#countPipelined(socket, -1);
         // Node is still finishing the previous reply.
-        setImmediate(() => this.#answer(request, response));
+        setImmediate(answer);
       });
     }
   }
@@ -114,14 +115,14 @@ export class LinkServer {
     else this.#pipelined.set(socket, count);
   }
 
-  #answer(request: IncomingMessage, response: ServerResponse): void {
+  async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { socket, method, url = '' } = request;
+    const asked = parseLinkPath(url);
+    const content = asked && (await this.#find(asked.token));
     if (socket.destroyed) return;
     response.setHeaders(COMMON_HEADERS);
     const refuse = (status: number, text: string, headers = {}) =>
       sendText(response, status, text, { ...headers, connection: 'close' });
-    const asked = parseLinkPath(url);
-    const content = asked && this.#find(asked.token);
     const source = sourceNetwork(socket.remoteAddress ?? '');
     if (!asked || !content) refuse(404, 'There is nothing at this address. The link is incomplete, or has ended.');
     else if (method !== 'GET' && method !== 'HEAD') refuse(405, 'A link is read-only.', { allow: 'GET, HEAD' });

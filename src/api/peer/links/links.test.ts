@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { copyFile, readFile, stat, writeFile } from 'node:fs/promises';
+import { copyFile, readFile, stat, utimes, writeFile } from 'node:fs/promises';
 import { get, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
+import { Room } from '../../../peer/control/testing/room.ts';
 import { readMetainfo } from '../../../peer/store/local-metainfo.ts';
 import { TestPeerApi } from '../testing/test-peer-api.ts';
 import { LINK_LIMITS } from './link-server.ts';
@@ -173,4 +174,27 @@ test('links', async (t) => {
     await assert.rejects(async () => (await fetch(file.url)).arrayBuffer());
     await waitFor('the pause', async () => (await peer.control.status(file.sha1)).state === 'paused');
   });
+});
+
+test('a link ends when another peer of the user shares other files from its path', async (t) => {
+  const room = new Room(t);
+  const [lasting, passing] = await Promise.all([room.open('user'), room.open('user', 'nothing')]);
+  const links = new Links(lasting, PLACE);
+  t.after(() => links.close());
+  const names = ['asked', 'unasked', 'same'];
+  for (const name of names) for (const file of ['cat', 'passport']) await room.write(`${name}/${file}`, file);
+  const [asked, unasked, same] = await Promise.all(
+    names.map(async (name) => {
+      const { sha1 } = await lasting.share(room.path(name));
+      return { sha1, ...(await links.create(sha1)) };
+    }),
+  );
+  await utimes(room.path('same/cat'), 1, 1);
+  await passing.share(room.path('same'));
+  await passing.share(room.path('unasked'), { exclude: ['passport'] });
+  await passing.share(room.path('asked'), { exclude: ['passport'] });
+  assert.equal((await fetch(`${asked.url}asked/passport`)).status, 404);
+  await waitFor('the end of the other link', () => links.find(unasked.sha1) === undefined);
+  await assert.rejects(links.create(asked.sha1), { code: 'NOT_NOW' });
+  assert.equal((await fetch(`${same.url}same/passport`)).status, 200);
 });

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { authority, isLoopback, isWildcard } from '../../../net/address.ts';
 import { lanAddresses } from '../../../net/lan-addresses.ts';
 import { DEFAULT_LINK_PORT } from '../../../peer/control/limits.ts';
@@ -14,6 +15,9 @@ export const MAX_LINKS = 10_000;
 /** A longer name is left out of the address, so that its QR code fits a terminal. */
 const MAX_NAME_CHARACTERS = 50;
 const MAX_OTHER_URLS = 8;
+/** Another process may share a new version. Each request looks for one; so does a round through all links, with these pauses. */
+const LOOK_PAUSE_MS = 1_000;
+const LOOKS_BETWEEN_PAUSES = 100;
 
 export interface LinksOptions {
   /** The address to listen on; all by default. */
@@ -25,7 +29,7 @@ export interface LinksOptions {
   readonly onWarning?: (message: string) => void;
 }
 
-/** The links of a peer. A link ends with its content. The port is open only while there is a link. */
+/** The links of a peer. A link ends with its content, and with its version. The port is open only while there is a link. */
 export class Links {
   readonly #peer: LocalPeer;
   readonly #options: LinksOptions;
@@ -37,13 +41,13 @@ export class Links {
   /** Settles after the last change. Changes run one after another. */
   #turn: Promise<unknown> = Promise.resolve();
   #isClosed = false;
+  #isLooking = false;
 
   constructor(peer: LocalPeer, options: LinksOptions = {}) {
     this.#peer = peer;
     this.#options = options;
     this.#forget = peer.on((event) => {
-      if (event.type !== 'removed') return;
-      this.end(event.sha1).catch((error) => options.onWarning?.(`cannot save the links: ${error.message}`));
+      if (event.type === 'removed') this.#endUnasked(event.sha1);
     });
   }
 
@@ -86,6 +90,12 @@ export class Links {
       }
       if (!content.served || this.#isClosed) {
         throw new PeerError('NOT_NOW', 'only a complete content that is being shared can have a link');
+      }
+      if (await this.#peer.isOutdated(sha1)) {
+        throw new PeerError(
+          'NOT_NOW',
+          'a newer version was shared from the same path; share the path again, and create a link for that',
+        );
       }
       if (port && this.#server && port !== this.#server.port) {
         const message = `the links of this peer already use port ${this.#server.port}; leave out --link-port`;
@@ -145,6 +155,36 @@ export class Links {
   #add(sha1: string, token: string): void {
     this.#tokens.set(sha1, token);
     this.#sha1s.set(token, sha1);
+    if (!this.#isLooking) void this.#lookForVersions();
+  }
+
+  /** Ends outdated links that nobody requests, and so breaks off downloads that are under way. */
+  async #lookForVersions(): Promise<void> {
+    this.#isLooking = true;
+    while (this.#tokens.size > 0 && !this.#isClosed) {
+      for (const [at, sha1] of [...this.#tokens.keys()].entries()) {
+        if (at % LOOKS_BETWEEN_PAUSES === 0) await sleep(LOOK_PAUSE_MS, undefined, { ref: false });
+        if (this.#isClosed) return;
+        await this.#endIfOutdated(sha1);
+      }
+    }
+    this.#isLooking = false;
+  }
+
+  /** Returns whether the link is outdated. */
+  async #endIfOutdated(sha1: string): Promise<boolean> {
+    if (!(await this.#peer.isOutdated(sha1))) return false;
+    if (this.#tokens.has(sha1)) {
+      this.#options.onWarning?.(
+        `the link of ${sha1} has ended, because another process has shared a new version of its path`,
+      );
+      this.#endUnasked(sha1);
+    }
+    return true;
+  }
+
+  #endUnasked(sha1: string): void {
+    this.end(sha1).catch((error) => this.#options.onWarning?.(`cannot save the links: ${error.message}`));
   }
 
   async #drop(sha1: string): Promise<void> {
@@ -172,9 +212,9 @@ export class Links {
     }
   }
 
-  #contentOf(token: string): ServedContent | 'later' | undefined {
+  async #contentOf(token: string): Promise<ServedContent | 'later' | undefined> {
     const sha1 = this.#sha1s.get(token);
-    if (sha1 === undefined) return undefined;
+    if (sha1 === undefined || (await this.#endIfOutdated(sha1)) || !this.#sha1s.has(token)) return undefined;
     try {
       return this.#peer.content(sha1).served ?? 'later';
     } catch (error) {

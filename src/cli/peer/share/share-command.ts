@@ -164,7 +164,9 @@ async function run(
   await withPeer(options, { keeps: 'nothing', downloads: '.', key }, async (peer, view) => {
     if (piped) await saveStandardInput(piped, stop.signal);
     const { Links } = options.link ? await import('../../../api/peer/links/links.ts') : {};
-    const links = Links && new Links(peer, { host: options.host, port: options.linkPort });
+    const links =
+      Links &&
+      new Links(peer, { host: options.host, port: options.linkPort, onWarning: (message) => view.warn(message) });
     const [share, link] = [peer.share.bind(peer), links?.create.bind(links)];
     const machines =
       options.to && new SendToMachines(peer, options.to, view, options.json === true, options.wait === true);

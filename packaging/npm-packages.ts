@@ -10,6 +10,11 @@ interface LockedPackage {
   readonly dev?: true;
 }
 
+interface Packed {
+  readonly filename: string;
+  readonly files: readonly { readonly path: string }[];
+}
+
 const CACHE = join(ROOT, 'node_modules/.cache/packages');
 const LOCKED: Readonly<Record<string, LockedPackage>> = JSON.parse(
   readFileSync(join(ROOT, 'package-lock.json'), 'utf8'),
@@ -33,7 +38,7 @@ export function packageFolder(name: string, version = LOCKED[`node_modules/${nam
   const folder = join(CACHE, `${name.replace('/', '+')}-${version}`);
   if (existsSync(folder)) return folder;
   mkdirSync(CACHE, { recursive: true });
-  const [{ filename }] = JSON.parse(
+  const { filename } = packedOf(
     execFileSync('npm', ['pack', `${name}@${version}`, '--json', '--pack-destination', CACHE], { encoding: 'utf8' }),
   );
   const archive = join(CACHE, filename);
@@ -48,6 +53,11 @@ export function packageFolder(name: string, version = LOCKED[`node_modules/${nam
   rmSync(archive);
   renameSync(unpacking, folder);
   return folder;
+}
+
+/** Reads the output of `npm pack --json` for one package. npm 12 prints an object, and earlier releases print an array. */
+export function packedOf(output: string): Packed {
+  return Object.values<Packed>(JSON.parse(output))[0];
 }
 
 function integrityOf(file: string): string {

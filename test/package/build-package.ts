@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process';
 import { globSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { packedOf } from '../../packaging/npm-packages.ts';
 import { missingPrograms } from '../harness/programs.ts';
 import { ROOT } from '../tiers.ts';
 
@@ -31,7 +32,7 @@ export async function buildPackage(
 /** Packs the npm package into a folder. Returns the path of the tarball, and the paths in it. */
 export async function packTarball(folder: string): Promise<{ tarball: string; paths: string[] }> {
   await buildProgram();
-  const [{ filename, files }] = JSON.parse(
+  const { filename, files } = packedOf(
     await npm(['pack', '--json', '--ignore-scripts', '--pack-destination', folder], ROOT),
   );
   return { tarball: join(folder, filename), paths: files.map(({ path }) => path) };
@@ -39,10 +40,15 @@ export async function packTarball(folder: string): Promise<{ tarball: string; pa
 
 /** Runs npm, and returns its output. */
 export async function npm(args: readonly string[], cwd: string, env = process.env): Promise<string> {
+  return (await run('npm', args, { cwd, env: forNpm(env) })).stdout;
+}
+
+/** Returns the environment in which a test runs npm. */
+export function forNpm(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   // `npm test` passes its own settings on, such as the folder of the project.
   const own = Object.entries(env).filter(([name]) => !/^npm_(config_(local_|global_)?prefix|package_)/.test(name));
   const quiet = { npm_config_prefer_offline: 'true', npm_config_audit: 'false', npm_config_fund: 'false' };
-  return (await run('npm', args, { cwd, env: { ...Object.fromEntries(own), ...quiet } })).stdout;
+  return { ...Object.fromEntries(own), ...quiet };
 }
 
 /** `npm run test:system` builds dist/ before its tests share it. A test that is run by hand may find an old one. */

@@ -1,11 +1,12 @@
-import { execFileSync } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { delimiter, join } from 'node:path';
+import { promisify } from 'node:util';
 import { temporaryFolder } from '../harness/start-swarmkeeper.ts';
-import { npm } from './build-package.ts';
+import { forNpm, npm } from './build-package.ts';
 
 /**
  * Creates a temporary place for `npm install --global`, for a user who has the Node of this machine instead of the project's.
- * @param nodeFolder a folder with another Node for that user
+ * @param nodeFolder a folder with another Node, and perhaps another npm, for that user
  */
 export async function npmPrefix(nodeFolder?: string) {
   const temporary = await temporaryFolder();
@@ -23,6 +24,9 @@ export async function npmPrefix(nodeFolder?: string) {
     hasOldNode:
       Number.parseInt(execFileSync('node', ['-p', 'process.versions.node'], { env, encoding: 'utf8' }), 10) < 24,
     install: (...args: string[]) => npm(['install', '--global', '--prefix', prefix, ...args], folder, env),
+    /** Runs a line as the user would type it. */
+    type: (line: string, cwd: string) =>
+      promisify(execFile)('sh', ['-c', line], { cwd, env: { ...forNpm(env), npm_config_prefix: prefix } }),
     [Symbol.asyncDispose]: () => temporary[Symbol.asyncDispose](),
   };
 }

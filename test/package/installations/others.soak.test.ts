@@ -1,28 +1,20 @@
-// These download Node in several releases, and all tools of the project.
+// These download Node in several releases.
 
 import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
-import { existsSync, lstatSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { pathToFileURL } from 'node:url';
-import { PLATFORMS } from '../../packaging/platforms.ts';
-import { runSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
-import { ROOT } from '../tiers.ts';
-import { buildPackage, npm, packTarball, THIS_PLATFORM } from './build-package.ts';
-import { runEveryCommand } from './every-command.ts';
-import { npmPrefix } from './npm-prefix.ts';
+import { PLATFORMS } from '../../../packaging/platforms.ts';
+import { runSwarmkeeper, temporaryFolder } from '../../harness/start-swarmkeeper.ts';
+import { ROOT } from '../../tiers.ts';
+import { buildPackage, packTarball, THIS_PLATFORM } from '../build-package.ts';
+import { runEveryCommand } from '../every-command.ts';
+import { npmPrefix } from '../npm-prefix.ts';
+import { userWith } from './user-with.ts';
 
 /** The first bytes of a program, by its system. */
 const MAGIC = { linux: '7f454c46', darwin: 'cffaedfe', win: '4d5a' };
-
-test('the last commit installs from git, over an earlier installation', async () => {
-  await using prefix = await npmPrefix();
-  await prefix.install('--ignore-scripts', (await packTarball(prefix.folder)).tarball);
-  await prefix.install(`git+${pathToFileURL(ROOT)}`);
-  assert.ok(lstatSync(prefix.root).isDirectory(), 'it is a link to the deleted clone');
-  await runEveryCommand(prefix);
-});
 
 test('if npm runs no scripts, the program says how to get a newer Node', async (t) => {
   await using prefix = await npmPrefix();
@@ -34,12 +26,9 @@ test('if npm runs no scripts, the program says how to get a newer Node', async (
   assert.equal((await runSwarmkeeper(['--version'], prefix)).code, 0);
 });
 
-test('the oldest Node that needs no other runs every command', async () => {
-  await using folder = await temporaryFolder();
-  const { nodePackage } = PLATFORMS.find(({ name }) => name === THIS_PLATFORM)!;
+test('the oldest Node that needs no other runs every command', async (t) => {
   const [major] = /\d+/.exec(JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')).engines.node)!;
-  await npm(['install', '--prefix', folder.path, `${nodePackage}@${major}.0.0`], folder.path);
-  await using prefix = await npmPrefix(join(folder.path, 'node_modules/.bin'));
+  await using prefix = await userWith(t, { node: `${major}.0.0` });
   await prefix.install((await packTarball(prefix.folder)).tarball);
   assert.ok(!existsSync(join(prefix.root, 'runtime')));
   await runEveryCommand(prefix);

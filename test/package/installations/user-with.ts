@@ -1,0 +1,21 @@
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import type { TestContext } from 'node:test';
+import { PLATFORMS } from '../../../packaging/platforms.ts';
+import { temporaryFolder } from '../../harness/start-swarmkeeper.ts';
+import { ROOT } from '../../tiers.ts';
+import { npm, THIS_PLATFORM } from '../build-package.ts';
+import { npmPrefix } from '../npm-prefix.ts';
+
+/** Returns a user who has these releases of npm and Node, and a clone of the last commit. */
+export async function userWith(t: TestContext, tools: { npm?: string; node: string }) {
+  const folder = await temporaryFolder();
+  t.after(() => folder[Symbol.asyncDispose]());
+  const { nodePackage } = PLATFORMS.find(({ name }) => name === THIS_PLATFORM)!;
+  const packages = [`${nodePackage}@${tools.node}`, ...(tools.npm ? [`npm@${tools.npm}`] : [])];
+  await npm(['install', '--prefix', folder.path, ...packages], folder.path);
+  const prefix = await npmPrefix(join(folder.path, 'node_modules/.bin'));
+  const checkout = join(folder.path, 'my checkout');
+  execFileSync('git', ['clone', '--quiet', ROOT, checkout]);
+  return { ...prefix, checkout };
+}

@@ -3,13 +3,16 @@ import { join } from 'node:path';
 import type { ContentLayout } from '../../bittorrent/content-layout.ts';
 import { parseInfo, type TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { repairedName, repairedPaths } from '../../bittorrent/repaired-paths.ts';
-import { isStorable, PORTABLE_PATHS } from '../../bittorrent/torrent-paths.ts';
+import { isStorable, PORTABLE_PATHS, POSIX_PATHS } from '../../bittorrent/torrent-paths.ts';
 import type { RenamedPaths } from '../database.ts';
+import { isLikeWorkFolder, unlikeWorkFolder } from '../folders/tree/own-names.ts';
 import { followsRules, type NameTest, rulesOfDisk } from './disk-rules.ts';
 import type { FilePath } from './file-layer.ts';
 
 // Gives other names to the files of a download that its disk cannot store, such as `Part 1: intro.txt` on exFAT. A file that is
 // already there keeps its name, so that a download resumes whichever release began it.
+//
+// No file gets a name of a work folder on its way either, because an update would obey a journal there.
 
 export interface DiskNamesOptions {
   readonly info: ContentLayout;
@@ -19,6 +22,8 @@ export interface DiskNamesOptions {
   readonly savedAs: string;
   /** The result of an earlier run. */
   readonly former: RenamedPaths;
+  /** Whether an earlier run has stored this very content there. Otherwise a work folder on the disk is a real one. */
+  readonly isResumed?: boolean;
   /** For tests. */
   readonly canHold?: NameTest;
 }
@@ -30,9 +35,11 @@ export function storableName(folder: string, name: string, canHold?: NameTest): 
 }
 
 /** Returns the paths of the files that cannot have those of the torrent. */
-export function storablePaths({ info, folder, savedAs, former, canHold }: DiskNamesOptions): RenamedPaths {
+export function storablePaths(options: DiskNamesOptions): RenamedPaths {
+  const { info, folder, savedAs, canHold } = options;
+  const former = outsideWorkFolders(options);
   if (!info.isFolder) return former;
-  const places = [...info.files.keys()].filter((place) => info.files[place].kind === 'file');
+  const places = placesOfFiles(info);
   const pathOf = (place: number) => former.get(place) ?? info.files[place].path.slice(1);
   const paths = places.map(pathOf);
   const rules = rulesOfDisk(folder, paths, canHold);
@@ -54,11 +61,35 @@ export function storablePaths({ info, folder, savedAs, former, canHold }: DiskNa
   return renamed;
 }
 
+/** Returns `former` itself if no file must move. Releases before 0.4.0 stored such files, and those stay where they are. */
+export function outsideWorkFolders({ info, folder, savedAs, former, isResumed }: DiskNamesOptions): RenamedPaths {
+  if (!info.isFolder || !info.files.some(({ path }) => path.some(isLikeWorkFolder))) return former;
+  const listings = new Listings(join(folder, savedAs));
+  const pathOf = (place: number) => former.get(place) ?? info.files[place].path.slice(1);
+  const mustMove = (place: number) =>
+    pathOf(place).some(isLikeWorkFolder) && !(isResumed && listings.has(pathOf(place)));
+  const { staying = [], moving = [] } = Object.groupBy(placesOfFiles(info), (place) =>
+    mustMove(place) ? 'moving' : 'staying',
+  );
+  if (moving.length === 0) return former;
+  const paths = [...staying.map(pathOf), ...moving.map((place) => pathOf(place).map(unlikeWorkFolder))];
+  const repaired = repairedPaths(paths, POSIX_PATHS);
+  const renamed = new Map(former);
+  for (const [at, place] of [...staying, ...moving].entries()) {
+    if (!isSamePath(repaired[at], pathOf(place))) renamed.set(place, repaired[at]);
+  }
+  return renamed;
+}
+
 /** Returns the paths that releases before 0.3.0 used on macOS, where they followed the rules of Windows on every disk. */
 export function pathsOfWindows(info: TorrentInfo): RenamedPaths {
   const { files } = parseInfo(info.infoBytes, () => info.infoHash, PORTABLE_PATHS);
   const paths = files.map(({ path }, place) => [place, path.slice(1)] as const);
   return new Map(paths.filter(([place, path]) => !isSamePath(path, info.files[place].path.slice(1))));
+}
+
+function placesOfFiles({ files }: ContentLayout): number[] {
+  return [...files.keys()].filter((place) => files[place].kind === 'file');
 }
 
 function isSamePath(one: FilePath, other: FilePath): boolean {

@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { PeerDatabase, RenamedPaths } from '../database.ts';
-import { pathsOfWindows, storableName, storablePaths } from './disk-names.ts';
+import { unlikeWorkFolder } from '../folders/tree/own-names.ts';
+import { outsideWorkFolders, pathsOfWindows, storableName, storablePaths } from './disk-names.ts';
 import { chooseName, type NameOptions, visibleName } from './ownership/saved-name.ts';
 import { notLikePart } from './part-names.ts';
 
@@ -28,8 +29,9 @@ export function placedAsBefore(database: PeerDatabase, sha1: string): Placed | u
 export function placeDownload(options: NameOptions): Placed {
   const { info, sha1, folder, database } = options;
   const usable = (name: string) => notLikePart(storableName(folder, name));
-  const [former, wanted] = [options.former, options.wanted].map((name) => name && usable(name));
-  const firstChoice = wanted ?? usable(visibleName(info.name));
+  const former = options.former && usable(options.former);
+  const wanted = options.wanted && unlikeWorkFolder(usable(options.wanted));
+  const firstChoice = wanted ?? unlikeWorkFolder(usable(visibleName(info.name)));
   const name = chooseName({
     ...options,
     info: { ...info, name: firstChoice },
@@ -39,11 +41,19 @@ export function placeDownload(options: NameOptions): Placed {
   });
   const before = database.renamed(sha1);
   const [isThere, hasMoved] = [existsSync(join(folder, name)), before?.folder !== folder];
-  if (before?.paths && isThere && !hasMoved) return { name, firstChoice, renamed: before.paths };
+  const place = { info, folder, savedAs: name, isResumed: name === options.former && before !== undefined };
+  if (
+    before?.paths &&
+    isThere &&
+    !hasMoved &&
+    outsideWorkFolders({ ...place, former: before.paths }) === before.paths
+  ) {
+    return { name, firstChoice, renamed: before.paths };
+  }
   // A drive that is not mounted has no files either, so only another folder begins anew.
   const isNew = before === undefined || (hasMoved && !isThere);
   const known = isNew
     ? undefined
     : (before.paths ?? (process.platform === 'darwin' ? pathsOfWindows(info) : undefined));
-  return { name, firstChoice, renamed: storablePaths({ info, folder, savedAs: name, former: known ?? new Map() }) };
+  return { name, firstChoice, renamed: storablePaths({ ...place, former: known ?? new Map() }) };
 }

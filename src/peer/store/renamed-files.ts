@@ -1,6 +1,7 @@
 import type { ContentLayout } from '../../bittorrent/content-layout.ts';
 import { repairedName } from '../../bittorrent/repaired-paths.ts';
 import { PORTABLE_PATHS } from '../../bittorrent/torrent-paths.ts';
+import { unlikeWorkFolder } from '../folders/tree/own-names.ts';
 import type { FilePath } from './file-layer.ts';
 
 /** A file or folder whose name in the torrent this disk cannot store. Both paths are relative to the download folder. */
@@ -19,7 +20,8 @@ interface SavedContent {
 /** Returns what the user must be told about: the content's own name if that was changed, and the wanted files. */
 export function renamedFiles({ info, savedAs, unwanted }: SavedContent): RenamedFile[] {
   const top = info.files.find(({ torrentPath }) => torrentPath)?.torrentPath?.[0] ?? info.name;
-  const isTopRenamed = savedAs !== top && [info.name, repairedName(info.name, PORTABLE_PATHS)].includes(savedAs);
+  const unasked = [info.name, repairedName(info.name, PORTABLE_PATHS), unlikeWorkFolder(info.name)];
+  const isTopRenamed = savedAs !== top && unasked.includes(savedAs);
   const renamed: RenamedFile[] = isTopRenamed ? [{ path: [savedAs], torrentPath: [top] }] : [];
   for (const [place, { path, torrentPath }] of info.files.entries()) {
     if (!torrentPath || unwanted.has(place)) continue;

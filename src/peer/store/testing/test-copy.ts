@@ -17,7 +17,8 @@ export class TestCopy {
   readonly tree: TestTree;
   readonly sha1: string;
   readonly folder: string;
-  readonly storage = new Storage(temporaryFolder());
+  readonly dataFolder = temporaryFolder();
+  readonly storage = new Storage(this.dataFolder);
   /** What each `finish` that applied a manifest has reported. */
   readonly reports: (readonly NotCopied[])[] = [];
   #isOpen = false;

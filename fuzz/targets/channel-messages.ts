@@ -6,7 +6,7 @@ import {
   encodeChannelMessage,
   NONCE_BYTES,
 } from '../../src/peer/sending/private/channel-messages.ts';
-import { folderOfSender } from '../../src/peer/sending/private/private-receiver.ts';
+import { folderOfSender } from '../../src/peer/sending/private/visit.ts';
 import { anyBytes, anyList, anyText, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
@@ -18,14 +18,17 @@ export const channelMessages: Target = {
   tokens: ['4:kind', '5:hello', '5:peers', '6:secret', '5:bytes', '4:port'],
   sample(random) {
     const port = random.integer(1, 65_535);
+    const proof = exactBytes(random, NONCE_BYTES);
     const messages: ChannelMessage[] = [
-      { kind: 'hello', calledAs: anyText(random), port },
+      { kind: 'hello', calledAs: anyText(random), port, takesPass: random.chance(0.5) },
+      { kind: 'terms', proof, confirms: random.chance(0.5), signature: anyBytes(random, 70) },
+      { kind: 'accept', proof },
       {
-        kind: random.pick(['commitment', 'nonce', 'proof', 'secret'] as const),
+        kind: random.pick(['commitment', 'nonce', 'proof', 'secret', 'pass'] as const),
         bytes: exactBytes(random, NONCE_BYTES),
       },
       { kind: random.pick(['offer', 'report'] as const), bytes: anyBytes(random, 300) },
-      { kind: random.pick(['accept', 'joined', 'unknown'] as const) },
+      { kind: random.pick(['accept', 'joined', 'refused', 'unknown'] as const) },
       { kind: 'peers', peers: anyList(random, 5, () => ({ host: random.pick(['10.0.0.1', 'fe80::1%eth0']), port })) },
     ];
     return Buffer.concat(anyList(random, 4, () => encodeChannelMessage(random.pick(messages))));

@@ -33,11 +33,13 @@ export const contentOffers: Target = {
         to,
         echo,
         isInvitation: random.pick([undefined, true] as const),
+        isMirror: random.pick([undefined, true] as const),
       });
     }
     const state = random.pick(['asked', 'done', 'paused'] as const);
     const progress = { state, bytesDone: anyNumber(random), bytesPerSecond: 0, reason: random.pick([undefined, name]) };
-    const newer = random.chance(0.5) && { instance: run, port: 1, alsoCalled: texts() };
+    const replaced = { folder: name, files: anyNumber(random) };
+    const newer = random.chance(0.5) && { instance: run, port: 1, alsoCalled: texts(), replaced };
     return encodeMessage({
       kind: 'report',
       infoHash,

@@ -50,7 +50,7 @@ export interface TorrentInfo extends ContentLayout {
 export interface Sent {
   /** The name of the sending machine, as it claims. */
   readonly from: string;
-  /** SENT_SECRET_BYTES that only the sender and the recipients know. Peers must prove them before they get anything. */
+  /** SENT_SECRET_BYTES that only the sender and the recipients know. A sender proves with them that it has the content. */
   readonly secret: Uint8Array;
 }
 

@@ -1,5 +1,6 @@
 import type { Sent } from '../bittorrent/metainfo.ts';
 import type { VersionOptions } from './folders/versions/content-version.ts';
+import type { OfferedAs } from './offered-as.ts';
 import type { FollowedLinks } from './store/file-layer.ts';
 import type { StateList } from './store/ownership/state-list.ts';
 import type { DownloadStorage } from './store/storage.ts';
@@ -45,6 +46,8 @@ export interface PeerContentOptions extends Omit<AddOptions, 'metainfo'>, Versio
   /** Its name and its size in bytes, if known without a torrent file. */
   readonly name?: string | undefined;
   readonly size?: number | undefined;
+  /** For a content from an offer. If its torrent file says something else, no file is opened. */
+  readonly offered?: OfferedAs | undefined;
   /** For a content that another machine sends to this one. Its torrent file must have the same secret. */
   readonly sent?: Sent | undefined;
   /** Trackers from a magnet link. */

@@ -1,13 +1,13 @@
 import { formatInfoHash } from '../bittorrent/info-hash.ts';
 import type { Magnet, PeerEndpoint } from '../bittorrent/magnet.ts';
-import type { Sent } from '../bittorrent/metainfo.ts';
 import { encodeMetainfo } from '../bittorrent/metainfo-create.ts';
 import { addressKind, isOwnAddress } from '../net/address-kind.ts';
 import { boundByDescriptors } from '../net/descriptor-limit.ts';
 import { ContentRegistry } from './content-registry.ts';
 import type { Content } from './database.ts';
 import { EncryptingTransport, type EncryptionMode } from './encryption/encrypting-transport.ts';
-import { TlsDoors, type TlsKey, tlsKey } from './encryption/tls-doors.ts';
+import { SentDoors } from './encryption/sent-doors.ts';
+import { TlsDoors } from './encryption/tls-doors.ts';
 import { RateLimiter } from './exchange/rate-limiter.ts';
 import { SpeedMeter } from './exchange/speed-meter.ts';
 import { BlobShelf } from './folders/exchange/blob-shelf.ts';
@@ -92,6 +92,7 @@ export class DownloadManager implements ContentHost {
   };
   /** Encrypted connections for sent contents and their offers. */
   readonly doors: TlsDoors;
+  readonly sentDoors: SentDoors<PeerContent>;
   /** Takes the incoming links whose info-hash is no content's. */
   versions: Pick<VersionNetwork, 'accept' | 'findInfoHash'> | undefined;
   readonly #options: DownloadManagerOptions;
@@ -99,10 +100,8 @@ export class DownloadManager implements ContentHost {
   readonly #storage: Storage;
   /** Active contents that found all places for connections taken, in the order of their arrival. */
   readonly #crowdedOut = new Set<PeerContent>();
-  /** The incoming links that have proven the secret of a sent content. */
+  /** The incoming links that have proven a key of a sent content. */
   readonly #proven = new WeakMap<PeerLink, PeerContent>();
-  /** For each sent content, the function that closes its door. */
-  readonly #closeDoor = new Map<PeerContent, () => void>();
   /** For each content without its torrent file, what takes over incoming links until its download does. */
   readonly #searches = new WeakMap<PeerContent, TakeLink | undefined>();
   /** Contents for which a peer named a manifest while their metadata was fetched. */
@@ -123,6 +122,10 @@ export class DownloadManager implements ContentHost {
     this.#options = options;
     const transport = options.transport ?? new TcpPeerTransport();
     this.doors = new TlsDoors(transport);
+    this.sentDoors = new SentDoors(this.doors, (link, content) => {
+      this.#proven.set(link, content);
+      this.#incomingHandshakes.enter(link);
+    });
     this.#transport = new EncryptingTransport(transport, {
       mode: options.encryption ?? 'allow',
       findInfoHash: (hidden) => {
@@ -143,7 +146,7 @@ export class DownloadManager implements ContentHost {
     this.#shelf = new BlobShelf(this.#uploadLimiter);
     this.#incomingHandshakes = new IncomingHandshakes((infoHash, link) => {
       const content = this.contents.get(formatInfoHash(infoHash));
-      // A sent content needs its secret, and that secret opens no other content.
+      // A sent content needs one of its keys, and that key opens no other content.
       if (this.#proven.get(link) !== (content?.sent && content)) return undefined;
       if (!content) return this.versions?.accept(infoHash, link);
       if (!this.#hasRoomFor(link)) return undefined;
@@ -224,12 +227,12 @@ export class DownloadManager implements ContentHost {
   ): Promise<PeerContent> {
     const there = this.contents.get(formatInfoHash(options.infoHash));
     if (options.manifestHash) there?.expectManifest(options.manifestHash);
+    if (options.offered) there?.offeredAgain(options.offered);
     there?.versions.learn(options);
     there?.addPeers(options.peers ?? []);
     if (there) return there;
     const content = new PeerContent(this, sources, options);
     this.contents.add(content);
-    if (content.sent) this.#openDoor(content, content.sent);
     try {
       await content.start(mode);
     } catch (error) {
@@ -313,7 +316,7 @@ export class DownloadManager implements ContentHost {
     const infoBytes = await fetchMetadata({
       infoHash: magnet.infoHash,
       peerId: this.peerId,
-      transport: this.#transportFor(content?.sent),
+      transport: this.#transportFor(content),
       listen: (take) => content && this.#searches.set(content, take),
       blobs: {
         shelf: this.#shelf,
@@ -397,23 +400,14 @@ export class DownloadManager implements ContentHost {
     return await this.#storage.earlierBlob(query, part);
   }
 
-  #openDoor(content: PeerContent, sent: Sent): void {
-    const close = this.doors.open(keyOf(sent), (link) => {
-      this.#proven.set(link, content);
-      this.#incomingHandshakes.enter(link);
-    });
-    this.#closeDoor.set(content, close);
-  }
-
   #delete(content: PeerContent): void {
     this.contents.delete(content);
-    this.#closeDoor.get(content)?.();
-    this.#closeDoor.delete(content);
+    this.sentDoors.close(content);
   }
 
-  #transportFor(sent: Sent | undefined): Pick<PeerTransport, 'connect'> {
-    if (!sent) return this.#transport;
-    return { connect: (endpoint, options) => this.doors.connect(endpoint, keyOf(sent), options) };
+  #transportFor(content: PeerContent | undefined): Pick<PeerTransport, 'connect'> {
+    if (!content?.sent) return this.#transport;
+    return { connect: (endpoint, options) => this.sentDoors.connect(content, endpoint, options) };
   }
 
   get #connections(): number {
@@ -450,7 +444,7 @@ export class DownloadManager implements ContentHost {
       // A tracker that knows several addresses of ours returns the others.
       if (this.#isHere(endpoint)) candidates.forget(endpoint);
       else if (connections.isConnectedTo(endpoint)) candidates.ended(performance.now(), endpoint, true);
-      else void this.#connectTo(connections, endpoint);
+      else void this.#connectTo(content, connections, endpoint);
     }
   }
 
@@ -469,13 +463,13 @@ export class DownloadManager implements ContentHost {
     return host === bound.host || (addressKind(bound.host) === 'none' && isOwnAddress(host));
   }
 
-  async #connectTo(connections: Connections, endpoint: PeerEndpoint): Promise<void> {
+  async #connectTo(content: PeerContent, connections: Connections, endpoint: PeerEndpoint): Promise<void> {
     this.#connecting++;
     const over = this.#handshakes.begin(endpoint);
     let greeted: Promise<void> | undefined;
     try {
-      const { infoHash, sent } = connections.download.info;
-      const link = await this.#transportFor(sent).connect(endpoint, { infoHash, signal: this.#stop.signal });
+      const { infoHash } = content;
+      const link = await this.#transportFor(content).connect(endpoint, { infoHash, signal: this.#stop.signal });
       const session = connections.open(link);
       greeted = session?.greeted;
       if (session) session.start();
@@ -491,8 +485,4 @@ export class DownloadManager implements ContentHost {
     over();
     this.#connectCrowdedOut();
   }
-}
-
-function keyOf({ secret }: Sent): TlsKey {
-  return tlsKey(secret, 'sent content');
 }

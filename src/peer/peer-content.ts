@@ -8,6 +8,7 @@ import type { UpdateStatus } from './folders/update/update-status.ts';
 import { fallbackPublicationOf, publicationOf } from './folders/versions/publications.ts';
 import type { Version } from './folders/versions/version.ts';
 import { VersionKeeper } from './folders/versions/version-keeper.ts';
+import { type OfferedAs, requireAsOffered } from './offered-as.ts';
 import type { Bitfield } from './picking/bitfield.ts';
 import type { PlaceKeys } from './place-keys.ts';
 import type { AnnouncedContent, AnnouncingStatus, Progress } from './sources/announcement.ts';
@@ -226,7 +227,7 @@ export class PeerContent implements AnnouncedContent {
     return this.#metainfo?.info.isPrivate ?? this.#options.sent !== undefined;
   }
 
-  /** Defined if it was sent to chosen machines. It is then announced nowhere, and only links that prove the secret may carry it. */
+  /** Defined if it was sent to chosen machines. It is then announced nowhere, and only links with a key of `SentDoors` may carry it. */
   get sent(): Sent | undefined {
     return this.#metainfo?.info.sent ?? this.#options.sent;
   }
@@ -234,6 +235,11 @@ export class PeerContent implements AnnouncedContent {
   /** The name of the machine that sent it; undefined if it is not a sent content. */
   get sentBy(): string | undefined {
     return this.sent?.from;
+  }
+
+  /** What its torrent must say, if it comes from an offer. */
+  get offered(): OfferedAs | undefined {
+    return this.#options.offered;
   }
 
   /** The latest replies of the trackers; undefined while it is not announced. */
@@ -322,6 +328,12 @@ export class PeerContent implements AnnouncedContent {
   expectVersion(version: Version, peers: readonly KnownPeer[] = []): void {
     this.versions.learn({ version });
     this.addPeers(peers);
+  }
+
+  /** Lets a later offer that was accepted count instead of the first one, which may have been false. */
+  offeredAgain(offered: OfferedAs): void {
+    if (this.offered && !this.#torrent)
+      this.#options = { ...this.#options, offered, name: offered.name, size: offered.size };
   }
 
   /** For `versions`. */
@@ -425,7 +437,9 @@ export class PeerContent implements AnnouncedContent {
 
   /** @throws the errors of `parseMetainfo` */
   #learn(torrent: Uint8Array): void {
-    const { sent } = readMetainfo(torrent).info;
+    const { info } = readMetainfo(torrent);
+    const { sent } = info;
+    if (this.offered) requireAsOffered(this.offered, info);
     const promised = this.#options.sent;
     // After a restart, only the torrent file keeps it private.
     if (promised && !(sent && Buffer.from(sent.secret).equals(promised.secret))) {
@@ -462,7 +476,7 @@ export class PeerContent implements AnnouncedContent {
       })
       .catch((error: Error) => {
         if (this.#closed || search.signal.aborted) return;
-        // The torrent contains file names that are not allowed on this machine.
+        // The torrent is not what was offered, or contains file names that are not allowed on this machine.
         this.#torrent = undefined;
         this.#stopSearch(error.message);
       });

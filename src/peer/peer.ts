@@ -4,11 +4,13 @@ import type { PeerEndpoint } from '../bittorrent/magnet.ts';
 import { isLoopback } from '../net/address.ts';
 import { AddressWatch } from '../net/address-watch.ts';
 import type { MdnsSocket } from '../net/discovery/mdns-socket.ts';
+import type { SigningKey } from '../runtime/ed25519.ts';
 import type { PeerContentOptions, StartMode } from './content-options.ts';
 import type { ContentWatch } from './content-registry.ts';
 import type { HashMemory } from './create-torrent/hash-memory.ts';
 import type { Content } from './database.ts';
 import { DownloadManager, type DownloadManagerOptions, type TransferRates } from './download-manager.ts';
+import type { SentDoors } from './encryption/sent-doors.ts';
 import type { TlsDoors } from './encryption/tls-doors.ts';
 import type { Intent } from './folders/update/update-intents.ts';
 import { Updates } from './folders/update/updates.ts';
@@ -206,6 +208,10 @@ export class Peer {
     return this.#manager.doors;
   }
 
+  get sentDoors(): SentDoors<PeerContent> {
+    return this.#manager.sentDoors;
+  }
+
   watch(): ContentWatch {
     return this.#manager.contents.watch();
   }
@@ -325,6 +331,11 @@ export class Peer {
     const { sharedPath, version } = this.content(sha1) ?? {};
     const later = sharedPath && version && (await this.#sources.places?.counter.later(version));
     return later ? later.sha1 !== sha1 : false;
+  }
+
+  /** Returns the key that signs the versions of a sent content; undefined if the peer has only received it. */
+  signerOf({ sharedPath }: PeerContent): SigningKey | undefined {
+    return sharedPath === undefined ? undefined : this.#sources.places?.keyOf(sharedPath, 'sent');
   }
 
   /** Removes a content. Its files stay, unless `deletesFiles` is true and this peer created them (`Download.deletable`). */

@@ -53,7 +53,7 @@ export class PlaceKeys {
 
   /**
    * Returns what makes a content a sent one. The same files get the same secret and sha1 in every run, so that sending them again
-   * continues an interrupted delivery.
+   * continues an interrupted delivery. So the secret gives access to nothing: each run has its own pass for that.
    * @param from the name of this machine
    * @param info the info dictionary without this
    */

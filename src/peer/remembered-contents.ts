@@ -5,12 +5,15 @@ import { replaceFile } from '../runtime/replace-file.ts';
 
 const FILE = 'contents.json';
 const sha1 = z.string().regex(/^[0-9a-f]{40}$/);
+const offered = z.object({ name: z.string(), isCut: z.boolean(), size: z.number() });
 
 const SCHEMA = z.object({
   /** Contents that the user paused. */
   paused: z.array(sha1),
   /** Contents without a torrent file so far. */
-  magnets: z.array(z.object({ magnet: z.string(), folder: z.string(), saveAs: z.string().optional() })),
+  magnets: z.array(
+    z.object({ magnet: z.string(), folder: z.string(), saveAs: z.string().optional(), offered: offered.optional() }),
+  ),
   /** By sha1, the keys that the user has named for unfinished downloads. */
   publishers: z.record(sha1, z.string().regex(/^[0-9a-f]{64}$/)).optional(),
 });

@@ -62,9 +62,9 @@ export function toRemember(contents: readonly PeerContent[]): Remembered {
       publishers: Object.fromEntries(named.map((each) => [each.sha1, each.versions.namedKey!])),
     }),
     paused: contents.filter(({ isPausedByHand }) => isPausedByHand).map(({ sha1 }) => sha1),
-    magnets: magnets.map(({ infoHash, name, tiers, folder, saveAs }) => {
+    magnets: magnets.map(({ infoHash, name, tiers, folder, saveAs, offered }) => {
       const link = { infoHash, trackers: tiers.flat(), peers: [], ...(name === undefined ? {} : { name }) };
-      return { magnet: formatMagnet(link), folder, saveAs };
+      return { magnet: formatMagnet(link), folder, saveAs, offered };
     }),
   };
 }

@@ -7,6 +7,7 @@ import { MAX_METAINFO_BYTES } from '../bittorrent/metainfo.ts';
 import { checkPath } from '../bittorrent/torrent-paths.ts';
 import { fileProblem } from '../runtime/file-problem.ts';
 import type { Version } from './folders/versions/version.ts';
+import type { OfferedAs } from './offered-as.ts';
 import { peersOfLink } from './peers-of-link.ts';
 import type { NameMatch } from './sources/cluster/find-content.ts';
 import type { Directory } from './sources/directory.ts';
@@ -25,6 +26,8 @@ export interface WantedContent {
   readonly saveAs?: string | undefined;
   /** Bytes. */
   readonly size?: number | undefined;
+  /** See `PeerContentOptions.offered`. */
+  readonly offered?: OfferedAs | undefined;
   /** Trackers of the torrent or magnet link. If empty, peers come only from the cluster and the user. */
   readonly trackers: readonly string[];
   readonly peers: readonly PeerEndpoint[];

@@ -61,3 +61,17 @@ const NEEDED = [
     'uy',
   ),
 ];
+
+/**
+ * Returns a stranger's text for a place where the user compares a code such as `1234 5678`. Digits cannot form such groups in it, and
+ * blanks cannot push a part of it to the start of a line.
+ */
+export function withoutCodes(text: string): string {
+  return text.replace(/[\s\u2800]+/gu, ' ').replace(/(?<=\p{N}\p{M}*) (?=\p{N})/gu, '_');
+}
+
+/** The same for a name. It gets quotes unless it is one word that cannot be mistaken for a code or for our own text. */
+export function shownName(name: string): string {
+  const isPlain = /^[\p{L}\p{N}._:%-]+$/u.test(name) && !/\p{N}{4}[._:%-]*\p{N}{4}/u.test(name);
+  return isPlain ? name : `"${withoutCodes(name).replace(/["“”„‟″＂]/gu, "'")}"`;
+}

@@ -6,7 +6,14 @@ import { ErrorSchema, Sha1ParamsSchema } from '../schemas.ts';
 import { NearbyMachinesSchema } from './machine-schemas.ts';
 import { isOwnProgram } from './peer-access.ts';
 import { refuse } from './peer-errors.ts';
-import { AcceptOfferSchema, MachinesSchema, OffersSchema, PeerContentSchema, SendSchema } from './peer-schemas.ts';
+import {
+  AcceptOfferSchema,
+  MachinesSchema,
+  OfferQuerySchema,
+  OffersSchema,
+  PeerContentSchema,
+  SendSchema,
+} from './peer-schemas.ts';
 
 /** Routes for contents that other machines offer to this one, and for offering contents to them. */
 export function offerRoutes(peer: LocalPeer, service: PeerService): FastifyPluginAsyncZod {
@@ -40,6 +47,7 @@ export function offerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugi
         operationId: 'acceptOffer',
         summary: 'Download a content that another machine offers',
         params: Sha1ParamsSchema,
+        querystring: OfferQuerySchema,
         body: AcceptOfferSchema,
         response: { 201: PeerContentSchema, 403: ErrorSchema, 404: ErrorSchema, 422: ErrorSchema },
       },
@@ -48,7 +56,7 @@ export function offerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugi
         const named = request.body?.folder;
         const folder =
           named === undefined ? undefined : await service.folders.toWrite(named, () => isOwnProgram(request));
-        await service.acceptOffer(sha1, folder).catch(refuse);
+        await service.acceptOffer(sha1, folder, request.query.id).catch(refuse);
         return reply.status(201).send(await peer.status(sha1));
       },
     });
@@ -60,10 +68,11 @@ export function offerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugi
         operationId: 'declineOffer',
         summary: 'Decline a content that another machine offers; that machine is told',
         params: Sha1ParamsSchema,
+        querystring: OfferQuerySchema,
         response: { 204: z.void(), 404: ErrorSchema },
       },
-      handler: async ({ params: { sha1 } }, reply) => {
-        service.declineOffer(sha1);
+      handler: async ({ params: { sha1 }, query: { id } }, reply) => {
+        service.declineOffer(sha1, id);
         return reply.status(204).send();
       },
     });

@@ -22,6 +22,10 @@ const privatelyTo = SendSchema.shape.to
 
 const torrentChoices = {
   to: privatelyTo,
+  mirror: z.boolean().optional().meta({
+    description:
+      'With `to`: the machines do not keep the files that a folder replaces or deletes in an earlier delivery',
+  }),
   trackers: z
     .array(text.regex(/^(?:udp|https?):\/\/\S+$/i, 'must be the URL of a tracker'))
     .max(MAX_TRACKERS)
@@ -148,6 +152,7 @@ export type FolderView = z.infer<typeof FolderSchema>;
 
 export const OfferSchema = z
   .object({
+    id: z.string().optional().meta({ description: 'Distinguishes offers of one content. Release 0.3.0 has none' }),
     sha1: Sha1Schema,
     name: z.string(),
     size: bytes,
@@ -155,11 +160,20 @@ export const OfferSchema = z
     host: z.string().meta({ description: 'Address of the offering machine' }),
     isPrivate: z.literal(true).optional().meta({ description: 'It is sent privately, with `send`' }),
     code: z.string().optional().meta({ description: 'For a private offer: accept it only if the sender shows this' }),
+    isMirror: z.literal(true).optional().meta({
+      description: 'The files that it replaces or deletes in an earlier delivery are not kept',
+    }),
   })
   .meta({ id: 'Offer' });
 export type OfferView = z.infer<typeof OfferSchema>;
 
 export const OffersSchema = z.object({ offers: z.array(OfferSchema) }).meta({ id: 'Offers' });
+
+export const OfferQuerySchema = z.object({
+  id: text
+    .optional()
+    .meta({ description: 'The `id` of the offer. Accepting needs it if several offers of the content differ' }),
+});
 
 export const AcceptOfferSchema = z.strictObject({ folder: newFolder }).nullish();
 
@@ -181,6 +195,10 @@ export const MachinesSchema = z
           .string()
           .optional()
           .meta({ description: 'For both users to compare, if it is sent privately without a key' }),
+        replaced: z.object({ folder: z.string(), files: z.number() }).optional().meta({
+          description:
+            'The name of a folder beside the delivered one, where it keeps the files that this delivery has replaced or deleted',
+        }),
       }),
     ),
   })

@@ -131,7 +131,7 @@ export class LocalPeer implements PeerControl {
   }
 
   async send(path: string, to: readonly string[], options: LocalSendOptions = {}): Promise<SentContent> {
-    const { exclude, followLinks, onProgress, signal, confirm } = options;
+    const { exclude, followLinks, onProgress, signal, confirm, mirror } = options;
     const { magnet: _, ...content } = await this.#share(path, {
       exclude,
       followLinks,
@@ -139,6 +139,7 @@ export class LocalPeer implements PeerControl {
       signal,
       to,
       confirm,
+      mirror,
     });
     return { ...content, ...this.#delivery(content.sha1) };
   }
@@ -383,9 +384,10 @@ export class LocalPeer implements PeerControl {
     this.following.share(path, { ...options, signal: this.#signal(options.signal) });
 
   readonly #hashOnce: ShareOnce = async (path, options) => {
-    const { trackers = [], isPrivate = false, areCopies = false, onProgress, signal, to, confirm } = options;
+    const { trackers = [], isPrivate = false, areCopies = false, onProgress, signal, to, confirm, mirror } = options;
     if (to?.length === 0) throw new PeerError('BAD_REQUEST', 'name at least one machine to send to');
     if (to && trackers.length > 0) throw new PeerError('BAD_REQUEST', 'what is sent privately can have no trackers');
+    if (mirror && !to) throw new PeerError('BAD_REQUEST', 'only what is sent privately can be mirrored; give `to`');
     const stop = this.#signal(signal);
     stop.throwIfAborted();
     const sharing = this.#peer.share(path, {
@@ -406,7 +408,7 @@ export class LocalPeer implements PeerControl {
     const { content, skipped, leftOut, replaced } = await sharing.finally(() => this.#hashing.delete(sharing));
     const { infoHash, sha1, name = '', size = 0, tiers } = content;
     for (const each of [sha1, ...replaced]) this.#follow(each);
-    if (to) await this.sentOffers.offer(content, to, confirm);
+    if (to) await this.sentOffers.offer(content, to, { confirm, mirror });
     return {
       sha1,
       skipped,

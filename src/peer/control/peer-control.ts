@@ -45,7 +45,7 @@ export interface PeerControl extends AsyncDisposable {
   offer(sha1: string, to: readonly string[]): Promise<Delivery>;
   /**
    * Hashes a file or folder and sends it privately: only these machines learn its name and get its bytes. Resolves once it is offered.
-   * `offer` sends the same content to other machines, privately too.
+   * `offer` sends the same content to other machines, privately too. Each call for a content shuts out the machines of the last one.
    * @param to as for `offer`
    */
   send(path: string, to: readonly string[], options?: SendOptions): Promise<SentContent>;
@@ -289,7 +289,10 @@ export interface SharedContent {
   readonly leftOut: readonly LeftOut[];
 }
 
-export type SendOptions = Pick<ShareOptions, 'exclude' | 'followLinks' | 'onProgress' | 'signal'>;
+export interface SendOptions extends Pick<ShareOptions, 'exclude' | 'followLinks' | 'onProgress' | 'signal'> {
+  /** If a folder updates an earlier delivery, the machines do not keep the files that it replaces or deletes. */
+  readonly mirror?: boolean | undefined;
+}
 
 export interface SentContent extends Omit<SharedContent, 'magnet'>, Delivery {}
 
@@ -397,6 +400,8 @@ export interface MachineStatus {
   readonly reason: string | null;
   /** For both users to compare, if the content is sent privately and there is no key. */
   readonly code?: string | undefined;
+  /** The name of a folder beside the delivered one, where it keeps the files that this delivery has replaced or deleted. */
+  readonly replaced?: { readonly folder: string; readonly files: number } | undefined;
 }
 
 /** Another machine that runs `swarmkeeper peer`. Anybody in the network can claim to be one. */

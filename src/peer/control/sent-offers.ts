@@ -31,20 +31,21 @@ export class SentOffers {
 
   /**
    * Offers a content. If it is offered already, that is a new offer: the machines check it again, and ask again.
-   * A sent content is offered privately.
-   * @param confirm see `PrivateSenderOptions`
+   * A sent content is offered privately, and the machines of its earlier offer get nothing more unless this one includes them.
    * @throws {PeerError} NOT_COMPLETE, PRIVATE, CLOSED
    */
-  async offer(content: PeerContent, to: readonly string[], confirm?: PrivateSenderOptions['confirm']): Promise<void> {
+  async offer(
+    content: PeerContent,
+    to: readonly string[],
+    choices: Pick<PrivateSenderOptions, 'confirm' | 'mirror'> = {},
+  ): Promise<void> {
     const { infoHash, sha1, name = sha1, size = 0, download, isPrivate, sent } = content;
     if (!download?.have.isFull) throw new PeerError('NOT_COMPLETE', 'only a complete content can be sent');
     if (isPrivate && !sent) throw new PeerError('PRIVATE', 'peers of a private torrent meet only at its trackers');
     const { PrivateSender } = await import('../sending/private/private-sender.ts');
     const offers = await this.#opened();
     const { key } = this.#options;
-    const carrier =
-      sent &&
-      new PrivateSender({ peer: this.#peer, key, secret: sent.secret, version: content.encodedVersion, to, confirm });
+    const carrier = sent && new PrivateSender({ peer: this.#peer, key, content, to, ...choices });
     this.#sent.set(sha1, { to, recipients: offers.offer({ infoHash, name, size }, to, carrier) });
   }
 

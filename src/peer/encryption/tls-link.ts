@@ -116,6 +116,12 @@ export class TlsLink implements PeerLink {
     return this.#socket.exportKeyingMaterial(length, label, Buffer.from(context));
   }
 
+  /** Calls the listener when the link has closed, even if it was never started. */
+  onClose(listener: () => void): void {
+    if (this.#socket.closed) listener();
+    else this.#socket.once('close', listener);
+  }
+
   start(events: PeerLinkEvents): void {
     this.#events = events;
     const socket = this.#socket;

@@ -1,5 +1,6 @@
 import { type BencodeDictionary, BencodeError, decodeDictionary, encode } from '../../bittorrent/bencode.ts';
 import { INFO_HASH_BYTES } from '../../bittorrent/info-hash.ts';
+import type { OfferedAs } from '../offered-as.ts';
 
 /** A machine that has a content offers it to others. Sent to the group, and to single machines that ask for it. */
 export interface Offer {
@@ -21,6 +22,8 @@ export interface Offer {
   readonly echo?: Uint8Array | undefined;
   /** It only asks the machines to connect, for a private content. `infoHash` is random then, and there is no name or size. */
   readonly isInvitation?: true | undefined;
+  /** Only for a private folder: the files that it replaces or deletes in an earlier delivery are not kept. */
+  readonly isMirror?: true | undefined;
 }
 
 /** A machine tells the sender of an offer how far it is. */
@@ -46,6 +49,15 @@ export interface Report {
   readonly bytesPerSecond: number;
   /** Why it does not continue. */
   readonly reason?: string | undefined;
+  /** Only for a private folder that has updated an earlier delivery. */
+  readonly replaced?: Replaced | undefined;
+}
+
+/** Where a machine keeps the delivered files that an update has replaced or deleted. */
+export interface Replaced {
+  /** The name of a folder beside the delivered one. The sender does not learn its path. */
+  readonly folder: string;
+  readonly files: number;
 }
 
 /** Asks a machine who it is. */
@@ -136,17 +148,24 @@ export function decodeMessage(bytes: Uint8Array): Message | undefined {
   }
 }
 
+export function offeredAs({ name, size }: Offer): OfferedAs {
+  // The character that did not fit has at most four bytes.
+  return { name, size, isCut: Buffer.byteLength(name) > MAX_TEXT_BYTES - 4 };
+}
+
 function fieldsOf(message: Message) {
   switch (message.kind) {
     case 'offer': {
       const { infoHash: h, run: r, name, size: l, port: p, from, to: t, echo: e } = message;
-      return { y: message.isInvitation ? 'i' : 'o', h, r, n: cut(name), l, p, f: cut(from), t, e };
+      const m = message.isMirror && 1;
+      return { y: message.isInvitation ? 'i' : 'o', h, r, n: cut(name), l, p, f: cut(from), t, e, m };
     }
     case 'report': {
       const { infoHash: h, run: r, challenge: c, machine: m, instance: i, port: p, calledAs: t, alsoCalled } = message;
       const { name, state, bytesDone: d, bytesPerSecond: b, reason } = message;
       const [w, a] = [reason === undefined ? undefined : cut(reason), alsoCalled && cutList(alsoCalled)];
-      return { y: 'r', h, r, c, m, i, p, n: cut(name), t, a, s: STATES.indexOf(state), d, b, w };
+      const [k, f] = [message.replaced && cut(message.replaced.folder), message.replaced?.files];
+      return { y: 'r', h, r, c, m, i, p, n: cut(name), t, a, s: STATES.indexOf(state), d, b, w, k, f };
     }
     case 'call':
       return { y: 'c', r: message.run, p: message.port };
@@ -166,7 +185,8 @@ function offerOf(fields: BencodeDictionary): Offer | undefined {
   const [size, port] = [numberOf(fields, 'l'), portOf(fields)];
   if (!infoHash || !run || !to || name === undefined || from === undefined) return undefined;
   if (size === undefined || port === undefined) return undefined;
-  return { kind: 'offer', infoHash, run, name, size, port, from, to, echo: bytesOf(fields, 'e', TOKEN_BYTES) };
+  const [echo, mirrored] = [bytesOf(fields, 'e', TOKEN_BYTES), fields.get('m') === 1 && { isMirror: true as const }];
+  return { kind: 'offer', infoHash, run, name, size, port, from, to, echo, ...mirrored };
 }
 
 function reportOf(fields: BencodeDictionary): Report | undefined {
@@ -178,7 +198,9 @@ function reportOf(fields: BencodeDictionary): Report | undefined {
   if (!infoHash || !run || !challenge || !machine || name === undefined || calledAs === undefined) return undefined;
   if (state === undefined || bytesDone === undefined || bytesPerSecond === undefined) return undefined;
   const [port, others] = [portOf(fields), textsOf(fields, 'a')];
+  const [folder, files] = [textOf(fields.get('k')), numberOf(fields, 'f')];
   const newer = {
+    ...(folder && files ? { replaced: { folder, files } } : {}),
     ...(instance && { instance }),
     ...(port && { port }),
     ...(others && { alsoCalled: cutList(others) }),

@@ -27,6 +27,12 @@ export interface PrivateWay {
   readonly code: string | undefined;
   /** True if the peer has the content already, and the sender has proven that it knows its secret. */
   readonly isKnown: boolean;
+  /** True if it is known, and this is its original sender or a run that has admitted the peer before. Its user need not be asked. */
+  readonly isTrusted: boolean;
+  /** True while the sender's user must still confirm the code. */
+  readonly awaitsConfirmation: boolean;
+  /** True once the connection has ended, or the sender's user has refused the code. */
+  readonly isOver: boolean;
   report(report: Report): void;
   /**
    * Starts the download, or lets a content that the peer already has use this sender.

@@ -2,12 +2,14 @@ import { randomBytes } from 'node:crypto';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
+import { requireAsOffered } from '../offered-as.ts';
 import type { Peer } from '../peer.ts';
 import type { PeerContent } from '../peer-content.ts';
 import type { Meeting } from './meeting.ts';
 import type { OfferPlace } from './offer-datagrams.ts';
+import { OfferError } from './offer-error.ts';
 import { type Machine, OfferListener } from './offer-listener.ts';
-import { type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
+import { type Offer, offeredAs, type Report, TOKEN_BYTES } from './offer-messages.ts';
 import type { PrivateWay } from './private-way.ts';
 import { checkAgain, NOTHING, type Progress, progressOf } from './received-content.ts';
 import { answersTo, isAddress } from './targets.ts';
@@ -43,6 +45,8 @@ export interface ReceivedOffersOptions {
 
 /** An offer that the user has not decided about. */
 export interface UndecidedOffer {
+  /** Distinguishes offers of one content, which may differ in everything else. */
+  readonly id: string;
   readonly sha1: string;
   readonly name: string;
   /** Bytes. */
@@ -54,10 +58,13 @@ export interface UndecidedOffer {
   readonly isPrivate?: true;
   /** For both users to compare, if it is private. */
   readonly code?: string;
+  /** True if the files that it replaces or deletes in an earlier delivery are not kept. */
+  readonly isMirror?: true;
 }
 
 /** One run of an offer. When the user of the other machine sends again, that is another one. */
 interface Received {
+  readonly id: string;
   readonly sha1: string;
   readonly offer: Offer;
   readonly challenge: Uint8Array;
@@ -68,8 +75,11 @@ interface Received {
   /** Where to send the reports if there is no `way`. */
   replyTo: PeerEndpoint | undefined;
   decision: 'none' | 'accepted' | 'declined';
-  /** What the user is asked: whether to get the content, or to complete one that the peer has. */
-  question: 'get' | 'complete' | undefined;
+  /**
+   * What the user is asked: whether to get the content, or to complete one that the peer has. `compare` only shows the code for the
+   * sender's user, whose confirmation ends the question.
+   */
+  question: 'get' | 'complete' | 'compare' | undefined;
   /** True while the content is being added or checked, so that its state proves nothing. */
   isBusy: boolean;
   /** Why the content could not be added, or is not intact. */
@@ -103,29 +113,31 @@ export class ReceivedOffers {
     this.#listener = new OfferListener({ place, key, machine, port: peer.port, meetings, onOffer });
   }
 
-  /** The offers that wait for the user, oldest first. Of several for one content, only the oldest is listed. */
+  /** The offers that wait for the user, oldest first. Of several that look the same, only the oldest is listed. */
   get undecided(): readonly UndecidedOffer[] {
     const waiting = [...this.#offers.values()].filter((each) => this.#waits(each));
-    return waiting.filter((each) => waiting.find(({ sha1 }) => sha1 === each.sha1) === each).map(shown);
+    return waiting.filter((each) => waiting.find((other) => looksSame(other, each)) === each).map(shown);
   }
 
   /**
    * Downloads an offered content.
    * @param folder where to save it, an absolute path; the default folder for downloads if omitted
+   * @param id of the offer that the user has seen
    * @returns undefined if there is no such offer
-   * @throws as `Peer.get`
+   * @throws {OfferError}; as `Peer.get`
    */
-  async accept(sha1: string, folder?: string): Promise<PeerContent | undefined> {
-    const [first, ...others] = this.#meant(sha1);
+  async accept(sha1: string, folder?: string, id?: string): Promise<PeerContent | undefined> {
+    const [first, ...others] = this.#meant(sha1, id);
     if (first === undefined) return undefined;
     const content = await this.#take(first, folder);
     for (const other of others) this.#take(other, folder).catch(() => {});
     return content;
   }
 
-  /** @returns false if there is no such offer */
-  decline(sha1: string): boolean {
-    const meant = this.#meant(sha1);
+  /** @param id by default all offers of the content are declined @returns false if there is no such offer */
+  decline(sha1: string, id?: string): boolean {
+    const waiting = this.undecided.filter((each) => each.sha1 === sha1).map((each) => each.id);
+    const meant = (id === undefined && waiting.length > 0 ? waiting : [id]).flatMap((each) => this.#meant(sha1, each));
     for (const received of meant) {
       received.decision = 'declined';
       this.#report(received);
@@ -154,7 +166,6 @@ export class ReceivedOffers {
       if (names.length > 0) this.#invited(offer, from, names);
       return;
     }
-    if (this.#isPrivate(formatInfoHash(offer.infoHash))) return;
     const received = this.#find(offer, from.host, names, undefined);
     if (received === undefined) return;
     const { echo } = offer;
@@ -184,11 +195,18 @@ export class ReceivedOffers {
     return to.filter((target) => answersTo(this.#options.machine, target) || (isDirect && isAddress(target)));
   }
 
-  /** Whoever guesses the sha1 of a private content must not learn that it is here. */
-  #isPrivate(sha1: string): boolean {
+  /** Returns the offered content, if the peer has it and the sender may know that. A sha1 alone reveals no private content. */
+  #contentOf({ sha1, way }: Received): PeerContent | undefined {
     const content = this.#options.peer.content(sha1);
-    if (content?.isPrivate || content?.sentBy !== undefined) return true;
-    return this.#offers.values().some((each) => each.sha1 === sha1 && each.way !== undefined);
+    return (way ? way.isKnown : !content?.isPrivate) ? content : undefined;
+  }
+
+  /** Returns whether accepting would reveal a private content, or announce one that is offered privately. */
+  #isHidden(received: Received): boolean {
+    const { sha1, way } = received;
+    const content = this.#options.peer.content(sha1);
+    if (content) return content.isPrivate && !way?.isKnown;
+    return !way && this.#offers.values().some((each) => each.sha1 === sha1 && each.way?.isOver === false);
   }
 
   #find(offer: Offer, host: string, names: readonly string[], way: PrivateWay | undefined): Received | undefined {
@@ -198,7 +216,8 @@ export class ReceivedOffers {
     let received = this.#offers.get(key);
     if (received === undefined) {
       if (!makeRoom(this.#offers, performance.now(), (gone) => gone.watched?.end?.())) return undefined;
-      received = { ...UNHEARD, sha1, offer, host, way, challenge: randomBytes(TOKEN_BYTES), names: new Set() };
+      const [id, challenge] = [randomBytes(TOKEN_BYTES).toString('hex'), randomBytes(TOKEN_BYTES)];
+      received = { ...UNHEARD, id, sha1, offer, host, way, challenge, names: new Set() };
       this.#offers.set(key, received);
     }
     for (const name of names) if (received.names.size < MAX_NAMES) received.names.add(name);
@@ -215,11 +234,11 @@ export class ReceivedOffers {
       if (isProven) this.#take(received, undefined).catch(() => {});
       return;
     }
-    const content = this.#options.peer.content(received.sha1);
-    if (received.question !== undefined) {
+    const content = this.#contentOf(received);
+    if (received.question === 'compare' && !received.way?.awaitsConfirmation) received.decision = 'accepted';
+    else if (received.question !== undefined) {
       if (isNews) this.#ask(received, received.question);
-    } else if (content === undefined || content.isPreview || received.way?.isKnown === false)
-      this.#ask(received, 'get');
+    } else if (content === undefined || content.isPreview) this.#ask(received, 'get');
     else void this.#checkForStranger(received, content);
   }
 
@@ -229,16 +248,22 @@ export class ReceivedOffers {
   }
 
   #waits(received: Received): boolean {
-    const { sha1, decision, question, heardAtMs, way } = received;
+    const { decision, question, heardAtMs, way } = received;
     if (decision !== 'none' || question === undefined || performance.now() - heardAtMs >= EXPIRED_MS) return false;
-    return question === 'complete' || way !== undefined || this.#options.peer.content(sha1) === undefined;
+    return way ? !way.isOver : question === 'complete' || this.#contentOf(received) === undefined;
   }
 
-  /** Returns the offers that the user's decision about a content is meant for: the listed one, and those that look the same. */
-  #meant(sha1: string): Received[] {
+  /** Returns the offers that a decision is meant for: the one that the user has seen, and those that look the same. @throws {OfferError} */
+  #meant(sha1: string, id: string | undefined): Received[] {
     const all = [...this.#offers.values()].filter((each) => each.sha1 === sha1);
     const waiting = all.filter((each) => this.#waits(each));
-    return waiting.length > 0 ? waiting.filter(({ way }) => way?.code === waiting[0].way?.code) : all.slice(-1);
+    const seen = id === undefined ? (waiting[0] ?? all.at(-1)) : all.find((each) => each.id === id);
+    if (seen === undefined) return [];
+    const same = waiting.filter((each) => looksSame(each, seen));
+    if (id === undefined && same.length < waiting.length) {
+      throw new OfferError('AMBIGUOUS_OFFER', `several offers of ${sha1} differ; give the id of the one that you mean`);
+    }
+    return same.length > 0 ? same : [seen];
   }
 
   /** A content that is here and intact, or on its way, needs no question. */
@@ -246,11 +271,13 @@ export class ReceivedOffers {
     received.isBusy = true;
     const checked = await checkAgain(content, false).catch(({ message }: Error) => ({ failure: message }));
     received.isBusy = false;
-    if (checked === 'needs consent') this.#ask(received, 'complete');
+    const way = content.state === 'seeding' ? undefined : received.way;
+    if (checked === 'needs consent' || way?.isTrusted === false) this.#ask(received, 'complete');
+    else if (way?.awaitsConfirmation && checked === 'checked') this.#ask(received, 'compare');
     else {
       received.decision = 'accepted';
       received.failure = checked === 'checked' ? undefined : checked.failure;
-      if (content.state !== 'seeding') content.addPeers([{ host: received.host, port: received.offer.port }]);
+      if (!way && content.state !== 'seeding') content.addPeers([{ host: received.host, port: received.offer.port }]);
     }
     this.#report(received);
   }
@@ -264,13 +291,18 @@ export class ReceivedOffers {
       received.isBusy = false;
       this.#report(received);
     };
+    if (this.#isHidden(received)) throw this.#hide(received);
     received.decision = 'accepted';
     received.isBusy = true;
     const before = peer.content(sha1);
     const sender = { host, port: offer.port };
-    const wanted = { infoHash: offer.infoHash, name: offer.name, size: offer.size, trackers: [], peers: [sender] };
-    const getting = way ? way.get(offer, folder) : peer.get(wanted, { folder: folder ?? downloads });
-    const content = await getting.catch((error: Error) => {
+    const { infoHash, name, size } = offer;
+    const wanted = { infoHash, name, size, offered: offeredAs(offer), trackers: [], peers: [sender] };
+    const get = async () => {
+      if (before?.download) requireAsOffered(wanted.offered, { name: before.name!, size: before.size! });
+      return await (way ? way.get(offer, folder) : peer.get(wanted, { folder: folder ?? downloads }));
+    };
+    const content = await get().catch((error: Error) => {
       end(error.message);
       throw error;
     });
@@ -288,9 +320,17 @@ export class ReceivedOffers {
     return content;
   }
 
+  /** Answers as a peer without the content would: its user may decline, and with a key it waits for the torrent. */
+  #hide(received: Received): OfferError {
+    received.decision = this.#options.key === null ? 'declined' : 'accepted';
+    received.isBusy = received.decision === 'accepted';
+    this.#report(received);
+    return new OfferError('PRIVATE', 'the offer is false: it names a private content of this peer, so it was declined');
+  }
+
   #report(received: Received): void {
-    const { sha1, offer, challenge, names, way, replyTo, watched } = received;
-    const content = this.#options.peer.content(sha1);
+    const { offer, challenge, names, way, replyTo, watched } = received;
+    const content = this.#contentOf(received);
     // Changes are reported immediately. The next offer may take a second.
     if (watched?.content !== content) {
       watched?.end?.();
@@ -356,6 +396,12 @@ function progressFor({ decision, isBusy, failure }: Received, content: PeerConte
   return present ?? { ...NOTHING, state: 'declined' };
 }
 
-function shown({ sha1, offer: { name, size, from }, host, way }: Received): UndecidedOffer {
-  return { sha1, name, size, from, host, ...(way && { isPrivate: true }), ...(way?.code && { code: way.code }) };
+function looksSame(one: Received, other: Received): boolean {
+  const looks = ({ sha1, offer, way }: Received) => [sha1, offer.name, offer.size, way?.code];
+  return looks(one).every((value, i) => value === looks(other)[i]);
+}
+
+function shown({ id, sha1, offer: { name, size, from, isMirror }, host, way }: Received): UndecidedOffer {
+  const sent = way && { isPrivate: true as const, ...(way.code && { code: way.code }), ...(isMirror && { isMirror }) };
+  return { id, sha1, name, size, from, host, ...sent };
 }

@@ -1,6 +1,6 @@
 // Requests from the pages to the peer. Functions that do not throw show errors as a toast.
 
-import type { PeerContentView, ShareView } from '../../../src/api/peer/peer-schemas.ts';
+import type { OfferView, PeerContentView, ShareView } from '../../../src/api/peer/peer-schemas.ts';
 import { ApiFailure, authorization, send } from '../api/api-client.ts';
 import { toastError } from '../components/toasts.tsx';
 import { navigate } from '../routing/router.ts';
@@ -120,12 +120,12 @@ export async function uploadFolder(
 }
 
 /** Downloads a content that another machine offers. */
-export async function acceptOffer(sha1: string): Promise<void> {
-  await send('POST', `/api/v1/offers/${sha1}/accept`).catch(toastError);
+export async function acceptOffer({ sha1, id }: OfferView): Promise<void> {
+  await send('POST', `/api/v1/offers/${sha1}/accept?id=${id}`).catch(toastError);
 }
 
-export async function declineOffer(sha1: string): Promise<void> {
-  await send('POST', `/api/v1/offers/${sha1}/decline`).catch(toastError);
+export async function declineOffer({ sha1, id }: OfferView): Promise<void> {
+  await send('POST', `/api/v1/offers/${sha1}/decline?id=${id}`).catch(toastError);
 }
 
 /** Offers a complete content to other machines. @param to names of machines or groups, or `all` */

@@ -63,21 +63,30 @@ export class ConnectedPeer implements PeerControl {
   }
 
   async share(path: string, options: ShareOptions = {}): Promise<SharedContent> {
-    return await this.#share(path, options, undefined);
+    return await this.#share(path, options, {});
   }
 
   async send(path: string, to: readonly string[], options: SendOptions = {}): Promise<SentContent> {
     const { exclude, followLinks, onProgress, signal } = options;
-    const { magnet: _, ...content } = await this.#share(path, { exclude, followLinks, onProgress, signal }, to);
+    const sent = { to, mirror: options.mirror || undefined };
+    const { magnet: _, ...content } = await this.#share(path, { exclude, followLinks, onProgress, signal }, sent);
     return { ...content, ...this.#delivery(content.sha1) };
   }
 
-  async #share(path: string, options: ShareOptions, to: readonly string[] | undefined): Promise<SharedContent> {
+  async #share(path: string, options: ShareOptions, sent: object): Promise<SharedContent> {
     const { trackers, isPrivate, exclude, followLinks, signal } = options;
     signal?.throwIfAborted();
     // This request is never cancelled: only its reply tells which share to cancel.
     const { id } = await this.#json('POST', '/shares', ShareSchema, {
-      body: { path: resolve(path), trackers, isPrivate, exclude, followLinks, to, watch: options.watch || undefined },
+      body: {
+        path: resolve(path),
+        trackers,
+        isPrivate,
+        exclude,
+        followLinks,
+        ...sent,
+        watch: options.watch || undefined,
+      },
     });
     return await this.#shared(id, path, options);
   }
@@ -195,13 +204,16 @@ export class ConnectedPeer implements PeerControl {
   }
 
   /** Resolves when the download has begun. The sender's user may have to confirm the code first. */
-  async accept(sha1: string, folder?: string): Promise<ContentStatus> {
+  async accept(sha1: string, folder?: string, id?: string): Promise<ContentStatus> {
     const body = { folder: folder === undefined ? undefined : resolve(folder) };
-    return await this.#json('POST', `/offers/${sha1}/accept`, PeerContentSchema, { body, isSlow: true });
+    return await this.#json('POST', `/offers/${sha1}/accept${offerQuery(id)}`, PeerContentSchema, {
+      body,
+      isSlow: true,
+    });
   }
 
-  async decline(sha1: string): Promise<void> {
-    await this.#bytes('POST', `/offers/${sha1}/decline`);
+  async decline(sha1: string, id?: string): Promise<void> {
+    await this.#bytes('POST', `/offers/${sha1}/decline${offerQuery(id)}`);
   }
 
   #delivery(sha1: string): Delivery {
@@ -291,4 +303,8 @@ export class ConnectedPeer implements PeerControl {
 function at(sha1: string): string {
   if (!/^[0-9a-f]{40}$/.test(sha1)) throw unknownContent(sha1);
   return `/contents/${sha1}`;
+}
+
+function offerQuery(id: string | undefined): string {
+  return id === undefined ? '' : `?id=${encodeURIComponent(id)}`;
 }

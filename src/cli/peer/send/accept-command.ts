@@ -1,11 +1,13 @@
 import { Option } from '@commander-js/extra-typings';
 import { connectPeer } from '../../../api/peer/client/find-peer.ts';
 import type { OfferView } from '../../../api/peer/peer-schemas.ts';
+import { shownName } from '../../../runtime/visible-text.ts';
 import { CommandError } from '../../command-error.ts';
 import { printError, printJson, printLine, shownPath } from '../../terminal/output.ts';
 import { type Column, formatBytes, tableLines } from '../../terminal/table.ts';
 import { dataOfPeer } from '../running/peer-data.ts';
 import { runningPeerCommand } from '../running/with-running-peer.ts';
+import { MIRROR_WARNING } from './offer-lines.ts';
 
 const SHA1_DIGITS = 10;
 const SHORTEST_SHA1 = 6;
@@ -24,12 +26,12 @@ export function acceptCommand() {
         const offers = await peer.offers();
         if (words.length === 0) return printOffers(offers, json === true);
         const offer = chosenOffer(offers, words.join(' '));
-        const { name, from } = offer;
+        const [name, from] = [offer.name, offer.from].map(shownName);
         if (decline) {
-          await peer.decline(offer.sha1);
+          await peer.decline(offer.sha1, offer.id);
           return json ? printJson({ event: 'declined', ...offer }) : printLine(`Declined ${name} from ${from}`);
         }
-        const { folder } = await peer.accept(offer.sha1, output);
+        const { folder } = await peer.accept(offer.sha1, output, offer.id);
         if (json) printJson({ event: 'accepted', ...offer, folder });
         else printLine(`Accepted ${name} from ${from}; the peer downloads it to ${shownPath(folder)}`);
       } finally {
@@ -68,7 +70,10 @@ export function chosenOffer(offers: readonly OfferView[], text: string): OfferVi
 function printOffers(offers: readonly OfferView[], json: boolean): void {
   if (json) for (const offer of offers) printJson(offer);
   else if (offers.length === 0) printError('No offer is waiting.');
-  else for (const line of tableLines(COLUMNS, offers)) printLine(line);
+  else {
+    for (const line of tableLines(COLUMNS, offers)) printLine(line);
+    for (const { name, isMirror } of offers) if (isMirror) printLine(`${shownName(name)}: ${MIRROR_WARNING}`);
+  }
 }
 
 /** The name can be long, so it comes last. */
@@ -76,7 +81,7 @@ const COLUMNS: readonly Column<OfferView>[] = [
   { title: 'SHA1', align: 'left', cell: ({ sha1 }) => sha1.slice(0, SHA1_DIGITS) },
   { title: 'CODE', align: 'left', cell: ({ code }) => code ?? '-' },
   { title: 'ADDRESS', align: 'left', cell: ({ host }) => host },
-  { title: 'FROM', align: 'left', cell: ({ from }) => from },
+  { title: 'FROM', align: 'left', cell: ({ from }) => shownName(from) },
   { title: 'SIZE', align: 'right', cell: ({ size }) => formatBytes(size) },
-  { title: 'NAME', align: 'left', cell: ({ name }) => name },
+  { title: 'NAME', align: 'left', cell: ({ name }) => shownName(name) },
 ];

@@ -1,7 +1,9 @@
 import { createInterface, type Interface } from 'node:readline';
 import type { CodeQuestion } from '../../../peer/control/local-peer.ts';
+import { shownName } from '../../../runtime/visible-text.ts';
 import { CommandError } from '../../command-error.ts';
 import type { TransferView } from '../view/transfer-view.ts';
+import { questionLine } from './offer-lines.ts';
 
 /** Asks the user of `send --confirm` about one machine's code after another. */
 export class CodeQuestions {
@@ -11,7 +13,7 @@ export class CodeQuestions {
   readonly #lines: Interface;
   readonly #giveUp: (error: Error) => void;
   /** The first one is on the screen. */
-  readonly #open: { readonly question: CodeQuestion; readonly confirm: () => void }[] = [];
+  readonly #open: { readonly question: CodeQuestion; readonly answer: (isSame: boolean) => void }[] = [];
   #hasEnded = false;
 
   constructor(view: TransferView) {
@@ -21,7 +23,7 @@ export class CodeQuestions {
     this.#view = view;
     this.#lines = createInterface({ input: process.stdin });
     this.#lines.on('line', (line) => {
-      if (/^y(?:es)?$/i.test(line.trim())) this.#open.shift()?.confirm();
+      if (/^(?:y|yes|n|no)$/i.test(line.trim())) this.#open.shift()?.answer(/y/i.test(line));
       this.#show();
     });
     this.#lines.on('close', () => {
@@ -30,10 +32,10 @@ export class CodeQuestions {
     });
   }
 
-  /** Resolves if the user says that the machine shows this code. */
-  readonly ask = (question: CodeQuestion): Promise<void> =>
-    new Promise((confirm) => {
-      if (this.#open.push({ question, confirm }) === 1) this.#show();
+  /** Resolves to whether the user says that the machine shows this code. */
+  readonly ask = (question: CodeQuestion): Promise<boolean> =>
+    new Promise((answer) => {
+      if (this.#open.push({ question, answer }) === 1) this.#show();
     });
 
   close(): void {
@@ -44,14 +46,15 @@ export class CodeQuestions {
   #show(): void {
     if (this.#open.length === 0) return;
     const { question } = this.#open[0];
-    const { name, host, code } = question;
     if (this.#hasEnded) {
       this.#giveUp(
-        new CommandError('NOT_CONFIRMED', `the code of ${name} was not confirmed; --confirm needs an input`),
+        new CommandError(
+          'NOT_CONFIRMED',
+          `the code of ${shownName(question.name)} was not confirmed; --confirm needs an input`,
+        ),
       );
       return;
     }
-    const text = `Does ${name} (${host}) show the code ${code}? If so, type y and Enter. If not, press Ctrl-C.`;
-    this.#view.say([text], { event: 'confirm', ...question });
+    this.#view.say([questionLine(question)], { event: 'confirm', ...question });
   }
 }

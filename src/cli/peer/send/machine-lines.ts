@@ -1,4 +1,5 @@
 import type { MachineStatus, SharedContent } from '../../../peer/control/peer-control.ts';
+import { shownName, withoutCodes } from '../../../runtime/visible-text.ts';
 import { type Column, formatBytes, tableLines } from '../../terminal/table.ts';
 import { formatSeconds } from '../view/transfer-lines.ts';
 
@@ -18,6 +19,8 @@ export interface MachineRow extends MachineDownload {
   readonly missing: number;
   /** Bytes of all contents, as `bytesDone`. */
   readonly size: number;
+  /** For each content that has replaced files there, a sentence that says where they are. */
+  readonly kept: readonly string[];
 }
 
 /** Order in which machines are shown: those that need attention first, complete ones last. */
@@ -44,6 +47,7 @@ export function machineRows(downloads: readonly MachineDownload[]): MachineRow[]
     return {
       ...own.reduce((worst, each) => (RANKS[each.state] < RANKS[worst.state] ? each : worst)),
       count: own.length,
+      kept: own.flatMap(keptText),
       missing: sum(({ state }) => (state === 'done' ? 0 : 1)),
       size: sum(({ content }) => content.size),
       bytesDone: sum(({ bytesDone, content }) => Math.min(bytesDone, content.size)),
@@ -53,7 +57,7 @@ export function machineRows(downloads: readonly MachineDownload[]): MachineRow[]
   const byName = Map.groupBy(rows, ({ name }) => name);
   return rows.map((row) => {
     const isUnique = byName.get(row.name)?.length === 1 || row.host === null;
-    return { ...row, called: isUnique ? row.name : `${row.name} (${row.host})` };
+    return { ...row, called: isUnique ? shownName(row.name) : `${shownName(row.name)} (${row.host})` };
   });
 }
 
@@ -73,7 +77,7 @@ export function finalLines(machines: readonly MachineRow[]): string[] {
   const lines = machines.map((row) => {
     const { called, content, count, missing, state, reason } = row;
     if (state === 'done') {
-      return `${called} has ${count === 1 ? content.name : `all ${count}`}${reason === null ? '' : ` (${reason})`}`;
+      return `${called} has ${count === 1 ? content.name : `all ${count}`}${reason === null ? '' : ` (${withoutCodes(reason)})`}`;
     }
     const others = missing > 1 ? ` and ${missing - 1} more` : '';
     const why = state === 'downloading' ? `it has ${percent(row)}` : stateText(row, row.size);
@@ -82,15 +86,22 @@ export function finalLines(machines: readonly MachineRow[]): string[] {
   return [...lines, countLine(machines)];
 }
 
+/** Says where the machines keep the delivered files that this delivery has replaced or deleted. */
+export function keptLines(machines: readonly MachineRow[]): string[] {
+  return machines.flatMap(({ called, kept }) => kept.map((text) => `${called} ${text}`));
+}
+
 /** Describes what a machine is doing, or why it does not continue. */
-export function stateText({ state, reason, code, bytesDone, bytesPerSecond }: MachineStatus, size: number): string {
+export function stateText(machine: MachineStatus, size: number): string {
+  const { state, code, bytesDone, bytesPerSecond } = machine;
+  const reason = machine.reason === null ? null : withoutCodes(machine.reason);
   switch (state) {
     case 'silent':
       return reason === null ? 'no answer; is `swarmkeeper peer` running there?' : `no answer; ${reason}`;
     case 'asked':
       return `its user has not accepted yet${code === undefined ? '' : `; the code is ${code}`}`;
     case 'declined':
-      return 'its user declined';
+      return reason === null ? 'its user declined' : `declined: ${reason}`;
     case 'paused':
       return reason === null ? 'paused by its user' : `stopped: ${reason}`;
     case 'done':
@@ -98,6 +109,12 @@ export function stateText({ state, reason, code, bytesDone, bytesPerSecond }: Ma
     case 'downloading':
       return bytesPerSecond < 1 ? 'waiting' : `${formatSeconds((size - bytesDone) / bytesPerSecond)} left`;
   }
+}
+
+function keptText({ content, replaced }: MachineDownload): string[] {
+  if (!replaced) return [];
+  const files = replaced.files === 1 ? '1 replaced or deleted file' : `${replaced.files} replaced or deleted files`;
+  return [`keeps ${files} in ${shownName(replaced.folder)}, beside ${content.name}`];
 }
 
 function countLine(machines: readonly MachineRow[]): string {

@@ -40,6 +40,10 @@ function declare() {
         'background',
       ),
     )
+    .option(
+      '--mirror',
+      'When a folder updates an earlier delivery, the machines do not keep the files that it replaces or deletes',
+    )
     .option('--background', 'Let your peer send it, start that peer if necessary, and return without waiting')
     .addOption(new Option('--wait', 'The default').conflicts('background').hideHelp())
     .addHelpText(
@@ -133,8 +137,8 @@ async function send(
   confirm?: LocalSendOptions['confirm'],
 ): Promise<SentContent> {
   const row = view.hashing(basename(path));
-  const { exclude, followLinks } = options;
-  const choices: LocalSendOptions = { exclude, followLinks, onProgress: row.progress, signal, confirm };
+  const { exclude, followLinks, mirror } = options;
+  const choices: LocalSendOptions = { exclude, followLinks, mirror, onProgress: row.progress, signal, confirm };
   const content = await peer.send(path, options.to, choices).finally(row.end);
   const { sha1, name, size } = content;
   tellLeftOut(path, content, view);

@@ -2,17 +2,20 @@ import { hasFailed } from '../../../peer/control/completion.ts';
 import { everywhere, isRemembered, NotEverywhereError } from '../../../peer/control/delivery.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import type { MachineStatus } from '../../../peer/control/peer-control.ts';
+import { shownName } from '../../../runtime/visible-text.ts';
 import { CommandError, EXIT_FAILED } from '../../command-error.ts';
 import { printJson, watchedTerminal } from '../../terminal/output.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import {
   finalLines,
+  keptLines,
   type MachineDownload,
   machineLines,
   machineRows,
   type SentContent,
   stateText,
 } from './machine-lines.ts';
+import { askedLine } from './offer-lines.ts';
 
 const LOOK_MS = 200;
 /** A machine that has not answered after this time is named, although the wait continues. */
@@ -101,7 +104,7 @@ export class SendToMachines {
     if (rows.length === 0) return;
     const complete = rows.filter(({ state }) => state === 'done').length;
     const lines = watchedTerminal() ? ['', ...machineLines(rows)] : finalLines(rows);
-    this.#view.say(lines, { event: 'machines', machines: rows.length, complete });
+    this.#view.say([...lines, ...keptLines(rows)], { event: 'machines', machines: rows.length, complete });
   }
 
   /** Returns every machine with every content. A machine that answers for one content is silent for those that it ignores. */
@@ -145,22 +148,21 @@ export class SendToMachines {
       this.#leftOut.add(id);
       if (this.#json) printJson({ event: 'left-out', machine: id, name, host });
     }
-    const names = machines.map(({ name, host }) => `${name} (${host})`).join(', ');
+    const names = machines.map(({ name, host }) => `${shownName(name)} (${host})`).join(', ');
     this.#view.warn(`left out, because sender and recipient must have the same --key-file, or none: ${names}`);
   }
 
   #tell({ sha1, name, size }: SentContent, machine: MachineStatus): void {
-    const { state, host, bytesDone, bytesPerSecond, reason, code } = machine;
+    const { state, host, bytesDone, bytesPerSecond, reason, code, replaced } = machine;
+    const called = shownName(machine.name);
     const about = { event: 'machine', machine: machine.id, sha1, name: machine.name, host: host ?? undefined };
     const json = { ...about, state, bytes: bytesDone, size, bytesPerSecond, reason: reason ?? undefined, code };
-    if (this.#json) printJson(json);
-    else if (state === 'asked') {
-      const compare = code === undefined ? '' : `; both of you must see the code ${code}`;
-      this.#view.hint(`${machine.name} asks its user whether to accept ${name}${compare}`);
-    } else if (this.#waits) return;
-    else if (state === 'done') this.#view.hint(`${machine.name} has ${name}`);
+    if (this.#json) printJson({ ...json, replaced });
+    else if (state === 'asked') this.#view.hint(askedLine(machine.name, name, code));
+    else if (this.#waits) return;
+    else if (state === 'done') this.#view.hint(`${called} has ${name}`);
     else if (state === 'paused' || state === 'declined') {
-      this.#view.warn(`${machine.name} does not have ${name}: ${stateText(machine, size)}`);
+      this.#view.warn(`${called} does not have ${name}: ${stateText(machine, size)}`);
     }
   }
 
@@ -168,7 +170,7 @@ export class SendToMachines {
   #tellIfMissed({ id, name, state, reason }: MachineStatus): void {
     if (state !== 'silent' || reason === null || this.#missed.has(id) || (watchedTerminal() && !this.#json)) return;
     this.#missed.add(id);
-    this.#view.warn(`${name} does not answer; ${reason}`);
+    this.#view.warn(`${shownName(name)} does not answer; ${reason}`);
   }
 }
 
@@ -191,7 +193,9 @@ export function interrupted(): CommandError {
 /** Returns an error with one line for each download that is not complete. */
 function withLines({ missing, total, code }: NotEverywhereError<MachineDownload>): CommandError {
   const message = `${missing.length} of ${total} downloads are not complete:`;
-  const lines = missing.map((each) => `${each.name}: ${each.content.name}: ${stateText(each, each.content.size)}`);
+  const lines = missing.map(
+    (each) => `${shownName(each.name)}: ${each.content.name}: ${stateText(each, each.content.size)}`,
+  );
   const hint = missing.some(isRemembered)
     ? ['If a machine will not return, run `swarmkeeper machines --forget NAME`.']
     : [];

@@ -4,6 +4,7 @@ import type { UndecidedOffer } from '../../../peer/control/service/peer-service.
 import { printError, printJson, printLine } from '../../terminal/output.ts';
 import { formatBytes } from '../../terminal/table.ts';
 import { FollowingNews } from '../following/following-news.ts';
+import { offerLine } from '../send/offer-lines.ts';
 import { keptNews } from '../view/kept-lines.ts';
 import { missingManifest } from '../view/missing-manifest.ts';
 import { notCopiedLines } from '../view/not-copied-lines.ts';
@@ -28,10 +29,7 @@ export class PeerNews {
   }
 
   offerWaits(offer: UndecidedOffer): void {
-    const { name, size, from, host, code } = offer;
-    const text = (url: string) =>
-      `${from} (${host}) offers ${name} (${formatBytes(size)})${code === undefined ? '' : ` with the code ${code}, which the sender must show too`}. Accept or decline it at ${url} or with \`swarmkeeper accept\``;
-    this.#print(text, { event: 'offer', ...offer });
+    this.#print((url) => offerLine(offer, url), { event: 'offer', ...offer });
   }
 
   hasArrived(content: ContentStatus): void {

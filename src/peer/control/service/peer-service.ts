@@ -5,6 +5,7 @@ import type { Peer } from '../../peer.ts';
 import { meetingsOf } from '../../sending/meetings-of.ts';
 import type { OfferPlace } from '../../sending/offer-datagrams.ts';
 import { PrivateReceiver } from '../../sending/private/private-receiver.ts';
+import { SigningSenders } from '../../sending/private/signing-senders.ts';
 import { ReceivedOffers, type UndecidedOffer } from '../../sending/received-offers.ts';
 import { PeerError } from '../peer-error.ts';
 import { AllowedFolders, requireAbsolute } from './allowed-folders.ts';
@@ -92,7 +93,8 @@ export class PeerService {
     const service = new PeerService(parts, options);
     if (machine === undefined) return service;
     const hear: ReceivedOffers['hear'] = (...offer) => service.#received?.hear(...offer);
-    service.#invitations = new PrivateReceiver({ peer, get, key, downloads, hear });
+    const signingSenders = new SigningSenders(dataFolder);
+    service.#invitations = new PrivateReceiver({ peer, get, key, downloads, signingSenders, hear });
     service.#received = await ReceivedOffers.open({
       peer: { get, content: (sha1) => peer.content(sha1), port: peer.port },
       place,
@@ -187,14 +189,14 @@ export class PeerService {
     return this.#received?.undecided ?? [];
   }
 
-  /** Downloads an offered content, by default to the download folder. @throws {PeerError} NOT_FOUND; as `Peer.get` */
-  async acceptOffer(sha1: string, folder?: string): Promise<void> {
-    if ((await this.#received?.accept(sha1, folder)) === undefined) throw noOffer(sha1);
+  /** Downloads an offered content, by default to the download folder. @throws {PeerError} NOT_FOUND; as `ReceivedOffers.accept` */
+  async acceptOffer(sha1: string, folder?: string, id?: string): Promise<void> {
+    if ((await this.#received?.accept(sha1, folder, id)) === undefined) throw noOffer(sha1);
   }
 
   /** @throws {PeerError} NOT_FOUND */
-  declineOffer(sha1: string): void {
-    if (!this.#received?.decline(sha1)) throw noOffer(sha1);
+  declineOffer(sha1: string, id?: string): void {
+    if (!this.#received?.decline(sha1, id)) throw noOffer(sha1);
   }
 
   /** Cancels shares and uploads. May be called more than once. */

@@ -35,7 +35,7 @@ type Hashed = Pick<SharedContent, 'sha1' | 'magnet' | 'skipped' | 'leftOut'>;
 
 export interface TorrentChoices
   extends Pick<ShareOptions, 'trackers' | 'isPrivate' | 'exclude' | 'followLinks' | 'watch'>,
-    Pick<PrivateSenderOptions, 'confirm'> {
+    Pick<PrivateSenderOptions, 'confirm' | 'mirror'> {
   /** Sends it privately to these machines, instead of sharing it with everybody. */
   readonly to?: readonly string[] | undefined;
   /** True if the peer copied the files from an upload. */

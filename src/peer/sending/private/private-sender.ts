@@ -4,12 +4,16 @@ import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { boundByDescriptors } from '../../../net/descriptor-limit.ts';
 import { SilentConnections } from '../../../net/tcp/silent-connections.ts';
+import type { Access } from '../../encryption/sent-doors.ts';
+import type { TlsKey } from '../../encryption/tls-doors.ts';
 import type { Peer } from '../../peer.ts';
-import { decodeMessage, encodeMessage, type Offer } from '../offer-messages.ts';
+import type { PeerContent } from '../../peer-content.ts';
+import { decodeMessage, encodeMessage, type Offer, type Report } from '../offer-messages.ts';
 import type { PrivateCarrier } from '../private-way.ts';
 import { sentAs } from '../targets.ts';
 import { Channel, channelKey } from './channel.ts';
-import { MAX_PEERS_TOLD } from './channel-messages.ts';
+import { MAX_PEERS_TOLD, NONCE_BYTES } from './channel-messages.ts';
+import { keyOfPass, keyOfSecret, proofOfKey, provesKey, signChannel } from './proofs.ts';
 import { Pairings, pairAsSender } from './short-code.ts';
 
 /** Channels for one content. One more closes the oldest of the address that has the most. */
@@ -28,32 +32,41 @@ export interface CodeQuestion {
 }
 
 export interface PrivateSenderOptions {
-  readonly peer: Pick<Peer, 'doors' | 'admit'>;
+  readonly peer: Pick<Peer, 'doors' | 'sentDoors' | 'admit' | 'signerOf'>;
   /** The key for sending. Without one, each channel has a short code. */
   readonly key: MemberKey | null;
-  /** The secret of the content. */
-  readonly secret: Uint8Array;
-  /** Its signed version. A machine that has an earlier one from the same place updates that. */
-  readonly version?: Uint8Array | undefined;
+  /** A complete content with `sent`. */
+  readonly content: PeerContent;
   /** The machines and labels that the user named. */
   readonly to: readonly string[];
-  /** Without a key: a machine gets the secret only when this has resolved. By default it gets it when it accepts. */
-  readonly confirm?: ((question: CodeQuestion) => Promise<void>) | undefined;
+  /** See `SendOptions`. */
+  readonly mirror?: boolean | undefined;
+  /** Without a key: a machine is admitted only if this resolves to true. By default it is admitted when it accepts. */
+  readonly confirm?: ((question: CodeQuestion) => Promise<boolean>) | undefined;
 }
 
 interface Guest {
   readonly channel: Channel;
   readonly calledAs: string;
+  readonly code: string | undefined;
   /** Where its peer listens. */
   readonly endpoint: PeerEndpoint;
-  /** True once it has the content's torrent, and can be introduced to the others. */
+  /** False for release 0.3.0, which knows only the secret of the content as a key. */
+  readonly takesPass: boolean;
+  /** Its latest one. */
+  report: Report | undefined;
+  /** What the sender's user has said about its code. */
+  verdict: 'unasked' | 'asking' | 'yes' | 'no';
+  hasAccepted: boolean;
+  /** True once it has accepted and is confirmed. Before that, it gets no byte and learns of no other recipient. */
+  isAdmitted: boolean;
+  /** True once it has the content's torrent. */
   hasJoined: boolean;
-  isDone: boolean;
 }
 
 /**
- * Carries the offer of a sent content to the machines that follow its invitation, and their reports back. Those that accept get the
- * content's secret and each other's addresses.
+ * One run of `send`: carries the offer of a sent content to the machines that follow its invitation, and their reports back. Those
+ * that are admitted get the run's pass and each other's addresses.
  */
 export class PrivateSender implements PrivateCarrier {
   readonly id: Uint8Array = randomBytes(INFO_HASH_BYTES);
@@ -65,12 +78,20 @@ export class PrivateSender implements PrivateCarrier {
   /** In the order of their arrival. */
   readonly #guests = new Set<Guest>();
   readonly #pairings = new Pairings();
+  /** New for each run, so that nothing that a machine has learned in an earlier one gets it a byte. */
+  readonly #pass = randomBytes(NONCE_BYTES);
+  readonly #key: TlsKey;
+  readonly #keyOfSecret: TlsKey;
+  readonly #access: Access;
   readonly #closeDoor: () => void;
   readonly #timer: NodeJS.Timeout;
   #offerFor: ((calledAs: string, host: string) => Offer) | undefined;
 
   constructor(options: PrivateSenderOptions) {
     this.#options = options;
+    this.#key = keyOfPass(this.#pass, options.content.infoHash);
+    this.#keyOfSecret = keyOfSecret(options.content.sent!.secret);
+    this.#access = options.peer.sentDoors.open(options.content, this.#key);
     this.#closeDoor = options.peer.doors.open(channelKey(options.key, this.id), (link) => {
       const channel = new Channel(link, SILENCE_MS);
       this.#channels.enter(channel, channel.host);
@@ -85,78 +106,160 @@ export class PrivateSender implements PrivateCarrier {
 
   ask(offerFor: (calledAs: string, host: string) => Offer): void {
     this.#offerFor = offerFor;
-    for (const { channel, calledAs } of this.#guests) sendOffer(channel, offerFor(calledAs, channel.host));
+    for (const guest of this.#guests) this.#offerTo(guest);
   }
 
-  /** Recipients that have the secret continue. */
+  /** Recipients that were admitted continue, until the content is sent again. */
   close(): void {
     clearInterval(this.#timer);
     this.#closeDoor();
+    this.#access.release();
     for (const channel of this.#channels.all) channel.close();
   }
 
+  get #isMirror(): boolean {
+    return this.#options.mirror === true && this.#options.content.download?.info.isFolder === true;
+  }
+
   async #greet(channel: Channel): Promise<void> {
-    const { key, to, secret, version } = this.#options;
-    const { calledAs, port } = await channel.expect('hello');
+    const { peer, key, to, content, confirm } = this.#options;
+    const { calledAs, port, takesPass } = await channel.expect('hello');
     if (!to.some((target) => sentAs(target) === calledAs)) return;
     if (key === null && !this.#pairings.take(performance.now())) return;
     const code = key === null ? await pairAsSender(channel) : undefined;
-    const guest = { channel, calledAs, endpoint: { host: channel.host, port }, hasJoined: false, isDone: false };
+    const confirms = confirm !== undefined && code !== undefined;
+    const about = { channel, calledAs, code, endpoint: { host: channel.host, port }, takesPass };
+    const guest: Guest = { ...about, ...NEWCOMER, verdict: confirms ? 'unasked' : 'yes' };
     this.#guests.add(guest);
-    channel.send({ kind: 'proof', bytes: channel.proofOf(secret) });
-    if (version) channel.send({ kind: 'version', bytes: version });
-    if (this.#offerFor) sendOffer(channel, this.#offerFor(calledAs, channel.host));
-    await this.#serve(guest, code).finally(() => this.#guests.delete(guest));
+    channel.send({ kind: 'proof', bytes: channel.proofOf(content.sent!.secret) });
+    const signer = peer.signerOf(content);
+    const signed = signer && { signature: signChannel(channel, signer) };
+    channel.send({ kind: 'terms', proof: proofOfKey(channel, 'sender', this.#key), confirms, ...signed });
+    if (this.#mayUpdate(guest)) this.#sendVersion(guest);
+    this.#offerTo(guest);
+    await this.#serve(guest).finally(() => this.#guests.delete(guest));
   }
 
-  async #serve(guest: Guest, code: string | undefined): Promise<never> {
+  /**
+   * Release 0.3.0 updates a folder for whoever names a later version, and deletes what that replaces. Unless the user wants this, it
+   * learns the version only when it has chosen another place.
+   */
+  #mayUpdate({ takesPass }: Guest): boolean {
+    return takesPass || this.#isMirror;
+  }
+
+  async #serve(guest: Guest): Promise<never> {
     const { channel } = guest;
-    const { confirm, secret } = this.#options;
-    let name = guest.calledAs;
-    let confirmed: Promise<void> | undefined;
-    const confirmation = () => {
-      confirmed ??= confirm && code !== undefined ? confirm({ name, host: channel.host, code }) : Promise.resolve();
-      return confirmed;
-    };
-    let hasAccepted = false;
     for (;;) {
       const message = await channel.next();
       if (message.kind === 'report') {
         const report = decodeMessage(message.bytes);
-        if (report?.kind !== 'report') continue;
-        name = report.name;
-        // Both users have the code on their screens now.
-        if (report.state === 'asked') void confirmation();
-        guest.isDone = report.state === 'done';
-        this.onReport?.(report, channel.host, code, (offer) => sendOffer(channel, offer));
-      } else if (message.kind === 'accept' && !hasAccepted) {
-        hasAccepted = true;
-        void confirmation().then(() => channel.send({ kind: 'secret', bytes: secret }));
+        if (report?.kind === 'report') this.#reported(guest, report);
+      } else if (message.kind === 'accept') {
+        // Its connection broke after it was confirmed.
+        const isBack = message.proof && provesKey(message.proof, channel, 'recipient', this.#key);
+        if (isBack && guest.verdict === 'unasked') guest.verdict = 'yes';
+        guest.hasAccepted = true;
+        this.#confirm(guest);
+        this.#admit(guest);
       } else if (message.kind === 'joined' && !guest.hasJoined) {
         guest.hasJoined = true;
-        const others = this.#neighboursOf(guest);
-        introduce(guest, others);
-        for (const other of others) introduce(other, [guest]);
+        if (!this.#mayUpdate(guest)) this.#sendVersion(guest);
+        this.#introduceNew(guest);
       }
     }
   }
 
+  #reported(guest: Guest, report: Report): void {
+    guest.report = report;
+    // Both users have the code on their screens now.
+    if (report.state === 'asked') this.#confirm(guest);
+    else if (!guest.takesPass && report.state !== 'declined') {
+      // That release does not accept again what it has begun.
+      guest.hasAccepted = true;
+      this.#admit(guest);
+    }
+    const shown = { ...report, ...this.#remarkOn(guest, report) };
+    this.onReport?.(shown, guest.channel.host, guest.code, (offer) => this.#offerTo(guest, offer));
+  }
+
+  /** Returns what the sender knows better than the machine's report. */
+  #remarkOn(guest: Guest, { state, bytesDone }: Report): Partial<Report> {
+    const { verdict, takesPass } = guest;
+    const { size = 0, download, version } = this.#options.content;
+    if (verdict === 'no') return { state: 'declined', reason: REFUSED };
+    if (state === 'done' && verdict !== 'yes')
+      return verdict === 'asking' ? { state: 'asked' } : { reason: UNCONFIRMED };
+    if (state === 'downloading' && verdict === 'unasked' && !takesPass && bytesDone < size) {
+      return { state: 'paused', reason: NO_CODE };
+    }
+    const isChangedFolder = download?.info.isFolder && version !== undefined && version.number > 1;
+    return state === 'done' && isChangedFolder && !this.#mayUpdate(guest) ? { reason: BESIDE } : {};
+  }
+
+  #confirm(guest: Guest): void {
+    if (guest.verdict !== 'unasked') return;
+    guest.verdict = 'asking';
+    const { channel, calledAs, code, report } = guest;
+    void this.#options.confirm!({ name: report?.name ?? calledAs, host: channel.host, code: code! }).then((isSame) => {
+      guest.verdict = isSame ? 'yes' : 'no';
+      if (!this.#guests.has(guest)) return;
+      if (!isSame) channel.send({ kind: 'refused' });
+      this.#admit(guest);
+      if (guest.report) this.#reported(guest, guest.report);
+    });
+  }
+
+  #admit(guest: Guest): void {
+    if (guest.isAdmitted || !guest.hasAccepted || guest.verdict !== 'yes') return;
+    const { channel } = guest;
+    guest.isAdmitted = true;
+    if (guest.takesPass) channel.send({ kind: 'pass', bytes: this.#pass });
+    else this.#access.admit(channel.host, this.#keyOfSecret);
+    channel.send({ kind: 'secret', bytes: this.#options.content.sent!.secret });
+    this.#introduceNew(guest);
+  }
+
+  #sendVersion({ channel }: Guest): void {
+    const bytes = this.#options.content.encodedVersion;
+    if (bytes) channel.send({ kind: 'version', bytes });
+  }
+
+  #offerTo({ channel, calledAs }: Guest, offer = this.#offerFor?.(calledAs, channel.host)): void {
+    const mirrored = this.#isMirror && { isMirror: true as const };
+    if (offer) channel.send({ kind: 'offer', bytes: encodeMessage({ ...offer, ...mirrored }) });
+  }
+
+  #introduceNew(guest: Guest): void {
+    const others = this.#neighboursOf(guest);
+    introduce(guest, others);
+    for (const other of others) introduce(other, [guest]);
+  }
+
   #introduceAll(): void {
-    for (const guest of this.#guests) if (guest.hasJoined) introduce(guest, this.#neighboursOf(guest));
+    for (const guest of this.#guests) introduce(guest, this.#neighboursOf(guest));
   }
 
-  /** Returns those that arrived shortly before or after it. The relation is mutual, as two firewalls need it. */
+  /** Returns those with the same key that arrived shortly before or after it. The relation is mutual, as two firewalls need it. */
   #neighboursOf(guest: Guest): Guest[] {
-    const joined = [...this.#guests].filter(({ hasJoined }) => hasJoined);
+    const joined = [...this.#guests].filter(
+      ({ isAdmitted, hasJoined, takesPass }) => isAdmitted && hasJoined && takesPass === guest.takesPass,
+    );
     const at = joined.indexOf(guest);
+    if (at < 0) return [];
     const near = joined.slice(Math.max(0, at - MAX_PEERS_TOLD / 2), at + MAX_PEERS_TOLD / 2 + 1);
-    return near.filter((other) => other !== guest && !(other.isDone && guest.isDone));
+    return near.filter((other) => other !== guest && [other, guest].some(({ report }) => report?.state !== 'done'));
   }
 }
 
-function sendOffer(channel: Channel, offer: Offer): void {
-  channel.send({ kind: 'offer', bytes: encodeMessage(offer) });
-}
+const NEWCOMER = { report: undefined, hasAccepted: false, isAdmitted: false, hasJoined: false } as const;
+
+const REFUSED = 'you said that it shows another code';
+const UNCONFIRMED = 'it says that it had it before, so no code was confirmed';
+const NO_CODE =
+  'its release shows no code for a download that it has begun; remove that download there, and send again';
+const BESIDE =
+  'its release cannot keep replaced files, so any earlier copy stays beside this one; --mirror replaces it';
 
 function introduce({ channel }: Guest, others: readonly Guest[]): void {
   if (others.length > 0) channel.send({ kind: 'peers', peers: others.map(({ endpoint }) => endpoint) });

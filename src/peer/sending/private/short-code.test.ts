@@ -7,8 +7,8 @@ import type { TlsLink } from '../../encryption/tls-link.ts';
 import { IncomingHandshakes } from '../../swarm/incoming-handshakes.ts';
 import { MemoryPeerNetwork } from '../../transport/memory-peer-transport.ts';
 import { Channel, channelKey } from './channel.ts';
-import { folderOfSender } from './private-receiver.ts';
 import { NEXT_PAIRING_MS, PAIRINGS_AT_ONCE, Pairings, pairAsRecipient, pairAsSender } from './short-code.ts';
+import { folderOfSender } from './visit.ts';
 
 const INVITATION = randomBytes(20);
 

@@ -1,5 +1,6 @@
 import { useRef } from 'preact/hooks';
 import type { MachinesView, ShareView } from '../../../../src/api/peer/peer-schemas.ts';
+import { shownName } from '../../../../src/runtime/visible-text.ts';
 import { getJson } from '../../api/api-client.ts';
 import { useResource } from '../../api/use-resource.ts';
 import { IconButton } from '../../components/button.tsx';
@@ -56,7 +57,7 @@ function Row({ sending: { id, name, machine, share: begun } }: { sending: Sendin
           </a>
         )}
         <span class={share?.error ? 'share-error' : 'cell-sub'}>
-          to <bdi>{machine.name}</bdi> · {share?.error?.message ?? progress(share, there)}
+          to <bdi>{shownName(machine.name)}</bdi> · {share?.error?.message ?? progress(share, there)}
         </span>
       </div>
       {there && (

@@ -1,6 +1,7 @@
 import type { ReadonlySignal } from '@preact/signals';
 import { useState } from 'preact/hooks';
 import type { MachinesView, PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
+import { shownName, withoutCodes } from '../../../../src/runtime/visible-text.ts';
 import { getJson } from '../../api/api-client.ts';
 import { useResource } from '../../api/use-resource.ts';
 import { Badge, type Tone } from '../../components/badge.tsx';
@@ -13,7 +14,7 @@ import type { IconName } from '../../components/icon.tsx';
 import { ProgressBar } from '../../components/progress-bar.tsx';
 import { Name } from '../../components/text.tsx';
 import { formatRate } from '../../formatting/bytes.ts';
-import { formatPercent } from '../../formatting/numbers.ts';
+import { formatPercent, formatPlural } from '../../formatting/numbers.ts';
 import { peer } from '../live/peer-live.ts';
 import { ShortCode } from '../machines/short-code.tsx';
 import { sendToMachines, stopSending } from '../peer-actions.ts';
@@ -117,7 +118,7 @@ function Invitation({ sha1, onSent }: { sha1: string; onSent: () => void }) {
 }
 
 /** Says how far a machine is with a content, and which code its user must see before accepting it. */
-export function MachineState({ machine: { state, reason, code } }: { machine: Machine }) {
+export function MachineState({ machine: { state, reason, code, replaced } }: { machine: Machine }) {
   const { tone, icon, label } = STATES[state];
   return (
     <>
@@ -129,7 +130,13 @@ export function MachineState({ machine: { state, reason, code } }: { machine: Ma
           Its user must see the code <ShortCode code={code} />
         </span>
       )}
-      {reason !== null && <span class="cell-sub">{reason}</span>}
+      {reason !== null && <span class="cell-sub">{withoutCodes(reason)}</span>}
+      {replaced && (
+        <span class="compare">
+          Keeps {formatPlural(replaced.files, 'replaced or deleted file')} in{' '}
+          <bdi class="wrap">{shownName(replaced.folder)}</bdi>
+        </span>
+      )}
     </>
   );
 }
@@ -146,7 +153,7 @@ function columnsOf(size: number): TableColumn<Machine>[] {
       grow: true,
       cell: ({ name, host }) => (
         <>
-          <Name value={name} />
+          <Name value={shownName(name)} />
           <span class="cell-sub">{host ?? 'address unknown'}</span>
         </>
       ),

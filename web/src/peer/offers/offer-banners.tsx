@@ -1,4 +1,5 @@
 import type { OfferView } from '../../../../src/api/peer/peer-schemas.ts';
+import { shownName } from '../../../../src/runtime/visible-text.ts';
 import { Banner } from '../../components/banner.tsx';
 import { Button } from '../../components/button.tsx';
 import { formatBytes } from '../../formatting/bytes.ts';
@@ -11,35 +12,47 @@ export function OfferBanners() {
   return (
     <>
       {peer.offers.value.map((offer) => (
-        <OfferBanner key={offer.sha1} offer={offer} />
+        <OfferBanner key={offer.id} offer={offer} />
       ))}
     </>
   );
 }
 
-function OfferBanner({ offer: { sha1, name, size, from, host, code, isPrivate } }: { offer: OfferView }) {
+/** The code comes first, before anything that a stranger has chosen. */
+function OfferBanner({ offer }: { offer: OfferView }) {
+  const { name, size, from, host, code, isPrivate, isMirror } = offer;
   return (
     <Banner
       tone="info"
       title={
         <>
-          <bdi class="wrap">{from}</bdi> wants to send you <bdi class="wrap">{name}</bdi>, {formatBytes(size)}
+          <span class="compare">
+            {code === undefined ? (
+              'Public offer, no code'
+            ) : (
+              <>
+                Accept only if the sender shows the code <ShortCode code={code} />
+              </>
+            )}
+          </span>
+          <bdi class="wrap">{shownName(from)}</bdi> wants to send you <bdi class="wrap">{shownName(name)}</bdi>,{' '}
+          {formatBytes(size)}
         </>
       }
       actions={
         <>
-          <Button size="small" variant="primary" onClick={() => acceptOffer(sha1)}>
+          <Button size="small" variant="primary" onClick={() => acceptOffer(offer)}>
             Download
           </Button>
-          <Button size="small" onClick={() => declineOffer(sha1)}>
+          <Button size="small" onClick={() => declineOffer(offer)}>
             Decline
           </Button>
         </>
       }
     >
-      {code !== undefined && (
+      {isMirror && (
         <>
-          Accept only if <bdi class="wrap">{from}</bdi> shows the same code: <ShortCode code={code} />
+          <strong>It is a mirror:</strong> files that it replaces or deletes in an earlier delivery are not kept.
           <br />
         </>
       )}

@@ -3,6 +3,7 @@ import { createCipheriv } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { TestContext } from 'node:test';
+import { tlsKey } from '../../../encryption/tls-doors.ts';
 import { type MakeTorrentOptions, makeTorrent } from '../../../create-torrent/make-torrent.ts';
 import type { AddOptions } from '../../../peer-content.ts';
 import type { Download } from '../../../swarm/download.ts';
@@ -66,8 +67,16 @@ export async function publish(
     manifest: told,
   });
   await reached(download, 'seeding');
-  const begin: Published['begin'] = ({ manager, folder }, more) =>
-    manager.add({ metainfo, folder, manifest: told, peers: [from.manager.address!], ...more });
+  const admit = ({ manager }: Pick<Peer, 'manager'>) => {
+    const { sent } = download.info;
+    if (sent) manager.sentDoors.open(manager.contents.get(download.sha1)!, tlsKey(sent.secret, 'test'));
+  };
+  admit(from);
+  const begin: Published['begin'] = async ({ manager, folder }, more) => {
+    const begun = await manager.add({ metainfo, folder, manifest: told, peers: [from.manager.address!], ...more });
+    admit({ manager });
+    return begun;
+  };
   const get: Published['get'] = async (receiver, more) => {
     const got = await begin(receiver, more);
     await reached(got, 'seeding');

@@ -1,0 +1,170 @@
+// What one run of `send` gives to whom, and what is left of that in the next run.
+
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { globSync, readFileSync, writeFileSync } from 'node:fs';
+import { describe, type TestContext, test } from 'node:test';
+import { waitFor } from '../../../../test/harness/wait-for.ts';
+import { generateMemberKey } from '../../../cluster/transport/member-key.ts';
+import type { TlsKey } from '../../encryption/tls-doors.ts';
+import { acceptNext, HOST, Machines, rowOf, type TestMachine } from '../testing/machines.ts';
+import { Channel, channelKey } from './channel.ts';
+import type { ChannelMessage } from './channel-messages.ts';
+import type { CodeQuestion } from './private-sender.ts';
+import { PrivateSender } from './private-sender.ts';
+import { keyOfSecret } from './proofs.ts';
+import { pairAsRecipient } from './short-code.ts';
+
+const SIZE = 3_000_000;
+
+/** Begins to send a file to the teacher and a stranger, so slowly that both get only a part. */
+async function begunRun(t: TestContext) {
+  const machines = new Machines(t);
+  const [pupil, teacher, stranger] = await Promise.all(
+    ['pupil', 'teacher', 'stranger'].map((each) => machines.open(each)),
+  );
+  const [path, bytes] = [machines.path('answer.bin'), randomBytes(SIZE)];
+  writeFileSync(path, bytes);
+  pupil.peer.setRates({ upload: 500_000 });
+  const { sha1 } = await pupil.control.send(path, ['teacher', 'stranger']);
+  await Promise.all([teacher, stranger].map(acceptNext));
+  const bytesAt = ({ peer }: TestMachine) => peer.content(sha1)?.download?.bytesDone ?? 0;
+  await waitFor('a part', () => bytesAt(teacher) > 0 && bytesAt(stranger) > 0);
+  pupil.peer.setRates({ upload: 1 });
+  const content = stranger.peer.content(sha1)!;
+  const learned = [...stranger.peer.sentDoors.keysOf(content), keyOfSecret(content.sent!.secret)];
+  const opens = ({ peer }: TestMachine, key: TlsKey) =>
+    stranger.peer.doors.connect({ host: HOST, port: peer.port }, key).then(
+      (link) => link.close() ?? true,
+      () => false,
+    );
+  assert.deepEqual([await opens(pupil, learned[0]), await opens(teacher, learned[0])], [true, true]);
+  /** Checks that the teacher has the file once, and that nothing the stranger has learned leads to these machines. */
+  const assertOnlyTeacher = async (...holders: TestMachine[]) => {
+    const copies = globSync(machines.path('teacher/*/*')).map((each) => readFileSync(each).equals(bytes));
+    assert.deepEqual(copies, [true]);
+    for (const holder of holders) for (const key of learned) assert.equal(await opens(holder, key), false);
+    assert.ok(bytesAt(stranger) < SIZE);
+  };
+  return { machines, pupil, teacher, stranger, path, sha1, bytesAt, assertOnlyTeacher };
+}
+
+/** A user of `send --confirm` whose answers the test gives. */
+function confirmer() {
+  const asked: (CodeQuestion & { answer: (isSame: boolean) => void })[] = [];
+  return {
+    confirm: (question: CodeQuestion) => new Promise<boolean>((answer) => asked.push({ ...question, answer })),
+    about: (name: string) => waitFor(`a question about ${name}`, () => asked.find((each) => each.name === name)),
+  };
+}
+
+describe('A machine of an earlier run gets nothing more, and the others resume', { concurrency: true }, () => {
+  test('if the same peer sends to others', async (t) => {
+    const { pupil, teacher, sha1, assertOnlyTeacher } = await begunRun(t);
+    const again = await pupil.control.offer(sha1, ['teacher']);
+    pupil.peer.setRates({ upload: Number.POSITIVE_INFINITY });
+    await rowOf(again, 'teacher', 'done');
+    await assertOnlyTeacher(pupil, teacher);
+  });
+
+  test('if the next run has a key', async (t) => {
+    const { machines, path, sha1, bytesAt, assertOnlyTeacher, ...first } = await begunRun(t);
+    await Promise.all([first.pupil.control.close(), first.teacher.control.close()]);
+    const key = generateMemberKey();
+    const [pupil, teacher] = await Promise.all(['pupil', 'teacher'].map((each) => machines.open(each, key)));
+    await rowOf(await pupil.control.send(path, ['teacher', 'stranger']), 'teacher', 'done');
+    assert.ok((await teacher.control.status(sha1)).downloaded < SIZE);
+    await assertOnlyTeacher(pupil, teacher);
+  });
+
+  test('if the user refuses its code', async (t) => {
+    const { machines, path, teacher, stranger, assertOnlyTeacher, ...first } = await begunRun(t);
+    await first.pupil.control.close();
+    const [pupil, user] = [await machines.open('pupil'), confirmer()];
+    const again = await pupil.control.send(path, ['teacher', 'stranger'], { confirm: user.confirm });
+    const { code, answer } = await user.about('teacher');
+    await waitFor('the code at the teacher', () => teacher.service.offers[0]?.code === code);
+    assert.equal(pupil.peer.transferred.up, 0);
+    answer(true);
+    await rowOf(again, 'teacher', 'done');
+    await waitFor('the code at the stranger', () => stranger.service.offers.length === 1);
+    const accepted = acceptNext(stranger);
+    (await user.about('stranger')).answer(false);
+    await assert.rejects(accepted, { code: 'NOT_CONFIRMED' });
+    assert.match(String((await rowOf(again, 'stranger', 'declined')).reason), /another code/);
+    await assertOnlyTeacher(pupil, teacher);
+  });
+
+  test('if it poses as the sender', async (t) => {
+    const { pupil, teacher, stranger, path, sha1 } = await begunRun(t);
+    // It needs the whole file only because an unchanged program offers nothing less.
+    pupil.peer.setRates({ upload: Number.POSITIVE_INFINITY });
+    await teacher.control.pause(sha1);
+    await rowOf(await pupil.control.send(path, ['stranger']), 'stranger', 'done');
+    await teacher.control.resume(sha1);
+    const keys = () => teacher.peer.sentDoors.keysOf(teacher.peer.content(sha1)!);
+    const before = keys();
+    await rowOf(await stranger.control.offer(sha1, ['teacher']), 'teacher', 'asked');
+    assert.deepEqual(keys(), before);
+  });
+});
+
+test('a machine that is not admitted learns no key and no other recipient', async (t) => {
+  const machines = new Machines(t);
+  const [pupil, guests] = await Promise.all(['pupil', 'guests'].map((each) => machines.open(each)));
+  writeFileSync(machines.path('answer.txt'), 'answer');
+  const { content } = await pupil.peer.share(machines.path('answer.txt'), { sentBy: 'pupil' });
+  const verdicts: boolean[] = [];
+  const confirm = async () => verdicts.shift()!;
+  const sender = new PrivateSender({ peer: pupil.peer, key: null, content, to: ['all'], confirm });
+  t.after(() => sender.close());
+  const visit = async (takesPass: boolean, verdict?: boolean) => {
+    const link = await guests.peer.doors.connect({ host: HOST, port: pupil.peer.port }, channelKey(null, sender.id));
+    const channel = new Channel(link, 600_000);
+    t.after(() => channel.close());
+    channel.send({ kind: 'hello', calledAs: 'all', port: 1, takesPass });
+    await pairAsRecipient(channel);
+    const heard: ChannelMessage[] = [];
+    void channel.talk(async () => {
+      for (;;) heard.push(await channel.next());
+    });
+    const count = (kind: string) => heard.filter((each) => each.kind === kind).length;
+    channel.send({ kind: 'joined' });
+    if (verdict === undefined) return count;
+    verdicts.push(verdict);
+    // It returns the sender's own proof of the pass.
+    const { proof } = await waitFor('the terms', () => heard.find((each) => each.kind === 'terms'));
+    channel.send({ kind: 'accept', proof });
+    await waitFor('the verdict', () => count(verdict ? 'secret' : 'refused') > 0);
+    return count;
+  };
+  const outsiders = [];
+  for (const takesPass of [true, false]) {
+    outsiders.push(await visit(takesPass), await visit(takesPass, false));
+    const admitted = [await visit(takesPass, true), await visit(takesPass, true)];
+    await waitFor('the admitted ones know each other', () => admitted.every((count) => count('peers') > 0));
+  }
+  for (const count of outsiders) assert.deepEqual(['secret', 'pass', 'peers'].map(count), [0, 0, 0]);
+});
+
+test('each code of a content can be accepted or declined by itself, and ends with its run', async (t) => {
+  const machines = new Machines(t);
+  const [pupil, other, teacher] = await Promise.all(['pupil', 'other', 'teacher'].map((each) => machines.open(each)));
+  writeFileSync(machines.path('answer.txt'), 'answer');
+  const { sha1, ...first } = await pupil.control.send(machines.path('answer.txt'), ['teacher', 'other']);
+  await rowOf(first, 'teacher', 'asked');
+  await acceptNext(other);
+  await rowOf(first, 'other', 'done');
+  const codes = () => teacher.service.offers.map(({ code }) => code);
+  const second = await pupil.control.offer(sha1, ['teacher']);
+  const { code } = await rowOf(second, 'teacher', 'asked');
+  assert.deepEqual(codes(), [code]);
+  const passedOn = await other.control.offer(sha1, ['teacher']);
+  const { code: otherCode } = await rowOf(passedOn, 'teacher', 'asked');
+  assert.deepEqual(codes(), [code, otherCode]);
+  await assert.rejects(teacher.service.acceptOffer(sha1), { code: 'AMBIGUOUS_OFFER' });
+  teacher.service.declineOffer(sha1, teacher.service.offers[1].id);
+  await rowOf(passedOn, 'teacher', 'declined');
+  await acceptNext(teacher);
+  await rowOf(second, 'teacher', 'done');
+});

@@ -1,0 +1,275 @@
+import { timingSafeEqual } from 'node:crypto';
+import { join } from 'node:path';
+import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
+import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import type { MemberKey } from '../../../cluster/transport/member-key.ts';
+import { withoutZone } from '../../../net/address.ts';
+import type { Access } from '../../encryption/sent-doors.ts';
+import type { TlsKey } from '../../encryption/tls-doors.ts';
+import { parseVersion, succession, type Version } from '../../folders/versions/version.ts';
+import { mayTellOf } from '../../named-by-strangers.ts';
+import type { Peer } from '../../peer.ts';
+import type { PeerContent } from '../../peer-content.ts';
+import { OfferError } from '../offer-error.ts';
+import { decodeMessage, encodeMessage, type Message, type Offer, offeredAs, type Report } from '../offer-messages.ts';
+import type { PrivateWay } from '../private-way.ts';
+import type { Channel } from './channel.ts';
+import { ChannelError, type Terms } from './channel-messages.ts';
+import { hasSignedChannel, keyOfPass, keyOfSecret, proofOfKey, provesKey } from './proofs.ts';
+import type { SigningSenders } from './signing-senders.ts';
+
+const MAX_SENDER_CHARACTERS = 50;
+
+export interface VisitOptions {
+  readonly peer: Pick<Peer, 'sentDoors' | 'admit' | 'content' | 'contents' | 'updates'>;
+  readonly get: Peer['get'];
+  /** The key for sending. Without one, each channel has a short code. */
+  readonly key: MemberKey | null;
+  /** The default download folder, an absolute path. */
+  readonly downloads: string;
+  readonly signingSenders: SigningSenders;
+  /** Receives each offer that arrives in a channel. */
+  readonly hear: (offer: Offer, host: string, way: PrivateWay) => void;
+}
+
+/** The recipient's end of one channel. It is about one content. */
+export class Visit implements PrivateWay {
+  readonly code: string | undefined;
+  isOver = false;
+  readonly #channel: Channel;
+  readonly #sender: PeerEndpoint;
+  readonly #options: VisitOptions;
+  /** Resolves without it if the sender has refused, or the channel has ended. */
+  readonly #secret = Promise.withResolvers<Uint8Array | 'refused' | 'ended'>();
+  /** That the sender knows the secret of the content. */
+  #proof: Uint8Array | undefined;
+  /** Undefined if the sender runs release 0.3.0. */
+  #terms: Terms | undefined;
+  #sha1: string | undefined;
+  /** Anybody who has the content can pass its version on. */
+  #version: Version | undefined;
+  /** Whether the sender has signed the channel with the key that was asked about last. */
+  #signed: { readonly key: string; readonly isTrue: boolean } | undefined;
+  #pass: Uint8Array | undefined;
+  #access: { readonly content: PeerContent; readonly opened: Access } | undefined;
+  /** True once the user or the key has accepted this sender, and not only the content. */
+  #isAccepted: boolean;
+  #hasAsked = false;
+  #hasJoined = false;
+  #forgetContent: (() => void) | undefined;
+
+  constructor(channel: Channel, sender: PeerEndpoint, code: string | undefined, options: VisitOptions) {
+    this.#channel = channel;
+    this.#sender = sender;
+    this.code = code;
+    this.#options = options;
+    this.#isAccepted = options.key !== null;
+  }
+
+  get isKnown(): boolean {
+    return this.#content !== undefined;
+  }
+
+  get isTrusted(): boolean {
+    const content = this.#content;
+    return content !== undefined && (this.#hasSigned(content.version) || this.#sharedKey(content) !== undefined);
+  }
+
+  get awaitsConfirmation(): boolean {
+    const content = this.#content;
+    return this.#terms?.confirms === true && !this.#pass && !(content && this.#sharedKey(content));
+  }
+
+  /** @throws {ChannelError} when the channel ends */
+  async listen(): Promise<never> {
+    try {
+      this.#proof = (await this.#channel.expect('proof')).bytes;
+      for (;;) {
+        const message = await this.#channel.next();
+        if (message.kind === 'offer') this.#offered(decodeMessage(message.bytes));
+        else if (message.kind === 'terms') this.#terms ??= message;
+        else if (message.kind === 'version') this.#version ??= parseVersion(message.bytes);
+        else if (message.kind === 'pass') this.#pass ??= message.bytes;
+        else if (message.kind === 'secret') this.#secret.resolve(message.bytes);
+        else if (message.kind === 'refused') this.#end('refused');
+        else if (message.kind === 'peers') this.#introduced(message.peers);
+      }
+    } finally {
+      this.#end('ended');
+      this.#forgetContent?.();
+      this.#access?.opened.release();
+    }
+  }
+
+  report(report: Report): void {
+    this.#channel.send({ kind: 'report', bytes: encodeMessage(report) });
+    if (report.state !== 'declined') this.#join();
+  }
+
+  /** @throws {OfferError} if the sender has refused or is gone; as `Peer.get` */
+  async get(offer: Offer, folder: string | undefined): Promise<PeerContent> {
+    const { infoHash, name, size, from } = offer;
+    const { peer, get, downloads } = this.#options;
+    this.#isAccepted = true;
+    this.#askForPass();
+    const secret = await this.#secret.promise;
+    if (secret === 'refused') throw new OfferError('NOT_CONFIRMED', 'the sender says that it shows another code');
+    if (secret === 'ended') throw new OfferError('SENDER_GONE', 'the sender is gone; it must send again');
+    const unproven = () => new OfferError('NOT_AS_OFFERED', 'the sender has not proven that this is its content');
+    const isNew = peer.content(formatInfoHash(infoHash)) === undefined;
+    if (!isNew && !this.isKnown) throw unproven();
+    const wanted = { infoHash, name, size, offered: offeredAs(offer), trackers: [], peers: [] };
+    const options = { sent: { from, secret }, version: isNew ? this.#ownVersion : undefined };
+    const own = join(downloads, folderOfSender(from));
+    const earlier = options.version && this.#earlierFolder(options.version, from, folder, own);
+    if (earlier) await peer.updates.start({ folder: earlier.folder, savedAs: earlier.savedAs! }, wanted, options);
+    else await get(wanted, { ...options, folder: folder ?? own });
+    const content = this.#content;
+    if (!content) throw unproven();
+    this.#join();
+    return content;
+  }
+
+  /** The version that the sender has named, if it is one of the offered content. */
+  get #ownVersion(): Version | undefined {
+    const version = this.#version;
+    return version?.isPrivate && version.sha1 === this.#sha1 ? version : undefined;
+  }
+
+  /** The content, once it is in the peer's list. A sender that knows only its sha1 must not learn that it is here. */
+  get #content(): PeerContent | undefined {
+    const content = this.#sha1 === undefined ? undefined : this.#options.peer.content(this.#sha1);
+    if (!content?.sent || !this.#proof) return undefined;
+    return timingSafeEqual(this.#proof, this.#channel.proofOf(content.sent.secret)) ? content : undefined;
+  }
+
+  #end(why: 'refused' | 'ended'): void {
+    this.isOver = true;
+    this.#secret.resolve(why);
+  }
+
+  /** Returns whether the sender is the one that has signed this version. */
+  #hasSigned(version: Version | undefined): boolean {
+    const signature = this.#terms?.signature;
+    if (!signature || !version) return false;
+    const { key } = version;
+    if (this.#signed?.key !== key) this.#signed = { key, isTrue: hasSignedChannel(signature, this.#channel, key) };
+    return this.#signed.isTrue;
+  }
+
+  /** Only the original sender may change what it has delivered. Release 0.3.0 can show that only by its name. */
+  #mayUpdate({ version, sentBy, sharedPath }: PeerContent, from: string): boolean {
+    if (!version || sharedPath) return false;
+    if (this.#terms) return this.#hasSigned(version);
+    return sentBy === from && !this.#options.signingSenders.has(version.key);
+  }
+
+  /**
+   * Returns the folder that a version replaces: one that was sent before with the same key.
+   * @param chosen the download folder, if the user has chosen one
+   * @param own the download folder of this sender. It comes before one with a copy that another machine has passed on
+   */
+  #earlierFolder(version: Version, from: string, chosen: string | undefined, own: string): PeerContent | undefined {
+    const earlier = this.#options.peer.contents.filter(
+      (each) =>
+        each.sent && !each.sharedPath && each.version?.key === version.key && (chosen ?? each.folder) === each.folder,
+    );
+    if (!earlier.every((each) => succession(each.version!, version) === 'newer')) return undefined;
+    const folders = earlier.filter((each) => each.download?.info.isFolder && this.#mayUpdate(each, from));
+    return folders.findLast(({ folder }) => folder === own) ?? folders.at(-1);
+  }
+
+  /** Returns the sender's key for the content, if it leads there already. */
+  #sharedKey(content: PeerContent): TlsKey | undefined {
+    const terms = this.#terms;
+    const isSenders = (key: TlsKey) =>
+      terms
+        ? provesKey(terms.proof, this.#channel, 'sender', key)
+        : key.identity === keyOfSecret(content.sent!.secret).identity;
+    return this.#options.peer.sentDoors.keysOf(content).find(isSenders);
+  }
+
+  #offered(offer: Message | undefined): void {
+    if (offer?.kind !== 'offer' || offer.isInvitation) return;
+    const sha1 = formatInfoHash(offer.infoHash);
+    const isFirst = this.#sha1 === undefined;
+    this.#sha1 ??= sha1;
+    if (sha1 !== this.#sha1) throw new ChannelError('the sender offers another content');
+    const [content, version] = [this.#content, this.#ownVersion];
+    // A new run shuts out the recipients of the last one, even before this machine is confirmed.
+    if (isFirst && content && this.#hasSigned(content.version) && !this.#sharedKey(content)) {
+      this.#options.peer.sentDoors.expire(content);
+    }
+    // The same files may come with other modes or links.
+    const isNewer = content?.version && version && succession(content.version, version) === 'newer';
+    if (isNewer && this.#mayUpdate(content, offer.from)) content.expectVersion(version);
+    this.#options.hear(offer, this.#channel.host, this);
+  }
+
+  #askForPass(): void {
+    if (this.#hasAsked) return;
+    this.#hasAsked = true;
+    const key = this.#content && this.#sharedKey(this.#content);
+    this.#channel.send({ kind: 'accept', ...(key && { proof: proofOfKey(this.#channel, 'recipient', key) }) });
+  }
+
+  /** Lets this run's key lead to the content. @returns false as long as it does not */
+  #enter(content: PeerContent): boolean {
+    if (this.#access?.content === content) return true;
+    const isComplete = content.state === 'seeding' || content.sharedPath !== undefined;
+    // Whoever chooses the key can download from here. Knowing the secret is not enough for that: a former recipient knows it too.
+    const mayChoose = this.#hasSigned(content.version) || (this.#isAccepted && !isComplete);
+    const isShared = this.#sharedKey(content) !== undefined;
+    // The sender's user is not asked about a machine that needs nothing.
+    if (this.#terms && (mayChoose || isShared) && !(isComplete && this.awaitsConfirmation)) this.#askForPass();
+    const key = this.#terms ? this.#pass && keyOfPass(this.#pass, content.infoHash) : keyOfSecret(content.sent!.secret);
+    if (!mayChoose || !key) return isShared;
+    this.#access?.opened.release();
+    this.#access = { content, opened: this.#options.peer.sentDoors.open(content, key) };
+    return true;
+  }
+
+  /** Connects to the sender while something is missing, and asks for the other recipients. */
+  #join(): void {
+    const content = this.#content;
+    if (!content || this.isOver || !this.#enter(content)) return;
+    if (content.state !== 'seeding' && content.state !== 'paused') this.#meet(content, [this.#sender]);
+    if (this.#hasJoined) return;
+    this.#hasJoined = true;
+    if (content.download) this.#joined(content);
+    else {
+      // Recipients that knew each other earlier would keep asking each other for the torrent, with a TLS handshake each time.
+      this.#forgetContent = content.on(({ type }) => type === 'metainfo' && this.#joined(content));
+    }
+  }
+
+  #joined({ download, version }: PeerContent): void {
+    this.#channel.send({ kind: 'joined' });
+    if (!download?.info.isFolder || !this.#hasSigned(version)) return;
+    // The next delivery tries again. Until then, the folder is as safe as one from release 0.3.0.
+    this.#options.signingSenders.add(version!.key).catch(() => {});
+  }
+
+  #introduced(peers: readonly PeerEndpoint[]): void {
+    const { host } = this.#sender;
+    // A link-local address is on the link of the sender.
+    const zone = host.slice(withoutZone(host).length);
+    const allowed = peers
+      .filter((each) => mayTellOf(each, withoutZone(host)))
+      .map((each) => (each.host.startsWith('fe80:') ? { ...each, host: each.host + zone } : each));
+    if (this.#content && this.#hasJoined) this.#meet(this.#content, allowed);
+  }
+
+  #meet(content: PeerContent, peers: readonly PeerEndpoint[]): void {
+    for (const each of peers) this.#options.peer.admit(each);
+    // Earlier failures say nothing about this run.
+    content.addPeers(peers.map((each) => ({ ...each, isWaiting: true })));
+  }
+}
+
+/** Returns the folder for what a machine sends, so that files of equal names show where they come from. A stranger chose the name. */
+export function folderOfSender(name: string): string {
+  const harmless = [...name.replace(/[^\p{L}\p{N}._-]/gu, '_')].slice(0, MAX_SENDER_CHARACTERS).join('');
+  // Windows drops a dot at the end.
+  return `from-${harmless.replace(/\.$/, '_')}`;
+}

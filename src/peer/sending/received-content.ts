@@ -1,10 +1,10 @@
 // What a machine knows and does about a content that is offered to it, and that it already has in its list.
 
 import { stat } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import type { PeerContent } from '../peer-content.ts';
 import type { Download } from '../swarm/download.ts';
-import type { Report } from './offer-messages.ts';
+import type { Replaced, Report } from './offer-messages.ts';
 
 export type Progress = Pick<Report, 'state' | 'bytesDone' | 'bytesPerSecond' | 'reason'>;
 
@@ -26,6 +26,11 @@ export function progressOf(content: PeerContent): Progress {
   // The average speed falls for some seconds more, which nobody needs to hear.
   if (content.state === 'seeding') return { state: 'done', bytesDone, bytesPerSecond: 0, reason };
   return { state: content.state === 'paused' ? 'paused' : 'downloading', bytesDone, bytesPerSecond, reason };
+}
+
+export function replacedBy(content: PeerContent | undefined): Replaced | undefined {
+  const replaced = content?.update?.replaced;
+  return replaced && { folder: basename(replaced.folder), files: replaced.files };
 }
 
 /** `needs consent`: only a download can make it complete, and it was left as it is. */

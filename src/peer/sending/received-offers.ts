@@ -11,7 +11,7 @@ import { OfferError } from './offer-error.ts';
 import { type Machine, OfferListener } from './offer-listener.ts';
 import { type Offer, offeredAs, type Report, TOKEN_BYTES } from './offer-messages.ts';
 import type { PrivateWay } from './private-way.ts';
-import { checkAgain, NOTHING, type Progress, progressOf } from './received-content.ts';
+import { checkAgain, NOTHING, type Progress, progressOf, replacedBy } from './received-content.ts';
 import { answersTo, isAddress } from './targets.ts';
 
 /** Offers without a key may come from anybody. This many wait for the user: enough for a room in which everybody sends a file. */
@@ -84,6 +84,8 @@ interface Received {
   isBusy: boolean;
   /** Why the content could not be added, or is not intact. */
   failure: string | undefined;
+  /** True if an update was under way in this run. What an earlier run has replaced is no news. */
+  hasUpdated: boolean;
   heardAtMs: number;
   heardDirectlyAtMs: number;
   reportedAtMs: number;
@@ -344,7 +346,8 @@ export class ReceivedOffers {
       received.decision = 'accepted';
     }
     const report = this.#reportOf(offer, challenge, [...names], progressFor(received, content));
-    if (way) way.report(report);
+    received.hasUpdated ||= content?.update?.state === 'updating';
+    if (way) way.report({ ...report, replaced: received.hasUpdated ? replacedBy(content) : undefined });
     else if (replyTo) this.#listener.send(report, replyTo);
   }
 
@@ -361,6 +364,7 @@ const UNHEARD = {
   question: undefined,
   isBusy: false,
   failure: undefined,
+  hasUpdated: false,
   heardAtMs: Number.NEGATIVE_INFINITY,
   heardDirectlyAtMs: Number.NEGATIVE_INFINITY,
   reportedAtMs: Number.NEGATIVE_INFINITY,

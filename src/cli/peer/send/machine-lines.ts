@@ -2,6 +2,7 @@ import type { MachineStatus, SharedContent } from '../../../peer/control/peer-co
 import { shownName, withoutCodes } from '../../../runtime/visible-text.ts';
 import { type Column, formatBytes, tableLines } from '../../terminal/table.ts';
 import { formatSeconds } from '../view/transfer-lines.ts';
+import { replacedFiles } from './offer-lines.ts';
 
 export type SentContent = Pick<SharedContent, 'sha1' | 'name' | 'size'>;
 
@@ -112,9 +113,9 @@ export function stateText(machine: MachineStatus, size: number): string {
 }
 
 function keptText({ content, replaced }: MachineDownload): string[] {
-  if (!replaced) return [];
-  const files = replaced.files === 1 ? '1 replaced or deleted file' : `${replaced.files} replaced or deleted files`;
-  return [`keeps ${files} in ${shownName(replaced.folder)}, beside ${content.name}`];
+  return replaced
+    ? [`keeps ${replacedFiles(replaced.files)} in ${shownName(replaced.folder)}, beside ${content.name}`]
+    : [];
 }
 
 function countLine(machines: readonly MachineRow[]): string {

@@ -29,3 +29,7 @@ export function askedLine(machine: string, content: string, code: string | undef
 export function questionLine({ name, host, code }: CodeQuestion): string {
   return `Code ${code}: does ${shownName(name)} (${host}) show the same? Type y or n, and Enter.`;
 }
+
+export function replacedFiles(count: number): string {
+  return `${count} replaced or deleted ${count === 1 ? 'file' : 'files'}`;
+}

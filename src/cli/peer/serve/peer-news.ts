@@ -4,7 +4,7 @@ import type { UndecidedOffer } from '../../../peer/control/service/peer-service.
 import { printError, printJson, printLine } from '../../terminal/output.ts';
 import { formatBytes } from '../../terminal/table.ts';
 import { FollowingNews } from '../following/following-news.ts';
-import { offerLine } from '../send/offer-lines.ts';
+import { offerLine, replacedFiles } from '../send/offer-lines.ts';
 import { keptNews } from '../view/kept-lines.ts';
 import { missingManifest } from '../view/missing-manifest.ts';
 import { notCopiedLines } from '../view/not-copied-lines.ts';
@@ -37,6 +37,11 @@ export class PeerNews {
     const { sha1, name, bytesDone: bytes, isManifestMissing, notCopied } = content;
     const path = pathOf(content);
     for (const { line, event } of content.update?.kept.map(keptNews) ?? []) this.#print(() => line, event);
+    const replaced = content.update?.replaced;
+    if (replaced) {
+      const line = `${replacedFiles(replaced.files)} of ${path} ${replaced.files === 1 ? 'is' : 'are'} kept in ${replaced.folder}`;
+      this.#print(() => line, { event: 'replaced', sha1, path, ...replaced });
+    }
     const text = isManifestMissing ? `${missingManifest(path)}.` : `${path} (${formatBytes(bytes)}) has arrived.`;
     this.#print(() => text, { event: 'arrived', sha1, name, bytes, path, isManifestMissing, notCopied });
     if (!this.#json) for (const line of notCopiedLines(path, notCopied)) this.#print(() => line, {});

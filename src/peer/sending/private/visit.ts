@@ -6,6 +6,7 @@ import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { withoutZone } from '../../../net/address.ts';
 import type { Access } from '../../encryption/sent-doors.ts';
 import type { TlsKey } from '../../encryption/tls-doors.ts';
+import type { Place } from '../../folders/update/place.ts';
 import { parseVersion, succession, type Version } from '../../folders/versions/version.ts';
 import { mayTellOf } from '../../named-by-strangers.ts';
 import type { Peer } from '../../peer.ts';
@@ -19,6 +20,9 @@ import { hasSignedChannel, keyOfPass, keyOfSecret, proofOfKey, provesKey } from 
 import type { SigningSenders } from './signing-senders.ts';
 
 const MAX_SENDER_CHARACTERS = 50;
+
+/** The places of the updates that were begun as a mirror. No update of a sent content outlives the process. */
+const mirrors = new WeakMap<PeerContent, Place>();
 
 export interface VisitOptions {
   readonly peer: Pick<Peer, 'sentDoors' | 'admit' | 'content' | 'contents' | 'updates'>;
@@ -86,7 +90,7 @@ export class Visit implements PrivateWay {
       this.#proof = (await this.#channel.expect('proof')).bytes;
       for (;;) {
         const message = await this.#channel.next();
-        if (message.kind === 'offer') this.#offered(decodeMessage(message.bytes));
+        if (message.kind === 'offer') await this.#offered(decodeMessage(message.bytes));
         else if (message.kind === 'terms') this.#terms ??= message;
         else if (message.kind === 'version') this.#version ??= parseVersion(message.bytes);
         else if (message.kind === 'pass') this.#pass ??= message.bytes;
@@ -122,8 +126,11 @@ export class Visit implements PrivateWay {
     const options = { sent: { from, secret }, version: isNew ? this.#ownVersion : undefined };
     const own = join(downloads, folderOfSender(from));
     const earlier = options.version && this.#earlierFolder(options.version, from, folder, own);
-    if (earlier) await peer.updates.start({ folder: earlier.folder, savedAs: earlier.savedAs! }, wanted, options);
-    else await get(wanted, { ...options, folder: folder ?? own });
+    if (earlier) {
+      const place = { folder: earlier.folder, savedAs: earlier.savedAs! };
+      const begun = await peer.updates.start(place, wanted, { ...options, keepsReplaced: !offer.isMirror });
+      if (offer.isMirror) mirrors.set(begun, place);
+    } else await get(wanted, { ...options, folder: folder ?? own });
     const content = this.#content;
     if (!content) throw unproven();
     this.#join();
@@ -189,12 +196,13 @@ export class Visit implements PrivateWay {
     return this.#options.peer.sentDoors.keysOf(content).find(isSenders);
   }
 
-  #offered(offer: Message | undefined): void {
+  async #offered(offer: Message | undefined): Promise<void> {
     if (offer?.kind !== 'offer' || offer.isInvitation) return;
     const sha1 = formatInfoHash(offer.infoHash);
     const isFirst = this.#sha1 === undefined;
     this.#sha1 ??= sha1;
     if (sha1 !== this.#sha1) throw new ChannelError('the sender offers another content');
+    if (isFirst && !offer.isMirror) await this.#cancelMirror(offer.from);
     const [content, version] = [this.#content, this.#ownVersion];
     // A new run shuts out the recipients of the last one, even before this machine is confirmed.
     if (isFirst && content && this.#hasSigned(content.version) && !this.#sharedKey(content)) {
@@ -204,6 +212,16 @@ export class Visit implements PrivateWay {
     const isNewer = content?.version && version && succession(content.version, version) === 'newer';
     if (isNewer && this.#mayUpdate(content, offer.from)) content.expectVersion(version);
     this.#options.hear(offer, this.#channel.host, this);
+  }
+
+  /** An interrupted mirror must not delete files in a run that promises to keep them. The update starts anew instead. */
+  async #cancelMirror(from: string): Promise<void> {
+    const content = this.#content;
+    const place = content?.update?.state === 'updating' && this.#mayUpdate(content, from) && mirrors.get(content);
+    if (!place) return;
+    await this.#options.peer.updates.cancel(place).catch((cause) => {
+      throw new ChannelError('an earlier update cannot be cancelled', { cause });
+    });
   }
 
   #askForPass(): void {

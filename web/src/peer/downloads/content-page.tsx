@@ -270,7 +270,7 @@ function progressDetail(view: PeerContentView): string {
 }
 
 function Details({ content, live }: { content: ReadonlySignal<PeerContentView>; live: ContentLive }) {
-  const { sha1, name, folder, savedAs, isPrivate, sentBy, trackerError } = content.value;
+  const { sha1, name, folder, savedAs, isPrivate, sentBy, trackerError, update } = content.value;
   const map = live.map.value;
   const magnet = magnetLink({ sha1, name });
   const damaged = wrongPieces(content.value);
@@ -299,6 +299,12 @@ function Details({ content, live }: { content: ReadonlySignal<PeerContentView>; 
         {savedAs !== null && savedAs !== name && (
           <Fact label="Saved as">
             <Name value={savedAs} fallback="" />
+          </Fact>
+        )}
+        {update?.replaced && (
+          <Fact label="Earlier files">
+            {formatPlural(update.replaced.files, 'replaced or deleted file')} kept in{' '}
+            <bdi class="wrap">{update.replaced.folder}</bdi>
           </Fact>
         )}
         {map && (

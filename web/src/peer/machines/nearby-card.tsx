@@ -1,5 +1,6 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { NearbyMachinesView, NearbyMachineView } from '../../../../src/api/peer/machine-schemas.ts';
+import { shownName } from '../../../../src/runtime/visible-text.ts';
 import { getJson } from '../../api/api-client.ts';
 import { useResource } from '../../api/use-resource.ts';
 import { Button } from '../../components/button.tsx';
@@ -72,7 +73,7 @@ function Machine({ machine }: { machine: NearbyMachineView }) {
     >
       <div class="machine-text">
         <strong>
-          <Name value={name} />
+          <Name value={shownName(name)} />
         </strong>
         <span class="soft wrap">
           {host} · <bdi>version {version}</bdi>

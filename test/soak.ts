@@ -3,7 +3,7 @@
 import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { runFiles } from './run-files.ts';
 import { ROOT, type Tier, testFiles } from './tiers.ts';
@@ -11,9 +11,14 @@ import { ROOT, type Tier, testFiles } from './tiers.ts';
 const SIMULATIONS_A_ROUND = 100;
 const FUZZ_MINUTES_A_ROUND = 0.5;
 const FAULTS_FACTOR = 2;
+const FULL_LOAD = { SOAK_FULL_LOAD: '1' };
 
+const sourceOf = (path: string) => readFileSync(join(ROOT, path), 'utf8');
 const importing = (tier: Tier, module: string) =>
-  testFiles(tier).filter((path) => readFileSync(join(ROOT, path), 'utf8').includes(`${module}';`));
+  testFiles(tier).filter((path) => sourceOf(path).includes(`${module}';`));
+const underLoad = [...testFiles('system'), ...testFiles('timing')].filter((path) =>
+  helpersOf(path).has('test/faults/load-level.ts'),
+);
 
 /** Each part runs one round with the inputs of a seed, and returns whether it found nothing. */
 const PARTS: Record<string, (seed: number) => boolean | Promise<boolean>> = {
@@ -21,17 +26,26 @@ const PARTS: Record<string, (seed: number) => boolean | Promise<boolean>> = {
   fuzzing: (seed) => run('fuzz/main.ts', '--seed', seed, '--minutes', FUZZ_MINUTES_A_ROUND),
   properties: (seed) => runFiles(importing('quick', 'fast-check'), 2, { FAST_CHECK_SEED: String(seed) }),
   // These kill real processes, so no seed can repeat them exactly.
-  kills: () => runFiles(importing('system', '/rounds.ts'), 1, { SOAK_ROUNDS_FACTOR: String(FAULTS_FACTOR) }),
+  kills: () =>
+    runFiles(importing('system', '/rounds.ts'), 1, { ...FULL_LOAD, SOAK_ROUNDS_FACTOR: String(FAULTS_FACTOR) }),
+  faults: (seed) => runFiles([underLoad[seed % underLoad.length]], 1, FULL_LOAD),
+};
+
+/** These parts have no rounds: each of their files runs once. */
+const ONCE: Record<string, { files: string[]; env?: NodeJS.ProcessEnv } | undefined> = {
+  platforms: { files: testFiles('soak') },
+  'all-faults': { files: underLoad, env: FULL_LOAD },
 };
 
 const USAGE = `npm run test:soak -- [--minutes N] [--only PART] [--seed S]
-npm run test:soak -- --only platforms [TEXT...]
+npm run test:soak -- --only platforms|all-faults [TEXT...]
 
   --minutes N   begin no further round after this time (default: 10)
   --only PART   one of ${Object.keys(PARTS).join(', ')}
   --seed S      run a single round with this seed, to repeat a failure
 
 With \`--only platforms\`, the files named *.soak.test.ts run once: other systems, other disks and the newest services.
+With \`--only all-faults\`, all tests of faults run once under the full load; a round runs only one of their files.
 With TEXT, only those whose path contains one of the texts are run.`;
 
 const { values, positionals } = parseArgs({
@@ -43,12 +57,13 @@ const { values, positionals } = parseArgs({
     help: { type: 'boolean' },
   },
 });
-if (values.only === 'platforms') {
-  const files = testFiles('soak').filter(
+const once = ONCE[values.only ?? ''];
+if (once !== undefined) {
+  const files = once.files.filter(
     (path) => positionals.length === 0 || positionals.some((text) => path.includes(text)),
   );
   if (files.length === 0) console.error(`No test file of this command matches.\n\n${USAGE}`);
-  process.exit(files.length === 0 ? 2 : (await runFiles(files, 1)) ? 0 : 1);
+  process.exit(files.length === 0 ? 2 : (await runFiles(files, 1, once.env)) ? 0 : 1);
 }
 const minutes = Number(values.minutes);
 const parts = Object.entries(PARTS).filter(([name]) => values.only === undefined || name === values.only);
@@ -76,6 +91,15 @@ do {
   rounds++;
 } while (values.seed === undefined && performance.now() < endMs);
 console.log(`\nNothing failed in ${rounds} ${rounds === 1 ? 'round' : 'rounds'}.`);
+
+/** Returns the files in test/ that a file imports, directly or through others. Imports of types do not count. */
+function helpersOf(path: string, found = new Set<string>()): Set<string> {
+  for (const [, relative] of sourceOf(path).matchAll(/^import (?!type )[^;]*'(\.[^']*)';/gm)) {
+    const helper = join(dirname(path), relative);
+    if (helper.startsWith('test/') && !found.has(helper)) helpersOf(helper, found.add(helper));
+  }
+  return found;
+}
 
 function run(...args: (string | number)[]): boolean {
   return spawnSync(process.execPath, args.map(String), { cwd: ROOT, stdio: 'inherit' }).status === 0;

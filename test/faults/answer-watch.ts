@@ -3,9 +3,8 @@ import { EVENT_STARTED, encodeAnnounceRequest, encodeConnectRequest } from '../.
 import { newInfoHash } from '../harness/udp-client.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { ClientSocket, type Target } from './client-socket.ts';
+import { LOAD } from './load-level.ts';
 
-/** Interval between requests. */
-const TURN_MS = 10;
 /** The port of a peer that keeps announcing without changes, so the master answers it from memory. */
 const FIRST_PORT = 1;
 const LAST_PORT = 65_535;
@@ -66,7 +65,7 @@ export class AnswerWatch {
    */
   static async start(group: Target, host: string): Promise<AnswerWatch> {
     const watch = new AnswerWatch(await ClientSocket.open(host), group);
-    watch.#timer = setInterval(() => watch.#ask(), TURN_MS);
+    watch.#timer = setInterval(() => watch.#ask(), LOAD.watchPauseMs);
     return watch;
   }
 

@@ -6,19 +6,15 @@ import { changeQuery, encodeChange, LoadPeers, type PeerChange } from '../harnes
 import type { TrackerApi } from '../harness/tracker-api.ts';
 import { newTransactionId } from '../harness/udp-client.ts';
 import { ClientSocket, type Target } from './client-socket.ts';
+import { LOAD } from './load-level.ts';
 
 const CONTENTS = 8;
 /** Maximum number of UDP announces in flight. */
 const WINDOW = 24;
-/** The default limits the load, so that the instances that a test starts meanwhile get enough of the processor. */
-const CHANGES_PER_SECOND = 400;
-/** Announces that leave together. They cost every instance one commit. */
-const CHANGES_A_TURN = 12;
 /** Retry after this long without a reply, possibly at another instance. */
 const ASK_AGAIN_MS = 250;
 /** Request a new connection ID this often. An ID is valid for two minutes. */
 const NEW_ID_MS = 30_000;
-const HTTP_PAUSE_MS = 100;
 const HTTP_PATIENCE_MS = 1_000;
 
 /** An announce that is repeated until it gets a reply. */
@@ -116,10 +112,10 @@ export class ClusterLoad {
       if (reply.action === 'announce') this.#acknowledge(announcing);
       else refusal ??= reply;
     });
-    const { changesPerSecond = CHANGES_PER_SECOND } = this.#targets;
+    const { changesPerSecond = LOAD.changesPerSecond } = this.#targets;
     let begun = 0;
     const startedAt = performance.now();
-    await turns(stopping, (1_000 * CHANGES_A_TURN) / changesPerSecond, () => {
+    await turns(stopping, (1_000 * LOAD.changesATurn) / changesPerSecond, () => {
       assert.equal(refusal, undefined, 'the cluster replied to an announce with another kind of message');
       const now = performance.now();
       if (now - connectedAt > NEW_ID_MS && now - askedAt > ASK_AGAIN_MS) {
@@ -144,7 +140,7 @@ export class ClusterLoad {
 
   async #overHttp(stopping: AbortSignal): Promise<void> {
     let announcing = this.#next();
-    await turns(stopping, HTTP_PAUSE_MS, async () => {
+    await turns(stopping, LOAD.httpPauseMs, async () => {
       const instances = this.#targets.instances();
       const { host, port } = instances[randomInt(instances.length)];
       announcing.attempts++;

@@ -1,4 +1,5 @@
 import { describe, test } from 'node:test';
+import { LOAD } from '../faults/load-level.ts';
 import { missingPrograms } from '../harness/programs.ts';
 import { missingForLan } from './lan.ts';
 import { OneAddress } from './one-address.ts';
@@ -9,7 +10,7 @@ const missing = missingForLan() || missingPrograms('keepalived', 'curl');
 
 describe('clients that know a single address, which keepalived moves', { skip: missing }, () => {
   test('get replies again after the master or the machine with that address dies', async (t) => {
-    await using cluster = await OneAddress.start(400);
+    await using cluster = await OneAddress.start(LOAD.changesPerSecond);
     const load = await cluster.load.start();
     for (const victim of [() => cluster.holder(), () => cluster.master(), () => cluster.holder()]) {
       await cluster.load.acknowledges(ANNOUNCES);

@@ -5,19 +5,17 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { LOG_FILE } from '../../src/cluster/storage/log-store.ts';
 import { NEWEST_LEVEL } from '../../src/tracker/feature-levels.ts';
+import { LOAD } from '../faults/load-level.ts';
 import { type Stage, underLoad } from '../faults/stage.ts';
 import { SWARMKEEPER } from '../harness/start-swarmkeeper.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { programOf, RELEASES } from './releases.ts';
 
-/** Maximum number of announces between two faults. If there are none, the next one interrupts the election. */
-const MOST_ANNOUNCES = 400;
-
 /** Kills a random instance, of whatever release, and starts it again. Any of them may become the master. */
 async function killOne(stage: Stage): Promise<void> {
   const victim = stage.alive[randomInt(stage.alive.length)];
   await victim.kill();
-  await stage.load.acknowledges(randomInt(MOST_ANNOUNCES));
+  await stage.load.acknowledges(randomInt(LOAD.mostBetweenFaults));
   await victim.start();
   await stage.serves();
 }
@@ -40,7 +38,7 @@ for (const release of RELEASES) {
         assert.equal((await stage.alive[0].api.cluster()).featureLevel, release.level);
         member.program = SWARMKEEPER;
         await member.start();
-        await stage.load.acknowledges(randomInt(MOST_ANNOUNCES));
+        await stage.load.acknowledges(randomInt(LOAD.mostBetweenFaults));
         await killOne(stage);
       }
       await stage.voters(3);

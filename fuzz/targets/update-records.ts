@@ -13,7 +13,7 @@ export const updateRecords: Target = {
   name: 'update-records',
   covers: ['peer/folders/update/switch/journal.ts'],
   refusals: [UpdateError],
-  tokens: ['../', '/', '\\u0000', 'null', '-1', '"format":2', '[]', '{}'],
+  tokens: ['../', '/', '\\u0000', 'null', '-1', '"format":3', '[]', '{}'],
   sample: (random) => {
     const path = () => `lesson/${random.pick(['a', 'b/c', anyText(random)])}`;
     const displaced = () => ({ path: path(), mark: random.pick([undefined, '3 17']), why: 'edited' as const });
@@ -30,6 +30,8 @@ export const updateRecords: Target = {
         files: anyList(random, 2, () => ({ path: path(), mark: '3 17', mode: 0o644 })),
         folders: anyList(random, 2, () => ({ path: path(), mtimeUs: 17 })),
       },
+      keptIn: random.pick([undefined, 'lesson (replaced)']),
+      shown: random.pick([undefined, 3]),
       standIn: random.pick([undefined, { root: 'lesson', inode: '12', known: [['/a', '3 17']] }]),
     };
     return Buffer.from(JSON.stringify({ format: 1, ...journal }));
@@ -38,7 +40,7 @@ export const updateRecords: Target = {
     const journal = parseRecord('journal', Buffer.from(input).toString(), JOURNAL);
     const { change, standIn } = journal;
     const touched = [...change.files, ...change.folders].map(({ path }) => path);
-    for (const path of [...changedPaths(change), ...touched, standIn?.root ?? 'lesson']) {
+    for (const path of [...changedPaths(change), ...touched, standIn?.root ?? 'lesson', journal.keptIn ?? 'lesson']) {
       assert.doesNotMatch(path, /(?:^|\/)\.{0,2}(?:\/|$)/, 'it could lead outside the download folder');
     }
     assert.deepEqual(parseRecord('journal', JSON.stringify({ format: 1, ...journal }), JOURNAL), journal);

@@ -23,12 +23,13 @@ type SqlValue = string | number | Uint8Array;
  *   bit field of the files that the user does not want, by their index in the torrent; NULL if the user wants all. `renamed` is
  *   `RenamedPaths` as a JSON list of pairs; NULL if only earlier releases have opened the content. `lacks` is a JSON list of
  *   `NotCopiedGroup`; NULL if the copy lacks nothing. `version` is
- *   `ContentVersion.stored`; NULL if the content has no version.
+ *   `ContentVersion.stored`; NULL if the content has no version. `mounts` is a JSON list of the mount points that a download depends on;
+ *   NULL if they are not known.
  * - FILE: the state of each file when its rows of CHUNK became true, by its index in the torrent. If the file has another state
  *   now, another program changed it. `edited ` before the time marks such a file until its chunks are hashed again, because its new
  *   state may be saved earlier.
  * - SAVED: the name of the content's file or folder, and whether the content was shared from the user's own files. Release 0.1.0
- *   recorded neither. `follows` is `FollowedLinks`, and NULL if the content is read through no link.
+ *   recorded neither. `follows` is `FollowedLinks`, and NULL if the content is read through no link. A download has it with `--atomic`.
  * - MADE: the files that this peer created, by their index in the torrent. All others belong to the user. Words before an identity
  *   mark files that it may only complete (`MadeRecord`).
  * - APPLIED: how much of which manifest the files of a download have got (`Applied`).
@@ -95,6 +96,7 @@ const PEER_FORMAT: SqliteFormat = {
     CREATE INDEX SAVED_BY_NAME ON SAVED (name);`,
     `ALTER TABLE SAVED ADD COLUMN follows TEXT;
     ALTER TABLE CONTENT ADD COLUMN lacks TEXT;`,
+    'ALTER TABLE CONTENT ADD COLUMN mounts TEXT;',
   ],
 };
 
@@ -310,6 +312,18 @@ export class PeerDatabase {
   saveNotCopied(sha1: string, notCopied: readonly NotCopiedGroup[] | undefined): void {
     const lacks = notCopied ? JSON.stringify(notCopied) : '';
     this.#guard(() => this.#run("UPDATE CONTENT SET lacks = nullif(?, '') WHERE sha1 = ?", lacks, sha1));
+  }
+
+  /** Returns undefined if they are not known, or are those of another download folder. */
+  mounts(sha1: string, folder: string): string[] | undefined {
+    return this.#guard(() => {
+      const [row] = this.#all('SELECT mounts FROM CONTENT WHERE sha1 = ? AND folder = ?', sha1, folder);
+      return row?.mounts ? JSON.parse(String(row.mounts)) : undefined;
+    });
+  }
+
+  saveMounts(sha1: string, mounts: readonly string[]): void {
+    this.#guard(() => this.#run('UPDATE CONTENT SET mounts = ? WHERE sha1 = ?', JSON.stringify(mounts), sha1));
   }
 
   saveUnwanted(sha1: string, unwanted: Uint8Array): void {

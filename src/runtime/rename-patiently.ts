@@ -22,7 +22,7 @@ export async function renamePatiently(from: string, to: string): Promise<void> {
 }
 
 /** The same for callers that cannot use a promise. It blocks the thread while it waits. */
-export function renamePatientlySync(from: string, to: string): void {
+export function renamePatientlySync(from: string | Buffer, to: string | Buffer): void {
   for (const pauseMs of PAUSES_MS) {
     try {
       renameSync(from, to);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, watch } from 'node:fs';
 import { test } from 'node:test';
 import { Random } from '../../sim/random.ts';
-import { workFolderOf } from '../../src/peer/folders/update/place.ts';
+import { workFolderOf } from '../../src/peer/folders/disk/place.ts';
 import {
   changedEntries,
   readEntries,

@@ -164,6 +164,9 @@ export const AddContentSchema = z.strictObject({
     description:
       'Replace the earlier download of that name in the folder, and keep what the user has added or edited. A name leads only to a later version from the same publisher',
   }),
+  atomic: z.boolean().default(false).meta({
+    description: 'Like `update`, but each version gets a read-only folder, and the path is a link to the newest one',
+  }),
   previous: z.boolean().default(false).meta({
     description: 'Bring back the version that the last update replaced; `content` is the name of the download',
   }),

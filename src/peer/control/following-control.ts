@@ -98,6 +98,8 @@ export class FollowingControl {
     const request = text === undefined ? undefined : { text, folder, saveAs };
     const known = this.#peer.content(text ?? '') ?? (request && (await this.#continued(request, options)));
     if (known) await requireOwnDownload(known, options.folder);
+    if (known?.savedAs !== undefined)
+      await this.#peer.updates.require({ folder: known.folder, savedAs: known.savedAs }, options.atomic);
     // A download of another publisher takes an update, which ends with an error unless a peer proves the new key.
     const isUsable = known && (publisher === undefined || isOpenTo(known, publisher));
     const { sha1, warnings } = isUsable ? { sha1: known.sha1, warnings: [] } : await begin();
@@ -112,7 +114,7 @@ export class FollowingControl {
     const former = this.#all.find(sha1);
     const isSame =
       former?.sha1s.includes(sha1) && (publisher === undefined || (former.state.key ?? publisher) === publisher);
-    const following = former && isSame ? former : await this.#all.follow(content, peers, options.files);
+    const following = former && isSame ? former : await this.#all.follow(content, peers, options.files, options.atomic);
     if (following === former && !former.saved.isPaused) former.start();
     if (request) this.#open.set(following.saved.id, request);
     this.#remember(following.saved);
@@ -186,11 +188,11 @@ export class FollowingControl {
     const { version } = earlier ? await this.#peer.versionOf(earlier.sha1) : {};
     if (!version || version.key !== outcome?.key || version.key !== (options.publisher ?? version.key))
       return undefined;
-    const { peers = [], files, sequential, overwrite, paused } = options;
+    const { peers = [], files, sequential, overwrite, paused, atomic: isAtomic } = options;
     const wanted = { infoHash: parseInfoHash(version.sha1), name: savedAs, trackers: [], peers: [] };
     const choices = { sequential, overwrite, ...(files && { wants: fileFilter(files) }) };
     const start = paused ? 'paused' : 'run';
-    return await this.#peer.updates.start({ folder, savedAs }, wanted, { peers, version, choices, start });
+    return await this.#peer.updates.start({ folder, savedAs }, wanted, { peers, version, choices, start, isAtomic });
   }
 
   #remember(saved: SavedFollowing): void {

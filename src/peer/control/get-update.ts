@@ -2,7 +2,7 @@
 
 import { resolve } from 'node:path';
 import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
-import { type Place, pathOfPlace } from '../folders/update/place.ts';
+import { type Place, pathOfPlace } from '../folders/disk/place.ts';
 import { sharedError, UpdateError } from '../folders/update/update-error.ts';
 import type { UpdateOptions } from '../folders/update/updates.ts';
 import { PUBLISHER_VERDICT_MS } from '../folders/versions/publisher-check.ts';
@@ -24,13 +24,16 @@ export interface UpdateRequest {
   readonly peers: readonly Address[];
   /** The key that the user trusts, in place of that of the earlier download. */
   readonly publisher?: string | undefined;
+  readonly isAtomic?: boolean | undefined;
+  /** True if more versions will come, so that even a first download must be one that they can replace. */
+  readonly isFollowed?: boolean | undefined;
   readonly signal: AbortSignal;
 }
 
 export interface FoundUpdate {
   readonly wanted: WantedContent;
   readonly folder: string;
-  /** Where the earlier download is. `none`: there is none. `unknown`: only the torrent can tell, which is not here yet. */
+  /** Where the earlier download is, or the link of `--atomic`. `none`: there is none. `unknown`: only the torrent can tell, which is not here yet. */
   readonly place: Place | 'none' | 'unknown';
   /** The version of `wanted`, if the publisher of the earlier download has signed it. */
   readonly version?: Version | undefined;
@@ -53,12 +56,14 @@ export async function findUpdate(peer: Peer, request: UpdateRequest): Promise<Fo
   const place = savedAs === undefined ? undefined : { folder, savedAs };
   const earlier = place && (await peer.updates.at(place));
   if (place && earlier) await requireNotOwn(peer, place, earlier.sha1, found);
+  if (place && (earlier || (found && request.isFollowed))) await peer.updates.require(place, request.isAtomic);
   if (place && earlier && isNamed && !earlier.isShared) {
     const later = await laterVersion(peer, request, place, earlier.sha1, found);
     if (later) return { folder, place, ...later };
   }
   if (result.status === 'rejected') throw result.reason;
-  return { wanted: result.value, folder, place: place ? (earlier ? place : 'none') : 'unknown', warnings: [] };
+  const isStaged = earlier || request.isAtomic;
+  return { wanted: result.value, folder, place: place ? (isStaged ? place : 'none') : 'unknown', warnings: [] };
 }
 
 /**

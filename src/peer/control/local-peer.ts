@@ -145,21 +145,27 @@ export class LocalPeer implements PeerControl {
   }
 
   async get(what: string | TorrentBytes, options: LocalGetOptions = {}): Promise<ContentHandle> {
+    if (options.atomic && options.files)
+      throw new PeerError('BAD_REQUEST', 'an atomic download has whole versions, so its files cannot be chosen');
+    this.#signal(options.signal).throwIfAborted();
+    return await (options.follow ? this.#getFollowed(what, options) : this.#getOnce(what, options));
+  }
+
+  async #getOnce(what: string | TorrentBytes, options: LocalGetOptions): Promise<ContentHandle> {
     const { folder = this.#options.downloads, peers = [], files, sequential, overwrite, paused, preview } = options;
     const signal = this.#signal(options.signal);
-    signal.throwIfAborted();
     const text = typeof what === 'string' ? what : undefined;
-    if (options.follow) return await this.#getFollowed(what, options);
     if (options.previous) return await this.#getPrevious(text ?? '', folder);
+    const { publisher, atomic: isAtomic, follow: isFollowed } = options;
+    const isUpdate = options.update || isAtomic || isFollowed;
     // Updates run unattended. While the publisher is away, a longer name would be somebody else's content.
-    const match = options.update ? 'whole' : 'start';
+    const match = isUpdate ? 'whole' : 'start';
     const find = async () =>
       typeof what === 'string'
         ? await untilAborted(this.#peer.find(what, signal, match), signal)
         : wantedTorrent(what.bytes, what.called);
-    const { publisher } = options;
-    const request = { text, find, folder, peers, publisher, saveAs: options.saveAs, signal };
-    const update = options.update ? await findUpdate(this.#peer, request) : undefined;
+    const request = { text, find, folder, peers, publisher, isAtomic, isFollowed, saveAs: options.saveAs, signal };
+    const update = isUpdate ? await findUpdate(this.#peer, request) : undefined;
     const found = update?.wanted ?? (await find());
     if (found.origin) options.onFound?.(`Found ${found.name}, ${found.origin}`);
     const wanted = { ...found, name: found.name ?? options.name, saveAs: options.saveAs ?? found.saveAs };
@@ -168,7 +174,7 @@ export class LocalPeer implements PeerControl {
     const start = paused ? 'paused' : preview ? 'preview' : 'run';
     const isKnown = this.#peer.content(formatInfoHash(found.infoHash)) !== undefined;
     const content = update
-      ? await startUpdate(this.#peer, { ...update, wanted }, { peers, choices, start, publisher }, signal)
+      ? await startUpdate(this.#peer, { ...update, wanted }, { peers, choices, start, publisher, isAtomic }, signal)
       : await this.#get(wanted, { folder, peers, choices, start, publisher });
     const { sha1 } = content;
     this.#follow(sha1);
@@ -371,7 +377,7 @@ export class LocalPeer implements PeerControl {
 
   async #getFollowed(what: string | TorrentBytes, options: LocalGetOptions): Promise<ContentHandle> {
     const text = typeof what === 'string' ? what : undefined;
-    const begin = () => this.get(what, { ...options, follow: false, update: true });
+    const begin = () => this.#getOnce(what, options);
     const started = await this.following.follow(text, options, begin);
     const follow = (listener: (event: PeerEvent) => void) => this.#events.on(listener);
     return contentHandle(this, { ...started, files: options.files, follow, isFollowed: true });

@@ -318,6 +318,11 @@ export interface GetOptions {
    */
   readonly update?: boolean | undefined;
   /**
+   * Like `update`, for programs that need whole versions. Each version gets a read-only folder of its own, and the path is a link to
+   * the newest one. The path must be free, or such a link already. It does not work with `files`.
+   */
+  readonly atomic?: boolean | undefined;
+  /**
    * Brings back the version that the last update replaced. `content` is then the name of the download in the folder. Rejects with
    * NO_PREVIOUS, or with PARTLY_RESTORED if the user had edited or deleted some of its files.
    */

@@ -328,7 +328,7 @@ export class ChunkStore {
     // If all chunks are correct, the other program has changed only the times.
     const isEdited = (place: number) =>
       verified.wasChanged(place) || (edits.has(place) && !isComplete(this.#parts, place));
-    return own.deletable().filter((place) => !isEdited(place));
+    return own.deletable(isEdited);
   }
 
   /** Deletes these files, under the names that they have now. The content must then be removed. @throws {FileError} */

@@ -18,6 +18,8 @@ const HAS_MODES = process.platform !== 'win32';
 export function applyAttributes(fd: number, place: string, given: FileAttributes): AttributeName[] {
   const before = fstatSync(fd, { bigint: true });
   const wanted = given.staysClosed ? { ...given, mode: given.mode & ~deniedRights(Number(before.mode)) } : given;
+  // Its other name may be in a snapshot of the user.
+  if (before.nlink > 1) return missingAttributes(before, wanted);
   if (!hasMode(before, wanted)) unlessRefused(() => fchmodSync(fd, wanted.mode));
   if (wanted.mtimeUs !== undefined && Number(before.mtimeNs / 1000n) !== wanted.mtimeUs) {
     const time = fileTime(wanted.mtimeUs);

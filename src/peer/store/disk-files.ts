@@ -424,7 +424,7 @@ export class DiskFiles implements FileLayer {
   #locateToChange(path: FilePath): Located {
     const file = this.#locate(path);
     if (!this.#hasLinks) return file;
-    const message = `${file.place} is shared through a link, and nothing is written through links; put it back, or share it again`;
+    const message = `${file.place} lies behind a link, and nothing is written through links; put it back, or else share it again or get it with --update`;
     throw new FileError('LEADS_ELSEWHERE', file.place, message);
   }
 

@@ -72,6 +72,8 @@ export type FileErrorCode =
   | 'NOT_A_FILE'
   | 'LEADS_ELSEWHERE'
   | 'UNWRITABLE'
+  /** The disk that had its files is away. */
+  | 'UNMOUNTED'
   | 'DISK_FULL'
   | 'FILE_FAILED';
 

@@ -8,6 +8,7 @@ import type { PartNames } from './part-names.ts';
 import type { SourceAttributes } from './source-attributes.ts';
 
 const NOT_KEPT = 'this disk does not keep it';
+const LINKED = 'the file has a second name (a hard link), which would change too';
 
 export interface ModesAndTimesOptions {
   readonly info: TorrentInfo;
@@ -73,7 +74,9 @@ export class ModesAndTimes {
     const missing = this.#apply(place, this.#source().complete(place));
     for (const what of missing ?? []) {
       const { path } = this.#store.info.files[place];
-      this.#failures.push({ path: path.slice(path.length > 1 ? 1 : 0).join('/'), what, reason: NOT_KEPT });
+      const isLinked = (this.#store.files.identify(this.#store.names.path(place))?.links ?? 1) > 1;
+      const reason = isLinked ? LINKED : NOT_KEPT;
+      this.#failures.push({ path: path.slice(path.length > 1 ? 1 : 0).join('/'), what, reason });
     }
     // A file that is hashed again may turn out to be unchanged.
     if (missing) this.#due.delete(place);

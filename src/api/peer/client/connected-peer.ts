@@ -138,13 +138,14 @@ export class ConnectedPeer implements PeerControl {
       ...{ content, saveAs, files, sequential, overwrite, update, previous, paused },
       folder: folder === undefined ? undefined : resolve(folder),
       follow: options.follow || undefined,
+      atomic: options.atomic || undefined,
       publisher: options.publisher,
       peers: peers?.map(({ host, port }) => ({ host, port })),
     };
     const { sha1, warnings = [] } = await this.#json('POST', '/contents', AddedContentSchema, {
       body,
       signal,
-      isSlow: Boolean(update || previous || options.follow),
+      isSlow: Boolean(update || previous || options.follow || options.atomic),
     });
     const isFollowed = options.follow;
     const follow = (listener: (event: PeerEvent) => void) => this.#listen(listener, isFollowed ? undefined : sha1);

@@ -14,7 +14,9 @@ type Printer = Pick<TransferView, 'say' | 'hint' | 'warn'>;
 
 /** What the user has heard of one path. */
 interface Told {
-  readonly following: FollowingStatus;
+  readonly following: FollowingStatus | undefined;
+  /** The message of the last problem, until it is over. */
+  readonly problem: string | undefined;
   /** The version on its way, and since when. */
   readonly update: { readonly number: number; readonly sinceMs: number } | undefined;
 }
@@ -40,28 +42,38 @@ export class FollowingNews {
 
   /** Takes this as known, so that only what happens later is printed. */
   know({ following }: ContentStatus): void {
-    if (following) this.#told.set(following.id, { following, update: undefined });
+    if (following) this.#told.set(following.id, { following, problem: following.problem?.message, update: undefined });
+  }
+
+  /** Takes note of a problem that was told before the path had a status. */
+  knowProblem({ following }: ContentStatus, problem: string): void {
+    if (following) this.#told.set(following.id, { following: undefined, problem, update: undefined });
+  }
+
+  tellProblem(path: string | undefined, problem: NonNullable<FollowingStatus['problem']>): void {
+    this.#view.say([], { event: 'problem', path, ...problem });
+    this.#view.warn(problem.message);
   }
 
   hear(content: ContentStatus): void {
     const { following, sha1 } = content;
     if (following?.sha1 !== sha1) return;
     const { id, role, version, newest, state } = following;
-    const { following: before, update: former } = this.#told.get(id) ?? {};
+    const { following: before, problem: told, update: former } = this.#told.get(id) ?? {};
     const path = pathOf(content);
     let update = former;
     if (state === 'updating' && newest !== null && newest !== update?.number && content.state !== 'seeding') {
       update = { number: newest, sinceMs: performance.now() };
       this.#view.say([], { event: 'updating', path, version: newest, sha1 });
     }
-    this.#tellProblem(content, following, before);
+    const problem = this.#tellProblem(content, following, told);
     this.#tellKept(content, following, before);
     if (version !== null && version !== before?.version) {
       if (role === 'watch') this.#tellPublished(content, following);
       else this.#tellUpdated(content, following, update?.sinceMs);
     }
     this.#tellLeftOut(path, following, before);
-    this.#told.set(id, { following, update });
+    this.#told.set(id, { following, problem, update });
   }
 
   #tellPublished(content: ContentStatus, { version, key }: FollowingStatus): void {
@@ -106,15 +118,15 @@ export class FollowingNews {
     }
   }
 
-  #tellProblem(content: ContentStatus, now: FollowingStatus, before: FollowingStatus | undefined): void {
+  /** @returns the message that holds from now on */
+  #tellProblem(content: ContentStatus, now: FollowingStatus, told: string | undefined): string | undefined {
     const { problem, state } = now;
     const path = pathOf(content);
-    if (problem?.message === before?.problem?.message || state === 'paused') return;
+    // Another attempt is no recovery yet.
+    if (problem?.message === told || state === 'paused' || (!problem && state === 'updating')) return told;
     if (!problem) this.#view.say([`${shownPath(path)}  the problem is over`], { event: 'recovered', path });
-    else if (!(this.#options.isAwaited && endsTheWait(now))) {
-      this.#view.say([], { event: 'problem', path, ...problem });
-      this.#view.warn(problem.message);
-    }
+    else if (!(this.#options.isAwaited && endsTheWait(now))) this.tellProblem(path, problem);
+    return problem?.message;
   }
 
   /** The command has named those of the first version. */

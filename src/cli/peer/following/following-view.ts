@@ -1,10 +1,13 @@
-import { pathOf } from '../../../peer/control/completion.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { pathOf, untilAborted } from '../../../peer/control/completion.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
-import type { ContentStatus, FollowerStatus } from '../../../peer/control/peer-control.ts';
+import type { ContentHandle, ContentStatus, FollowerStatus } from '../../../peer/control/peer-control.ts';
 import { watchedTerminal } from '../../terminal/output.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { followerLines } from './follower-lines.ts';
 import { FollowingNews, type NewsOptions } from './following-news.ts';
+
+const LOOK_FOR_DISK_MS = 2_000;
 
 /** A path that the command has announced. */
 interface Shown {
@@ -32,6 +35,23 @@ export class FollowingView {
       for (const shown of this.#shown.values()) this.#hearFollowers(shown);
     });
     view.addLines((rows) => this.#lines(rows));
+  }
+
+  /** Starts to follow a path. If its disk is away, it says so and waits. */
+  async whenMounted(start: () => Promise<ContentHandle>, signal: AbortSignal): Promise<ContentHandle> {
+    for (let told: string | undefined; ; ) {
+      try {
+        const download = await start();
+        if (told !== undefined) this.#news.knowProblem(await this.#peer.status(download.sha1), told);
+        return download;
+      } catch (error) {
+        const { code, message, path } = error as Error & { code?: string; path?: string };
+        if (code !== 'UNMOUNTED') throw error;
+        if (message !== told) this.#news.tellProblem(path, { code, message });
+        told = message;
+        await untilAborted(sleep(LOOK_FOR_DISK_MS), signal);
+      }
+    }
   }
 
   /** Shows the path of this content from now on. */

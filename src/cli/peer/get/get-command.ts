@@ -50,12 +50,19 @@ function declare() {
       new Option('--previous', 'Undo the last update of the download with this name').conflicts([
         'update',
         'follow',
+        'atomic',
         'overwrite',
         'files',
         'publisher',
       ]),
     )
     .option('--follow', 'Keep it at the newest version of its publisher. Files that you edit or add are kept')
+    .addOption(
+      new Option(
+        '--atomic',
+        'For programs that need whole versions: make the path a link to a read-only folder, and switch that link at each update',
+      ).conflicts(['overwrite', 'files']),
+    )
     .option(
       '--publisher <key>',
       'Download only versions from the publisher with this key, which `share --watch` prints',
@@ -115,13 +122,14 @@ function checkFollow({ output, seed }: GetOptions, command: CommandUnknownOpts):
 /** @throws {CommanderError} for wrong usage of `-o -` */
 function checkPipe(
   wanted: readonly string[],
-  { json, background, update, previous, publisher }: GetOptions,
+  { json, background, update, previous, atomic, publisher }: GetOptions,
   command: CommandUnknownOpts,
 ): void {
   if (wanted.length > 1) command.error('error: -o - writes a single file; name only one content');
   if (json) command.error('error: -o - does not work with --json, because both use the standard output');
   if (background) command.error('error: -o - does not work with --background; give -o a folder');
-  if (update || previous) command.error('error: -o - keeps no download that could be updated; give -o a folder');
+  if (update || previous || atomic)
+    command.error('error: -o - keeps no download that could be updated; give -o a folder');
   if (publisher) command.error('error: -o - cannot check --publisher before it writes; give -o a folder');
   // A stranger's bytes could control the terminal.
   if (process.stdout.isTTY) command.error('error: -o - does not write to a terminal; add `> FILE` or `| PROGRAM`');
@@ -178,7 +186,8 @@ async function getOne(
   const startedMs = performance.now();
   const onWarning = (message: string) => view.warn(message);
   const onFound = (message: string) => watchedTerminal() && view.hint(message);
-  const download = await peer.get(text, { ...choicesOf(options), signal, givesUp: true, onWarning, onFound });
+  const start = () => peer.get(text, { ...choicesOf(options), signal, givesUp: true, onWarning, onFound });
+  const download = await (versions ? versions.whenMounted(start, signal) : start());
   for (const warning of download.warnings) view.warn(warning);
   if (versions) await versions.add(download.sha1);
   else view.show(peer.content(download.sha1));
@@ -246,7 +255,7 @@ async function handOver(peer: PeerControl, text: string, options: GetOptions, vi
     view.warn(`no peer has ${name} yet, so its publisher is not checked; nothing is written before that`);
   // A download is also over if --files matches nothing.
   if (content.state === 'seeding') await download.completed();
-  if (options.update || options.previous) tellKept(content, view);
+  if (options.update || options.previous || options.atomic) tellKept(content, view);
   const { state, folder } = content;
   const added = options.follow ? 'keep its newest version in' : 'download it to';
   const outcome =
@@ -262,8 +271,8 @@ async function handOver(peer: PeerControl, text: string, options: GetOptions, vi
 }
 
 function choicesOf({ output: folder, peer: peers, files, sequential, overwrite, ...rest }: GetOptions) {
-  const { update, previous, follow, publisher } = rest;
-  return { folder, peers, files, sequential, overwrite, update, previous, follow, publisher };
+  const { update, previous, follow, atomic, publisher } = rest;
+  return { folder, peers, files, sequential, overwrite, update, previous, follow, atomic, publisher };
 }
 
 /** Alternatives if the user's own files or edits are in the way. They continue the reason, which ends with a first remedy. */

@@ -24,6 +24,8 @@ import type { SavedFollow } from './following-file.ts';
 /** After a failure. The time doubles with each further one. */
 const FIRST_RETRY_MS = 1_000;
 const LONGEST_RETRY_MS = 30_000;
+/** Looking for a disk costs next to nothing. */
+const LOOK_FOR_DISK_MS = 2_000;
 
 export interface FollowParts {
   readonly peer: Pick<Peer, 'content' | 'isKeyOf' | 'resume' | 'updates' | 'versions'>;
@@ -46,6 +48,8 @@ export class FollowedFolder implements Following<SavedFollow> {
   #subscription: ReturnType<Peer['versions']['follow']> | undefined;
   #failure: Problem | undefined;
   #conflict: Problem | undefined;
+  /** Set once `#requireFolder` has passed, with the reason for which the content was paused then. */
+  #checked: { readonly reason: string | undefined } | undefined;
   #retryMs = FIRST_RETRY_MS;
   #retryAtMs: number | undefined;
   #heard: { readonly content: PeerContent; readonly forget: () => void } | undefined;
@@ -155,6 +159,7 @@ export class FollowedFolder implements Following<SavedFollow> {
       } catch (error) {
         if (stop.aborted) break;
         this.#failure = problemOf(error);
+        if (this.#failure.code === 'UNMOUNTED') this.#retryMs = LOOK_FOR_DISK_MS;
         this.#retryLater();
       }
       this.#tell();
@@ -171,6 +176,7 @@ export class FollowedFolder implements Following<SavedFollow> {
     if (isWaiting) return;
     const isRetry = this.#retryAtMs !== undefined;
     this.#retryAtMs = undefined;
+    await this.#requireFolder();
     const content = this.#content;
     if (newest && (!content || this.#goal?.number !== newest.number)) {
       if (!content && this.#hadContent) return;
@@ -187,6 +193,20 @@ export class FollowedFolder implements Following<SavedFollow> {
       content.retryManifest();
     }
     this.#failure = undefined;
+  }
+
+  /**
+   * Refuses a path that no update could change, at the start and after a pause. So a missing disk is not taken for an edit. A folder
+   * that is back gets an update, which checks it.
+   */
+  async #requireFolder(): Promise<void> {
+    const { folder, savedAs, isAtomic } = this.#saved;
+    const reason = this.#content?.reason;
+    if (savedAs === undefined || (this.#checked && this.#checked.reason === reason && !this.#failure)) return;
+    await this.#parts.peer.updates.require({ folder, savedAs }, isAtomic);
+    const wasAway = this.#failure !== undefined || this.#content?.download === undefined;
+    if (wasAway && this.isEdited) this.repair();
+    this.#checked = { reason };
   }
 
   /** Learns the place, the publisher and the progress from the content. */
@@ -260,14 +280,14 @@ export class FollowedFolder implements Following<SavedFollow> {
 
   async #begin(version: Version): Promise<void> {
     const { peer, get, remove } = this.#parts;
-    const { sha1, folder, savedAs, peers, files } = this.#saved;
+    const { sha1, folder, savedAs, peers, files, isAtomic } = this.#saved;
     const first = peer.content(sha1);
     const [name, trackers] = [first?.name ?? savedAs, first?.tiers.flat() ?? []];
     const wanted = { infoHash: parseInfoHash(version.sha1), name, trackers, peers: [] };
     const choices = { keepsEdits: true, ...(files && { wants: this.#parts.fileFilter(files) }) };
-    const options = { folder, peers, version, choices };
+    const options = { folder, peers, version, choices, isAtomic };
     let content: PeerContent;
-    if (savedAs !== undefined && (await peer.updates.at({ folder, savedAs })) !== undefined) {
+    if (savedAs !== undefined && (isAtomic || (await peer.updates.at({ folder, savedAs })) !== undefined)) {
       // Another process of the user publishes this path. An update would put aside what the user has saved since.
       const path = join(folder, savedAs);
       if (peer.isKeyOf(path, version.key)) throw sharedError(path);
@@ -276,7 +296,8 @@ export class FollowedFolder implements Following<SavedFollow> {
     } else {
       // Nothing of the first version has arrived yet.
       if (first) await remove(sha1);
-      content = await get({ ...wanted, saveAs: savedAs ?? first?.saveAs }, options);
+      const named = { ...wanted, saveAs: savedAs ?? first?.saveAs };
+      content = await (isAtomic ? peer.updates.startIn(folder, named, options) : get(named, options));
       this.#saved = { ...this.#saved, sha1: content.sha1 };
     }
     content.addPeers(this.#hints);
@@ -320,6 +341,7 @@ export class FollowedFolder implements Following<SavedFollow> {
     const { name = content.sha1, reason, reasonCode = 'PAUSED', state, version, versionDispute } = content;
     if (reason !== undefined && reasonCode === 'OTHER_PUBLISHER') return { code: reasonCode, message: reason };
     if (reason !== undefined && this.isEdited) {
+      if (reason !== this.#checked?.reason && this.#run) return undefined;
       const message = `files of ${this.path} were changed here, so it is not passed on to others. The next version keeps your edits under other names`;
       return { code: 'EDITED', message };
     }

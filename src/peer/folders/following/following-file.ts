@@ -52,6 +52,7 @@ const FollowSchema = z.object({
   kept: z.array(z.object({ path: z.string(), keptAs: z.string(), why: z.enum(['edited', 'added']) })),
   /** The patterns that choose its files in every version. */
   files: z.array(z.string()).readonly().optional(),
+  isAtomic: z.boolean().optional(),
 });
 export type SavedFollow = z.infer<typeof FollowSchema>;
 

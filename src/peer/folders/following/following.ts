@@ -1,7 +1,7 @@
 // What a watched source and a followed folder have in common.
 
+import type { KeptFile } from '../disk/kept-files.ts';
 import type { LeftOut } from '../tree/source.ts';
-import type { KeptFile } from '../update/switch/change.ts';
 import type { Version } from '../versions/version.ts';
 
 /** A status lists at most this many files of each kind. */

@@ -104,6 +104,7 @@ export class Followings<Shared extends { readonly sha1: string }> {
     download: PeerContent,
     peers: readonly PeerEndpoint[],
     files?: readonly string[],
+    isAtomic?: boolean,
   ): Promise<FollowedFolder> {
     const { sha1, folder, savedAs, isPausedByHand: isPaused } = download;
     const named = peers.map(({ host, port }) => ({ host, port }));
@@ -116,6 +117,7 @@ export class Followings<Shared extends { readonly sha1: string }> {
       isPaused,
       peers: named,
       files,
+      ...(isAtomic && { isAtomic }),
       kept: [],
     });
     await this.#add(following);

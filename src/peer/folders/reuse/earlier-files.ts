@@ -28,7 +28,8 @@ export class EarlierFiles {
 
   /** Returns undefined if its download folder is gone. */
   static open(stored: StoredVersion): EarlierFiles | undefined {
-    const disk = unlessUnreadable(() => new DiskFiles({ folder: stored.folder, readOnly: true }));
+    const { folder, follows } = stored;
+    const disk = unlessUnreadable(() => new DiskFiles({ folder, follows, readOnly: true }));
     return disk && new EarlierFiles(knownInfo(stored), disk);
   }
 

@@ -5,7 +5,7 @@ import { type TestContext, test } from 'node:test';
 import { testManifest } from '../manifest/testing/test-manifest.ts';
 import { attributesOf } from '../tree/testing/disk-tree.ts';
 import './switch/journal-schemas.ts';
-import { DISK_KINDS, DiskSteps } from './testing/disk-steps.ts';
+import { DiskSteps } from './testing/disk-steps.ts';
 import { readEntries } from './testing/random-trees.ts';
 import { TestPlace } from './testing/test-place.ts';
 
@@ -16,7 +16,7 @@ const NOBODY = 65_534;
 const lesson = (tree: Parameters<typeof testManifest>[0]) => testManifest(tree, { name: 'lesson' });
 
 /** Runs a test without the rights of root, who may write to any folder. */
-async function withPlace(t: TestContext, act: (place: TestPlace) => Promise<void>): Promise<void> {
+async function withPlace(t: TestContext, act: (place: TestPlace, disk: DiskSteps) => Promise<void>): Promise<void> {
   const disk = new DiskSteps(t);
   const place = new TestPlace(() => disk.calls);
   const isRoot = process.geteuid?.() === 0;
@@ -25,7 +25,7 @@ async function withPlace(t: TestContext, act: (place: TestPlace) => Promise<void
     process.seteuid!(NOBODY);
   }
   try {
-    await act(place);
+    await act(place, disk);
   } finally {
     if (isRoot) process.seteuid!(0);
     const below = fs.readdirSync(place.top, { recursive: true, encoding: 'utf8' });
@@ -55,19 +55,15 @@ test('what a program writes to a replaced file returns to a read-only folder too
     assert.equal(attributesOf(place.top, 'logs').mode, 0o500);
   }));
 
-test('a private folder that the user creates during a switch stays private', {
-  skip: DISK_KINDS[0] !== 'exchange' && 'needs a system that exchanges folders',
-}, async (t) => {
-  const disk = new DiskSteps(t);
-  let onHidden = () => {};
-  const place = new TestPlace(() => ({ ...disk.calls, waitForReaders: async () => onHidden() }));
-  await place.update(lesson({ a: 'old', b: 'old' }));
-  onHidden = () => {
-    onHidden = () => {};
-    fs.mkdirSync(join(place.top, 'diary'), { mode: 0o700 });
-    fs.writeFileSync(join(place.top, 'diary/today'), 'mine');
-  };
-  await place.update(lesson({ a: 'new', b: 'new' }));
-  assert.equal(readEntries(place.top).get('diary/today'), 'mine');
-  assert.equal(attributesOf(place.top, 'diary').mode, 0o700);
-});
+test('a kill at any step leaves a read-only folder as it was, or as it will be', (t) =>
+  withPlace(t, async (place, disk) => {
+    await place.update(lesson({ outer: READ_ONLY, 'outer/a': 'first' }));
+    for (let [step, isHit] = [0, true]; isHit; step++) {
+      const next = lesson({ outer: READ_ONLY, 'outer/a': `step ${step}` });
+      isHit = await disk.withMishap(step, 'kill', () => place.update(next));
+      await place.recover();
+      const state = [fs.readdirSync(join(place.top, 'outer')), attributesOf(place.top, 'outer').mode];
+      assert.deepEqual(state, [['a'], 0o500], `step ${step}`);
+      await place.update(next);
+    }
+  }));

@@ -1,89 +1,84 @@
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, lstatSync, readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import { Random } from '../../../../sim/random.ts';
-import { workFolderOf } from './place.ts';
+import { deleteTree } from '../disk/hidden-tree.ts';
+import { workFoldersOf } from '../disk/place.ts';
 import { DISK_KINDS, DiskSteps } from './testing/disk-steps.ts';
-import { changedEntries, type Entries, entriesOf, FOLDER, readEntries, TestUser } from './testing/random-trees.ts';
+import { assertReported, NEW, OLD, userWithConflicts, VERSIONS } from './testing/interrupted-update.ts';
+import { changedEntries, FOLDER, readEntries, TestUser } from './testing/random-trees.ts';
 import { TestPlace, versionOf } from './testing/test-place.ts';
 
 // Thousands of folders come and go here, which takes a disk three times as long as memory.
 if (existsSync('/dev/shm')) process.env.TMPDIR = '/dev/shm';
 
-const OLD = entriesOf({
-  same: 'same',
-  'sub/changed': 'old',
-  'edited.txt': 'old text',
-  'gone/file': 'gone',
-  'to-folder': 'file',
-  'to-file/inner': 'inner',
-  link: '-> same',
-});
-const NEW = entriesOf({
-  same: 'same',
-  'sub/changed': 'new',
-  'edited.txt': 'new text',
-  'to-folder/inner': 'inner',
-  'to-file': 'file',
-  taken: 'published',
-  link: '-> sub',
-  empty: FOLDER,
-});
-const VERSIONS = [versionOf(OLD), versionOf(NEW)];
-
-function assertWhole(place: TestPlace, user: TestUser, [old, next]: readonly Entries[], isExchanged: boolean): void {
-  const entries = readEntries(place.top);
-  if (isExchanged) assert.ok(user.sees(entries, old) || user.sees(entries, next), 'it is a mixture');
-  for (const [path, text] of old) {
-    const isFileInBoth = next.has(path) && text !== FOLDER && next.get(path) !== FOLDER;
-    if (isFileInBoth && !user.touched.has(path)) assert.ok([text, next.get(path)].includes(entries.get(path)), path);
-  }
-}
-
-function assertReported({ top, kept }: TestPlace): void {
-  for (const path of readEntries(top).keys()) {
-    const isReported = kept.some(({ keptAs }) => keptAs === `lesson/${path}`);
-    // The folder around it may have been renamed since.
-    if (/^[^(]*\((edited|yours)[^/]*$/.test(path)) assert.ok(isReported, `${path} was not reported`);
-  }
+/** Returns what a move, a second name or a copy would change about the folder and the user's files that are in no conflict. */
+function untouched({ top }: TestPlace) {
+  const files = ['gone/mine', 'sub/mine'].map((path) => lstatSync(join(top, path), { bigint: true }));
+  return [lstatSync(top).ino, lstatSync(join(top, 'sub')).ino, ...files.flatMap(({ ino, ctimeNs }) => [ino, ctimeNs])];
 }
 
 for (const kind of DISK_KINDS) {
   for (const mishap of kind === DISK_KINDS[0] ? (['kill', 'full', 'user'] as const) : (['kill'] as const)) {
-    test(`disk with ${kind}, ${mishap} at each step: one version stays whole, and nothing of the user is lost`, async (t) => {
+    test(`disk with ${kind}, ${mishap} at each step: each file stays whole, and the user's work stays in sight`, async (t) => {
       const disk = new DiskSteps(t);
       disk.kind = kind;
       let step = 0;
       for (let isHit = true; isHit; step++) {
         const place = new TestPlace(() => disk.calls);
         await place.update(VERSIONS[0]);
-        const user = new TestUser(place.top, new Random(step));
-        user.edit('edited.txt', 'overwrite');
-        for (const path of ['gone/mine', 'to-file/mine', 'taken']) user.add(path);
-        const before = readEntries(place.top);
+        const user = userWithConflicts(place, step);
+        const [before, states] = [readEntries(place.top), untouched(place)];
         const work = () => {
           user.edit('sub/changed', step % 2 === 0 ? 'save' : 'append');
           user.add('sub/late');
         };
         isHit = await disk.withMishap(step, mishap === 'user' ? work : mishap, () => place.update(VERSIONS[1]));
-        assertWhole(place, user, [OLD, NEW], kind === 'exchange');
         const interrupted = readEntries(place.top);
+        for (const path of ['same', 'sub/changed', 'link'].filter((each) => !user.touched.has(each)))
+          assert.ok([OLD.get(path), NEW.get(path)].includes(interrupted.get(path)), `${path} at step ${step}`);
+        user.check(new Map());
         await place.recover();
         const recovered = readEntries(place.top);
         assert.ok(isDeepStrictEqual(recovered, before) || user.sees(recovered, NEW), `a mixture at step ${step}`);
-        if (kind === 'exchange') assert.deepEqual(recovered, interrupted);
         await place.update(VERSIONS[1]);
         user.check(NEW);
         assert.deepEqual(user.strays(NEW), []);
         assertReported(place);
-        assert.deepEqual(readdirSync(workFolderOf(place.place)).sort(), ['lock.db', 'previous']);
+        assert.deepEqual(untouched(place), states);
+        assert.deepEqual(readdirSync(workFoldersOf(place.place).beside).sort(), ['lock.db', 'previous']);
         rmSync(place.place.folder, { recursive: true });
       }
       assert.ok(step > 20, `only ${step} steps`);
     });
   }
+}
+
+for (const style of [{ isAtomic: true }, { keepsReplaced: true }]) {
+  test(`${Object.keys(style)}, kill at each step: the old version stays whole, and can come back`, async (t) => {
+    const disk = new DiskSteps(t);
+    for (let [step, isHit] = [0, true]; isHit; step++) {
+      const place = new TestPlace(() => disk.calls);
+      place.style = style;
+      await place.update(VERSIONS[0]);
+      isHit = await disk.withMishap(step, 'kill', () => place.update(VERSIONS[1]));
+      const isWhole = [OLD, NEW].some((version) => isDeepStrictEqual(readEntries(place.top), version));
+      assert.ok(isWhole || !style.isAtomic, `a mixture at step ${step}`);
+      await place.update(VERSIONS[1]);
+      assert.deepEqual(readEntries(place.top), NEW);
+      const visible = readdirSync(place.place.folder).filter((name) => name !== 'lesson' && !name.startsWith('.'));
+      const filesIn = (name: string) => [...readEntries(join(place.place.folder, name))];
+      const replaced = [...OLD].filter(([path, text]) => text !== FOLDER && NEW.get(path) !== text);
+      const kept = new Map(visible.flatMap(filesIn).filter(([, text]) => text !== FOLDER));
+      assert.deepEqual(kept, new Map(style.keepsReplaced ? replaced : []));
+      await place.revert();
+      assert.deepEqual([readEntries(place.top), place.kept], [OLD, []]);
+      deleteTree(place.place.folder);
+    }
+  });
 }
 
 test('after random changes of publisher and user, with kills in between, the folder is as published and has all work of the user', async (t) => {

@@ -1,12 +1,10 @@
 import { hash } from 'node:crypto';
-import { readdirSync, rmdirSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
 import { FolderInUseError, LOCK_FILE, lockFolder } from '../../folder-lock.ts';
 import { Bitfield } from '../../picking/bitfield.ts';
 import { FileError } from '../../store/file-layer.ts';
 import { hashOfPiece } from '../../store/piece-hash.ts';
+import { type Place, pathOfPlace } from '../disk/place.ts';
 import { manifestHash } from '../manifest/manifest-hash.ts';
-import { type Place, pathOfPlace } from './place.ts';
 import type { LiveRecord } from './records.ts';
 import { type HandOver, handOverOf, recordOf } from './stage/hand-over.ts';
 import { StagedUpdate, type StagedUpdateOptions, type UpdateCalls } from './stage/staged-update.ts';
@@ -44,7 +42,7 @@ export class LockedPlace {
     return switched && handOverOf(this.#place, switched);
   }
 
-  open(old: LiveRecord, next: StagedUpdateOptions['next']): OpenedUpdate {
+  open(old: LiveRecord | undefined, next: StagedUpdateOptions['next']): OpenedUpdate {
     const update = this.#begin(old, next);
     const doubtful = update.survey().bytes;
     const { renamed, unwanted } = update.next;
@@ -109,25 +107,20 @@ export class LockedPlace {
   }
 
   async unlock(drops: Dropped): Promise<boolean> {
-    const { path, staged } = this.#work;
+    const work = this.#work;
     try {
-      if (this.#work.hasJournal) return true;
-      if (drops !== 'nothing') rmSync(staged, { recursive: true, force: true });
-      if (drops === 'all') {
-        await this.#work.dropPrevious();
-        this.#work.close();
-      }
-      this.#work.clear();
+      if (work.hasJournal) return true;
+      if (drops !== 'nothing') work.dropStaged();
+      if (drops === 'all') await work.dropVersions();
+      work.clear();
     } finally {
       this.#lock.release();
     }
-    if (readdirSync(path).some((name) => name !== LOCK_FILE)) return false;
-    rmSync(join(path, LOCK_FILE), { force: true });
-    rmdirSync(path);
+    for (const folder of work.disks.all) work.disks.removeIfEmpty(folder, [LOCK_FILE]);
     return false;
   }
 
-  #begin(old: LiveRecord, next: StagedUpdateOptions['next']): StagedUpdate {
+  #begin(old: LiveRecord | undefined, next: StagedUpdateOptions['next']): StagedUpdate {
     this.#requireNoSwitch();
     this.#update = new StagedUpdate({ place: this.#place, work: this.#work, calls: this.#calls, old, next });
     return this.#update;

@@ -3,8 +3,9 @@ import { ThreadCalls } from '../../../runtime/thread-calls.ts';
 import { workerUrl } from '../../../runtime/worker-url.ts';
 import type { DownloadManager } from '../../download-manager.ts';
 import type { PeerContent } from '../../peer-content.ts';
+import { unmountedError } from '../../store/mount-points.ts';
 import { toStoreError } from '../../store/threads/storage-messages.ts';
-import { type Place, pathOfPlace } from './place.ts';
+import { type Place, pathOfPlace } from '../disk/place.ts';
 import type { LiveRecord, PlacedRecord } from './records.ts';
 import type { HandOver } from './stage/hand-over.ts';
 import { sharedError, UpdateError } from './update-error.ts';
@@ -39,6 +40,7 @@ export class Places {
    * @param intent is saved first, so that the next run finds the journal
    */
   async lock(place: Place, intent: Intent): Promise<void> {
+    await this.recordAt(place);
     await this.thread.call('lock', place);
     try {
       await this.intents.save(intent);
@@ -99,20 +101,32 @@ export class Places {
     return record;
   }
 
-  /** @throws {UpdateError} NO_EARLIER, SHARED */
-  async earlierAt(place: Place): Promise<PlacedRecord> {
-    const path = pathOfPlace(place);
+  /** @throws UNMOUNTED */
+  async recordAt(place: Place): Promise<PlacedRecord | undefined> {
     const record = await this.#manager.storage.recordAt(place);
-    if (record?.isShared || this.#manager.contents.sharedFrom(path).length > 0) {
-      throw sharedError(path);
-    }
+    if (record?.away !== undefined) throw unmountedError(record.away, pathOfPlace(place));
+    return record;
+  }
+
+  /** Returns the download at a place, if there is one. @throws {UpdateError} SHARED; as `recordAt`, and if no update could change it */
+  async updatable(place: Place, isAtomic = false): Promise<PlacedRecord | undefined> {
+    const [path, record] = [pathOfPlace(place), await this.recordAt(place)];
+    if (record?.isShared || this.#manager.contents.sharedFrom(path).length > 0) throw sharedError(path);
+    await this.thread.call('require', place, isAtomic);
+    return record;
+  }
+
+  /** @throws {UpdateError} NO_EARLIER; as `updatable` */
+  async earlierAt(place: Place): Promise<PlacedRecord> {
+    const record = await this.updatable(place);
     if (!record) throw noEarlier(place);
     return record;
   }
 
-  requireNotElsewhere(place: Place, sha1: string): void {
+  /** @param from the sha1 that is recorded at the place. Its files may have failed to open, so that it has no name */
+  requireNotElsewhere(place: Place, sha1: string, from?: string): void {
     const content = this.#manager.contents.get(sha1);
-    if (!content || this.listedAt(place, sha1)) return;
+    if (!content || (this.listedAt(place, sha1) && (content.savedAs !== undefined || sha1 === from))) return;
     const where = join(content.folder, content.savedAs ?? content.name ?? '');
     const message = `the peer has this version in ${where} already; use it there, or first run \`swarmkeeper remove ${sha1}\``;
     throw new UpdateError('ELSEWHERE', message);
@@ -120,7 +134,7 @@ export class Places {
 
   listedAt({ folder, savedAs }: Place, sha1: string): PeerContent | undefined {
     const content = this.#manager.contents.get(sha1);
-    return content?.folder === folder && content.savedAs === savedAs ? content : undefined;
+    return content?.folder === folder && (content.savedAs ?? savedAs) === savedAs ? content : undefined;
   }
 
   /** Runs the tasks of one place one after another. */

@@ -1,8 +1,10 @@
 import type { PeerDatabase, RenamedPaths } from '../../database.ts';
+import { storedVersion } from '../../store/earlier-version.ts';
 import { knownInfo } from '../../store/known-info.ts';
+import { awayDisk, mountsOf } from '../../store/mount-points.ts';
 import { TOP_FOLDER } from '../../store/ownership/own-files.ts';
 import { EDITED } from '../../store/ownership/verified-files.ts';
-import type { Place } from './place.ts';
+import type { Place } from '../disk/place.ts';
 
 // What an update reads from `peer.db`, and what it writes there. These functions run on the writing thread.
 
@@ -36,12 +38,16 @@ export interface NewRecord extends LiveRecord {
   readonly lengths: Float64Array;
   /** False if the store must hash the pieces before it trusts them. */
   readonly isProven: boolean;
+  /** True if its path is the link of `--atomic`. */
+  readonly isAtomic: boolean;
 }
 
 /** What is known of a place without reading its torrent. */
 export interface PlacedRecord {
   readonly sha1: string;
   readonly isShared: boolean;
+  /** The mount point of one of its disks that is away. */
+  readonly away: string | undefined;
 }
 
 /** Returns the content that was saved at a place last, or one that is shared from there. */
@@ -51,7 +57,8 @@ export function recordAt(database: PeerDatabase, { folder, savedAs }: Place): Pl
     .filter(({ name }) => name === savedAs)
     .map(({ sha1 }) => ({ sha1, isShared: database.saved(sha1)!.isShared, added: database.added(sha1) ?? 0 }));
   const [last] = all.sort((a, b) => Number(b.isShared) - Number(a.isShared) || b.added - a.added);
-  return last;
+  const files = () => knownInfo(storedVersion(database, last.sha1)!).files;
+  return last && { ...last, away: awayDisk(database.mounts(last.sha1, folder) ?? [], folder, files) };
 }
 
 /** Returns undefined if the content was removed. */
@@ -82,7 +89,8 @@ export function liveRecord(database: PeerDatabase, sha1: string): LiveRecord | u
 /** Returns whether a content lacks pieces, and no edit is known that could have spoiled them. */
 export function isUnfinished(database: PeerDatabase, sha1: string): boolean {
   const metainfo = database.metainfo(sha1);
-  if (!metainfo || database.chunks(sha1).length >= knownInfo({ sha1, metainfo }).pieceCount) return false;
+  if (!metainfo || database.saved(sha1)?.follows) return false;
+  if (database.chunks(sha1).length >= knownInfo({ sha1, metainfo }).pieceCount) return false;
   return !database
     .knownFiles(sha1)
     .stamps.values()
@@ -95,7 +103,9 @@ export function installRecord(database: PeerDatabase, { folder, savedAs }: Place
   database.withoutSyncs(() => {
     const replaced = database.savedIn(folder).flatMap((each) => (each.name === savedAs ? each.sha1 : []));
     for (const each of new Set([...replaced, sha1])) database.removeContent(each);
-    database.saveContent({ sha1, folder, metainfo, renamed }, { name: savedAs, isShared: false });
+    const follows = record.isAtomic ? 'top' : undefined;
+    database.saveContent({ sha1, folder, metainfo, renamed }, { name: savedAs, isShared: false, follows });
+    database.saveMounts(sha1, mountsOf(folder, knownInfo({ sha1, metainfo, savedAs, renamed }).files));
     if (unwanted) database.saveUnwanted(sha1, unwanted);
     if (version) database.saveVersion(sha1, version);
     if (!manifest || !manifestHash) return;

@@ -4,9 +4,10 @@ import { readMetainfo } from '../../store/local-metainfo.ts';
 import type { DownloadStorage, OpenContent, Storage } from '../../store/storage.ts';
 import { type ClaimedFiles, type ContentToOpen, toStoreError } from '../../store/threads/storage-messages.ts';
 import type { FileRange } from '../../transport/peer-transport.ts';
-import { type Place, pathOfPlace } from './place.ts';
+import { type Place, pathOfPlace } from '../disk/place.ts';
 import type { LiveRecord } from './records.ts';
 import type { HandOver } from './stage/hand-over.ts';
+import type { UpdateStyle } from './stage/staged-update.ts';
 import type { UpdateThreadCalls } from './update-messages.ts';
 
 export interface StagedStorageOptions {
@@ -14,8 +15,11 @@ export interface StagedStorageOptions {
   readonly place: Place;
   readonly thread: ThreadCalls<UpdateThreadCalls>;
   readonly store: Storage;
-  /** Returns the version that is replaced. It is called once. */
-  readonly old: () => Promise<LiveRecord>;
+  readonly style: UpdateStyle;
+  /** Returns the version that is replaced, if any. It is called once. */
+  readonly old: () => Promise<LiveRecord> | undefined;
+  /** Rejects if the place cannot be changed now. */
+  readonly requireReady: () => Promise<unknown>;
   /** Returns the files that the user does not want; undefined to carry the old choice over. */
   readonly unwanted: (metainfo: Uint8Array) => Bitfield | undefined;
   /** Returns `ContentVersion.stored` of the new version. */
@@ -74,11 +78,12 @@ export class StagedStorage implements DownloadStorage {
     const { sha1, metainfo } = wanted;
     const options = this.#options!;
     const old = await options.old();
-    const isSame = old.sha1 === sha1;
+    const isSame = old?.sha1 === sha1;
     this.#manifest = isSame ? old.manifest : undefined;
     const next = { sha1, metainfo, manifest: this.#manifest, unwanted: options.unwanted(metainfo)?.bytes };
     const opened = await this.#staged.call('open', this.#place, old, {
       ...next,
+      ...options.style,
       ...(isSame && { renamed: old.renamed }),
     });
     this.#opened = { wanted, pieceCount };
@@ -90,7 +95,7 @@ export class StagedStorage implements DownloadStorage {
       isSettled: false,
       manifestHash: isSame ? old.manifestHash : undefined,
       version: isSame ? old.version : undefined,
-      earlier: [old.sha1],
+      earlier: old ? [old.sha1] : [],
       unwanted: Bitfield.fromWire(opened.unwanted, opened.fileCount),
       have: Bitfield.fromWire(opened.have, pieceCount),
       doubtful: Bitfield.fromWire(opened.doubtful, pieceCount),
@@ -105,6 +110,7 @@ export class StagedStorage implements DownloadStorage {
   /** Nothing is in the way of an update, because it keeps the user's files under other names. */
   async claim(sha1: string, overwrite: boolean, keepsEdits: boolean): Promise<ClaimedFiles> {
     await this.#recover();
+    await this.#options?.requireReady();
     if (await this.#isStaged()) return { lost: [], restored: [] };
     return await this.#store.claim(sha1, overwrite, keepsEdits);
   }
@@ -195,6 +201,7 @@ export class StagedStorage implements DownloadStorage {
   #switch(act: (options: StagedStorageOptions) => Promise<HandOver | { readonly lost: number[] }>) {
     const run = async (options: StagedStorageOptions) => {
       try {
+        await options.requireReady();
         const result = await act(options);
         const lost = 'lost' in result ? result.lost : await this.#handOver(result, options);
         this.#isInterrupted = false;

@@ -1,21 +1,17 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
+import { workFoldersOf } from '../disk/place.ts';
 import { encodeManifest } from '../manifest/encode-manifest.ts';
 import { TEST_MTIME_US, testManifest } from '../manifest/testing/test-manifest.ts';
 import { attributesOf } from '../tree/testing/disk-tree.ts';
 import { LockedPlace } from './locked-place.ts';
-import { workFolderOf } from './place.ts';
-import { hasReader } from './switch/readers.ts';
-import { DISK_KINDS, DiskSteps } from './testing/disk-steps.ts';
+import { DiskSteps } from './testing/disk-steps.ts';
 import { entriesOf, readEntries } from './testing/random-trees.ts';
 import { PIECE_LENGTH, TestPlace, versionOf } from './testing/test-place.ts';
 
-const onlyLinux = { skip: DISK_KINDS[0] !== 'exchange' && 'needs a system that exchanges folders' };
 const version = (entries: Record<string, string>) => versionOf(entriesOf(entries));
 const entries = ({ top }: TestPlace) => Object.fromEntries(readEntries(top));
 const lesson = (tree: Parameters<typeof testManifest>[0]) => testManifest(tree, { name: 'lesson' });
@@ -101,38 +97,54 @@ test('what a program writes to a replaced file that it still has open returns wi
   assert.deepEqual(place.kept, [{ path: 'lesson/log', keptAs: 'lesson/log (edited)', why: 'edited' }]);
 });
 
-test(
-  'a program in the folder reads the old version to its end, and is in the new one afterwards',
-  onlyLinux,
-  async (t) => {
-    const disk = new DiskSteps(t);
-    let onHidden = async (_: string) => {};
-    const place = new TestPlace(() => ({ ...disk.calls, waitForReaders: (folder) => onHidden(folder) }));
-    await place.update(version({ a: 'old', b: 'old' }));
-    const odd = Buffer.concat([Buffer.from(`${place.top}/`), Buffer.of(0xff)]);
-    fs.writeFileSync(odd, 'not UTF-8');
-    const shell = spawn('sh', ['-c', 'while read command; do eval "$command"; done'], { cwd: place.top });
-    t.after(() => shell.stdin.end());
-    const run = async (command: string) => {
-      shell.stdin.write(`echo "$(${command})."\n`);
-      return String((await once(shell.stdout, 'data'))[0]).trim();
-    };
-    const seen: unknown[] = [];
-    onHidden = async (folder) => {
-      const read = (name: string) => fs.readFileSync(join(place.top, name), 'utf8');
-      seen.push([hasReader(fs.realpathSync(folder)), await run('cat a b'), read('a') + read('b')]);
-      await run(`echo > from-shell-${seen.length}`);
-      fs.writeFileSync(join(place.top, `by-path-${seen.length}`), '');
-    };
-    await place.update(version({ a: 'new', b: 'new' }));
-    assert.deepEqual(seen, [
-      [true, 'oldold.', 'newnew'],
-      [false, 'newnew.', 'newnew'],
-    ]);
-    assert.equal(await run('echo [a-z]*'), 'a b by-path-1 by-path-2 from-shell-1 from-shell-2.');
-    assert.equal(fs.readFileSync(odd, 'utf8'), 'not UTF-8');
-  },
-);
+test('a link is judged with the other links of its version, also if it was there before', async (t) => {
+  const disk = new DiskSteps(t);
+  const place = new TestPlace(() => disk.calls);
+  await place.update(version({ file: 'a', old: '-> here/out/secret' }));
+  fs.symlinkSync(temporaryFolder(), join(place.top, 'out'));
+  const links = { old: '-> here/out/secret', fresh: '-> here/out', here: '-> .' };
+  const { notCopied } = await place.update(version({ file: 'a', ...links }));
+  assert.deepEqual(Object.keys(entries(place)).sort(), ['file', 'here', 'out']);
+  assert.deepEqual(notCopied.map(({ path }) => path).sort(), ['fresh', 'old']);
+});
+
+test('a file that the user has added is fetched although it is equal, and stays theirs', async (t) => {
+  const disk = new DiskSteps(t);
+  const place = new TestPlace(() => disk.calls);
+  const [first, guess] = ['a', 'b'].map((letter) => letter.repeat(2 * PIECE_LENGTH));
+  await place.update(version({ first }));
+  fs.writeFileSync(join(place.top, 'mine'), guess);
+  await place.update(version({ first, mine: guess }));
+  assert.deepEqual([place.work, place.kept], [{ hashed: 0, fetched: 2 }, []]);
+  await place.update(version({ first }));
+  assert.equal(entries(place).mine, guess);
+});
+
+test('with --atomic, versions are read-only and share their files, and work in them moves beside the link', async (t) => {
+  const disk = new DiskSteps(t);
+  const place = new TestPlace(() => disk.calls);
+  place.style = { isAtomic: true };
+  const at = (path: string) => fs.statSync(join(place.top, path));
+  await place.update(lesson({ same: 'x', run: { bytes: 'x', mode: 0o600 }, 'sub/task': 'one' }));
+  const [first, before] = [fs.realpathSync(place.top), at('same').ino];
+  assert.deepEqual(
+    ['', 'sub', 'same'].map((path) => at(path).mode & 0o222),
+    [0, 0, 0],
+  );
+  for (const path of ['', 'sub/task']) fs.chmodSync(join(place.top, path), 0o700);
+  fs.writeFileSync(join(place.top, 'sub/task'), 'my answer');
+  fs.mkdirSync(join(place.top, 'notes/empty'), { recursive: true });
+  place.style = {};
+  await place.update(lesson({ same: 'x', run: { bytes: 'x', mode: 0o700 }, 'sub/task': 'one' }));
+  assert.deepEqual([at('same').ino, at('run').mode & 0o777, attributesOf(first, 'run').mode], [before, 0o500, 0o400]);
+  await place.update(lesson({ same: 'x' }));
+  assert.deepEqual([entries(place), fs.existsSync(first)], [{ same: 'x' }, false]);
+  const mine = { 'notes (yours)': '/', 'notes (yours)/empty': '/', sub: '/', 'sub/task (edited)': 'my answer' };
+  assert.deepEqual(Object.fromEntries(readEntries(`${place.top} (yours)`)), mine);
+  assert.deepEqual(place.kept.map(({ path }) => path).sort(), ['lesson/notes', 'lesson/sub/task']);
+  await new LockedPlace(place.place, {}).unlock('all');
+  assert.deepEqual(fs.readdirSync(place.place.folder), ['lesson (yours)']);
+});
 
 test('a second process, a damaged journal and one of a later release are refused', async (t) => {
   const disk = new DiskSteps(t);
@@ -141,9 +153,9 @@ test('a second process, a damaged journal and one of a later release are refused
   assert.throws(() => new LockedPlace(place, {}), { code: 'IN_USE' });
   for (const [text, message] of [
     ['{"format":1', /is damaged/],
-    ['{"format":2}', /later release/],
+    ['{"format":3}', /later release/],
   ] as const) {
-    fs.writeFileSync(join(workFolderOf(place), 'journal-begun.json'), text);
+    fs.writeFileSync(join(workFoldersOf(place).beside, 'journal-begun.json'), text);
     await assert.rejects(locked.recover(), { code: 'BAD_WORK_FOLDER', message });
   }
   assert.equal(await locked.unlock('all'), true);

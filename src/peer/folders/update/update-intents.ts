@@ -20,6 +20,7 @@ export interface Intent {
   readonly version?: string | undefined;
   /** The key that the user has named. */
   readonly publisher?: string | undefined;
+  readonly isAtomic?: boolean | undefined;
 }
 
 /** The updates that are under way, one file for each in the data folder. They tell the next run where to look for a journal. */

@@ -1,16 +1,18 @@
 import type { RenamedPaths } from '../../database.ts';
-import type { Place } from './place.ts';
+import type { Place } from '../disk/place.ts';
 import type { LiveRecord } from './records.ts';
 import type { HandOver } from './stage/hand-over.ts';
 import type { StagedUpdateOptions } from './stage/staged-update.ts';
 
 /** What the thread for updates offers. Each call is about one place, which must be locked. Bit fields are in wire format. */
 export interface UpdateThreadCalls {
+  /** Refuses a place that no update could change. It need not be locked. @throws {FileError} */
+  require(place: Place, isAtomic: boolean): void;
   /** Keeps other processes out until `unlock`. @throws IN_USE */
   lock(place: Place): void;
-  /** Finishes or undoes a switch that was interrupted. */
+  /** Finishes a switch that was interrupted. */
   recover(place: Place): Promise<HandOver | undefined>;
-  open(place: Place, old: LiveRecord, next: StagedUpdateOptions['next']): OpenedUpdate;
+  open(place: Place, old: LiveRecord | undefined, next: StagedUpdateOptions['next']): OpenedUpdate;
   /** Hashes pieces in their files, and returns which are right. */
   check(place: Place, pieces: readonly number[]): boolean[];
   /** Verifies a piece, and takes it if it is right. */

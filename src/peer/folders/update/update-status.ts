@@ -1,6 +1,6 @@
 import { join } from 'node:path';
+import type { KeptFile } from '../disk/kept-files.ts';
 import type { HandOver } from './stage/hand-over.ts';
-import type { KeptFile } from './switch/change.ts';
 
 /** What an update does, or has done, to its folder. The library declares this type too. */
 export interface UpdateStatus {
@@ -15,7 +15,11 @@ export interface UpdateStatus {
 }
 
 /** @param untold an update of the same folder that an earlier run could not report */
-export function statusAfter(folder: string, { from, kept, hasChanged }: HandOver, untold?: UpdateStatus): UpdateStatus {
+export function statusAfter(
+  folder: string,
+  { from, kept, replaced, hasChanged }: HandOver,
+  untold?: UpdateStatus,
+): UpdateStatus {
   const absolute = kept.map(({ path, keptAs, why }) => ({
     path: join(folder, path),
     keptAs: join(folder, keptAs),
@@ -25,5 +29,6 @@ export function statusAfter(folder: string, { from, kept, hasChanged }: HandOver
     from: untold?.from ?? from,
     state: hasChanged || untold ? 'updated' : 'unchanged',
     kept: [...(untold?.kept ?? []), ...absolute],
+    ...((replaced ?? untold?.replaced) && { replaced: replaced ?? untold?.replaced }),
   };
 }

@@ -1,46 +1,48 @@
 import { loadNative } from '../../../net/platform.ts';
 import { answerCalls } from '../../../runtime/answer-calls.ts';
 import { fileError } from '../../store/disk-errors.ts';
+import { type Place, pathOfPlace } from '../disk/place.ts';
+import { VersionFolders } from '../disk/version-folders.ts';
+import { requireRenamable } from '../disk/work-disks.ts';
 import { LockedPlace } from './locked-place.ts';
-import { type Place, pathOfPlace } from './place.ts';
 import type { UpdateCalls } from './stage/staged-update.ts';
-import { waitForReaders } from './switch/readers.ts';
 import type { UpdateThreadCalls } from './update-messages.ts';
 
 // The thread that stages new versions and switches them in. It starts with the first update.
 
-const calls: UpdateCalls = { ...(await loadNative(() => import('../../store/linux-file-calls.ts'))), waitForReaders };
+const calls: UpdateCalls = (await loadNative(() => import('../../store/linux-file-calls.ts'))) ?? {};
 const locked = new Map<string, LockedPlace>();
 
-/** Says what an error of the system means for the user. The others have their messages already. */
-function explained(place: Place, error: unknown): unknown {
-  const { code, path } = error as NodeJS.ErrnoException;
-  return /^E[A-Z]+$/.test(code ?? '') ? fileError(path ?? pathOfPlace(place), error) : error;
-}
-
-/** Turns a method of a locked place into a call. */
-function at<Values extends unknown[], Result>(act: (locked: LockedPlace, ...values: Values) => Result) {
+/** Turns a function into a call. Errors of the system get what they mean for the user; the others have their messages already. */
+function explained<Values extends unknown[], Result>(act: (place: Place, ...values: Values) => Result) {
   return async (place: Place, ...values: Values): Promise<Awaited<Result>> => {
     try {
-      const there = locked.get(pathOfPlace(place));
-      if (!there) throw Object.assign(new Error(`the update of ${pathOfPlace(place)} has ended`), { code: 'NOT_OPEN' });
-      return await act(there, ...values);
+      return await act(place, ...values);
     } catch (error) {
-      throw explained(place, error);
+      const { code, path } = error as NodeJS.ErrnoException;
+      throw /^E[A-Z]+$/.test(code ?? '') ? fileError(path ?? pathOfPlace(place), error) : error;
     }
   };
+}
+
+/** The same for a method of a locked place. */
+function at<Values extends unknown[], Result>(act: (locked: LockedPlace, ...values: Values) => Result) {
+  return explained((place, ...values: Values) => {
+    const there = locked.get(pathOfPlace(place));
+    if (!there) throw Object.assign(new Error(`the update of ${pathOfPlace(place)} has ended`), { code: 'NOT_OPEN' });
+    return act(there, ...values);
+  });
 }
 
 const unlock = at((place, drops: Parameters<LockedPlace['unlock']>[0]) => place.unlock(drops));
 
 answerCalls<UpdateThreadCalls>({
-  lock(place) {
-    try {
-      locked.set(pathOfPlace(place), new LockedPlace(place, calls));
-    } catch (error) {
-      throw explained(place, error);
-    }
-  },
+  require: explained((place, isAtomic: boolean) => {
+    const versions = new VersionFolders(place);
+    if (isAtomic || versions.shown !== undefined) versions.requirePossible();
+    else requireRenamable(place);
+  }),
+  lock: explained((place) => void locked.set(pathOfPlace(place), new LockedPlace(place, calls))),
   recover: at((place) => place.recover()),
   open: at((place, ...values: Parameters<LockedPlace['open']>) => place.open(...values)),
   check: at((place, pieces: readonly number[]) => pieces.map((piece) => place.check(piece))),

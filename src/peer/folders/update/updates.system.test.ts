@@ -1,5 +1,14 @@
 import assert from 'node:assert/strict';
-import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
@@ -148,6 +157,29 @@ describe('updates of a peer', { concurrency: true }, () => {
       const { path } = await student.get((await teacher.peer.share(notes)).sha1, teacher, UPDATE);
       assert.deepEqual([path, brief(readFileSync(path, 'utf8'))], [join(student.downloads, 'notes.txt'), brief(text)]);
     }
+  });
+
+  test('an atomic download is a link to whole versions, from its first one until it is removed', async (t) => {
+    const machine = testMachines(t);
+    const [teacher, student, other] = await Promise.all([machine(), machine(), machine()]);
+    const one = await teacher.publish(ONE);
+    const { path, update } = await student.get(one, teacher, { atomic: true, follow: true });
+    assert.deepEqual([path, update, student.entries()], [student.lesson, undefined, teacher.entries()]);
+    const [first, inFirst] = [realpathSync(path), readEntries(path)];
+    await student.restart();
+    const two = await teacher.publish(TWO);
+    await waitFor('the second version', () => student.peer.contents.some((each) => each.following?.version === 2));
+    assert.deepEqual([student.entries(), readEntries(first)], [teacher.entries(), inFirst]);
+    assert.ok((await student.peer.status(two)).downloaded < LARGE.length / 10);
+
+    await Promise.all([teacher.peer.close(), student.restart()]);
+    await other.get(two, student);
+    await assert.rejects(other.start(two, student, { atomic: true }), { code: 'FOLDER_EXISTS' });
+    assert.deepEqual(other.entries(), teacher.entries());
+    await student.get('lesson', undefined, { previous: true });
+    assert.deepEqual(readEntries(path), inFirst);
+    await student.peer.remove(one, { deleteFiles: true });
+    assert.deepEqual(readdirSync(student.downloads), []);
   });
 
   test('a full disk pauses an update and leaves the old version, until there is room', async (t) => {

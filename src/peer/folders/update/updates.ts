@@ -10,27 +10,26 @@ import { readMetainfo } from '../../store/local-metainfo.ts';
 import { visibleName } from '../../store/ownership/saved-name.ts';
 import { toStoreError } from '../../store/threads/storage-messages.ts';
 import type { WantedContent } from '../../wanted-content.ts';
+import { hiddenName, type Place, pathOfPlace, workFoldersOf } from '../disk/place.ts';
 import { encodeVersion, uncheckedVersion } from '../versions/version.ts';
-import { type Place, pathOfPlace, workFolderOf } from './place.ts';
 import { Places } from './places.ts';
 import type { PlacedRecord } from './records.ts';
 import type { HandOver } from './stage/hand-over.ts';
+import type { UpdateStyle } from './stage/staged-update.ts';
 import { StagedStorage } from './staged-storage.ts';
 import { UpdateError } from './update-error.ts';
 import type { Intent } from './update-intents.ts';
 import type { Dropped } from './update-messages.ts';
 import { statusAfter, type UpdateStatus } from './update-status.ts';
 
-export interface UpdateOptions extends Omit<GetOptions, 'folder' | 'replaces' | 'staging'> {
-  /** Moves the files that it replaces or deletes to a visible folder, where they stay. */
-  readonly keepsReplaced?: boolean | undefined;
-}
+export type UpdateOptions = Omit<GetOptions, 'folder' | 'replaces' | 'staging'> & UpdateStyle;
 
 /** An update that has its place locked. */
 interface Job {
   readonly place: Place;
   readonly sha1: string;
-  readonly from: string;
+  /** Undefined for the first version of `--atomic`. */
+  readonly from: string | undefined;
   readonly storage: StagedStorage;
   /** The download of the same sha1 that has left the list for this one. */
   readonly repaired: PeerContent | undefined;
@@ -68,13 +67,18 @@ export class Updates {
   async at(place: Place): Promise<PlacedRecord | undefined> {
     const record = await this.#manager.storage.recordAt(place);
     // An unfinished file has another name, but its content is in the list then, or is simply downloaded again.
-    const isThere = record && (this.#places.listedAt(place, record.sha1) || (await exists(pathOfPlace(place))));
-    return isThere ? record : undefined;
+    const isKnown = record && (record.away !== undefined || this.#places.listedAt(place, record.sha1));
+    return isKnown || (await exists(pathOfPlace(place))) ? record : undefined;
+  }
+
+  /** Rejects if an update of this place would: its disk is away, or its files cannot be replaced. */
+  async require(place: Place, isAtomic?: boolean): Promise<void> {
+    await this.#places.updatable(place, isAtomic);
   }
 
   /**
    * Downloads a content in place of the one that is there. It supersedes an update of that place to another sha1, and takes over what
-   * that one has fetched. The same sha1 again gets its other manifest, and its edited or missing files.
+   * that one has fetched. The same sha1 again gets its other manifest, and its edited or missing files. With `isAtomic`, the place may be empty.
    * @throws {UpdateError} NO_EARLIER, SHARED, ELSEWHERE; {@link StoreError}, also with IN_USE
    */
   start(place: Place, wanted: WantedContent, options: UpdateOptions = {}): Promise<PeerContent> {
@@ -106,7 +110,7 @@ export class Updates {
     const staging = async (metainfo: Uint8Array) => {
       const place = { folder, savedAs: wanted.saveAs ?? visibleName(readMetainfo(metainfo).info.name) };
       const begin = () => this.#begin(place, { ...wanted, metainfo }, options, false);
-      const job = (await this.at(place)) && (await this.#places.inTurn(place, begin));
+      const job = options.isAtomic || (await this.at(place)) ? await this.#places.inTurn(place, begin) : undefined;
       await this.#placed(sha1);
       const content = this.#manager.contents.get(sha1);
       if (job && content) this.#describe(content, job);
@@ -171,7 +175,7 @@ export class Updates {
       const job = this.#jobs.get(path);
       if (job) await this.#cancel(job, 'staged');
       await this.#places.earlierAt(place);
-      if (!(await exists(workFolderOf(place)))) throw none();
+      if (!(await hasHiddenFolder(place))) throw none();
       const handOver = await this.#places.whileLocked(place, 'staged', async () => {
         const sha1 = await this.#places.thread.call('previous', place);
         if (sha1 === undefined) throw none();
@@ -190,14 +194,14 @@ export class Updates {
     });
   }
 
-  /** Finishes or undoes the switches that earlier runs have begun. Call it before any content is opened. @returns their updates */
+  /** Finishes the switches that earlier runs have begun. Call it before any content is opened. @returns their updates */
   async recover(): Promise<Intent[]> {
     const intents = await this.#places.intents.all();
     for (const intent of intents) {
       const { folder, savedAs } = intent;
       const place = savedAs === undefined ? undefined : { folder, savedAs };
       // Its disk may not be mounted yet.
-      if (!place || !(await exists(workFolderOf(place)))) continue;
+      if (!place || !(await hasHiddenFolder(place))) continue;
       // Another process may be at work there, or the disk may still be full. The next update of the place says so.
       await this.#places.whileLocked(place, 'nothing', async () => {}).catch(() => {});
     }
@@ -230,7 +234,7 @@ export class Updates {
     await this.#placed(sha1);
     this.#tell(sha1);
     const isLive = job === undefined || job.from === sha1;
-    if (!place || !deletesFiles || !isLive || !(await exists(workFolderOf(place)))) return;
+    if (!place || !deletesFiles || !isLive || !(await hasHiddenFolder(place))) return;
     await this.#places.inTurn(place, async () => {
       await this.#places.thread.call('lock', place);
       await this.#places.thread.call('unlock', place, 'all');
@@ -258,14 +262,16 @@ export class Updates {
   async #begin(place: Place, wanted: WantedContent, options: UpdateOptions, isNew: boolean): Promise<Job | undefined> {
     if (this.#isClosed) throw toStoreError();
     const sha1 = formatInfoHash(wanted.infoHash);
-    await this.#places.earlierAt(place);
-    if (isNew) this.#places.requireNotElsewhere(place, sha1);
+    const { isAtomic } = options;
+    const earlier = () => (isAtomic ? this.#places.updatable(place, true) : this.#places.earlierAt(place));
+    const recorded = await earlier();
+    if (isNew) this.#places.requireNotElsewhere(place, sha1, recorded?.sha1);
     const running = this.#jobs.get(pathOfPlace(place));
     if (running) await this.#cancel(running, 'nothing', true);
     await this.#places.lock(place, { ...place, ...whatOf(wanted, options) });
     try {
-      const { sha1: from } = await this.#places.earlierAt(place);
-      if (from === sha1 && (await this.#isUnfinished(place, sha1)))
+      const from = (await earlier())?.sha1;
+      if (from === sha1 && !isAtomic && (await this.#isUnfinished(place, sha1)))
         return void (await this.#places.unlock(place, 'staged'));
       const repaired = from === sha1 && isNew ? this.#manager.contents.get(sha1) : undefined;
       if (repaired) await this.#places.retire(repaired, true);
@@ -278,13 +284,16 @@ export class Updates {
     }
   }
 
-  #storageFor(place: Place, from: string, sha1: string, { choices, version, publisher }: UpdateOptions): StagedStorage {
+  #storageFor(place: Place, from: string | undefined, sha1: string, options: UpdateOptions): StagedStorage {
+    const { choices, version, publisher, isAtomic, keepsReplaced } = options;
     const { storage: store, contents } = this.#manager;
     return new StagedStorage({
       place,
       store,
       thread: this.#places.thread,
-      old: () => this.#places.stopped(place),
+      style: { isAtomic, keepsReplaced },
+      old: () => (from === undefined ? undefined : this.#places.stopped(place)),
+      requireReady: () => this.#places.updatable(place, isAtomic),
       unwanted: (metainfo) => choices?.wants && unwantedFiles(readMetainfo(metainfo).info, choices.wants),
       version: () => contents.get(sha1)?.versions.known.stored,
       lacksManifest: () => {
@@ -299,7 +308,7 @@ export class Updates {
       install: (handOver) => this.#places.install(place, handOver, sha1),
       onSwitched: (handOver) => {
         const job = this.#jobs.get(pathOfPlace(place))!;
-        this.#report(contents.get(sha1)!, place, handOver);
+        this.#report(contents.get(sha1)!, place, handOver, from === undefined);
         // A work folder that cannot be tidied up does no harm.
         this.#places.inTurn(place, () => this.#end(job, 'staged')).catch(() => {});
       },
@@ -345,12 +354,12 @@ export class Updates {
   }
 
   #describe(content: PeerContent, { from }: Job): PeerContent {
-    content.update ??= { from, state: 'updating', kept: [] };
+    if (from !== undefined) content.update ??= { from, state: 'updating', kept: [] };
     return content;
   }
 
-  #report(content: PeerContent, place: Place, handOver: HandOver): void {
-    content.update = statusAfter(place.folder, handOver, this.#places.untold.get(pathOfPlace(place)));
+  #report(content: PeerContent, place: Place, handOver: HandOver, isFirst = false): void {
+    if (!isFirst) content.update = statusAfter(place.folder, handOver, this.#places.untold.get(pathOfPlace(place)));
     this.#places.untold.delete(pathOfPlace(place));
     this.#manager.storage.applied(content.sha1, handOver.notCopied);
   }
@@ -362,11 +371,12 @@ export class Updates {
   }
 
   async #resume(intent: Intent, paused: ReadonlySet<string>): Promise<void> {
-    const { folder, savedAs, magnet, metainfo, version, publisher } = intent;
+    const { folder, savedAs, magnet, metainfo, version, publisher, isAtomic } = intent;
     if (magnet === undefined) return;
     const wanted = { ...parseMagnet(magnet), ...(metainfo && { metainfo: Buffer.from(metainfo, 'base64') }) };
     const options = {
       publisher,
+      isAtomic,
       start: paused.has(formatInfoHash(wanted.infoHash)) ? ('paused' as const) : ('run' as const),
       version: version === undefined ? undefined : uncheckedVersion(Buffer.from(version, 'base64')),
     };
@@ -381,14 +391,21 @@ export class Updates {
 }
 
 /** As a magnet link, a sent content would be announced after a restart. Its sender offers it again instead. */
-function whatOf({ infoHash, name, trackers, metainfo }: WantedContent, { sent, version, publisher }: UpdateOptions) {
+function whatOf({ infoHash, name, trackers, metainfo }: WantedContent, options: UpdateOptions) {
+  const { sent, version, publisher, isAtomic } = options;
   if (sent) return {};
   return {
     magnet: formatMagnet({ infoHash, trackers, peers: [], ...(name !== undefined && { name }) }),
     metainfo: metainfo && Buffer.from(metainfo).toString('base64'),
     version: version && Buffer.from(encodeVersion(version)).toString('base64'),
     publisher,
+    isAtomic,
   };
+}
+
+async function hasHiddenFolder(place: Place): Promise<boolean> {
+  const all = [...Object.values(workFoldersOf(place)), join(place.folder, hiddenName(place, 'versions'))];
+  return (await Promise.all(all.map(exists))).includes(true);
 }
 
 function exists(path: string): Promise<boolean> {

@@ -6,7 +6,7 @@ import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { withoutZone } from '../../../net/address.ts';
 import type { Access } from '../../encryption/sent-doors.ts';
 import type { TlsKey } from '../../encryption/tls-doors.ts';
-import type { Place } from '../../folders/update/place.ts';
+import type { Place } from '../../folders/disk/place.ts';
 import { parseVersion, succession, type Version } from '../../folders/versions/version.ts';
 import { mayTellOf } from '../../named-by-strangers.ts';
 import type { Peer } from '../../peer.ts';

@@ -8,6 +8,7 @@ import { FileError, type FileIdentity, type FileLayer, type FilePath } from '../
 import type { PartNames } from '../part-names.ts';
 import { FileEvidence } from './file-evidence.ts';
 import { filledAs, formatRecord, GIVEN_BACK, type MadeRecord, madeAs, parseRecord } from './made-record.ts';
+import { isPeersFolder, isRecordedFile, ownerOf, recognized } from './owner.ts';
 import { changeError } from './sealed-files.ts';
 
 /** The index in MADE that stands for the folder of a content with several files. */
@@ -135,12 +136,9 @@ export class OwnFiles {
     const record = this.#record(place);
     if (!record || (this.#hasBirthTimes && !isNumber(record.identity))) return;
     const identity = this.#identify(place)?.identity;
-    const [wasNumber, isNumberNow] = [isNumber(record.identity), isNumber(identity ?? '')];
-    if (identity !== undefined && !isNumberNow) this.#hasBirthTimes = true;
-    if (!wasNumber && !isNumberNow) return;
-    const isUnproven = record.isUnproven || !(isUntouched && wasNumber && isNumberNow);
-    if (identity === record.identity && isUnproven === record.isUnproven) return;
-    this.#note(place, { ...record, identity: isNumberNow ? identity! : record.identity, isUnproven });
+    if (identity !== undefined && !isNumber(identity)) this.#hasBirthTimes = true;
+    const now = recognized(record, identity, isUntouched);
+    if (now !== record) this.#note(place, now);
   }
 
   /** Takes note that the state of a file changed while its content was open. @param hasSameTimes true if only its number did */
@@ -159,13 +157,13 @@ export class OwnFiles {
   }
 
   /**
-   * Returns the indexes of files that this peer created, and that still have the length that it gave them. Files that now lie behind
-   * a link are not among them.
+   * Returns the indexes of the files that are this peer's. Files that now lie behind a link are not among them.
+   * @param isEdited returns whether another program has changed a file
    */
-  deletable(): number[] {
+  deletable(isEdited: (place: number) => boolean): number[] {
     return [...this.#info.files.keys()].filter((place) => {
       try {
-        return this.isCreated(place);
+        return this.isCreated(place, isEdited);
       } catch (error) {
         if (error instanceof FileError) return false;
         throw error;
@@ -358,41 +356,44 @@ export class OwnFiles {
   /** Returns whether an existing file is known to be the one in the record. */
   #isRecorded(place: number, there: FileIdentity | undefined): boolean {
     const record = this.#record(place);
-    if (!record || !there) return false;
-    // Nothing is ever written to an empty file, so nothing is lost if it is another one.
-    if (this.#info.files[place].length === 0 && (isNumber(record.identity) || isNumber(there.identity))) return true;
-    return !record.isUnproven && record.identity === there.identity;
+    return !!record && !!there && isRecordedFile(record, there.identity, this.#info.files[place].length === 0);
   }
 
-  /** Returns whether this peer created a file, and it has the length that this peer gave it. */
-  isCreated(place: number): boolean {
-    const record = this.#record(place);
-    if (!record || record.origin === 'found') return false;
-    const there = this.#identify(place);
-    const isRecorded = this.#isRecorded(place, there);
+  /** Returns whether a file is this peer's (`ownerOf`). @param isEdited by default, the caller looks for edits itself */
+  isCreated(place: number, isEdited = (_: number) => false): boolean {
+    const there = this.isFound(place) ? undefined : this.#identify(place);
     if (!there) return false;
-    const isPart = this.#names.isPart(place);
-    if (there.bytes !== this.#info.files[place].length)
-      return isPart && isRecorded && this.#hasNewLength(place, there.bytes);
-    if (isRecorded && record.origin === 'made') return true;
-    if (this.#stale.has(place) || !(isRecorded || record.isUnproven)) return false;
-    return this.#evidence.unknownParts(place).next().done === true;
+    const { length } = this.#info.files[place];
+    const isUntouched = !isEdited(place);
+    const isBegunPart = () => this.#names.isPart(place) && this.#hasNewLength(place, there.bytes);
+    const isVerified = () => !this.#stale.has(place) && this.#evidence.unknownParts(place).next().done === true;
+    const owner = ownerOf({
+      record: this.#record(place),
+      identity: there.identity,
+      isEmpty: length === 0,
+      hasLength: there.bytes === length || isBegunPart(),
+      isUntouched,
+      hasOnlyPublishedBytes: () =>
+        isUntouched && (there.bytes === length ? isVerified() : this.#isRecorded(place, there)),
+    });
+    return owner === 'peer';
   }
 
-  /** Returns whether this peer created the top folder. If its number cannot tell, a file in it that this peer created does. */
+  /** Returns whether this peer created the top folder. */
   isOwnFolder(): boolean {
     const record = this.#record(TOP_FOLDER);
     const there = record && this.#identify(TOP_FOLDER);
-    if (!record || !there) return false;
-    if (!isNumber(record.identity) && !isNumber(there.identity)) return record.identity === there.identity;
-    const isOwn = this.#info.files.some(({ length }, place) => {
-      if (length === 0) return false;
-      const isResumed = this.#made.get(place)?.origin === 'resumed' && this.isMade(place);
-      return (isResumed && this.#evidence.isBegun(place)) || this.isCreated(place);
+    if (!there) return false;
+    return isPeersFolder(record, there.identity, () => {
+      const hasFile = this.#info.files.some(({ length }, place) => {
+        if (length === 0) return false;
+        const isResumed = this.#made.get(place)?.origin === 'resumed' && this.isMade(place);
+        return (isResumed && this.#evidence.isBegun(place)) || this.isCreated(place);
+      });
+      // Otherwise the first file that this peer creates in the user's folder would make that folder its own.
+      if (!hasFile) this.#note(TOP_FOLDER, undefined);
+      return hasFile;
     });
-    // Otherwise the first file that this peer creates in the user's folder would make that folder its own.
-    if (!isOwn) this.#note(TOP_FOLDER, undefined);
-    return isOwn;
   }
 
   /** Returns why an existing file must not be written to; undefined if it may be. */

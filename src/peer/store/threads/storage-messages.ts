@@ -1,9 +1,9 @@
 import type { LogSettings } from '../../../runtime/logger.ts';
 import type { Content, RenamedPaths } from '../../database.ts';
+import type { Place } from '../../folders/disk/place.ts';
 import type { EarlierQuery } from '../../folders/exchange/earlier-blob.ts';
 import type { NotCopiedGroup } from '../../folders/tree/not-copied.ts';
 import type { NotCopied } from '../../folders/tree/tree.ts';
-import type { Place } from '../../folders/update/place.ts';
 import type { LiveRecord, NewRecord, PlacedRecord } from '../../folders/update/records.ts';
 import type { StoredVersion } from '../earlier-version.ts';
 import type { FileStates } from '../ownership/sealed-files.ts';

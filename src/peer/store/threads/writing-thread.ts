@@ -19,6 +19,7 @@ import { collectGarbage, LONG_LIST } from '../collect-garbage.ts';
 import { DiskFiles, type FileCalls } from '../disk-files.ts';
 import { earlierVersions, storedVersion } from '../earlier-version.ts';
 import { infoSavedAs, knownInfo } from '../known-info.ts';
+import { awayDisk, mountsOf, unmountedError } from '../mount-points.ts';
 import { noteFormerFiles } from '../ownership/former-files.ts';
 import { placeDownload, placedAs, placedAsBefore } from '../place-content.ts';
 import {
@@ -43,8 +44,12 @@ interface OpenContent {
   /** With the paths that its files have on this disk. */
   readonly info: TorrentInfo;
   readonly files: DiskFiles;
-  /** Undefined for a shared content: the user's files keep their attributes. */
+  /** Undefined if the files keep their attributes: they are the user's, or a version of `--atomic`. */
   readonly applied: AppliedManifest | undefined;
+  /** True for a version of `--atomic`, which only an update changes or deletes. */
+  readonly isAtomic: boolean;
+  /** @throws {FileError} UNMOUNTED */
+  readonly requireDisks: () => void;
   /** See `placeOf`. */
   readonly place: string;
   groupTimer: NodeJS.Timeout | undefined;
@@ -78,6 +83,13 @@ function openContent(wanted: ContentToOpen): OpenedContent {
   const isOfFirstRelease = !saved && database.hasContent(sha1);
   // The folder of a shared content may be on a drive that is not mounted. Release 0.1.0 did not record which contents are shared.
   const isSource = isShared || (!isRequested && (saved?.isShared ?? isOfFirstRelease));
+  let mounts = isSource || isRequested ? undefined : database.mounts(sha1, folder);
+  const requireDisks = () => {
+    const files = () => knownInfo(storedVersion(database, sha1)!).files;
+    const away = mounts && awayDisk(mounts, folder, files);
+    if (away) throw unmountedError(away, join(folder, database.saved(sha1)!.name));
+  };
+  requireDisks();
   const plain = new DiskFiles({ folder, calls, createsFolder: !isSource });
   const former = isOfFirstRelease ? noteFormerFiles({ database, files: plain, info: torrent }) : saved;
   const isOpen = (other: string) => open.has(other);
@@ -89,25 +101,43 @@ function openContent(wanted: ContentToOpen): OpenedContent {
     placeDownload({ info: torrent, sha1, former: former?.name, folder, wanted: saveAs, database, isOpen, mayBeOpen });
   const isNewCopy = () => isRequested && !lstatSync(join(folder, name), { throwIfNoEntry: false });
   const isOfUser = isShared || (former?.isShared === true && !isNewCopy());
-  const follows = isShared ? wanted.follows : isOfUser ? former?.follows : undefined;
+  const isLink = () => lstatSync(join(folder, name), { throwIfNoEntry: false })?.isSymbolicLink() === true;
+  const isAtomic =
+    !isOfUser && former?.isShared === false && former.follows !== undefined && (!isRequested || isLink());
+  const follows = isShared ? wanted.follows : isOfUser || isAtomic ? former?.follows : undefined;
   const files = follows ? new DiskFiles({ folder, calls, follows }) : plain;
   const save = () => database.saveContent({ sha1, folder, metainfo, renamed }, { name, isShared: isOfUser, follows });
   // Opening the store of a new content syncs the database.
   if (former) save();
   else database.withoutSyncs(save);
   const info = infoSavedAs(torrent, name, renamed);
+  if (!isOfUser && !mounts) {
+    mounts = mountsOf(folder, info.files);
+    database.withoutSyncs(() => database.saveMounts(sha1, mounts!));
+  }
   if (manifest) database.withoutSyncs(() => saveManifest(sha1, info, manifest));
   const purpose = isShared ? 'share' : isRequested ? 'get' : 'resume';
   const store = ChunkStore.open({ database, files, info, purpose, isSequential });
-  const applied = isOfUser ? undefined : new AppliedManifest({ database, store, info, folder: files.folder });
-  const notCopied = applied && database.notCopied(sha1);
-  if (isRequested && notCopied && isWorthRetrying(notCopied)) applied.reopen();
+  const applied =
+    isOfUser || isAtomic ? undefined : new AppliedManifest({ database, store, info, folder: files.folder });
+  const notCopied = isOfUser ? undefined : database.notCopied(sha1);
+  if (isRequested && notCopied && isWorthRetrying(notCopied)) applied?.reopen();
   const earlier = store.have.isFull
     ? []
     : earlierVersions({ info: torrent, sha1, savedAs: name, wanted: firstChoice, folder, database });
   const place = placeOf(folder, name);
   countPlace(place, 1);
-  open.set(sha1, { store, info, files, applied, place, groupTimer: undefined, failure: undefined });
+  open.set(sha1, {
+    store,
+    info,
+    files,
+    applied,
+    isAtomic,
+    requireDisks,
+    place,
+    groupTimer: undefined,
+    failure: undefined,
+  });
   if (renamed.size > 0) logger.info({ sha1 }, `${renamed.size} files of ${name} have other names on this disk`);
   if (isShared && info.files.length >= LONG_LIST) setImmediate(collectGarbage);
   const { have, doubtful } = store;
@@ -218,7 +248,8 @@ function changeOnce<Result>(sha1: string, act: (store: ChunkStore) => Result): R
   }
 }
 
-function finish({ store, applied }: OpenContent, looksForChanges: boolean): FinishedContent {
+function finish({ store, applied, requireDisks }: OpenContent, looksForChanges: boolean): FinishedContent {
+  requireDisks();
   store.flush();
   const changed = looksForChanges ? store.doubtChanged() : [];
   if (changed.length > 0) {
@@ -275,12 +306,14 @@ answerCalls<WritingCalls>({
   storedVersion: (sha1) => storedVersion(database, sha1),
   put: (sha1, piece, bytes) =>
     change(sha1, (store) => {
+      if (store.groupBytes === 0) contentOf(sha1).requireDisks();
       store.put(piece, bytes);
       return store.takeNews();
     }),
   checked: (sha1, piece, isRight) => change(sha1, (store) => store.checked(piece, isRight)),
   claim: (sha1, overwrite, keepsEdits) =>
     changeOnce(sha1, (store) => {
+      contentOf(sha1).requireDisks();
       contentOf(sha1).applied?.prepare();
       return { lost: store.claim(overwrite, keepsEdits), restored: store.restored, news: store.takeNews() };
     }),
@@ -317,10 +350,10 @@ answerCalls<WritingCalls>({
     try {
       // A content whose files could not be opened has rows too.
       if (!open.has(sha1)) return;
-      const { applied } = contentOf(sha1);
+      const { applied, isAtomic } = contentOf(sha1);
       closeContent(sha1, (store) => {
         if (deletesFiles && applied) applied.deleteAll();
-        else if (deletesFiles) store.deleteFiles();
+        else if (deletesFiles && !isAtomic) store.deleteFiles();
       });
     } finally {
       database.removeContent(sha1);

@@ -1,9 +1,7 @@
-import { lstat, readFile, realpath } from 'node:fs/promises';
+import { lstat, realpath } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { mountTable } from '../../../store/mount-points.ts';
 import type { Source } from '../../tree/source.ts';
-
-/** The position of the mount point in a line of `mountinfo`. */
-const MOUNT_POINT = 4;
 
 /** Returns the mount points that a source depends on: those above it, and those inside it. */
 export async function mountPointsOf({ folder, name, folders, follows }: Source): Promise<string[]> {
@@ -19,11 +17,8 @@ export async function mountPointsOf({ folder, name, folders, follows }: Source):
 
 /** Returns those of the paths at which something is mounted. @param paths absolute, and without links */
 export async function mountedAmong(paths: readonly string[]): Promise<string[]> {
-  const table = await readFile('/proc/self/mountinfo', 'utf8').catch(() => undefined);
-  if (table !== undefined) {
-    const mounted = new Set(table.split('\n').map((line) => unescaped(line.split(' ')[MOUNT_POINT] ?? '')));
-    return paths.filter((path) => mounted.has(path));
-  }
+  const table = mountTable();
+  if (table) return paths.filter((path) => table.has(path));
   // Without the table of Linux, a mount shows as another device.
   const mounted: string[] = [];
   for (const path of paths) {
@@ -31,9 +26,4 @@ export async function mountedAmong(paths: readonly string[]): Promise<string[]> 
     if (own && parent && own.dev !== parent.dev) mounted.push(path);
   }
   return mounted;
-}
-
-/** The table has spaces, tabs, line ends and backslashes as octal numbers. */
-function unescaped(field: string): string {
-  return field.replace(/\\([0-7]{3})/g, (_, octal) => String.fromCharCode(Number.parseInt(octal, 8)));
 }

@@ -1,13 +1,16 @@
+import { join } from 'node:path';
 import { Bitfield } from '../../../picking/bitfield.ts';
+import type { KeptFile } from '../../disk/kept-files.ts';
+import type { Place } from '../../disk/place.ts';
 import { manifestHash } from '../../manifest/manifest-hash.ts';
 import type { NotCopied } from '../../tree/tree.ts';
-import type { Place } from '../place.ts';
 import type { NewRecord, VersionRecord } from '../records.ts';
-import { changedPaths, type KeptFile } from '../switch/change.ts';
+import { changedPaths, retiredBy } from '../switch/change.ts';
 import type { StoredVersion } from '../switch/journal.ts';
 import type { Switched } from '../switch/work-folder.ts';
 import { LiveFiles } from './live-files.ts';
 import { LocalVersion } from './local-version.ts';
+import { removeEscapingLinks } from './staged-links.ts';
 
 /** A version whose files are in place, and that the store must take over. */
 export interface HandOver {
@@ -15,6 +18,8 @@ export interface HandOver {
   readonly from: string;
   readonly record: NewRecord;
   readonly kept: readonly KeptFile[];
+  /** The visible folder that has the retired files, if there is one. */
+  readonly replaced: { readonly folder: string; readonly files: number } | undefined;
   readonly notCopied: readonly NotCopied[];
   /** False if the folder had this version already, and needed no repair. */
   readonly hasChanged: boolean;
@@ -28,16 +33,15 @@ export interface Verified {
 }
 
 /** @param verified without it, the store hashes the content again */
-export function handOverOf(place: Place, { journal, kept, refused }: Switched, verified?: Verified): HandOver {
-  const { next: stored, change, standIn, from, isRepair } = journal;
+export function handOverOf(place: Place, { journal, folder, kept, refused }: Switched, verified?: Verified): HandOver {
+  const { next: stored, change, from, isRepair, keptIn, shown } = journal;
   const record = verified ? undefined : recordOf(stored);
   const next = verified?.next ?? new LocalVersion(place, record!);
-  const live = new LiveFiles(place.folder);
+  const live = new LiveFiles(folder);
   const retouched = new Set(change.files.map(({ path }) => path));
   const changed = new Set(changedPaths(change));
   // A second name changes the state of a file too.
-  const isTouched = (path: string) =>
-    changed.has(path) || retouched.has(path) || (standIn !== undefined && path.startsWith(`${standIn.root}/`));
+  const isTouched = (path: string) => shown !== undefined || changed.has(path) || retouched.has(path);
   const [foreign, partial] = [new Set(stored.foreign), new Set(stored.partial)];
   const seen = stored.marks.map((mark, at) => {
     if (mark === null) return undefined;
@@ -53,8 +57,10 @@ export function handOverOf(place: Place, { journal, kept, refused }: Switched, v
   return {
     from,
     kept,
-    notCopied: refused.slice(0, 1).map((path) => notKept(path, 'mode', refused.length)),
-    hasChanged: !isRepair || changed.size + retouched.size > 0,
+    replaced:
+      keptIn === undefined ? undefined : { folder: join(place.folder, keptIn), files: retiredBy(change).length },
+    notCopied: [...removeEscapingLinks(next, folder, live), ...notKept(refused, 'mode')],
+    hasChanged: !isRepair || shown !== undefined || changed.size + retouched.size > 0,
     record: {
       ...{ sha1, metainfo, renamed, manifest, unwanted: next.unwanted.bytes },
       manifestHash: manifest && manifestHash(manifest),
@@ -65,15 +71,16 @@ export function handOverOf(place: Place, { journal, kept, refused }: Switched, v
       made: seen.map((each, at) => (foreign.has(at) ? undefined : each?.identity)),
       madeFolder: stored.isOwnFolder && top?.kind === 'folder' ? top.identity : undefined,
       isApplied: true,
+      isAtomic: folder !== place.folder,
       isProven: verified !== undefined,
     },
   };
 }
 
-/** @param path as in a `Change` @param count of all entries whose attribute the disk refused */
-export function notKept(path: string, what: 'mode' | 'time', count: number): NotCopied {
-  const others = count > 1 ? `, nor that of ${count - 1} more` : '';
-  return { path: path.slice(path.indexOf('/') + 1), what, reason: `this disk does not keep it${others}` };
+/** @param paths of the entries whose attribute the disk refused, as in a `Change` */
+export function notKept(paths: readonly string[], what: 'mode' | 'time'): NotCopied[] {
+  const reason = `this disk does not keep it${paths.length > 1 ? `, nor that of ${paths.length - 1} more` : ''}`;
+  return paths.slice(0, 1).map((path) => ({ path: path.slice(path.indexOf('/') + 1), what, reason }));
 }
 
 export function storedOf(local: LocalVersion, version: Uint8Array | undefined, isOwnFolder: boolean): StoredVersion {

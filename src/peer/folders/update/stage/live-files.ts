@@ -1,6 +1,6 @@
 import { type BigIntStats, readSync } from 'node:fs';
 import { identityOf, stateOf } from '../../../store/file-identity.ts';
-import { attributesOf, codeOf, markOf, RealTree, withOpen } from '../switch/entries.ts';
+import { attributesOf, codeOf, markOf, RealTree, withOpen } from '../../disk/entries.ts';
 
 /** An entry of the live folder at one moment. */
 export interface Seen {
@@ -12,6 +12,8 @@ export interface Seen {
   readonly changed: string;
   readonly identity: string;
   readonly mark: string;
+  /** The number of its names. */
+  readonly links: number;
 }
 
 /** A file that gives one of these errors is not the one that was seen, or is of no use as a source. */
@@ -96,5 +98,6 @@ function seenOf(path: string, stats: BigIntStats): Seen {
   const { bytes, changed } = stateOf(stats);
   const { mode, mtimeUs } = attributesOf(stats);
   const kind = stats.isFile() ? 'file' : stats.isDirectory() ? 'folder' : 'other';
-  return { kind, bytes, mode, mtimeUs, changed, identity: identityOf(stats).identity, mark: markOf(path, stats) };
+  const { identity, links } = identityOf(stats);
+  return { kind, bytes, mode, mtimeUs, changed, identity, links, mark: markOf(path, stats) };
 }

@@ -2,25 +2,18 @@ import { piecesOf } from '../../../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../../../bittorrent/metainfo.ts';
 import { foldCase } from '../../../../bittorrent/torrent-paths.ts';
 import { Bitfield } from '../../../picking/bitfield.ts';
-import { isNumber } from '../../../store/file-identity.ts';
 import { parseRecord } from '../../../store/ownership/made-record.ts';
+import { isPeersFolder, type Owner, ownerOf, recognized } from '../../../store/ownership/owner.ts';
 import { hashOfPiece } from '../../../store/piece-hash.ts';
+import { parentOf, withParents } from '../../disk/paths.ts';
+import type { Place } from '../../disk/place.ts';
 import { hashChunk } from '../../manifest/chunker.ts';
 import { ZEROS } from '../../manifest/manifest.ts';
-import type { Place } from '../place.ts';
 import type { LiveRecord } from '../records.ts';
-import { parentOf, withParents } from '../switch/change.ts';
 import type { LiveFiles, Seen } from './live-files.ts';
 import { LocalVersion } from './local-version.ts';
 import { inSteps, isPieceRight, spansOf } from './piece-check.ts';
 import type { StagedFiles } from './staged-files.ts';
-
-/**
- * - `ours`: this peer wrote it, and it has no byte of the user.
- * - `edited`: it was a file of this version, and is not known to be unchanged.
- * - `foreign`: the user brought it, even if it has the right bytes.
- */
-export type Judgement = 'ours' | 'edited' | 'foreign';
 
 /** The version that the live folder has, and what the user has done to it. */
 export class LiveVersion extends LocalVersion {
@@ -48,10 +41,13 @@ export class LiveVersion extends LocalVersion {
   get isOwnFolder(): boolean {
     const { madeFolder } = this.record;
     const there = this.#live.seen(this.savedAs);
-    if (there?.kind !== 'folder') return true;
-    if (madeFolder === undefined) return false;
-    const { identity } = parseRecord(madeFolder);
-    return identity === there.identity || identity === '' || isNumber(identity);
+    const record = madeFolder === undefined ? undefined : parseRecord(madeFolder);
+    const isPeers = (place: number) => {
+      if (this.info.files[place].length === 0 || !this.hasMade(place)) return false;
+      const seen = this.#live.seen(this.paths[place]);
+      return seen ? this.ownerOf(place, seen) === 'peer' : this.#live.seen(this.partPath(place)) !== undefined;
+    };
+    return there?.kind !== 'folder' || isPeersFolder(record, there.identity, () => this.places.some(isPeers));
   }
 
   get isComplete(): boolean {
@@ -64,13 +60,25 @@ export class LiveVersion extends LocalVersion {
     return made !== undefined && parseRecord(made).origin !== 'found';
   }
 
+  /** Returns whether the user has put a file at a path of the next version, rather than changed one of this version. */
+  isAdded(path: string): boolean {
+    const place = this.placeOf(path);
+    return place === undefined || (this.unwanted.has(place) && !this.hasMade(place));
+  }
+
   /** Judges what is at the path of a file. Only a file with other times than those that were recorded is read. */
-  judge(place: number, seen: Seen): Judgement {
-    const isMade = this.hasMade(place);
-    if (!isMade && this.unwanted.has(place)) return 'foreign';
-    if (seen.kind !== 'file' || seen.bytes !== this.info.files[place].length) return 'edited';
-    const isUnchanged = this.#isAsMade(place, seen) || this.#hasRightBytes(place, seen);
-    return isUnchanged ? (isMade ? 'ours' : 'foreign') : 'edited';
+  ownerOf(place: number, seen: Seen): Owner {
+    if (this.isAdded(this.paths[place])) return 'user';
+    const [made, { length }] = [this.record.made[place], this.info.files[place]];
+    const isUntouched = this.#isAsVerified(place, seen);
+    return ownerOf({
+      record: made === undefined ? undefined : recognized(parseRecord(made), seen.identity, isUntouched),
+      identity: seen.identity,
+      isEmpty: length === 0,
+      hasLength: seen.kind === 'file' && seen.bytes === length,
+      isUntouched,
+      hasOnlyPublishedBytes: () => this.#hasRightBytes(place, seen),
+    });
   }
 
   /** Returns whether a piece of the next version is a verified one of this version, in the same untouched files. */
@@ -110,14 +118,6 @@ export class LiveVersion extends LocalVersion {
 
   #isAsVerified(place: number, seen: Seen): boolean {
     return this.record.stamps[place] === seen.changed && seen.bytes === this.info.files[place].length;
-  }
-
-  /** This also holds for an unfinished file, whose bytes cannot prove anything. */
-  #isAsMade(place: number, seen: Seen): boolean {
-    const made = this.record.made[place];
-    if (made === undefined || !this.#isAsVerified(place, seen)) return false;
-    const { identity, origin, isUnproven } = parseRecord(made);
-    return origin === 'made' && !isUnproven && (identity === seen.identity || isNumber(identity));
   }
 
   #hasRightBytes(place: number, seen: Seen): boolean {

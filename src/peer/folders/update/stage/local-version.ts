@@ -3,10 +3,10 @@ import type { RenamedPaths } from '../../../database.ts';
 import { Bitfield } from '../../../picking/bitfield.ts';
 import { knownInfo } from '../../../store/known-info.ts';
 import { PartNames } from '../../../store/part-names.ts';
+import type { Place } from '../../disk/place.ts';
 import type { Manifest, ManifestFolder, ManifestLink } from '../../manifest/manifest.ts';
 import { parseManifest } from '../../manifest/parse-manifest.ts';
 import { wantedTree } from '../../tree/wanted-tree.ts';
-import type { Place } from '../place.ts';
 import type { VersionRecord } from '../records.ts';
 import { filePathsOf } from './file-paths.ts';
 

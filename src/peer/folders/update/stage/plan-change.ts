@@ -1,20 +1,16 @@
 import { currentUmask } from '../../../../runtime/umask.ts';
+import type { Owner } from '../../../store/ownership/owner.ts';
 import { modeOfCopy } from '../../../store/source-attributes.ts';
+import { type Attributes, linkMark } from '../../disk/entries.ts';
+import { parentOf, withParents } from '../../disk/paths.ts';
+import type { WholeVersion } from '../../disk/version-folders.ts';
 import { type ManifestFolder, type ManifestLink, MODE_BITS } from '../../manifest/manifest.ts';
-import {
-  type Arrival,
-  type Attributes,
-  type Change,
-  type Displaced,
-  parentOf,
-  type Touched,
-  type TouchedFile,
-  withParents,
-} from '../switch/change.ts';
-import { linkMark } from '../switch/entries.ts';
+import type { Arrival, Change, Displaced, Touched, TouchedFile } from '../switch/change.ts';
 import type { LiveFiles } from './live-files.ts';
 import type { LiveVersion } from './live-version.ts';
 import type { LocalVersion } from './local-version.ts';
+import type { StagedFiles } from './staged-files.ts';
+import type { StagedTree } from './staged-links.ts';
 
 /**
  * Where a file of the next version is.
@@ -28,18 +24,14 @@ export interface PlanOptions {
   readonly live: LiveFiles;
   readonly old: LiveVersion;
   readonly next: LocalVersion;
-  /** By file index. */
-  readonly whereabouts: readonly Whereabouts[];
-  readonly stagedName: (place: number) => string;
-  /** The folders of the next version's manifest that this disk can have. */
-  readonly folders: ReadonlyMap<string, ManifestFolder>;
-  /** Its links, each with its staged name unless it is there already. */
-  readonly links: ReadonlyMap<string, string | undefined>;
+  readonly files: StagedFiles;
+  readonly isAtomic: boolean;
 }
 
 /** Without these rights, the peer could neither verify the files in a folder nor pass them on. */
 const OWNER_ENTERS = 0o500;
 const EXECUTE_BITS = 0o111;
+const WRITE_BITS = 0o222;
 
 /** Decides what a switch does, from the two versions and from what is in the live folder. It changes nothing. */
 export class ChangePlan {
@@ -53,8 +45,9 @@ export class ChangePlan {
     ({ folders: this.#oldFolders, links: this.#oldLinks } = options.old.tree);
   }
 
-  change(): Change {
-    const { live, old, next, whereabouts, stagedName, links } = this.#options;
+  /** @param whereabouts by file index */
+  change(whereabouts: readonly Whereabouts[], { folders: wanted, links }: StagedTree): Change {
+    const { live, old, next } = this.#options;
     const arriving: Arrival[] = [];
     const files: TouchedFile[] = [];
     /** The files and links of the next version. */
@@ -64,10 +57,10 @@ export class ChangePlan {
       const path = whereabouts[place] === 'partial' ? next.partPath(place) : next.paths[place];
       claimed.add(path);
       if (whereabouts[place] === 'live') files.push(...this.#retouched(place));
-      else arriving.push({ ...this.#displaced(path), staged: stagedName(place) });
+      else arriving.push({ ...this.#displaced(path), staged: this.#options.files.nameOf(place) });
     }
     for (const [path, staged] of links) if (staged !== undefined) arriving.push({ ...this.#displaced(path), staged });
-    const needed = withParents([...this.#options.folders.keys(), ...new Set(claimed.values().map(parentOf))]);
+    const needed = withParents([...wanted.keys(), ...new Set(claimed.values().map(parentOf))]);
     const leaving = this.#leaving(claimed);
     // Without a manifest, nothing says that a folder or link is gone, unless it loses its files.
     const emptied = withParents(next.manifest ? this.#oldFolders.keys() : []);
@@ -78,19 +71,47 @@ export class ChangePlan {
       .reverse();
     const newFolders = parentsFirst(needed).filter((path) => !isFolder(path));
     const changed = [...leaving, ...arriving].map(({ path }) => parentOf(path));
-    const touched = withParents([...changed, ...goneFolders, ...newFolders, ...this.#foldersWithOtherAttributes()]);
-    const folders = parentsFirst(touched).map((path) => this.#folder(path));
+    const touched = withParents([...changed, ...goneFolders, ...newFolders, ...this.#withOtherAttributes(wanted)]);
+    const { isOwnFolder } = old;
+    const folders = parentsFirst(touched).map((path) => this.#folder(path, wanted.get(path), isOwnFolder));
     return { leaving, goneFolders, newFolders, arriving, files, folders };
+  }
+
+  /** Returns all entries of the next version, for a folder of its own. @param stagedPath see `WorkDisks` */
+  whole(
+    whereabouts: readonly Whereabouts[],
+    tree: StagedTree,
+    stagedPath: (path: string, name: string) => string,
+  ): WholeVersion {
+    const { live, next, files } = this.#options;
+    const entries = [
+      ...next.places.map(
+        (place) => [next.paths[place], whereabouts[place] === 'live' ? undefined : files.nameOf(place)] as const,
+      ),
+      ...tree.links,
+    ].map(([path, staged]) => [path, staged === undefined ? live.at(path) : stagedPath(path, staged)] as const);
+    const paths = parentsFirst(withParents([...tree.folders.keys(), ...entries.map(([path]) => parentOf(path))]));
+    return { entries, folders: paths.map((path) => newFolder(path, tree.folders.get(path))) };
+  }
+
+  /** Returns whether a file that has the right bytes must be replaced anyway: a new mode or time would reach its other names. */
+  needsCopy(place: number): boolean {
+    const { live, old, next, isAtomic } = this.#options;
+    const [seen, oldPlace] = [live.seen(next.paths[place])!, old.placeOf(next.paths[place])];
+    // Versions share only the publisher's files.
+    if (isAtomic && (oldPlace === undefined || !isPublishers(old.ownerOf(oldPlace, seen)))) return true;
+    return (isAtomic || seen.links > 1) && this.#retouched(place).length > 0;
   }
 
   /** Returns what a staged file must have. Without a manifest, it keeps the mode of the file that it replaces. */
   attributesOf(place: number): Attributes & { readonly mode: number } {
-    const { live, next } = this.#options;
+    const { live, next, isAtomic } = this.#options;
     const { manifest } = next;
-    if (manifest) return { mode: modeOfCopy(manifest.modes[place], this.#umask), mtimeUs: manifest.mtimesUs[place] };
+    const umask = isAtomic ? this.#umask | WRITE_BITS : this.#umask;
+    if (manifest) return { mode: modeOfCopy(manifest.modes[place], umask), mtimeUs: manifest.mtimesUs[place] };
     const there = live.seen(next.paths[place]);
     const mode = (there?.kind === 'file' ? there.mode : 0o666) & ~EXECUTE_BITS;
-    return { mode: modeOfCopy(next.info.files[place].executable ? mode | ((mode & 0o444) >> 2) : mode, this.#umask) };
+    return { mode: modeOfCopy(next.info.files[place].executable ? mode | ((mode & 0o444) >> 2) : mode, umask) };
   }
 
   /** Returns whether this peer wrote a file of the next version that is at its path already. */
@@ -105,12 +126,8 @@ export class ChangePlan {
     const [seen, place, link] = [live.seen(path), old.placeOf(path), this.#oldLinks.get(path)];
     if (link) return { path, mark: linkMark(link.target), why: 'edited' };
     if (place === undefined || !seen) return { path, why: 'added' };
-    const judgement = old.judge(place, seen);
-    return {
-      path,
-      ...(judgement === 'ours' && { mark: seen.mark }),
-      why: judgement === 'foreign' ? 'added' : 'edited',
-    };
+    const owner = old.ownerOf(place, seen);
+    return { path, ...(isPublishers(owner) && { mark: seen.mark }), why: owner === 'user' ? 'added' : 'edited' };
   }
 
   #leaving(claimed: ReadonlySet<string>): Displaced[] {
@@ -153,8 +170,8 @@ export class ChangePlan {
     return mode === undefined && mtimeUs === undefined ? [] : [{ path, mark: seen.mark, mode, mtimeUs }];
   }
 
-  #foldersWithOtherAttributes(): string[] {
-    const { old, folders } = this.#options;
+  #withOtherAttributes(folders: StagedTree['folders']): string[] {
+    const { old } = this.#options;
     const isOther = ([path, { mode, mtimeUs }]: [string, ManifestFolder]) => {
       const before = old.record.isApplied ? this.#oldFolders.get(path) : undefined;
       return before?.mode !== mode || before.mtimeUs !== mtimeUs;
@@ -162,18 +179,26 @@ export class ChangePlan {
     return [...folders].filter(isOther).map(([path]) => path);
   }
 
-  #folder(path: string): Touched {
-    const { live, old, folders } = this.#options;
-    const [seen, after, before] = [live.seen(path), folders.get(path), this.#oldFolders.get(path)];
+  #folder(path: string, after: ManifestFolder | undefined, isOwnFolder: boolean): Touched {
+    const { live, old } = this.#options;
+    const [seen, before] = [live.seen(path), this.#oldFolders.get(path)];
     const allowed = (mode: number) => (mode & MODE_BITS & ~this.#umask) | OWNER_ENTERS;
-    if (seen?.kind !== 'folder') return { path, ...(after && { mode: allowed(after.mode), mtimeUs: after.mtimeUs }) };
-    if (!after || !old.isOwnFolder) return { path, mode: seen.mode };
+    if (seen?.kind !== 'folder') return newFolder(path, after);
+    if (!after || !isOwnFolder) return { path, mode: seen.mode };
     if (old.record.isApplied && before?.mode === after.mode) return { path, mode: seen.mode, mtimeUs: after.mtimeUs };
     // If the user has closed a folder, it stays closed.
     const isAsApplied = before !== undefined && (seen.mode & MODE_BITS) === allowed(before.mode);
     const mode = isAsApplied ? allowed(after.mode) : seen.mode & (after.mode | OWNER_ENTERS);
     return { path, mode: (seen.mode & ~MODE_BITS) | mode, mtimeUs: after.mtimeUs };
   }
+}
+
+function isPublishers(owner: Owner): boolean {
+  return owner === 'peer' || owner === 'copy';
+}
+
+function newFolder(path: string, source: ManifestFolder | undefined): Touched {
+  return { path, ...(source && { mode: (source.mode & MODE_BITS) | OWNER_ENTERS, mtimeUs: source.mtimeUs }) };
 }
 
 function parentsFirst(paths: Iterable<string>): string[] {

@@ -1,11 +1,12 @@
 import { hash } from 'node:crypto';
-import { chmodSync, closeSync, ftruncateSync, mkdirSync, openSync, readdirSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { chmodSync, closeSync, ftruncateSync, openSync, readdirSync, rmSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { fileSpans, piecesOf } from '../../../../bittorrent/content-layout.ts';
 import { PRIVATE_FILE } from '../../../../runtime/private-files.ts';
 import { Bitfield } from '../../../picking/bitfield.ts';
 import { type PunchHole, writeWithHoles } from '../../../store/holes.ts';
-import { look, withOpen } from '../switch/entries.ts';
+import { look, withOpen } from '../../disk/entries.ts';
+import type { WorkDisks } from '../../disk/work-disks.ts';
 import { isUnchanged, type LiveFiles, readAll, type Seen } from './live-files.ts';
 import type { LocalVersion } from './local-version.ts';
 import { inSteps, isPieceRight, spansOf } from './piece-check.ts';
@@ -13,10 +14,11 @@ import { inSteps, isPieceRight, spansOf } from './piece-check.ts';
 export interface StagedFilesOptions {
   readonly version: Pick<LocalVersion, 'info' | 'paths'>;
   readonly live: LiveFiles;
-  /** The folder for the staged files; created if it is missing. */
-  readonly folder: string;
+  readonly disks: WorkDisks;
   /** Returns whether a file of the live folder may stand for the one with this index. */
   readonly mayBorrow: (place: number) => boolean;
+  /** Returns whether a path is one at which only the user can have put a file. */
+  readonly isAdded: (path: string) => boolean;
   readonly punchHole: PunchHole | undefined;
 }
 
@@ -38,22 +40,23 @@ export class StagedFiles {
 
   /** Keeps the staged files of an earlier attempt that have a path and length of this version, and deletes the others. */
   constructor(options: StagedFilesOptions) {
-    const { version, folder } = options;
+    const { version, disks } = options;
     const { files, pieceCount } = version.info;
     this.#options = options;
     this.have = new Bitfield(pieceCount);
-    mkdirSync(folder, { recursive: true });
-    const left = new Set(readdirSync(folder));
+    const folders = disks.all.map((work) => join(work, 'staged')).filter((folder) => look(folder));
+    const left = new Set(folders.flatMap((folder) => readdirSync(folder).map((name) => join(folder, name))));
+    const names = new Set(left.values().map((path) => basename(path)));
     this.#sources = files.map(({ kind, length }, place) => {
       if (kind !== 'file') return undefined;
-      const stats = left.size > 0 && left.has(this.nameOf(place)) ? look(this.pathOf(place)) : undefined;
+      const stats = left.size > 0 && names.has(this.nameOf(place)) ? look(this.pathOf(place)) : undefined;
       if (!stats?.isFile() || stats.nlink > 1 || Number(stats.size) !== length) return this.#borrow(place);
-      left.delete(this.nameOf(place));
+      left.delete(this.pathOf(place));
       // An attempt that was undone has given it its final mode.
       if (!(Number(stats.mode) & 0o200)) chmodSync(this.pathOf(place), PRIVATE_FILE);
       return 'staged';
     });
-    for (const name of left) rmSync(join(folder, name));
+    for (const path of left) rmSync(path);
   }
 
   /** Returns the name of a file among the staged ones. */
@@ -63,7 +66,7 @@ export class StagedFiles {
   }
 
   pathOf(place: number): string {
-    return join(this.#options.folder, this.nameOf(place));
+    return this.#options.disks.stagedPath(this.#options.version.paths[place], this.nameOf(place));
   }
 
   isStaged(place: number): boolean {
@@ -76,17 +79,19 @@ export class StagedFiles {
     return source === 'staged' ? undefined : source;
   }
 
-  /** Returns whether all files of a piece exist, so that it may be right already. */
+  /** Returns whether a piece may be right already. One in a file that the user added is fetched, or peers could test guesses about it. */
   mayHave(piece: number): boolean {
-    const { info } = this.#options.version;
-    return spansOf(info, piece).every(({ file }) => info.files[file].kind !== 'file' || this.#sources[file]);
+    const { version, isAdded } = this.#options;
+    const isUsable = (file: number) => this.isStaged(file) || (this.borrowed(file) && !isAdded(version.paths[file]));
+    return spansOf(version.info, piece).every(({ file }) => version.info.files[file].kind !== 'file' || isUsable(file));
   }
 
   /** Hashes a piece in its files. */
   check(piece: number): boolean {
     // `takeLost` notices if a file has changed meanwhile.
     const read = (place: number, offset: number, into: Uint8Array) => this.#readFile(place, offset, into, false);
-    const isRight = this.have.has(piece) || isPieceRight(this.#options.version.info, piece, read);
+    const isRight =
+      this.have.has(piece) || (this.mayHave(piece) && isPieceRight(this.#options.version.info, piece, read));
     if (isRight) this.#got(piece);
     return isRight;
   }
@@ -100,7 +105,7 @@ export class StagedFiles {
       at += length;
       if (info.files[file].kind !== 'file' || this.#isBorrowedAs(file, offset, part)) continue;
       this.stage(file);
-      this.#write(file, 'r+', (fd) => writeWithHoles(fd, offset, part, this.#options.punchHole));
+      this.#write(file, (fd) => writeWithHoles(fd, offset, part, this.#options.punchHole));
     }
     this.#got(piece);
   }
@@ -124,10 +129,11 @@ export class StagedFiles {
   /** Gives a file a staged copy, unless it has one. The copy has the verified pieces, and zeros elsewhere. */
   stage(place: number): void {
     if (this.isStaged(place)) return;
-    const { length } = this.#options.version.info.files[place];
-    rmSync(this.pathOf(place), { force: true });
+    const { version, disks } = this.#options;
+    const { length } = version.info.files[place];
+    disks.create(version.paths[place], this.nameOf(place), (at) => closeSync(openSync(at, 'wx', PRIVATE_FILE)));
     try {
-      this.#write(place, 'wx+', (fd) => {
+      this.#write(place, (fd) => {
         ftruncateSync(fd, length);
         if (this.borrowed(place) && !this.#copyVerified(place, fd)) ftruncateSync(fd, 0);
         ftruncateSync(fd, length);
@@ -155,8 +161,9 @@ export class StagedFiles {
 
   /** Looks at the whole live folder again. @returns the pieces that are no longer known to be right, since the last call */
   takeLost(): number[] {
-    const { live, version } = this.#options;
+    const { live, version, disks } = this.#options;
     live.forget();
+    disks.forget();
     for (const [place, source] of this.#sources.entries()) {
       if (source === 'staged') {
         if (Number(look(this.pathOf(place))?.size) !== version.info.files[place].length) this.#changed(place);
@@ -224,8 +231,8 @@ export class StagedFiles {
     });
   }
 
-  #write(place: number, flags: 'r+' | 'wx+', act: (fd: number) => void): void {
-    const fd = openSync(this.pathOf(place), flags, PRIVATE_FILE);
+  #write(place: number, act: (fd: number) => void): void {
+    const fd = openSync(this.pathOf(place), 'r+');
     try {
       act(fd);
     } finally {

@@ -1,77 +1,75 @@
 import { hash } from 'node:crypto';
-import { realpathSync, rmSync, symlinkSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { isStorable } from '../../../../bittorrent/torrent-paths.ts';
-import { LOCAL_PATHS } from '../../../store/local-paths.ts';
-import type { ManifestFolder, ManifestLink } from '../../manifest/manifest.ts';
-import { plainTarget } from '../../tree/link-target.ts';
-import { isOwnName } from '../../tree/own-names.ts';
-import { namesBelow, realPlace } from '../../tree/source-links.ts';
+import { realpathSync, symlinkSync, unlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { atOnce } from '../../../../runtime/steps.ts';
+import { linkMark, RealTree, setAttributes, unlessUnsupported, whileUnlocked } from '../../disk/entries.ts';
+import { parentOf } from '../../disk/paths.ts';
+import type { WorkDisks } from '../../disk/work-disks.ts';
+import type { ManifestFolder } from '../../manifest/manifest.ts';
+import { judgeLinks, judgeNames } from '../../tree/judge-entries.ts';
 import type { NotCopied } from '../../tree/tree.ts';
-import { codeOf, linkMark, setAttributes } from '../switch/entries.ts';
 import type { LiveFiles } from './live-files.ts';
+import type { LiveVersion } from './live-version.ts';
 import type { LocalVersion } from './local-version.ts';
-import type { PlanOptions } from './plan-change.ts';
 
-export interface StagedTree extends Pick<PlanOptions, 'folders' | 'links'> {
+export interface StagedTree {
+  /** The folders of the next version's manifest that this disk can have. */
+  readonly folders: ReadonlyMap<string, ManifestFolder>;
+  /** Its links, each with its staged name unless it is there already. */
+  readonly links: ReadonlyMap<string, string | undefined>;
   readonly notCopied: NotCopied[];
 }
 
-/** With these errors, disks and systems say that they have no links, or none for this user. */
-const NO_LINKS: ReadonlySet<string> = new Set(['EPERM', 'ENOSYS', 'ENOTSUP', 'EOPNOTSUPP', 'EISDIR']);
-
-/**
- * Decides which folders and links of a manifest the live folder gets, by the rules of a first download (../../tree/README.md), and
- * creates the new links among the staged files.
- * @param staged the folder of those
- */
-export function stageTree(next: LocalVersion, live: LiveFiles, staged: string, isOwnFolder: boolean): StagedTree {
+/** Decides which folders and links of a manifest the live folder gets, by the rules of a first download, and stages the new links. */
+export function stageTree(
+  old: LiveVersion,
+  next: LocalVersion,
+  live: LiveFiles,
+  disks: WorkDisks,
+  top: string,
+): StagedTree {
+  const { isOwnFolder } = old;
   const wanted = next.tree;
   const [folders, links] = [new Map<string, ManifestFolder>(), new Map<string, string | undefined>()];
   const notCopied: NotCopied[] = [];
-  const problemOf = (names: readonly string[]) => {
-    if (!names.every((name) => isStorable(name, LOCAL_PATHS))) return 'this system does not allow such a name';
-    if (names.some(isOwnName)) return 'Swarmkeeper needs such names for itself';
-    if (isOwnFolder || !names.some((name) => name.startsWith('.'))) return undefined;
-    return 'it is hidden or leads to something hidden, and this download did not create the folder';
-  };
-  const top = join(realpathSync.native(live.at('')), next.savedAs);
-  const stage = (path: string, link: ManifestLink) => {
-    const plain = plainTarget(link.target, link.path.length - 1);
-    if (!plain) return 'it could lead outside the folder';
-    const end = realPlace(join(dirname(join(top, ...link.path)), link.target));
-    if (end !== undefined && !namesBelow(top, end))
-      return 'it would lead outside the folder, through a link that was there already';
-    const problem = problemOf([...link.path, ...plain.names]);
-    if (problem) return problem;
-    const name = hash('sha1', `link ${path}`);
-    if (!createLink(link, join(staged, name))) return 'this disk cannot store links';
-    links.set(path, name);
-    return undefined;
-  };
   for (const [path, folder] of wanted.folders) {
-    const reason = live.seen(path)?.kind === 'folder' ? undefined : problemOf(folder.path);
+    const reason = live.seen(path)?.kind === 'folder' ? undefined : judgeNames(folder.path, isOwnFolder);
     if (reason) notCopied.push({ path: folder.path.join('/'), what: 'folder', reason });
     else folders.set(path, folder);
   }
+  // A link that is in the way of the new version leaves, whoever has made it.
+  const isLink = (path: string) => live.seen(path)?.kind === 'other';
+  const replaced = wanted.links.size === 0 ? [] : [...folders.keys(), ...next.paths].filter(isLink);
+  const planned = [...replaced.map((path) => ({ path: path.split('/').slice(1) })), ...wanted.links.values()];
+  const refused = atOnce(judgeLinks(wanted.links.values(), { top, isOwnFolder, planned }));
   for (const [path, link] of wanted.links) {
-    if (live.seen(path)?.mark === linkMark(link.target)) links.set(path, undefined);
-    else {
-      const reason = stage(path, link);
-      if (reason) notCopied.push({ path: link.path.join('/'), what: 'link', reason });
-    }
+    const name = live.seen(path)?.mark === linkMark(link.target) ? undefined : hash('sha1', `link ${path}`);
+    const create = (at: string) => {
+      symlinkSync(link.target, at);
+      setAttributes(at, { mtimeUs: link.mtimeUs });
+    };
+    const isStaged = () => name === undefined || unlessUnsupported(() => disks.create(path, name, create));
+    const reason = refused.get(link) ?? (isStaged() ? undefined : 'this disk cannot store links');
+    if (reason) notCopied.push({ path: link.path.join('/'), what: 'link', reason });
+    else links.set(path, name);
   }
   return { folders, links, notCopied };
 }
 
-function createLink({ target, mtimeUs }: ManifestLink, at: string): boolean {
-  rmSync(at, { force: true });
-  try {
-    symlinkSync(target, at);
-  } catch (error) {
-    if (NO_LINKS.has(codeOf(error))) return false;
-    throw error;
-  }
-  setAttributes(at, { mtimeUs });
-  return true;
+/** Judges the links again after the switch: only the disk knows which names it takes for the same, and the user may have added a link. */
+export function removeEscapingLinks(next: LocalVersion, folder: string, live: LiveFiles): NotCopied[] {
+  const there = [...next.tree.links].filter(([path, { target }]) => live.seen(path)?.mark === linkMark(target));
+  if (there.length === 0) return [];
+  const [tree, top] = [new RealTree(folder), join(realpathSync.native(folder), next.savedAs)];
+  const refused = atOnce(
+    judgeLinks(
+      there.map(([, link]) => link),
+      { top, isOwnFolder: true },
+    ),
+  );
+  return there.flatMap(([path, link]) => {
+    const reason = refused.get(link);
+    if (reason) whileUnlocked(tree, parentOf(path), () => unlinkSync(tree.at(path)));
+    return reason ? { path: link.path.join('/'), what: 'link', reason } : [];
+  });
 }

@@ -1,4 +1,5 @@
-import { copyFileSync } from 'node:fs';
+import { realpathSync } from 'node:fs';
+import { dirname, join, relative } from 'node:path';
 import { piecesOf } from '../../../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../../../bittorrent/metainfo.ts';
 import type { RenamedPaths } from '../../../database.ts';
@@ -9,13 +10,15 @@ import { storablePaths } from '../../../store/disk-names.ts';
 import { type AttributeName, FileError } from '../../../store/file-layer.ts';
 import type { PunchHole } from '../../../store/holes.ts';
 import { infoSavedAs, knownInfo } from '../../../store/known-info.ts';
-import { type Place, pathOfPlace } from '../place.ts';
+import { look, markOf, type SwitchCalls, syncEntries, tryLink, withOpen } from '../../disk/entries.ts';
+import { copyEntry } from '../../disk/move-entry.ts';
+import { parentOf } from '../../disk/paths.ts';
+import { type Place, pathOfPlace } from '../../disk/place.ts';
 import type { LiveRecord, VersionRecord } from '../records.ts';
-import { tryLink } from '../switch/apply-change.ts';
-import { parentOf } from '../switch/change.ts';
-import { look, markOf, type SwitchCalls, syncEntries, withOpen } from '../switch/entries.ts';
+import { changedPaths, NO_CHANGE, retiredBy } from '../switch/change.ts';
 import type { PreviousVersion } from '../switch/journal.ts';
-import { retiredBy, type WorkFolder } from '../switch/work-folder.ts';
+import type { WorkFolder } from '../switch/work-folder.ts';
+import { UpdateError } from '../update-error.ts';
 import { type FilePaths, filePathsOf } from './file-paths.ts';
 import { bytesOf, type HandOver, handOverOf, notKept, storedOf, textOf } from './hand-over.ts';
 import { LiveFiles } from './live-files.ts';
@@ -29,13 +32,21 @@ export interface UpdateCalls extends SwitchCalls {
   readonly punchHole?: PunchHole | undefined;
 }
 
+export interface UpdateStyle {
+  /** Gives the version a read-only folder of its own, and makes the path a link to that. A path that is such a link stays one. */
+  readonly isAtomic?: boolean | undefined;
+  /** Moves the files that it replaces or deletes to a visible folder, where they stay. */
+  readonly keepsReplaced?: boolean | undefined;
+}
+
 export interface StagedUpdateOptions {
   readonly place: Place;
   readonly work: WorkFolder;
   readonly calls: UpdateCalls;
-  readonly old: LiveRecord;
+  /** Undefined for the first version of `--atomic`. */
+  readonly old: LiveRecord | undefined;
   /** Without `renamed`, the paths are chosen for this disk. Without `unwanted`, the user's choice of files carries over. */
-  readonly next: Omit<VersionRecord, 'renamed'> & { readonly renamed?: RenamedPaths };
+  readonly next: Omit<VersionRecord, 'renamed'> & UpdateStyle & { readonly renamed?: RenamedPaths };
 }
 
 /** One update of one place, from the first look at the live folder to the switch. All of it waits for the disk. */
@@ -45,24 +56,29 @@ export class StagedUpdate {
   readonly #options: StagedUpdateOptions;
   readonly #live: LiveFiles;
   readonly #old: LiveVersion;
+  readonly #isAtomic: boolean;
 
   /** @throws {FileError} */
   constructor(options: StagedUpdateOptions) {
-    const { place, work, calls, old, next } = options;
+    const { place, work, calls, next } = options;
+    const old = options.old ?? { ...next, ...NOTHING_THERE };
+    const { shown } = work.versions;
     this.#options = options;
-    this.#live = new LiveFiles(place.folder);
+    this.#isAtomic = shown !== undefined || next.isAtomic === true;
+    this.#live = new LiveFiles(this.#isAtomic ? work.versions.folderOf(shown ?? 0) : place.folder);
     this.#old = new LiveVersion(place, old, this.#live, infoSavedAs(torrentOf(old), place.savedAs, old.renamed));
     const torrent = torrentOf(next);
     const renamed = next.renamed ?? this.#storablePaths(torrent);
     this.next = new LocalVersion(place, { ...next, renamed }, infoSavedAs(torrent, place.savedAs, renamed));
     if (!next.unwanted) this.#carryChoiceOver();
     this.#requireUpdatable();
+    const isAdded = (path: string) => this.#old.isAdded(path);
     const mayBorrow = (at: number) => {
       const oldPlace = this.next.unwanted.has(at) ? this.#old.placeOf(this.next.paths[at]) : undefined;
       return !this.next.unwanted.has(at) || (oldPlace !== undefined && this.#old.hasMade(oldPlace));
     };
-    const { punchHole } = calls;
-    this.files = new StagedFiles({ version: this.next, live: this.#live, folder: work.staged, mayBorrow, punchHole });
+    const [{ disks }, { punchHole }] = [work, calls];
+    this.files = new StagedFiles({ version: this.next, live: this.#live, disks, mayBorrow, isAdded, punchHole });
   }
 
   /** Trusts the pieces that the old version has proven. @returns the other pieces that may be right already */
@@ -83,15 +99,18 @@ export class StagedUpdate {
   async finish(version: Uint8Array | undefined): Promise<HandOver | { readonly lost: number[] }> {
     const { info, unwanted } = this.next;
     const { files } = this;
-    const whereabouts = () => info.files.map((_, place) => this.#whereaboutsOf(place));
-    for (const [place, where] of whereabouts().entries()) if (where && where !== 'live') files.stage(place);
+    this.#requireUpdatable();
+    const [plan, whereabouts] = [this.#plan(), () => info.files.map((_, place) => this.#whereaboutsOf(place))];
+    for (const [place, where] of whereabouts().entries()) {
+      if (where && (where !== 'live' || plan.needsCopy(place))) files.stage(place);
+    }
     const lacking = [...wantedPieces(info, unwanted)].filter((piece) => !files.have.has(piece));
     const lost = new Set([...files.takeLost(), ...lacking]);
     if (lost.size > 0) return { lost: [...lost] };
     // An empty file has no piece that could be lost.
     const all = whereabouts();
     for (const [place, where] of all.entries()) if (where === 'staged') files.stage(place);
-    return await this.#switch(all, version, true);
+    return await this.#switch(plan, all, version, true);
   }
 
   /**
@@ -100,33 +119,49 @@ export class StagedUpdate {
    */
   async revert(previous: PreviousVersion): Promise<HandOver & { readonly lacking: string[] }> {
     const { info, paths, unwanted } = this.next;
-    const retired = new Map(previous.retired);
-    const wasLacking = new Set(previous.lacking);
+    const [retired, wasLacking, plan] = [new Map(previous.retired), new Set(previous.lacking), this.#plan()];
+    const stageRetired = (place: number, path: string) => this.#stageRetired(place, previous, path, retired.get(path)!);
     const whereabouts = info.files.map(({ kind, length }, place): Whereabouts => {
       const [path, part] = [paths[place], kind === 'file' && unwanted.has(place) ? this.next.partPath(place) : ''];
       if (kind !== 'file' || wasLacking.has(path)) return undefined;
-      if (retired.has(part)) return this.#stageRetired(place, part, retired.get(part)!) ? 'partial' : undefined;
-      if (retired.has(path)) return this.#stageRetired(place, path, retired.get(path)!) ? 'staged' : undefined;
+      if (retired.has(part)) return stageRetired(place, part) ? 'partial' : undefined;
+      if (retired.has(path)) return stageRetired(place, path) ? 'staged' : undefined;
       const [seen, oldPlace] = [this.#live.seen(path), this.#old.placeOf(path)];
       if (seen?.kind !== 'file' || seen.bytes !== length) return undefined;
-      return oldPlace !== undefined && this.#old.judge(oldPlace, seen) === 'edited' ? undefined : 'live';
+      if (oldPlace !== undefined && this.#old.ownerOf(oldPlace, seen) === 'edited') return undefined;
+      if (!plan.needsCopy(place)) return 'live';
+      this.files.adopt(place, (to) => copyEntry(this.#live.at(path), look(this.#live.at(path))!, to));
+      return 'staged';
     });
     const missing = [...this.next.places].filter((place) => whereabouts[place] === undefined);
     this.files.have.addAll();
     for (const place of missing) for (const piece of piecesOf(info, place)) this.files.have.remove(piece);
     const lacking = missing.filter((place) => !unwanted.has(place)).map((place) => paths[place]);
-    return { ...(await this.#switch(whereabouts, bytesOf(previous.version), false)), lacking };
+    if (this.#isAtomic && lacking.length > 0) {
+      const message = `the previous version of ${pathOfPlace(this.#options.place)} is not whole, because ${lacking[0]} was edited or deleted`;
+      throw new UpdateError('NO_PREVIOUS', message);
+    }
+    return { ...(await this.#switch(plan, whereabouts, bytesOf(previous.version), false)), lacking };
   }
 
-  async #switch(whereabouts: Whereabouts[], version: Uint8Array | undefined, isProven: boolean): Promise<HandOver> {
+  #plan(): ChangePlan {
+    const { next, files } = this;
+    return new ChangePlan({ live: this.#live, old: this.#old, next, files, isAtomic: this.#isAtomic });
+  }
+
+  async #switch(
+    plan: ChangePlan,
+    whereabouts: Whereabouts[],
+    version: Uint8Array | undefined,
+    isProven: boolean,
+  ): Promise<HandOver> {
     const { place, work, calls } = this.#options;
     const { next, files } = this;
-    const [live, old] = [this.#live, this.#old];
+    const [live, old, { disks, versions }] = [this.#live, this.#old, work];
     const { isOwnFolder } = old;
-    const { folders, links, notCopied } = stageTree(next, live, work.staged, isOwnFolder);
-    const stagedName = (at: number) => files.nameOf(at);
-    const plan = new ChangePlan({ live, old, next, whereabouts, stagedName, folders, links });
-    const change = plan.change();
+    const top = join(realpathSync.native(place.folder), relative(place.folder, live.at(place.savedAs)));
+    const tree = stageTree(old, next, live, disks, top);
+    const planned = plan.change(whereabouts, tree);
     const placesThat = (test: (where: Whereabouts) => boolean) =>
       [...next.places].filter((at) => test(whereabouts[at]));
     const staged = placesThat((where) => where === 'staged' || where === 'partial');
@@ -135,19 +170,28 @@ export class StagedUpdate {
       const { mode, mtimeUs } = plan.attributesOf(at);
       const wanted =
         whereabouts[at] === 'partial' ? { mode: mode | 0o200 } : { mode, ...(mtimeUs !== undefined && { mtimeUs }) };
-      const missing = withOpen(files.pathOf(at), (fd) => applyAttributes(fd, files.pathOf(at), wanted));
+      // A retired file returns as it was.
+      const missing = withOpen(files.pathOf(at), (fd, stats) =>
+        stats().nlink > 1 ? [] : applyAttributes(fd, files.pathOf(at), wanted),
+      );
       if (next.manifest) for (const what of missing) refused[what].push(next.paths[at]);
     }
-    syncEntries(work.staged, [...staged.map((at) => files.pathOf(at)), work.staged], calls);
+    const arriving = planned.arriving.map(({ path, staged: name }) => disks.stagedPath(path, name));
+    syncEntries([...arriving, ...new Set(arriving.map((path) => dirname(path)))], calls);
     const marks = whereabouts.map((where, at) => {
       if (where === 'live') return live.seen(next.paths[at])!.mark;
       return where ? markOf(files.pathOf(at), look(files.pathOf(at))!) : null;
     });
     const hasSameManifest = Buffer.compare(next.manifestBytes ?? NOTHING, old.manifestBytes ?? NOTHING) === 0;
+    const isRepair = !this.#options.old || (next.sha1 === old.sha1 && hasSameManifest);
+    const [former, change] = [versions.shown, this.#isAtomic ? NO_CHANGE : planned];
+    const whole = () => plan.whole(whereabouts, tree, (path, name) => disks.stagedPath(path, name));
+    const isNewFolder = this.#isAtomic && (!isRepair || changedPaths(planned).length > 0);
+    const retired = former === undefined ? retiredBy(change) : (versions.marksOf(former) ?? []);
+    const keptIn = this.#options.next.keepsReplaced && retiredBy(change).length > 0 ? work.visiblePath() : undefined;
     const journal = {
-      from: old.sha1,
-      change,
-      isRepair: next.sha1 === old.sha1 && hasSameManifest,
+      ...{ from: old.sha1, change, isRepair, keptIn },
+      shown: isNewFolder ? versions.build(whole(), calls) : undefined,
       next: {
         ...storedOf(next, version, isOwnFolder),
         marks,
@@ -156,17 +200,16 @@ export class StagedUpdate {
         have: textOf(files.have.bytes),
       },
     };
-    const lacking = [...change.leaving, ...change.arriving].filter(({ mark }) => mark === undefined);
+    const lacking = [...planned.leaving, ...planned.arriving].filter(({ mark }) => mark === undefined);
     const switched = await work.switchTo(journal, {
       ...storedOf(old, old.record.version, isOwnFolder),
-      retired: retiredBy(change),
+      retired,
+      at: former === undefined ? keptIn : versions.targetOf(former),
       lacking: lacking.map(({ path }) => path).filter((path) => old.placeOf(path) !== undefined),
     });
     const handOver = handOverOf(place, switched, isProven ? { next, live } : undefined);
-    for (const what of ['mode', 'time'] as const) {
-      if (refused[what].length > 0) notCopied.push(notKept(refused[what][0], what, refused[what].length));
-    }
-    return { ...handOver, notCopied: [...notCopied, ...handOver.notCopied] };
+    const unkept = [...notKept(refused.mode, 'mode'), ...notKept(refused.time, 'time')];
+    return { ...handOver, notCopied: [...tree.notCopied, ...unkept, ...handOver.notCopied] };
   }
 
   #whereaboutsOf(place: number): Whereabouts {
@@ -180,11 +223,13 @@ export class StagedUpdate {
   }
 
   /** The retired file keeps its name until the switch is over. @returns false if it is missing or was changed */
-  #stageRetired(place: number, path: string, mark: string): boolean {
-    const { previousFiles } = this.#options.work;
-    const there = previousFiles.look(path);
-    if (!there?.isFile() || markOf(previousFiles.at(path), there) !== mark) return false;
-    this.files.adopt(place, (to) => tryLink(previousFiles.at(path), to) || copyFileSync(previousFiles.at(path), to));
+  #stageRetired(place: number, previous: PreviousVersion, path: string, mark: string): boolean {
+    const tree = this.#options.work.previousTree(previous, path);
+    const [from, there] = [tree.at(path), tree.look(path)];
+    if (!there?.isFile() || markOf(from, there) !== mark) return false;
+    // A file in a visible folder belongs to the user.
+    const mayLink = this.#isAtomic || previous.at === undefined;
+    this.files.adopt(place, (to) => (mayLink && tryLink(from, to)) || copyEntry(from, there, to));
     return true;
   }
 
@@ -193,7 +238,12 @@ export class StagedUpdate {
     // Most versions bring no new name, and trying all names on the disk takes time.
     const areKnown = ({ paths }: FilePaths) =>
       paths === old.paths || paths.every((path) => path === '' || old.placeOf(path) !== undefined);
-    if (old.renamed.size === 0 && torrent.name === old.savedAs && areKnown(filePathsOf(torrent.files)))
+    if (
+      this.#options.old &&
+      old.renamed.size === 0 &&
+      torrent.name === old.savedAs &&
+      areKnown(filePathsOf(torrent.files))
+    )
       return new Map();
     return storablePaths({ info: torrent, ...this.#options.place, former: new Map() });
   }
@@ -216,15 +266,9 @@ export class StagedUpdate {
   }
 
   #requireUpdatable(): void {
-    const { place, work } = this.#options;
-    const path = pathOfPlace(place);
-    const top = look(path);
-    if (top?.isSymbolicLink())
-      throw new FileError('LEADS_ELSEWHERE', path, `${path} is a link, which is not followed; move it away`);
-    if (top?.isDirectory() && top.dev !== look(work.path)!.dev) {
-      const message = `${path} is a disk of its own, so new files cannot be moved there in one step; download into a folder on that disk`;
-      throw new FileError('UNWRITABLE', path, message);
-    }
+    const path = pathOfPlace(this.#options.place);
+    if (this.#isAtomic && this.next.unwanted.count > 0)
+      throw new FileError('UNWRITABLE', path, `${path} has only whole versions, so its files cannot be chosen`);
     if (this.#old.isOwnFolder) return;
     const hidden = this.next.paths.find(
       (each, at) => each.includes('/.') && !this.next.unwanted.has(at) && this.#old.placeOf(each) === undefined,
@@ -236,6 +280,11 @@ export class StagedUpdate {
 }
 
 const NOTHING = new Uint8Array(0);
+/** A download that has not begun. */
+const NOTHING_THERE = {
+  ...{ manifest: undefined, manifestHash: undefined, version: undefined, renamed: new Map(), isApplied: false },
+  ...{ chunks: [], stamps: [], made: [], madeFolder: undefined },
+};
 
 /** The torrent that was parsed last. The next update usually replaces that one. */
 let last: { readonly sha1: string; readonly torrent: TorrentInfo } | undefined;

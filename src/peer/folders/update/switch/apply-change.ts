@@ -1,40 +1,37 @@
 import { hash } from 'node:crypto';
-import { type BigIntStats, copyFileSync, linkSync, readlinkSync, rmdirSync, symlinkSync, unlinkSync } from 'node:fs';
+import { type BigIntStats, rmdirSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { renamePatientlySync as rename } from '../../../../runtime/rename-patiently.ts';
-import { type Arrival, type Change, type Displaced, type KeptFile, parentOf, type TouchedFile } from './change.ts';
 import {
-  attributesOf,
   codeOf,
   isSameEntry,
-  keptPath,
   look,
   markOf,
-  type RealTree,
+  RealTree,
   type SwitchCalls,
   setAttributes,
+  tryLink,
   unlock,
-} from './entries.ts';
+} from '../../disk/entries.ts';
+import type { KeptFiles } from '../../disk/kept-files.ts';
+import { copyEntry } from '../../disk/move-entry.ts';
+import { parentOf } from '../../disk/paths.ts';
+import type { WorkDisks } from '../../disk/work-disks.ts';
+import type { Arrival, Change, Displaced, TouchedFile } from './change.ts';
 
-// Changes a tree entry by entry. Nothing in the tree is deleted or overwritten: what must give up its path moves to
-// another tree, and is judged only there, where nobody edits it by its name. If it is the user's work, it returns under a new name.
+// Changes a tree entry by entry. Nothing in the tree is deleted or overwritten. The user's work is renamed where it is. An entry of the
+// old version moves to the work folder, and is judged there again, so that an edit in the last moment returns too.
 // After an interruption, each step can be run again from its beginning.
 
 export interface ChangeOptions {
   readonly tree: RealTree;
-  /** The folder of the staged files. Each one leaves it when it arrives. */
-  readonly staged: string;
-  /** Receives the unchanged files of the old version. */
-  readonly retired: RealTree;
+  readonly disks: WorkDisks;
+  readonly kept: KeptFiles;
   readonly calls: SwitchCalls;
-  /** Is told before something of the user gets a new name. */
-  readonly onKept: (kept: KeptFile) => void;
 }
 
 /** Errors of `rmdir` for a folder that the user still needs. */
 const STILL_USED: ReadonlySet<string> = new Set(['ENOTEMPTY', 'EEXIST', 'EBUSY', 'ENOENT']);
-/** Errors of `link` on disks without hard links, and for files of other users. */
-const NO_LINKS: ReadonlySet<string> = new Set(['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EMLINK', 'EISDIR']);
 
 export class TreeChange {
   readonly #change: Change;
@@ -53,11 +50,10 @@ export class TreeChange {
     const { tree } = this.#options;
     this.#unlockFolders();
     for (const leaving of this.#change.leaving) {
-      this.#judge(leaving);
-      const there = tree.look(leaving.path);
-      if (!there || there.isDirectory()) continue;
+      this.#judgeRetired(leaving);
+      if (tree.look(leaving.path)?.isDirectory() !== false || !this.#keepUnlessOld(leaving)) continue;
       rename(tree.at(leaving.path), this.#slot(leaving));
-      this.#judge(leaving);
+      this.#judgeRetired(leaving);
     }
     for (const path of this.#change.goneFolders) {
       try {
@@ -71,9 +67,10 @@ export class TreeChange {
 
   add(): void {
     const { newFolders, folders, arriving } = this.#change;
+    const { tree, kept } = this.#options;
     this.#unlockFolders();
     const modes = new Map(folders.map(({ path, mode }) => [path, mode === undefined ? mode : mode | 0o700]));
-    for (const path of newFolders) this.#makeFolder(path, modes.get(path));
+    for (const path of newFolders) kept.makeFolder(tree, path, modes.get(path), this.#reserved);
     for (const arrival of arriving) this.#arrive(arrival);
   }
 
@@ -85,40 +82,31 @@ export class TreeChange {
     }
   }
 
-  #makeFolder(path: string, mode?: number): void {
-    this.#options.tree.makeFolder(path, mode, (taken, stats) => this.#moveAside(taken, stats));
-  }
-
   #arrive(arrival: Arrival): void {
-    const { tree, retired } = this.#options;
+    const { tree, disks, kept } = this.#options;
     const { path } = arrival;
-    const staged = join(this.#options.staged, arrival.staged);
+    const staged = disks.stagedPath(path, arrival.staged);
     const fresh = look(staged);
     if (fresh) {
-      this.#makeFolder(parentOf(path));
+      kept.makeFolder(tree, parentOf(path), undefined, this.#reserved);
       if (!isSameEntry(fresh, tree.look(path))) {
         // An interrupted run may have left a second name of the new file, or of the old one.
-        const left = retired.look(slotOf(arrival));
+        const left = this.#retired(path).look(slotOf(arrival));
         if (isSameEntry(left, fresh) || isSameEntry(left, tree.look(path))) unlinkSync(this.#slot(arrival));
-        this.#judge(arrival);
+        this.#judgeRetired(arrival);
         this.#replace(staged, arrival);
       }
       if (look(staged)) unlinkSync(staged);
     }
-    this.#judge(arrival);
+    this.#judgeRetired(arrival);
   }
 
-  /** Readers find the old file or the new one at every moment. */
+  /** Unless there is a conflict, readers find the old file or the new one at every moment. */
   #replace(staged: string, arrival: Arrival): void {
-    const { path } = arrival;
     const { tree, calls } = this.#options;
-    const target = tree.at(path);
-    let there = look(target);
-    if (there?.isDirectory()) {
-      this.#moveAside(path, there);
-      there = undefined;
-    }
-    if (!there) {
+    const target = tree.at(arrival.path);
+    const old = this.#keepUnlessOld(arrival);
+    if (!old) {
       // Unlike renaming, this fails if the user has created the file since.
       if (!tryLink(staged, target)) rename(staged, target);
       return;
@@ -130,81 +118,61 @@ export class TreeChange {
       if (calls.exchange(slot, target)) return;
       unlinkSync(slot);
     }
-    if (!tryLink(target, slot)) this.#copy(target, there, slot);
+    if (!tryLink(target, slot)) {
+      copyEntry(target, old, `${staged}.old`);
+      rename(`${staged}.old`, slot);
+    }
     rename(staged, target);
   }
 
-  #copy(from: string, stats: BigIntStats, to: string): void {
-    if (stats.isSymbolicLink()) symlinkSync(readlinkSync(from), to);
-    else if (!stats.isFile()) rename(from, to);
-    else {
-      const part = join(this.#options.staged, 'copy');
-      copyFileSync(from, part);
-      setAttributes(part, attributesOf(stats));
-      rename(part, to);
-    }
+  /** Returns the entry at a path if it is the unchanged one of the old version. Anything else gets a new name. */
+  #keepUnlessOld({ path, mark, why }: Displaced): BigIntStats | undefined {
+    const { tree, kept } = this.#options;
+    const there = tree.look(path);
+    if (!there || markOf(tree.at(path), there) === mark) return there;
+    kept.keep(tree, { path, why: there.isDirectory() ? 'added' : why, reserved: this.#reserved });
+    return undefined;
   }
 
-  /** Returns the place for what is displaced from a path. */
+  /** Gives a retired entry back to the user, unless it is the unchanged one of the old version. */
+  #judgeRetired(displaced: Displaced): void {
+    const { tree, kept } = this.#options;
+    const { path, mark, why } = displaced;
+    const retired = this.#retired(path);
+    const [from, there] = [retired.at(slotOf(displaced)), retired.look(slotOf(displaced))];
+    if (there && markOf(from, there) !== mark) kept.keep(tree, { from, path, why, reserved: this.#reserved });
+  }
+
+  /** Returns the place for what is retired from a path. */
   #slot(displaced: Displaced): string {
-    const { retired } = this.#options;
-    const path = slotOf(displaced);
+    const [retired, path] = [this.#retired(displaced.path), slotOf(displaced)];
     retired.makeFolder(parentOf(path));
     return retired.at(path);
   }
 
-  /** Gives a displaced entry back to the user, unless it is the unchanged one of the old version. */
-  #judge(displaced: Displaced): void {
-    const { retired } = this.#options;
-    const { path, mark, why } = displaced;
-    const slot = slotOf(displaced);
-    const there = retired.look(slot);
-    if (!there || markOf(retired.at(slot), there) === mark) return;
-    this.#makeFolder(parentOf(path));
-    this.#keep(retired.at(slot), path, why, there.isDirectory());
-  }
-
-  #moveAside(path: string, stats: BigIntStats): void {
-    const { tree } = this.#options;
-    this.#keep(tree.at(path), path, 'added', stats.isDirectory());
-    if (stats.isDirectory()) tree.forget();
-  }
-
-  #keep(from: string, path: string, why: KeptFile['why'], isFolder: boolean): void {
-    const { tree, onKept } = this.#options;
-    const keptAs = keptPath(path, why, isFolder, (each) => this.#reserved.has(each) || tree.look(each) !== undefined);
-    onKept({ path, keptAs, why });
-    rename(from, tree.at(keptAs));
+  #retired(path: string): RealTree {
+    return new RealTree(join(this.#options.disks.folderFor(path), 'retired', 'files'));
   }
 }
 
-/** Entries of the old version keep their paths. Those of the user could collide with them, and stay only for a moment. */
+/** Entries of the old version keep their paths. Only release 0.3.0 moved those of the user too, for a moment. */
 function slotOf({ path, mark }: Displaced): string {
   return mark === undefined ? `.swarmkeeper-${hash('sha1', path)}` : path;
 }
 
-/** The last step: sets modes and times. @returns the paths for which the disk refused that */
-export function applyAttributes({ files, folders }: Pick<Change, 'files' | 'folders'>, tree: RealTree): string[] {
-  const isUnchanged = ({ path, mark }: TouchedFile) => {
-    const there = tree.look(path);
-    return there !== undefined && markOf(tree.at(path), there) === mark;
+/** The last step: sets modes and times. @returns the paths for which that was refused */
+export function applyAttributes({ files, folders, newFolders }: Change, tree: RealTree): string[] {
+  const isRefused = (file: TouchedFile) => {
+    const [at, there] = [tree.at(file.path), tree.look(file.path)];
+    // The user may have given it a second name since the plan.
+    return there && markOf(at, there) === file.mark && (there.nlink > 1 || !setAttributes(at, file));
   };
-  const wanted = [
-    ...files.filter(isUnchanged),
-    ...folders.filter(({ path }) => tree.contains(path) && tree.isFolder(path)).reverse(),
-  ];
-  return wanted.filter((each) => !setAttributes(tree.at(each.path), each)).map(({ path }) => path);
-}
-
-/** Gives a file or link a second name. @returns false if the disk does not allow that */
-export function tryLink(from: string, to: string): boolean {
-  // macOS would give the name to the target of a link.
-  if (process.platform !== 'linux' && look(from)?.isSymbolicLink()) return false;
-  try {
-    linkSync(from, to);
-    return true;
-  } catch (error) {
-    if (NO_LINKS.has(codeOf(error))) return false;
-    throw error;
+  const refused = files.filter(isRefused).map(({ path }) => path);
+  const areNew = new Set(newFolders);
+  for (const { path, mode, mtimeUs } of folders.filter((each) => tree.isFolder(each.path)).reverse()) {
+    // A new folder keeps what it has inherited, such as the setgid bit.
+    const limited = mode !== undefined && areNew.has(path) ? Number(tree.look(path)?.mode) & (mode | 0o7000) : mode;
+    if (!setAttributes(tree.at(path), { mode: limited, mtimeUs })) refused.push(path);
   }
+  return refused;
 }

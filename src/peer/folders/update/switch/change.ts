@@ -1,12 +1,8 @@
-// What a switch does to a folder, as plain data that the journal can hold. All paths have slashes, and begin with the name of the
-// content in its download folder. So a single file is changed like a file in a folder.
+import type { Attributes } from '../../disk/entries.ts';
+import type { Marks } from '../../disk/hidden-tree.ts';
+import type { KeptFile } from '../../disk/kept-files.ts';
 
-/** What is left out stays as it is. */
-export interface Attributes {
-  readonly mode?: number | undefined;
-  /** Microseconds since 1970. */
-  readonly mtimeUs?: number | undefined;
-}
+// What a switch does to a folder, as plain data that the journal can hold. The paths are as in ../../disk/paths.ts.
 
 /** A file or link that must give up its path. */
 export interface Displaced {
@@ -41,31 +37,18 @@ export interface Change {
   readonly arriving: readonly Arrival[];
   /** Files that keep their bytes, and get another mode or time. */
   readonly files: readonly TouchedFile[];
-  /** All folders whose entries or attributes change, each after its parent, with the attributes that they have afterwards. */
+  /** All folders whose entries or attributes change, each after its parent. The mode of a new one is limited as at any `mkdir`. */
   readonly folders: readonly Touched[];
 }
 
-/** Something of the user that an update has moved out of its way. */
-export interface KeptFile {
-  readonly path: string;
-  readonly keptAs: string;
-  /** `added`: it was no part of the old version, or this peer did not write it. */
-  readonly why: 'edited' | 'added';
-}
+export const NO_CHANGE: Change = { leaving: [], goneFolders: [], newFolders: [], arriving: [], files: [], folders: [] };
 
 /** Returns the paths whose entries a change creates, replaces or removes. */
 export function changedPaths({ leaving, goneFolders, newFolders, arriving }: Change): string[] {
   return [...leaving.map(({ path }) => path), ...goneFolders, ...newFolders, ...arriving.map(({ path }) => path)];
 }
 
-/** Returns '' for the content's own file or folder. */
-export function parentOf(path: string): string {
-  return path.slice(0, Math.max(0, path.lastIndexOf('/')));
-}
-
-/** Returns these paths and the folders that contain them, without the download folder. */
-export function withParents(paths: Iterable<string>): Set<string> {
-  const all = new Set<string>();
-  for (const path of paths) for (let at = path; at !== '' && !all.has(at); at = parentOf(at)) all.add(at);
-  return all;
+/** Returns the entries of the old version that a change takes out. */
+export function retiredBy({ leaving, arriving }: Change): Marks {
+  return [...leaving, ...arriving].flatMap(({ path, mark }) => (mark === undefined ? [] : [[path, mark] as const]));
 }

@@ -23,6 +23,7 @@ const STORED_VERSION = z.object({
 
 export const PREVIOUS_VERSION = STORED_VERSION.extend({
   retired: z.array(z.tuple([path, z.string()])),
+  at: path.optional(),
   lacking: z.array(path),
 });
 
@@ -43,6 +44,8 @@ export const JOURNAL = z.object({
     folders: z.array(touched),
   }),
   isRepair: z.boolean(),
+  keptIn: path.optional(),
+  shown: z.int().positive().optional(),
   standIn: z.object({ root: path, inode: z.string(), known: z.array(z.tuple([z.string(), z.string()])) }).optional(),
 });
 
@@ -55,4 +58,5 @@ export const INTENT = z.object({
   metainfo: bytes.optional(),
   version: bytes.optional(),
   publisher: z.string().optional(),
+  isAtomic: z.boolean().optional(),
 });

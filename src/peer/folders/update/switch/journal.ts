@@ -1,12 +1,15 @@
 import { readFileSync } from 'node:fs';
 import type { z } from 'zod';
 import { replaceFileSync } from '../../../../runtime/replace-file.ts';
+import type { StandIn } from '../../disk/compat/unfinished-switch.ts';
+import type { Marks } from '../../disk/hidden-tree.ts';
 import { UpdateError } from '../update-error.ts';
 import type { Change } from './change.ts';
 
 // The two files in a work folder that a later run depends on. Both are JSON.
 
-const FORMAT = 1;
+/** Format 1 is that of release 0.3.0, which knows only one disk. */
+const FORMAT = 2;
 
 /** What `peer.db` needs to know of a version. Bytes are in base64. */
 export interface StoredVersion {
@@ -23,8 +26,10 @@ export interface StoredVersion {
 
 /** The version that the last update replaced. */
 export interface PreviousVersion extends StoredVersion {
-  /** The files and links that were moved to the work folder: their paths and marks. */
-  readonly retired: readonly (readonly [path: string, mark: string])[];
+  /** The files and links that were taken out. */
+  readonly retired: Marks;
+  /** The path of the folder that has them, unless the work folders do. It stands for the content's own. */
+  readonly at?: string | undefined;
   /** The paths of files that the user had edited or deleted, and that the update replaced. */
   readonly lacking: readonly string[];
 }
@@ -47,17 +52,11 @@ export interface Journal {
   readonly change: Change;
   /** True if the version stays the same, and is only repaired. The previous version then stays too. */
   readonly isRepair: boolean;
+  /** The path of a visible folder for the retired files. */
+  readonly keptIn?: string | undefined;
+  /** With `--atomic`: the number of the version folder that the link must lead to. `change` is empty then. */
+  readonly shown?: number | undefined;
   readonly standIn?: StandIn | undefined;
-}
-
-/** A tree that shows the new version under the name of a folder while that folder is changed. */
-export interface StandIn {
-  /** The path of that folder. */
-  readonly root: string;
-  /** The inode number of that folder, which tells the two apart. */
-  readonly inode: string;
-  /** The entries of the stand-in when it was built, as `KnownEntries`. */
-  readonly known: readonly (readonly [string, string])[];
 }
 
 /** The name of the file is durable only after a sync of its folder. */
@@ -81,7 +80,7 @@ export function parseRecord<Record>(path: string, text: string, schema: z.ZodTyp
   try {
     const parsed = JSON.parse(text);
     isNewer = parsed.format > FORMAT;
-    if (parsed.format !== FORMAT) throw new Error(`it has the format ${parsed.format}`);
+    if (![1, FORMAT].includes(parsed.format)) throw new Error(`it has the format ${parsed.format}`);
     return schema.parse(parsed);
   } catch (cause) {
     const problem = isNewer

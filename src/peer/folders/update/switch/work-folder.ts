@@ -1,16 +1,26 @@
-import { appendFileSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { mkdirSync, renameSync, rmSync } from 'node:fs';
+import { dirname, join, relative, sep } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { withEnding } from '../../../../bittorrent/repaired-paths.ts';
 import { PRIVATE_FOLDER } from '../../../../runtime/private-files.ts';
 import { syncFolder } from '../../../../runtime/sync-to-disk.ts';
-import { type Place, pathOfPlace, workFolderOf } from '../place.ts';
-import { UpdateError } from '../update-error.ts';
+import {
+  bringToTheirDisks,
+  deleteStandIn,
+  dissolveStandIn,
+  hiddenRealFolder,
+} from '../../disk/compat/unfinished-switch.ts';
+import { codeOf, look, RealTree, type SwitchCalls, syncEntries } from '../../disk/entries.ts';
+import { deleteTree, dissolveTree, knownEntries, type Marks } from '../../disk/hidden-tree.ts';
+import { type KeptFile, KeptFiles } from '../../disk/kept-files.ts';
+import { moveEntry } from '../../disk/move-entry.ts';
+import { parentOf } from '../../disk/paths.ts';
+import type { Place } from '../../disk/place.ts';
+import { VersionFolders } from '../../disk/version-folders.ts';
+import { WorkDisks } from '../../disk/work-disks.ts';
 import { applyAttributes, TreeChange } from './apply-change.ts';
-import { type Change, changedPaths, type KeptFile, parentOf } from './change.ts';
-import { codeOf, look, RealTree, type SwitchCalls, syncEntries, unlock } from './entries.ts';
-import { asBytes, deleteTree, dissolveTree } from './hidden-tree.ts';
-import { type Journal, type PreviousVersion, readJournal, readPrevious, type StandIn, writeRecord } from './journal.ts';
-import { buildStandIn } from './stand-in.ts';
+import { type Change, changedPaths, retiredBy } from './change.ts';
+import { type Journal, type PreviousVersion, readJournal, readPrevious, writeRecord } from './journal.ts';
 
 /** The journal has the name of the last step that is complete and durable. */
 const PHASES = ['begun', 'removed', 'added'] as const;
@@ -24,6 +34,8 @@ const PAUSES_MS = [0, 1_100];
 /** A switch whose files are in place. */
 export interface Switched {
   readonly journal: Journal;
+  /** The folder that holds the content's file or folder, without the link of `--atomic`. */
+  readonly folder: string;
   readonly kept: readonly KeptFile[];
   /** Paths whose mode or time the disk refused. */
   readonly refused: readonly string[];
@@ -31,37 +43,24 @@ export interface Switched {
 
 /**
  * The work folder of one place, and the switch from one version to the next. ../README.md describes the steps. If a method throws,
- * or the process dies in it, `recover` finishes or undoes the switch. The caller must keep other processes out.
+ * or the process dies in it, `recover` finishes the switch. The caller must keep other processes out.
  */
 export class WorkFolder {
   readonly path: string;
-  /** The folder for the files of the next version. */
-  readonly staged: string;
-  /** The files of the previous version, by their paths. */
-  readonly previousFiles: RealTree;
+  readonly disks: WorkDisks;
+  readonly versions: VersionFolders;
   readonly #place: Place;
   readonly #calls: SwitchCalls;
-  readonly #standIn: string;
-  /** Becomes the previous version. */
-  readonly #retired: string;
-  readonly #previous: string;
+  readonly #kept: KeptFiles;
 
-  /** Creates the folder if it is missing. @throws {UpdateError} BAD_WORK_FOLDER */
+  /** Creates the folder if it is missing. @throws BAD_WORK_FOLDER */
   constructor(place: Place, calls: SwitchCalls) {
     this.#place = place;
     this.#calls = calls;
-    this.path = workFolderOf(place);
-    this.staged = join(this.path, 'staged');
-    this.#standIn = join(this.path, 'stand-in');
-    this.#retired = join(this.path, 'retired');
-    this.#previous = join(this.path, 'previous');
-    this.previousFiles = new RealTree(join(this.#previous, 'files'));
-    const there = look(this.path);
-    if (!there) mkdirSync(this.path, { mode: PRIVATE_FOLDER });
-    // Its journal moves files, so nobody else may have written it. Some disks give all files to the user who mounted them.
-    else if (!there.isDirectory() || !this.#isOurs(there.uid)) {
-      throw new UpdateError('BAD_WORK_FOLDER', `${this.path} is not a folder of this user; move it away`);
-    }
+    this.disks = new WorkDisks(place);
+    this.versions = new VersionFolders(place);
+    this.path = this.disks.main;
+    this.#kept = new KeptFiles(join(this.path, 'kept'));
   }
 
   get hasJournal(): boolean {
@@ -70,103 +69,94 @@ export class WorkFolder {
 
   /** Returns undefined if there is none. @throws {UpdateError} BAD_WORK_FOLDER */
   async previous(): Promise<PreviousVersion | undefined> {
-    const path = join(this.#previous, 'version.json');
+    const path = join(this.path, 'previous', 'version.json');
     return look(path) && (await readPrevious(path));
   }
 
-  /** Puts the staged files in place. They must be durable. Call `close` once the database knows of the new version. */
-  async switchTo(plain: Omit<Journal, 'standIn'>, previous: PreviousVersion): Promise<Switched> {
-    const live = this.#live();
-    this.clear();
-    mkdirSync(join(this.#retired, 'files'), { recursive: true });
-    writeRecord(join(this.#retired, 'version.json'), previous);
-    syncFolder(this.#retired);
-    const scratch = join(this.path, 'scratch');
-    const options = {
-      live,
-      staged: this.staged,
-      top: this.#standIn,
-      scratch,
-      calls: this.#calls,
-      onKept: this.#noteKept,
-    };
-    const standIn = buildStandIn(plain.change, options);
-    if (standIn) {
-      this.#begin({ ...plain, standIn });
-      unlock(live.at(standIn.root), live.look(standIn.root)!);
-      if (this.#exchange(standIn)) return await this.#switchBehind({ ...plain, standIn }, standIn);
-      this.#dissolveStandIn(standIn);
-    }
-    this.#begin(plain);
-    await this.#apply(plain.change, live, 'begun');
-    return await this.#finish(plain);
+  /** Returns the tree that has the file with this path, if the last update has retired it. */
+  previousTree({ at }: PreviousVersion, path: string): RealTree {
+    if (at !== undefined) return new RealTree(join(this.#place.folder, at), this.#place.savedAs);
+    return new RealTree(join(this.disks.folderFor(path), 'previous', 'files'));
   }
 
-  /** Finishes a switch that was interrupted. @returns undefined if there was none, or if nothing had changed and it was undone */
+  /** Returns a free path next to the work folder, such as `scans (replaced 2026-03-31)`. */
+  visiblePath(now = new Date()): string {
+    const day = new Date(now.getTime() - now.getTimezoneOffset() * 60_000).toISOString().slice(0, 10);
+    for (let number = 1; ; number++) {
+      const ending = ` (replaced ${day}${number > 1 ? `, ${number}` : ''})`;
+      const path = join(dirname(this.path), withEnding(this.#place.savedAs, ending, false));
+      if (!look(path)) return relative(this.#place.folder, path).replaceAll(sep, '/');
+    }
+  }
+
+  /** Puts the staged files in place. They must be durable. Call `close` once the database knows of the new version. */
+  async switchTo(journal: Journal, previous: PreviousVersion): Promise<Switched> {
+    const { change } = journal;
+    const replaced = [...change.leaving, ...change.arriving].map(({ path }) => path);
+    this.disks.requireChangeable([...replaced, ...change.newFolders], new Set(changedPaths(change).map(parentOf)));
+    for (const path of replaced) this.disks.folderFor(path);
+    this.clear();
+    const all = this.disks.all;
+    for (const work of all) mkdirSync(join(work, 'retired', 'files'), { recursive: true });
+    writeRecord(join(this.path, 'retired', 'version.json'), previous);
+    for (const work of all) for (const folder of [join(work, 'retired'), work]) syncFolder(folder);
+    writeRecord(this.#journal('begun'), journal);
+    syncFolder(this.path);
+    await this.#apply(change, this.#live(), 'begun');
+    return await this.#finish(journal);
+  }
+
+  /** Finishes a switch that was interrupted. @returns undefined if there was none, or if it had changed nothing */
   async recover(): Promise<Switched | undefined> {
     const phase = this.#phase();
+    this.disks.forget();
     if (phase === undefined) return void this.clear();
     const journal = await readJournal(this.#journal(phase));
     const { standIn, change } = journal;
-    if (!standIn) await this.#apply(change, this.#live(), phase);
-    else if (phase === 'added') this.#dissolveStandIn(standIn);
-    else if (String(look(this.#standIn)?.ino) === standIn.inode) {
-      // The user may have worked in the stand-in for days, so it stays.
-      await this.#apply(change, new RealTree(this.#standIn, standIn.root), phase);
-      this.#dissolveStandIn(standIn);
-    } else {
-      this.#dissolveStandIn(standIn);
-      this.#deleteJournal();
-      return void this.clear();
-    }
-    return await this.#finish(journal);
+    bringToTheirDisks(change.arriving, this.disks);
+    const tree = standIn ? hiddenRealFolder(this.path, standIn) : this.#live();
+    if (tree) await this.#apply(change, tree, phase);
+    if (standIn) dissolveStandIn(this.path, standIn, this.#live(), this.#kept);
+    if (tree || phase === 'added') return await this.#finish(journal);
+    this.#deleteJournal();
+    return void this.clear();
   }
 
   /** Ends a switch that was reported. */
   close(): void {
     this.#deleteJournal();
-    rmSync(this.#keptList, { force: true });
+    this.#kept.clear();
   }
 
   /** Deletes what was prepared for a switch that has no journal. */
   clear(): void {
-    for (const path of [this.#standIn, this.#retired, join(this.path, 'scratch')]) deleteTree(path);
+    this.disks.tidy();
+    deleteStandIn(this.path);
+    this.versions.dropUnfinished();
+    for (const work of this.disks.all) deleteTree(join(work, 'retired'));
   }
 
-  /** Deletes the previous version. Files in it that the user has changed, through a program that had them open, return. */
-  async dropPrevious(): Promise<void> {
-    this.#dissolveVersion(this.#previous, (await this.previous())?.retired ?? []);
+  dropStaged(): void {
+    for (const work of this.disks.all) deleteTree(join(work, 'staged'));
+    this.disks.forget();
   }
 
-  /** Changes the real folder while the stand-in has its name, and gives the name back. So shells and watchers keep their folder. */
-  async #switchBehind(journal: Journal, standIn: StandIn): Promise<Switched> {
-    applyAttributes({ files: journal.change.files, folders: [] }, this.#live());
-    await this.#calls.waitForReaders?.(this.#standIn);
-    await this.#apply(journal.change, new RealTree(this.#standIn, standIn.root), 'begun');
-    if (this.#live().isFolder(standIn.root)) this.#exchange(standIn);
-    await this.#calls.waitForReaders?.(this.#standIn);
-    this.#dissolveStandIn(standIn);
-    return await this.#finish(journal);
-  }
-
-  #exchange({ root }: StandIn): boolean {
-    const live = this.#live();
-    if (!this.#calls.exchange!(this.#standIn, live.at(root))) return false;
-    syncEntries(this.path, [this.path, live.at(parentOf(root))], this.#calls);
-    return true;
+  /** Deletes the previous version, and all versions of `--atomic`. What the user has written there returns. */
+  async dropVersions(): Promise<void> {
+    const marks = (await this.previous())?.retired ?? [];
+    for (const work of this.disks.all) this.#dissolve(join(work, 'previous'), marks);
+    this.versions.remove(this.#kept);
+    this.close();
   }
 
   async #apply(change: Change, tree: RealTree, from: Phase): Promise<void> {
-    const retired = new RealTree(join(this.#retired, 'files'));
-    const onKept = this.#noteKept;
-    const steps = new TreeChange(change, { tree, staged: this.staged, retired, calls: this.#calls, onKept });
+    const steps = new TreeChange(change, { tree, disks: this.disks, kept: this.#kept, calls: this.#calls });
     let phase = from;
     const reach = (next: Phase) => {
       const folders = [...new Set(changedPaths(change).map(parentOf))].filter(
         (path) => tree.contains(path) && tree.isFolder(path),
       );
       syncEntries(
-        this.path,
         folders.map((path) => tree.at(path)),
         this.#calls,
       );
@@ -184,33 +174,43 @@ export class WorkFolder {
   }
 
   async #finish(journal: Journal): Promise<Switched> {
-    const { change, isRepair } = journal;
-    if (look(this.#retired)) {
-      if (isRepair) this.#dissolveVersion(this.#retired, retiredBy(change));
-      else {
-        await this.dropPrevious();
-        renameSync(this.#retired, this.#previous);
-      }
+    const { change, isRepair, keptIn, shown } = journal;
+    if (shown !== undefined) this.versions.show(shown, this.#kept);
+    const marks = isRepair ? retiredBy(change) : ((await this.previous())?.retired ?? []);
+    // The main one comes last, because it has the marks of all.
+    for (const work of this.disks.all.filter((each) => look(join(each, 'retired')))) {
+      if (keptIn !== undefined) this.#reveal(join(work, 'retired', 'files', this.#place.savedAs), keptIn);
+      this.#dissolve(join(work, isRepair ? 'retired' : 'previous'), marks);
+      if (!isRepair) renameSync(join(work, 'retired'), join(work, 'previous'));
+    }
+    if (shown !== undefined) {
+      // Losing a name changes the state of a file, so this must come before the store sees them.
+      this.dropStaged();
+      const at = (await this.previous())?.at;
+      this.versions.dropOthers(this.#kept, (number) => number === shown - 1 || this.versions.targetOf(number) === at);
     }
     const refused = applyAttributes(change, this.#live());
-    return { journal, kept: this.#kept(), refused };
+    const number = this.versions.shown;
+    const folder = number === undefined ? this.#place.folder : this.versions.folderOf(number);
+    return { journal, folder, kept: this.#kept.list(this.#live()), refused };
   }
 
-  #dissolveStandIn({ root, known }: StandIn): void {
-    const onKept = this.#noteKept;
-    dissolveTree(this.#standIn, { live: this.#live(), root, known: new Map(known), isTwin: true, onKept });
+  /** The folder is private, because the files may have been in one that is. */
+  #reveal(retired: string, path: string): void {
+    const [there, live] = [look(retired), this.#live()];
+    if (!there) return;
+    if (there.isDirectory()) this.#kept.makeFolder(live, path, PRIVATE_FOLDER);
+    moveEntry(retired, live.at(path));
+    syncEntries([live.at(path), live.at(parentOf(path))], this.#calls);
   }
 
-  #dissolveVersion(folder: string, retired: PreviousVersion['retired']): void {
-    const known = new Map(retired.map(([path, mark]) => [asBytes(`/${path}`), mark]));
-    const onKept = this.#noteKept;
-    dissolveTree(join(folder, 'files'), { live: this.#live(), root: '', known, isTwin: false, onKept });
+  /** Deletes retired files. Those that the user has changed, through a program that had them open, return. */
+  #dissolve(folder: string, marks: Marks): void {
+    const live = this.#live();
+    dissolveTree(join(folder, 'files'), knownEntries(marks), ({ from, path, why, stats }) => {
+      if (!stats.isDirectory()) this.#kept.keep(live, { from, path, why });
+    });
     deleteTree(folder);
-  }
-
-  #begin(journal: Journal): void {
-    writeRecord(this.#journal('begun'), journal);
-    syncFolder(this.path);
   }
 
   #deleteJournal(): void {
@@ -227,40 +227,8 @@ export class WorkFolder {
     return join(this.path, `journal-${phase}.json`);
   }
 
-  get #keptList(): string {
-    return join(this.path, 'kept');
-  }
-
-  /** A run that finishes the switch reports these files too. The line break comes first, in case the last line was cut off. */
-  readonly #noteKept = ({ why, path, keptAs }: KeptFile): void => {
-    appendFileSync(this.#keptList, `\n${why} ${encodeURIComponent(path)} ${encodeURIComponent(keptAs)} .`);
-  };
-
-  #kept(): KeptFile[] {
-    const live = this.#live();
-    const byName = new Map<string, KeptFile>();
-    for (const [, why, from, to] of this.#readKept().matchAll(/^(edited|added) (\S+) (\S+) \.$/gm)) {
-      const [path, keptAs] = [decodeURIComponent(from), decodeURIComponent(to)];
-      if (live.look(keptAs)) byName.set(keptAs, { path, keptAs, why: why as KeptFile['why'] });
-    }
-    return [...byName.values()];
-  }
-
-  #readKept(): string {
-    try {
-      return readFileSync(this.#keptList, 'utf8');
-    } catch (error) {
-      if (codeOf(error) === 'ENOENT') return '';
-      throw error;
-    }
-  }
-
   #live(): RealTree {
     return new RealTree(this.#place.folder);
-  }
-
-  #isOurs(owner: bigint): boolean {
-    return Number(owner) === (process.getuid?.() ?? Number(owner)) || owner === look(pathOfPlace(this.#place))?.uid;
   }
 }
 
@@ -275,9 +243,4 @@ async function despiteChanges(tree: RealTree, step: () => void): Promise<void> {
     }
   }
   step();
-}
-
-/** Returns the entries of the old version that a change moves to the work folder. */
-export function retiredBy({ leaving, arriving }: Change): [path: string, mark: string][] {
-  return [...leaving, ...arriving].flatMap(({ path, mark }) => (mark === undefined ? [] : [[path, mark]]));
 }

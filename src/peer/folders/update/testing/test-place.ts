@@ -2,12 +2,12 @@ import { join } from 'node:path';
 import { formatInfoHash } from '../../../../bittorrent/info-hash.ts';
 import { temporaryFolder } from '../../../../runtime/testing/storage-faults.ts';
 import { Bitfield } from '../../../picking/bitfield.ts';
+import type { KeptFile } from '../../disk/kept-files.ts';
 import { type TestEntry, type TestTree, testManifest } from '../../manifest/testing/test-manifest.ts';
 import { LockedPlace } from '../locked-place.ts';
 import type { LiveRecord } from '../records.ts';
 import type { HandOver } from '../stage/hand-over.ts';
-import type { UpdateCalls } from '../stage/staged-update.ts';
-import type { KeptFile } from '../switch/change.ts';
+import type { UpdateCalls, UpdateStyle } from '../stage/staged-update.ts';
 import { type Entries, FOLDER } from './random-trees.ts';
 
 export const PIECE_LENGTH = 16_384;
@@ -27,6 +27,9 @@ export class TestPlace {
   readonly kept: KeptFile[] = [];
   /** The pieces that the last update has hashed on the disk, and those that it has fetched. */
   work = { hashed: 0, fetched: 0 };
+  style: UpdateStyle = {};
+  /** That of an earlier release may take its place. */
+  Locked = LockedPlace;
   readonly #calls: () => UpdateCalls;
   #record: LiveRecord;
 
@@ -43,7 +46,7 @@ export class TestPlace {
   update({ info, metainfo, data, ...tree }: TestTree, manifest: Uint8Array | null = tree.manifest.bytes) {
     return this.#locked(async (locked) => {
       const next = { sha1: formatInfoHash(info.infoHash), metainfo, manifest: undefined, unwanted: undefined };
-      const opened = locked.open(this.#record, next);
+      const opened = locked.open(this.#record, { ...next, ...this.style });
       if (manifest) locked.saveManifest(manifest);
       const [have, doubtful] = [opened.have, opened.doubtful].map((bits) => Bitfield.fromWire(bits, info.pieceCount));
       this.work = { hashed: doubtful.count, fetched: 0 };
@@ -70,7 +73,7 @@ export class TestPlace {
   }
 
   async #locked<Result>(act: (locked: LockedPlace) => Promise<Result>): Promise<Result> {
-    const locked = new LockedPlace(this.place, this.#calls());
+    const locked = new this.Locked(this.place, this.#calls());
     let isDone = false;
     try {
       const recovered = await locked.recover();

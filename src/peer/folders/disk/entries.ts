@@ -4,34 +4,44 @@ import {
   closeSync,
   constants,
   fstatSync,
+  linkSync,
   lstatSync,
   lutimesSync,
   mkdirSync,
   openSync,
   readlinkSync,
 } from 'node:fs';
-import { withEnding } from '../../../../bittorrent/repaired-paths.ts';
-import { fileTime } from '../../../../runtime/file-time.ts';
-import { syncFile, syncFolder } from '../../../../runtime/sync-to-disk.ts';
-import { HAS_MODES } from '../../tree/copy-folder.ts';
-import { type Attributes, type KeptFile, parentOf } from './change.ts';
+import { fileTime } from '../../../runtime/file-time.ts';
+import { syncFile, syncFolder } from '../../../runtime/sync-to-disk.ts';
+import { HAS_MODES } from '../tree/copy-folder.ts';
+import { parentOf } from './paths.ts';
 
 // Files, folders and links on the disk, as an update sees them. No function here follows a link.
 
-/** What only Linux offers (store/linux-file-calls.ts and readers.ts). */
+/** What only Linux offers (store/linux-file-calls.ts). */
 export interface SwitchCalls {
   /** Swaps two entries in one step. Returns false if the file system cannot. */
   readonly exchange?: ((one: string, other: string) => boolean) | undefined;
   readonly syncFileSystem?: ((fd: number, folder: string) => boolean) | undefined;
-  readonly waitForReaders?: ((folder: string) => Promise<void>) | undefined;
 }
+
+/** What is left out stays as it is. */
+export interface Attributes {
+  readonly mode?: number | undefined;
+  /** Microseconds since 1970. */
+  readonly mtimeUs?: number | undefined;
+}
+
+export const FOLDER_MARK = 'folder';
+export const OWNER_BITS = 0o700;
 
 /** From this many entries on, one call syncs the whole file system. */
 const SYNC_ALL_FROM = 16;
-const OWNER_BITS = 0o700;
 const NS_PER_US = 1_000n;
 /** Errors of disks that store no modes or times, and for entries of other users. */
 const REFUSALS: ReadonlySet<string> = new Set(['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EINVAL']);
+/** With these errors, disks and systems say that they have no such links, or none for this user or this file. */
+const NO_LINKS: ReadonlySet<string> = new Set(['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EMLINK', 'EISDIR']);
 
 export function codeOf(error: unknown): string {
   return (error as NodeJS.ErrnoException).code ?? '';
@@ -54,7 +64,7 @@ export function isSameEntry(one: BigIntStats | undefined, other: BigIntStats | u
 export function markOf(path: string | Buffer, stats: BigIntStats): string {
   if (stats.isFile()) return `${stats.size} ${stats.mtimeNs / NS_PER_US}`;
   if (stats.isSymbolicLink()) return linkMark(readlinkSync(path));
-  return stats.isDirectory() ? 'folder' : 'special';
+  return stats.isDirectory() ? FOLDER_MARK : 'special';
 }
 
 export function linkMark(target: string): string {
@@ -84,23 +94,50 @@ export function unlock(path: string | Buffer, stats: BigIntStats): boolean {
   return (mode & OWNER_BITS) !== OWNER_BITS && setAttributes(path, { mode: mode | OWNER_BITS });
 }
 
-/** Returns a free path that says whose the file is, such as `task (edited).txt` or `notes (yours 2)`. */
-export function keptPath(path: string, why: KeptFile['why'], isFolder: boolean, isTaken: (path: string) => boolean) {
-  const start = path.lastIndexOf('/') + 1;
-  for (let number = 1; ; number++) {
-    const ending = ` (${why === 'edited' ? 'edited' : 'yours'}${number > 1 ? ` ${number}` : ''})`;
-    const kept = path.slice(0, start) + withEnding(path.slice(start), ending, !isFolder);
-    if (!isTaken(kept)) return kept;
+/** Unlocks a folder for a moment. */
+export function whileWritable<Result>(folder: string | Buffer, act: () => Result): Result {
+  const stats = look(folder);
+  const wasLocked = stats?.isDirectory() && unlock(folder, stats);
+  try {
+    return act();
+  } finally {
+    if (stats && wasLocked) setAttributes(folder, { mode: attributesOf(stats).mode });
   }
 }
 
-/** Makes files and folders of one file system durable. Links and missing entries are passed over. */
-export function syncEntries(top: string, paths: readonly (string | Buffer)[], { syncFileSystem }: SwitchCalls): void {
-  if (paths.length >= SYNC_ALL_FROM && syncFileSystem && withOpen(top, (fd) => syncFileSystem(fd, top))) return;
-  for (const path of paths) {
+/** The same for a folder of a tree. The download folder is the user's, and stays as it is. */
+export function whileUnlocked<Result>(tree: RealTree, folder: string, act: () => Result): Result {
+  return folder === '' ? act() : whileWritable(tree.at(folder), act);
+}
+
+/** @param link creates a hard or a symbolic link @returns false if the disk does not allow that */
+export function unlessUnsupported(link: () => void): boolean {
+  try {
+    link();
+    return true;
+  } catch (error) {
+    if (NO_LINKS.has(codeOf(error))) return false;
+    throw error;
+  }
+}
+
+/** Gives a file or link a second name. @returns false if the disk does not allow that */
+export function tryLink(from: string, to: string): boolean {
+  // macOS would give the name to the target of a link.
+  if (process.platform !== 'linux' && look(from)?.isSymbolicLink()) return false;
+  return unlessUnsupported(() => linkSync(from, to));
+}
+
+/** Makes files and folders durable. Links and missing entries are passed over. */
+export function syncEntries(paths: readonly (string | Buffer)[], { syncFileSystem }: SwitchCalls): void {
+  const synced = new Set<bigint>();
+  for (const path of paths as readonly string[]) {
     const stats = look(path);
-    if (stats?.isDirectory()) syncFolder(path as string);
-    else if (stats?.isFile()) withOpen(path, (fd) => syncFile(fd, path as string));
+    if (!stats || synced.has(stats.dev) || !(stats.isDirectory() || stats.isFile())) continue;
+    if (paths.length >= SYNC_ALL_FROM && syncFileSystem && withOpen(path, (fd) => syncFileSystem(fd, path)))
+      synced.add(stats.dev);
+    else if (stats.isDirectory()) syncFolder(path);
+    else withOpen(path, (fd) => syncFile(fd, path));
   }
 }
 
@@ -151,12 +188,12 @@ export class RealTree {
   }
 
   /** Creates a folder and its parents. @param makeRoom moves away what has the name of one of them */
-  makeFolder(path: string, mode?: number, makeRoom?: (path: string, stats: BigIntStats) => void): void {
+  makeFolder(path: string, mode?: number, makeRoom?: (path: string) => void): void {
     if (this.isFolder(path)) return;
     if (path !== this.#root) this.makeFolder(parentOf(path), undefined, makeRoom);
     const there = look(this.at(path));
     if (!there?.isDirectory()) {
-      if (there) makeRoom?.(path, there);
+      if (there) makeRoom?.(path);
       mkdirSync(this.at(path), { mode: mode ?? 0o777 });
     }
     this.#folders.set(path, true);

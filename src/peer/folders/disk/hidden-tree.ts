@@ -1,0 +1,81 @@
+import { type BigIntStats, rmdirSync, unlinkSync } from 'node:fs';
+import { codeOf, FOLDER_MARK, look, markOf, unlock, whileWritable } from './entries.ts';
+import type { Conflict } from './kept-files.ts';
+import { withParents } from './paths.ts';
+import { asBytes, namesIn, raw } from './raw-names.ts';
+
+// Deletes the trees that updates keep out of sight.
+
+/** The entries that this peer put into a tree: their paths and their `markOf`. */
+export type Marks = readonly (readonly [path: string, mark: string])[];
+
+/** What a tree held when this peer last looked: `markOf` by '/' and the path inside it, as bytes. */
+export type KnownEntries = ReadonlyMap<string, string>;
+
+/** An entry that this peer did not put there, or that has changed since. */
+export interface Stranger extends Pick<Conflict, 'path' | 'why'> {
+  readonly from: Buffer;
+  /** Its key in `KnownEntries`. */
+  readonly inside: string;
+  readonly stats: BigIntStats;
+}
+
+/** How often a folder is emptied while a program keeps adding to it. */
+const MAX_ROUNDS = 20;
+
+export function knownEntries(marks: Marks): KnownEntries {
+  const folders = withParents(marks.map(([path]) => path)).values();
+  const all = [...folders.map((path) => [path, FOLDER_MARK]), ...marks];
+  return new Map([['', FOLDER_MARK], ...all.map(([path, mark]) => [asBytes(`/${path}`), mark] as const)]);
+}
+
+/** Deletes a tree that no other program has ever seen. */
+export function deleteTree(top: string): void {
+  const remove = (path: string) => {
+    const stats = look(raw(path));
+    if (!stats) return;
+    if (!stats.isDirectory()) return unlinkSync(raw(path));
+    unlock(raw(path), stats);
+    for (const name of namesIn(path)) remove(`${path}/${name}`);
+    rmdirSync(raw(path));
+  };
+  remove(asBytes(top));
+}
+
+/**
+ * Deletes a tree in which the user may have worked, through a shell or an open file.
+ * @param rescue must move a stranger away. If it leaves a folder, it is called for the entries in it
+ * @param deletes false to rescue only
+ */
+export function dissolveTree(
+  top: string,
+  known: KnownEntries,
+  rescue: (stranger: Stranger) => void,
+  deletes = true,
+): void {
+  const base = asBytes(top);
+  const dissolve = (inside: string) => {
+    const from = raw(base + inside);
+    const stats = look(from);
+    if (!stats) return;
+    if (markOf(from, stats) !== known.get(inside)) {
+      const why = known.has(inside) ? 'edited' : 'added';
+      const stranger = { from, inside, stats, path: raw(inside.slice(1)).toString(), why } as const;
+      // A folder gets another parent only if it may be written to.
+      if (stats.isDirectory()) unlock(from, stats);
+      whileWritable(raw(base + inside.slice(0, inside.lastIndexOf('/'))), () => rescue(stranger));
+      if (!look(from)?.isDirectory()) return;
+    }
+    if (!stats.isDirectory()) return deletes ? unlinkSync(from) : undefined;
+    if (deletes) unlock(from, stats);
+    for (let round = 1; ; round++) {
+      for (const name of namesIn(base + inside)) dissolve(`${inside}/${name}`);
+      try {
+        return deletes ? rmdirSync(from) : undefined;
+      } catch (error) {
+        if (codeOf(error) !== 'ENOTEMPTY' || round === MAX_ROUNDS) throw error;
+      }
+    }
+  };
+  dissolve('');
+}

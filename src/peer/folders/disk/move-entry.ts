@@ -1,0 +1,55 @@
+import {
+  type BigIntStats,
+  constants,
+  copyFileSync,
+  mkdirSync,
+  readlinkSync,
+  rmdirSync,
+  rmSync,
+  symlinkSync,
+} from 'node:fs';
+import { renamePatientlySync } from '../../../runtime/rename-patiently.ts';
+import { attributesOf, codeOf, look, setAttributes, syncEntries, unlock } from './entries.ts';
+import { asBytes, namesIn, raw } from './raw-names.ts';
+
+/**
+ * Renames an entry. A folder that exists already gets the entries of the other one. So does a new folder if the system refuses to
+ * rename it, as overlayfs does for those of a container's image. Only a file that goes to another disk is copied.
+ * After an interruption, the same call finishes the move.
+ */
+export function moveEntry(from: string | Buffer, to: string | Buffer): void {
+  const stats = look(from)!;
+  const merges = stats.isDirectory() && look(to)?.isDirectory();
+  if (!merges && tryRename(from, to)) return;
+  if (!stats.isDirectory()) {
+    copyEntry(from, stats, to);
+    syncEntries([to, raw(asBytes(to).replace(/[^/]*$/, ''))], {});
+    rmSync(from);
+    return;
+  }
+  if (!merges) mkdirSync(to, { mode: 0o700 });
+  unlock(from, stats);
+  const [source, target] = [asBytes(from), asBytes(to)];
+  for (const name of namesIn(source)) moveEntry(raw(`${source}/${name}`), raw(`${target}/${name}`));
+  rmdirSync(from);
+  if (!merges) setAttributes(to, attributesOf(stats));
+}
+
+/** Copies a file or link with its mode and time, in place of an interrupted copy. */
+export function copyEntry(from: string | Buffer, stats: BigIntStats, to: string | Buffer): void {
+  rmSync(to, { force: true });
+  if (stats.isSymbolicLink()) symlinkSync(readlinkSync(from, 'buffer'), to);
+  else copyFileSync(from, to, constants.COPYFILE_FICLONE);
+  const { mode, mtimeUs } = attributesOf(stats);
+  setAttributes(to, stats.isFile() ? { mode, mtimeUs } : { mtimeUs });
+}
+
+function tryRename(from: string | Buffer, to: string | Buffer): boolean {
+  try {
+    renamePatientlySync(from, to);
+    return true;
+  } catch (error) {
+    if (codeOf(error) === 'EXDEV') return false;
+    throw error;
+  }
+}

@@ -1,0 +1,67 @@
+import { existsSync, lstatSync, readFileSync, realpathSync } from 'node:fs';
+import { dirname, join, sep } from 'node:path';
+import type { ContentFile } from '../../bittorrent/content-layout.ts';
+import { FileError } from './file-layer.ts';
+
+// A disk that is away leaves an empty folder. A download must not take that for its own folder, whose files the user has deleted.
+
+/** The position of the mount point in a line of `mountinfo`. */
+const MOUNT_POINT = 4;
+
+/** Returns the paths at which something is mounted; undefined on systems other than Linux. */
+export function mountTable(): ReadonlySet<string> | undefined {
+  if (!existsSync('/proc/self/mountinfo')) return undefined;
+  const lines = readFileSync('/proc/self/mountinfo', 'utf8').trimEnd().split('\n');
+  return new Set(lines.map((line) => unescaped(line.split(' ')[MOUNT_POINT])));
+}
+
+/** @param path absolute, and without links @param table is asked only if the device is the same, as it may be for a bind mount */
+export function isMountPoint(path: string, table = mountTable): boolean {
+  try {
+    const stats = lstatSync(path);
+    // On overlayfs, files have other devices than their folders.
+    return (stats.isDirectory() && stats.dev !== lstatSync(dirname(path)).dev) || (table()?.has(path) ?? false);
+  } catch {
+    return false;
+  }
+}
+
+/** Returns the mount points that the files of a content depend on: the nearest one around it, and those inside it. */
+export function mountsOf(folder: string, files: readonly ContentFile[]): string[] {
+  const [table, real] = [mountTable(), realpathSync(folder)];
+  const top = join(real, files[0].path[0]);
+  let around = top;
+  while (around !== dirname(around) && !isMountPoint(around, () => table)) around = dirname(around);
+  const inside = [...(table ?? [])].filter((mount) => mount.startsWith(top + sep));
+  const used = inside.filter((mount) => filesBelow(mount, real, files).some(() => true));
+  return around === dirname(around) ? used : [around, ...used];
+}
+
+/**
+ * Returns the first of these mount points whose disk is away. If it has a file of the content, the user has moved the files there.
+ * @param files is called only if something is not mounted
+ */
+export function awayDisk(
+  mounts: readonly string[],
+  folder: string,
+  files: () => readonly ContentFile[],
+): string | undefined {
+  const hasFile = (mount: string) =>
+    existsSync(folder) && filesBelow(mount, realpathSync(folder), files()).some((path) => existsSync(path));
+  return mounts.find((mount) => !isMountPoint(mount) && !hasFile(mount));
+}
+
+export function unmountedError(mount: string, path: string): FileError {
+  const message = `${mount} is not mounted, so ${path} gets no files; mount it again. If it will not return, remove this download and get it without --update and --follow`;
+  return new FileError('UNMOUNTED', path, message);
+}
+
+function filesBelow(mount: string, folder: string, files: readonly ContentFile[]): IteratorObject<string> {
+  const paths = files.values().map(({ path }) => join(folder, ...path));
+  return paths.filter((path) => (path + sep).startsWith(mount + sep));
+}
+
+/** The table has spaces, tabs, line ends and backslashes as octal numbers. */
+function unescaped(field: string): string {
+  return field.replace(/\\([0-7]{3})/g, (_, octal) => String.fromCharCode(Number.parseInt(octal, 8)));
+}

@@ -1,0 +1,65 @@
+import { isNumber } from '../file-identity.ts';
+import type { MadeRecord } from './made-record.ts';
+
+// Decides whose a file is. Downloads, updates and removal all ask here, and only gather the facts. ../README.md explains the rules.
+
+/**
+ * - `peer`: this peer created it, and it has no byte of the user. It may be changed and deleted.
+ * - `copy`: another file with the published bytes has taken its place, as after a restore from a backup. An update may replace it.
+ * - `edited`: it is not known to have only the published bytes.
+ * - `user`: the user brought it, although it has the published bytes.
+ */
+export type Owner = 'peer' | 'copy' | 'edited' | 'user';
+
+/** What is known of the file at a path of the content. */
+export interface FileFacts {
+  /** It must be `recognized`. */
+  readonly record: MadeRecord | undefined;
+  readonly identity: string;
+  /** Whether the content's file has no bytes. */
+  readonly isEmpty: boolean;
+  /** Whether it has a length that this peer may have given it. */
+  readonly hasLength: boolean;
+  /** Whether no other program is known to have changed it. */
+  readonly isUntouched: boolean;
+  /** May read the file. */
+  readonly hasOnlyPublishedBytes: () => boolean;
+}
+
+export function ownerOf(file: FileFacts): Owner {
+  const record = file.record?.origin === 'found' ? undefined : file.record;
+  if (!file.hasLength) return 'edited';
+  const isRecorded = record !== undefined && isRecordedFile(record, file.identity, file.isEmpty);
+  if (isRecorded && record.origin === 'made' && file.isUntouched) return 'peer';
+  if (!file.hasOnlyPublishedBytes()) return 'edited';
+  if (!record) return 'user';
+  return isRecorded || record.isUnproven ? 'peer' : 'copy';
+}
+
+/** Returns whether this peer created the content's folder. If its number cannot tell, a file in it that this peer created does. */
+export function isPeersFolder(record: MadeRecord | undefined, identity: string, hasPeersFile: () => boolean): boolean {
+  if (!record) return false;
+  // The process was killed, or the disk was full, while it created the folder.
+  if (record.identity === '') return true;
+  return isNumber(record.identity) || isNumber(identity) ? hasPeersFile() : record.identity === identity;
+}
+
+/** Returns whether a file is known to be the one in the record. */
+export function isRecordedFile(record: MadeRecord, identity: string, isEmpty: boolean): boolean {
+  // Nothing is ever written to an empty file, so nothing is lost if it is another one.
+  if (isEmpty && (isNumber(record.identity) || isNumber(identity))) return true;
+  return !record.isUnproven && record.identity === identity;
+}
+
+/**
+ * Returns the record of an earlier run as it holds now. The number of a file may have changed since, so its times count instead.
+ * @param identity undefined if the file is missing
+ * @param isUntouched whether its times are the ones that were last recorded
+ */
+export function recognized(record: MadeRecord, identity: string | undefined, isUntouched: boolean): MadeRecord {
+  const [wasNumber, isNumberNow] = [isNumber(record.identity), isNumber(identity ?? '')];
+  if (!wasNumber && !isNumberNow) return record;
+  const isUnproven = record.isUnproven || !(isUntouched && wasNumber && isNumberNow);
+  if (identity === record.identity && isUnproven === record.isUnproven) return record;
+  return { ...record, identity: isNumberNow ? identity! : record.identity, isUnproven };
+}

@@ -1,0 +1,53 @@
+import assert from 'node:assert/strict';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { workFoldersOf } from '../../src/peer/folders/disk/place.ts';
+import { LockedPlace } from '../../src/peer/folders/update/locked-place.ts';
+import { DiskSteps } from '../../src/peer/folders/update/testing/disk-steps.ts';
+import {
+  assertReported,
+  NEW,
+  OLD,
+  userWithConflicts,
+  VERSIONS,
+} from '../../src/peer/folders/update/testing/interrupted-update.ts';
+import { readEntries } from '../../src/peer/folders/update/testing/random-trees.ts';
+import { TestPlace } from '../../src/peer/folders/update/testing/test-place.ts';
+import { programOf, RELEASES } from './releases.ts';
+
+if (existsSync('/dev/shm')) process.env.TMPDIR = '/dev/shm';
+
+const program = await programOf(RELEASES.find(({ version }) => version === '0.3.0')!);
+const { LockedPlace: Released } = await import(join(program, '../../src/peer/folders/update/locked-place.ts'));
+
+for (const kind of ['exchange', 'links'] as const) {
+  test(`disk with ${kind}: a switch that 0.3.0 left at any step is finished, and keeps the work done since`, async (t) => {
+    const disk = new DiskSteps(t);
+    disk.kind = kind;
+    let finished = 0;
+    for (let [step, isHit] = [0, true]; isHit; step++) {
+      const place = new TestPlace(() => disk.calls);
+      place.Locked = Released;
+      await place.update(VERSIONS[0]);
+      const user = userWithConflicts(place, step);
+      isHit = await disk.withMishap(step, 'kill', () => place.update(VERSIONS[1]));
+      user.add('sub/late');
+      place.Locked = LockedPlace;
+      await place.recover();
+      const entries = readEntries(place.top);
+      if (user.sees(entries, NEW)) finished++;
+      else assert.ok(user.sees(entries, OLD), `a mixture at step ${step}`);
+      await place.update(VERSIONS[1]);
+      user.check(NEW);
+      assertReported(place);
+      assert.deepEqual(readdirSync(workFoldersOf(place.place).beside).sort(), ['lock.db', 'previous']);
+      await place.revert();
+      assert.equal(readEntries(place.top).get('sub/changed'), 'old');
+      user.check(new Map());
+      assert.deepEqual(user.strays(OLD), []);
+      rmSync(place.place.folder, { recursive: true });
+    }
+    assert.ok(finished > 20, `only ${finished} switches had begun`);
+  });
+}

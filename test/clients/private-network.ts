@@ -28,7 +28,7 @@ export const CLIENT_HOSTS: readonly Readonly<Record<Family, string>>[] = [
 
 /**
  * Moves this process, and every process that it starts later, into a new network namespace with the addresses and names above.
- * All ports are free there, and no packet leaves the namespace.
+ * All ports are free there, and no packet leaves the namespace. It gets its own mounts too.
  * @returns for a test's `skip`: what is missing, or false if nothing is
  * @throws Error if something is missing and CI=true, because no test may be skipped there
  */

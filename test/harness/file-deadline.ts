@@ -4,8 +4,8 @@ import { isMainThread } from 'node:worker_threads';
 // something open, for example because a hook failed before the one that closes it, the process would never end and the run would
 // hang.
 
-/** Longer than the time limit of a single test. */
-const DEADLINE_MS = 8 * 60_000;
+/** Longer than the time limit of a single test. Tests of the soak set longer limits for themselves. */
+const DEADLINE_MS = (process.argv[1]?.endsWith('.soak.test.ts') ? 120 : 8) * 60_000;
 
 if (isMainThread) {
   setTimeout(() => {

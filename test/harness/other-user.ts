@@ -1,7 +1,7 @@
 import { RunningProcess } from './running-process.ts';
 
 /** The ID of the user `nobody` and of its group on common Linux systems. */
-const NOBODY = 65_534;
+export const NOBODY = 65_534;
 
 /** For a test's `skip`: the reason why this process cannot run programs as another user, or false if it can. */
 export const otherUserMissing: string | false =

@@ -1,0 +1,148 @@
+// Real programs work in a followed folder all the time, while random versions arrive and the follower is killed.
+
+import assert from 'node:assert/strict';
+import { watch } from 'node:fs';
+import { join } from 'node:path';
+import type { TestContext } from 'node:test';
+import { Random } from '../../../sim/random.ts';
+import { missingPrograms } from '../../harness/programs.ts';
+import type { RunningProcess } from '../../harness/running-process.ts';
+import { PASSING, writeVersion } from './random-versions.ts';
+import { isFolder, isWorkFolder, readTree, type Tree, touch } from './trees.ts';
+import { isUsers, UserPrograms } from './user-programs.ts';
+import { eventsOf, interrupt, printed, UserStage, userStageMissing } from './user-stage.ts';
+
+export const busyFolderMissing: string | false = userStageMissing || missingPrograms('git', 'sqlite3', 'strace');
+
+/** Delays the follower after each call that changes a name. Otherwise a switch is over before a kill or a program can meet it. */
+const CALLS = '/^(rename|link|unlink|rmdir)';
+const SLOWED = `strace -D -f --seccomp-bpf -o /dev/null -e trace=${CALLS} -e inject=${CALLS}:delay_exit=8ms`.split(' ');
+
+const isNotPublished = (name: string) => isUsers(name) || isWorkFolder(name);
+
+/** When the follower is killed: after a time, or at a change of the publisher's entries in the followed folder. */
+type Moment = { readonly afterMs: number } | { readonly atChange: number };
+
+/** The seed decides the versions and the moments of the kills. What the programs do at those moments differs from run to run. */
+export async function followWhileProgramsWork(t: TestContext, seed: number, versions: number): Promise<void> {
+  const stage = await UserStage.open(t);
+  const random = new Random(seed);
+  await stage.publish(() => writeVersion(stage.source, 1, random));
+  // One update with an orderly exit saves the compiled code, which makes each restart faster.
+  const first = stage.get(['--follow']);
+  await printed(first, 'updated');
+  await printed(first, 'updated', { version: await stage.publish(() => touch(join(stage.source, 'changing'))) });
+  await interrupt(first);
+  const programs = await UserPrograms.start(stage);
+  const follower = new Follower(stage, programs);
+  await follower.catchesUp();
+
+  for (let number = 2; number <= versions; number++) {
+    const moments = randomMoments(random);
+    // The next version then meets whatever the last kill has left.
+    const staysDown = random.chance(0.25) && moments.length > 0 && number < versions;
+    const published = stage.publish(() => writeVersion(stage.source, number, random));
+    for (const moment of moments) await follower.killAt(moment, published);
+    await published;
+    if (!staysDown) await follower.catchesUp();
+  }
+
+  const steps = await programs.assertResults();
+  follower.assertEqualsSource();
+  const { kills, killsInSwitch } = follower;
+  t.diagnostic(`${kills} kills, ${killsInSwitch} of them in the middle of a switch; ${steps} steps of programs`);
+  assert.ok(killsInSwitch > 0, 'no kill has interrupted a switch');
+}
+
+/** A second kill meets the follower while it recovers from the first. */
+function randomMoments(random: Random): Moment[] {
+  return Array.from({ length: random.pick([0, 1, 1, 1, 2]) }, () =>
+    random.chance(0.7) ? { atChange: random.integer(1, 6) } : { afterMs: random.integer(0, 400) },
+  );
+}
+
+/** Leaves out the folders that stay for the user's files when the publisher deletes them. */
+function publishedIn(top: string): Tree {
+  const { [PASSING]: _, [`${PASSING}/inner`]: __, ...tree } = readTree(top, isNotPublished);
+  return tree;
+}
+
+/** `get --follow`, which starts again when it is needed after a kill. */
+class Follower {
+  kills = 0;
+  killsInSwitch = 0;
+  readonly #stage: UserStage;
+  readonly #programs: UserPrograms;
+  /** Whole versions, and what earlier kills have left. A kill that leaves anything else has interrupted a switch. */
+  readonly #knownTrees = new Set<string>();
+  #process: RunningProcess | undefined;
+
+  constructor(stage: UserStage, programs: UserPrograms) {
+    this.#stage = stage;
+    this.#programs = programs;
+  }
+
+  async catchesUp(): Promise<void> {
+    await this.#until(() => this.#hasNewest);
+    this.assertEqualsSource();
+  }
+
+  assertEqualsSource(): void {
+    assert.deepEqual(publishedIn(this.#stage.copy), publishedIn(this.#stage.source));
+  }
+
+  /** Kills the follower at this moment, or when it has the version, if that is earlier. */
+  async killAt(moment: Moment, published: Promise<unknown>): Promise<void> {
+    const { copy, source } = this.#stage;
+    let isKilled = false;
+    for (const top of [copy, source]) this.#knownTrees.add(JSON.stringify(publishedIn(top)));
+    const tree = readTree(copy, isNotPublished);
+    const process = this.#running();
+    const kill = () => {
+      isKilled = true;
+      process.kill('SIGKILL');
+    };
+    using triggers = new DisposableStack();
+    if ('atChange' in moment) {
+      let changes = 0;
+      const hear = (_: string, name: string | null) =>
+        !isNotPublished(name!) && ++changes === moment.atChange && kill();
+      for (const folder of ['', ...Object.keys(tree).filter((path) => isFolder(tree[path]))]) {
+        triggers.adopt(watch(join(copy, folder), hear), (watcher) => watcher.close());
+      }
+    }
+    await published;
+    if ('afterMs' in moment) triggers.use(setTimeout(kill, moment.afterMs));
+    await this.#until(() => isKilled || this.#hasNewest);
+    kill();
+    await process.ended();
+    this.#process = undefined;
+    this.kills++;
+    if (!this.#knownTrees.has(JSON.stringify(publishedIn(copy)))) this.killsInSwitch++;
+  }
+
+  get #hasNewest(): boolean {
+    return eventsOf(this.#running(), 'updated').at(-1)?.version === this.#stage.newestVersion;
+  }
+
+  #running(): RunningProcess {
+    this.#process ??= this.#stage.get(['--follow'], SLOWED);
+    return this.#process;
+  }
+
+  async #until(condition: () => boolean): Promise<void> {
+    const process = this.#running();
+    try {
+      await process.until(`version ${this.#stage.newestVersion}`, () => {
+        this.#programs.assertNoErrors();
+        assert.deepEqual(eventsOf(process, 'kept', 'problem'), []);
+        return condition();
+      });
+    } catch (error) {
+      console.error(
+        `At version ${this.#stage.newestVersion}, the follower has said:\n${process.stdout}${process.stderr}`,
+      );
+      throw error;
+    }
+  }
+}

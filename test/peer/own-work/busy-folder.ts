@@ -5,6 +5,7 @@ import { watch } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { Random } from '../../../sim/random.ts';
+import { freePorts } from '../../harness/free-ports.ts';
 import { missingPrograms } from '../../harness/programs.ts';
 import type { RunningProcess } from '../../harness/running-process.ts';
 import { PASSING, writeVersion } from './random-versions.ts';
@@ -75,6 +76,8 @@ class Follower {
   readonly #programs: UserPrograms;
   /** Whole versions, and what earlier kills have left. A kill that leaves anything else has interrupted a switch. */
   readonly #knownTrees = new Set<string>();
+  /** The publisher answers only 20 ports of one address in five minutes, so each start uses the same one. */
+  readonly #port = String(freePorts(1)[0]);
   #process: RunningProcess | undefined;
 
   constructor(stage: UserStage, programs: UserPrograms) {
@@ -126,7 +129,7 @@ class Follower {
   }
 
   #running(): RunningProcess {
-    this.#process ??= this.#stage.get(['--follow'], SLOWED);
+    this.#process ??= this.#stage.get(['--follow', '--port', this.#port], SLOWED);
     return this.#process;
   }
 

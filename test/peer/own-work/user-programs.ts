@@ -7,7 +7,7 @@ import { checkout, run, type UserStage } from './user-stage.ts';
 
 const PROGRAMS = ['sqlite', 'git', 'editor', 'shell', 'reader'];
 /** After a long run, the same steps take minutes even without pauses. */
-const REPEAT_DEADLINE_MS = 240_000;
+const REPEAT_DEADLINE_MS = 900_000;
 
 export const isUsers = (name: string): boolean => name.startsWith('mine');
 

@@ -1,5 +1,5 @@
-// npm runs this after `npm ci` in a checkout, and twice in the clone from which it installs a git URL: after it has run `npm install`
-// there, and before it packs the clone.
+// npm runs this in a checkout, after `npm ci` and before it installs a copy of the checkout. It also runs it twice in the clone from which
+// it installs a git URL: after it has run `npm install` there, and before it packs the clone.
 
 const { existsSync, mkdirSync, realpathSync, unlinkSync } = require('node:fs');
 const { join } = require('node:path');
@@ -18,6 +18,8 @@ if (isNewClone) {
     if (!isNewEnough) runNpm(ROOT, 'rebuild', 'node');
   }
   runNpm(ROOT, 'run', 'build:program');
+} else if (process.env.npm_config_install_links === 'true') {
+  runNpm(ROOT, 'run', 'build');
 } else if (hasTools) {
   runNpm(ROOT, 'run', 'build:web');
 }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { lstatSync, readFileSync } from 'node:fs';
+import { lstatSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { ROOT } from '../../tiers.ts';
@@ -10,10 +10,17 @@ import { userWith } from './user-with.ts';
 /** Tests the README's commands with these releases. This takes minutes, so each release of npm has a file of its own. */
 export function testReadmeCommands(tools: { npm: string; node: string }): void {
   describe(`the README's commands with npm ${tools.npm} and Node ${tools.node}`, () => {
-    test('the last commit installs from git, over an earlier installation', async (t) => {
+    test('a checkout installs over an earlier installation, and can then be deleted', async (t) => {
       await using user = await userWith(t, tools);
       await user.install('--ignore-scripts', (await packTarball(user.folder)).tarball);
-      await user.type(readmeCommand(/^npm install .*git\+\S+/gm), user.checkout);
+      await user.type(readmeCommand(/^npm .*--install-links.* \.(?= |$)/gm), user.checkout);
+      rmSync(user.checkout, { recursive: true });
+      await runEveryCommand(user);
+    });
+
+    test('the last commit installs from git', async (t) => {
+      await using user = await userWith(t, tools);
+      await user.type(`URL="file://$PWD"; ${readmeCommand(/^npm install .*git\+.*/gm)}`, user.checkout);
       assert.ok(lstatSync(user.root).isDirectory(), 'it is a link to the deleted clone');
       await runEveryCommand(user);
     });

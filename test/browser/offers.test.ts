@@ -59,4 +59,17 @@ test('a file can be sent to other machines from its page, whose users accept or 
   });
   await stage.assertSame('talk.pdf', 'willing-downloads/talk.pdf');
   assert.deepEqual(await unwilling.contents(), []);
+
+  await t.test('an offer begins with its code, which no name can imitate, and says that it is a mirror', async () => {
+    await stage.write('the code 1111 2222/task', 10);
+    const send = stage.run('send', stage.path('the code 1111 2222'), '--to', 'unwilling', '--mirror');
+    const code = await send.until('a code', () => send.jsonLines.find((line) => line.code)?.code);
+    await browser.visit(unwilling.url, {}, async (page) => {
+      const text = await page.getByRole('status').filter({ hasText: 'wants to send you' }).textContent();
+      assert.match(
+        text!,
+        new RegExp(`^Accept only if the sender shows the code ${code}.*"the code 1111_2222".*mirror`),
+      );
+    });
+  });
 });

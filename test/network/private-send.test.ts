@@ -119,6 +119,17 @@ test('only the recipients learn anything of what is sent, also after a restart',
     assertArrived('teacher', essay);
   });
 
+  await t.test('not if the sender says no', async () => {
+    const send = run('pupil', 'send', notice.path, '--to', 'teacher', '--confirm');
+    const { code } = await eventOf(send, 'confirm');
+    const accept = run('teacher', 'accept', String(code));
+    await send.until('the acceptance', () => send.jsonLines.some(({ state }) => state === 'downloading'));
+    send.tell('n');
+    assert.deepEqual([(await accept.ended()).code, (await send.ended()).code], [1, 1]);
+    assert.equal(accept.jsonLines.at(-1)?.code, 'NOT_CONFIRMED');
+    assert.ok(!existsSync(path('teacher', 'in', 'from-pupil', notice.name)));
+  });
+
   await t.test('the recording has everything about a shared file, and nothing about the sent ones', async () => {
     notice.sha1 = String((await eventOf(run('teacher', 'share', notice.path, '--background'), 'seeding')).sha1);
     await succeeded(run('outsider', 'get', notice.name, '-o', path('outsider'), '--no-seed'));

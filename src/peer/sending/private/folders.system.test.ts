@@ -1,0 +1,88 @@
+// A folder that is sent again.
+
+import assert from 'node:assert/strict';
+import { globSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { basename, dirname } from 'node:path';
+import { describe, type TestContext, test } from 'node:test';
+import { waitFor } from '../../../../test/harness/wait-for.ts';
+import { generateMemberKey, type MemberKey } from '../../../cluster/transport/member-key.ts';
+import type { SendOptions } from '../../control/peer-control.ts';
+import { acceptNext, Machines, rowOf } from '../testing/machines.ts';
+import { Channel } from './channel.ts';
+import type { ChannelMessage } from './channel-messages.ts';
+import { folderOfSender } from './visit.ts';
+
+async function office(t: TestContext, key: MemberKey | null) {
+  const machines = new Machines(t);
+  const [scanner, anna, ben] = await Promise.all(['scanner', 'anna', 'ben'].map((each) => machines.open(each, key)));
+  const source = machines.path('scans');
+  /** Sends the folder with only this file in it. */
+  const send = (file: string, to: string, options?: SendOptions) => {
+    rmSync(source, { recursive: true, force: true });
+    mkdirSync(source);
+    writeFileSync(`${source}/${file}`, Buffer.alloc(300_000, file + source));
+    return scanner.control.send(source, [to], options);
+  };
+  const inAnnas = (...names: string[]) => machines.path('anna', folderOfSender(hostname()), ...names);
+  const live = () => readdirSync(inAnnas('scans'));
+  return { scanner, anna, ben, send, inAnnas, live, visible: (file: string) => globSync(inAnnas('**', file)) };
+}
+
+describe('A folder that is sent again', { concurrency: true }, () => {
+  test('keeps what it replaces unless it is a mirror, and both sides know', async (t) => {
+    const { anna, send, inAnnas, live, visible } = await office(t, null);
+    const deliver = async (file: string, mirror: boolean) => {
+      const sent = await send(file, 'anna', { mirror });
+      assert.equal((await waitFor('the offer', () => anna.service.offers[0])).isMirror, mirror || undefined);
+      await acceptNext(anna);
+      const { replaced } = await rowOf(sent, 'anna', 'done');
+      assert.deepEqual(live(), [file]);
+      return [replaced, (await anna.control.status(sent.sha1)).update?.replaced];
+    };
+    assert.deepEqual(await deliver('monday', false), [undefined, undefined]);
+    const [told, kept] = await deliver('tuesday', false);
+    assert.deepEqual([kept, told?.files], [{ folder: inAnnas(told!.folder), files: 1 }, 1]);
+    assert.deepEqual(visible('monday'), [`${kept!.folder}/monday`]);
+    assert.deepEqual(await deliver('wednesday', true), [undefined, undefined]);
+    assert.deepEqual([visible('monday').length, visible('tuesday')], [1, []]);
+  });
+
+  test('keeps it also if an interrupted mirror had begun the update', async (t) => {
+    const { scanner, anna, send, live, visible } = await office(t, generateMemberKey());
+    await rowOf(await send('monday', 'anna'), 'anna', 'done');
+    scanner.peer.setRates({ upload: 20_000 });
+    const { sha1 } = await send('tuesday', 'anna', { mirror: true });
+    const mirrored = await waitFor('the update', () => anna.peer.content(sha1)?.download);
+    const again = await scanner.control.offer(sha1, ['anna']);
+    await waitFor('its end', () => mirrored.isClosed);
+    scanner.peer.setRates({ upload: Number.POSITIVE_INFINITY });
+    await rowOf(again, 'anna', 'done');
+    assert.deepEqual([live(), visible('monday').length], [['tuesday'], 1]);
+  });
+
+  test('is not updated by a recipient that passes a later version on', async (t) => {
+    const { ben, send, live, visible } = await office(t, generateMemberKey());
+    await rowOf(await send('monday', 'anna'), 'anna', 'done');
+    const later = await send('tuesday', 'ben');
+    await rowOf(later, 'ben', 'done');
+    await rowOf(await ben.control.offer(later.sha1, ['anna']), 'anna', 'done');
+    assert.deepEqual([live(), visible('tuesday').map((each) => basename(dirname(each)))], [['monday'], ['scans (2)']]);
+  });
+});
+
+test('a recipient cannot update a folder by posing as release 0.3.0', async (t) => {
+  const { ben, send, live } = await office(t, generateMemberKey());
+  await rowOf(await send('monday', 'anna'), 'anna', 'done');
+  const later = await send('tuesday', 'ben');
+  await rowOf(later, 'ben', 'done');
+  // Both ends now speak as that release did.
+  const { send: sendMessage } = Channel.prototype;
+  t.mock.method(Channel.prototype, 'send', function (this: Channel, message: ChannelMessage) {
+    if (message.kind === 'terms') return;
+    sendMessage.call(this, message.kind === 'hello' ? { ...message, takesPass: false } : message);
+  });
+  await ben.control.sentOffers.offer(ben.peer.content(later.sha1)!, ['anna'], { mirror: true });
+  await waitFor('the copy', () => ben.control.sentOffers.status(later.sha1).machines[0]?.state === 'done');
+  assert.deepEqual(live(), ['monday']);
+});

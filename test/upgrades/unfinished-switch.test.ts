@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { deleteTree } from '../../src/peer/folders/disk/hidden-tree.ts';
 import { workFoldersOf } from '../../src/peer/folders/disk/place.ts';
 import { LockedPlace } from '../../src/peer/folders/update/locked-place.ts';
 import { DiskSteps } from '../../src/peer/folders/update/testing/disk-steps.ts';
@@ -14,6 +16,7 @@ import {
 } from '../../src/peer/folders/update/testing/interrupted-update.ts';
 import { readEntries } from '../../src/peer/folders/update/testing/random-trees.ts';
 import { TestPlace } from '../../src/peer/folders/update/testing/test-place.ts';
+import { enterPrivateNetwork } from '../clients/private-network.ts';
 import { programOf, RELEASES } from './releases.ts';
 
 if (existsSync('/dev/shm')) process.env.TMPDIR = '/dev/shm';
@@ -50,4 +53,31 @@ for (const kind of ['exchange', 'links'] as const) {
     }
     assert.ok(finished > 20, `only ${finished} switches had begun`);
   });
+}
+
+const skip = enterPrivateNetwork();
+
+for (const folder of ['', 'sub']) {
+  test(`a switch that 0.3.0 could not finish because of a disk at lesson/${folder} is finished`, { skip }, async () => {
+    const place = new TestPlace(() => ({}));
+    const mountPoint = join(place.top, folder);
+    await place.update(VERSIONS[0]);
+    deleteTree(workFoldersOf(place.place).beside);
+    execFileSync('mount', ['--bind', mountPoint, mountPoint]);
+    try {
+      place.Locked = Released;
+      await assert.rejects(place.update(VERSIONS[1]), { code: 'EXDEV' });
+      place.Locked = LockedPlace;
+      await place.recover();
+      assert.deepEqual(published(place), NEW);
+      await place.revert();
+      assert.deepEqual([published(place), place.kept], [OLD, []]);
+    } finally {
+      execFileSync('umount', ['--lazy', mountPoint]);
+    }
+  });
+}
+
+function published({ top }: TestPlace): Map<string, string> {
+  return new Map([...readEntries(top)].filter(([path]) => !path.includes('.swarmkeeper-')));
 }

@@ -10,6 +10,8 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { withEnding } from '../../../bittorrent/repaired-paths.ts';
+import { PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
 import { replaceFileSync } from '../../../runtime/replace-file.ts';
 import { syncFolder } from '../../../runtime/sync-to-disk.ts';
 import { FileError } from '../../store/file-layer.ts';
@@ -149,17 +151,22 @@ export class VersionFolders {
   }
 
   /**
-   * Deletes the versions that are not shown. What the user has put there despite their modes moves beside the link.
+   * Deletes the versions that are not shown. What the user has put there despite their modes moves beside the link, into a folder
+   * that is private, because it may have been in one that is.
    * @param stays tells which ones keep the publisher's entries
    */
   dropOthers(kept: KeptFiles, stays: (number: number) => boolean): void {
     const { shown } = this;
     const [beside, live] = [new RealTree(this.#place.folder), new RealTree(this.folderOf(shown ?? 0))];
-    const rescue = ({ from, path, why, stats }: Stranger) => {
-      if (isSameEntry(stats, live.look(path))) rmSync(from);
-      else kept.keep(beside, { from, path, why, near: path.replace('/', ' (yours)/') });
-    };
+    const yours = withEnding(this.#place.savedAs, ' (yours)', false);
     for (const number of this.#numbers().filter((each) => each !== shown)) {
+      const rescue = ({ from, path, why, stats }: Stranger) => {
+        // The shown version shares only files with the published bytes.
+        if (isSameEntry(stats, live.look(path))) return stays(number) ? undefined : rmSync(from);
+        const slash = path.indexOf('/');
+        if (slash >= 0) kept.makeFolder(beside, yours, PRIVATE_FOLDER);
+        kept.keep(beside, { from, path, why, near: slash < 0 ? path : yours + path.slice(slash) });
+      };
       dissolveTree(this.folderOf(number), knownEntries(this.marksOf(number) ?? []), rescue, !stays(number));
       if (!stays(number)) rmSync(this.#marksFile(number), { force: true });
     }

@@ -34,7 +34,7 @@ const DISKS = 'disks.json';
 const CREATING = 'creating';
 
 /** Returns the main work folder of a place. It lies beside the live folder if files can be renamed from there, and else inside. */
-export function mainWorkFolder(place: Place): string {
+function mainWorkFolder(place: Place): string {
   const { beside, inside } = workFoldersOf(place);
   const top = pathOfPlace(place);
   if (look(beside) || !look(top)?.isDirectory()) return beside;
@@ -178,6 +178,8 @@ export class WorkDisks {
 
   /** Deletes one of `all`, if it holds nothing but files with these names. */
   removeIfEmpty(work: string, leftOver: readonly string[]): void {
+    // Its disk may be away.
+    if (!look(work)) return;
     const names = readdirSync(work);
     const isSpare = (name: string) => leftOver.includes(name) || (name === DISKS && this.all.length === 1);
     if (!names.every(isSpare)) return;

@@ -146,6 +146,50 @@ test('with --atomic, versions are read-only and share their files, and work in t
   assert.deepEqual(fs.readdirSync(place.place.folder), ['lesson (yours)']);
 });
 
+test('work that returns from a private folder stays private', async (t) => {
+  const disk = new DiskSteps(t);
+  for (const [style, folder] of [
+    [{}, 'lesson/closed'],
+    [{ isAtomic: true }, 'lesson (yours)'],
+  ] as const) {
+    const place = new TestPlace(() => disk.calls);
+    place.style = style;
+    await place.update(lesson({ closed: { isFolder: true, mode: 0o700 }, 'closed/log': 'one', other: '1' }));
+    fs.chmodSync(join(place.top, 'closed/log'), 0o644);
+    const fd = fs.openSync(join(place.top, 'closed/log'), 'a');
+    await place.update(lesson({ other: '2' }));
+    fs.writeSync(fd, ' and mine');
+    fs.closeSync(fd);
+    await place.update(lesson({ other: '3' }));
+    assert.ok(place.kept[0].keptAs.startsWith(folder));
+    assert.equal(fs.statSync(join(place.place.folder, folder)).mode & 0o077, 0);
+    await new LockedPlace(place.place, {}).unlock('all');
+  }
+});
+
+test('with --atomic, a name of 255 bytes keeps work too, and a file that was only touched stays in its version', async (t) => {
+  const disk = new DiskSteps(t);
+  const place = new TestPlace(() => disk.calls, 'é'.repeat(127).concat('x'));
+  place.style = { isAtomic: true };
+  await place.update(lesson({ touched: 'x', task: 'one' }));
+  const first = fs.realpathSync(place.top);
+  fs.utimesSync(join(first, 'touched'), 1, 1);
+  fs.chmodSync(join(first, 'task'), 0o600);
+  fs.writeFileSync(join(first, 'task'), 'my answer');
+  await place.update(lesson({ touched: 'x', task: 'two' }));
+  assert.deepEqual(entries(place), { touched: 'x', task: 'two' });
+  assert.equal(fs.readFileSync(join(place.place.folder, place.kept[0].keptAs), 'utf8'), 'my answer');
+  assert.deepEqual(fs.readdirSync(first), ['touched']);
+  await new LockedPlace(place.place, {}).unlock('all');
+});
+
+test('an update can be given up after its work folder has gone with its disk', async () => {
+  const { place } = new TestPlace(() => ({}));
+  const locked = new LockedPlace(place, {});
+  fs.renameSync(workFoldersOf(place).beside, join(place.folder, 'away'));
+  assert.equal(await locked.unlock('staged'), false);
+});
+
 test('a second process, a damaged journal and one of a later release are refused', async (t) => {
   const disk = new DiskSteps(t);
   const { place } = new TestPlace(() => disk.calls);

@@ -94,12 +94,10 @@ export class WorkFolder {
     const { change } = journal;
     const replaced = [...change.leaving, ...change.arriving].map(({ path }) => path);
     this.disks.requireChangeable([...replaced, ...change.newFolders], new Set(changedPaths(change).map(parentOf)));
-    for (const path of replaced) this.disks.folderFor(path);
     this.clear();
-    const all = this.disks.all;
-    for (const work of all) mkdirSync(join(work, 'retired', 'files'), { recursive: true });
+    this.#openRetired(change);
     writeRecord(join(this.path, 'retired', 'version.json'), previous);
-    for (const work of all) for (const folder of [join(work, 'retired'), work]) syncFolder(folder);
+    for (const work of this.disks.all) for (const folder of [join(work, 'retired'), work]) syncFolder(folder);
     writeRecord(this.#journal('begun'), journal);
     syncFolder(this.path);
     await this.#apply(change, this.#live(), 'begun');
@@ -114,6 +112,7 @@ export class WorkFolder {
     const journal = await readJournal(this.#journal(phase));
     const { standIn, change } = journal;
     bringToTheirDisks(change.arriving, this.disks);
+    if (phase !== 'added') this.#openRetired(change);
     const tree = standIn ? hiddenRealFolder(this.path, standIn) : this.#live();
     if (tree) await this.#apply(change, tree, phase);
     if (standIn) dissolveStandIn(this.path, standIn, this.#live(), this.#kept);
@@ -147,6 +146,12 @@ export class WorkFolder {
     for (const work of this.disks.all) this.#dissolve(join(work, 'previous'), marks);
     this.versions.remove(this.#kept);
     this.close();
+  }
+
+  /** A switch that is resumed may meet disks that its first run did not know. */
+  #openRetired({ leaving, arriving }: Change): void {
+    for (const { path } of [...leaving, ...arriving]) this.disks.folderFor(path);
+    for (const work of this.disks.all) mkdirSync(join(work, 'retired', 'files'), { recursive: true });
   }
 
   async #apply(change: Change, tree: RealTree, from: Phase): Promise<void> {
@@ -208,7 +213,10 @@ export class WorkFolder {
   #dissolve(folder: string, marks: Marks): void {
     const live = this.#live();
     dissolveTree(join(folder, 'files'), knownEntries(marks), ({ from, path, why, stats }) => {
-      if (!stats.isDirectory()) this.#kept.keep(live, { from, path, why });
+      if (stats.isDirectory()) return;
+      // Its folder may be gone, and may have been private.
+      this.#kept.makeFolder(live, parentOf(path), PRIVATE_FOLDER);
+      this.#kept.keep(live, { from, path, why });
     });
     deleteTree(folder);
   }

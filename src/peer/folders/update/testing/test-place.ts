@@ -3,6 +3,7 @@ import { formatInfoHash } from '../../../../bittorrent/info-hash.ts';
 import { temporaryFolder } from '../../../../runtime/testing/storage-faults.ts';
 import { Bitfield } from '../../../picking/bitfield.ts';
 import type { KeptFile } from '../../disk/kept-files.ts';
+import type { Place } from '../../disk/place.ts';
 import { type TestEntry, type TestTree, testManifest } from '../../manifest/testing/test-manifest.ts';
 import { LockedPlace } from '../locked-place.ts';
 import type { LiveRecord } from '../records.ts';
@@ -21,8 +22,8 @@ export function versionOf(entries: Entries): TestTree {
 
 /** Does with a real folder what a peer does, without its network, threads and database. */
 export class TestPlace {
-  readonly place = { folder: temporaryFolder(), savedAs: 'lesson' };
-  readonly top = join(this.place.folder, this.place.savedAs);
+  readonly place: Place;
+  readonly top: string;
   /** Everything that was reported. */
   readonly kept: KeptFile[] = [];
   /** The pieces that the last update has hashed on the disk, and those that it has fetched. */
@@ -34,7 +35,9 @@ export class TestPlace {
   #record: LiveRecord;
 
   /** It begins with a version of which nothing is on the disk. */
-  constructor(calls: () => UpdateCalls) {
+  constructor(calls: () => UpdateCalls, savedAs = 'lesson') {
+    this.place = { folder: temporaryFolder(), savedAs };
+    this.top = join(this.place.folder, savedAs);
     this.#calls = calls;
     const { metainfo, info } = testManifest({ nothing: 'x' }, { name: 'lesson' });
     const unknown = { manifest: undefined, manifestHash: undefined, version: undefined, unwanted: undefined };

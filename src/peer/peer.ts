@@ -403,7 +403,7 @@ export class Peer {
 
   async #remember(): Promise<void> {
     if (!this.#memory || !this.#isRestored) return;
-    await this.#memory.save(toRemember(this.contents));
+    await this.#memory.save(toRemember(this.contents, this.#remembered));
   }
 
   /** @param addresses new ones; none if the machine only woke up */

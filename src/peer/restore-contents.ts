@@ -52,10 +52,12 @@ export function restoreContents(
   return Promise.all(Array.from({ length: RESTORED_TOGETHER }, startNext));
 }
 
-/** Returns what `restoreContents` needs in the next run, besides the database. */
-export function toRemember(contents: readonly PeerContent[]): Remembered {
+/** Returns what `restoreContents` needs in the next run, besides the database. @param saved what the database had at the start */
+export function toRemember(contents: readonly PeerContent[], saved: ReadonlyMap<string, Content>): Remembered {
   // As a magnet link, a sent content would be announced after a restart. Its sender offers it again instead.
-  const magnets = contents.filter(({ download, sent, isStaged }) => !download && !sent && !isStaged);
+  const unopened = contents.filter(({ download, sent, isStaged }) => !download && !sent && !isStaged);
+  // The link of a saved one, whose disk was away, would bring it back after an update has replaced it.
+  const magnets = unopened.filter(({ sha1 }) => !saved.has(sha1));
   const named = contents.filter(({ state, versions }) => versions.namedKey !== undefined && state !== 'seeding');
   return {
     ...(named.length > 0 && {

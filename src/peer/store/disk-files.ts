@@ -51,6 +51,8 @@ export interface DiskFilesOptions {
   readonly follows?: FollowedLinks | undefined;
   /** Native system calls. Without them, slower ways are used. */
   readonly calls?: FileCalls;
+  /** Throws if no file may be created now. */
+  readonly beforeCreating?: () => void;
 }
 
 /** System calls that Node does not offer (linux-file-calls.ts). */
@@ -85,6 +87,7 @@ export class DiskFiles implements FileLayer {
   readonly #hasLinks: boolean;
   readonly #calls: FileCalls;
   readonly #folders: RealFolders;
+  readonly #beforeCreating: (() => void) | undefined;
   /** Descriptors by path, least recently used first. */
   readonly #open = new Map<string, OpenFile>();
   /** Folders with new entries that a power cut could still lose. */
@@ -95,7 +98,9 @@ export class DiskFiles implements FileLayer {
   #last: Located | undefined;
 
   /** @throws {FileError} if the folder cannot be created or is not a folder */
-  constructor({ folder, readOnly = false, createsFolder = !readOnly, follows, calls = {} }: DiskFilesOptions) {
+  constructor(options: DiskFilesOptions) {
+    const { folder, readOnly = false, createsFolder = !readOnly, follows, calls = {} } = options;
+    this.#beforeCreating = options.beforeCreating;
     this.#readOnly = readOnly;
     this.#hasLinks = follows !== undefined;
     this.#calls = calls;
@@ -175,7 +180,7 @@ export class DiskFiles implements FileLayer {
   create(path: FilePath, bytes: number, how = PLAIN_FILE): boolean {
     const file = this.#locateToChange(path);
     return this.#guard(file.place, () => {
-      this.#folders.make(file, this.#changedFolders, how.folderMode);
+      this.#makeFolders(file, how);
       const fd = openNew(file.place, how.mode);
       if (fd === undefined) return false;
       this.#changedFolders.add(file.folder);
@@ -188,11 +193,16 @@ export class DiskFiles implements FileLayer {
   createWith(path: FilePath, bytes: Uint8Array, how: NewFile): WrittenFile | undefined {
     const file = this.#locateToChange(path);
     return this.#guard(file.place, () => {
-      this.#folders.make(file, this.#changedFolders, how.folderMode);
+      this.#makeFolders(file, how);
       this.#forget(file.place);
       this.#changedFolders.add(file.folder);
       return writeNew(file.place, bytes, how);
     });
+  }
+
+  #makeFolders(file: Located, { folderMode }: NewFile): void {
+    this.#beforeCreating?.();
+    this.#folders.make(file, this.#changedFolders, folderMode);
   }
 
   resize(path: FilePath, bytes: number, how = PLAIN_FILE): void {

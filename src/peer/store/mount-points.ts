@@ -30,11 +30,32 @@ export function isMountPoint(path: string, table = mountTable): boolean {
 export function mountsOf(folder: string, files: readonly ContentFile[]): string[] {
   const [table, real] = [mountTable(), realpathSync(folder)];
   const top = join(real, files[0].path[0]);
-  let around = top;
-  while (around !== dirname(around) && !isMountPoint(around, () => table)) around = dirname(around);
   const inside = [...(table ?? [])].filter((mount) => mount.startsWith(top + sep));
   const used = inside.filter((mount) => filesBelow(mount, real, files).some(() => true));
-  return around === dirname(around) ? used : [around, ...used];
+  return [...mountAround(top, table), ...used];
+}
+
+/** Returns the nearest mount point, unless that is the root. @param path absolute, and without links */
+export function mountAround(path: string, table = mountTable()): string[] {
+  let around = path;
+  while (around !== dirname(around) && !isMountPoint(around, () => table)) around = dirname(around);
+  return around === dirname(around) ? [] : [around];
+}
+
+/**
+ * Returns a function that throws UNMOUNTED while one of the disks that are mounted now is away. It is cheap enough for each new file.
+ * @param path of the content
+ */
+export function diskGuard(mounts: readonly string[], path: string): () => void {
+  const roots = new Map(mounts.filter((mount) => isMountPoint(mount)).map((mount) => [mount, rootOf(mount)]));
+  return () => {
+    for (const [mount, before] of roots) {
+      const now = rootOf(mount);
+      if (now === before) continue;
+      if (!isMountPoint(mount)) throw unmountedError(mount, path);
+      roots.set(mount, now);
+    }
+  };
 }
 
 /**
@@ -54,6 +75,16 @@ export function awayDisk(
 export function unmountedError(mount: string, path: string): FileError {
   const message = `${mount} is not mounted, so ${path} gets no files; mount it again. If it will not return, remove this download and get it without --update and --follow`;
   return new FileError('UNMOUNTED', path, message);
+}
+
+/** Tells the root of a disk from the empty folder below it. */
+function rootOf(mount: string): string | undefined {
+  try {
+    const { dev, ino } = lstatSync(mount, { bigint: true });
+    return `${dev} ${ino}`;
+  } catch {
+    return undefined;
+  }
 }
 
 function filesBelow(mount: string, folder: string, files: readonly ContentFile[]): IteratorObject<string> {

@@ -113,9 +113,19 @@ export class UserStage {
 
   /** Starts `get` as the user. @param wrapper a command that runs it */
   get(args: readonly string[], wrapper: readonly string[] = []): RunningProcess {
-    const places = ['--data', this.path('home/data'), '-o', this.path('out')];
-    const command = [join(checkout(), 'bin/swarmkeeper'), 'get', 'site', ...this.#stage.args, ...places, ...args];
-    return this.start(command, wrapper);
+    return this.command(['get', 'site', ...this.#stage.args, '-o', this.path('out'), ...args], wrapper);
+  }
+
+  /** Resolves when the user's background peer runs. */
+  async peer(...args: string[]): Promise<RunningProcess> {
+    const peer = this.command(['peer', ...this.#stage.args, '--api-port', '0', ...args]);
+    await peer.until('it is ready', () => peer.jsonLines.length > 0);
+    return peer;
+  }
+
+  /** Starts a command of Swarmkeeper as the user. */
+  command([name, ...args]: readonly string[], wrapper: readonly string[] = []): RunningProcess {
+    return this.start([join(checkout(), 'bin/swarmkeeper'), name, '--data', this.path('home/data'), ...args], wrapper);
   }
 
   /** Starts a program as the user. It is killed at the end of the test. */

@@ -56,7 +56,9 @@ export class Followings<Shared extends { readonly sha1: string }> {
       const following = each.role === 'watch' ? this.#watcher(each, each) : this.#follower(each);
       // A release that knows nothing of following may have removed the content.
       const isThere = parts.peer.contents.some((content) => isAbout(following, content));
-      if (isThere) this.#all.set(following, new Set([each.sha1]));
+      // The first version of `--atomic` is not in the list while its disk is away.
+      const isFirst = each.role === 'follow' && each.isAtomic && each.newest && !each.version;
+      if (isThere || isFirst) this.#all.set(following, new Set([each.sha1]));
     }
   }
 

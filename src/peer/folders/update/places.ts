@@ -41,9 +41,9 @@ export class Places {
    */
   async lock(place: Place, intent: Intent): Promise<void> {
     await this.recordAt(place);
-    await this.thread.call('lock', place);
+    const mounts = await this.thread.call('lock', place);
     try {
-      await this.intents.save(intent);
+      await this.intents.save({ ...intent, mounts });
       const recovered = await this.thread.call('recover', place);
       if (!recovered) return;
       await this.install(place, recovered);
@@ -112,7 +112,10 @@ export class Places {
   async updatable(place: Place, isAtomic = false): Promise<PlacedRecord | undefined> {
     const [path, record] = [pathOfPlace(place), await this.recordAt(place)];
     if (record?.isShared || this.#manager.contents.sharedFrom(path).length > 0) throw sharedError(path);
-    await this.thread.call('require', place, isAtomic);
+    const begun = (record ? [] : await this.intents.all()).find(
+      (each) => join(each.folder, each.savedAs ?? '') === path,
+    );
+    await this.thread.call('require', place, isAtomic, begun?.mounts ?? []);
     return record;
   }
 

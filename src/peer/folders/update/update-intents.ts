@@ -21,6 +21,8 @@ export interface Intent {
   /** The key that the user has named. */
   readonly publisher?: string | undefined;
   readonly isAtomic?: boolean | undefined;
+  /** The mount point around the folder, which `peer.db` does not know before the first version of `--atomic`. */
+  readonly mounts?: readonly string[] | undefined;
 }
 
 /** The updates that are under way, one file for each in the data folder. They tell the next run where to look for a journal. */

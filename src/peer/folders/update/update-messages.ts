@@ -6,10 +6,10 @@ import type { StagedUpdateOptions } from './stage/staged-update.ts';
 
 /** What the thread for updates offers. Each call is about one place, which must be locked. Bit fields are in wire format. */
 export interface UpdateThreadCalls {
-  /** Refuses a place that no update could change. It need not be locked. @throws {FileError} */
-  require(place: Place, isAtomic: boolean): void;
-  /** Keeps other processes out until `unlock`. @throws IN_USE */
-  lock(place: Place): void;
+  /** Refuses a place that no update could change. It need not be locked. @param mounts must be mounted @throws {FileError} */
+  require(place: Place, isAtomic: boolean, mounts: readonly string[]): void;
+  /** Keeps other processes out until `unlock`. @returns the mount point around the place, if any @throws IN_USE */
+  lock(place: Place): string[];
   /** Finishes a switch that was interrupted. */
   recover(place: Place): Promise<HandOver | undefined>;
   open(place: Place, old: LiveRecord | undefined, next: StagedUpdateOptions['next']): OpenedUpdate;

@@ -1,6 +1,8 @@
+import { realpathSync } from 'node:fs';
 import { loadNative } from '../../../net/platform.ts';
 import { answerCalls } from '../../../runtime/answer-calls.ts';
 import { fileError } from '../../store/disk-errors.ts';
+import { isMountPoint, mountAround, unmountedError } from '../../store/mount-points.ts';
 import { type Place, pathOfPlace } from '../disk/place.ts';
 import { VersionFolders } from '../disk/version-folders.ts';
 import { requireRenamable } from '../disk/work-disks.ts';
@@ -37,12 +39,17 @@ function at<Values extends unknown[], Result>(act: (locked: LockedPlace, ...valu
 const unlock = at((place, drops: Parameters<LockedPlace['unlock']>[0]) => place.unlock(drops));
 
 answerCalls<UpdateThreadCalls>({
-  require: explained((place, isAtomic: boolean) => {
+  require: explained((place, isAtomic: boolean, mounts: readonly string[]) => {
+    for (const mount of mounts) if (!isMountPoint(mount)) throw unmountedError(mount, pathOfPlace(place));
     const versions = new VersionFolders(place);
     if (isAtomic || versions.shown !== undefined) versions.requirePossible();
     else requireRenamable(place);
   }),
-  lock: explained((place) => void locked.set(pathOfPlace(place), new LockedPlace(place, calls))),
+  lock: explained((place) => {
+    const mounts = mountAround(realpathSync(place.folder));
+    locked.set(pathOfPlace(place), new LockedPlace(place, calls));
+    return mounts;
+  }),
   recover: at((place) => place.recover()),
   open: at((place, ...values: Parameters<LockedPlace['open']>) => place.open(...values)),
   check: at((place, pieces: readonly number[]) => pieces.map((piece) => place.check(piece))),

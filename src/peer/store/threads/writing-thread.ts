@@ -19,7 +19,7 @@ import { collectGarbage, LONG_LIST } from '../collect-garbage.ts';
 import { DiskFiles, type FileCalls } from '../disk-files.ts';
 import { earlierVersions, storedVersion } from '../earlier-version.ts';
 import { infoSavedAs, knownInfo } from '../known-info.ts';
-import { awayDisk, mountsOf, unmountedError } from '../mount-points.ts';
+import { awayDisk, diskGuard, mountsOf, unmountedError } from '../mount-points.ts';
 import { noteFormerFiles } from '../ownership/former-files.ts';
 import { placeDownload, placedAs, placedAsBefore } from '../place-content.ts';
 import {
@@ -84,13 +84,9 @@ function openContent(wanted: ContentToOpen): OpenedContent {
   // The folder of a shared content may be on a drive that is not mounted. Release 0.1.0 did not record which contents are shared.
   const isSource = isShared || (!isRequested && (saved?.isShared ?? isOfFirstRelease));
   let mounts = isSource || isRequested ? undefined : database.mounts(sha1, folder);
-  const requireDisks = () => {
-    const files = () => knownInfo(storedVersion(database, sha1)!).files;
-    const away = mounts && awayDisk(mounts, folder, files);
-    if (away) throw unmountedError(away, join(folder, database.saved(sha1)!.name));
-  };
-  requireDisks();
-  const plain = new DiskFiles({ folder, calls, createsFolder: !isSource });
+  const away = mounts && awayDisk(mounts, folder, () => knownInfo(storedVersion(database, sha1)!).files);
+  if (away) throw unmountedError(away, join(folder, saved!.name));
+  const plain = new DiskFiles({ folder, calls, createsFolder: !isSource, beforeCreating: () => requireDisks() });
   const former = isOfFirstRelease ? noteFormerFiles({ database, files: plain, info: torrent }) : saved;
   const isOpen = (other: string) => open.has(other);
   const mayBeOpen = (name: string) => places.has(placeOf(folder, name));
@@ -115,6 +111,7 @@ function openContent(wanted: ContentToOpen): OpenedContent {
     mounts = mountsOf(folder, info.files);
     database.withoutSyncs(() => database.saveMounts(sha1, mounts!));
   }
+  const requireDisks = diskGuard(mounts ?? [], join(folder, name));
   if (manifest) database.withoutSyncs(() => saveManifest(sha1, info, manifest));
   const purpose = isShared ? 'share' : isRequested ? 'get' : 'resume';
   const store = ChunkStore.open({ database, files, info, purpose, isSequential });
@@ -294,6 +291,7 @@ answerCalls<WritingCalls>({
     const content = contentOf(sha1);
     const hash = saveManifest(sha1, content.info, bytes, content.applied);
     try {
+      content.requireDisks();
       // Files may exist already, and be more open than their sources.
       content.applied?.prepare();
     } catch (error) {
@@ -306,7 +304,7 @@ answerCalls<WritingCalls>({
   storedVersion: (sha1) => storedVersion(database, sha1),
   put: (sha1, piece, bytes) =>
     change(sha1, (store) => {
-      if (store.groupBytes === 0) contentOf(sha1).requireDisks();
+      contentOf(sha1).requireDisks();
       store.put(piece, bytes);
       return store.takeNews();
     }),

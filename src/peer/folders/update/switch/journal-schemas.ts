@@ -59,4 +59,5 @@ export const INTENT = z.object({
   version: bytes.optional(),
   publisher: z.string().optional(),
   isAtomic: z.boolean().optional(),
+  mounts: z.array(z.string()).optional(),
 });

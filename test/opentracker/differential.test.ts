@@ -127,7 +127,7 @@ describe('next to opentracker', { skip: missingPrograms('opentracker'), concurre
       (await ours.get('/stats?mode=completed')).body.toString().startsWith('3\n'),
     );
     const exact = ['', 'mode=peer', 'mode=torr', 'mode=top10', 'mode=top100'].map((query) => `/stats?${query}`);
-    const lists = ['txt', 'ben', 'bin'].map((format) => `/stats?mode=tpbs&format=${format}`);
+    const lists = ['txt', 'txtp', 'ben', 'bin'].map((format) => `/stats?mode=tpbs&format=${format}`);
     for (const target of [...exact, ...lists, '/scrape']) assert.equal(...(await texts(target)), target);
     const masked = async (mode: string, mask: RegExp) =>
       (await texts(`/stats?mode=${mode}`)).map((text) => text.replace(mask, '#')) as [string, string];

@@ -42,6 +42,8 @@ export interface AppOptions extends AccessSettings {
   readonly hasFullScrape?: boolean | undefined;
   /** Where opentracker's statistics are; `/stats` by default. */
   readonly statsPath?: string | undefined;
+  /** When the lists of all contents at that path are compressed. Default: always. */
+  readonly statsGzip?: 'always' | 'on-request' | undefined;
   /** Where `/` leads instead of to the pages. */
   readonly redirectUrl?: string | undefined;
   /** Folder with the built pages, for tests. */
@@ -169,7 +171,8 @@ export async function buildApp(tracker: Tracker, options: AppOptions): Promise<F
   const { hasFullScrape = false, statsPath = '/stats' } = options;
   const dumps = new DumpSender(tracker, addressOf, readers);
   await app.register(announceRoutes(tracker, proxies, hasFullScrape ? dumps : undefined));
-  await app.register(statsRoute(tracker, { path: statsPath, hasFullScrape, dumps, readers, mayRead }));
+  const isAlwaysGzipped = options.statsGzip !== 'on-request';
+  await app.register(statsRoute(tracker, { path: statsPath, hasFullScrape, isAlwaysGzipped, dumps, readers, mayRead }));
   await app.register(healthRoute(tracker));
   await app.register(identityRoute(tracker));
   await app.register(metricsRoute(tracker, mayRead));

@@ -225,6 +225,12 @@ export function singleInstanceCommand(name: string) {
     )
     .option('--full-scrape', 'Give everybody a list of all contents at /scrape')
     .option('--stats-path <url-path>', "Path of the statistics in opentracker's format (default: /stats)", statsPath)
+    .addOption(
+      new Option(
+        '--stats-gzip <when>',
+        "When to compress the lists of all contents in the statistics: always, like Debian's opentracker, or on-request, like a current one (default: always)",
+      ).choices(['always', 'on-request'] as const),
+    )
     .option('--redirect-url <url>', 'Send visitors of / to this address. The pages are then at /?pages', webAddress)
     .option(
       '--opentracker-config <file>',

@@ -108,6 +108,7 @@ export async function runInstance(
     peerPages: options.peerPages,
     hasFullScrape: options.fullScrape,
     statsPath: options.statsPath,
+    statsGzip: options.statsGzip,
     redirectUrl: options.redirectUrl,
     certificate,
     trustedProxies: options.trustedProxy,

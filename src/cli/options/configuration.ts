@@ -204,9 +204,9 @@ async function opentrackerSettings(
   if (chosen('listen') !== undefined) given.delete('port');
   if (chosen('allow-list') !== undefined) given.delete('deny-list');
   if (chosen('deny-list') !== undefined) given.delete('allow-list');
-  // This is where opentracker listens unless it is told otherwise.
+  // This is where a current opentracker listens unless it is told otherwise. It includes IPv4, which is all that Debian's serves.
   if (!options.has('listen') && chosen('host') === undefined && chosen('port') === undefined) {
-    given.set('listen', { value: '0.0.0.0:6969', source: () => path });
+    given.set('listen', { value: '[::]:6969', source: () => path });
   }
   return given;
 }

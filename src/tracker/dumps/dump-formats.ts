@@ -3,7 +3,7 @@
 import { percentEncode } from '../../bittorrent/percent-encoding.ts';
 
 /** `scrape` is that of BEP 48; `state` is the one that opentracker loads at its start. */
-export type DumpFormat = 'scrape' | 'text' | 'url' | 'binary' | 'state' | 'top10' | 'top100';
+export type DumpFormat = 'scrape' | 'text' | 'textWithDownloads' | 'url' | 'binary' | 'state' | 'top10' | 'top100';
 
 export interface DumpRow {
   /** In lower case. */
@@ -28,6 +28,8 @@ const ENTRIES = {
   scrape: ({ sha1, seeders, leechers, completed }) =>
     `20:${Buffer.from(sha1, 'hex').toString('latin1')}d8:completei${seeders}e10:downloadedi${completed}e10:incompletei${leechers}ee`,
   text: ({ sha1, seeders, leechers }) => `${sha1.toUpperCase()}:${seeders}:${leechers}\n`,
+  textWithDownloads: ({ sha1, seeders, leechers, completed }) =>
+    `${sha1.toUpperCase()}:${seeders}:${leechers}:${completed}\n`,
   url: ({ sha1, seeders, leechers }) => `${percentEncode(Buffer.from(sha1, 'hex'))}:${seeders}:${leechers}\n`,
   binary: ({ sha1, seeders, leechers }) =>
     Buffer.from(sha1 + uint32(seeders) + uint32(leechers), 'hex').toString('latin1'),

@@ -37,6 +37,26 @@ test('by default, strangers get the statistics but no list of all contents', asy
   assert.equal((await app.ask('/stats?mode=statedump', '127.0.0.1', { host, 'accept-language': '*' })).statusCode, 403);
 });
 
+test('lists of all contents are compressed always, or only on request', async () => {
+  const lists = new Map([
+    ['tpbs', new RegExp(`^${SCRAPE}$`)],
+    ['tpbs&format=txt', /^(?:61){20}:1:0\n$/],
+    ['tpbs&format=txtp', /^(?:61){20}:1:0:3\n$/],
+    ['statedump', /^(?:61){20}:\d+:3\n$/],
+  ]);
+  for (const statsGzip of [undefined, 'always', 'on-request'] as const) {
+    await using app = await start({ statsGzip });
+    for (const [mode, expected] of lists) {
+      for (const asked of [undefined, 'identity', 'deflate, gzip']) {
+        const reply = await app.ask(`/stats?mode=${mode}`, '127.0.0.1', asked ? { 'accept-encoding': asked } : {});
+        const isGzipped = statsGzip !== 'on-request' || asked === 'deflate, gzip';
+        assert.equal(reply.headers['content-encoding'], isGzipped ? 'gzip' : undefined);
+        assert.match((isGzipped ? gunzipSync(reply.rawPayload) : reply.rawPayload).toString(), expected);
+      }
+    }
+  }
+});
+
 test('the statistics follow the viewers, but the full scrape and the redirect are for everybody', async () => {
   await using app = await start({ viewers: [VIEWER], hasFullScrape: true, redirectUrl: 'https://example.org/' });
   assert.deepEqual(await app.statuses(STRANGER, ...ALL, '/', '/?pages'), [401, 401, 401, 401, 302, 401]);

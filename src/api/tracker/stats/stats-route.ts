@@ -12,6 +12,8 @@ export interface StatsOptions {
   readonly path: string;
   /** Whether strangers may have lists of all contents. */
   readonly hasFullScrape: boolean;
+  /** Whether those lists are compressed also for clients that do not ask for it. */
+  readonly isAlwaysGzipped: boolean;
   readonly dumps: DumpSender;
   readonly readers: ReadAccess;
   /** Refuses clients that may not read, and unknown host names. */
@@ -20,7 +22,7 @@ export interface StatsOptions {
 
 /** `GET /stats` as opentracker has it, for the monitoring and the scripts that operators already have. */
 export function statsRoute(tracker: Tracker, options: StatsOptions): FastifyPluginAsync {
-  const { path, hasFullScrape, dumps, readers, mayRead } = options;
+  const { path, hasFullScrape, isAlwaysGzipped, dumps, readers, mayRead } = options;
   const startedAt = performance.now();
   return async (app) => {
     app.get(path, { schema: { hide: true }, exposeHeadRoute: false }, async (request, reply) => {
@@ -42,7 +44,7 @@ export function statsRoute(tracker: Tracker, options: StatsOptions): FastifyPlug
         return reply.type('text/plain').send(format(stats));
       }
       if (mode === 'top10' || mode === 'top100') return dumps.send(request, reply, { format: mode });
-      const wish = { format: dumpFormatOf(mode, query.get('format') ?? 'ben'), isGzipped: true };
+      const wish = { format: dumpFormatOf(mode, query.get('format') ?? 'ben'), isGzipped: isAlwaysGzipped };
       const isTrusted = await readers.isTrusted(request);
       if (!isTrusted && !hasFullScrape) {
         throw new ApiError(403, 'FORBIDDEN', 'without --full-scrape, only a --viewer may list all contents');
@@ -55,6 +57,7 @@ export function statsRoute(tracker: Tracker, options: StatsOptions): FastifyPlug
 const LIST_FORMATS = new Map<string, DumpFormat>([
   ['ben', 'scrape'],
   ['txt', 'text'],
+  ['txtp', 'textWithDownloads'],
   ['url', 'url'],
   ['bin', 'binary'],
 ]);

@@ -52,7 +52,7 @@ test('the keys of opentracker become options', async () => {
 });
 
 test('other options take precedence, also over the address that opentracker has by default', async () => {
-  assert.deepEqual(await optionsOf('# nothing'), ['--listen=0.0.0.0:6969']);
+  assert.deepEqual(await optionsOf('# nothing'), ['--listen=[::]:6969']);
   assert.deepEqual(await optionsOf('', '--port', '0'), []);
   assert.deepEqual(await optionsOf('listen.udp 0.0.0.0\naccess.whitelist a', '--listen=::1', '--deny-list', 'b'), []);
 });

@@ -5,6 +5,7 @@ import { FeedSchema } from '../../src/api/private-schemas.ts';
 import { encodeAnnounceRequest, encodeConnectRequest, parseReply } from '../../src/bittorrent/bep15.ts';
 import { parseTrackerTarget } from '../../src/bittorrent/tracker-target.ts';
 import { parsePasskeyList } from '../../src/cli/admin/private/passkey-list.ts';
+import { CommandError } from '../../src/cli/command-error.ts';
 import { ClientService } from '../../src/tracker/client-service.ts';
 import { newCounters } from '../../src/tracker/counters.ts';
 import { AppliedIndex } from '../../src/tracker/state/applied-index.ts';
@@ -127,9 +128,9 @@ export const privateBatches: Target = {
 /** Files for `users import`. */
 export const passkeyLists: Target = {
   name: 'passkey-lists',
-  covers: ['cli/admin/private/passkey-list.ts'],
-  refusals: [],
-  tokens: ['"', ',', '\t', '\r\n', '#', KEY],
+  covers: ['passkey-list', 'passkey-header', 'exported-table'].map((name) => `cli/admin/private/${name}.ts`),
+  refusals: [CommandError],
+  tokens: ['"', ',', '\t', '|', '\r\n', '#', KEY, 'id,passkey\n', 'passkey|note|id\n', 'id  key\n--  ---\n'],
   sample(random) {
     const line = () =>
       `${random.integer(0, 9)}${random.pick([',', ' ', '\t'])}${Buffer.from(exactBytes(random, 16)).toString('hex')}`;

@@ -58,10 +58,11 @@ test('a cluster of 0.2.0 becomes private after its upgrade, and nothing makes it
   });
 
   await t.test('imported passkeys work, and appear in no file, log or metric', async () => {
-    await writeFile(path('keys.csv'), `id,passkey\r\n"17","${KEY}"\r\n18\t${'d'.repeat(32)}\r\n`);
+    await writeFile(path('keys.csv'), `Our users\r\nid,passkey\r\n"17","${KEY}"\r\n18\t${'d'.repeat(32)}\r\n19,\r\n`);
     const { code, stdout, stderr } = await runSwarmkeeper(['users', 'import', path('keys.csv'), ...tracker]);
-    assert.deepEqual([code, stdout], [1, 'Imported 2 users.\n']);
-    assert.match(stderr, /on line 1; everything else was imported/);
+    const how = 'The IDs are from the column "id", the passkeys from "passkey".\nSkipped the title on line 1.\n';
+    assert.deepEqual([code, stdout], [1, `Imported 2 users.\n${how}`]);
+    assert.match(stderr, /on line 5; everything else was imported/);
     for (const uploaded of [0, 100]) assert.match(await upload(strict, uploaded), ANSWERED);
     await new TrackerApi(strict).request('POST', `/${KEY}/announce`, {});
     await site.follow(strict);

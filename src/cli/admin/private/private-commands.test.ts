@@ -1,29 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parsePasskeyList } from './passkey-list.ts';
 import { clientPrefixes, expiry, factor, ownPeersPerContent } from './private-values.ts';
-
-test('a list of passkeys may be the export of a database, and its bad and repeated lines are named', () => {
-  const key = (digit: number) => String(digit).repeat(32);
-  const lines = [
-    'id,torrent_pass',
-    `1,${key(1)}`,
-    `"2"; "${key(2)}";more\r`,
-    '',
-    '# a comment',
-    ` 3 | ${key(3)}`,
-    `ann@example.org\t${key(4)}`,
-    `1 ${key(5)}`,
-    `6 ${key(1)}`,
-    `7,,${key(7)}`,
-  ];
-  const { users, badLines, firstBadLines } = parsePasskeyList(lines.join('\n'));
-  assert.deepEqual(
-    users,
-    ['1', '2', '3', 'ann@example.org'].map((id, at) => ({ id, passkey: key(at + 1) })),
-  );
-  assert.deepEqual([badLines, firstBadLines], [4, [1, 8, 9, 10]]);
-});
 
 test('values of options are exact or refused', () => {
   assert.deepEqual(['0', '.5', '100'].map(factor), [0, 0.5, 100]);

@@ -15,7 +15,7 @@ import { CommandError } from '../../command-error.ts';
 import { printError, printJson, printLine } from '../../terminal/output.ts';
 import { AdminAccess, adminCommand } from '../admin-access.ts';
 import { readListFile } from '../list-file.ts';
-import { parsePasskeyList } from './passkey-list.ts';
+import { type PasskeyList, parsePasskeyList } from './passkey-list.ts';
 import { expiry, factor, ownPeersPerContent } from './private-values.ts';
 import { SiteClient } from './site-client.ts';
 import { rulesOf, totalsLines, userLines } from './user-lines.ts';
@@ -32,7 +32,8 @@ Actions:
   rotate USER    replace the passkey, and print the new one
   revoke USER    delete the passkey, and keep the user
   remove USER    delete the user and all their totals
-  import FILE    create users or replace their passkeys. Each line has a user and a passkey; - reads stdin
+  import FILE    create users or replace their passkeys. Each line has a user and a passkey, or a header
+                 names the columns id and passkey, as in an export of a database; - reads stdin
 
 Example:
   swarmkeeper users add alice --expires 2030-01-31`;
@@ -140,11 +141,11 @@ async function changeUser(
 
 /** Sends changes of MAX_CHANGES users. After a failure, the same import can be repeated. */
 async function importUsers(client: SiteClient, path: string, rules: Rules, json: boolean): Promise<void> {
-  const { users, badLines, firstBadLines } = parsePasskeyList(await readListFile(path));
+  const { users, badLines, firstBadLines, titleLines, columns } = await readPasskeyList(path);
   if (users.length === 0) {
     throw new CommandError(
       'NO_USERS',
-      `${path} has no users; write an ID and a passkey of 16 to 64 characters on each line`,
+      `${path} has no users; write an ID and a passkey of 16 to 64 characters on each line, or export a table with the columns id and passkey as CSV`,
     );
   }
   for (let done = 0; done < users.length; done += MAX_CHANGES) {
@@ -154,15 +155,30 @@ async function importUsers(client: SiteClient, path: string, rules: Rules, json:
       throw error;
     });
   }
-  if (json) printJson({ event: 'imported', users: users.length, badLines });
+  if (json) printJson({ event: 'imported', users: users.length, badLines, titleLines, columns });
   else printLine(`Imported ${users.length} ${users.length === 1 ? 'user' : 'users'}.`);
+  if (!json && columns)
+    printLine(`The IDs are from the column "${columns.id}", the passkeys from "${columns.passkey}".`);
+  if (!json && titleLines.length > 0) {
+    printLine(`Skipped the title on ${titleLines.length === 1 ? 'line' : 'lines'} ${titleLines.join(', ')}.`);
+  }
   await warnIfOpen(client);
   if (badLines === 0) return;
   const where = `${firstBadLines.join(', ')}${badLines > firstBadLines.length ? ', ...' : ''}`;
   throw new CommandError(
     'BAD_LINES',
-    `${path} has no user with a passkey, or repeats one, on ${badLines === 1 ? `line ${where}` : `${badLines} lines (${where})`}; everything else was imported`,
+    `${path} has no user with a passkey, or repeats one, on ${badLines === 1 ? `line ${where}` : `${badLines} lines (${where})`}; everything else was imported. Write IDs like 17 or ann_b, not 17.0 or NULL, and passkeys with 16 to 64 letters, digits, _ or -`,
   );
+}
+
+async function readPasskeyList(path: string): Promise<PasskeyList> {
+  const text = await readListFile(path);
+  try {
+    return parsePasskeyList(text);
+  } catch (error) {
+    if (error instanceof CommandError) error.message = `${path}: ${error.message}. Nothing was imported`;
+    throw error;
+  }
 }
 
 async function warnIfOpen(client: SiteClient): Promise<void> {

@@ -27,8 +27,8 @@ for (const release of releasesFrom('0.3.0')) {
           };
           let recipient = await startRecipient();
 
-          const send = async (name: string) => {
-            const sender = peers.run(from, 'send', stage.path(name), '--to', 'lab', ...key);
+          const send = async (name: string, ...options: string[]) => {
+            const sender = peers.run(from, 'send', stage.path(name), '--to', 'lab', ...key, ...options);
             if (!hasKey) {
               const { code } = await sender.until('it shows a code', () => sender.jsonLines.find((line) => line.code));
               await recipient.until(`it shows the code ${code}`, () =>
@@ -47,14 +47,22 @@ for (const release of releasesFrom('0.3.0')) {
           await stage.assertSame('answer.bin', join('in', file));
 
           const arrived = stage.path('in', dirname(file), 'lesson');
-          const sendFolder = async (entries: Record<string, string>, own: Record<string, string> = {}) => {
+          const sendFolder = async (entries: Record<string, string>, ...options: string[]) => {
             writeEntries(stage.path('lesson'), entriesOf(entries));
-            await send('lesson');
-            assert.deepEqual(readEntries(arrived), entriesOf({ ...entries, ...own }));
+            await send('lesson', ...options);
+            return entriesOf({ ...entries, notes: 'mine' });
           };
           await sendFolder({ task: 'one', same: 'same', 'gone/file': 'gone', link: '-> same' });
           writeFileSync(join(arrived, 'notes'), 'mine');
-          await sendFolder({ task: 'second', same: 'same', 'added/file': 'added' }, { notes: 'mine' });
+          // That release can only mirror.
+          const mirror = to === 'old' ? ['--mirror'] : [];
+          const second = await sendFolder({ task: 'second', same: 'same', 'added/file': 'added' }, ...mirror);
+          assert.deepEqual(readEntries(arrived), second);
+          if (to === 'old') {
+            await sendFolder({ task: 'beside' });
+            const beside = entriesOf({ task: 'beside' });
+            assert.deepEqual([readEntries(arrived), readEntries(`${arrived} (2)`)], [second, beside]);
+          } else assert.equal(readEntries(globSync(`${arrived} (replaced *`)[0]).get('gone/file'), 'gone');
 
           peers.upgrade();
           if (to === 'old') {
@@ -62,7 +70,10 @@ for (const release of releasesFrom('0.3.0')) {
             assert.equal((await recipient.ended()).code, 0);
             recipient = await startRecipient();
           }
-          await sendFolder({ task: 'the third', same: 'same' }, { notes: 'mine' });
+          const third = await sendFolder({ task: 'the third', same: 'same' });
+          // The later of two copies is updated.
+          if (to === 'old') assert.equal(readEntries(`${arrived} (2)`).get('task'), 'the third');
+          assert.deepEqual(readEntries(arrived), to === 'old' ? second : third);
           await stage.assertSame('answer.bin', join('in', file));
         });
       }

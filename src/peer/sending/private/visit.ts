@@ -172,7 +172,7 @@ export class Visit implements PrivateWay {
   }
 
   /**
-   * Returns the folder that a version replaces: one that was sent before with the same key.
+   * Returns the folder that a version replaces: the latest one that was sent before with the same key.
    * @param chosen the download folder, if the user has chosen one
    * @param own the download folder of this sender. It comes before one with a copy that another machine has passed on
    */
@@ -183,6 +183,7 @@ export class Visit implements PrivateWay {
     );
     if (!earlier.every((each) => succession(each.version!, version) === 'newer')) return undefined;
     const folders = earlier.filter((each) => each.download?.info.isFolder && this.#mayUpdate(each, from));
+    folders.sort((a, b) => a.version!.number - b.version!.number);
     return folders.findLast(({ folder }) => folder === own) ?? folders.at(-1);
   }
 

@@ -92,14 +92,15 @@ describe('updates in place', { concurrency: true }, () => {
     const [copy] = await send('teacher', { task: 'one', gone: 'gone' });
     appendFileSync(join(copy, 'task'), ' and mine');
     const two = { task: 'two', added: 'added' };
-    assert.deepEqual(await send('teacher', two), [copy]);
+    const [updated, replaced, ...more] = await send('teacher', two);
+    assert.deepEqual([updated, readEntries(replaced), more], [copy, entriesOf({ gone: 'gone' }), []]);
     const mine = { 'task (edited)': 'one and mine' };
     assert.deepEqual(readEntries(copy), entriesOf({ ...two, ...mine }));
     await peer.until('it names the edit', () => peer.jsonLines.some(({ event }) => event === 'kept'));
     // The torrent stays the same.
     const linked = { ...two, link: '-> task' };
     await send('teacher', linked);
-    assert.deepEqual(await send('namesake', { task: 'forged' }), [copy, join(dirname(copy), 'lesson (2)')]);
+    assert.deepEqual(await send('namesake', { task: 'forged' }), [copy, join(dirname(copy), 'lesson (2)'), replaced]);
     assert.deepEqual(readEntries(copy), entriesOf({ ...linked, ...mine }));
   });
 });

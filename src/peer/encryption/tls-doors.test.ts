@@ -13,7 +13,7 @@ import { peerTransportConformance } from '../transport/peer-transport.conformanc
 import type { PeerLink, PeerTransport } from '../transport/peer-transport.ts';
 import { TcpPeerTransport } from '../transport/tcp-peer-transport.ts';
 import { EncryptingTransport } from './encrypting-transport.ts';
-import { TlsDoors, tlsKey } from './tls-doors.ts';
+import { TlsDoors, type TlsKey, tlsKey } from './tls-doors.ts';
 
 const KEY = tlsKey(randomBytes(32), 'test');
 const HOST = '127.0.0.1';
@@ -76,13 +76,17 @@ describe('A sent content', () => {
     const { manager, folder } = await peer(t, options);
     const peers = [{ host: HOST, port: from.port }];
     const place = { infoHash: wanted.info.infoHash, folder: join(folder, 'files'), peers, sent };
-    return await manager.enter(place, {});
+    const received = await manager.enter(place, {}, 'paused');
+    manager.sentDoors.open(received, KEY);
+    await received.resume();
+    return received;
   }
 
   for (const mode of ['tcp', 'utp'] as const) {
-    it(`arrives over ${mode} at a peer that has the secret`, async (t) => {
+    it(`arrives over ${mode} at a peer that has the key of its run`, async (t) => {
       const options = () => ({ transport: openPeerTransport(mode), encryption: 'require' as const });
       const { manager } = await seeder(t, content, options());
+      manager.sentDoors.open(manager.contents.get(content.sha1)!, KEY);
       const received = await receive(t, manager.address!, content, options());
       await waitFor('the metadata', () => received.download !== undefined);
       await reached(received.download!, 'seeding');
@@ -91,24 +95,27 @@ describe('A sent content', () => {
     });
   }
 
-  it('is refused to a peer that knows only its sha1, or the secret of another content', async (t) => {
+  it('is refused to a peer that knows only its sha1 or its secret, or the key of another content', async (t) => {
     const { manager, folder } = await seeder(t, content);
     const other = testContent(files, { pieceLength: 32 * KIB, sent: { from: 'pc-1', secret: randomBytes(32) } });
     await reached(await manager.add({ metainfo: other.metainfo, folder: join(folder, 'other') }), 'downloading');
     const address = manager.address!;
     const tcp = new TcpPeerTransport();
     const mse = new EncryptingTransport(tcp, { mode: 'require', findInfoHash: () => undefined });
-    const withSecret = (secret: Uint8Array) => new TlsDoors(tcp).connect(address, tlsKey(secret, 'sent content'));
+    const withKey = (key: TlsKey) => new TlsDoors(tcp).connect(address, key);
+    const otherKey = tlsKey(randomBytes(32), 'test');
+    manager.sentDoors.open(manager.contents.get(content.sha1)!, KEY);
+    manager.sentDoors.open(manager.contents.get(other.sha1)!, otherKey);
 
     assert.equal(await replyBytes(await tcp.connect(address)), 0);
     assert.equal(await replyBytes(await mse.connect(address, { infoHash })), 0);
-    assert.equal(await replyBytes(await withSecret(other.info.sent!.secret)), 0);
-    await assert.rejects(withSecret(infoHash), { code: 'BROKEN' });
-    const overheard = { identity: tlsKey(sent.secret, 'sent content').identity, psk: randomBytes(32) };
-    await assert.rejects(new TlsDoors(tcp).connect(address, overheard), { code: 'BROKEN' });
-    assert.ok((await replyBytes(await withSecret(sent.secret))) > 0);
+    assert.equal(await replyBytes(await withKey(otherKey)), 0);
+    for (const known of [infoHash, sent.secret])
+      await assert.rejects(withKey(tlsKey(known, 'sent content')), { code: 'BROKEN' });
+    await assert.rejects(withKey({ identity: KEY.identity, psk: randomBytes(32) }), { code: 'BROKEN' });
+    assert.ok((await replyBytes(await withKey(KEY))) > 0);
 
     await manager.remove(content.sha1);
-    await assert.rejects(withSecret(sent.secret), { code: 'BROKEN' });
+    await assert.rejects(withKey(KEY), { code: 'BROKEN' });
   });
 });

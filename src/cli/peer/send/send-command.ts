@@ -129,6 +129,7 @@ async function handOver(paths: readonly string[], sending: Sending): Promise<voi
     throw new CommandError('INTERRUPTED', 'not everything is being sent; `swarmkeeper list` shows what is');
   });
   sending.view.hint('Your peer sends it now. Its pages show how far each machine is, and the codes to compare.');
+  sending.view.hint('If it was still sending the same files to other machines, that has stopped.');
 }
 
 async function send(

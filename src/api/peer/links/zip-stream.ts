@@ -1,7 +1,9 @@
-import { type PassThrough, Readable } from 'node:stream';
+import { Readable } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { ZipFile } from 'yazl';
+import { crc32 } from 'node:zlib';
 import type { ServedDetails, ServedFile } from '../../../peer/control/served-content.ts';
+import { inTurns, type Steps } from '../../../runtime/steps.ts';
+import { descriptor, directoryRecord, endRecords, localHeader, type ZipEntry } from './zip-records.ts';
 
 export interface ZipStream {
   /** The exact number of bytes, so that a browser shows the progress and notices a download that broke off. */
@@ -10,13 +12,8 @@ export interface ZipStream {
   readonly bytes: Readable;
 }
 
-/** An entry of the central directory has at most this many bytes besides its name. */
-const ENTRY_BYTES = 100;
-/** From this size of the central directory, yazl predicts ZIP64 end records. It writes them only if they are needed or forced. */
-const LARGE_DIRECTORY_BYTES = 0xffff;
-const LARGE_ARCHIVE_BYTES = 2 ** 31;
-/** yazl looks at all earlier entries for each folder, so many folders would keep the thread busy. */
-const FOLDERS_PER_TURN = 100;
+/** Shorter parts are sent together, and the event loop gets a turn after each batch. */
+const BATCH_BYTES = 64 * 1024;
 const [REGULAR_FILE, FOLDER] = [0o100000, 0o040000];
 /** `unzip` ignores the umask, so nobody but the owner gets the right to write. */
 const UNPACKED_BITS = 0o755;
@@ -29,57 +26,89 @@ export interface Zipped {
   readonly details?: ServedDetails | undefined;
 }
 
+type Entries = () => Iterable<ZipEntry & { readonly file?: ServedFile }>;
+
 /**
  * Streams a folder as a ZIP archive, with ZIP64 where sizes or counts need it. Nothing is compressed: most large files already are, and only
  * then is the size known in advance. It has no links, because most programs unpack them as text files.
  * @param signal stops reading
  */
-export async function zipStream({ name, files, details }: Zipped, signal: AbortSignal): Promise<ZipStream> {
-  const zip = new ZipFile();
-  const bytes = zip.outputStream as PassThrough;
-  const fail = (error: Error) => void bytes.destroy(error);
-  zip.on('error', fail);
-  const now = new Date();
-  let [directoryBytes, fileBytes] = [0, 0];
-  let reading: Readable | undefined;
-  signal.addEventListener('abort', () => reading?.destroy());
-  // Folders come first: behind a file, yazl would write them by recursion.
-  for (const [at, { path, mode, mtimeUs }] of (details?.folders ?? []).entries()) {
-    const whole = [name, ...path].join('/');
-    zip.addEmptyDirectory(unpackable(whole), { mtime: dateOf(mtimeUs), mode: FOLDER | (mode & UNPACKED_BITS) });
-    directoryBytes += ENTRY_BYTES + Buffer.byteLength(whole);
-    if ((at + 1) % FOLDERS_PER_TURN === 0) await nextTurn();
-  }
-  for (const { place, path, size, isExecutable, read } of files) {
-    const mode = details?.modes[place] ?? (isExecutable ? 0o755 : 0o644);
-    const mtime = details ? dateOf(details.mtimesUs[place]) : now;
-    const options = { size, mtime, mode: REGULAR_FILE | (mode & UNPACKED_BITS), compress: false };
-    zip.addReadStreamLazy(unpackable(path), options, (give) => {
-      if (signal.aborted) return;
-      reading = Readable.from(read(0, size, signal), { objectMode: false }).on('error', fail);
-      give(null, reading);
-    });
-    directoryBytes += ENTRY_BYTES + Buffer.byteLength(path);
-    fileBytes += size;
-  }
-  const forceZip64Format = directoryBytes >= LARGE_DIRECTORY_BYTES || fileBytes >= LARGE_ARCHIVE_BYTES;
-  const links = details?.links.length ?? 0;
+export async function zipStream(zipped: Zipped, signal: AbortSignal): Promise<ZipStream> {
+  const nowMs = Date.now();
+  const entries = () => entriesOf(zipped, nowMs);
+  const links = zipped.details?.links.length ?? 0;
   const comment =
     links === 0 ? '' : `This archive lacks the links of the folder (${links}). swarmkeeper get copies them too.`;
-  let size = 0;
-  // All sizes are given, so this is called immediately.
-  zip.end({ forceZip64Format, comment }, (total?: number) => {
-    size = total!;
-  });
-  return { size, bytes };
+  const size = await inTurns(sizeOf(entries, comment));
+  return { size, bytes: Readable.from(inBatches(partsOf(entries, comment, signal)), { objectMode: false }) };
+}
+
+function* entriesOf({ name, files, details }: Zipped, nowMs: number): ReturnType<Entries> {
+  for (const { path, mode, mtimeUs } of details?.folders ?? []) {
+    const whole = unpackable([name, ...path, ''].join('/'));
+    yield { path: whole, mode: FOLDER | (mode & UNPACKED_BITS), mtimeMs: mtimeUs / 1_000, size: undefined };
+  }
+  for (const file of files) {
+    const { place, path, size, isExecutable } = file;
+    const mode = REGULAR_FILE | ((details?.modes[place] ?? (isExecutable ? 0o755 : 0o644)) & UNPACKED_BITS);
+    yield { path: unpackable(path), mode, mtimeMs: details ? details.mtimesUs[place] / 1_000 : nowMs, size, file };
+  }
+}
+
+function* sizeOf(entries: Entries, comment: string): Steps<number> {
+  let [count, offset, directoryBytes] = [0, 0, 0];
+  for (const entry of entries()) {
+    count++;
+    directoryBytes += directoryRecord(entry, 0, offset).length;
+    offset += localHeader(entry).length + (entry.size ?? 0) + descriptor(entry, 0).length;
+    yield;
+  }
+  return offset + directoryBytes + endRecords(count, offset, directoryBytes, comment).length;
+}
+
+async function* partsOf(entries: Entries, comment: string, signal: AbortSignal): AsyncGenerator<Buffer> {
+  const written: { crc: number; offset: number }[] = [];
+  let offset = 0;
+  for (const entry of entries()) {
+    const { path, size = 0, file } = entry;
+    const header = localHeader(entry);
+    yield header;
+    let [crc, read] = [0, 0];
+    for await (const part of file?.read(0, size, signal) ?? []) {
+      crc = crc32(part, crc);
+      read += part.length;
+      yield part;
+    }
+    if (read !== size) throw new Error(`${path} has another number of bytes than its torrent says`);
+    const end = descriptor(entry, crc);
+    yield end;
+    written.push({ crc, offset });
+    offset += header.length + size + end.length;
+  }
+  let [count, directoryBytes] = [0, 0];
+  for (const entry of entries()) {
+    const record = directoryRecord(entry, written[count].crc, written[count].offset);
+    count++;
+    directoryBytes += record.length;
+    yield record;
+  }
+  yield endRecords(count, offset, directoryBytes, comment);
+}
+
+async function* inBatches(parts: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  let [batch, bytes] = [[] as Buffer[], 0];
+  for await (const part of parts) {
+    batch.push(part);
+    bytes += part.length;
+    if (bytes < BATCH_BYTES) continue;
+    yield batch.length === 1 ? part : Buffer.concat(batch);
+    [batch, bytes] = [[], 0];
+    await nextTurn();
+  }
+  yield Buffer.concat(batch);
 }
 
 /** Windows would take `c:` for a drive. */
 function unpackable(path: string): string {
   return path.replace(/^([a-z]):/i, '$1_');
-}
-
-/** yazl fails on times before 1970. */
-function dateOf(us: number): Date {
-  return new Date(Math.max(0, Math.floor(us / 1_000)));
 }

@@ -1,5 +1,5 @@
 import { parentPort } from 'node:worker_threads';
-import { type Answers, type CallMessage, END, type ThreadMessage, toSent } from './thread-messages.ts';
+import { type Answers, type CallMessage, END, movedWith, type ThreadMessage, toSent } from './thread-messages.ts';
 
 /**
  * Answers the calls of the thread that started this one (thread-calls.ts), in the order of their arrival. Set up everything that
@@ -24,7 +24,7 @@ export function answerCalls<Offered>(answers: Answers<Offered>, end: () => Promi
     } catch (error) {
       answer = { type: 'error', id, error: toSent(error) };
     }
-    post(answer);
+    post(answer, answer.type === 'result' ? movedWith(answer.result) : []);
   });
   // The `error` event of a thread can arrive before messages that the thread sent earlier. This message cannot.
   process.once('uncaughtException', (error) => {

@@ -5,6 +5,7 @@ import {
   END,
   type Functions,
   fromSent,
+  movedWith,
   type ParametersOf,
   type ResultOf,
   type ThreadMessage,
@@ -112,8 +113,8 @@ export class ThreadCalls<Offered extends Functions<Offered>, Notice = never> {
   }
 
   #post(message: CallMessage): void {
-    // A port can only be transferred. Everything else is copied or shared.
-    this.#thread().postMessage(message, portsIn(message.parameters));
+    // A port can only be transferred. Everything else is copied or shared, unless it is marked by `moving`.
+    this.#thread().postMessage(message, [...portsIn(message.parameters), ...message.parameters.flatMap(movedWith)]);
   }
 
   #thread(): Worker {

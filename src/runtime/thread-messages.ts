@@ -55,3 +55,21 @@ export function fromSent({ message, ...fields }: SentError): ThrownError {
 function isPlain(value: unknown): boolean {
   return Array.isArray(value) ? value.every(isPlain) : !['object', 'function', 'symbol'].includes(typeof value);
 }
+
+const MOVED = new WeakMap<object, ArrayBuffer>();
+
+/**
+ * Marks a parameter or a result, so that bytes in it move to the other thread. Copying tens of megabytes would hold up both threads.
+ * @param bytes nobody may use them here afterwards. They are copied if they are only part of their buffer
+ */
+export function moving<Value extends object | undefined>(value: Value, bytes: Uint8Array | undefined): Value {
+  const isWhole = bytes?.buffer instanceof ArrayBuffer && bytes.length > 0 && bytes.buffer.byteLength === bytes.length;
+  if (value && isWhole) MOVED.set(value, bytes.buffer as ArrayBuffer);
+  return value;
+}
+
+/** Returns the buffer that `moving` has marked for a value, if any. */
+export function movedWith(value: unknown): ArrayBuffer[] {
+  const buffer = MOVED.get(value as object);
+  return buffer ? [buffer] : [];
+}

@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { encodeMetainfo } from '../../bittorrent/metainfo-create.ts';
+import { inTurns } from '../../runtime/steps.ts';
 import type { Manifest, ManifestInfo } from '../folders/manifest/manifest.ts';
-import { parseManifest } from '../folders/manifest/parse-manifest.ts';
+import { readManifest } from '../folders/manifest/parse-manifest.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import type { StoreError } from '../store/threads/storage-messages.ts';
 import { StreamEndedError, streamContent } from '../swarm/content-stream.ts';
@@ -92,7 +93,7 @@ function detailsOf(download: Download, info: ManifestInfo): ServedContent['detai
   const load = async (hash: string | undefined) => {
     const bytes = hash && (await download.manifest.blob(hash)?.load());
     if (!bytes) return undefined;
-    const { modes, mtimesUs, folders, links } = parseManifest(bytes, info);
+    const { modes, mtimesUs, folders, links } = await inTurns(readManifest(bytes, info));
     return { modes, mtimesUs, folders, links };
   };
   return () => {

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
-import { atOnce } from '../../runtime/steps.ts';
+import { atOnce, type Steps } from '../../runtime/steps.ts';
 import type { Applied, PeerDatabase } from '../database.ts';
 import type { Manifest } from '../folders/manifest/manifest.ts';
-import { parseManifest } from '../folders/manifest/parse-manifest.ts';
+import { readManifest } from '../folders/manifest/parse-manifest.ts';
 import { applyTree, removeTree, type TreePlace, unlockFolders } from '../folders/tree/apply-tree.ts';
 import type { NotCopied } from '../folders/tree/tree.ts';
 import type { ChunkStore } from './chunk-store.ts';
@@ -19,6 +19,11 @@ export interface AppliedManifestOptions {
   readonly folder: string;
 }
 
+interface Loaded {
+  readonly manifest: Manifest;
+  readonly attributes: SourceAttributes;
+}
+
 /**
  * Applies the manifest of a download to its files, folders and links. The table APPLIED says how far that has come, so that it
  * continues after a crash, and is not repeated over what the user changes later. Methods throw `FileError` and `StorageError`.
@@ -30,7 +35,7 @@ export class AppliedManifest {
   #hash: string | undefined;
   #applied: Applied | undefined;
   /** Undefined while the content is idle. */
-  #loaded: { readonly manifest: Manifest; readonly attributes: SourceAttributes } | undefined;
+  #loaded: Loaded | undefined;
   /** The manifest whose links and empty folders are on the disk, after another one has replaced it. */
   #former: Manifest | undefined;
   /** The same for the modes and times of the files, which are applied sooner. */
@@ -50,24 +55,35 @@ export class AppliedManifest {
     return this.#hash === undefined || (this.#applied?.hash === this.#hash && this.#applied.isDone);
   }
 
+  /** True if `load` has nothing to do. */
+  get isLoaded(): boolean {
+    return this.#hash === undefined || this.#loaded !== undefined;
+  }
+
+  /** Parses the manifest in steps. Otherwise the first write that needs it does so in one long step. */
+  *load(): Steps {
+    if (!this.isLoaded) yield* this.#loading();
+  }
+
   /** Takes another manifest. @param save stores it in place of the current one */
-  replace(hash: string, save: () => void): void {
-    const former = this.#applied && this.#applied.hash === this.#hash ? this.#load().manifest : undefined;
+  *replace(hash: string, manifest: Manifest, save: () => void): Steps {
+    const former = this.#applied && this.#applied.hash === this.#hash ? (yield* this.#loading()).manifest : undefined;
     save();
     this.#former ??= former;
     this.#formerOfFiles = former;
     this.#hash = hash;
-    this.#loaded = undefined;
+    this.#use(manifest);
     this.#tellStore();
   }
 
   /** Call this before files are written, once no chunk is doubtful. */
-  prepare(): void {
-    const { store } = this.#options;
+  *prepare(): Steps {
+    const { store, info } = this.#options;
     if (this.#hash === undefined || store.doubtful.count > 0) return;
+    if (!this.isDone) yield* this.load();
     this.#tellStore();
     if (this.isDone && !store.isUnfinished) return;
-    if (this.#applied) this.#withTree((place) => atOnce(unlockFolders(place)));
+    if (this.#applied && info.isFolder) yield* unlockFolders(yield* this.#treePlace());
     if (this.#applied?.hash !== this.#hash) store.applyAttributes();
     this.#save(false);
   }
@@ -78,9 +94,9 @@ export class AppliedManifest {
   }
 
   /** The last step of a download, after `ChunkStore.finish`. @returns the folders and links that differ from their sources */
-  finish(): NotCopied[] {
+  *finish(): Steps<NotCopied[]> {
     if (this.isDone) return [];
-    const notCopied = this.#withTree((place) => atOnce(applyTree(place, this.#former))) ?? [];
+    const notCopied = this.#options.info.isFolder ? yield* applyTree(yield* this.#treePlace(), this.#former) : [];
     this.#save(true);
     this.#former = undefined;
     this.#formerOfFiles = undefined;
@@ -88,12 +104,12 @@ export class AppliedManifest {
   }
 
   /** Deletes the files that this peer created, and then its links and empty folders. */
-  deleteAll(): void {
+  *deleteAll(): Steps {
     // Once the files are gone, nothing may show whose folder it is.
-    const place = this.#hash !== undefined && this.#options.info.isFolder ? this.#treePlace() : undefined;
-    if (place) atOnce(unlockFolders(place));
+    const place = this.#hash !== undefined && this.#options.info.isFolder ? yield* this.#treePlace() : undefined;
+    if (place) yield* unlockFolders(place);
     this.#options.store.deleteFiles();
-    if (place) atOnce(removeTree(place));
+    if (place) yield* removeTree(place);
   }
 
   /** Frees the memory of the manifest until it is needed again. */
@@ -104,7 +120,7 @@ export class AppliedManifest {
   #tellStore(): void {
     if (this.#hash === undefined) return;
     const applied = this.#applied?.hash !== this.#hash ? 'nothing' : this.isDone ? 'all' : 'some';
-    this.#options.store.useAttributes(() => this.#load().attributes, applied);
+    this.#options.store.useAttributes(() => (this.#loaded ?? atOnce(this.#loading())).attributes, applied);
   }
 
   #save(isDone: boolean): void {
@@ -114,25 +130,22 @@ export class AppliedManifest {
     this.#applied = applied;
   }
 
-  #load(): { readonly manifest: Manifest; readonly attributes: SourceAttributes } {
-    if (!this.#loaded) {
-      const { database, info } = this.#options;
-      const manifest = parseManifest(database.manifest(this.#sha1)!, info);
-      this.#loaded = { manifest, attributes: new SourceAttributes(info, manifest, this.#formerOfFiles) };
-    }
+  *#loading(): Steps<Loaded> {
+    const { database, info } = this.#options;
+    return this.#loaded ?? this.#use(yield* readManifest(database.manifest(this.#sha1)!, info));
+  }
+
+  #use(manifest: Manifest): Loaded {
+    this.#loaded = { manifest, attributes: new SourceAttributes(this.#options.info, manifest, this.#formerOfFiles) };
     return this.#loaded;
   }
 
-  #withTree<Result>(act: (place: TreePlace) => Result): Result | undefined {
-    return this.#options.info.isFolder ? act(this.#treePlace()) : undefined;
-  }
-
-  #treePlace(): TreePlace {
+  *#treePlace(): Steps<TreePlace> {
     const { database, store, info, folder } = this.#options;
     const sinceMs = database.added(this.#sha1);
     return {
       top: join(folder, info.files[0].path[0]),
-      tree: this.#load().manifest,
+      tree: (yield* this.#loading()).manifest,
       files: info.files,
       unwanted: store.unwanted,
       isOwnFolder: store.isOwnFolder,

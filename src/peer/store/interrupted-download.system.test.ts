@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSy
 import { join } from 'node:path';
 import { before, describe, it } from 'node:test';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
+import { atOnce } from '../../runtime/steps.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { PEER_FILE, PeerDatabase } from '../database.ts';
 import { TEST_MTIME_US, testManifest } from '../folders/manifest/testing/test-manifest.ts';
@@ -80,15 +81,15 @@ function run(folder: string, dataFolder: string, files: FileLayer, way: Way, fau
 /** Makes the calls that a download makes when it starts or resumes. */
 function download(store: ChunkStore, applied: AppliedManifest, permission: { overwrite: boolean }): void {
   for (const piece of [...store.doubtful]) store.checked(piece, isRight(store, piece));
-  applied.prepare();
+  atOnce(applied.prepare());
   store.claim(permission.overwrite, true);
   permission.overwrite = false;
   for (let piece = 0; piece < info.pieceCount; piece++) store.put(piece, bytesOf(piece));
   store.flush();
   assert.deepEqual(store.doubtChanged(), []);
-  applied.prepare();
+  atOnce(applied.prepare());
   store.makeEmptyFiles();
-  assert.deepEqual([...store.finish(), ...applied.finish()], []);
+  assert.deepEqual([...store.finish(), ...atOnce(applied.finish())], []);
 }
 
 function bytesOf(piece: number): Buffer {

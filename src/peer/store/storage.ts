@@ -1,7 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type ContentLayout, fileAt } from '../../bittorrent/content-layout.ts';
 import { type LogSettings, SILENT } from '../../runtime/logger.ts';
+import { inTurns, type Steps } from '../../runtime/steps.ts';
 import { ThreadCalls } from '../../runtime/thread-calls.ts';
+import { moving } from '../../runtime/thread-messages.ts';
 import { workerUrl } from '../../runtime/worker-url.ts';
 import type { Content, RenamedPaths } from '../database.ts';
 import type { Place } from '../folders/disk/place.ts';
@@ -76,6 +78,9 @@ export type DownloadStorage = Pick<
   | 'manifestBytes'
   | 'saveManifest'
 >;
+
+/** The bytes of a manifest that are copied in one step. */
+const COPIED_BYTES = 1024 * 1024;
 
 type ManifestListener = (sha1: string, hash: string) => void;
 
@@ -181,7 +186,8 @@ export class Storage {
    * @throws {StoreError} with a `ManifestErrorCode` if it is refused; the former one then stays
    */
   async saveManifest(sha1: string, bytes: Uint8Array): Promise<string> {
-    const hash = await this.#writing.call('saveManifest', sha1, bytes);
+    const copy = bytes.length > COPIED_BYTES ? await inTurns(copyOf(bytes)) : undefined;
+    const hash = await this.#writing.call('saveManifest', sha1, moving(copy, copy) ?? bytes);
     for (const listener of this.#manifestListeners) listener(sha1, hash);
     return hash;
   }
@@ -447,4 +453,10 @@ export class Storage {
 
 function bitfieldsOf({ have, doubtful, isSettled }: FoundChunks, pieceCount: number): Found {
   return { have: Bitfield.fromWire(have, pieceCount), doubtful: Bitfield.fromWire(doubtful, pieceCount), isSettled };
+}
+
+function* copyOf(bytes: Uint8Array): Steps<Uint8Array> {
+  const copy = new Uint8Array(bytes.length);
+  for (let at = 0; at < bytes.length; at += COPIED_BYTES) yield copy.set(bytes.subarray(at, at + COPIED_BYTES), at);
+  return copy;
 }

@@ -6,6 +6,7 @@ import {
   POSIX_PATHS,
   utf8Bytes,
 } from '../../../bittorrent/torrent-paths.ts';
+import { atOnce, endsStep, type Steps } from '../../../runtime/steps.ts';
 import { type Entries, staysInside } from './link-target.ts';
 import {
   chunkSizes,
@@ -37,6 +38,34 @@ const SHOWN_CHARACTERS = 100;
  * @throws {ManifestError}
  */
 export function parseManifest(bytes: Uint8Array, info: ManifestInfo): Manifest {
+  return atOnce(readManifest(bytes, info));
+}
+
+/** `parseManifest` in steps. At the limits it takes a second. */
+export function* readManifest(bytes: Uint8Array, info: ManifestInfo): Steps<Manifest> {
+  const { fields, chunkScale, chunkCount } = readHead(bytes, info);
+  const tree = yield* readTree(fields, info);
+  const files = yield* readFiles(fields, info, chunkCount, chunkSizes(chunkScale).max);
+  if (fields.left > 0) throw malformed('bytes follow its end');
+  return { bytes, info, chunkScale, ...tree, ...files };
+}
+
+/** Reads only the chunks of a manifest that was parsed before, which needs no memory for its tree. @throws {ManifestError} */
+export function* readChunks(bytes: Uint8Array, info: ManifestInfo): Steps<Pick<Manifest, 'chunks' | 'chunkScale'>> {
+  const { fields, chunkScale, chunkCount } = readHead(bytes, info);
+  for (let count = fields.count(), i = 0; i < count; i++) {
+    const isLink = fields.count() % 2 === 1;
+    fields.bytes(fields.count());
+    fields.time();
+    if (isLink) fields.bytes(fields.count());
+    else fields.uint16();
+    if (endsStep(i)) yield;
+  }
+  const { chunks } = yield* readFiles(fields, info, chunkCount, chunkSizes(chunkScale).max);
+  return { chunks, chunkScale };
+}
+
+function readHead(bytes: Uint8Array, info: ManifestInfo) {
   if (bytes.length > MAX_MANIFEST_BYTES) throw tooLarge(`${MAX_MANIFEST_BYTES} bytes`);
   const fields = new FieldReader(bytes);
   if (fields.uint32() !== MANIFEST_MAGIC) throw malformed('it does not begin like a manifest');
@@ -53,13 +82,10 @@ export function parseManifest(bytes: Uint8Array, info: ManifestInfo): Manifest {
   const chunkCount = fields.count();
   if (chunkCount > MAX_CHUNKS) throw tooLarge(`${MAX_CHUNKS} chunks`);
   if (chunkCount * LEAST_CHUNK_BYTES > fields.left) throw malformed('it ends too early');
-  const tree = readTree(fields, info);
-  const files = readFiles(fields, info, chunkCount, chunkSizes(chunkScale).max);
-  if (fields.left > 0) throw malformed('bytes follow its end');
-  return { bytes, info, chunkScale, ...tree, ...files };
+  return { fields, chunkScale, chunkCount };
 }
 
-function readTree(fields: FieldReader, info: ManifestInfo): Pick<Manifest, 'folders' | 'links'> {
+function* readTree(fields: FieldReader, info: ManifestInfo): Steps<Pick<Manifest, 'folders' | 'links'>> {
   const count = fields.count();
   if (count > MAX_TREE_ENTRIES) throw tooLarge(`${MAX_TREE_ENTRIES} folders and links`);
   if (count > 0 !== info.isFolder) throw disagrees('only one of them is for a folder');
@@ -80,7 +106,7 @@ function readTree(fields: FieldReader, info: ManifestInfo): Pick<Manifest, 'fold
     if (!parent) throw malformed('an entry is in no folder');
     open.length = depth;
     const name = fields.text();
-    const path = [...parent.path, name];
+    const path = parent.path.concat(name);
     const pathBytes = parent.pathBytes + 1 + utf8Bytes(name);
     if (!isStorable(name, POSIX_PATHS)) throw badPath(path, 'has an invalid name');
     if (depth > MAX_PATH_NAMES || pathBytes > MAX_PATH_BYTES) throw badPath(path, 'is too long');
@@ -99,11 +125,14 @@ function readTree(fields: FieldReader, info: ManifestInfo): Pick<Manifest, 'fold
       parent.entries.set(name, entries);
       open.push({ path, pathBytes, entries, lastName: '' });
     }
+    if (endsStep(i)) yield;
   }
   for (const { path, target } of links) {
     if (!staysInside(path, target, root)) throw badPath(path, 'is a link that may lead outside the folder');
+    yield;
   }
-  for (const file of info.files) {
+  for (const [place, file] of info.files.entries()) {
+    if (endsStep(place)) yield;
     if (file.kind !== 'file') continue;
     const path = file.torrentPath ?? file.path;
     const entries = folderOf(root, path);
@@ -120,12 +149,12 @@ function folderOf(root: Entries, path: readonly string[]): Entries | undefined {
   return entries ?? undefined;
 }
 
-function readFiles(
+function* readFiles(
   fields: FieldReader,
   { files }: ManifestInfo,
   chunkCount: number,
   maxChunkBytes: number,
-): Pick<Manifest, 'modes' | 'mtimesUs' | 'chunks'> {
+): Steps<Pick<Manifest, 'modes' | 'mtimesUs' | 'chunks'>> {
   const modes = new Uint16Array(files.length);
   const mtimesUs = new Float64Array(files.length);
   const first = new Uint32Array(files.length + 1);
@@ -135,6 +164,7 @@ function readFiles(
   let chunk = 0;
   for (let place = 0; place < files.length; first[++place] = chunk) {
     const { kind, path, offset, length, executable } = files[place];
+    if (endsStep(place)) yield;
     if (kind !== 'file') continue;
     modes[place] = readMode(fields);
     if (((modes[place] & 0o100) !== 0) !== executable) throw disagrees(`only one makes ${show(path)} executable`);
@@ -151,6 +181,7 @@ function readFiles(
       lengths[chunk] = bytes;
       hashes[chunk] = hash;
       covered += bytes;
+      if (endsStep(chunk)) yield;
     }
     if (covered !== length) throw disagrees(`${show(path)} has another length there`);
   }

@@ -1,6 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { ContentFile } from '../../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import { inTurns } from '../../../runtime/steps.ts';
 import { readContent } from '../../store/content-reader.ts';
 import { DiskFiles } from '../../store/disk-files.ts';
 import type { StoredVersion } from '../../store/earlier-version.ts';
@@ -75,7 +76,7 @@ export class EarlierFiles {
       offsets[chunk] = offset;
       missing--;
     };
-    const index = missing > 0 ? storedIndex(manifest, this.#info) : undefined;
+    const index = missing > 0 ? await inTurns(storedIndex(manifest, this.#info)) : undefined;
     if (index?.chunkScale === sought.chunkScale) visitAll(index.chunks, visit);
     else await this.#chunkFiles(sought, visit, () => missing === 0 || signal.aborted);
     return offsets;

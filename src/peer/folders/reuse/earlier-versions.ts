@@ -1,5 +1,7 @@
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import { inTurns } from '../../../runtime/steps.ts';
 import { ThreadCalls } from '../../../runtime/thread-calls.ts';
+import { moving } from '../../../runtime/thread-messages.ts';
 import { workerUrl } from '../../../runtime/worker-url.ts';
 import type { StoredVersion } from '../../store/earlier-version.ts';
 import { toStoreError } from '../../store/threads/storage-messages.ts';
@@ -26,7 +28,7 @@ export interface EarlierVersionsOptions {
   readonly sha1s: readonly string[];
   /** See `Sought`. */
   readonly isSuccessor: boolean;
-  /** Returns undefined if the content was removed meanwhile. */
+  /** Returns a new copy; undefined if the content was removed meanwhile. */
   readonly load: (sha1: string) => Promise<StoredVersion | undefined>;
   readonly thread: EarlierThread;
 }
@@ -49,24 +51,23 @@ export class EarlierVersions {
     const { sha1s, isSuccessor, load, thread } = this.#options;
     const number = this.#number;
     for (const [version, sha1] of sha1s.entries()) {
-      const sought = recipes.sought();
-      const lengths = Float64Array.from(sought, (chunk) => index!.chunks.lengths[chunk]);
+      const { chunks: sought, lengths, hashes } = await inTurns(recipes.sought());
       const isNewest = version === 0;
       if (!isNewest && lengths.reduce((sum, length) => sum + length, 0) < WORTH_SEARCHING_BYTES) return;
       const stored = await load(sha1);
       if (number !== this.#number) return;
       if (!stored) continue;
       const guessed = isNewest ? filesToGuess(info, index) : [];
-      const { offsets, namesakes } = await thread.call('search', number, version, stored, {
-        chunks: { lengths, hashes: BigUint64Array.from(sought, (chunk) => index!.chunks.hashes[chunk]) },
+      const { offsets, namesakes } = await thread.call('search', number, version, moving(stored, stored.manifest), {
+        chunks: { lengths, hashes },
         chunkScale: index?.chunkScale ?? 0,
         paths: guessed.map((place) => sharedPathOf(info.files[place]).join('/')),
         maxChunkedBytes: isNewest ? Math.max(LEAST_CHUNKED_BYTES, MOST_CHUNKED_COPIES * info.size) : 0,
         audience: audienceOf(info),
         isSuccessor,
       });
-      for (const [at, offset] of offsets.entries())
-        if (offset !== NOT_FOUND) recipes.found(sought[at], version, offset);
+      for (let at = 0; at < offsets.length; at++)
+        if (offsets[at] !== NOT_FOUND) recipes.found(sought[at], version, offsets[at]);
       for (const [at, namesake] of namesakes) recipes.namesakes.set(guessed[at], namesake);
     }
   }

@@ -1,4 +1,5 @@
 import { LazyMap, LazySet } from '../../../runtime/lazy-collections.ts';
+import { inTurns, TURN_MS } from '../../../runtime/steps.ts';
 import { SpeedMeter } from '../../exchange/speed-meter.ts';
 import type { NeededBytes } from '../../picking/needed-bytes.ts';
 import type { LocalBytes } from '../../picking/piece-picker.ts';
@@ -12,8 +13,6 @@ import { storedIndex } from './stored-index.ts';
 export const LONELY_MS = 10_000;
 /** Pieces that are filled without a peer at the same time, so that the threads that read, hash and write are all busy. */
 const FILLS_UNDER_WAY = 8;
-/** Pieces that are considered for that in one turn of the event loop. */
-const LOOKS_PER_TURN = 256;
 
 /** What the filler needs from its download. */
 export interface FillerOwner {
@@ -91,8 +90,9 @@ export class PieceFiller implements LocalBytes {
     try {
       const manifest = this.#owner.hasManifest() ? await this.#owner.loadManifest() : undefined;
       if (preparation !== this.#preparation) return;
-      const index = storedIndex(manifest, download.info);
-      const recipes = new Recipes(download.info, download.have, index?.chunks);
+      const index = await inTurns(storedIndex(manifest, download.info));
+      const recipes = await inTurns(Recipes.from(download.info, download.have, index?.chunks));
+      if (preparation !== this.#preparation) return;
       await earlier?.search(download.info, index, recipes);
       if (preparation !== this.#preparation) return;
       this.#recipes = recipes.isEmpty ? undefined : recipes;
@@ -220,17 +220,20 @@ export class PieceFiller implements LocalBytes {
 
   #beginOwn(): void {
     const { info, picker } = this.#owner.download;
-    const lookEnd = this.#next + LOOKS_PER_TURN;
+    const endMs = performance.now() + TURN_MS;
     // The last place stays free for a piece that a reader may wait for.
     const hasRoom = () => this.#own.size < FILLS_UNDER_WAY && (picker.room > 1 || picker.activeCount === 0);
-    while (this.#recipes && this.#next < Math.min(lookEnd, info.pieceCount) && hasRoom()) {
+    while (this.#recipes && this.#next < info.pieceCount && hasRoom()) {
+      if (performance.now() > endMs) {
+        this.#schedule();
+        return;
+      }
       const piece = this.#next++;
       const recipe = picker.availability.isOpen(piece) ? this.#recipes.of(piece) : undefined;
       if (!recipe?.needed.isEmpty || waitsForOthers(recipe)) continue;
       this.#own.add(piece);
       picker.beginLocal(piece);
     }
-    if (this.#next === lookEnd) this.#schedule();
   }
 }
 

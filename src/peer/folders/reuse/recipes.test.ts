@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { pieceBytes } from '../../../bittorrent/content-layout.ts';
 import { BLOCK_BYTES } from '../../../bittorrent/peer-wire.ts';
+import { atOnce } from '../../../runtime/steps.ts';
 import { ActivePiece, LOCAL } from '../../picking/active-piece.ts';
 import { Bitfield } from '../../picking/bitfield.ts';
 import { NeededBytes } from '../../picking/needed-bytes.ts';
@@ -32,7 +33,7 @@ describe('Recipes', () => {
       const entries = Object.fromEntries(list.map((bytes, i) => [`f${i}`, bytes]));
       const { info, manifest, data } = testManifest(entries, { pieceLength: 2 * BLOCK_BYTES });
       const have = new Bitfield(info.pieceCount);
-      const recipes = new Recipes(info, have, manifest.chunks);
+      const recipes = atOnce(Recipes.from(info, have, manifest.chunks));
       const open = [...Bitfield.full(info.pieceCount)];
       for (let step = 1; open.length > 0; step++) {
         const [piece] = open.splice(draws.next().value % open.length, 1);
@@ -64,7 +65,7 @@ describe('Recipes', () => {
 
   it('try a guess, then the chunks, and then nothing local', () => {
     const { info, manifest } = testManifest({ '': Buffer.concat([Buffer.alloc(20_000), KINDS[2]]) });
-    const recipes = new Recipes(info, new Bitfield(info.pieceCount), manifest.chunks);
+    const recipes = atOnce(Recipes.from(info, new Bitfield(info.pieceCount), manifest.chunks));
     recipes.namesakes.set(0, { offset: 0, length: info.size });
     const attempts = Array.from({ length: 4 }, () => {
       const recipe = recipes.of(0);
@@ -76,7 +77,7 @@ describe('Recipes', () => {
 
   it('have nothing to do for a content without zeros and repeats', () => {
     const { info, manifest } = testManifest({ a: KINDS[2], b: KINDS[3] });
-    assert.ok(new Recipes(info, new Bitfield(info.pieceCount), manifest.chunks).isEmpty);
+    assert.ok(atOnce(Recipes.from(info, new Bitfield(info.pieceCount), manifest.chunks)).isEmpty);
   });
 });
 

@@ -1,12 +1,15 @@
 import { type ContentLayout, fileSpans, pieceBytes } from '../../../bittorrent/content-layout.ts';
+import { endsStep, type Steps } from '../../../runtime/steps.ts';
 import { Bitfield } from '../../picking/bitfield.ts';
 import { NeededBytes, type PieceSpan } from '../../picking/needed-bytes.ts';
 import { chunkAt, type ManifestChunks, ZEROS } from '../manifest/manifest.ts';
-import { ChunkTable, NO_CHUNK } from './chunk-table.ts';
+import { type ChunkList, ChunkTable, NO_CHUNK } from './chunk-table.ts';
 import { type Attempt, Repeats, type Stretch } from './repeats.ts';
 
 /** Shorter chunks are cheaper to fetch again than to read from another piece. */
 const LEAST_REPEAT_BYTES = 256;
+/** A piece of many small files fetches its further repeats, so that no recipe takes long. */
+const MAX_REPEATS_IN_PIECE = 2_048;
 const NO_VERSION = -1;
 
 /** Bytes of a piece that need not travel. `offset` is a position in the torrent that they come from. */
@@ -75,7 +78,17 @@ export class Recipes {
   #hasLocalChunks = false;
 
   /** @param chunks undefined if the content has no manifest */
-  constructor(layout: ContentLayout, have: Bitfield, chunks: ManifestChunks = NO_CHUNKS) {
+  static *from(layout: ContentLayout, have: Bitfield, chunks: ManifestChunks = NO_CHUNKS): Steps<Recipes> {
+    const recipes = new Recipes(layout, have, chunks);
+    yield* recipes.#findEqual();
+    for (const piece of recipes.#hasLocalChunks ? have : []) {
+      recipes.begin(recipes.#fromChunks({ piece, isActive: false }));
+      yield;
+    }
+    return recipes;
+  }
+
+  private constructor(layout: ContentLayout, have: Bitfield, chunks: ManifestChunks) {
     const count = chunks.lengths.length;
     this.#layout = layout;
     this.#have = have;
@@ -87,8 +100,6 @@ export class Recipes {
     this.#repeats = new Repeats(have);
     this.#guessed = new Bitfield(layout.pieceCount);
     this.#spoiled = new Bitfield(layout.pieceCount);
-    this.#findEqual();
-    if (this.#hasLocalChunks) for (const piece of have) this.begin(this.#fromChunks({ piece, isActive: false }));
   }
 
   /** True if nothing can be filled. */
@@ -97,18 +108,28 @@ export class Recipes {
   }
 
   /** Returns the chunks of missing pieces that no earlier version has so far, without zeros. Of equal ones, it returns the first. */
-  sought(): number[] {
+  *sought(): Steps<ChunkList & { readonly chunks: Int32Array }> {
     const { offsets, lengths, hashes } = this.#chunks;
     const { pieceLength } = this.#layout;
     const isSought = new Uint8Array(lengths.length);
     for (const [chunk, first] of this.#firstEqual.entries()) {
+      if (endsStep(chunk)) yield;
       if (hashes[chunk] === ZEROS || this.#versions[first] !== NO_VERSION) continue;
       const end = Math.ceil((offsets[chunk] + lengths[chunk]) / pieceLength);
       for (let piece = Math.floor(offsets[chunk] / pieceLength); piece < end && !isSought[first]; piece++) {
         if (!this.#have.has(piece)) isSought[first] = 1;
       }
     }
-    return [...isSought.keys().filter((chunk) => isSought[chunk])];
+    const count = isSought.reduce((sum, each) => sum + each, 0);
+    const list = { chunks: new Int32Array(count), lengths: new Float64Array(count), hashes: new BigUint64Array(count) };
+    for (let chunk = 0, at = 0; at < count; chunk++) {
+      if (endsStep(chunk)) yield;
+      if (!isSought[chunk]) continue;
+      list.chunks[at] = chunk;
+      list.lengths[at] = lengths[chunk];
+      list.hashes[at++] = hashes[chunk];
+    }
+    return list;
   }
 
   /** Records that an earlier version has a chunk from `sought`. @param offset its position in that torrent */
@@ -143,7 +164,7 @@ export class Recipes {
     else for (const { chunk } of parts) this.#versions[chunk] = NO_VERSION;
   }
 
-  #findEqual(): void {
+  *#findEqual(): Steps {
     const { lengths, hashes } = this.#chunks;
     const table = new ChunkTable(this.#chunks);
     for (let chunk = 0; chunk < lengths.length; chunk++) {
@@ -153,6 +174,7 @@ export class Recipes {
       this.#firstEqual[chunk] = first;
       if (isRepeat) this.#isRepeated[first] = 1;
       if (isZeros || isRepeat) this.#hasLocalChunks = true;
+      if (endsStep(chunk)) yield;
     }
   }
 
@@ -164,6 +186,7 @@ export class Recipes {
     const firsts: Stretch[] = [];
     /** The latest stretch of each repeated chunk in this piece. */
     const near = new Map<number, Stretch>();
+    let repeats = 0;
     for (let each = chunkAt(this.#chunks, start); each < offsets.length && offsets[each] < end; each++) {
       const chunk = this.#firstEqual[each];
       const offset = Math.max(start, offsets[each]);
@@ -173,7 +196,7 @@ export class Recipes {
       if (hashes[each] === ZEROS) parts.push({ kind: 'zeros', begin, length });
       else if (version !== NO_VERSION) {
         parts.push({ kind: 'earlier', begin, length, version, offset: this.#earlierOffsets[chunk] + from, chunk });
-      } else if (this.#isRepeated[chunk]) {
+      } else if (this.#isRepeated[chunk] && repeats++ < MAX_REPEATS_IN_PIECE) {
         const wanted = { chunk, from, to, offset, attempt };
         for (const { stretch, source } of this.#repeats.supply(wanted, near.get(chunk))) {
           const span = { begin: stretch.offset - start, length: stretch.to - stretch.from };

@@ -61,6 +61,8 @@ export class CopyFolder {
   readonly #created = new Set<string>();
   /** Folders with entries that were added or removed through this object. */
   readonly changed = new Set<string>();
+  /** Whether `#folders` may remember a folder as missing. */
+  #wasMissing = false;
 
   constructor(copy: TreePlace) {
     this.#copy = copy;
@@ -79,7 +81,10 @@ export class CopyFolder {
   find(path: readonly string[]): Found {
     if (!path.every((name) => isStorable(name, LOCAL_PATHS))) throw new Refusal('this system does not allow its name');
     const place = [this.top, ...path].join(sep);
-    if (!this.#hasFolderOf(path, place)) throw new Refusal('its folder is missing, or is a link');
+    if (!this.#hasFolderOf(path, place)) {
+      this.#wasMissing = true;
+      throw new Refusal('its folder is missing, or is a link');
+    }
     return { place, stats: lstatSync(place, { bigint: true, throwIfNoEntry: false }) };
   }
 
@@ -94,7 +99,9 @@ export class CopyFolder {
   created(place: string): void {
     this.#created.add(place);
     this.changed.add(dirname(place));
-    this.#folders.forget();
+    // Otherwise each new entry would cost a look at all folders above it.
+    if (this.#wasMissing) this.#folders.forget();
+    this.#wasMissing = false;
   }
 
   /** Removes a link if it is this peer's and still has its target. @throws as `find` */

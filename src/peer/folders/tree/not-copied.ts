@@ -4,22 +4,38 @@ import type { NotCopied } from './tree.ts';
 const MAX_NAMED = 20;
 
 /** The things of one kind that a copy lacks for one reason. The library declares this type too. */
-export interface NotCopiedGroup extends Omit<NotCopied, 'path'> {
+export interface NotCopiedGroup extends Omit<NotCopied, 'path' | 'more'> {
   readonly count: number;
   /** The first few. */
   readonly paths: string[];
 }
 
 export function groupNotCopied(all: readonly NotCopied[]): NotCopiedGroup[] {
-  return [...Map.groupBy(all, ({ what, reason }) => `${what} ${reason}`).values()].map((group) => ({
+  return groupsOf(all).map((group) => ({
     what: group[0].what,
     reason: group[0].reason,
-    count: group.length,
+    count: countOf(group),
     paths: group.slice(0, MAX_NAMED).map(({ path }) => path),
   }));
+}
+
+/** Returns a list with the same groups, but only the paths that they name. Receiving 200,000 paths would hold up the main thread. */
+export function condensed(all: readonly NotCopied[]): NotCopied[] {
+  return groupsOf(all).flatMap((group) => {
+    if (group.length <= MAX_NAMED) return group;
+    return [...group.slice(0, MAX_NAMED), { ...group[MAX_NAMED], more: countOf(group.slice(MAX_NAMED)) - 1 }];
+  });
 }
 
 /** Returns whether a link or folder is missing. The user may have moved away what was in its way since. */
 export function isWorthRetrying(groups: readonly NotCopiedGroup[]): boolean {
   return groups.some(({ what }) => what === 'link' || what === 'folder');
+}
+
+function groupsOf(all: readonly NotCopied[]): NotCopied[][] {
+  return [...Map.groupBy(all, ({ what, reason }) => `${what} ${reason}`).values()];
+}
+
+function countOf(group: readonly NotCopied[]): number {
+  return group.reduce((sum, { more = 0 }) => sum + 1 + more, 0);
 }

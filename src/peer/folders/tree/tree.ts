@@ -9,4 +9,6 @@ export interface NotCopied {
   readonly path: string;
   readonly what: 'link' | 'folder' | 'mode' | 'time';
   readonly reason: string;
+  /** The number of further paths that it stands for. */
+  readonly more?: number;
 }

@@ -6,11 +6,13 @@ import { foldCase } from '../../../bittorrent/torrent-paths.ts';
 import { loadNative } from '../../../net/platform.ts';
 import { answerCalls } from '../../../runtime/answer-calls.ts';
 import { Logger } from '../../../runtime/logger.ts';
+import { atOnce, inTurns, type Steps } from '../../../runtime/steps.ts';
+import { type Answers, moving } from '../../../runtime/thread-messages.ts';
 import { PEER_FILE, PeerDatabase } from '../../database.ts';
 import { earlierBlob } from '../../folders/exchange/earlier-blob.ts';
 import { manifestHash } from '../../folders/manifest/manifest-hash.ts';
-import { parseManifest } from '../../folders/manifest/parse-manifest.ts';
-import { isWorthRetrying } from '../../folders/tree/not-copied.ts';
+import { readManifest } from '../../folders/manifest/parse-manifest.ts';
+import { condensed, isWorthRetrying } from '../../folders/tree/not-copied.ts';
 import { installRecord, isUnfinished, liveRecord, recordAt } from '../../folders/update/records.ts';
 import { Bitfield } from '../../picking/bitfield.ts';
 import { AppliedManifest } from '../applied-manifest.ts';
@@ -22,6 +24,7 @@ import { infoSavedAs, knownInfo } from '../known-info.ts';
 import { awayDisk, diskGuard, mountsOf, unmountedError } from '../mount-points.ts';
 import { noteFormerFiles } from '../ownership/former-files.ts';
 import { placeDownload, placedAs, placedAsBefore } from '../place-content.ts';
+import { inOrderOfContent } from './content-turns.ts';
 import {
   type ContentToOpen,
   type FinishedContent,
@@ -112,7 +115,7 @@ function openContent(wanted: ContentToOpen): OpenedContent {
     database.withoutSyncs(() => database.saveMounts(sha1, mounts!));
   }
   const requireDisks = diskGuard(mounts ?? [], join(folder, name));
-  if (manifest) database.withoutSyncs(() => saveManifest(sha1, info, manifest));
+  if (manifest) database.withoutSyncs(() => atOnce(saveManifest(sha1, info, manifest)));
   const purpose = isShared ? 'share' : isRequested ? 'get' : 'resume';
   const store = ChunkStore.open({ database, files, info, purpose, isSequential });
   const applied =
@@ -161,14 +164,19 @@ function openContent(wanted: ContentToOpen): OpenedContent {
   };
 }
 
-function saveManifest(sha1: string, info: TorrentInfo, bytes: Uint8Array, applied?: AppliedManifest): string {
+function* saveManifest(sha1: string, info: TorrentInfo, bytes: Uint8Array, applied?: AppliedManifest): Steps<string> {
   const hash = manifestHash(bytes);
   if (hash === database.manifestHash(sha1)) return hash;
-  parseManifest(bytes, info);
+  const manifest = yield* readManifest(bytes, info);
   const save = () => database.saveManifest(sha1, hash, bytes);
-  if (applied) applied.replace(hash, save);
+  if (applied) yield* applied.replace(hash, manifest, save);
   else save();
   return hash;
+}
+
+/** @param bytes a new copy from the database */
+function moved(bytes: Uint8Array | undefined): Uint8Array | undefined {
+  return moving(bytes, bytes);
 }
 
 function bitfieldsOf({ have, doubtful, isSettled }: ChunkStore): FoundChunks {
@@ -245,7 +253,24 @@ function changeOnce<Result>(sha1: string, act: (store: ChunkStore) => Result): R
   }
 }
 
-function finish({ store, applied, requireDisks }: OpenContent, looksForChanges: boolean): FinishedContent {
+/** `change` for one that needs the manifest, which an idle content has freed. */
+function withManifest<Result>(sha1: string, act: (store: ChunkStore) => Result): Result | Promise<Result> {
+  const { applied } = contentOf(sha1);
+  return applied?.isLoaded === false ? inTurns(applied.load()).then(() => change(sha1, act)) : change(sha1, act);
+}
+
+/** `changeOnce` for a change that may take long because of a large manifest. Other contents are served meanwhile. */
+async function changeInTurns<Result>(sha1: string, steps: (content: OpenContent) => Steps<Result>): Promise<Result> {
+  const content = contentOf(sha1);
+  try {
+    return await change(sha1, () => inTurns(steps(content)));
+  } finally {
+    planFlush(content);
+    if (content.store.groupBytes === 0) content.files.close();
+  }
+}
+
+function* finish({ store, applied, requireDisks }: OpenContent, looksForChanges: boolean): Steps<FinishedContent> {
   requireDisks();
   store.flush();
   const changed = looksForChanges ? store.doubtChanged() : [];
@@ -253,10 +278,10 @@ function finish({ store, applied, requireDisks }: OpenContent, looksForChanges: 
     logger.info(`${changed.length} pieces are hashed again, because their files have changed`);
     return { changed, news: store.takeNews(), notCopied: undefined };
   }
-  applied?.prepare();
+  if (applied) yield* applied.prepare();
   store.makeEmptyFiles();
   const ofFiles = store.finish();
-  const notCopied = applied?.isDone === false ? [...ofFiles, ...applied.finish()] : undefined;
+  const notCopied = applied?.isDone === false ? condensed([...ofFiles, ...(yield* applied.finish())]) : undefined;
   applied?.rest();
   return { changed, news: store.takeNews(), notCopied };
 }
@@ -279,21 +304,21 @@ function stop(): void {
   if (failures.length > 0) throw failures[0];
 }
 
-answerCalls<WritingCalls>({
+const answers: Answers<WritingCalls> = {
   contents: () => database.contents(),
   open: openContent,
   version: (sha1) => database.version(sha1),
   // A download syncs before it is done, and a share gets its version again from the counter.
   saveVersion: (sha1, stored) => database.withoutSyncs(() => database.saveVersion(sha1, stored)),
-  manifestBytes: (sha1) => database.manifest(sha1),
-  earlierBlob: (query, part) => earlierBlob(database, query, part),
-  saveManifest(sha1, bytes) {
+  manifestBytes: (sha1) => moved(database.manifest(sha1)),
+  earlierBlob: (query, part) => moved(earlierBlob(database, query, part)),
+  async saveManifest(sha1, bytes) {
     const content = contentOf(sha1);
-    const hash = saveManifest(sha1, content.info, bytes, content.applied);
+    const hash = await inTurns(saveManifest(sha1, content.info, bytes, content.applied));
     try {
       content.requireDisks();
       // Files may exist already, and be more open than their sources.
-      content.applied?.prepare();
+      if (content.applied) await inTurns(content.applied.prepare());
     } catch (error) {
       // The manifest is not at fault.
       content.failure ??= error;
@@ -301,18 +326,21 @@ answerCalls<WritingCalls>({
     content.files.close();
     return hash;
   },
-  storedVersion: (sha1) => storedVersion(database, sha1),
+  storedVersion(sha1) {
+    const stored = storedVersion(database, sha1);
+    return moving(stored, stored?.manifest);
+  },
   put: (sha1, piece, bytes) =>
-    change(sha1, (store) => {
+    withManifest(sha1, (store) => {
       contentOf(sha1).requireDisks();
       store.put(piece, bytes);
       return store.takeNews();
     }),
   checked: (sha1, piece, isRight) => change(sha1, (store) => store.checked(piece, isRight)),
   claim: (sha1, overwrite, keepsEdits) =>
-    changeOnce(sha1, (store) => {
-      contentOf(sha1).requireDisks();
-      contentOf(sha1).applied?.prepare();
+    changeInTurns(sha1, function* ({ store, applied, requireDisks }) {
+      requireDisks();
+      if (applied) yield* applied.prepare();
       return { lost: store.claim(overwrite, keepsEdits), restored: store.restored, news: store.takeNews() };
     }),
   choose: (sha1, unwanted) =>
@@ -325,7 +353,7 @@ answerCalls<WritingCalls>({
       store.adopt(unchanged, areCopies);
       return bitfieldsOf(store);
     }),
-  finish: (sha1, looksForChanges) => changeOnce(sha1, () => finish(contentOf(sha1), looksForChanges)),
+  finish: (sha1, looksForChanges) => changeInTurns(sha1, (content) => finish(content, looksForChanges)),
   news: (sha1) => contentOf(sha1).store.takeNews(),
   verified: (sha1, states) => change(sha1, (store) => store.verified(states)),
   doubtAll(sha1) {
@@ -344,15 +372,18 @@ answerCalls<WritingCalls>({
   saveNotCopied: (sha1, notCopied) => database.saveNotCopied(sha1, notCopied),
   close: (sha1) => closeContent(sha1),
   deletable: (sha1) => contentOf(sha1).store.deletable(),
-  remove(sha1, deletesFiles) {
+  async remove(sha1, deletesFiles) {
     try {
       // A content whose files could not be opened has rows too.
       if (!open.has(sha1)) return;
-      const { applied, isAtomic } = contentOf(sha1);
-      closeContent(sha1, (store) => {
-        if (deletesFiles && applied) applied.deleteAll();
+      const { store, applied, isAtomic, groupTimer } = contentOf(sha1);
+      clearTimeout(groupTimer);
+      try {
+        if (deletesFiles && applied) await inTurns(applied.deleteAll());
         else if (deletesFiles && !isAtomic) store.deleteFiles();
-      });
+      } finally {
+        closeContent(sha1, () => {});
+      }
     } finally {
       database.removeContent(sha1);
     }
@@ -366,4 +397,5 @@ answerCalls<WritingCalls>({
   },
   install: (place, record) => installRecord(database, place, record),
   stop,
-});
+};
+answerCalls<WritingCalls>(inOrderOfContent(answers));

@@ -42,7 +42,9 @@ test('comparing many chunks takes many steps', () => {
 test('the chunks of a real file never count as too short to use', () => {
   const runs = fc.array(fc.tuple(fc.boolean(), fc.constantFrom(1, 100, 8_191, 8_192, 8_193, 33_000, 131_073)));
   const isUsed = fc.property(runs, (list) => {
-    const bytes = Buffer.concat(list.map(([isZeros, length], at) => (isZeros ? Buffer.alloc(length) : noise(length, at + 1))));
+    const bytes = Buffer.concat(
+      list.map(([isZeros, length], at) => (isZeros ? Buffer.alloc(length) : noise(length, at + 1))),
+    );
     const { manifest, info } = testManifest({ a: bytes, b: 'x', c: 'y' });
     assert.ok(atOnce(storedIndex(manifest.bytes, info)));
   });
@@ -61,8 +63,12 @@ test('long work lets the event loop run', async () => {
 });
 
 test('the store serves other contents while it applies a tree, keeps the order for that one, and reports briefly', async (t) => {
-  const links = (name: string, target: string) => Array.from({ length: 2_000 }, (_, at) => [`${name}${at}`, { target }]);
-  const copy = new TestCopy(t, Object.fromEntries([['file', 'x'], ...links('a', 'file'), ...links('b', '.swarmkeeper-a')]));
+  const links = (name: string, target: string) =>
+    Array.from({ length: 2_000 }, (_, at) => [`${name}${at}`, { target }]);
+  const copy = new TestCopy(
+    t,
+    Object.fromEntries([['file', 'x'], ...links('a', 'file'), ...links('b', '.swarmkeeper-a')]),
+  );
   await copy.begin();
   await copy.giveManifest();
   await copy.put();
@@ -74,5 +80,8 @@ test('the store serves other contents while it applies a tree, keeps the order f
   ]);
   assert.deepEqual(order, ['other, 0 applied', 'same, 1 applied']);
   assert.ok(copy.reports[0].length < 100);
-  assert.deepEqual(groupNotCopied(copy.reports[0]).map(({ count, paths }) => [count, paths.length]), [[2_000, 20]]);
+  assert.deepEqual(
+    groupNotCopied(copy.reports[0]).map(({ count, paths }) => [count, paths.length]),
+    [[2_000, 20]],
+  );
 });

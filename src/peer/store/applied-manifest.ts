@@ -142,13 +142,14 @@ export class AppliedManifest {
 
   *#treePlace(): Steps<TreePlace> {
     const { database, store, info, folder } = this.#options;
-    const sinceMs = database.added(this.#sha1);
+    const [sinceMs, { folderOwner }] = [database.added(this.#sha1), store];
     return {
       top: join(folder, info.files[0].path[0]),
       tree: (yield* this.#loading()).manifest,
       files: info.files,
       unwanted: store.unwanted,
-      isOwnFolder: store.isOwnFolder,
+      isOwnFolder: folderOwner === 'peer',
+      isLent: folderOwner === 'lent',
       ...(sinceMs !== undefined && { sinceMs }),
     };
   }

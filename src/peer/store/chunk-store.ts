@@ -22,6 +22,7 @@ import { ModesAndTimes } from './modes-and-times.ts';
 import { FileEdits } from './ownership/file-edits.ts';
 import { FinalNames } from './ownership/final-names.ts';
 import { OwnFiles } from './ownership/own-files.ts';
+import type { FolderOwner } from './ownership/owner.ts';
 import type { FileStates } from './ownership/sealed-files.ts';
 import type { StateList } from './ownership/state-list.ts';
 import { VerifiedFiles } from './ownership/verified-files.ts';
@@ -146,9 +147,9 @@ export class ChunkStore {
     return this.names.parts.some(isWanted) || Iterator.from(wantedPieces(info, this.#unwanted)).some(isMissing);
   }
 
-  /** True if this peer created the content's folder. @throws {FileError} */
-  get isOwnFolder(): boolean {
-    return this.#parts.own.isOwnFolder();
+  /** @throws {FileError} */
+  get folderOwner(): FolderOwner {
+    return this.#parts.own.folderOwner();
   }
 
   /** Bytes in the open group. */

@@ -164,6 +164,11 @@ export class DiskFiles implements FileLayer {
     });
   }
 
+  isUnused(path: FilePath): boolean {
+    const { place } = this.#locate(path);
+    return this.#guard(place, () => readdirSync(place).every((name) => name === 'lost+found'));
+  }
+
   removeFolder(path: FilePath): void {
     const file = this.#locateToChange(path);
     const { place, folder } = file;

@@ -105,6 +105,8 @@ export interface FileLayer {
   identify(path: FilePath, kind?: 'file' | 'folder'): FileIdentity | undefined;
   /** Deletes a file. Its other hard links keep the contents. */
   remove(path: FilePath): void;
+  /** Returns whether a folder is as empty as a new disk. */
+  isUnused(path: FilePath): boolean;
   /** Deletes a folder if it is empty. */
   removeFolder(path: FilePath): void;
   /**

@@ -106,14 +106,14 @@ class Applying {
     const former = yield* byPath(this.#former.links);
     const formerTarget = ({ path }: ManifestLink) => former.get(keyOf(path))?.target;
     const placed = yield* this.#tryAll(this.#tree.links, 'link', (link) => this.#findPlace(link, formerTarget(link)));
-    const { top, isOwn: isOwnFolder } = this.#copy;
-    const refused = yield* judgeLinks(placed, { top, isOwnFolder, planned: placed });
+    const { top, allowsHidden } = this.#copy;
+    const refused = yield* judgeLinks(placed, { top, allowsHidden, planned: placed });
     const linked = yield* this.#tryAll(placed, 'link', (link) => {
       this.#removeIfRefused(link, refused.get(link));
       this.#makeLink(link, formerTarget(link));
     });
     // Only the disk knows which names it takes for the same.
-    const late = yield* judgeLinks(linked, { top, isOwnFolder });
+    const late = yield* judgeLinks(linked, { top, allowsHidden });
     return yield* this.#tryAll(linked, 'link', (link) => this.#removeIfRefused(link, late.get(link)));
   }
 
@@ -121,7 +121,7 @@ class Applying {
     const { place, stats } = this.#copy.find(path);
     if (stats?.isDirectory()) return;
     if (stats) throw new Refusal(IN_THE_WAY);
-    const problem = judgeNames(path, this.#copy.isOwn);
+    const problem = judgeNames(path, this.#copy.allowsHidden);
     if (problem) throw new Refusal(problem);
     try {
       mkdirSync(place, (mode & MODE_BITS) | OWNER_ENTERS | OWNER_WRITES);

@@ -33,6 +33,8 @@ export interface TreePlace {
   readonly unwanted?: FileSet | undefined;
   /** Whether this peer created `top`. */
   readonly isOwnFolder: boolean;
+  /** See `FolderOwner`. */
+  readonly isLent?: boolean | undefined;
   /** When the download began, as a Unix time. In a folder of the user, only what was created later counts as this peer's. */
   readonly sinceMs?: number | undefined;
 }
@@ -72,9 +74,8 @@ export class CopyFolder {
     this.#folders = new RealFolders(outer);
   }
 
-  /** Whether this peer created the content's folder. */
-  get isOwn(): boolean {
-    return this.#copy.isOwnFolder;
+  get allowsHidden(): boolean {
+    return this.#copy.isOwnFolder || this.#copy.isLent === true;
   }
 
   /** @throws {Refusal} if its name is invalid here, or its folder is not a real one; the system's error */
@@ -90,8 +91,8 @@ export class CopyFolder {
 
   /** Returns whether this peer created something that the tree has too. */
   isOurs({ place, stats }: Found): boolean {
-    const { isOwnFolder, sinceMs } = this.#copy;
-    if (isOwnFolder || this.#created.has(place)) return true;
+    const { isOwnFolder, isLent, sinceMs } = this.#copy;
+    if (isOwnFolder || (isLent && place !== this.top) || this.#created.has(place)) return true;
     const hasBirthTime = stats !== undefined && !isNumber(identityOf(stats).identity);
     return place !== this.top && hasBirthTime && sinceMs !== undefined && stats.birthtimeMs >= sinceMs;
   }

@@ -13,18 +13,18 @@ export type { PlannedEntry };
 export interface JudgedCopy {
   /** The content's folder: absolute, without links. */
   readonly top: string;
-  /** Whether this peer created it. */
-  readonly isOwnFolder: boolean;
+  /** Whether it was new or empty when the download began. */
+  readonly allowsHidden: boolean;
   /** The links that will be created, and the links and folders that will be replaced or removed. For other paths, the disk counts. */
   readonly planned?: Iterable<PlannedEntry>;
 }
 
 /** Returns why a copy must not get a new folder or link with these names on its way; undefined if it may. */
-export function judgeNames(names: readonly string[], isOwnFolder: boolean): string | undefined {
+export function judgeNames(names: readonly string[], allowsHidden: boolean): string | undefined {
   if (!names.every((name) => isStorable(name, LOCAL_PATHS))) return 'this system does not allow such a name';
   if (names.some((name) => isOwnName(name) || isLikeWorkFolder(name))) return 'Swarmkeeper needs such names for itself';
   // Hidden entries can change what programs do, so the user's folder gets none, as it gets no hidden files (`OwnFiles`).
-  if (isOwnFolder || !names.some((name) => name.startsWith('.'))) return undefined;
+  if (allowsHidden || !names.some((name) => name.startsWith('.'))) return undefined;
   return 'it is hidden or leads to something hidden, and this download did not create the folder';
 }
 
@@ -34,7 +34,7 @@ export function judgeNames(names: readonly string[], isOwnFolder: boolean): stri
  */
 export function* judgeLinks<Link extends Pick<ManifestLink, 'path' | 'target'>>(
   links: Iterable<Link>,
-  { top, isOwnFolder, planned = [] }: JudgedCopy,
+  { top, allowsHidden, planned = [] }: JudgedCopy,
 ): Steps<Map<Link, string>> {
   const ends = new LinkEnds(top);
   for (const entry of planned) yield ends.plan(entry);
@@ -43,7 +43,7 @@ export function* judgeLinks<Link extends Pick<ManifestLink, 'path' | 'target'>>(
     const { path, target } = link;
     const plain = path.length > 0 && plainTarget(target, path.length - 1);
     const problem = plain
-      ? judgeNames([...new Set(path.concat(plain.names))], isOwnFolder)
+      ? judgeNames([...new Set(path.concat(plain.names))], allowsHidden)
       : 'it could lead outside the folder';
     if (problem) refused.set(link, problem);
     else if (yield* ends.leadsOutside(path, target)) {

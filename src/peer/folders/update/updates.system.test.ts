@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import {
   chmodSync,
   existsSync,
+  mkdirSync,
   readdirSync,
   readFileSync,
   realpathSync,
@@ -180,6 +181,22 @@ describe('updates of a peer', { concurrency: true }, () => {
     assert.deepEqual(readEntries(path), inFirst);
     await student.peer.remove(one, { deleteFiles: true });
     assert.deepEqual(readdirSync(student.downloads), []);
+  });
+
+  test('a folder that was empty gets hidden entries in each version, and stays as the user made it', async (t) => {
+    const machine = testMachines(t);
+    const [teacher, student, other] = await Promise.all([machine(), machine(), machine()]);
+    for (const { lesson } of [student, other]) mkdirSync(lesson, { recursive: true, mode: 0o700 });
+    writeFileSync(join(other.lesson, 'mine'), 'mine');
+    let sha1 = '';
+    for (const number of [1, 2, 3]) {
+      sha1 = await teacher.publish({ task: 'one', [`.file${number}`]: 'x', [`.link${number}`]: '-> task' });
+      await student.get(sha1, teacher, UPDATE);
+      assert.deepEqual(student.entries(), teacher.entries());
+    }
+    await assert.rejects(other.get(sha1, teacher), /hidden files such as/);
+    await student.peer.remove(sha1, { deleteFiles: true });
+    assert.deepEqual([statSync(student.lesson).mode & 0o777, student.entries()], [0o700, {}]);
   });
 
   test('a full disk pauses an update and leaves the old version, until there is room', async (t) => {

@@ -8,7 +8,7 @@ import { FileError, type FileIdentity, type FileLayer, type FilePath } from '../
 import type { PartNames } from '../part-names.ts';
 import { FileEvidence } from './file-evidence.ts';
 import { filledAs, formatRecord, GIVEN_BACK, type MadeRecord, madeAs, parseRecord } from './made-record.ts';
-import { isPeersFolder, isRecordedFile, ownerOf, recognized } from './owner.ts';
+import { type FolderOwner, isRecordedFile, ownerOf, ownerOfFolder, recognized } from './owner.ts';
 import { changeError } from './sealed-files.ts';
 
 /** The index in MADE that stands for the folder of a content with several files. */
@@ -184,7 +184,7 @@ export class OwnFiles {
    * @throws {FileError}
    */
   delete(places: readonly number[]): void {
-    const isOwnFolder = this.#info.isFolder && this.isOwnFolder();
+    const isOwnFolder = this.#info.isFolder && this.folderOwner() === 'peer';
     const folders = new Map<string, FilePath>();
     for (const place of places) {
       const path = this.#path(place);
@@ -308,19 +308,25 @@ export class OwnFiles {
   }
 
   /**
-   * Refuses to add hidden files to a folder that this download did not create. They can change what programs do (`.git/hooks`,
+   * Refuses to add hidden files to a folder in which the user had something. They can change what programs do (`.git/hooks`,
    * `.envrc`).
    * @throws {FileError} FOLDER_EXISTS
    */
   requireOwnFolder(missing: readonly FilePath[]): void {
-    const isOwn = this.isOwnFolder();
+    const there = this.#info.isFolder && this.folderOwner() === 'user' && this.#identify(TOP_FOLDER);
+    if (!there) return;
+    if (this.#files.isUnused(this.#path(TOP_FOLDER))) {
+      this.#note(TOP_FOLDER, filledAs(there.identity, undefined));
+      this.save();
+      return;
+    }
     const hidden = missing.find((path) => path.some((name, depth) => depth > 0 && name.startsWith('.')));
-    if (!hidden || isOwn || !this.#identify(TOP_FOLDER)) return;
+    if (!hidden) return;
     const name = hidden[0];
     throw new FileError(
       'FOLDER_EXISTS',
       name,
-      `${name} already exists, and hidden files such as ${hidden.join('/')} are only written to a folder that this download created; move it away`,
+      `${name} already exists, and hidden files such as ${hidden.join('/')} are only written to a folder that was new or empty; move it away`,
     );
   }
 
@@ -379,12 +385,11 @@ export class OwnFiles {
     return owner === 'peer';
   }
 
-  /** Returns whether this peer created the top folder. */
-  isOwnFolder(): boolean {
+  folderOwner(): FolderOwner {
     const record = this.#record(TOP_FOLDER);
     const there = record && this.#identify(TOP_FOLDER);
-    if (!there) return false;
-    return isPeersFolder(record, there.identity, () => {
+    if (!there) return 'user';
+    return ownerOfFolder(record, there.identity, () => {
       const hasFile = this.#info.files.some(({ length }, place) => {
         if (length === 0) return false;
         const isResumed = this.#made.get(place)?.origin === 'resumed' && this.isMade(place);

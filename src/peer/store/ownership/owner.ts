@@ -36,12 +36,23 @@ export function ownerOf(file: FileFacts): Owner {
   return isRecorded || record.isUnproven ? 'peer' : 'copy';
 }
 
-/** Returns whether this peer created the content's folder. If its number cannot tell, a file in it that this peer created does. */
-export function isPeersFolder(record: MadeRecord | undefined, identity: string, hasPeersFile: () => boolean): boolean {
-  if (!record) return false;
+/**
+ * - `peer`: this peer created it.
+ * - `lent`: the user's, but it was empty when the download began, as a new volume is. Its entries are treated as in a new folder.
+ */
+export type FolderOwner = 'peer' | 'lent' | 'user';
+
+/** Judges the content's folder. If its number cannot tell, a file in it that this peer created does. */
+export function ownerOfFolder(
+  record: MadeRecord | undefined,
+  identity: string,
+  hasPeersFile: () => boolean,
+): FolderOwner {
+  if (!record) return 'user';
   // The process was killed, or the disk was full, while it created the folder.
-  if (record.identity === '') return true;
-  return isNumber(record.identity) || isNumber(identity) ? hasPeersFile() : record.identity === identity;
+  if (record.identity === '') return 'peer';
+  const isSame = isNumber(record.identity) || isNumber(identity) ? hasPeersFile() : record.identity === identity;
+  return !isSame ? 'user' : record.origin === 'found' ? 'lent' : 'peer';
 }
 
 /** Returns whether a file is known to be the one in the record. */

@@ -96,6 +96,10 @@ export class PowerCutFiles implements FileLayer {
   /** Does nothing: a folder exists only as long as it contains a file. */
   removeFolder(): void {}
 
+  isUnused(): boolean {
+    return this.#files.size === 0;
+  }
+
   content(path: FilePath): Uint8Array | undefined {
     return this.#files.get(path.join('/'))?.bytes;
   }

@@ -1,5 +1,7 @@
 import { join } from 'node:path';
 import { Bitfield } from '../../../picking/bitfield.ts';
+import { filledAs, formatRecord } from '../../../store/ownership/made-record.ts';
+import type { FolderOwner } from '../../../store/ownership/owner.ts';
 import type { KeptFile } from '../../disk/kept-files.ts';
 import type { Place } from '../../disk/place.ts';
 import { manifestHash } from '../../manifest/manifest-hash.ts';
@@ -69,7 +71,7 @@ export function handOverOf(place: Place, { journal, folder, kept, refused }: Swi
       lengths: Float64Array.from(files, ({ length }) => length),
       stamps: seen.map((each) => (each?.bytes ? each.changed : undefined)),
       made: seen.map((each, at) => (foreign.has(at) ? undefined : each?.identity)),
-      madeFolder: stored.isOwnFolder && top?.kind === 'folder' ? top.identity : undefined,
+      madeFolder: top?.kind === 'folder' ? folderRecord(stored, top.identity) : undefined,
       isApplied: true,
       isAtomic: folder !== place.folder,
       isProven: verified !== undefined,
@@ -83,7 +85,7 @@ export function notKept(paths: readonly string[], what: 'mode' | 'time'): NotCop
   return paths.slice(0, 1).map((path) => ({ path: path.slice(path.indexOf('/') + 1), what, reason }));
 }
 
-export function storedOf(local: LocalVersion, version: Uint8Array | undefined, isOwnFolder: boolean): StoredVersion {
+export function storedOf(local: LocalVersion, version: Uint8Array | undefined, owner: FolderOwner): StoredVersion {
   const { sha1, metainfo, manifestBytes, renamed, unwanted } = local;
   return {
     sha1,
@@ -92,7 +94,8 @@ export function storedOf(local: LocalVersion, version: Uint8Array | undefined, i
     version: version && textOf(version),
     renamed: [...renamed],
     unwanted: textOf(unwanted.bytes),
-    isOwnFolder,
+    isOwnFolder: owner === 'peer',
+    isLent: owner === 'lent',
   };
 }
 
@@ -112,6 +115,10 @@ export function textOf(bytes: Uint8Array): string {
 
 export function bytesOf(text: string | undefined): Uint8Array | undefined {
   return text === undefined ? undefined : new Uint8Array(Buffer.from(text, 'base64'));
+}
+
+function folderRecord({ isOwnFolder, isLent }: StoredVersion, identity: string): string | undefined {
+  return isOwnFolder ? identity : isLent ? formatRecord(filledAs(identity, undefined)) : undefined;
 }
 
 /** FAT stores times in steps of two seconds. */

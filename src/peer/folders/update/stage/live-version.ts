@@ -3,7 +3,7 @@ import type { TorrentInfo } from '../../../../bittorrent/metainfo.ts';
 import { foldCase } from '../../../../bittorrent/torrent-paths.ts';
 import { Bitfield } from '../../../picking/bitfield.ts';
 import { parseRecord } from '../../../store/ownership/made-record.ts';
-import { isPeersFolder, type Owner, ownerOf, recognized } from '../../../store/ownership/owner.ts';
+import { type FolderOwner, type Owner, ownerOf, ownerOfFolder, recognized } from '../../../store/ownership/owner.ts';
 import { hashOfPiece } from '../../../store/piece-hash.ts';
 import { parentOf, withParents } from '../../disk/paths.ts';
 import type { Place } from '../../disk/place.ts';
@@ -37,8 +37,7 @@ export class LiveVersion extends LocalVersion {
     }
   }
 
-  /** Whether this peer created the content's folder, rather than adding files to one of the user. */
-  get isOwnFolder(): boolean {
+  get folderOwner(): FolderOwner {
     const { madeFolder } = this.record;
     const there = this.#live.seen(this.savedAs);
     const record = madeFolder === undefined ? undefined : parseRecord(madeFolder);
@@ -47,7 +46,7 @@ export class LiveVersion extends LocalVersion {
       const seen = this.#live.seen(this.paths[place]);
       return seen ? this.ownerOf(place, seen) === 'peer' : this.#live.seen(this.partPath(place)) !== undefined;
     };
-    return there?.kind !== 'folder' || isPeersFolder(record, there.identity, () => this.places.some(isPeers));
+    return there?.kind !== 'folder' ? 'peer' : ownerOfFolder(record, there.identity, () => this.places.some(isPeers));
   }
 
   get isComplete(): boolean {

@@ -72,8 +72,9 @@ export class ChangePlan {
     const newFolders = parentsFirst(needed).filter((path) => !isFolder(path));
     const changed = [...leaving, ...arriving].map(({ path }) => parentOf(path));
     const touched = withParents([...changed, ...goneFolders, ...newFolders, ...this.#withOtherAttributes(wanted)]);
-    const { isOwnFolder } = old;
-    const folders = parentsFirst(touched).map((path) => this.#folder(path, wanted.get(path), isOwnFolder));
+    const { folderOwner } = old;
+    const isOwn = (path: string) => folderOwner === 'peer' || (folderOwner === 'lent' && path !== old.savedAs);
+    const folders = parentsFirst(touched).map((path) => this.#folder(path, wanted.get(path), isOwn(path)));
     return { leaving, goneFolders, newFolders, arriving, files, folders };
   }
 

@@ -28,12 +28,12 @@ export function stageTree(
   disks: WorkDisks,
   top: string,
 ): StagedTree {
-  const { isOwnFolder } = old;
+  const allowsHidden = old.folderOwner !== 'user';
   const wanted = next.tree;
   const [folders, links] = [new Map<string, ManifestFolder>(), new Map<string, string | undefined>()];
   const notCopied: NotCopied[] = [];
   for (const [path, folder] of wanted.folders) {
-    const reason = live.seen(path)?.kind === 'folder' ? undefined : judgeNames(folder.path, isOwnFolder);
+    const reason = live.seen(path)?.kind === 'folder' ? undefined : judgeNames(folder.path, allowsHidden);
     if (reason) notCopied.push({ path: folder.path.join('/'), what: 'folder', reason });
     else folders.set(path, folder);
   }
@@ -41,7 +41,7 @@ export function stageTree(
   const isLink = (path: string) => live.seen(path)?.kind === 'other';
   const replaced = wanted.links.size === 0 ? [] : [...folders.keys(), ...next.paths].filter(isLink);
   const planned = [...replaced.map((path) => ({ path: path.split('/').slice(1) })), ...wanted.links.values()];
-  const refused = atOnce(judgeLinks(wanted.links.values(), { top, isOwnFolder, planned }));
+  const refused = atOnce(judgeLinks(wanted.links.values(), { top, allowsHidden, planned }));
   for (const [path, link] of wanted.links) {
     const name = live.seen(path)?.mark === linkMark(link.target) ? undefined : hash('sha1', `link ${path}`);
     const create = (at: string) => {
@@ -64,7 +64,7 @@ export function removeEscapingLinks(next: LocalVersion, folder: string, live: Li
   const refused = atOnce(
     judgeLinks(
       there.map(([, link]) => link),
-      { top, isOwnFolder: true },
+      { top, allowsHidden: true },
     ),
   );
   return there.flatMap(([path, link]) => {

@@ -158,7 +158,7 @@ export class StagedUpdate {
     const { place, work, calls } = this.#options;
     const { next, files } = this;
     const [live, old, { disks, versions }] = [this.#live, this.#old, work];
-    const { isOwnFolder } = old;
+    const { folderOwner } = old;
     const top = join(realpathSync.native(place.folder), relative(place.folder, live.at(place.savedAs)));
     const tree = stageTree(old, next, live, disks, top);
     const planned = plan.change(whereabouts, tree);
@@ -193,7 +193,7 @@ export class StagedUpdate {
       ...{ from: old.sha1, change, isRepair, keptIn },
       shown: isNewFolder ? versions.build(whole(), calls) : undefined,
       next: {
-        ...storedOf(next, version, isOwnFolder),
+        ...storedOf(next, version, folderOwner),
         marks,
         foreign: placesThat((where) => where === 'live').filter((at) => !plan.isMade(at)),
         partial: placesThat((where) => where === 'partial'),
@@ -202,7 +202,7 @@ export class StagedUpdate {
     };
     const lacking = [...planned.leaving, ...planned.arriving].filter(({ mark }) => mark === undefined);
     const switched = await work.switchTo(journal, {
-      ...storedOf(old, old.record.version, isOwnFolder),
+      ...storedOf(old, old.record.version, folderOwner),
       retired,
       at: former === undefined ? keptIn : versions.targetOf(former),
       lacking: lacking.map(({ path }) => path).filter((path) => old.placeOf(path) !== undefined),
@@ -269,12 +269,12 @@ export class StagedUpdate {
     const path = pathOfPlace(this.#options.place);
     if (this.#isAtomic && this.next.unwanted.count > 0)
       throw new FileError('UNWRITABLE', path, `${path} has only whole versions, so its files cannot be chosen`);
-    if (this.#old.isOwnFolder) return;
+    if (this.#old.folderOwner !== 'user') return;
     const hidden = this.next.paths.find(
       (each, at) => each.includes('/.') && !this.next.unwanted.has(at) && this.#old.placeOf(each) === undefined,
     );
     if (hidden === undefined) return;
-    const message = `hidden files such as ${hidden} are only written to a folder that a download created, and ${path} is yours; move it away`;
+    const message = `hidden files such as ${hidden} are only written to a folder that was new or empty, and ${path} is yours; move it away`;
     throw new FileError('FOLDER_EXISTS', path, message);
   }
 }

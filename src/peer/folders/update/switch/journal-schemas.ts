@@ -19,6 +19,7 @@ const STORED_VERSION = z.object({
   renamed: z.array(z.tuple([index, z.array(name)])),
   unwanted: bytes,
   isOwnFolder: z.boolean(),
+  isLent: z.boolean().optional(),
 });
 
 export const PREVIOUS_VERSION = STORED_VERSION.extend({

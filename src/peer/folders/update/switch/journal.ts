@@ -22,6 +22,8 @@ export interface StoredVersion {
   readonly unwanted: string;
   /** Whether this peer created the content's folder. */
   readonly isOwnFolder: boolean;
+  /** See `FolderOwner`. */
+  readonly isLent?: boolean | undefined;
 }
 
 /** The version that the last update replaced. */

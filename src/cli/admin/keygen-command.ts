@@ -1,4 +1,5 @@
 import { rm, writeFile } from 'node:fs/promises';
+import { basename } from 'node:path';
 import { Command } from '@commander-js/extra-typings';
 import { formatMemberKey, generateMemberKey } from '../../cluster/transport/member-key.ts';
 import { newFileProblem } from '../../runtime/file-problem.ts';
@@ -31,6 +32,8 @@ export function keygenCommand() {
         printLine(`The key is in ${out}. Next: copy it to each machine, and use it for one of these:`);
         printLine(`  a cluster      start every instance with --key-file ${out}`);
         printLine(`  sending files  run \`swarmkeeper peer\` and \`swarmkeeper send\` with --key-file ${out}`);
+        if (!/key/i.test(basename(out)))
+          printLine('Put "key" into its name, so that `swarmkeeper share` recognises it and leaves it out.');
       }
     });
 }

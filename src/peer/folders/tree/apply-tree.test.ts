@@ -120,7 +120,7 @@ test('links are judged by what the copy will have, before any of them exists', (
   const top = makeEntries(newTop(), 'sub/mine -> ../..', 'sub/far -> no/../../..', 'old -> sub', 'root -> /');
   const links = ['new/mine', 'old/mine', 'sub/far/x', 'root/x', 'sub/mine/tree/sub'].map((to, at) => link(`${at}`, to));
   const refused = (planned: PlannedEntry[]) =>
-    [...atOnce(judgeLinks(links, { top, isOwnFolder: true, planned })).keys()].map(({ target }) => target);
+    [...atOnce(judgeLinks(links, { top, allowsHidden: true, planned })).keys()].map(({ target }) => target);
   assert.deepEqual(refused([]), ['old/mine', 'sub/far/x', 'root/x']);
   assert.deepEqual(refused([link('new', 'sub'), { path: ['old'] }]), ['new/mine', 'sub/far/x', 'root/x']);
 });
@@ -152,7 +152,7 @@ test('each link costs a few looks at the disk, however long its target and its c
 test('a chain may be longer than the call stack', () => {
   const top = makeEntries(newTop(), '20000 -> ..');
   const planned = Array.from({ length: 20_000 }, (_, at) => link(`${at}`, `${at + 1}`));
-  assert.equal(atOnce(judgeLinks(planned, { top, isOwnFolder: true, planned })).size, planned.length);
+  assert.equal(atOnce(judgeLinks(planned, { top, allowsHidden: true, planned })).size, planned.length);
 });
 
 test('whatever links two versions have, none leads outside', () => {

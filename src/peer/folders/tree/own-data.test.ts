@@ -21,12 +21,13 @@ test('leaves out keys and tokens under any name that shows them, but no checksum
   writeFileSync(join(top, 'copy'), formatMemberKey(key));
   writeFileSync(join(top, 'other.key'), `# lab\r\n${formatMemberKey(generateMemberKey())}`);
   writeFileSync(join(top, 'task.sha256'), formatMemberKey(generateMemberKey()));
+  writeFileSync(join(top, 'Key.bak'), formatMemberKey(generateMemberKey()));
   writeFileSync(join(top, 'places.key'), Buffer.alloc(32, 1));
   linkSync(join(top, 'token'), join(top, 'twin'));
   const own = { paths: [join(top, 'token'), join(top, 'missing')], key };
   const source = await findSource(top, { own });
   assert.deepEqual(namesOf(source), ['talk.key', 'task', 'task.sha256']);
-  assert.deepEqual(ownOf(source), ['copy', 'other.key', 'places.key', 'token', 'twin']);
+  assert.deepEqual(ownOf(source), ['Key.bak', 'copy', 'other.key', 'places.key', 'token', 'twin']);
   for (const name of ownOf(source)) await assert.rejects(findSource(join(top, name), { own }), { code: 'OWN_DATA' });
 });
 

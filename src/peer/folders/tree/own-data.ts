@@ -43,7 +43,9 @@ export class OwnDataCheck {
     if (stats.size === PLACES_KEY.bytes) return PLACES_KEY.name.test(basename(place));
     // The digits alone could be a checksum.
     if (place.endsWith('.key')) return keyIn(place) !== undefined;
-    return Boolean(this.#key && BARE_KEY_BYTES.includes(stats.size) && keyIn(place)?.equals(this.#key));
+    const isNamedKey = /key/i.test(basename(place));
+    const key = (isNamedKey || this.#key) && BARE_KEY_BYTES.includes(stats.size) ? keyIn(place) : undefined;
+    return key !== undefined && (isNamedKey || key.equals(this.#key!));
   }
 
   /** @param names of its entries, if they are at hand */

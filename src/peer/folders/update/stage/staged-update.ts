@@ -14,6 +14,8 @@ import { look, markOf, type SwitchCalls, syncEntries, tryLink, withOpen } from '
 import { copyEntry } from '../../disk/move-entry.ts';
 import { parentOf } from '../../disk/paths.ts';
 import { type Place, pathOfPlace } from '../../disk/place.ts';
+import { condensed } from '../../tree/not-copied.ts';
+import { isLikeWorkFolder } from '../../tree/own-names.ts';
 import type { LiveRecord, VersionRecord } from '../records.ts';
 import { changedPaths, NO_CHANGE, retiredBy } from '../switch/change.ts';
 import type { PreviousVersion } from '../switch/journal.ts';
@@ -209,7 +211,7 @@ export class StagedUpdate {
     });
     const handOver = handOverOf(place, switched, isProven ? { next, live } : undefined);
     const unkept = [...notKept(refused.mode, 'mode'), ...notKept(refused.time, 'time')];
-    return { ...handOver, notCopied: [...tree.notCopied, ...unkept, ...handOver.notCopied] };
+    return { ...handOver, notCopied: condensed([...tree.notCopied, ...unkept, ...handOver.notCopied]) };
   }
 
   #whereaboutsOf(place: number): Whereabouts {
@@ -238,13 +240,10 @@ export class StagedUpdate {
     // Most versions bring no new name, and trying all names on the disk takes time.
     const areKnown = ({ paths }: FilePaths) =>
       paths === old.paths || paths.every((path) => path === '' || old.placeOf(path) !== undefined);
-    if (
-      this.#options.old &&
-      old.renamed.size === 0 &&
-      torrent.name === old.savedAs &&
-      areKnown(filePathsOf(torrent.files))
-    )
-      return new Map();
+    const isPlain = this.#options.old && old.renamed.size === 0 && torrent.name === old.savedAs;
+    // Release 0.3.0 has stored such names as they are.
+    const posesAsOurs = () => torrent.files.some(({ path }) => path.some(isLikeWorkFolder));
+    if (isPlain && areKnown(filePathsOf(torrent.files)) && !posesAsOurs()) return new Map();
     return storablePaths({ info: torrent, ...this.#options.place, former: new Map() });
   }
 

@@ -260,6 +260,8 @@ export class LocalPeer implements PeerControl {
   }
 
   async remove(sha1: string, { deleteFiles }: RemoveOptions = {}): Promise<void> {
+    const content = deleteFiles && this.#peer.content(await this.following.present(sha1));
+    if (content) await this.#peer.updates.requireDisks(content);
     const staying = await this.following.end(sha1);
     if (staying === undefined) this.#existing(sha1);
     await this.#remove(staying ?? sha1, deleteFiles);

@@ -73,7 +73,7 @@ export function awayDisk(
 }
 
 export function unmountedError(mount: string, path: string): FileError {
-  const message = `${mount} is not mounted, so ${path} gets no files; mount it again. If it will not return, remove this download and get it without --update and --follow`;
+  const message = `${mount} is not mounted, so ${path} cannot be changed; mount the disk again`;
   return new FileError('UNMOUNTED', path, message);
 }
 

@@ -66,6 +66,21 @@ describe('a follower waits for its disk', { skip: userStageMissing, concurrency:
     });
   }
 
+  test('although no version comes, and its files cannot be deleted meanwhile', async (t) => {
+    const { stage, disk } = await openWithDisk(t, 'out');
+    const peer = await stage.peer();
+    assert.equal((await stage.get(['--follow', '--background']).ended()).code, 0);
+    await peer.until('the first version', () => eventsOf(peer, 'updated').length > 0);
+    disk.unplug();
+    const refused = await stage.command(['remove', 'site', '--delete-files']).ended();
+    assert.deepEqual([refused.code, /is not mounted/.test(refused.stderr)], [1, true]);
+    await peer.until('it reports the disk', () => eventsOf(peer, 'problem').at(-1)?.code === 'UNMOUNTED');
+    assert.deepEqual(eventsOf(peer, 'recovered'), []);
+    disk.plugIn();
+    await peer.until('it recovers', () => eventsOf(peer, 'recovered').length > 0);
+    assertEqual(stage, []);
+  });
+
   const BACKGROUND = [
     ['whole', []],
     ['unfinished', []],

@@ -26,6 +26,8 @@ const FIRST_RETRY_MS = 1_000;
 const LONGEST_RETRY_MS = 30_000;
 /** Looking for a disk costs next to nothing. */
 const LOOK_FOR_DISK_MS = 2_000;
+/** Nothing else tells an idle follower that its disk has gone. */
+const WATCH_DISK_MS = 10_000;
 
 export interface FollowParts {
   readonly peer: Pick<Peer, 'content' | 'isKeyOf' | 'resume' | 'updates' | 'versions'>;
@@ -152,6 +154,7 @@ export class FollowedFolder implements Following<SavedFollow> {
 
   async #loop(stop: AbortSignal): Promise<void> {
     const forget = this.#parts.peer.updates.on(this.#bell.ring);
+    const timer = setInterval(() => this.#watchDisk().catch(this.#bell.ring), WATCH_DISK_MS).unref();
     while (!stop.aborted) {
       try {
         await this.#bell.wait(stop, this.#retryAtMs && Math.max(0, this.#retryAtMs - performance.now()));
@@ -164,7 +167,15 @@ export class FollowedFolder implements Following<SavedFollow> {
       }
       this.#tell();
     }
+    clearInterval(timer);
     forget();
+  }
+
+  async #watchDisk(): Promise<void> {
+    const { folder, savedAs } = this.#saved;
+    if (savedAs === undefined || (await this.#parts.peer.updates.at({ folder, savedAs }))?.away === undefined) return;
+    this.#checked = undefined;
+    this.#bell.ring();
   }
 
   /** Does what the present state asks for, whatever has led to it. */

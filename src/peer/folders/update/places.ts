@@ -161,6 +161,6 @@ export class Places {
 function noEarlier(place: Place): UpdateError {
   return new UpdateError(
     'NO_EARLIER',
-    `this peer has not downloaded ${pathOfPlace(place)}; check the name and the folder`,
+    `this peer has not downloaded ${pathOfPlace(place)}; check the name and the folder, and use --background if you got it that way`,
   );
 }

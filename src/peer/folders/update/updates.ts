@@ -71,6 +71,12 @@ export class Updates {
     return isKnown || (await exists(pathOfPlace(place))) ? record : undefined;
   }
 
+  /** @throws UNMOUNTED if a disk of a content is away, or one of the version that it replaces */
+  async requireDisks({ sha1, update }: PeerContent): Promise<void> {
+    const stored = await this.#manager.storage.storedVersion(update?.state === 'updating' ? update.from : sha1);
+    if (stored?.savedAs !== undefined) await this.#places.recordAt({ folder: stored.folder, savedAs: stored.savedAs });
+  }
+
   /** Rejects if an update of this place would: its disk is away, or its files cannot be replaced. */
   async require(place: Place, isAtomic?: boolean): Promise<void> {
     await this.#places.updatable(place, isAtomic);

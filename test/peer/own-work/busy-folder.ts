@@ -1,7 +1,7 @@
 // Real programs work in a followed folder all the time, while random versions arrive and the follower is killed.
 
 import assert from 'node:assert/strict';
-import { watch } from 'node:fs';
+import { readFileSync, watch } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { Random } from '../../../sim/random.ts';
@@ -101,6 +101,8 @@ class Follower {
     for (const top of [copy, source]) this.#knownTrees.add(JSON.stringify(publishedIn(top)));
     const tree = readTree(copy, isNotPublished);
     const process = this.#running();
+    // If strace is killed while it starts, it leaves a stopped child behind, which keeps the pipes open.
+    await process.until('strace starts it', () => readFileSync(`/proc/${process.pid}/comm`, 'utf8') !== 'strace\n');
     const kill = () => {
       isKilled = true;
       process.kill('SIGKILL');

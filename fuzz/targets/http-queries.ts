@@ -1,14 +1,24 @@
 import assert from 'node:assert/strict';
+import { targetParser } from '../../src/bittorrent/announce-shapes.ts';
 import { parseAnnounceQuery, parseScrapeQuery, TrackerRequestError } from '../../src/bittorrent/http-query.ts';
 import { parseRequestHead } from '../../src/tracker/front-ends/http-request-head.ts';
 import { announceQuery, httpGet, scrapeQuery } from '../../test/harness/http-tracker.ts';
 import { anyList, anyNumber, anyText, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
+const SHAPES = ['/sq/KEY/announce', '/bt/announce.php?uk=KEY', '?key=KEY'];
+const parseTarget = targetParser(SHAPES);
+const STARTS = ['/announce?', ...SHAPES.map((shape) => `${shape.replace('KEY', 'k'.repeat(32))}?`)];
+
 /** HTTP announces and scrapes, from the raw request to the parsed fields. */
 export const httpQueries: Target = {
   name: 'http-queries',
-  covers: ['bittorrent/http-query.ts', 'bittorrent/tracker-target.ts', 'tracker/front-ends/http-request-head.ts'],
+  covers: [
+    'bittorrent/announce-shapes.ts',
+    'bittorrent/http-query.ts',
+    'bittorrent/tracker-target.ts',
+    'tracker/front-ends/http-request-head.ts',
+  ],
   refusals: [TrackerRequestError],
   known: ['GET /scrape?\n HTTP/1.1\r\n\r\n', 'GET /scrape?a ?b HTTP/1.1\r\n\r\n'],
   tokens: [
@@ -35,10 +45,10 @@ export const httpQueries: Target = {
       numwant: anyNumber(random),
       key: random.pick([undefined, 'abc']),
     };
-    return Buffer.from(httpGet(`/announce?${announceQuery(infoHash, random.integer(0, 65_535), fields)}`));
+    return Buffer.from(httpGet(`${random.pick(STARTS)}${announceQuery(infoHash, random.integer(0, 65_535), fields)}`));
   },
   check(input) {
-    const head = parseRequestHead(input);
+    const head = parseRequestHead(input, parseTarget);
     if (head !== undefined) assert.doesNotMatch(head.query, /[ \r\n]/);
     const query = head?.query ?? Buffer.from(input).toString('latin1');
     if (head?.path === '/scrape') {

@@ -2,6 +2,7 @@ import { STATUS_CODES } from 'node:http';
 import type { Socket } from 'node:net';
 import type { FastifyError, FastifyReply, FastifyRequest } from 'fastify';
 import { hasZodFastifySchemaValidationErrors } from 'fastify-type-provider-zod';
+import { hidePasskeys } from '../bittorrent/tracker-target.ts';
 import type { ErrorReply } from './schemas.ts';
 
 /** An error that is sent to the client with its own status and code. */
@@ -53,10 +54,9 @@ const CONFLICTS = new Set([
 
 /** Sends an error that a route threw, as JSON. Only faults of this instance are logged. */
 export function sendError(error: FastifyError, request: FastifyRequest, reply: FastifyReply): FastifyReply {
-  const { status, code, message } = describe(error);
+  const { status, code, message } = describe(error, request);
   if (status >= 500 && !UNAVAILABLE.has(code) && !(error instanceof ApiError))
-    // The rest of the URL may contain a token.
-    request.log.error({ err: error, url: request.url.split('?', 1)[0] }, 'request failed');
+    request.log.error({ err: error, url: shownPath(request) }, 'request failed');
   return reply
     .status(status)
     .type('application/json; charset=utf-8')
@@ -64,15 +64,24 @@ export function sendError(error: FastifyError, request: FastifyRequest, reply: F
 }
 
 export function sendNotFound(request: FastifyRequest, reply: FastifyReply): FastifyReply {
-  const path = request.url.split('?', 1)[0];
+  const path = shownPath(request);
   return reply
     .status(404)
     .send(errorReply('NOT_FOUND', `there is no ${request.method} ${path}; see /api/v1/openapi.json for what exists`));
 }
 
-function describe(error: FastifyError): { status: number; code: string; message: string } {
+/** Returns the path without secrets. The query may contain a token, and a mistyped announce URL a passkey. */
+function shownPath({ url }: FastifyRequest): string {
+  const [path] = url.split('?', 1);
+  return path.startsWith('/api/') ? path : hidePasskeys(path);
+}
+
+function describe(error: FastifyError, request: FastifyRequest): { status: number; code: string; message: string } {
   if (hasZodFastifySchemaValidationErrors(error)) {
     return { status: 400, code: 'BAD_REQUEST', message: validationMessage(error) };
+  }
+  if (error.code === 'FST_ERR_BAD_URL') {
+    return { status: 400, code: 'BAD_REQUEST', message: `${shownPath(request)} has a bad percent-escape` };
   }
   if (UNAVAILABLE.has(error.code)) return { status: 503, code: error.code, message: error.message };
   if (error.code === 'BAD_CURSOR') return { status: 400, code: 'BAD_REQUEST', message: `query: ${error.message}` };

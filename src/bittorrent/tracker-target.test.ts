@@ -24,6 +24,15 @@ test('moves a passkey from the path into the query, whichever letter it starts w
   }
 });
 
+test('accepts a second question mark before the fields of the client, but keeps one among them', () => {
+  for (const path of ['/announce', '/announce.php']) {
+    assert.equal(parseTrackerTarget(`${path}?passkey=k?${query}`)?.query, `passkey=k&${query}`);
+    for (const kept of ['info_hash=a?b=', 'passkey=k&info_hash=a?b=', 'peer_id=a?&info_hash=x']) {
+      assert.equal(parseTrackerTarget(`${path}?${kept}`)?.query, kept);
+    }
+  }
+});
+
 test('leaves the API and the pages alone', () => {
   const targets = [
     '/',

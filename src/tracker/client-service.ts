@@ -1,3 +1,4 @@
+import type { TargetParser } from '../bittorrent/tracker-target.ts';
 import type { ReplicatedLog } from '../cluster/replicated-log.ts';
 import type { UdpSocket } from '../net/udp/udp-socket.ts';
 import { LocalPeers } from './answering/local-peers.ts';
@@ -117,6 +118,7 @@ export class ClientService {
 
 export interface ClientServiceOptions extends Omit<PeerInfoSenderOptions, 'groups' | 'localPeers'> {
   readonly publicAddresses?: readonly string[] | undefined;
+  readonly parseTarget?: TargetParser;
   readonly log: ReplicatedLog;
   readonly applied: AppliedIndex;
 }

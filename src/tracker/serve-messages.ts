@@ -21,6 +21,8 @@ export interface ServeOptions {
   readonly publicAddresses?: readonly string[] | undefined;
   /** See `TrackerOptions.isPrivate`. */
   readonly isPrivate?: boolean | undefined;
+  /** See `TrackerOptions.announceUrls`. */
+  readonly announceUrls?: readonly string[] | undefined;
   /** Addresses and networks (CIDR) of reverse proxies. */
   readonly trustedProxies: readonly string[];
   /** How long to wait for a master before reporting that this instance is listening, in milliseconds. */

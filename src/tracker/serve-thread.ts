@@ -1,5 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { workerData } from 'node:worker_threads';
+import { targetParser } from '../bittorrent/announce-shapes.ts';
 import { LogClient } from '../cluster/engine/log-client.ts';
 import { loadNative } from '../net/platform.ts';
 import { TrustedProxies } from '../net/proxies/trusted-proxies.ts';
@@ -75,6 +76,7 @@ async function main(options: ServeOptions): Promise<void> {
   let publishedIndex = -1n;
   let publishedAt = performance.now();
 
+  const parseTarget = targetParser(options.announceUrls);
   const service = new ClientService({
     log,
     state,
@@ -83,6 +85,7 @@ async function main(options: ServeOptions): Promise<void> {
     intervalSeconds,
     sourceLimits,
     publicAddresses: options.publicAddresses,
+    parseTarget,
     tablesAreBehind: () => lag.isTooLarge,
   });
   const { groups, http, requests } = service;
@@ -120,7 +123,7 @@ async function main(options: ServeOptions): Promise<void> {
     udp: (socket) => service.serve(socket),
     group: (group, own) => service.serveGroup(group, own, () => groupGate.isOpen),
     tcp: (acceptor) =>
-      serveHttp(acceptor, http, counters, proxies, (connection) =>
+      serveHttp(acceptor, http, counters, proxies, parseTarget, (connection) =>
         notify<ServeNotice>({ type: 'connection', connection }),
       ),
   });

@@ -61,6 +61,7 @@ export async function startTracker(options: TrackerOptions): Promise<Tracker> {
         publicAddresses: options.publicAddresses,
         trustedProxies,
         isPrivate: options.isPrivate,
+        announceUrls: options.announceUrls,
         patienceMs,
         tables,
         progress,

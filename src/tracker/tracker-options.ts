@@ -40,6 +40,8 @@ export interface TrackerOptions {
   readonly intervalSeconds: number;
   /** Makes the cluster private, and serves no clients until it is. A private cluster stays private without this option. */
   readonly isPrivate?: boolean | undefined;
+  /** Further shapes of announce URL, such as `/sq/KEY/announce`. Each must pass `parseAnnounceShape`. */
+  readonly announceUrls?: readonly string[] | undefined;
   /** Limits per client address that override DEFAULT_SOURCE_LIMITS. */
   readonly sourceLimits?: Partial<SourceLimits> | undefined;
   /** Clients on the internet get these addresses, one of each family, for peers with private or loopback addresses. */

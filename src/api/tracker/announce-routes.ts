@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { FastifyPluginAsync } from 'fastify';
-import { parseTrackerTarget } from '../../bittorrent/tracker-target.ts';
+import type { TargetParser } from '../../bittorrent/tracker-target.ts';
 import type { TrustedProxies } from '../../net/proxies/trusted-proxies.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import { senderOf } from '../access/client-address.ts';
@@ -51,8 +51,8 @@ export function announceRoutes(
 }
 
 /** Returns the URL by which a request is routed. All paths of announces and scrapes lead to the two routes above. */
-export function routedUrl({ url = '/' }: IncomingMessage): string {
-  const target = parseTrackerTarget(url);
+export function routedUrl({ url = '/' }: IncomingMessage, parseTarget: TargetParser): string {
+  const target = parseTarget(url);
   return target === undefined ? url : `${target.path}?${target.query}`;
 }
 

@@ -1,6 +1,7 @@
 import swagger from '@fastify/swagger';
 import fastify, { type FastifyBaseLogger, type FastifyInstance, type FastifyRequest, LogController } from 'fastify';
 import { serializerCompiler, validatorCompiler } from 'fastify-type-provider-zod';
+import { targetParser } from '../../bittorrent/announce-shapes.ts';
 import { TrustedProxies } from '../../net/proxies/trusted-proxies.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import { type AccessSettings, ApiAccess } from '../access/api-access.ts';
@@ -38,6 +39,8 @@ export interface AppOptions extends AccessSettings {
   readonly trustedProxies?: readonly string[] | undefined;
   /** URL of the pages of a peer on this machine, with a slash at the end. */
   readonly peerPages?: string | undefined;
+  /** See `TrackerOptions.announceUrls`. */
+  readonly announceUrls?: readonly string[] | undefined;
   /** Whether everybody may have a list of all contents by a scrape without an info-hash. */
   readonly hasFullScrape?: boolean | undefined;
   /** Where opentracker's statistics are; `/stats` by default. */
@@ -85,6 +88,7 @@ declare module 'fastify' {
 /** Builds the HTTP server with all routes of an instance. It does not listen. */
 export async function buildApp(tracker: Tracker, options: AppOptions): Promise<FastifyInstance> {
   const timeouts = { ...TIMEOUTS, ...options.timeouts };
+  const parseTarget = targetParser(options.announceUrls);
   const app = fastify({
     loggerInstance: options.logger,
     logController: new LogController({ disableRequestLogging: true }),
@@ -98,7 +102,7 @@ export async function buildApp(tracker: Tracker, options: AppOptions): Promise<F
       headersTimeout: timeouts.headersMs,
       connectionsCheckingInterval: timeouts.checkMs,
     },
-    rewriteUrl: routedUrl,
+    rewriteUrl: (request) => routedUrl(request, parseTarget),
     clientErrorHandler: answerUnreadable,
     // For URLs that cannot be decoded, and methods or paths that the router refuses.
     frameworkErrors: (error, request, reply) => void sendError(error, request, reply),

@@ -195,6 +195,11 @@ export function singleInstanceCommand(name: string) {
       '--private',
       'Make the cluster a private tracker, which serves only users with a passkey (see `swarmkeeper users`). It stays private without this option',
     )
+    .option(
+      '--announce-url <url>',
+      "Further shape of announce URL, with KEY in the place of the passkey, such as '/sq/KEY/announce' or '?torrent_pass=KEY'; may be repeated. Give every instance the same ones",
+      (url: string, previous: readonly string[] | undefined): readonly string[] => [...(previous ?? []), url],
+    )
     .option('--check', 'Check the options, the configuration and the files that they name, then exit')
     .option(
       '--member <host:port>',

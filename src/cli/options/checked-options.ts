@@ -4,6 +4,7 @@ import type { CertificateFiles } from '../../api/tls/certificate-files.ts';
 import type { EtcdAccess } from '../../cluster/etcd/etcd.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
 import type { MemberNetwork } from '../../cluster/transport/open-transport.ts';
+import { checkAnnounceUrls } from '../instance/announce-urls.ts';
 import { checkEtcd, etcdAccessOf } from '../instance/etcd-access.ts';
 import { requiredKey, type SingleInstanceOptions } from '../instance/instance-options.ts';
 import { checkAddresses, checkBrokers, memberNetworkOf } from '../instance/member-network.ts';
@@ -43,6 +44,7 @@ export async function checkOptions(options: SingleInstanceOptions, command: Comm
   const key = requiredKey(options, command);
   checkBrokers(options, key !== null, command);
   checkEtcd(options, command);
+  checkAnnounceUrls(options, command);
   return {
     key,
     adminToken: await adminToken(options.adminTokenFile),

@@ -142,16 +142,16 @@ export function clientPlaces(value: string, previous: readonly ClientPlace[] | u
   return [...(previous ?? []), ...protocols.map((protocol) => ({ protocol, host: formatIp(ip)!, port: number }))];
 }
 
+/** The paths of an instance's API, pages, metrics and health checks, except `/` and the files in it. */
+export const OWN_PATH = /^\/(?:api|assets|contents|settings|users|metrics|healthz|readyz)(?:\/|$)/;
+
 /** Returns the path with a slash at its start. */
 export function statsPath(value: string): string {
   const path = `/${value.replace(/^\/+/, '')}`;
   if (!/^(?:\/[\w~+=@-][\w.~+=@-]*)+$/.test(path)) {
     throw new InvalidArgumentError('Give a path of letters, digits and dashes, such as /my-stats.');
   }
-  if (
-    parseTrackerTarget(path) ||
-    /^\/(?:api|assets|contents|settings|users|metrics|healthz|readyz)(?:\/|$)/.test(path)
-  ) {
+  if (parseTrackerTarget(path) || OWN_PATH.test(path)) {
     throw new InvalidArgumentError('The tracker uses this path for something else. Choose another.');
   }
   return path;

@@ -1,3 +1,4 @@
+import type { TargetParser } from '../../bittorrent/tracker-target.ts';
 import { parseIp } from '../../net/address.ts';
 import { endpointHost } from '../../net/linux/socket-address.ts';
 import { parseForwardingHeaders } from '../../net/proxies/forwarding-headers.ts';
@@ -20,6 +21,7 @@ export function serveHttp(
   requests: HttpRequests,
   counters: Counters,
   proxies: TrustedProxies,
+  parseTarget: TargetParser,
   handOver: (connection: HandedConnection) => void,
 ): { close(): void } {
   const from = ENDPOINT_ADDRESS[acceptor.family];
@@ -31,7 +33,7 @@ export function serveHttp(
     requests[request.path === '/announce' ? 'announce' : 'scrape'](request.query, ip, respond);
   };
   const unfinished = new UnfinishedRequests<DescriptorClient>(proxies, ({ fd, host }, head, reported) => {
-    const request = parseRequestHead(head);
+    const request = parseRequestHead(head, parseTarget);
     const client =
       request && proxies.announcerOf(reported ?? host, parseForwardingHeaders(request.proxied), request.httpVersion);
     if (request !== undefined && client !== undefined) {
@@ -42,7 +44,7 @@ export function serveHttp(
     }
   });
   acceptor.start((fd, head, endpoint) => {
-    const request = parseRequestHead(head);
+    const request = parseRequestHead(head, parseTarget);
     if (request?.proxied === '') answer(fd, request, endpoint.subarray(from, to));
     else unfinished.take(new DescriptorClient(acceptor, fd, endpoint.slice()), head);
   });

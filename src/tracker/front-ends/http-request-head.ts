@@ -1,4 +1,4 @@
-import { parseTrackerTarget, type TrackerTarget } from '../../bittorrent/tracker-target.ts';
+import { parseTrackerTarget, type TargetParser, type TrackerTarget } from '../../bittorrent/tracker-target.ts';
 import { HEAD_BYTES } from '../../net/tcp/tcp-acceptor.ts';
 
 /** A request that the fast path serves: a complete GET for an announce or a scrape, with no data after it. */
@@ -12,7 +12,10 @@ export interface TrackerRequestHead extends TrackerTarget {
  * Parses a complete request as ordinary clients send it. Returns undefined for anything else, such as a partial request, another
  * method or path, several requests in one packet, or a body. The general server handles those.
  */
-export function parseRequestHead(head: Uint8Array): TrackerRequestHead | undefined {
+export function parseRequestHead(
+  head: Uint8Array,
+  parseTarget: TargetParser = parseTrackerTarget,
+): TrackerRequestHead | undefined {
   // RFC 9112: the head ends with an empty line.
   const end = head.length;
   if (end < 16 || head[end - 1] !== LF || head[end - 2] !== CR || head[end - 3] !== LF) return undefined;
@@ -26,7 +29,7 @@ export function parseRequestHead(head: Uint8Array): TrackerRequestHead | undefin
   // The first line must not end before the HTTP version.
   if (text.indexOf('\r', start) < space || text.indexOf('\n', start) < space) return undefined;
   if (text.indexOf('\r\n\r\n', space) !== end - 4) return undefined;
-  const target = parseTrackerTarget(text.slice(start, space));
+  const target = parseTarget(text.slice(start, space));
   // The general server has the full scrape, which is a request without a query.
   if (target === undefined || target.query === '') return undefined;
   const headers = text.slice(space);

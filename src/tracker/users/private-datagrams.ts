@@ -7,7 +7,6 @@ import {
   PEER_ID_BYTES,
 } from '../../bittorrent/bep15.ts';
 import { readUrlData } from '../../bittorrent/bep41.ts';
-import { parseTrackerTarget } from '../../bittorrent/tracker-target.ts';
 import type { DatagramSlots } from '../../net/udp/datagram-slots.ts';
 import type { Announce } from '../answering/announce.ts';
 import { REFUSED, type Verdict } from '../answering/peer-info-sender.ts';
@@ -30,7 +29,7 @@ export function receiveDatagram(
 ): Verdict {
   const at = slot * stride;
   const url = readUrlData(bytes, at + ANNOUNCE_OPTIONS, at + lengths[slot]) ?? '';
-  const user = gate.identify(passkeyInQuery(parseTrackerTarget(url)?.query ?? ''));
+  const user = gate.identify(passkeyInQuery(gate.parseTarget(url)?.query ?? ''));
   if (user === undefined) return REFUSED;
   announce.peerId.set(bytes.subarray(at + ANNOUNCE_PEER_ID, at + ANNOUNCE_PEER_ID + PEER_ID_BYTES));
   const uploaded = counterAt(view, at + ANNOUNCE_UPLOADED);

@@ -1,4 +1,5 @@
 import { EVENT_STOPPED, PEER_ID_BYTES } from '../../bittorrent/bep15.ts';
+import { parseTrackerTarget, type TargetParser } from '../../bittorrent/tracker-target.ts';
 import type { Announce } from '../answering/announce.ts';
 import type { LogGroups } from '../answering/log-group.ts';
 import { DROP, type PeerInfoSender, REFUSED, WAIT } from '../answering/peer-info-sender.ts';
@@ -24,6 +25,7 @@ export interface PrivateGateOptions {
   readonly counters: Counters;
   readonly intervalSeconds: number;
   readonly tablesAreBehind: () => boolean;
+  readonly parseTarget?: TargetParser;
 }
 
 /** Reports of one user in one group of the log. This leaves four fifths of the group to others. */
@@ -36,6 +38,8 @@ const MAX_REPORTS_PER_GROUP = 512;
 export class PrivateGate {
   /** Why `identify` or `receive` refused last, for the client's user. */
   refusal = '';
+  /** Reads the URL of a UDP announce. */
+  readonly parseTarget: TargetParser;
   readonly #options: PrivateGateOptions;
   readonly #report = new Report();
   /** For each user, the reports in the open group, which is the one after `#proposed` others. */
@@ -44,6 +48,7 @@ export class PrivateGate {
 
   constructor(options: PrivateGateOptions) {
     this.#options = options;
+    this.parseTarget = options.parseTarget ?? parseTrackerTarget;
   }
 
   /** Returns the owner of a passkey that is valid now. Otherwise sets `refusal`. Call this before any other work on a request. */

@@ -90,6 +90,8 @@ export interface MemberStatus {
   readonly supportedLevel?: number | undefined;
   /** How this instance is connected to the member; undefined for this instance itself and while there is no connection. */
   readonly connection?: MemberConnection | undefined;
+  /** The term in the last keepalive of another member. */
+  readonly term?: bigint | undefined;
   /** Changes with each new connection to the member. Messages that were under way on the last one may be lost. */
   readonly connectionNumber?: number | undefined;
   /** Time of a round trip from this instance to the member, in milliseconds; undefined while unknown. */

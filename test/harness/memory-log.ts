@@ -44,9 +44,13 @@ export class MemoryLog implements ReplicatedLog {
     return logs as { [Name in keyof Names]: MemoryLog };
   }
 
-  /** Tells this instance who the master is. If it is the master itself, it may answer. */
-  setMaster(master: MemberId | undefined): void {
+  /**
+   * Tells this instance who the master is. If it is the master itself, it may answer.
+   * @param term by default, each new master has the next one
+   */
+  setMaster(master: MemberId | undefined, term?: bigint): void {
     if (master !== undefined && master !== this.#master) this.#term++;
+    this.#term = term ?? this.#term;
     this.#master = master;
     this.#mayAnswer = master === this.self;
     for (const listener of this.#onRole) listener(this.status);

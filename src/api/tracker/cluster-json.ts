@@ -19,7 +19,7 @@ export function clusterJson(status: ClusterStatus, masterSince: number | null = 
     ...(status.quorum !== undefined && { quorum: status.quorum }),
     tooOld: [...(status.tooOld ?? [])],
     awaited: status.awaited ?? 0,
-    members: status.members.map(({ connectionNumber: _, ...member }) => ({
+    members: status.members.map(({ connectionNumber: _number, term: _term, ...member }) => ({
       ...member,
       problems: [...(member.problems ?? [])],
       supportedLevel: member.supportedLevel ?? null,

@@ -115,6 +115,7 @@ function otherStatus(
     voter,
     alive,
     left: !alive && view?.left === true,
+    term: keepalive ? BigInt(keepalive.term) : undefined,
     connectionNumber: view?.connectionNumber,
     lastKeepaliveMs: view === undefined ? UNHEARD_MS : Math.round(view.silentMs),
     appliedIndex: BigInt(appliedIndex),

@@ -30,6 +30,24 @@ describe('a bundle of datagrams', () => {
     });
   }
 
+  test('has a stamp only if it was given one, and the same datagrams with it', () => {
+    const stamp = { run: 1, term: -2, way: 3 };
+    fc.assert(
+      fc.property(fc.array(datagram(6, 200), { maxLength: BATCH_SLOTS }), (datagrams) => {
+        const writer = new BundleWriter(KIND_DATAGRAMS, 6);
+        const plain = new BundleReader(write(writer, datagrams));
+        assert.equal(plain.findStamp(), undefined);
+        const slots = new DatagramSlots(BATCH_SLOTS, RECEIVE_STRIDE);
+        for (let slot = 0; plain.left > 0; slot++) {
+          plain.read(slots, slot);
+          writer.add(slots, slot, plain.tag);
+        }
+        const stamped = writer.take(stamp);
+        assert.deepEqual([new BundleReader(stamped).findStamp(), read(stamped)], [stamp, datagrams]);
+      }),
+    );
+  });
+
   test('can be read at any byte offset of a buffer', () => {
     const datagrams = fc.sample(datagram(6, 200), 5);
     const bundle = write(new BundleWriter(KIND_REPLIES, 6), datagrams);

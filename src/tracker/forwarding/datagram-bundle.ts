@@ -1,5 +1,6 @@
 import type { AddressFamily } from '../../net/address.ts';
 import { type DatagramSlots, ENDPOINT_USED_WORDS, ENDPOINT_WORDS } from '../../net/udp/datagram-slots.ts';
+import type { WayStamp } from './way-stamp.ts';
 
 /**
  * Packs client datagrams into one message between instances. All datagrams received by one system call are sent together.
@@ -7,6 +8,8 @@ import { type DatagramSlots, ENDPOINT_USED_WORDS, ENDPOINT_WORDS } from '../../n
  * A bundle is a header word (kind, family, count), followed by records padded to whole words: length (2 bytes), tag (2
  * bytes), the client's endpoint (2 words for IPv4, 7 for IPv6) and the datagram. The sender chooses the tag and gets it back
  * with the reply. It identifies the socket that received the request.
+ *
+ * The three words of a `WayStamp` may follow the last record.
  */
 export class BundleWriter {
   readonly #family: AddressFamily;
@@ -46,7 +49,13 @@ export class BundleWriter {
   }
 
   /** Returns the bundle, which now belongs to the caller, and starts the next one. */
-  take(): Uint8Array {
+  take(stamp?: WayStamp): Uint8Array {
+    if (stamp !== undefined) {
+      this.#makeRoom(STAMP_WORDS);
+      this.#words[this.#length++] = stamp.run;
+      this.#words[this.#length++] = stamp.term;
+      this.#words[this.#length++] = stamp.way;
+    }
     this.#words[0] = (this.#count << 16) | (this.#family << 8) | this.#kind;
     const bundle = new Uint8Array(this.#words.slice(0, this.#length).buffer);
     this.#length = HEAD_WORDS;
@@ -86,6 +95,16 @@ export class BundleReader {
     return this.#left;
   }
 
+  /** Returns the stamp after the records, if there is one. */
+  findStamp(): WayStamp | undefined {
+    const words = this.#words;
+    const headWords = 1 + ENDPOINT_USED_WORDS[this.family];
+    let at = this.#at;
+    for (let left = this.#left; left > 0 && at < words.length; left--)
+      at += headWords + (((words[at] & 0xffff) + 3) >> 2);
+    return at + STAMP_WORDS > words.length ? undefined : { run: words[at], term: words[at + 1], way: words[at + 2] };
+  }
+
   /**
    * Reads the next record into a slot: endpoint, datagram, length.
    * @throws {RangeError} if the record is truncated, or its datagram is longer than the slot
@@ -123,4 +142,5 @@ export function bundleCount(bundle: Uint8Array): number {
 }
 
 const HEAD_WORDS = 1;
+const STAMP_WORDS = 3;
 const INITIAL_WORDS = 4096;

@@ -18,6 +18,7 @@
 import type { DownloadCounts } from '../state/download-counts.ts';
 import type { AdmissionChange } from '../tracker.ts';
 import type { PrivateChange } from '../users/records.ts';
+import type { WayStamp } from './way-stamp.ts';
 
 export const KIND_DATAGRAMS = 1;
 export const KIND_REPLIES = 2;
@@ -37,6 +38,8 @@ export type ForwardedRequest =
       readonly query: string;
       /** The client's address, 4 or 16 bytes. */
       readonly ip: readonly number[];
+      /** Set by the slave that received the request from the client. */
+      readonly stamp?: WayStamp;
     }
   | { readonly type: 'change-admission'; readonly change: AdmissionChange }
   /** Only from feature level 3 on. */

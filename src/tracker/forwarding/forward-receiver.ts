@@ -1,4 +1,4 @@
-import type { MemberId, ReplicatedLog } from '../../cluster/replicated-log.ts';
+import { type MemberId, NotMasterError, type ReplicatedLog } from '../../cluster/replicated-log.ts';
 import type { DatagramSlots } from '../../net/udp/datagram-slots.ts';
 import { BundleReader } from './datagram-bundle.ts';
 import {
@@ -17,6 +17,7 @@ import {
 import { ForwardedSocket } from './forwarded-socket.ts';
 import type { RequestForwarder } from './request-forwarder.ts';
 import { KEEP_MS } from './unanswered-datagrams.ts';
+import type { WayStamp } from './way-stamp.ts';
 
 /**
  * Receives messages about clients from other instances: forwarded requests if this instance is the master, replies if it is a
@@ -84,10 +85,12 @@ export class ForwardReceiver {
           this.#forwarder.replies(from, new BundleReader(message));
           return;
         case KIND_REQUEST:
-          void this.#request(from, message, this.#answer);
+          void this.#request(from, message, (request) => this.#answerCurrent(request));
           return;
         case KIND_RELAY_REQUEST:
-          void this.#request(from, message, this.#log.mayAnswer() ? this.#answer : (request) => this.#passOn(request));
+          void this.#request(from, message, (request) =>
+            this.#log.mayAnswer() ? this.#answerCurrent(request) : this.#passOn(request),
+          );
           return;
         case KIND_OUTCOME:
           this.#forwarder.outcome(from, message);
@@ -98,8 +101,21 @@ export class ForwardReceiver {
   }
 
   #datagrams(from: MemberId, message: Uint8Array): void {
-    if (this.#log.mayAnswer() || this.#log.status.role === 'master') this.#deliver(from, message);
-    else if (message[0] === KIND_RELAY_DATAGRAMS) this.#forwarder.passOn(from, new BundleReader(message));
+    const bundle = new BundleReader(message);
+    if (this.#log.mayAnswer() || this.#log.status.role === 'master') {
+      if (this.#admits(bundle.findStamp())) this.#deliver(from, message);
+    } else if (message[0] === KIND_RELAY_DATAGRAMS) {
+      this.#forwarder.passOn(from, bundle);
+    }
+  }
+
+  #admits(stamp: WayStamp | undefined): boolean {
+    return this.#forwarder.stamps.admitsRequest(stamp, this.#log.status.term);
+  }
+
+  async #answerCurrent(request: ForwardedRequest): Promise<Outcome> {
+    if (request.type === 'http' && !this.#admits(request.stamp)) return refused(new NotMasterError(undefined));
+    return await this.#answer(request);
   }
 
   #deliver(from: MemberId, message: Uint8Array): void {

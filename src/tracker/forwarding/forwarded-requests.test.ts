@@ -18,7 +18,8 @@ describe('requests from a slave to the master', () => {
         Array.from({ length: 50 }, async (_, i) => {
           const request = { ...http, query: `${slave.log.self}=${i}` };
           const { status, body } = await slave.forwarder.ask(request);
-          assert.deepEqual([status, JSON.parse(new TextDecoder().decode(body))], [200, request]);
+          const stamped = { ...request, stamp: slave.forwarder.stamps.own };
+          assert.deepEqual([status, JSON.parse(new TextDecoder().decode(body))], [200, stamped]);
         }),
       ),
     );

@@ -4,13 +4,14 @@ import { DatagramSlots, ENDPOINT_PORT_MASK, ENDPOINT_WORDS } from '../../net/udp
 import { BATCH_SLOTS, RECEIVE_STRIDE, SEND_STRIDE, type UdpSocket } from '../../net/udp/udp-socket.ts';
 import { type BundleReader, BundleWriter } from './datagram-bundle.ts';
 import { KIND_DATAGRAMS, KIND_REPLIES } from './forward-messages.ts';
+import { isSameStamp, type WayStamp } from './way-stamp.ts';
 
 /**
  * Presents the clients of slaves to the master as if they used a UDP socket of its own. Datagrams arrive in bundles from the
  * slaves. Replies go back in bundles to the slave that received the request.
  *
- * The return route is stored in the endpoint, in the two bytes that normally hold the address family: the slave's index in
- * `#slaves`, and the tag that the slave gave the datagram. Any code that keeps an endpoint thus keeps the route too.
+ * The return route is stored in the endpoint, in the two bytes that normally hold the address family: an index in
+ * `#routes`, and the tag that the slave gave the datagram. Any code that keeps an endpoint thus keeps the route too.
  */
 export class ForwardedSocket implements UdpSocket {
   readonly family: AddressFamily;
@@ -20,8 +21,8 @@ export class ForwardedSocket implements UdpSocket {
   readonly outgoing = new DatagramSlots(BATCH_SLOTS, SEND_STRIDE);
   readonly unsent = 0;
   readonly #send: (to: MemberId, message: Uint8Array) => void;
-  /** Slaves that have forwarded datagrams. Holds at most MOST_SLAVES; new ones then replace the oldest. */
-  readonly #slaves: MemberId[] = [];
+  /** Where datagrams have come from. Holds at most MOST_ROUTES; new ones then replace the oldest. */
+  readonly #routes: { readonly slave: MemberId; readonly stamp: WayStamp | undefined }[] = [];
   #nextPlace = 0;
   readonly #replies: BundleWriter;
   readonly #requests: BundleWriter;
@@ -42,7 +43,7 @@ export class ForwardedSocket implements UdpSocket {
 
   /** @throws {RangeError} if the bundle is damaged; datagrams before the damage have been processed */
   receive(slave: MemberId, bundle: BundleReader): void {
-    const place = this.#placeOf(slave);
+    const place = this.#placeOf(slave, bundle.findStamp());
     const { endpointWords } = this.received;
     while (bundle.left > 0) {
       let count = 0;
@@ -66,7 +67,7 @@ export class ForwardedSocket implements UdpSocket {
     this.outgoing.lengths[this.#queued++] = bytes;
   }
 
-  /** Sends the queued replies in one bundle per slave. */
+  /** Sends the queued replies in one bundle per route. */
   flush(): void {
     const count = this.#queued;
     this.#queued = 0;
@@ -90,26 +91,25 @@ export class ForwardedSocket implements UdpSocket {
     writer: BundleWriter,
     take: (slave: MemberId, bundle: Uint8Array) => void,
   ): void {
-    for (let left = count, place = 0; left > 0; place++) {
+    for (let place = 0, next = MOST_ROUTES; place < MOST_ROUTES; place = next, next = MOST_ROUTES) {
       for (let slot = 0; slot < count; slot++) {
         const way = slots.endpointWords[slot * ENDPOINT_WORDS] & ~ENDPOINT_PORT_MASK;
-        if (way >>> 8 !== place) continue;
-        writer.add(slots, slot, way & 0xff);
-        left--;
+        if (way >>> 8 === place) writer.add(slots, slot, way & 0xff);
+        else if (way >>> 8 > place) next = Math.min(next, way >>> 8);
       }
-      if (writer.count > 0) take(this.#slaves[place], writer.take());
+      if (writer.count > 0) take(this.#routes[place].slave, writer.take(this.#routes[place].stamp));
     }
   }
 
-  #placeOf(slave: MemberId): number {
-    const known = this.#slaves.indexOf(slave);
+  #placeOf(slave: MemberId, stamp: WayStamp | undefined): number {
+    const known = this.#routes.findIndex((route) => isSameStamp(route.stamp, stamp) && route.slave === slave);
     if (known >= 0) return known;
     const place = this.#nextPlace;
-    this.#nextPlace = (place + 1) % MOST_SLAVES;
-    this.#slaves[place] = slave;
+    this.#nextPlace = (place + 1) % MOST_ROUTES;
+    this.#routes[place] = { slave, stamp };
     return place;
   }
 }
 
-/** More than the members of a cluster. The index must fit into one byte. */
-const MOST_SLAVES = 64;
+/** The index must fit into one byte. */
+const MOST_ROUTES = 256;

@@ -57,7 +57,7 @@ describe('a slave that cannot reach the master', () => {
     elect(master, instances);
     const atMaster = tracker(master);
     atMaster.pause();
-    // The client repeats the second request itself, so it may get two replies.
+    // The client repeats the second request itself. Only its newer copy is sent again.
     slave.sockets[0].arrive(connectRequest(1), connectRequest(2), connectRequest(2));
     await waitFor('the master to have them', () => atMaster.asked.length === 3);
     slave.log.members = [otherMember({ id: 'one', alive: false }), otherMember({ id: 'three' })];
@@ -71,7 +71,7 @@ describe('a slave that cannot reach the master', () => {
     atMaster.resume();
     slave.sockets[0].arrive(connectRequest(3));
     await waitFor('the last answer', () => slave.sockets[0].sent.some((reply) => transactionOf(reply) === 3));
-    assert.deepEqual(slave.sockets[0].sent.map(transactionOf).sort(byNumber), [1, 2, 2, 3]);
+    assert.deepEqual(slave.sockets[0].sent.map(transactionOf).sort(byNumber), [1, 2, 3]);
   });
 
   test('tries one slave after another until it gets a reply', async (t) => {

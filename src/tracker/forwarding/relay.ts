@@ -4,10 +4,11 @@ import { DatagramSlots } from '../../net/udp/datagram-slots.ts';
 import { RECEIVE_STRIDE } from '../../net/udp/udp-socket.ts';
 import { type BundleReader, BundleWriter } from './datagram-bundle.ts';
 import { KIND_DATAGRAMS, KIND_REPLIES } from './forward-messages.ts';
+import type { WayStamp } from './way-stamp.ts';
 
 /**
  * Relays datagrams to the master for slaves that cannot reach it. To the master they look like datagrams of this instance's
- * own clients. The tag of a reply tells which slave it belongs to.
+ * own clients. The tag of a reply tells which slave it belongs to. The slave's stamp travels both ways unchanged.
  */
 export class Relay {
   readonly #send: (to: MemberId, message: Uint8Array) => void;
@@ -18,6 +19,7 @@ export class Relay {
   readonly #replies = { 4: new BundleWriter(KIND_REPLIES, 4), 6: new BundleWriter(KIND_REPLIES, 6) };
   /** The slave whose replies are being collected. */
   #receiver: MemberId | undefined;
+  #stamp: WayStamp | undefined;
   readonly #slots = new DatagramSlots(1, RECEIVE_STRIDE);
 
   constructor(send: (to: MemberId, message: Uint8Array) => void) {
@@ -32,28 +34,30 @@ export class Relay {
   /** @throws {RangeError} if the bundle is damaged; datagrams before the damage have been relayed */
   passOn(from: MemberId, bundle: BundleReader, master: MemberId): void {
     const datagrams = this.#datagrams[bundle.family];
+    const stamp = bundle.findStamp();
     try {
       while (bundle.left > 0) {
         bundle.read(this.#slots, 0);
         datagrams.add(this.#slots, 0, this.#tagFor(from, bundle.tag));
       }
     } finally {
-      if (datagrams.count > 0) this.#send(master, datagrams.take());
+      if (datagrams.count > 0) this.#send(master, datagrams.take(stamp));
     }
   }
 
   /** Queues the reply in a slot for the slave it belongs to. `flush` sends it, if it has not been sent before. */
-  passBack(slots: DatagramSlots, slot: number, tag: number, family: AddressFamily): void {
+  passBack(slots: DatagramSlots, slot: number, tag: number, family: AddressFamily, stamp: WayStamp | undefined): void {
     const origin = this.#origins[tag - FIRST_TAG];
     if (origin === undefined) return;
-    if (origin.member !== this.#receiver) this.flush();
+    if (origin.member !== this.#receiver || stamp !== this.#stamp) this.flush();
     this.#receiver = origin.member;
+    this.#stamp = stamp;
     this.#replies[family].add(slots, slot, origin.tag);
   }
 
   flush(): void {
     for (const replies of [this.#replies[4], this.#replies[6]]) {
-      if (replies.count > 0) this.#send(this.#receiver!, replies.take());
+      if (replies.count > 0) this.#send(this.#receiver!, replies.take(this.#stamp));
     }
   }
 

@@ -28,6 +28,7 @@ import {
 } from './forward-messages.ts';
 import { Relay } from './relay.ts';
 import { UnansweredDatagrams } from './unanswered-datagrams.ts';
+import { WayStamps } from './way-stamp.ts';
 import { WayToMaster } from './way-to-master.ts';
 
 /**
@@ -35,6 +36,7 @@ import { WayToMaster } from './way-to-master.ts';
  * Datagrams are kept until they are answered. They are forwarded again when the master, the route or the connection changes.
  */
 export class RequestForwarder {
+  readonly stamps = new WayStamps();
   readonly #log: ReplicatedLog;
   readonly #counters: Counters;
   readonly #way = new WayToMaster();
@@ -105,7 +107,7 @@ export class RequestForwarder {
       this.#aheadSince = now;
     }
     socket.isBehind = this.#ahead > MOST_AHEAD;
-    if (bundle.count > 0) this.#send(bundle.take());
+    if (bundle.count > 0) this.#send(bundle.take(this.stamps.own));
   }
 
   /**
@@ -153,22 +155,24 @@ export class RequestForwarder {
   }
 
   /**
-   * Sends replies to the clients. Replies from a former master are dropped: the next master answers everything that was still
-   * unanswered, and no client may get two replies.
+   * Sends replies to the clients. Replies that come by a former way are dropped: everything that was still unanswered has been
+   * sent again, and no client may get two replies.
    * @throws {RangeError} if the bundle is damaged; replies before the damage have been sent
    */
   replies(from: MemberId, bundle: BundleReader): void {
     if (from !== this.#way.next && from !== this.#log.status.self) return;
     this.#way.heard();
+    const stamp = bundle.findStamp();
+    const isCurrent = this.stamps.admitsReply(stamp);
     while (bundle.left > 0) {
       bundle.read(this.#reply, 0);
       const { tag, family } = bundle;
       if (Relay.owns(tag)) {
-        this.#relay.passBack(this.#reply, 0, tag, family);
+        this.#relay.passBack(this.#reply, 0, tag, family, stamp);
         continue;
       }
       const socket = this.#sockets[tag];
-      if (socket === undefined || socket.family !== family) continue;
+      if (!isCurrent || socket === undefined || socket.family !== family) continue;
       this.#ahead--;
       if (this.#unanswered[family].answered(this.#reply, 0, tag)) this.#answer(socket, this.#reply.lengths[0]);
     }
@@ -214,10 +218,11 @@ export class RequestForwarder {
     if (request.type === 'http') this.#counters[COUNTER.httpForwarded]++;
     const id = this.#nextId;
     this.#nextId = (id + 1) >>> 0;
+    const stamped = request.type === 'http' && !isPassedOn ? { ...request, stamp: this.stamps.own } : request;
     return new Promise((resolve, reject) => {
       const late = setTimeout(() => this.#giveUp(id, 'the master did not reply'), PATIENCE_MS);
       this.#waiting.set(id, { resolve, reject, late, endsMastership: request.type === 'step-down' });
-      this.#log.send(next, encodeRequest(id, request, isRelayed ? KIND_RELAY_REQUEST : KIND_REQUEST));
+      this.#log.send(next, encodeRequest(id, stamped, isRelayed ? KIND_RELAY_REQUEST : KIND_REQUEST));
     });
   }
 
@@ -225,23 +230,32 @@ export class RequestForwarder {
     const decoded = decodeOutcome(message);
     if (decoded === undefined) return;
     const { outcome, id } = decoded;
-    if (from === this.#way.next) {
-      if (this.#way.isRelayed && outcome.status === STATUS_REFUSED) this.#way.refused();
-      else this.#way.heard();
+    const waiting = this.#take(id);
+    waiting?.resolve(outcome);
+    if (waiting === undefined || from !== this.#way.next) return;
+    if (this.#way.isRelayed && outcome.status === STATUS_REFUSED) {
+      this.#way.refused();
+      this.#beginWay('the master cannot be reached');
+    } else {
+      this.#way.heard();
     }
-    this.#take(id)?.resolve(outcome);
   }
 
   #follow(status: ClusterStatus): void {
     const isNewWay = this.#way.follow(status);
-    const isNewConnection = this.#way.followConnection(status);
-    if (!isNewWay && !isNewConnection) return;
-    const why = isNewWay ? 'the master was replaced' : 'the connection to the master broke';
+    const isNewConnection = this.#way.followNext(status);
+    if (isNewWay) this.#beginWay('the master was replaced');
+    else if (isNewConnection) this.#beginWay('the connection to the master broke');
+  }
+
+  /** Gives up what was sent on the former way, and sends the datagrams again. */
+  #beginWay(why: string): void {
+    this.stamps.renew(this.#way.term);
     for (const [id, { endsMastership }] of this.#waiting) if (!endsMastership) this.#giveUp(id, why);
     if (!this.canForward) return;
     for (const unanswered of [this.#unanswered[4], this.#unanswered[6]]) {
       unanswered.discard((tag) => (tag & OVERHEARD) !== 0);
-      for (const bundle of unanswered.bundles()) this.#send(bundle);
+      for (const bundle of unanswered.bundles(this.stamps.own)) this.#send(bundle);
     }
   }
 

@@ -18,6 +18,7 @@ import { RECEIVE_STRIDE } from '../../net/udp/udp-socket.ts';
 import { HalfSipHash } from '../swarms/half-siphash.ts';
 import { BundleWriter } from './datagram-bundle.ts';
 import { KIND_DATAGRAMS } from './forward-messages.ts';
+import type { WayStamp } from './way-stamp.ts';
 
 /**
  * Keeps copies of client datagrams that are not answered yet: a slave has forwarded them, or a master waits for its lease. They
@@ -25,7 +26,7 @@ import { KIND_DATAGRAMS } from './forward-messages.ts';
  *
  * Two masters may therefore receive the same request. That is harmless: connects and scrapes change nothing, and an announce
  * reports the peer's current state, so repeating it has no further effect. The exception is an old announce that would undo a
- * newer one. It is not sent again if the master has already answered a later announce of the same peer.
+ * newer one. It is not sent again if the master has already answered a later announce of the same peer. See also `WayStamp`.
  *
  * Memory use is fixed at two blocks. When the newer block is full, the older one is cleared and reused.
  */
@@ -98,7 +99,7 @@ export class UnansweredDatagrams {
   }
 
   /** Returns the unanswered datagrams as bundles for the master, oldest first. */
-  bundles(): Uint8Array[] {
+  bundles(stamp?: WayStamp): Uint8Array[] {
     const now = performance.now();
     const waiting: Kept[] = [];
     /** For each peer and content, the number of the last answered announce that came after a waiting datagram. */
@@ -121,6 +122,7 @@ export class UnansweredDatagrams {
         const subject = lastAnswered.size === 0 ? undefined : this.#subjectOf(block, at);
         return subject === undefined || (lastAnswered.get(subject) ?? 0) < number;
       }),
+      stamp,
     );
   }
 
@@ -145,7 +147,7 @@ export class UnansweredDatagrams {
     this.#newer = emptied;
   }
 
-  #bundle(datagrams: readonly Kept[]): Uint8Array[] {
+  #bundle(datagrams: readonly Kept[], stamp: WayStamp | undefined): Uint8Array[] {
     const bundles: Uint8Array[] = [];
     const writer = new BundleWriter(KIND_DATAGRAMS, this.#family);
     const slots = new DatagramSlots(1, RECEIVE_STRIDE);
@@ -156,9 +158,9 @@ export class UnansweredDatagrams {
       slots.words32.set(words.subarray(data, at + this.#lengthOf(words, at)));
       slots.lengths[0] = words[at + BYTES];
       writer.add(slots, 0, words[at + TAG]);
-      if (writer.bytes >= BUNDLE_BYTES) bundles.push(writer.take());
+      if (writer.bytes >= BUNDLE_BYTES) bundles.push(writer.take(stamp));
     }
-    if (writer.count > 0) bundles.push(writer.take());
+    if (writer.count > 0) bundles.push(writer.take(stamp));
     return bundles;
   }
 

@@ -15,6 +15,7 @@ export class WayToMaster {
   /** When a relay was last chosen, or a reply last arrived; same clock. */
   #heardAt = 0;
   #connectionNumber: number | undefined;
+  #relayTerm: bigint | undefined;
 
   /** The member to send requests to; undefined if none can be reached. */
   get next(): MemberId | undefined {
@@ -24,6 +25,11 @@ export class WayToMaster {
   /** True if `next` is a slave that relays requests to the master. */
   get isRelayed(): boolean {
     return this.#relay !== undefined;
+  }
+
+  /** The term of the master at the end of the route. An instance that needs a relay may have missed an election. */
+  get term(): bigint {
+    return this.#relayTerm ?? this.#term;
   }
 
   /**
@@ -54,12 +60,15 @@ export class WayToMaster {
 
   /**
    * Call this after each `follow`. A connection can be replaced so quickly that no status shows its member as unreachable.
-   * @returns true if the connection to `next` has changed since the last call
+   * @returns true if the connection to `next`, or the term of a relay, has changed since the last call
    */
-  followConnection({ members }: ClusterStatus): boolean {
-    const before = this.#connectionNumber;
-    this.#connectionNumber = members.find(({ id }) => id === this.next)?.connectionNumber;
-    return this.#connectionNumber !== before;
+  followNext({ members }: ClusterStatus): boolean {
+    const next = members.find(({ id }) => id === this.next);
+    const relayTerm = this.isRelayed ? next?.term : undefined;
+    const hasChanged = next?.connectionNumber !== this.#connectionNumber || relayTerm !== this.#relayTerm;
+    this.#connectionNumber = next?.connectionNumber;
+    this.#relayTerm = relayTerm;
+    return hasChanged;
   }
 
   /** Records that a reply arrived by this route. */
@@ -70,6 +79,7 @@ export class WayToMaster {
   /** Drops the relay, which has no master either. */
   refused(): void {
     this.#relay = undefined;
+    this.#relayTerm = undefined;
   }
 }
 

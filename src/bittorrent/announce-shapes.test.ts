@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseAnnounceShape, targetParser } from './announce-shapes.ts';
+import { formatAnnounceShape, parseAnnounceShape, targetParser } from './announce-shapes.ts';
 import { parseTrackerTarget } from './tracker-target.ts';
 
 const KEY = 'c0ffee'.repeat(5);
@@ -68,6 +68,12 @@ test('leaves other targets alone', () => {
 
 test('without shapes, requests take no further step', () => {
   assert.equal(targetParser([]), parseTrackerTarget);
+});
+
+test('the shortest text of a shape means the same', () => {
+  for (const shape of [...ALL, '/t.php?do=announce&uid=7&pk=KEY'].map(parseAnnounceShape)) {
+    assert.deepEqual(parseAnnounceShape(formatAnnounceShape(shape)), shape);
+  }
 });
 
 test('says what is wrong with a shape', () => {

@@ -34,18 +34,21 @@ export function parseAnnounceShape(text: string): AnnounceShape {
       'write KEY once in the place of the passkey, in the path or as the value of a field, as in /sq/KEY/announce or ?pid=KEY',
     );
   }
-  const odd = NOT_IN_PATHS.exec(path) ?? NOT_IN_NAMES.exec(keyFields[0] ?? '');
-  if (odd !== null) throw new AnnounceShapeError(`it cannot contain ${JSON.stringify(odd[0])}`);
   const [keyField] = keyFields;
+  const actionField = fields.find(([, value]) => value === 'announce')?.[0];
+  const odd = NOT_IN_PATHS.exec(path) ?? NOT_IN_NAMES.exec([keyField, actionField].join(''));
+  if (odd !== null) throw new AnnounceShapeError(`it cannot contain ${JSON.stringify(odd[0])}`);
   if (keyField === '') throw new AnnounceShapeError('the field needs a name, as in ?pid=KEY');
   if (CLIENT_FIELD.test(keyField ?? '')) {
     throw new AnnounceShapeError(`clients send the field ${keyField} themselves, so it cannot carry the passkey`);
   }
-  return {
-    path: `/${path.replace(/^\/+|\/+$/g, '')}`,
-    keyField,
-    actionField: fields.find(([, value]) => value === 'announce')?.[0],
-  };
+  return { path: `/${path.replace(/^\/+|\/+$/g, '')}`, keyField, actionField };
+}
+
+/** Returns the shortest text of a shape. It lacks the other fields of a pasted URL, which may be secrets of a user. */
+export function formatAnnounceShape({ path, keyField, actionField }: AnnounceShape): string {
+  const fields = [actionField && `${actionField}=announce`, keyField && `${keyField}=KEY`].filter(Boolean);
+  return fields.length === 0 ? path : `${path}?${fields.join('&')}`;
 }
 
 /**

@@ -114,6 +114,7 @@ export class TrackerInstance implements Tracker {
       intervalSeconds,
       replaceAfterMs,
       electionTimeoutMs: parts.options.electionTimeoutMs,
+      announceUrls: parts.options.announceUrls,
     };
     this.#dumpThreads = new DumpThreads(parts.tables);
     this.#listing = new ListingClient(parts.tables, { logging: parts.options.logging });

@@ -123,6 +123,8 @@ export interface InstanceSettings {
   readonly replaceAfterMs: number | undefined;
   /** A stall that is shorter than this causes no election, in milliseconds; undefined for the default. */
   readonly electionTimeoutMs?: number | undefined;
+  /** See `TrackerOptions.announceUrls`. */
+  readonly announceUrls?: readonly string[] | undefined;
 }
 
 /** The address and port of a multicast group. */

@@ -32,6 +32,14 @@ test('leaves the address and the key file open for other machines', () => {
   );
 });
 
+test('repeats the shapes of announce URL, but not the other fields of a pasted one', () => {
+  const announceUrls = ['/sq/KEY/announce', 'https://example.org/announce.php?authkey=secret&pid=KEY'];
+  assert.match(
+    joinCommand({ ...LOCAL, announceUrls }, 4),
+    / --announce-url "\/sq\/KEY\/announce" --announce-url "\/announce.php\?pid=KEY" /,
+  );
+});
+
 test('names the brokers, but never their password', () => {
   const network = {
     transport: 'jms',

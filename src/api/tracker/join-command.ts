@@ -1,3 +1,4 @@
+import { formatAnnounceShape, parseAnnounceShape } from '../../bittorrent/announce-shapes.ts';
 import type { EtcdAccess } from '../../cluster/etcd/etcd.ts';
 import type { MemberNetwork } from '../../cluster/transport/open-transport.ts';
 import { authority, isLoopback } from '../../net/address.ts';
@@ -19,6 +20,7 @@ export interface JoinOptions {
   readonly replaceAfterSeconds: number | undefined;
   readonly electionTimeoutMs?: number | undefined;
   readonly intervalSeconds: number;
+  readonly announceUrls?: readonly string[] | undefined;
 }
 
 interface Group {
@@ -48,6 +50,10 @@ export function joinCommand(options: JoinOptions, number: number): string {
   if (expect > 1) words.push('--expect', String(expect));
   if (replaceAfterSeconds !== undefined) words.push('--replace-after', String(replaceAfterSeconds));
   if (options.electionTimeoutMs !== undefined) words.push('--election-timeout', String(options.electionTimeoutMs));
+  for (const url of options.announceUrls ?? []) {
+    // Every shell understands double quotes, and a shape has no character that is special inside them.
+    words.push('--announce-url', `"${formatAnnounceShape(parseAnnounceShape(url))}"`);
+  }
   words.push('--interval', String(intervalSeconds));
   return words.join(' ');
 }

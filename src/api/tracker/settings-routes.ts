@@ -39,7 +39,7 @@ export function settingsRoutes(
         const { settings, clientHosts: hosts } = tracker;
         const { name, cluster, group, network, etcd, expect, intervalSeconds, replaceAfterMs, hasKey: key } = settings;
         const replaceAfterSeconds = replaceAfterMs === undefined ? undefined : replaceAfterMs / 1_000;
-        const { electionTimeoutMs } = settings;
+        const { electionTimeoutMs, announceUrls } = settings;
         const join = {
           cluster,
           hosts,
@@ -50,6 +50,7 @@ export function settingsRoutes(
           intervalSeconds,
           replaceAfterSeconds,
           electionTimeoutMs,
+          announceUrls,
         };
         return {
           cluster,

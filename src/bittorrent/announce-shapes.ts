@@ -83,7 +83,7 @@ export function targetParser(texts: readonly string[] = []): TargetParser {
       return { path: scrapeField?.test(given) ? '/scrape' : path, query };
     }
     const usual = parseTrackerTarget(target);
-    return usual && { path: usual.path, query: withPasskey(usual.query) };
+    return usual && { path: usual.path, query: withPasskey(joinedQuery(usual.query)) };
   };
 }
 

@@ -20,8 +20,10 @@ export const PASSKEY_PATTERN = '[\\w-]{16,64}';
  * @param target path and query, as in the first line of a request
  */
 export function parseTrackerTarget(target: string): TrackerTarget | undefined {
-  if (target.startsWith('/announce?info_hash=')) return { path: '/announce', query: target.slice(10) };
-  if (target.startsWith('/announce?')) return { path: '/announce', query: joinedQuery(target.slice(10)) };
+  if (target.startsWith('/announce?')) {
+    // Nearly all requests take this branch, so it looks for a second `?` only if the query may start with `passkey`.
+    return { path: '/announce', query: target[10] === 'p' ? joinedQuery(target.slice(10)) : target.slice(10) };
+  }
   const mark = target.indexOf('?');
   const query = mark < 0 ? '' : joinedQuery(target.slice(mark + 1));
   const keyed = (KEY_FIRST.exec(target) ?? KEY_LAST.exec(target))?.groups;

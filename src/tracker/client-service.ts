@@ -1,6 +1,7 @@
 import type { TargetParser } from '../bittorrent/tracker-target.ts';
 import type { ReplicatedLog } from '../cluster/replicated-log.ts';
 import type { UdpSocket } from '../net/udp/udp-socket.ts';
+import { StallWatch } from '../runtime/stall-watch.ts';
 import { LocalPeers } from './answering/local-peers.ts';
 import { LogGroups } from './answering/log-group.ts';
 import { PeerInfoSender, type PeerInfoSenderOptions } from './answering/peer-info-sender.ts';
@@ -10,6 +11,7 @@ import { ForwardedHttp } from './forwarding/forwarded-http.ts';
 import { RequestForwarder } from './forwarding/request-forwarder.ts';
 import { groupSocket } from './front-ends/group-socket.ts';
 import { HttpFrontEnd } from './front-ends/http-front-end.ts';
+import { LateDatagrams } from './front-ends/late-announces.ts';
 import { LeaseGate } from './front-ends/lease-gate.ts';
 import { UdpFrontEnd, type UdpFrontEndOptions } from './front-ends/udp-front-end.ts';
 import { Requests } from './requests.ts';
@@ -25,6 +27,7 @@ export class ClientService {
   readonly #forwarder: RequestForwarder;
   readonly #httpFrontEnd: HttpFrontEnd;
   readonly #gate: LeaseGate;
+  readonly #stalls = new StallWatch();
   readonly #udp: Omit<UdpFrontEndOptions, 'socket' | 'hold'>;
 
   constructor(options: ClientServiceOptions) {
@@ -41,15 +44,16 @@ export class ClientService {
     const privateGate = new PrivateGate({ ...options, users: state.users, sender, groups });
     const common = { state, sender, privateGate, groups, counters };
     const frontEnd = new HttpFrontEnd({ ...common, log, intervalSeconds });
-    const forwarder = new RequestForwarder(log, counters);
-    const receiver = new ForwardReceiver(log, forwarder, (request) => this.requests.answer(request));
+    const late = new LateDatagrams(this.#stalls, state.users, counters);
+    const forwarder = new RequestForwarder(log, counters, late);
+    const receiver = new ForwardReceiver(log, forwarder, this.#stalls, (request) => this.requests.answer(request));
     this.groups = groups;
-    this.http = new ForwardedHttp(log, frontEnd, forwarder, localPeers, state.users);
+    this.http = new ForwardedHttp(log, frontEnd, forwarder, localPeers, state.users, this.#stalls);
     this.requests = new Requests({ log, state, applied, frontEnd, http: this.http, forwarder });
     this.#forwarder = forwarder;
     this.#httpFrontEnd = frontEnd;
     this.#gate = new LeaseGate(log, groups, () => receiver.answerHeld());
-    this.#udp = { ...common, localPeers, gate: this.#gate };
+    this.#udp = { ...common, localPeers, gate: this.#gate, late };
     // These come first, and so hand back first: they also answer this instance's held requests, which are older than all others.
     for (const socket of receiver.sockets) {
       new UdpFrontEnd({
@@ -108,9 +112,10 @@ export class ClientService {
     this.#gate.tryToOpen();
   }
 
-  /** Call this several times a second. */
+  /** Call this four times a second. From the first call on, a long pause between two counts as a stall. */
   turn(): void {
     const { users, clock } = this.#udp.state;
+    this.#stalls.turn();
     this.#httpFrontEnd.refuseLate();
     users.clients.sweep(Math.floor(clock.now() / 1000));
   }

@@ -1,7 +1,8 @@
 import { NotMasterError, type ReplicatedLog } from '../cluster/replicated-log.ts';
 import { type ForwardedRequest, type Outcome, refused, STATUS_DONE } from './forwarding/forward-messages.ts';
+import type { ForwardedHttp, HttpClient } from './forwarding/forwarded-http.ts';
 import type { RequestForwarder } from './forwarding/request-forwarder.ts';
-import type { HttpFrontEnd, HttpRequests } from './front-ends/http-front-end.ts';
+import type { HttpFrontEnd, RespondHttp } from './front-ends/http-front-end.ts';
 import { changeAdmission } from './state/admission-change.ts';
 import type { AppliedIndex } from './state/applied-index.ts';
 import { downloadCountsProblem, raiseDownloadCounts } from './state/download-counts.ts';
@@ -17,7 +18,7 @@ export class Requests {
   readonly #state: TrackerState;
   readonly #applied: AppliedIndex;
   readonly #frontEnd: HttpFrontEnd;
-  readonly #http: HttpRequests;
+  readonly #http: ForwardedHttp;
   readonly #forwarder: RequestForwarder;
   readonly #privateChanges: PrivateChanges;
 
@@ -32,8 +33,8 @@ export class Requests {
   }
 
   /** Returns the master's outcome, whether the master is this instance or another one. Never rejects. */
-  async ask(request: ForwardedRequest): Promise<Outcome> {
-    if (request.type === 'http') return byHttp(this.#http, request);
+  async ask(request: ForwardedRequest, client?: HttpClient): Promise<Outcome> {
+    if (request.type === 'http') return this.#askByHttp(request, client);
     if (this.#log.mayAnswer() || !this.#forwarder.canForward) return this.answer(request);
     // A master of an earlier release cannot read these requests.
     const problem =
@@ -56,7 +57,7 @@ export class Requests {
   async answer(request: ForwardedRequest): Promise<Outcome> {
     switch (request.type) {
       case 'http':
-        return byHttp(this.#frontEnd, request);
+        return this.#answerByHttp(request);
       case 'change-admission':
         return this.#change(changeAdmission(request.change, this.#state.admission, this.#log, this.#state.clock));
       case 'change-private':
@@ -68,6 +69,26 @@ export class Requests {
       case 'remove-member':
         return this.#removeMember(request.member);
     }
+  }
+
+  #askByHttp({ path, query, ip }: HttpRequest, client: HttpClient | undefined): Promise<Outcome> {
+    return new Promise((resolve) => {
+      if (path === '/announce') this.#http.announce(query, Uint8Array.from(ip), respondTo(resolve), client);
+      else this.#http.scrape(query, Uint8Array.from(ip), respondTo(resolve));
+    });
+  }
+
+  #answerByHttp({ path, query, ip }: HttpRequest): Promise<Outcome> {
+    return new Promise((resolve) => {
+      // The instance that forwarded the request then looks for the new master.
+      const onNoMaster = () => resolve(refused(new NotMasterError(undefined)));
+      this.#frontEnd[path === '/announce' ? 'announce' : 'scrape'](
+        query,
+        Uint8Array.from(ip),
+        respondTo(resolve),
+        onNoMaster,
+      );
+    });
   }
 
   async #change(made: Promise<bigint>): Promise<Outcome> {
@@ -107,19 +128,12 @@ export interface RequestsOptions {
   /** Answers requests as the master. */
   readonly frontEnd: HttpFrontEnd;
   /** Answers requests on any instance, by forwarding them if necessary. */
-  readonly http: HttpRequests;
+  readonly http: ForwardedHttp;
   readonly forwarder: RequestForwarder;
 }
 
 type HttpRequest = Extract<ForwardedRequest, { type: 'http' }>;
 
-function byHttp(requests: HttpRequests, { path, query, ip }: HttpRequest): Promise<Outcome> {
-  const from = Uint8Array.from(ip);
-  return new Promise((resolve) => {
-    const respond = (status: number, body: Uint8Array) => resolve({ status, body: body.slice() });
-    // The instance that forwarded the request then looks for the new master.
-    const onNoMaster = () => resolve(refused(new NotMasterError(undefined)));
-    if (path === '/announce') requests.announce(query, from, respond, onNoMaster);
-    else requests.scrape(query, from, respond, onNoMaster);
-  });
+function respondTo(resolve: (outcome: Outcome) => void): RespondHttp {
+  return (status, body) => resolve({ status, body: body.slice() });
 }

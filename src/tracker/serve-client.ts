@@ -3,6 +3,7 @@ import type { MessagePort } from 'node:worker_threads';
 import { parseIp } from '../net/address.ts';
 import { loadNative } from '../net/platform.ts';
 import type { OpenFailure } from '../net/udp/socket-set.ts';
+import { STALL_TURN_MS, StallWatch } from '../runtime/stall-watch.ts';
 import { ThreadCalls } from '../runtime/thread-calls.ts';
 import type { ThrownError } from '../runtime/thread-messages.ts';
 import { workerUrl } from '../runtime/worker-url.ts';
@@ -34,6 +35,11 @@ export class ServeClient {
   #onConnection: ((connection: HandedConnection) => void) | undefined;
   /** Connections that arrived before `onConnection` was called; at most MAX_EARLY_CONNECTIONS. */
   readonly #early: HandedConnection[] = [];
+  readonly #stalls = new StallWatch();
+  readonly #turns = setInterval(() => this.#stalls.turn(), STALL_TURN_MS).unref();
+  /** For each HTTP client without a reply, a function that tells whether it still waits. */
+  readonly #clients = new Map<number, () => Promise<boolean>>();
+  #nextClient = 0;
 
   /**
    * Starts the thread and resolves once it is listening.
@@ -72,10 +78,19 @@ export class ServeClient {
     return this.#thread.failed;
   }
 
-  async answerHttp({ path, query, remoteAddress }: TrackerHttpRequest): Promise<TrackerHttpReply> {
+  async answerHttp(
+    { path, query, remoteAddress }: TrackerHttpRequest,
+    isWaiting = async () => true,
+  ): Promise<TrackerHttpReply> {
     const ip = parseIp(remoteAddress.replace(/%.*$/, ''));
     if (ip === undefined) return { status: 400, body: new TextEncoder().encode(`not an IP address: ${remoteAddress}`) };
-    return this.#thread.call('ask', { type: 'http', path, query, ip: [...ip] });
+    const client = { id: this.#nextClient++, delayMs: this.#stalls.delayMs() };
+    this.#clients.set(client.id, isWaiting);
+    try {
+      return await this.#thread.call('ask', { type: 'http', path, query, ip: [...ip] }, client);
+    } finally {
+      this.#clients.delete(client.id);
+    }
   }
 
   /** @throws {ServeError} if the master refuses the change; `code` is the master's */
@@ -135,6 +150,7 @@ export class ServeClient {
 
   /** Stops answering and ends the thread. Can be called twice. */
   async close(): Promise<void> {
+    clearInterval(this.#turns);
     // Stopping the thread while it loads its native module would crash the process.
     await Promise.race([this.#loaded.promise, this.#thread.failed]);
     await this.#thread.end(CLOSE_GRACE_MS);
@@ -145,9 +161,14 @@ export class ServeClient {
     if (status !== STATUS_DONE) throw new ServeError(JSON.parse(new TextDecoder().decode(body)) as Problem);
   }
 
+  async #confirm(client: number): Promise<void> {
+    this.#thread.tell('confirm', client, (await this.#clients.get(client)?.()) ?? false);
+  }
+
   #receive(notice: ServeNotice): void {
     if (notice.type === 'state') this.state = notice;
     else if (notice.type === 'loaded') this.#loaded.resolve();
+    else if (notice.type === 'is-waiting') void this.#confirm(notice.client);
     else if (this.#onConnection) this.#onConnection(notice.connection);
     else if (this.#early.length < MAX_EARLY_CONNECTIONS) this.#early.push(notice.connection);
     else if ('fd' in notice.connection) closeSync(notice.connection.fd);

@@ -46,10 +46,19 @@ export interface ServeCalls {
   listenAt(keys: readonly string[]): OpenFailure[];
   /** Changes the limits per client address. Peers that are listed already stay. */
   limit(limits: SourceLimits): void;
-  /** Answers a request that did not come from a client socket. */
-  ask(request: ForwardedRequest): Outcome;
+  /** Answers a request that did not come from a client socket of this thread. */
+  ask(request: ForwardedRequest, client?: RemoteClient): Outcome;
+  /** Answers the notice `is-waiting`. */
+  confirm(client: number, isWaiting: boolean): void;
   /** Tells which of these contents browsers may announce. @param infoHashes with one character for each byte */
   judge(infoHashes: readonly string[]): Verdict;
+}
+
+/** An HTTP client whose connection the main thread has. */
+export interface RemoteClient {
+  readonly id: number;
+  /** For how long stalls of the main thread may have delayed its request. */
+  readonly delayMs: number;
 }
 
 /** What the serve thread reports without being asked. */
@@ -58,5 +67,7 @@ export type ServeNotice =
   | { readonly type: 'loaded' }
   /** A client whose HTTP request the API must answer. */
   | { readonly type: 'connection'; readonly connection: HandedConnection }
+  /** Asks whether a `RemoteClient` is still connected. */
+  | { readonly type: 'is-waiting'; readonly client: number }
   /** Sent from time to time after a change. */
   | { readonly type: 'state'; readonly index: bigint; readonly hash: string };

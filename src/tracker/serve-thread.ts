@@ -22,10 +22,11 @@ import {
   GAUGE_SERVE_CPU_SECONDS,
   GAUGE_SWARMS,
 } from './counters.ts';
+import type { HttpClient } from './forwarding/forwarded-http.ts';
 import { GroupGate } from './front-ends/group-gate.ts';
 import { serveHttp } from './front-ends/http-fast-path.ts';
 import { verdictOf } from './front-ends/websocket/admission.ts';
-import type { ServeCalls, ServeNotice, ServeOptions } from './serve-messages.ts';
+import type { RemoteClient, ServeCalls, ServeNotice, ServeOptions } from './serve-messages.ts';
 import { AppliedIndex } from './state/applied-index.ts';
 import { ClusterClock } from './state/cluster-clock.ts';
 import { IdleMemory } from './state/idle-memory.ts';
@@ -129,6 +130,7 @@ async function main(options: ServeOptions): Promise<void> {
   });
 
   log.beat();
+  service.turn();
   const turns = setInterval(() => {
     log.beat();
     duties.turn();
@@ -138,6 +140,8 @@ async function main(options: ServeOptions): Promise<void> {
     publish();
   }, EXPIRY_TURN_MS);
   const ready = mayServe();
+  /** The clients about which the main thread was asked. */
+  const inDoubt = new Map<number, (isWaiting: boolean) => void>();
   answerCalls<ServeCalls>(
     {
       async listening() {
@@ -155,11 +159,24 @@ async function main(options: ServeOptions): Promise<void> {
         return sockets.listenAt(keys);
       },
       limit: (limits) => void Object.assign(sourceLimits, limits),
-      ask: (request) => requests.ask(request),
+      ask: (request, client) => requests.ask(request, client && httpClientOf(client)),
+      confirm(client, isWaiting) {
+        inDoubt.get(client)?.(isWaiting);
+        inDoubt.delete(client);
+      },
       judge: (infoHashes) => verdictOf(state, infoHashes),
     },
     stop,
   );
+
+  function httpClientOf({ id, delayMs }: RemoteClient): HttpClient {
+    const isWaiting = () =>
+      new Promise<boolean>((resolve) => {
+        inDoubt.set(id, resolve);
+        notify<ServeNotice>({ type: 'is-waiting', client: id });
+      });
+    return { delayMs, isWaiting };
+  }
 
   /** Waits up to `patienceMs` for a master, so that this instance can answer clients when it reports that it is listening. */
   async function mayServe(): Promise<void> {

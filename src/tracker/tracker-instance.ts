@@ -286,8 +286,8 @@ export class TrackerInstance implements Tracker {
     return this.#parts.serve.limit({ ...DEFAULT_SOURCE_LIMITS, ...limits });
   }
 
-  answerHttp(request: Parameters<Tracker['answerHttp']>[0]) {
-    return this.#parts.serve.answerHttp(request);
+  answerHttp(...parameters: Parameters<Tracker['answerHttp']>) {
+    return this.#parts.serve.answerHttp(...parameters);
   }
 
   onConnection(listener: (connection: HandedConnection) => void): void {

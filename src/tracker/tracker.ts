@@ -89,8 +89,11 @@ export interface Tracker {
   removeMember(member: string): Promise<void>;
   /** Changes the limits per client address; those that are missing return to DEFAULT_SOURCE_LIMITS. */
   limitSources(limits: Partial<SourceLimits>): Promise<void>;
-  /** Answers `GET /announce` or `/scrape` for the general HTTP server. */
-  answerHttp(request: TrackerHttpRequest): Promise<TrackerHttpReply>;
+  /**
+   * Answers `GET /announce` or `/scrape` for the general HTTP server.
+   * @param isWaiting tells whether the client is still connected. It is called only if an announce was delayed
+   */
+  answerHttp(request: TrackerHttpRequest, isWaiting?: () => Promise<boolean>): Promise<TrackerHttpReply>;
   /** Passes on connections that the fast path for announces leaves to the general HTTP server. */
   onConnection(listener: (connection: HandedConnection) => void): void;
   /** Serves a WebTorrent client, or refuses it. Takes ownership of its socket. */
@@ -276,6 +279,7 @@ export const COUNTERS = {
   udpBadConnectionId: 'UDP datagrams ignored: invalid or expired connection ID',
   udpUnsent: 'UDP replies that the kernel could not send',
   announcesDropped: 'announces dropped: too many were waiting for the log',
+  announcesLate: 'announces dropped: a stall delayed them, and their clients have probably given up',
   httpAnnounces: 'HTTP announces answered',
   httpScrapes: 'HTTP scrapes answered',
   httpFailures: 'HTTP requests answered with a failure reason',

@@ -1,4 +1,6 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { FastifyPluginAsync } from 'fastify';
 import type { TargetParser } from '../../bittorrent/tracker-target.ts';
 import type { TrustedProxies } from '../../net/proxies/trusted-proxies.ts';
@@ -38,11 +40,9 @@ export function announceRoutes(
           if (client === undefined) {
             throw new ApiError(400, 'UNKNOWN_CLIENT', 'the reverse proxy does not say clearly who sent this request');
           }
-          const { status, body } = await tracker.answerHttp({
-            path,
-            query,
-            remoteAddress: client,
-          });
+          const { status, body } = await tracker.answerHttp({ path, query, remoteAddress: client }, () =>
+            isOpen(request.raw.socket),
+          );
           return reply.status(status).header('content-type', 'text/plain').send(body);
         },
       });
@@ -64,6 +64,15 @@ export function isBrowser(headers: IncomingHttpHeaders): boolean {
   if ('origin' in headers || 'sec-fetch-site' in headers || 'sec-fetch-dest' in headers) return true;
   return 'accept-language' in headers && (headers['user-agent']?.startsWith('Mozilla/5.0 (') ?? false);
 }
+
+/** Returns false if the client has closed its side of the connection. */
+async function isOpen(socket: Socket): Promise<boolean> {
+  for (let turn = 0; turn < TURNS_TO_READ_END; turn++) await nextTurn();
+  return !socket.readableEnded && !socket.destroyed;
+}
+
+/** Node reads the end of a connection in a later turn of the event loop than the data before it, and TLS passes it on in another. */
+const TURNS_TO_READ_END = 4;
 
 function rawQuery(url: string): string {
   const mark = url.indexOf('?');

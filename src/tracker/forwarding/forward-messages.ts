@@ -40,6 +40,8 @@ export type ForwardedRequest =
       readonly ip: readonly number[];
       /** Set by the slave that received the request from the client. */
       readonly stamp?: WayStamp;
+      /** From the last `Problem` that had one. It proves that the request was sent after that stall. */
+      readonly stall?: number | undefined;
     }
   | { readonly type: 'change-admission'; readonly change: AdmissionChange }
   /** Only from feature level 3 on. */
@@ -51,7 +53,8 @@ export type ForwardedRequest =
 
 /**
  * The result of a forwarded request. For an HTTP request, `status` is the HTTP status; for others, 200 means done. With
- * STATUS_REFUSED the body is a `Problem` as JSON. For an HTTP request it means that the receiving instance is not the master.
+ * STATUS_REFUSED the body is a `Problem` as JSON. For an HTTP request it means that the receiving instance is not the master, or
+ * has stalled. The sender tries again if its client still waits.
  */
 export interface Outcome {
   readonly status: number;
@@ -65,12 +68,23 @@ export const STATUS_REFUSED = 409;
 export interface Problem {
   readonly code: string;
   readonly message: string;
+  /** Identifies a stall of the receiver, during which the request may have been sent. */
+  readonly stall?: number | undefined;
 }
 
 /** Returns the outcome of a request that failed with this error. */
-export function refused({ code = 'FAILED', message }: Error & { code?: string }): Outcome {
-  const problem: Problem = { code, message };
+export function refused({ code = 'FAILED', message }: Error & { code?: string }, stall?: number): Outcome {
+  const problem: Problem = { code, message, stall };
   return { status: STATUS_REFUSED, body: new TextEncoder().encode(JSON.stringify(problem)) };
+}
+
+/** Returns the `stall` in the body of a refusal. */
+export function stallOf(body: Uint8Array): number | undefined {
+  try {
+    return (JSON.parse(new TextDecoder().decode(body)) as Problem).stall;
+  } catch {
+    return undefined;
+  }
 }
 
 const HEADER_BYTES = 8;

@@ -1,5 +1,7 @@
 import { type MemberId, NotMasterError, type ReplicatedLog } from '../../cluster/replicated-log.ts';
 import type { DatagramSlots } from '../../net/udp/datagram-slots.ts';
+import type { StallWatch } from '../../runtime/stall-watch.ts';
+import { isKeptStop } from '../front-ends/late-announces.ts';
 import { BundleReader } from './datagram-bundle.ts';
 import {
   decodeRequest,
@@ -28,13 +30,15 @@ export class ForwardReceiver {
   readonly sockets: readonly ForwardedSocket[];
   readonly #log: ReplicatedLog;
   readonly #forwarder: RequestForwarder;
+  readonly #stalls: StallWatch;
   readonly #answer: Answer;
   /** Datagrams of slaves that wait for this master's lease to begin or to return; at most MOST_HELD_BYTES. */
   #held: HeldBundle[] = [];
   #heldBytes = 0;
 
   /** @param answer answers requests that are not datagrams; never rejects */
-  constructor(log: ReplicatedLog, forwarder: RequestForwarder, answer: Answer) {
+  constructor(log: ReplicatedLog, forwarder: RequestForwarder, stalls: StallWatch, answer: Answer) {
+    this.#stalls = stalls;
     this.#log = log;
     this.#forwarder = forwarder;
     this.#answer = answer;
@@ -126,8 +130,17 @@ export class ForwardReceiver {
   async #request(from: MemberId, message: Uint8Array, answer: Answer): Promise<void> {
     const decoded = decodeRequest(message);
     if (decoded === undefined) return;
-    const outcome = await answer(decoded.request);
+    const outcome = this.#doubt(decoded.request) ?? (await answer(decoded.request));
     this.#log.send(from, encodeOutcome(decoded.id, outcome));
+  }
+
+  /** Refuses an announce that may have waited through a stall of this instance. Only its sender knows whether the client still waits. */
+  #doubt(request: ForwardedRequest): Outcome | undefined {
+    if (request.type !== 'http' || request.path !== '/announce') return undefined;
+    const delayMs = this.#stalls.delayMs();
+    const { lastStall } = this.#stalls;
+    if (delayMs === 0 || request.stall === lastStall || isKeptStop(request.query, delayMs)) return undefined;
+    return refused(new Error('this instance has stalled; try again'), lastStall);
   }
 
   async #passOn(request: ForwardedRequest): Promise<Outcome> {

@@ -1,9 +1,19 @@
 import type { ReplicatedLog } from '../../cluster/replicated-log.ts';
+import type { StallWatch } from '../../runtime/stall-watch.ts';
 import type { LocalPeers } from '../answering/local-peers.ts';
-import type { HttpFrontEnd, HttpRequests, RespondHttp } from '../front-ends/http-front-end.ts';
+import type { HttpFrontEnd, RespondHttp } from '../front-ends/http-front-end.ts';
+import { DOUBT_MS, isKeptStop, LONGEST_WAIT_MS } from '../front-ends/late-announces.ts';
 import type { PrivateState } from '../users/private-state.ts';
-import { STATUS_REFUSED } from './forward-messages.ts';
+import { STATUS_REFUSED, stallOf } from './forward-messages.ts';
 import type { RequestForwarder } from './request-forwarder.ts';
+
+/** The connection on which an announce arrived. */
+export interface HttpClient {
+  /** For how long stalls of another thread may have delayed the announce. */
+  readonly delayMs: number;
+  /** Returns false if the client has closed its side. Never called after the reply, or twice at the same time. */
+  isWaiting(): Promise<boolean>;
+}
 
 /**
  * Serves HTTP requests on any instance: the master answers them, a slave forwards them to the master. While there is no master
@@ -11,13 +21,15 @@ import type { RequestForwarder } from './request-forwarder.ts';
  * the event that it reported would be lost.
  *
  * The announces of one peer for one content are served one after the other. Otherwise one that is tried again could undo a later one.
+ * An announce that a stall has delayed is served only if its client still waits (`../front-ends/late-announces.ts`).
  */
-export class ForwardedHttp implements HttpRequests {
+export class ForwardedHttp {
   readonly #log: ReplicatedLog;
   readonly #frontEnd: HttpFrontEnd;
   readonly #forwarder: RequestForwarder;
   readonly #localPeers: LocalPeers;
   readonly #users: PrivateState;
+  readonly #stalls: StallWatch;
   #held: Request[] = [];
   /** For each announce that has no reply yet, the later ones of the same peer and content. See `subjectOf`. */
   readonly #later = new Map<string, Request[]>();
@@ -31,7 +43,9 @@ export class ForwardedHttp implements HttpRequests {
     forwarder: RequestForwarder,
     localPeers: LocalPeers,
     users: PrivateState,
+    stalls: StallWatch,
   ) {
+    this.#stalls = stalls;
     this.#localPeers = localPeers;
     this.#log = log;
     this.#frontEnd = frontEnd;
@@ -39,9 +53,12 @@ export class ForwardedHttp implements HttpRequests {
     this.#users = users;
   }
 
-  announce(query: string, sender: Uint8Array, respond: RespondHttp): void {
+  announce(query: string, sender: Uint8Array, respond: RespondHttp, client = PATIENT_CLIENT): void {
     const ip = this.#localPeers.listedAs(sender);
-    const request: Request = { path: '/announce', query, ip: ip.slice(), respond, until: performance.now() + HOLD_MS };
+    const now = performance.now();
+    const sentAt = now - Math.max(client.delayMs, this.#stalls.delayMs());
+    const wait = { client, readAt: now, sentAt, confirmedAt: sentAt, stall: undefined };
+    const request: Request = { path: '/announce', query, ip: ip.slice(), respond, until: now + HOLD_MS, wait };
     const later = this.#later.size === 0 ? undefined : this.#later.get(subjectOf(request));
     if (later === undefined) {
       if (!this.#serveInTurn(request)) this.#later.set(subjectOf(request), []);
@@ -90,16 +107,18 @@ export class ForwardedHttp implements HttpRequests {
   }
 
   #serve(request: Request): void {
-    const { path, query, ip, respond } = request;
-    if (this.#users.isWaiting) {
+    const { path, query, ip, respond, wait } = request;
+    if (wait !== undefined && this.#isInDoubt(query, wait)) {
+      void this.#confirm(request, wait);
+    } else if (this.#users.isWaiting) {
       this.#hold(request);
     } else if (this.#log.mayAnswer()) {
       // A master that hands over accepts no more changes, a moment before its successor does.
       this.#frontEnd[path === '/announce' ? 'announce' : 'scrape'](query, ip, respond, () => this.#hold(request));
     } else if (this.#forwarder.canForward) {
-      this.#forwarder.ask({ type: 'http', path, query, ip: [...ip] }).then(
+      this.#forwarder.ask({ type: 'http', path, query, ip: [...ip], stall: wait?.stall }).then(
         ({ status, body }) => {
-          if (status === STATUS_REFUSED) this.#hold(request);
+          if (status === STATUS_REFUSED) this.#refused(request, stallOf(body));
           else respond(status === 200 ? 200 : 503, body);
         },
         // The master was replaced or did not reply. Try again: a repeated announce has no further effect.
@@ -107,6 +126,29 @@ export class ForwardedHttp implements HttpRequests {
       );
     } else {
       this.#hold(request);
+    }
+  }
+
+  /** Waiting for a master alone raises no doubt, because some clients close their sending side and still wait. */
+  #isInDoubt(query: string, { readAt, sentAt, confirmedAt, stall }: Wait): boolean {
+    const now = performance.now();
+    if (now - confirmedAt <= DOUBT_MS || isKeptStop(query, now - sentAt)) return false;
+    return sentAt < readAt || stall !== undefined || this.#stalls.delayMs(readAt) > 0;
+  }
+
+  async #confirm(request: Request, wait: Wait): Promise<void> {
+    wait.confirmedAt = performance.now();
+    if (wait.confirmedAt - wait.sentAt <= LONGEST_WAIT_MS && (await wait.client.isWaiting())) this.#serve(request);
+    else this.#frontEnd.refuseAbandoned(request.respond);
+  }
+
+  /** An instance that has stalled only wants to know that the client still waits, so ask it again immediately. */
+  #refused(request: Request, stall: number | undefined): void {
+    if (request.wait === undefined || stall === undefined) {
+      this.#hold(request);
+    } else {
+      request.wait.stall = stall;
+      this.#serve(request);
     }
   }
 
@@ -137,9 +179,25 @@ interface Request {
   readonly respond: RespondHttp;
   /** When to stop holding the request, in milliseconds of `performance.now`. */
   readonly until: number;
+  /** Only for announces. A late scrape does no harm. */
+  readonly wait?: Wait;
   /** Set by `subjectOf`. */
   subject?: string;
 }
+
+/** Times are milliseconds of `performance.now`. */
+interface Wait {
+  readonly client: HttpClient;
+  readonly readAt: number;
+  /** The earliest time at which the announce may have arrived. */
+  readonly sentAt: number;
+  /** When the client was last known to wait. */
+  confirmedAt: number;
+  /** See `Problem.stall`. */
+  stall: number | undefined;
+}
+
+const PATIENT_CLIENT: HttpClient = { delayMs: 0, isWaiting: async () => true };
 
 /** Returns a key for the peer and content of an announce. A client always spells them the same way, so they need no decoding. */
 function subjectOf(request: Request): string {

@@ -2,6 +2,7 @@ import type { MemberId } from '../../cluster/replicated-log.ts';
 import type { AddressFamily } from '../../net/address.ts';
 import { DatagramSlots } from '../../net/udp/datagram-slots.ts';
 import { RECEIVE_STRIDE } from '../../net/udp/udp-socket.ts';
+import type { LateDatagrams } from '../front-ends/late-announces.ts';
 import { type BundleReader, BundleWriter } from './datagram-bundle.ts';
 import { KIND_DATAGRAMS, KIND_REPLIES } from './forward-messages.ts';
 import type { WayStamp } from './way-stamp.ts';
@@ -12,6 +13,7 @@ import type { WayStamp } from './way-stamp.ts';
  */
 export class Relay {
   readonly #send: (to: MemberId, message: Uint8Array) => void;
+  readonly #late: LateDatagrams;
   /** Maps our tags to the slaves' own tags. Holds at most MOST_TAGS; new entries then replace the oldest. */
   readonly #origins: { readonly member: MemberId; readonly tag: number }[] = [];
   #nextPlace = 0;
@@ -22,7 +24,8 @@ export class Relay {
   #stamp: WayStamp | undefined;
   readonly #slots = new DatagramSlots(1, RECEIVE_STRIDE);
 
-  constructor(send: (to: MemberId, message: Uint8Array) => void) {
+  constructor(send: (to: MemberId, message: Uint8Array) => void, late: LateDatagrams) {
+    this.#late = late;
     this.#send = send;
   }
 
@@ -38,6 +41,7 @@ export class Relay {
     try {
       while (bundle.left > 0) {
         bundle.read(this.#slots, 0);
+        if (this.#late.drops(this.#slots.view, 0, this.#slots.lengths[0])) continue;
         datagrams.add(this.#slots, 0, this.#tagFor(from, bundle.tag));
       }
     } finally {

@@ -14,6 +14,7 @@ import {
 } from '../../net/udp/datagram-slots.ts';
 import { RECEIVE_STRIDE, SEND_STRIDE, type UdpSocket } from '../../net/udp/udp-socket.ts';
 import { COUNTER, type Counters } from '../counters.ts';
+import type { LateDatagrams } from '../front-ends/late-announces.ts';
 import { type BundleReader, BundleWriter, bundleCount } from './datagram-bundle.ts';
 import {
   decodeOutcome,
@@ -25,6 +26,7 @@ import {
   KIND_REQUEST,
   type Outcome,
   STATUS_REFUSED,
+  stallOf,
 } from './forward-messages.ts';
 import { Relay } from './relay.ts';
 import { UnansweredDatagrams } from './unanswered-datagrams.ts';
@@ -44,7 +46,7 @@ export class RequestForwarder {
   /** The sockets on which clients send UDP requests. A datagram's tag is the index of its socket here. */
   readonly #sockets: (UdpSocket | undefined)[] = [];
   readonly #bundles = { 4: new BundleWriter(KIND_DATAGRAMS, 4), 6: new BundleWriter(KIND_DATAGRAMS, 6) };
-  readonly #unanswered = { 4: new UnansweredDatagrams(4), 6: new UnansweredDatagrams(6) };
+  readonly #unanswered: Readonly<Record<4 | 6, UnansweredDatagrams>>;
   readonly #request = new DatagramSlots(1, RECEIVE_STRIDE);
   readonly #reply = new DatagramSlots(1, RECEIVE_STRIDE);
   /** Datagrams forwarded less replies received, since `#aheadSince` in milliseconds of `performance.now`. */
@@ -53,10 +55,11 @@ export class RequestForwarder {
   readonly #waiting = new Map<number, Waiting>();
   #nextId = 1;
 
-  constructor(log: ReplicatedLog, counters: Counters) {
+  constructor(log: ReplicatedLog, counters: Counters, late: LateDatagrams) {
     this.#log = log;
     this.#counters = counters;
-    this.#relay = new Relay((to, message) => log.send(to, message));
+    this.#relay = new Relay((to, message) => log.send(to, message), late);
+    this.#unanswered = { 4: new UnansweredDatagrams(4, late), 6: new UnansweredDatagrams(6, late) };
     this.#follow(log.status);
     log.on('role', (status) => this.#follow(status));
     log.on('members', (status) => this.#follow(status));
@@ -233,7 +236,7 @@ export class RequestForwarder {
     const waiting = this.#take(id);
     waiting?.resolve(outcome);
     if (waiting === undefined || from !== this.#way.next) return;
-    if (this.#way.isRelayed && outcome.status === STATUS_REFUSED) {
+    if (this.#way.isRelayed && outcome.status === STATUS_REFUSED && stallOf(outcome.body) === undefined) {
       this.#way.refused();
       this.#beginWay('the master cannot be reached');
     } else {

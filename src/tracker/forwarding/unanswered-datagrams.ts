@@ -15,6 +15,7 @@ import {
   ENDPOINT_WORDS,
 } from '../../net/udp/datagram-slots.ts';
 import { RECEIVE_STRIDE } from '../../net/udp/udp-socket.ts';
+import type { LateDatagrams } from '../front-ends/late-announces.ts';
 import { HalfSipHash } from '../swarms/half-siphash.ts';
 import { BundleWriter } from './datagram-bundle.ts';
 import { KIND_DATAGRAMS } from './forward-messages.ts';
@@ -32,13 +33,15 @@ import type { WayStamp } from './way-stamp.ts';
  */
 export class UnansweredDatagrams {
   readonly #family: AddressFamily;
+  readonly #late: LateDatagrams;
   readonly #endpointWords: number;
   readonly #hash = new HalfSipHash();
   readonly #key = new Int32Array(ENDPOINT_WORDS);
   #older = new Block();
   #newer = new Block();
 
-  constructor(family: AddressFamily) {
+  constructor(family: AddressFamily, late: LateDatagrams) {
+    this.#late = late;
     this.#family = family;
     this.#endpointWords = ENDPOINT_USED_WORDS[family];
   }
@@ -110,7 +113,11 @@ export class UnansweredDatagrams {
       for (let at = FIRST_RECORD; at < block.end; at += this.#lengthOf(words, at)) {
         number++;
         if (words[at + STATE] === WAITING) {
-          if (((now - words[at + RECEIVED_AT]) | 0) <= KEEP_MS) waiting.push({ block, at, number });
+          const ageMs = (now - words[at + RECEIVED_AT]) | 0;
+          if (ageMs > KEEP_MS) continue;
+          const data = (at + HEAD_WORDS + this.#endpointWords) * 4;
+          if (this.#late.drops(block.view, data, words[at + BYTES], now - ageMs)) words[at + STATE] = DISCARDED;
+          else waiting.push({ block, at, number });
         } else if (waiting.length > 0 && words[at + STATE] === ANSWERED) {
           const subject = this.#subjectOf(block, at);
           if (subject !== undefined) lastAnswered.set(subject, number);

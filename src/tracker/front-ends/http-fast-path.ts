@@ -6,8 +6,8 @@ import type { TrustedProxies } from '../../net/proxies/trusted-proxies.ts';
 import { HEAD_BYTES, type TcpAcceptor } from '../../net/tcp/tcp-acceptor.ts';
 import { ENDPOINT_ADDRESS } from '../../net/udp/datagram-slots.ts';
 import { COUNTER, type Counters } from '../counters.ts';
+import type { ForwardedHttp, HttpClient } from '../forwarding/forwarded-http.ts';
 import type { HandedConnection } from '../tracker.ts';
-import type { HttpRequests } from './http-front-end.ts';
 import { parseRequestHead, type TrackerRequestHead } from './http-request-head.ts';
 import { UnfinishedRequests, type UnservedClient } from './unfinished-requests.ts';
 
@@ -18,7 +18,7 @@ import { UnfinishedRequests, type UnservedClient } from './unfinished-requests.t
  */
 export function serveHttp(
   acceptor: TcpAcceptor,
-  requests: HttpRequests,
+  requests: ForwardedHttp,
   counters: Counters,
   proxies: TrustedProxies,
   parseTarget: TargetParser,
@@ -30,7 +30,8 @@ export function serveHttp(
     const respond = (status: 200 | 503, body: Uint8Array) => {
       acceptor.replyAndClose(fd, reply, writeReply(status, body));
     };
-    requests[request.path === '/announce' ? 'announce' : 'scrape'](request.query, ip, respond);
+    if (request.path === '/announce') requests.announce(request.query, ip, respond, new WaitingClient(acceptor, fd));
+    else requests.scrape(request.query, ip, respond);
   };
   const unfinished = new UnfinishedRequests<DescriptorClient>(proxies, ({ fd, host }, head, reported) => {
     const request = parseRequestHead(head, parseTarget);
@@ -49,6 +50,24 @@ export function serveHttp(
     else unfinished.take(new DescriptorClient(acceptor, fd, endpoint.slice()), head);
   });
   return unfinished;
+}
+
+class WaitingClient implements HttpClient {
+  readonly delayMs = 0;
+  readonly #acceptor: TcpAcceptor;
+  readonly #fd: number;
+
+  constructor(acceptor: TcpAcceptor, fd: number) {
+    this.#acceptor = acceptor;
+    this.#fd = fd;
+  }
+
+  async isWaiting(): Promise<boolean> {
+    // More bytes may precede the end. They are not needed, since the connection closes after one reply.
+    const receive = () => this.#acceptor.receive(this.#fd, more);
+    const bytes = receive();
+    return (bytes > 0 ? receive() : bytes) !== 0;
+  }
 }
 
 class DescriptorClient implements UnservedClient {

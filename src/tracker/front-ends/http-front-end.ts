@@ -25,20 +25,8 @@ import type { User } from '../users/records.ts';
  */
 export type RespondHttp = (status: 200 | 503, body: Uint8Array) => void;
 
-/** Handles HTTP requests, independently of how they are received and how replies are sent. */
-export interface HttpRequests {
-  /**
-   * @param query the raw query string without the question mark, one character per byte
-   * @param ip the client's address, 4 or 16 bytes; copied if needed later
-   * @param onNoMaster called instead of `respond` if this instance is no longer the master, so that the next one can answer; by
-   *   default the client is refused
-   */
-  announce(query: string, ip: Uint8Array, respond: RespondHttp, onNoMaster?: () => void): void;
-  scrape(query: string, ip: Uint8Array, respond: RespondHttp, onNoMaster?: () => void): void;
-}
-
 /** Answers HTTP announces and scrapes on the master (BEP 3, with BEPs 7, 23, 24, 31 and 48). */
-export class HttpFrontEnd implements HttpRequests {
+export class HttpFrontEnd {
   readonly #log: ReplicatedLog;
   readonly #state: TrackerState;
   readonly #privateGate: PrivateGate;
@@ -65,7 +53,12 @@ export class HttpFrontEnd implements HttpRequests {
     options.groups.onSettled((group, error) => this.#settled(group, error));
   }
 
-  announce(query: string, ip: Uint8Array, respond: RespondHttp, onNoMaster = () => this.refuse(respond)): void {
+  /**
+   * @param query the raw query string without the question mark, one character per byte
+   * @param ip the client's address, 4 or 16 bytes; copied if needed later
+   * @param onNoMaster called instead of `respond` if this instance is no longer the master, so that the next one can answer
+   */
+  announce(query: string, ip: Uint8Array, respond: RespondHttp, onNoMaster: () => void): void {
     if (!this.#log.mayAnswer()) {
       onNoMaster();
       return;
@@ -102,7 +95,7 @@ export class HttpFrontEnd implements HttpRequests {
     else this.#groups.send();
   }
 
-  scrape(query: string, _ip: Uint8Array, respond: RespondHttp, onNoMaster = () => this.refuse(respond)): void {
+  scrape(query: string, _ip: Uint8Array, respond: RespondHttp, onNoMaster: () => void): void {
     if (!this.#log.mayAnswer()) {
       onNoMaster();
       return;
@@ -147,6 +140,12 @@ export class HttpFrontEnd implements HttpRequests {
   /** Replies that there is currently no master, and when to retry (BEP 31). */
   refuse(respond: RespondHttp): void {
     this.#fail(respond, NO_MASTER, 503);
+  }
+
+  /** Replies to an announce that is dropped. Its client may have closed only its sending side. */
+  refuseAbandoned(respond: RespondHttp): void {
+    this.#fail(respond, DELAYED, 503);
+    this.#counters[COUNTER.announcesLate]++;
   }
 
   /** Returns who sent a request, or null if the tracker is open. Refuses the request and returns undefined without a valid passkey. */
@@ -285,4 +284,5 @@ const RETRY_MINUTES = 1;
 const NO_PEERS = new Uint8Array(0);
 const NO_MASTER = 'the tracker has no master now; try again';
 const LATE = 'the tracker could not save the change in time; try again';
+const DELAYED = 'the tracker could not process the request in time; try again';
 const OVERLOADED = 'the tracker is overloaded; try again';

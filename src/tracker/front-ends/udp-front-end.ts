@@ -47,6 +47,7 @@ import { UNKNOWN_SIZE } from '../state/operations.ts';
 import type { TrackerState } from '../state/tracker-state.ts';
 import { receiveDatagram, SCRAPE_NEEDS_HTTP } from '../users/private-datagrams.ts';
 import type { PrivateGate } from '../users/private-gate.ts';
+import type { LateDatagrams } from './late-announces.ts';
 import type { LeaseGate } from './lease-gate.ts';
 
 /**
@@ -59,6 +60,7 @@ import type { LeaseGate } from './lease-gate.ts';
 export class UdpFrontEnd {
   readonly #socket: UdpSocket;
   readonly #gate: LeaseGate;
+  readonly #late: LateDatagrams;
   readonly #state: TrackerState;
   readonly #privateGate: PrivateGate;
   readonly #sender: PeerInfoSender;
@@ -90,6 +92,7 @@ export class UdpFrontEnd {
   constructor(options: UdpFrontEndOptions) {
     this.#socket = options.socket;
     this.#gate = options.gate;
+    this.#late = options.late;
     this.#state = options.state;
     this.#privateGate = options.privateGate;
     this.#sender = options.sender;
@@ -118,9 +121,10 @@ export class UdpFrontEnd {
     };
   }
 
-  #receive(count: number): void {
+  #receive(arrived: number): void {
     if (this.#isResponsible?.() === false) return;
     const { received } = this.#socket;
+    const count = this.#late.filter(received, arrived);
     if (!this.#isForwarded) this.#localPeers.stamp(received, count, this.#socket.family);
     // Only the master answers clients, and only while it holds its lease.
     if (!this.#gate.mayAnswer()) {
@@ -147,7 +151,7 @@ export class UdpFrontEnd {
     this.#groups.send();
     if (!this.#sendReplies()) {
       this.#gate.close();
-      this.#hold(received, count, true);
+      this.#holdAgain(received, count);
     } else if (timed) {
       countLatency(this.#counters, LATENCY_ANSWER, ms, replies * TIMED_BATCHES);
     }
@@ -367,7 +371,7 @@ export class UdpFrontEnd {
         this.#answer(recalled, slot);
       }
       if (!this.#sendReplies()) {
-        this.#hold(recalled, count, true);
+        this.#holdAgain(recalled, count);
         this.#holdAll(waiting);
         this.#gate.close();
         return;
@@ -381,11 +385,16 @@ export class UdpFrontEnd {
     const waiting = new BundleReader(this.#waiting[group].take());
     const since = this.#groups.waitingSince(group);
     // After a long suspension the clients have moved on, perhaps with later announces to other instances.
-    if (since === 0 || performance.now() - since <= KEEP_MS) this.#holdAll(waiting);
+    if (since === 0 || performance.now() - since <= KEEP_MS) this.#holdAll(waiting, since || undefined);
   }
 
-  #holdAll(waiting: BundleReader): void {
-    while (waiting.left > 0) this.#hold(this.#recalled, waiting.readBatch(this.#recalled), true);
+  #holdAll(waiting: BundleReader, readAt?: number): void {
+    while (waiting.left > 0) this.#holdAgain(this.#recalled, waiting.readBatch(this.#recalled), readAt);
+  }
+
+  /** Holds requests that were read with the lease. A stall may be the reason why it has ended since. */
+  #holdAgain(slots: DatagramSlots, count: number, readAt?: number): void {
+    this.#hold(slots, this.#late.filter(slots, count, readAt), true);
   }
 
   /** Reserves a slot for a reply, addressed to the endpoint. */
@@ -406,6 +415,7 @@ export class UdpFrontEnd {
 export interface UdpFrontEndOptions {
   readonly socket: UdpSocket;
   readonly gate: LeaseGate;
+  readonly late: LateDatagrams;
   readonly state: TrackerState;
   readonly privateGate: PrivateGate;
   readonly sender: PeerInfoSender;

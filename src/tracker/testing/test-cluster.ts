@@ -136,6 +136,11 @@ export class TestCluster {
     await nextTurn();
   }
 
+  /** Lets time pass in which nothing runs, not even a timer. */
+  freeze(ms: number): void {
+    this.#now += ms;
+  }
+
   /** Commits everything during 200 ms. */
   async settle(): Promise<void> {
     for (let round = 0; round < 10; round++) {

@@ -11,7 +11,9 @@ import {
 import type { AddressFamily } from '../../../net/address.ts';
 import { ENDPOINT_WORDS } from '../../../net/udp/datagram-slots.ts';
 import type { UdpSocket } from '../../../net/udp/udp-socket.ts';
+import { StallWatch } from '../../../runtime/stall-watch.ts';
 import { newCounters } from '../../counters.ts';
+import { LateDatagrams } from '../../front-ends/late-announces.ts';
 import type { ForwardedRequest, Outcome } from '../forward-messages.ts';
 import { ForwardReceiver } from '../forward-receiver.ts';
 import { RequestForwarder } from '../request-forwarder.ts';
@@ -30,12 +32,17 @@ class Instance {
 
   constructor(log: MemoryLog) {
     this.log = log;
-    this.forwarder = new RequestForwarder(log, this.counters);
+    const stalls = new StallWatch();
+    this.forwarder = new RequestForwarder(
+      log,
+      this.counters,
+      new LateDatagrams(stalls, { isPrivate: false }, this.counters),
+    );
     for (const socket of this.sockets) {
       this.forwarder.serve(socket);
       socket.start((count) => this.forwarder.forward(socket, count));
     }
-    this.receiver = new ForwardReceiver(log, this.forwarder, (request) => {
+    this.receiver = new ForwardReceiver(log, this.forwarder, stalls, (request) => {
       this.asked.push(request);
       return this.answer(request);
     });

@@ -11,8 +11,9 @@ import { newCounters } from '../../src/tracker/counters.ts';
 import { AppliedIndex } from '../../src/tracker/state/applied-index.ts';
 import { BatchError, BatchWriter } from '../../src/tracker/state/operations.ts';
 import { hashPasskey } from '../../src/tracker/users/passkeys.ts';
-import { encodeChange, writeReport } from '../../src/tracker/users/private-operations.ts';
+import { encodeChange, KIND_CHANGE, KIND_LEVEL_3_CHANGE } from '../../src/tracker/users/private-operations.ts';
 import { NEW_SITE, NEW_USER, PASSKEY, USER_ID } from '../../src/tracker/users/records.ts';
+import { writeDeparture, writeReport } from '../../src/tracker/users/reports.ts';
 import { MemoryUsers, reportOf } from '../../src/tracker/users/testing/memory-users.ts';
 import { MemorySocket } from '../../test/harness/memory-socket.ts';
 import { anyList, anyNumber, anyText, exactBytes } from '../odd-values.ts';
@@ -102,18 +103,32 @@ export const privateRequests: Target = {
 /** The operations of a private tracker, applied to memory and to the tables. */
 export const privateBatches: Target = {
   name: 'private-batches',
-  covers: ['tracker/users/private-operations.ts', 'tracker/users/private-writer.ts'],
+  covers: ['tracker/users/private-operations.ts', 'tracker/users/reports.ts', 'tracker/users/private-writer.ts'],
   refusals: [BatchError],
   tokens: ['null', '1e999', '-1', '"users":[{}]'],
   quickInputs: 100,
   sample(random) {
     const writer = new BatchWriter(8_192);
     const site = { ...NEW_SITE, isPrivate: true, peersPerContent: random.integer(0, 1) };
-    const contents = [{ sha1: '61'.repeat(20), uploadFactor: 2, downloadFactor: 0.5 }];
-    const change = encodeChange({ site, removeUsers: ['b'], users: [{ id: 'a', ...NEW_USER }], contents, feedId: 'f' });
+    const sha1 = '61'.repeat(20);
+    const contents = [{ sha1, uploadFactor: 2, downloadFactor: 0.5, secondHash: '62'.repeat(20), removalReason: null }];
+    const totals = [{ user: 'a', sha1, uploaded: 3 }];
+    const change = encodeChange(
+      { site, removeUsers: ['b'], users: [{ id: 'a', ...NEW_USER }], contents, totals, feedId: 'f' },
+      random.pick([KIND_CHANGE, KIND_LEVEL_3_CHANGE] as const),
+    );
     writer.encoded(change, change.length);
     for (let time = random.integer(0, 9); time < 12; time++) {
-      writeReport(writer, reportOf({ user: 'a', time, event: random.integer(0, 3), uploaded: random.integer(0, 9) }));
+      const kind = random.pick([{}, { peerId: '' }, { isIpv6: true }, { secondHash: 'b'.repeat(20) }]);
+      const report = reportOf({
+        user: 'a',
+        time,
+        event: random.integer(0, 3),
+        uploaded: random.integer(0, 9),
+        ...kind,
+      });
+      if (random.chance(0.2)) writeDeparture(writer, report);
+      else writeReport(writer, report);
     }
     return writer.take(0);
   },
@@ -122,6 +137,7 @@ export const privateBatches: Target = {
     using _ = users.parts.db;
     users.parts.apply(input);
     await users.ask('users', { limit: 9 });
+    await users.ask('clientsFeed', { limit: 9 });
   },
 };
 

@@ -48,6 +48,7 @@ const CONFLICTS = new Set([
   'ADMISSION_LIST_FULL',
   'OLD_MEMBERS',
   'PASSKEY_TAKEN',
+  'HASH_TAKEN',
   'TOO_MANY_USERS',
   'FOREIGN_CURSOR',
 ]);
@@ -86,7 +87,8 @@ function describe(error: FastifyError, request: FastifyRequest): { status: numbe
   if (UNAVAILABLE.has(error.code)) return { status: 503, code: error.code, message: error.message };
   if (error.code === 'BAD_CURSOR') return { status: 400, code: 'BAD_REQUEST', message: `query: ${error.message}` };
   if (error.code === 'TOO_MANY_MATCHES') return { status: 400, code: error.code, message: error.message };
-  if (error.code === 'NO_MEMBER') return { status: 404, code: 'NOT_FOUND', message: error.message };
+  if (error.code === 'NO_MEMBER' || error.code === 'NO_USER')
+    return { status: 404, code: 'NOT_FOUND', message: error.message };
   if (CONFLICTS.has(error.code)) return { status: 409, code: error.code, message: error.message };
   const status = error.statusCode ?? 500;
   if (error instanceof ApiError) return { status, code: error.code, message: error.message };

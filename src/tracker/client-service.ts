@@ -41,7 +41,7 @@ export class ClientService {
     log.on('members', (status) => localPeers.follow(status));
     this.localPeers = localPeers;
     const sender = new PeerInfoSender({ ...options, groups, localPeers });
-    const privateGate = new PrivateGate({ ...options, users: state.users, sender, groups });
+    const privateGate = new PrivateGate({ ...options, sender, groups });
     const common = { state, sender, privateGate, groups, counters };
     const frontEnd = new HttpFrontEnd({ ...common, log, intervalSeconds });
     const late = new LateDatagrams(this.#stalls, state.users, counters);
@@ -49,7 +49,7 @@ export class ClientService {
     const receiver = new ForwardReceiver(log, forwarder, this.#stalls, (request) => this.requests.answer(request));
     this.groups = groups;
     this.http = new ForwardedHttp(log, frontEnd, forwarder, localPeers, state.users, this.#stalls);
-    this.requests = new Requests({ log, state, applied, frontEnd, http: this.http, forwarder });
+    this.requests = new Requests({ log, state, applied, groups, frontEnd, http: this.http, forwarder });
     this.#forwarder = forwarder;
     this.#httpFrontEnd = frontEnd;
     this.#gate = new LeaseGate(log, groups, () => receiver.answerHeld());
@@ -114,10 +114,9 @@ export class ClientService {
 
   /** Call this four times a second. From the first call on, a long pause between two counts as a stall. */
   turn(): void {
-    const { users, clock } = this.#udp.state;
     this.#stalls.turn();
     this.#httpFrontEnd.refuseLate();
-    users.clients.sweep(Math.floor(clock.now() / 1000));
+    this.#udp.privateGate.turn();
   }
 }
 

@@ -20,6 +20,8 @@ export const LEVELS = {
   browsers: 3,
   /** Release 0.3.0: more contents and peers than the tables of earlier releases can hold (`limitsAt`). */
   largeTable: 3,
+  /** Release 0.4.0: a private tracker knows its clients by peer ID, lists them, and has further rules (users/README.md). */
+  presentClients: 4,
 } as const;
 
 /** The highest level that this program supports. */

@@ -1,4 +1,5 @@
 import { NotMasterError, type ReplicatedLog } from '../cluster/replicated-log.ts';
+import type { LogGroups } from './answering/log-group.ts';
 import { type ForwardedRequest, type Outcome, refused, STATUS_DONE } from './forwarding/forward-messages.ts';
 import type { ForwardedHttp, HttpClient } from './forwarding/forwarded-http.ts';
 import type { RequestForwarder } from './forwarding/request-forwarder.ts';
@@ -7,7 +8,8 @@ import { changeAdmission } from './state/admission-change.ts';
 import type { AppliedIndex } from './state/applied-index.ts';
 import { downloadCountsProblem, raiseDownloadCounts } from './state/download-counts.ts';
 import type { TrackerState } from './state/tracker-state.ts';
-import { levelProblem, PrivateChanges } from './users/private-changes.ts';
+import { PrivateChanges } from './users/private-changes.ts';
+import { levelOf, levelProblem } from './users/required-level.ts';
 
 /**
  * Handles requests that do not arrive by UDP: HTTP announces and administration. Any instance accepts them, and the master
@@ -22,14 +24,14 @@ export class Requests {
   readonly #forwarder: RequestForwarder;
   readonly #privateChanges: PrivateChanges;
 
-  constructor({ log, state, applied, frontEnd, http, forwarder }: RequestsOptions) {
+  constructor({ log, state, applied, groups, frontEnd, http, forwarder }: RequestsOptions) {
     this.#log = log;
     this.#state = state;
     this.#applied = applied;
     this.#frontEnd = frontEnd;
     this.#http = http;
     this.#forwarder = forwarder;
-    this.#privateChanges = new PrivateChanges(log, state);
+    this.#privateChanges = new PrivateChanges(log, state, groups);
   }
 
   /** Returns the master's outcome, whether the master is this instance or another one. Never rejects. */
@@ -38,7 +40,7 @@ export class Requests {
     if (this.#log.mayAnswer() || !this.#forwarder.canForward) return this.answer(request);
     // A master of an earlier release cannot read these requests.
     const problem =
-      (request.type === 'change-private' && levelProblem(this.#log)) ||
+      (request.type === 'change-private' && levelProblem(this.#log.status, levelOf(request.change))) ||
       (request.type === 'raise-downloads' && downloadCountsProblem(this.#log));
     if (problem) return refused(problem);
     try {
@@ -125,6 +127,7 @@ export interface RequestsOptions {
   readonly log: ReplicatedLog;
   readonly state: TrackerState;
   readonly applied: AppliedIndex;
+  readonly groups: LogGroups;
   /** Answers requests as the master. */
   readonly frontEnd: HttpFrontEnd;
   /** Answers requests on any instance, by forwarding them if necessary. */

@@ -23,6 +23,7 @@ import {
   readLatency,
 } from './counters.ts';
 import { DumpCache, DumpThreads } from './dumps/dumps.ts';
+import { LEVELS } from './feature-levels.ts';
 import type { TcpListener } from './front-ends/tcp-listener.ts';
 import { WebSocketFrontEnd } from './front-ends/websocket/websocket-front-end.ts';
 import { findDelay, findObstacle, NOT_PRIVATE, type Obstacle } from './health.ts';
@@ -44,6 +45,7 @@ import type {
 } from './tracker.ts';
 import type { TrackerOptions } from './tracker-options.ts';
 import type { PrivateApi } from './users/private-api.ts';
+import { ABOUT_CLIENTS, levelProblem } from './users/required-level.ts';
 
 const WHOLE_SHA1 = /^[0-9a-f]{40}$/;
 
@@ -141,6 +143,8 @@ export class TrackerInstance implements Tracker {
     ask: async (question, ...parameters) => {
       const { serve, client, database } = this.#parts;
       await serve.catchUp();
+      const problem = ABOUT_CLIENTS.has(question) && levelProblem(client.status, LEVELS.presentClients);
+      if (problem) throw problem;
       return (await database.askPrivate(client.status.commitIndex, question, parameters)) as never;
     },
   };

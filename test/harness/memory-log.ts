@@ -25,6 +25,7 @@ export class MemoryLog implements ReplicatedLog {
   members: readonly MemberStatus[] = [];
   /** False if this log can neither send nor receive messages. */
   connected = true;
+  featureLevel = NEWEST_LEVEL;
   readonly #unreachable = new Set<MemoryLog>();
   #master: MemberId | undefined;
   #term = 0n;
@@ -83,7 +84,7 @@ export class MemoryLog implements ReplicatedLog {
       master: this.#master,
       self: this.self,
       commitIndex,
-      featureLevel: NEWEST_LEVEL,
+      featureLevel: this.featureLevel,
       members: this.members,
     };
   }

@@ -11,7 +11,8 @@ import { openSqliteFile } from '../../runtime/sqlite-file.ts';
 import { syncFolder } from '../../runtime/sync-to-disk.ts';
 import { TrackerDatabase } from '../database.ts';
 import { TABLES_FILE, TABLES_FORMAT } from '../tables/schema.ts';
-import { renewFeed } from '../users/private-tables.ts';
+import { readMeta } from '../tables/table-loader.ts';
+import { noteRestore } from '../users/private-tables.ts';
 import { BackupError, type BackupHeader } from './backup-header.ts';
 import { readBackupHeader, verifyBackup } from './read-backup.ts';
 
@@ -54,6 +55,8 @@ const BUILDING = 'restoring';
 const FILES = [LOG_FILE, TABLES_FILE];
 /** Every ext4 file system has this folder, so the root of a new volume is not quite empty. */
 const LOST_AND_FOUND = 'lost+found';
+/** A private tracker tells the reports before the backup from those after the restore by their seconds. */
+const MIN_AGE_MS = 1_000;
 /** After this long, all peers of a backup count as gone anyway. The clock of one of the machines may be wrong. */
 const MAX_AGE_MS = 30 * 24 * 3_600_000;
 
@@ -97,11 +100,12 @@ function restoreTables(path: string, copy: string, { appliedIndex, createdAt }: 
     tables.close();
   }
   // The cluster's clock stood still since the backup. Move it on, so that peers that are gone expire after the usual time.
-  const ageMs = Math.min(Math.max(0, Date.now() - Date.parse(createdAt)), MAX_AGE_MS);
+  const ageMs = Math.min(Math.max(MIN_AGE_MS, Date.now() - Date.parse(createdAt)), MAX_AGE_MS);
   const db = openSqliteFile(path, TABLES_FORMAT);
   try {
-    db.prepare('UPDATE META SET cluster_time = cluster_time + ?').run(ageMs);
-    renewFeed(db);
+    const { clusterTimeMs } = readMeta(db);
+    db.prepare('UPDATE META SET cluster_time = ?').run(clusterTimeMs + ageMs);
+    noteRestore(db, { from: Math.floor(clusterTimeMs / 1000), to: Math.floor((clusterTimeMs + ageMs) / 1000) });
   } finally {
     db.close();
   }

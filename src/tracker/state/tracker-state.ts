@@ -138,7 +138,7 @@ export class TrackerState implements StateMachine {
         this.admission.remove(batch[at + 1], batch.subarray(at + 2, at + 22));
         return;
       case OP_PRIVATE:
-        this.users.apply(batch, at);
+        this.users.apply(batch, at, now);
         return;
       case OP_SECRET:
         this.setSecret(batch.slice(at + 1, at + 17));

@@ -9,7 +9,7 @@ import {
   storageError,
   upgradeSqliteFile,
 } from '../../runtime/sqlite-file.ts';
-import { createPrivateTables, hasPrivateTables, PRIVATE_TABLES } from '../users/private-tables.ts';
+import { prepareTablesLike } from '../users/private-tables.ts';
 import { MIGRATIONS, TABLES_FORMAT } from './schema.ts';
 import { createSharingDates, hasSharingDates } from './sharing-dates.ts';
 import { readMeta } from './table-loader.ts';
@@ -91,11 +91,10 @@ function takeOver(db: DatabaseSync): void {
     db.exec('BEGIN IMMEDIATE');
     const hasDates = hasSharingDates(db, 'snapshot');
     if (hasDates) createSharingDates(db);
-    const hasUsers = hasPrivateTables(db, 'snapshot');
-    if (hasUsers) createPrivateTables(db);
+    prepareTablesLike(db, 'snapshot');
     for (const { name } of db.prepare(`SELECT name FROM main.sqlite_schema WHERE type = 'table'`).all()) {
       db.exec(`DELETE FROM main."${name}"`);
-      if ((name === 'SHARED' && !hasDates) || (PRIVATE_TABLES.includes(name as string) && !hasUsers)) continue;
+      if (name === 'SHARED' && !hasDates) continue;
       // Between equal definitions SQLite copies b-trees row by row as they are stored, indexes too.
       db.exec(`INSERT INTO main."${name}" SELECT * FROM snapshot."${name}"`);
     }

@@ -55,6 +55,8 @@ export class TestInstance {
 export class TestCluster {
   readonly instances: readonly [TestInstance, TestInstance, TestInstance];
   master: TestInstance | undefined;
+  /** Called with each batch that is committed. */
+  onCommit: (batch: Uint8Array) => void = () => {};
   readonly #t: TestContext;
   #proposals: Proposal[] = [];
   #index = 0;
@@ -151,6 +153,7 @@ export class TestCluster {
 
   #apply(batch: Uint8Array): void {
     this.#index++;
+    this.onCommit(batch);
     for (const instance of this.instances) instance.apply(this.#index, batch);
   }
 }

@@ -1,6 +1,23 @@
 import type { PrivateReader } from './private-reader.ts';
 import type { PrivateChange } from './records.ts';
 
+/** A change was refused as a whole. */
+export class PrivateChangeError extends Error {
+  override readonly name = 'PrivateChangeError';
+  readonly code:
+    | 'NOT_MASTER'
+    | 'OLD_MEMBERS'
+    | 'PASSKEY_TAKEN'
+    | 'HASH_TAKEN'
+    | 'NO_USER'
+    | 'TOO_MANY_USERS'
+    | 'OVERLOADED';
+  constructor(code: PrivateChangeError['code'], message: string) {
+    super(message);
+    this.code = code;
+  }
+}
+
 export type PrivateQuestion = Exclude<keyof PrivateReader, 'close'>;
 
 /** How the rest of the process manages a private tracker. Works on any instance, as long as the cluster has a master. */
@@ -12,7 +29,7 @@ export interface PrivateApi {
   change(change: PrivateChange): Promise<void>;
   /**
    * Calls a method of `PrivateReader`. The answer includes every announce and change that was acknowledged before. Rejects with the
-   * codes NOT_MASTER and TABLES_BEHIND, or as the method throws.
+   * codes NOT_MASTER, TABLES_BEHIND and OLD_MEMBERS, or as the method throws.
    */
   ask<Question extends PrivateQuestion>(
     question: Question,

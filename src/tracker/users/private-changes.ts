@@ -1,5 +1,6 @@
 import { parseInfoHash } from '../../bittorrent/info-hash.ts';
 import { NotMasterError, type ReplicatedLog } from '../../cluster/replicated-log.ts';
+import type { LogGroups } from '../answering/log-group.ts';
 import { LEVELS } from '../feature-levels.ts';
 import { AdmissionError } from '../state/admission-change.ts';
 import { MAX_LISTED } from '../state/content-admission.ts';
@@ -11,35 +12,13 @@ import {
   OP_ADMISSION_REMOVE,
 } from '../state/operations.ts';
 import type { TrackerState } from '../state/tracker-state.ts';
-import { encodeChange } from './private-operations.ts';
-import type { PrivateState } from './private-state.ts';
+import { changedContents, changedUsers, checkedPair, patched } from './changed-records.ts';
+import { Departures } from './departures.ts';
+import { PrivateChangeError } from './private-api.ts';
+import { encodeChange, KIND_CHANGE, KIND_LEVEL_3_CHANGE } from './private-operations.ts';
 import { newFeedId } from './private-tables.ts';
-import { MAX_USERS, NEW_USER, type Patch, type PrivateChange, type User } from './records.ts';
-
-/** A change was refused as a whole. */
-export class PrivateChangeError extends Error {
-  override readonly name = 'PrivateChangeError';
-  readonly code: 'NOT_MASTER' | 'OLD_MEMBERS' | 'PASSKEY_TAKEN' | 'TOO_MANY_USERS' | 'OVERLOADED';
-  constructor(code: PrivateChangeError['code'], message: string) {
-    super(message);
-    this.code = code;
-  }
-}
-
-/** Returns why the cluster cannot take any change yet, or undefined if it can. */
-export function levelProblem({ status: { featureLevel, master, members } }: ReplicatedLog): Error | undefined {
-  if (featureLevel >= LEVELS.privateTracker) return undefined;
-  // An instance learns the level from the master, which raises it a moment after the last member is upgraded.
-  if (master === undefined) return new NotMasterError(undefined);
-  if (members.every(({ supportedLevel = 0 }) => supportedLevel >= LEVELS.privateTracker)) {
-    return new PrivateChangeError('NOT_MASTER', 'the cluster is about to raise its feature level; try again');
-  }
-  return new PrivateChangeError(
-    'OLD_MEMBERS',
-    `a private tracker needs feature level ${LEVELS.privateTracker}, and the cluster has level ${featureLevel}; ` +
-      'upgrade every member to release 0.3.0 or later, or remove those that are dead',
-  );
-}
+import type { PrivateChange } from './records.ts';
+import { levelOf, levelProblem } from './required-level.ts';
 
 const MAX_WAITING = 64;
 const ADMISSION_OPERATION_BYTES = 22;
@@ -48,12 +27,14 @@ const ADMISSION_OPERATION_BYTES = 22;
 export class PrivateChanges {
   readonly #log: ReplicatedLog;
   readonly #state: TrackerState;
+  readonly #departures: Departures;
   #last: Promise<unknown> = Promise.resolve();
   #waiting = 0;
 
-  constructor(log: ReplicatedLog, state: TrackerState) {
+  constructor(log: ReplicatedLog, state: TrackerState, groups: LogGroups) {
     this.#log = log;
     this.#state = state;
+    this.#departures = new Departures(groups, state.users.clients);
   }
 
   /**
@@ -65,69 +46,50 @@ export class PrivateChanges {
       throw new PrivateChangeError('OVERLOADED', 'too many changes are waiting; send fewer at a time');
     }
     this.#waiting++;
-    const made = this.#last.then(() => this.#log.propose(this.#batchOf(change))).finally(() => this.#waiting--);
+    const made = this.#last.then(() => this.#make(change)).finally(() => this.#waiting--);
     this.#last = made.catch(() => {});
     return made;
   }
 
-  #batchOf(change: PrivateChange): Uint8Array {
+  async #make(change: PrivateChange): Promise<bigint> {
+    if (change.removeClients !== undefined) {
+      this.#requireMaster(change);
+      await this.#departures.remove(checkedPair(this.#state.users, change.removeClients));
+    }
+    this.#requireMaster(change);
+    return this.#log.propose(this.#batchOf(change));
+  }
+
+  #requireMaster(change: PrivateChange): void {
     // Without the lease, the state may lack changes.
     if (!this.#log.mayAnswer()) throw new NotMasterError(this.#log.status.master);
-    const problem = levelProblem(this.#log);
+    const problem = levelProblem(this.#log.status, levelOf(change));
     if (problem) throw problem;
+  }
+
+  #batchOf(change: PrivateChange): Uint8Array {
     const { users, admission, clock } = this.#state;
-    const { removeUsers = [], contents = [], removeContents = [] } = change;
-    if (contents.length > 0 && admission.allow.size + contents.length > MAX_LISTED) {
+    const { contents, listed, unlisted } = changedContents(users.contents, change);
+    if (listed.length > 0 && admission.allow.size + listed.length > MAX_LISTED) {
       throw new AdmissionError(`the allow-list holds at most ${MAX_LISTED} info-hashes; remove some first`);
     }
-    const operation = encodeChange({
-      site: patched(users.site, change.site ?? {}),
-      removeUsers,
-      users: changedUsers(users, change),
-      contents: [...removeContents.map((sha1) => ({ sha1, uploadFactor: 1, downloadFactor: 1 })), ...contents],
-      feedId: newFeedId(),
-    });
-    const listed = (contents.length + removeContents.length) * ADMISSION_OPERATION_BYTES;
-    const writer = new BatchWriter(MAX_OPERATION_BYTES + operation.length + listed);
+    const isLevel3 = this.#log.status.featureLevel < LEVELS.presentClients && !users.hasLevel4;
+    const operation = encodeChange(
+      {
+        site: patched(users.site, change.site ?? {}),
+        removeUsers: change.removeUsers ?? [],
+        users: changedUsers(users, change),
+        contents,
+        totals: (change.totals ?? []).map((each) => checkedPair(users, each)),
+        feedId: newFeedId(),
+      },
+      isLevel3 ? KIND_LEVEL_3_CHANGE : KIND_CHANGE,
+    );
+    const admissions = (listed.length + unlisted.length) * ADMISSION_OPERATION_BYTES;
+    const writer = new BatchWriter(MAX_OPERATION_BYTES + operation.length + admissions);
     writer.encoded(operation, operation.length);
-    for (const sha1 of removeContents) writer.admission(OP_ADMISSION_REMOVE, ADMISSION_ALLOW, parseInfoHash(sha1));
-    for (const { sha1 } of contents) writer.admission(OP_ADMISSION_ADD, ADMISSION_ALLOW, parseInfoHash(sha1));
+    for (const sha1 of unlisted) writer.admission(OP_ADMISSION_REMOVE, ADMISSION_ALLOW, parseInfoHash(sha1));
+    for (const sha1 of listed) writer.admission(OP_ADMISSION_ADD, ADMISSION_ALLOW, parseInfoHash(sha1));
     return writer.take(clock.now());
   }
-}
-
-/** Returns the users as they are after the change. @throws {PrivateChangeError} */
-function changedUsers(state: PrivateState, { users = [], removeUsers }: PrivateChange): User[] {
-  const removed = new Set(removeUsers);
-  const changed = new Map<string, User>();
-  for (const patch of users) {
-    const { id } = patch;
-    const before = changed.get(id) ?? (removed.has(id) ? undefined : state.user(id));
-    changed.set(id, patched(before ?? { id, ...NEW_USER }, patch));
-  }
-  const added = [...changed.keys()].filter((id) => state.user(id) === undefined).length;
-  if (state.size + added > MAX_USERS) {
-    throw new PrivateChangeError('TOO_MANY_USERS', `a cluster has at most ${MAX_USERS} users; remove some first`);
-  }
-  const owners = new Map<string, string>();
-  for (const { id, keyHash } of changed.values()) {
-    if (keyHash === null) continue;
-    const former = state.ownerOf(keyHash)?.id;
-    const keepsIt = former !== undefined && !changed.has(former) && !removed.has(former);
-    const owner = keepsIt ? former : owners.get(keyHash);
-    if (owner !== undefined) {
-      throw new PrivateChangeError('PASSKEY_TAKEN', `${id} would have the same passkey as ${owner}; choose another`);
-    }
-    owners.set(keyHash, id);
-  }
-  return [...changed.values()];
-}
-
-function patched<Fields extends object>(before: Fields, patch: Patch<Fields>): Fields {
-  const after = { ...before };
-  for (const name of Object.keys(before) as (keyof Fields)[]) {
-    const value = patch[name];
-    if (value !== undefined) after[name] = value as Fields[keyof Fields];
-  }
-  return after;
 }

@@ -1,14 +1,21 @@
-import { EVENT_STOPPED, PEER_ID_BYTES } from '../../bittorrent/bep15.ts';
+import { EVENT_STOPPED } from '../../bittorrent/bep15.ts';
 import { parseTrackerTarget, type TargetParser } from '../../bittorrent/tracker-target.ts';
+import type { ReplicatedLog } from '../../cluster/replicated-log.ts';
 import type { Announce } from '../answering/announce.ts';
 import type { LogGroups } from '../answering/log-group.ts';
 import { DROP, type PeerInfoSender, REFUSED, WAIT } from '../answering/peer-info-sender.ts';
 import { COUNTER, type Counters } from '../counters.ts';
-import { mix } from '../swarms/state-hash.ts';
+import { LEVELS } from '../feature-levels.ts';
+import { ADDRESS_BYTES_4, ADDRESS_BYTES_6 } from '../state/operations.ts';
+import type { TrackerState } from '../state/tracker-state.ts';
+import { Departures } from './departures.ts';
+import { lowerToLevel3 } from './level-3/lower-report.ts';
 import { hashPasskey } from './passkeys.ts';
-import { Report, writeReport } from './private-operations.ts';
-import type { PrivateState } from './private-state.ts';
-import type { User } from './records.ts';
+import { clientDigest, keyNumber } from './peer-ids.ts';
+import type { Leaving } from './present-clients.ts';
+import type { Site, User } from './records.ts';
+import * as refusals from './refusals.ts';
+import { putText, Report, textOf, writeReport } from './reports.ts';
 
 /** The fields of an announce that only a private tracker reads. `Announce.peerId` must be set too. */
 export interface Traffic {
@@ -19,7 +26,8 @@ export interface Traffic {
 }
 
 export interface PrivateGateOptions {
-  readonly users: PrivateState;
+  readonly log: ReplicatedLog;
+  readonly state: TrackerState;
   readonly sender: PeerInfoSender;
   readonly groups: LogGroups;
   readonly counters: Counters;
@@ -41,73 +49,139 @@ export class PrivateGate {
   /** Reads the URL of a UDP announce. */
   readonly parseTarget: TargetParser;
   readonly #options: PrivateGateOptions;
+  readonly #departures: Departures;
   readonly #report = new Report();
+  readonly #hash = new Int32Array(5);
   /** For each user, the reports in the open group, which is the one after `#proposed` others. */
   readonly #reportsInGroup = new Map<User, number>();
   #proposed = 0;
 
   constructor(options: PrivateGateOptions) {
     this.#options = options;
+    this.#departures = new Departures(options.groups, options.state.users.clients);
     this.parseTarget = options.parseTarget ?? parseTrackerTarget;
   }
 
   /** Returns the owner of a passkey that is valid now. Otherwise sets `refusal`. Call this before any other work on a request. */
   identify(passkey: string): User | undefined {
-    const user = this.#options.users.ownerOf(hashPasskey(passkey));
-    if (user === undefined) this.#refuse(passkey === '' ? NO_PASSKEY : UNKNOWN_PASSKEY);
-    else if (!user.isEnabled) this.#refuse(DISABLED);
-    else if (user.expiresAt !== null && Date.now() >= user.expiresAt) this.#refuse(EXPIRED);
+    const user = this.#options.state.users.ownerOf(hashPasskey(passkey));
+    if (user === undefined) this.#refuse(passkey === '' ? refusals.NO_PASSKEY : refusals.WRONG_PASSKEY);
+    else if (!user.isEnabled) this.#refuse(refusals.DISABLED);
+    else if (user.expiresAt !== null && Date.now() >= user.expiresAt) this.#refuse(refusals.EXPIRED);
     else return user;
     return undefined;
   }
 
   /** Replaces `PeerInfoSender.receive`. With the verdict REFUSED it sets `refusal`. */
   receive(user: User, announce: Announce, traffic: Traffic, now: number): typeof WAIT | typeof DROP | typeof REFUSED {
-    const { users, sender, groups, counters, tablesAreBehind } = this.#options;
+    const { state, sender, groups, counters, tablesAreBehind } = this.#options;
+    const { users } = state;
     const report = this.#reportOf(user, announce, traffic, now);
-    const limit = users.limitOf(user);
+    if (!state.admission.admits(announce.infoHashWords, 0)) return this.#refuseContent(report.content);
+    const isLevel3 = state.featureLevel < LEVELS.presentClients && !users.hasLevel4;
+    const outranked = isLevel3 ? undefined : this.#chooseContent(report);
+    if (isLevel3) lowerToLevel3(report, announce);
     // A client may always leave, so that its last bytes count.
-    if (announce.event !== EVENT_STOPPED) {
-      if (!isAllowedClient(announce.peerId, users.site.clientPrefixes)) return this.#refuse(WRONG_CLIENT);
-      if (!user.mayLeech && !report.isSeeder) return this.#refuse(NO_LEECHING);
-      if (limit > 0 && users.clients.othersBeside(report) >= limit) return this.#refuse(tooManyClients(limit));
-    }
-    if (tablesAreBehind()) {
+    const refusal = announce.event === EVENT_STOPPED ? undefined : this.#brokenRule(user, announce, report, isLevel3);
+    if (refusal !== undefined) return this.#refuse(refusal);
+    if (tablesAreBehind() || users.clients.isFull) {
       counters[COUNTER.refusedWhileFull]++;
       return DROP;
     }
     if (!this.#takeTurn(user)) return this.#drop();
-    const verdict = sender.receive(announce, now);
-    if (verdict === DROP) return DROP;
-    if (verdict === REFUSED) {
-      this.refusal = NOT_SERVED;
-      return REFUSED;
+    if (sender.receive(announce, now) === DROP) return DROP;
+    if (!isLevel3) {
+      if (outranked !== undefined && !this.#departures.write(outranked)) return this.#drop();
+      for (const leaving of users.clients.displacedBy(report))
+        if (!this.#departures.write(leaving)) return this.#drop();
     }
     if (!groups.hasRoom) return this.#drop();
     writeReport(groups.writer, report);
     counters[COUNTER.reportsLogged]++;
-    // Another client of the user may arrive before this report is applied.
-    if (limit > 0) users.clients.note(report);
+    if (!isLevel3) users.clients.expect(report);
+    else if (users.limitOf(user) > 0) users.limitedClients.note(report);
     return WAIT;
+  }
+
+  /** Looks after silent clients. Call this several times a second, on every instance. */
+  turn(): void {
+    const { state, log, tablesAreBehind } = this.#options;
+    const now = Math.floor(state.clock.now() / 1000);
+    state.users.limitedClients.sweep(now);
+    this.#departures.turn(now, log.mayAnswer() && !tablesAreBehind());
   }
 
   #reportOf(user: User, announce: Announce, { uploaded, downloaded, key }: Traffic, now: number): Report {
     const report = this.#report;
-    const { infoHash, addressWords } = announce;
     report.user = user.id;
-    report.content = String.fromCharCode.apply(null, infoHash as unknown as number[]);
-    report.client = clientDigest(announce.peerId, key);
+    report.content = textOf(announce.infoHash);
+    report.secondHash = '';
+    report.peerId = textOf(announce.peerId);
+    report.client = clientDigest(report.peerId);
+    report.tag = keyNumber(key);
     report.isIpv6 = announce.family === 6;
-    let address = 0;
-    for (let word = report.isIpv6 ? 8 : 2; word >= 0; word--) address = mix(address, addressWords[word]);
-    report.address = address >>> 0;
+    report.address = textOf(announce.address.subarray(0, report.isIpv6 ? ADDRESS_BYTES_6 : ADDRESS_BYTES_4));
     report.event = announce.event;
+    report.left = announce.left;
     report.isSeeder = announce.left === 0;
     report.uploaded = uploaded;
     report.downloaded = downloaded;
     report.time = now;
     report.until = now + 2 * this.#options.intervalSeconds;
+    report.unixTime = Math.floor(Date.now() / 1000);
+    report.term = Number(this.#options.log.status.term) & 0xffff;
     return report;
+  }
+
+  /**
+   * Moves a report for the second hash of a hybrid torrent to the first. Unless the site has registered the pair, the first is the one
+   * on the allow-list, or else the one that the client announced first.
+   * @returns the client's entry under the other hash, if that is no longer the first
+   */
+  #chooseContent(report: Report): Leaving | undefined {
+    const { contents, clients } = this.#options.state.users;
+    const announced = report.content;
+    const registered = contents.ownerOf(announced);
+    // libtorrent always sends a `key`.
+    const known = report.tag === 0 ? undefined : clients.contentOf(report);
+    const first = registered ?? (known === undefined || this.#outranks(announced, known) ? announced : known);
+    if (first !== announced) {
+      report.content = first;
+      report.secondHash = announced;
+    }
+    if (known === undefined || known === first) return undefined;
+    return { client: { user: report.user, content: known, client: report.client }, places: [] };
+  }
+
+  #outranks(one: string, other: string): boolean {
+    if (one === other) return false;
+    const { admission, users } = this.#options.state;
+    const isListed = (infoHash: string) => {
+      putText(new Uint8Array(this.#hash.buffer), 0, infoHash);
+      return admission.allow.find(this.#hash, 0) >= 0;
+    };
+    return users.contents.ownerOf(other) === one || (isListed(one) && !isListed(other));
+  }
+
+  #brokenRule(user: User, announce: Announce, report: Report, isLevel3: boolean): string | undefined {
+    const { users } = this.#options.state;
+    if (!isAllowedClient(announce.peerId, users.site)) return refusals.WRONG_CLIENT;
+    if (!user.mayLeech && !report.isSeeder) return refusals.NO_LEECHING;
+    const limit = users.limitOf(user);
+    if (limit > 0 && (isLevel3 ? users.limitedClients : users.clients).othersBeside(report) >= limit) {
+      return refusals.tooManyClients(limit);
+    }
+    const downloads = report.isSeeder ? 0 : (user.maxDownloads ?? users.site.maxDownloads);
+    if (downloads > 0 && users.clients.downloadsBeside(report) >= downloads)
+      return refusals.tooManyDownloads(downloads);
+    return undefined;
+  }
+
+  #refuseContent(infoHash: string): typeof REFUSED {
+    const { contents } = this.#options.state.users;
+    this.refusal = refusals.unregistered(contents.get(contents.ownerOf(infoHash) ?? infoHash)?.removalReason);
+    this.#options.counters[COUNTER.refusedByAdmission]++;
+    return REFUSED;
   }
 
   /** Returns false if the user has had their share of the open group. */
@@ -133,41 +207,9 @@ export class PrivateGate {
   }
 }
 
-/** The digest is stored, so it must never change. A collision concerns only two clients of the same user in the same content. */
-function clientDigest(peerId: Uint8Array, key: Traffic['key']): number {
-  let low = keyNumber(key);
-  let high = ~low;
-  for (let at = 0; at < PEER_ID_BYTES; at += 2) {
-    const word = peerId[at] | (peerId[at + 1] << 8);
-    low = mix(low, word);
-    high = mix(high, word ^ low);
-  }
-  return (high >>> 11) * 2 ** 32 + (low >>> 0);
+function isAllowedClient(peerId: Uint8Array, { clientPrefixes, deniedClientPrefixes }: Site): boolean {
+  if (clientPrefixes.length === 0 && deniedClientPrefixes.length === 0) return true;
+  const text = textOf(peerId);
+  const matches = (prefix: string) => text.startsWith(prefix);
+  return (clientPrefixes.length === 0 || clientPrefixes.some(matches)) && !deniedClientPrefixes.some(matches);
 }
-
-/** Clients send by HTTP in hexadecimal what they send by UDP as a number. A client that uses both must have one baseline. */
-function keyNumber(key: Traffic['key'] = 0): number {
-  if (typeof key === 'number') return key | 0;
-  if (HEXADECIMAL_KEY.test(key)) return Number.parseInt(key, 16) | 0;
-  let digest = 0;
-  for (let at = 0; at < key.length; at++) digest = mix(digest, key.charCodeAt(at));
-  return digest;
-}
-
-const HEXADECIMAL_KEY = /^[0-9a-f]{1,8}$/i;
-
-function isAllowedClient(peerId: Uint8Array, prefixes: readonly string[]): boolean {
-  if (prefixes.length === 0) return true;
-  const text = String.fromCharCode.apply(null, peerId as unknown as number[]);
-  return prefixes.some((prefix) => text.startsWith(prefix));
-}
-
-const NO_PASSKEY = 'this tracker is private; use a torrent file from its site, which contains your passkey';
-const UNKNOWN_PASSKEY = 'unknown passkey; download the torrent file from the site again';
-const EXPIRED = 'your passkey has expired; get a new one from the site';
-const DISABLED = 'your account is disabled';
-const WRONG_CLIENT = 'this tracker does not allow your BitTorrent client; see the site for those that it does';
-const NO_LEECHING = 'your account may only seed';
-const NOT_SERVED = 'this tracker does not serve that content';
-const tooManyClients = (limit: number) =>
-  `you may run this torrent in only ${limit} ${limit === 1 ? 'client' : 'clients'} at a time; stop another one`;

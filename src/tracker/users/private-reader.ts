@@ -1,7 +1,18 @@
 import type { DatabaseSync } from 'node:sqlite';
 import { closeQuietly } from '../../runtime/sqlite-file.ts';
-import { HAS_FACTORS, hasPrivateTables, OF_USER, readSite, TOTALS_WITH_SHA1, userOf } from './private-tables.ts';
-import type { ContentFactors, ContentTotals, Site, Totals, UserSummary } from './records.ts';
+import { cursorAt, positionOf } from './feed-cursor.ts';
+import { type PairRow, presenceOf } from './presence-rows.ts';
+import {
+  HAS_FACTORS,
+  hasLevel4,
+  hasPrivateTables,
+  OF_USER,
+  PRESENT_PAIRS,
+  readSite,
+  TOTALS_WITH_SHA1,
+  userOf,
+} from './private-tables.ts';
+import type { ContentTotals, Presence, PresentClient, Site, SiteContent, UserSummary } from './records.ts';
 
 /** A page of a list in the order of its keys. */
 export interface PageQuery {
@@ -30,17 +41,20 @@ export interface FeedPage {
   readonly hasMore: boolean;
 }
 
-export class CursorError extends Error {
-  override readonly name = 'CursorError';
-  readonly code: 'BAD_CURSOR' | 'FOREIGN_CURSOR';
-  constructor(code: CursorError['code'], message: string) {
-    super(message);
-    this.code = code;
-  }
+/** A page has all clients of up to `limit` pairs of user and content. */
+export interface ClientsPage {
+  readonly clients: PresentClient[];
+  readonly next: string | null;
 }
 
-/** The ID of the feed, and the number of the last report that the reader has seen. `0` is the beginning of every feed. */
-const CURSOR = /^(?:0|([0-9a-f]{16})-([1-9][0-9]{0,14}))$/;
+export interface ClientsFeedPage {
+  /** Users who were removed with all their clients. Apply this first: a user with the same ID may have been added since. */
+  readonly removedUsers: string[];
+  /** The pairs whose clients may have changed since the cursor, each with all that are present now. */
+  readonly pairs: Presence[];
+  readonly cursor: string;
+  readonly hasMore: boolean;
+}
 
 const TOTALS = `uploaded, downloaded, round(credited_upload) AS creditedUpload, round(credited_download) AS creditedDownload,
   seeding_seconds AS seedingSeconds, completions`;
@@ -48,6 +62,17 @@ const sumOf = (value: string) => `min(total(${value}), ${Number.MAX_SAFE_INTEGER
 const SUMS = `${sumOf('uploaded')} AS uploaded, ${sumOf('downloaded')} AS downloaded,
   ${sumOf('round(credited_upload)')} AS creditedUpload, ${sumOf('round(credited_download)')} AS creditedDownload,
   total(seeding_seconds) AS seedingSeconds, total(completions) AS completions`;
+
+/** The fields of level 4, with their columns and their values below that level. */
+const IMPLAUSIBLE = {
+  implausibleUpload: ['implausible_upload', 0],
+  implausibleDownload: ['implausible_download', 0],
+} as const;
+const OWN_FACTORS = { uploadFactor: ['own_upload_factor', 1], downloadFactor: ['own_download_factor', 1] } as const;
+const TOTALS_WITH_USER = `${TOTALS_WITH_SHA1} CROSS JOIN USERS ON USERS.number = key >> 32`;
+/** The rows of the user whose number is ?1 that come after the content whose sha1 is ?2. */
+const OF_USER_AFTER = `key BETWEEN (?1 << 32 | (SELECT ifnull(max(number), 0) FROM SITE_CONTENTS WHERE sha1 = ?2)) + 1
+  AND (?1 << 32 | 0xffffffff)`;
 
 /** Reads the tables of a private tracker for the API. Use it on the thread that writes them, so that each result is consistent. */
 export class PrivateReader {
@@ -58,7 +83,7 @@ export class PrivateReader {
   }
 
   site(): Site & { readonly users: number } {
-    const { feedId: _, operations: __, ...site } = readSite(this.#db);
+    const { feedId: _, operations: __, gap: ___, ...site } = readSite(this.#db);
     return { ...site, users: this.#all<{ users: number }>('SELECT count(*) AS users FROM USERS')[0]?.users ?? 0 };
   }
 
@@ -78,40 +103,69 @@ export class PrivateReader {
     const [row] = this.#all<Record<string, unknown>>('SELECT * FROM USERS WHERE id = ?', id);
     if (row === undefined) return undefined;
     const [user] = this.#summaries([row]);
-    const last = '(SELECT ifnull(max(number), 0) FROM SITE_CONTENTS WHERE sha1 = ?3)';
-    const sql = `SELECT ?2 AS user, sha1, ${TOTALS} FROM ${TOTALS_WITH_SHA1}
-      WHERE key BETWEEN (?1 << 32 | ${last}) + 1 AND (?1 << 32 | 0xffffffff) ORDER BY key LIMIT ?4`;
-    const rows = this.#all<ContentTotals>(sql, row.number as number, id, after, limit + 1);
+    const sql = `SELECT ?3 AS user, sha1, ${this.#totals} FROM ${TOTALS_WITH_SHA1} WHERE ${OF_USER_AFTER} ORDER BY key LIMIT ?4`;
+    const rows = this.#all<ContentTotals>(sql, row.number as number, after, id, limit + 1);
     return { ...user, totals: rows.slice(0, limit), next: rows.length > limit ? rows[limit - 1].sha1 : null };
   }
 
-  /** Lists the contents whose factors are not both 1. */
-  factors({ after = '', limit }: PageQuery): { contents: ContentFactors[]; next: string | null } {
-    const sql = `SELECT sha1, upload_factor AS uploadFactor, download_factor AS downloadFactor FROM SITE_CONTENTS
-      WHERE ${HAS_FACTORS} AND sha1 > ? ORDER BY sha1 LIMIT ?`;
-    const rows = this.#all<ContentFactors>(sql, after, limit + 1);
+  /** Lists the contents whose factors are not both 1, or that have a second hash. */
+  factors({ after = '', limit }: PageQuery): { contents: SiteContent[]; next: string | null } {
+    const second = hasLevel4(this.#db) ? 'second_hash' : 'NULL';
+    const sql = `SELECT sha1, upload_factor AS uploadFactor, download_factor AS downloadFactor, ${second} AS secondHash
+      FROM SITE_CONTENTS WHERE (${HAS_FACTORS} OR ${second} IS NOT NULL) AND sha1 > ? ORDER BY sha1 LIMIT ?`;
+    const rows = this.#all<SiteContent>(sql, after, limit + 1);
     return { contents: rows.slice(0, limit), next: rows.length > limit ? rows[limit - 1].sha1 : null };
   }
 
   /** @throws {CursorError} */
   feed({ cursor = '0', limit }: FeedQuery): FeedPage {
-    const parts = CURSOR.exec(cursor);
-    if (parts === null) throw new CursorError('BAD_CURSOR', 'cursor is not one that the feed has returned');
     const { feedId } = readSite(this.#db);
-    const [, id = feedId, position = '0'] = parts;
-    if (id !== feedId) {
-      throw new CursorError(
-        'FOREIGN_CURSOR',
-        'the cursor belongs to another cluster, or this one was restored from a backup; read the feed again without a cursor',
-      );
-    }
-    const sql = `SELECT changed, id AS user, sha1, ${TOTALS} FROM ${TOTALS_WITH_SHA1} CROSS JOIN USERS ON USERS.number = key >> 32
-      WHERE changed > ? ORDER BY changed LIMIT ?`;
-    const rows = this.#all<ContentTotals & { changed: number }>(sql, Number(position), limit + 1);
+    const position = positionOf(cursor, feedId);
+    const sql = `SELECT changed, id AS user, sha1, ${this.#totals} FROM ${TOTALS_WITH_USER} WHERE changed > ? ORDER BY changed LIMIT ?`;
+    const rows = this.#all<ContentTotals & { changed: number }>(sql, position, limit + 1);
     const page = rows.slice(0, limit);
     return {
       totals: page.map(({ changed: _, ...totals }) => totals),
-      cursor: page.length === 0 ? cursor : `${feedId}-${page[page.length - 1].changed}`,
+      cursor: cursorAt(page.at(-1)?.changed ?? position, feedId),
+      hasMore: rows.length > limit,
+    };
+  }
+
+  /** Returns the present clients of a user, oldest content first, or undefined if there is no such user. `after` is a sha1. */
+  clientsOfUser(id: string, { after = '', limit }: PageQuery): ClientsPage | undefined {
+    const [user] = this.#all<{ number: number }>('SELECT number FROM USERS WHERE id = ?', id);
+    if (user === undefined) return undefined;
+    const sql = `SELECT ?3 AS user, sha1, baselines FROM ${TOTALS_WITH_SHA1} WHERE ${OF_USER_AFTER}
+      AND EXISTS (SELECT 1 FROM PRESENT WHERE place = ((key & 0xffffffff) << 32 | ?1)) ORDER BY key LIMIT ?4`;
+    const rows = hasLevel4(this.#db) ? this.#all<PairRow>(sql, user.number, after, id, limit + 1) : [];
+    return clientsPage(rows, limit, ({ sha1 }) => sha1);
+  }
+
+  /** Returns the present clients of a content, oldest user first. `after` is a decimal number. */
+  clientsOfContent(sha1: string, { after = '0', limit }: PageQuery): ClientsPage {
+    const content = '(SELECT number FROM SITE_CONTENTS WHERE sha1 = ?1) << 32';
+    const sql = `SELECT id AS user, USERS.number, sha1, baselines FROM ${PRESENT_PAIRS}
+      WHERE place BETWEEN (${content} | ?2) + 1 AND (${content} | 0xffffffff) ORDER BY place LIMIT ?3`;
+    const rows = hasLevel4(this.#db)
+      ? this.#all<PairRow & { number: number }>(sql, sha1, Number(after), limit + 1)
+      : [];
+    return clientsPage(rows, limit, ({ number }) => String(number));
+  }
+
+  /** @throws {CursorError} */
+  clientsFeed({ cursor = '0', limit }: FeedQuery): ClientsFeedPage {
+    const { feedId } = readSite(this.#db);
+    const position = positionOf(cursor, feedId);
+    const pairs = `id AS user, sha1, baselines FROM ${TOTALS_WITH_USER}`;
+    const sql = `SELECT changed AS position, ${pairs} WHERE changed > ?1 AND touched IS NULL
+      UNION ALL SELECT touched, ${pairs} WHERE touched > ?1
+      UNION ALL SELECT removed, id, NULL, NULL FROM REMOVED_USERS WHERE removed > ?1 ORDER BY 1 LIMIT ?2`;
+    const rows = hasLevel4(this.#db) ? this.#all<PairRow & { position: number }>(sql, position, limit + 1) : [];
+    const page = rows.slice(0, limit);
+    return {
+      removedUsers: page.filter(({ sha1 }) => sha1 === null).map(({ user }) => user),
+      pairs: page.filter(({ sha1 }) => sha1 !== null).map(presenceOf),
+      cursor: cursorAt(page.at(-1)?.position ?? position, feedId),
       hasMore: rows.length > limit,
     };
   }
@@ -121,12 +175,26 @@ export class PrivateReader {
     if (this.#db.isOpen) closeQuietly(this.#db);
   }
 
+  /** The fields of `ContentTotals` but the pair. */
+  get #totals(): string {
+    return `${TOTALS}, ${this.#fieldsOfLevel4({ ...IMPLAUSIBLE, ...OWN_FACTORS }, String)}`;
+  }
+
+  #fieldsOfLevel4(fields: Record<string, readonly [string, number]>, expressionOf: (column: string) => string): string {
+    const has = hasLevel4(this.#db);
+    return Object.entries(fields)
+      .map(([name, [column, usual]]) => `${has ? expressionOf(column) : usual} AS ${name}`)
+      .join(', ');
+  }
+
   #summaries(rows: readonly Record<string, unknown>[]): UserSummary[] {
     if (rows.length === 0) return [];
-    const sums = this.#db.prepare(`SELECT ${SUMS} FROM TOTALS WHERE ${OF_USER}`);
+    const sums = this.#db.prepare(
+      `SELECT ${SUMS}, ${this.#fieldsOfLevel4(IMPLAUSIBLE, sumOf)} FROM TOTALS WHERE ${OF_USER}`,
+    );
     return rows.map((row) => {
       const { keyHash, ...user } = userOf(row);
-      return { ...user, hasPasskey: keyHash !== null, ...(sums.get(row.number as number) as unknown as Totals) };
+      return { ...user, hasPasskey: keyHash !== null, ...sums.get(row.number as number) } as UserSummary;
     });
   }
 
@@ -137,4 +205,9 @@ export class PrivateReader {
       .all(...values)
       .map((row) => ({ ...row }) as Row);
   }
+}
+
+function clientsPage<Row extends PairRow>(rows: Row[], limit: number, keyOf: (row: Row) => string): ClientsPage {
+  const clients = rows.slice(0, limit).flatMap((row) => presenceOf(row).clients);
+  return { clients, next: rows.length > limit ? keyOf(rows[limit - 1]) : null };
 }

@@ -1,17 +1,40 @@
 import type { DatabaseSync } from 'node:sqlite';
 import { DIGEST_SEED, mix, StateHash } from '../swarms/state-hash.ts';
-import { isPresent, unpackBaselines } from './baselines.ts';
+import { isListed, isRunning, unpackBaselines } from './baseline.ts';
+import { LimitedClients } from './level-3/limited-clients.ts';
 import { PresentClients } from './present-clients.ts';
-import { isReport, readChange, readReport } from './private-operations.ts';
-import { hasPrivateTables, OF_USER, readSite, TOTALS_WITH_SHA1, userOf } from './private-tables.ts';
+import {
+  isOfLevel3,
+  KIND,
+  KIND_DEPARTURE,
+  KIND_LEVEL_3_REPORT,
+  KIND_REPORT,
+  type LoggedChange,
+  readChange,
+} from './private-operations.ts';
+import {
+  hasLevel4,
+  hasPrivateTables,
+  OF_USER,
+  PRESENT_PAIRS,
+  readSite,
+  TOTALS_WITH_SHA1,
+  userOf,
+} from './private-tables.ts';
 import { NEW_SITE, type Site, type User } from './records.ts';
+import { readDeparture, readReport, textOfHex } from './reports.ts';
+import { type ContentNotes, SiteContents } from './site-contents.ts';
 
 /** The part of a private tracker that the serve thread needs in order to admit requests. Totals are only in the tables. */
 export class PrivateState {
-  /** Hash of the site and its users. It is zero in a cluster that has neither. */
+  /** Hash of the site, its users and its contents. It is zero in a cluster that has none. */
   readonly hash = new StateHash();
-  /** Has only users with a limit. */
   readonly clients = new PresentClients();
+  /** Takes the place of `clients` below feature level 4. */
+  readonly limitedClients = new LimitedClients();
+  readonly contents = new SiteContents();
+  /** True once the log or the tables have something of level 4. After a restore, that is earlier than the cluster has the level. */
+  hasLevel4 = false;
   /** Called when the site has changed or was loaded. */
   onSite: () => void = () => {};
   /** True if this instance must never serve as an open tracker, whatever the log says. */
@@ -19,7 +42,7 @@ export class PrivateState {
   #site = NEW_SITE;
   readonly #byId = new Map<string, User>();
   readonly #byKeyHash = new Map<string, User>();
-  /** Whether a user has had a limit of their own. Without any limit, reports need not be read. */
+  /** Whether a user has had a limit of their own. Without any limit, reports of level 3 need not be read. */
   #hasUserLimits = false;
 
   /** Whether requests need a passkey at this instance. */
@@ -53,42 +76,31 @@ export class PrivateState {
     return user.peersPerContent ?? this.#site.peersPerContent;
   }
 
-  /** Applies the operation PRIVATE at `at`. @throws {BatchError} */
-  apply(batch: Uint8Array, at: number): void {
-    if (isReport(batch, at)) {
-      if (!this.#hasLimits) return;
+  /** Applies the operation PRIVATE at `at`. @param now seconds of cluster time @throws {BatchError} */
+  apply(batch: Uint8Array, at: number, now: number): void {
+    this.hasLevel4 ||= !isOfLevel3(batch, at);
+    const kind = batch[at + KIND];
+    if (kind === KIND_REPORT) {
+      const report = readReport(batch, at);
+      if (this.#byId.has(report.user)) this.clients.note(report);
+    } else if (kind === KIND_DEPARTURE) {
+      this.clients.depart(readDeparture(batch, at), now);
+    } else if (kind !== KIND_LEVEL_3_REPORT) {
+      this.#change(readChange(batch, at));
+    } else if (this.#hasLimits) {
       const report = readReport(batch, at);
       const user = this.#byId.get(report.user);
-      if (user !== undefined && this.limitOf(user) > 0) this.clients.note(report);
-      return;
+      if (user !== undefined && this.limitOf(user) > 0) this.limitedClients.note(report);
     }
-    const { site, removeUsers, users } = readChange(batch, at);
-    this.#setSite(site);
-    for (const id of removeUsers) {
-      this.#remove(id);
-      this.clients.forget(id);
-    }
-    for (const user of users) this.#put(user);
   }
 
   /** Fills an empty state from the tables, with a pause after each page of rows. @param now seconds of cluster time */
   *load(db: DatabaseSync, now: number): Generator<void, void> {
     this.#setSite(readSite(db));
     if (!hasPrivateTables(db)) return;
+    this.hasLevel4 = hasLevel4(db);
     let rows = 0;
-    const totals = db.prepare(`SELECT sha1, baselines FROM ${TOTALS_WITH_SHA1} WHERE ${OF_USER}`);
-    for (const row of db.prepare('SELECT * FROM USERS').iterate()) {
-      const user = userOf(row);
-      this.#put(user);
-      if (++rows % PAGE_ROWS === 0) yield;
-      if (this.limitOf(user) === 0) continue;
-      for (const { sha1, baselines } of totals.iterate(row.number)) {
-        const present = unpackBaselines(baselines as Uint8Array).filter((baseline) => isPresent(baseline, now));
-        if (present.length > 0)
-          this.clients.load(user.id, Buffer.from(sha1 as string, 'hex').toString('latin1'), present);
-        if (++rows % PAGE_ROWS === 0) yield;
-      }
-    }
+    for (const _ of this.#loadRows(db, now)) if (++rows % PAGE_ROWS === 0) yield;
   }
 
   clear(): void {
@@ -96,7 +108,10 @@ export class PrivateState {
     this.#byId.clear();
     this.#byKeyHash.clear();
     this.#hasUserLimits = false;
+    this.hasLevel4 = false;
     this.clients.clear();
+    this.limitedClients.clear();
+    this.contents.clear();
     this.hash.clear();
   }
 
@@ -104,9 +119,53 @@ export class PrivateState {
     return this.#site.peersPerContent > 0 || this.#hasUserLimits;
   }
 
-  #setSite({ isPrivate, uploadFactor, downloadFactor, peersPerContent, clientPrefixes }: Site): void {
+  *#loadRows(db: DatabaseSync, now: number): Generator<void, void> {
+    const totals = db.prepare(`SELECT sha1, baselines FROM ${TOTALS_WITH_SHA1} WHERE ${OF_USER}`);
+    for (const row of db.prepare('SELECT * FROM USERS').iterate()) {
+      const user = userOf(row);
+      yield this.#put(user);
+      if (this.hasLevel4 || this.limitOf(user) === 0) continue;
+      for (const { sha1, baselines } of totals.iterate(row.number)) {
+        const running = unpackBaselines(baselines as Uint8Array).filter((baseline) => isRunning(baseline, now));
+        if (running.length > 0) this.limitedClients.load(user.id, textOfHex(sha1 as string), running);
+        yield;
+      }
+    }
+    if (!this.hasLevel4) return;
+    const contents = `SELECT sha1, second_hash AS secondHash, removal_reason AS removalReason FROM SITE_CONTENTS
+      WHERE second_hash IS NOT NULL OR removal_reason IS NOT NULL`;
+    for (const content of db.prepare(contents).iterate()) yield this.#putContent(content as unknown as ContentNotes);
+    for (const { id, sha1, baselines } of db.prepare(`SELECT id, sha1, baselines FROM ${PRESENT_PAIRS}`).iterate()) {
+      for (const baseline of unpackBaselines(baselines as Uint8Array)) {
+        if (isListed(baseline)) yield this.clients.load(id as string, textOfHex(sha1 as string), baseline);
+      }
+    }
+  }
+
+  #change({ site, removeUsers, users, contents }: LoggedChange): void {
+    this.#setSite(site);
+    this.clients.forget(removeUsers);
+    for (const id of removeUsers) {
+      this.#remove(id);
+      this.limitedClients.forget(id);
+    }
+    for (const user of users) this.#put(user);
+    for (const content of contents) this.#putContent(content);
+  }
+
+  #putContent({ sha1, secondHash, removalReason }: ContentNotes): void {
+    const toggle = (sign: 1 | -1) => {
+      const notes = this.contents.get(textOfHex(sha1));
+      if (notes !== undefined) this.hash.toggle(digest([sha1, notes.secondHash, notes.removalReason]), sign);
+    };
+    toggle(-1);
+    this.contents.put({ sha1, secondHash, removalReason });
+    toggle(1);
+  }
+
+  #setSite(site: Site): void {
     this.hash.toggle(digestOfSite(this.#site), -1);
-    this.#site = { isPrivate, uploadFactor, downloadFactor, peersPerContent, clientPrefixes };
+    this.#site = Object.fromEntries(Object.keys(NEW_SITE).map((name) => [name, site[name as keyof Site]])) as never;
     this.hash.toggle(digestOfSite(this.#site), 1);
     this.onSite();
   }
@@ -132,13 +191,18 @@ export class PrivateState {
 /** About ten milliseconds of loading. */
 const PAGE_ROWS = 2_048;
 
+// Members of release 0.3.0 compare their hashes with ours, so the fields of level 4 count only if they are set.
 function digestOfSite(site: Site): number {
-  return digest([site.isPrivate, site.uploadFactor, site.downloadFactor, site.peersPerContent, ...site.clientPrefixes]);
+  const { isPrivate, uploadFactor, downloadFactor, peersPerContent, clientPrefixes } = site;
+  const { maxDownloads, deniedClientPrefixes } = site;
+  const more = maxDownloads > 0 || deniedClientPrefixes.length > 0 ? ['', maxDownloads, ...deniedClientPrefixes] : [];
+  return digest([isPrivate, uploadFactor, downloadFactor, peersPerContent, ...clientPrefixes, ...more]);
 }
 
 function digestOfUser(user: User): number {
   const { id, keyHash, expiresAt, isEnabled, mayLeech, uploadFactor, downloadFactor, peersPerContent } = user;
-  return digest([id, keyHash, expiresAt, isEnabled, mayLeech, uploadFactor, downloadFactor, peersPerContent]);
+  const more = user.maxDownloads === null ? [] : [user.maxDownloads];
+  return digest([id, keyHash, expiresAt, isEnabled, mayLeech, uploadFactor, downloadFactor, peersPerContent, ...more]);
 }
 
 function digest(values: readonly unknown[]): number {

@@ -37,6 +37,32 @@ describe('totals', () => {
     assert.deepEqual([creditedUpload, creditedDownload], [101 * (1 + 2 + 6 + 1), 3_003]);
   });
 
+  it('have factors for one user in one content, and can be corrected', async () => {
+    const users = await withUsers('ann', 'bob');
+    await users.change({ site: { uploadFactor: 2 }, totals: [{ user: 'ann', sha1: SHA1, downloadFactor: 0 }] });
+    const step = (n: number) => users.report(...['ann', 'bob'].map((user) => ({ user, uploaded: n, downloaded: n })));
+    step(100);
+    const { cursor } = await users.ask('feed', { limit: 9 });
+    await users.change({
+      totals: [
+        { user: 'ann', sha1: SHA1, creditedUpload: 7 },
+        { user: 'bob', sha1: SHA1, uploaded: 0 },
+      ],
+    });
+    const first = await users.ask('feed', { cursor, limit: 1 });
+    assert.equal((await users.ask('feed', { ...first, limit: 1 })).totals[0].user, 'bob');
+    step(110);
+    const { totals } = await users.ask('feed', { limit: 9 });
+    assert.deepEqual(
+      totals.map(({ uploaded, creditedUpload, creditedDownload }) => [uploaded, creditedUpload, creditedDownload]),
+      [
+        [110, 27, 0],
+        [10, 220, 110],
+      ],
+    );
+    await assert.rejects(users.change({ totals: [{ user: 'cy', sha1: SHA1, uploaded: 0 }] }), { code: 'NO_USER' });
+  });
+
   it('count the time once while two clients of a user seed', async () => {
     const users = await withUsers('ann');
     for (const time of [0, 100, 200]) {
@@ -60,9 +86,9 @@ describe('totals', () => {
   it('stop at the highest exact number', async () => {
     const users = await withUsers('ann');
     await users.change({ site: { uploadFactor: 100 } });
-    for (const client of [1, 2, 3]) {
+    for (let client = 1; client < 40; client++) {
       const fields = { user: 'ann', client, content: String(client % 2).repeat(20) };
-      users.report(fields, { ...fields, uploaded: Number.MAX_SAFE_INTEGER });
+      users.report(fields, { ...fields, uploaded: 2 ** 49, time: 1e6 });
     }
     const user = (await users.ask('user', 'ann', { limit: 9 }))!;
     for (const each of [user, ...(await users.ask('feed', { limit: 9 })).totals]) {
@@ -118,6 +144,7 @@ it('instances agree on totals and cursors, however they divide the log, and whet
   const random = new Random(1);
   const ids = ['a', 'b', 'c'];
   const users = new MemoryUsers();
+  users.parts.log.featureLevel = 3;
   await users.change({ site: { isPrivate: true, peersPerContent: 9 }, users: ids.map((id) => ({ id, keyHash: id })) });
   const log = users.parts.log.proposed;
   for (let time = 0; time < 60; time++) {
@@ -126,7 +153,8 @@ it('instances agree on totals and cursors, however they divide the log, and whet
       user: random.pick(ids),
       content: random.pick(ids).repeat(20),
       client: random.integer(0, 2),
-      address: time,
+      // The cluster is upgraded in the middle.
+      ...(time < 9 ? { peerId: '' } : {}),
       event: random.integer(0, 3),
       isSeeder: random.integer(0, 1) === 1,
       uploaded: random.integer(0, time),
@@ -135,7 +163,7 @@ it('instances agree on totals and cursors, however they divide the log, and whet
     log.push(batchOfReports(reports));
     users.report(...reports);
   }
-  log.push(batchOfReports([{ user: 'a', client: 77, address: 777, event: EVENT_COMPLETED, time: 60 }]));
+  log.push(batchOfReports([{ user: 'a', client: 77, event: EVENT_COMPLETED, time: 60 }]));
   const batches = log.map((batch, at) => ({ index: BigInt(at + 1), batch }));
   const [together, single, copied] = [tables(t), tables(t), tables(t)];
   assert.equal(copied.reader.site().isPrivate, false);
@@ -151,12 +179,13 @@ it('instances agree on totals and cursors, however they divide the log, and whet
   for (const { reader, rows } of [single, copied]) {
     assert.deepEqual(rows(), together.rows());
     assert.deepEqual(reader.feed({ limit: 5 }), together.reader.feed({ limit: 5 }));
+    assert.deepEqual(reader.clientsFeed({ limit: 5 }), together.reader.clientsFeed({ limit: 5 }));
   }
 
   const loaded = new TrackerState(new ClusterClock());
   loadState(copied.db.path, loaded);
   assert.equal(loaded.stateHash, users.parts.state.stateHash);
   assert.ok(loaded.users.isPrivate);
-  assert.ok(loaded.users.clients.othersBeside(reportOf({ user: 'a', client: 78, address: 778, time: 60 })) > 0);
-  assert.throws(() => openSqliteReader(copied.db.path, { ...TABLES_FORMAT, level: 2 }), { code: 'NEWER_VERSION' });
+  assert.ok(loaded.users.clients.othersBeside(reportOf({ user: 'a', client: 78, time: 60 })) > 0);
+  assert.throws(() => openSqliteReader(copied.db.path, { ...TABLES_FORMAT, level: 3 }), { code: 'NEWER_VERSION' });
 });

@@ -1,54 +1,15 @@
 import assert from 'node:assert/strict';
-import { describe, it, type TestContext } from 'node:test';
+import { describe, it } from 'node:test';
 import { otherMember } from '../../../test/harness/memory-tracker.ts';
 import { EVENT_STARTED, encodeScrapeRequest } from '../../bittorrent/bep15.ts';
 import { encodeUrlData } from '../../bittorrent/bep41.ts';
 import { COUNTER } from '../counters.ts';
-import { STATUS_DONE } from '../forwarding/forward-messages.ts';
-import { CLIENT, TestCluster } from '../testing/test-cluster.ts';
+import { CLIENT } from '../testing/test-cluster.ts';
 import { hashPasskey } from './passkeys.ts';
-import { levelProblem } from './private-changes.ts';
-import type { PrivateChange } from './records.ts';
+import { levelProblem } from './required-level.ts';
+import { ANSWERED, ann, KEY, privateCluster } from './testing/private-cluster.ts';
 
-const KEY = '0123456789abcdef0123456789abcdef';
 const OTHER_KEY = 'f'.repeat(32);
-const ann = { id: 'ann', keyHash: hashPasskey(KEY) };
-const ANSWERED = /^200 d8:complete/;
-
-/** A private cluster with the user ann. Requests go to a slave. */
-async function privateCluster(t: TestContext) {
-  const cluster = new TestCluster(t);
-  const slave = cluster.instances[1];
-  const change = async (change: PrivateChange) => {
-    const outcome = slave.service.requests.ask({ type: 'change-private', change });
-    await cluster.settle();
-    const { status, body } = await outcome;
-    if (status !== STATUS_DONE) throw JSON.parse(new TextDecoder().decode(body));
-  };
-  await change({ site: { isPrivate: true }, users: [ann] });
-  const send = (fields: Record<string, string | number> = {}, path: 'announce' | 'scrape' = 'announce') => {
-    const all = {
-      passkey: KEY,
-      info_hash: 'a'.repeat(20),
-      peer_id: '-XY1000-abcdefghijkl',
-      port: 1,
-      left: 1,
-      ...fields,
-    };
-    const query = Object.entries(all).map(([name, value]) => `${name}=${value}`);
-    const reply = { text: '' };
-    slave.service.http[path](query.join('&'), Uint8Array.of(127, 0, 0, 7), (status, body) => {
-      reply.text = `${status} ${Buffer.from(body).toString('latin1')}`;
-    });
-    return reply;
-  };
-  const ask = async (...request: Parameters<typeof send>) => {
-    const reply = send(...request);
-    await cluster.settle();
-    return reply.text;
-  };
-  return { cluster, slave, change, send, ask };
-}
 
 describe('a private tracker', () => {
   it('answers only valid passkeys, and logs nothing for others', async (t) => {
@@ -56,8 +17,8 @@ describe('a private tracker', () => {
     const { proposed } = cluster.instances[0].log;
     for (const path of ['announce', 'scrape'] as const) {
       assert.match(await ask({ passkey: '' }, path), /this tracker is private/);
-      assert.match(await ask({ passkey: OTHER_KEY }, path), /unknown passkey/);
-      assert.match(await ask({ passkey: ann.keyHash }, path), /unknown passkey/);
+      assert.match(await ask({ passkey: OTHER_KEY }, path), /invalid passkey/);
+      assert.match(await ask({ passkey: ann.keyHash }, path), /invalid passkey/);
     }
     assert.equal(proposed.length, 1);
     assert.match(await ask(), ANSWERED);
@@ -68,10 +29,10 @@ describe('a private tracker', () => {
     await change({ users: [{ id: 'ann', expiresAt: Date.now() + 3_600_000, isEnabled: false }] });
     assert.match(await ask(), /disabled/);
     await change({ users: [{ id: 'ann', isEnabled: true, keyHash: hashPasskey(OTHER_KEY) }] });
-    assert.match(await ask(), /unknown passkey/);
+    assert.match(await ask(), /invalid passkey/);
     assert.match(await ask({ passkey: OTHER_KEY }), ANSWERED);
     await change({ removeUsers: ['ann'] });
-    assert.match(await ask({ passkey: OTHER_KEY }), /unknown passkey/);
+    assert.match(await ask({ passkey: OTHER_KEY }), /invalid passkey/);
     await change({ site: { isPrivate: false } });
     assert.match(await ask({ passkey: '' }), ANSWERED);
     for (const batch of proposed) assert.ok(!Buffer.from(batch).includes(KEY), 'the log has no passkey');
@@ -118,30 +79,31 @@ describe('a private tracker', () => {
     assert.match(await ask({ event: 'stopped' }), ANSWERED);
   });
 
-  it('limits the clients of a user in a content, also if they arrive together or the master changes', async (t) => {
-    const { cluster, change, send, ask } = await privateCluster(t);
-    const client = (port: number, id = port) => ({ port, peer_id: String(id).repeat(20) });
-    const tooMany = /only 2 clients at a time/;
-    await change({ site: { peersPerContent: 2 } });
-    const replies = [1, 2, 3].map((port) => send(client(port)));
-    await cluster.settle();
-    assert.deepEqual(
-      replies.map(({ text }) => tooMany.test(text)),
-      [false, false, true],
-    );
-    cluster.elect(cluster.instances[2]);
-    assert.match(await ask(client(3)), tooMany);
-    assert.match(await ask({ ...client(3), info_hash: 'b'.repeat(20) }), ANSWERED);
-    assert.match(await ask(client(9, 1)), ANSWERED, 'the same client at another address');
-    assert.match(await ask(client(2, 7)), ANSWERED, 'a client that has crashed and returns with another peer ID');
-    await ask({ ...client(9, 1), event: 'stopped' });
-    assert.match(await ask(client(3)), ANSWERED);
-    assert.match(await ask(client(4)), tooMany);
-    await cluster.pass(1_201_000);
-    assert.match(await ask(client(4)), ANSWERED, 'silent clients lose their places');
-    await change({ users: [{ id: 'ann', peersPerContent: 1 }] });
-    assert.match(await ask(client(5)), /only 1 client at a time/);
-  });
+  for (const level of [3, 4])
+    it(`limits the clients of a user in a content, also if they arrive together or the master changes, at level ${level}`, async (t) => {
+      const { cluster, change, send, ask } = await privateCluster(t, level);
+      const client = (port: number, id = port) => ({ port, peer_id: String(id).repeat(20) });
+      const tooMany = /only 2 clients at a time/;
+      await change({ site: { peersPerContent: 2 } });
+      const replies = [1, 2, 3].map((port) => send(client(port)));
+      await cluster.settle();
+      assert.deepEqual(
+        replies.map(({ text }) => tooMany.test(text)),
+        [false, false, true],
+      );
+      cluster.elect(cluster.instances[2]);
+      assert.match(await ask(client(3)), tooMany);
+      assert.match(await ask({ ...client(3), info_hash: 'b'.repeat(20) }), ANSWERED);
+      assert.match(await ask(client(9, 1)), ANSWERED, 'the same client at another address');
+      assert.match(await ask(client(2, 7)), ANSWERED, 'a client that has crashed and returns with another peer ID');
+      await ask({ ...client(9, 1), event: 'stopped' });
+      assert.match(await ask(client(3)), ANSWERED);
+      assert.match(await ask(client(4)), tooMany);
+      await cluster.pass(1_201_000);
+      assert.match(await ask(client(4)), ANSWERED, 'silent clients lose their places');
+      await change({ users: [{ id: 'ann', peersPerContent: 1 }] });
+      assert.match(await ask(client(5)), /only 1 client at a time/);
+    });
 
   it('refuses a whole change that would give two users one passkey, and lets users swap theirs', async (t) => {
     const { cluster, change } = await privateCluster(t);
@@ -190,7 +152,7 @@ it('an instance that must be private neither answers nor forwards while its clus
 it('below its feature level, a change is refused if a member may be old, and otherwise only delayed', () => {
   const codeOf = (...levels: (number | undefined)[]) => {
     const members = levels.map((supportedLevel) => otherMember({ supportedLevel }));
-    const problem = levelProblem({ status: { featureLevel: 2, master: 'one', members } } as never);
+    const problem = levelProblem({ featureLevel: 2, master: 'one', members } as never, 3);
     return (problem as { code?: string }).code;
   };
   assert.deepEqual([codeOf(3, 2), codeOf(3, undefined), codeOf(3, 3)], ['OLD_MEMBERS', 'OLD_MEMBERS', 'NOT_MASTER']);

@@ -1,15 +1,17 @@
 import { DatabaseSync } from 'node:sqlite';
 import { MemoryLog } from '../../../../test/harness/memory-log.ts';
+import { LogGroups } from '../../answering/log-group.ts';
 import { ClusterClock } from '../../state/cluster-clock.ts';
 import { BATCH_HEADER_BYTES, BatchWriter, OP_PRIVATE, operationLength } from '../../state/operations.ts';
 import { TrackerState } from '../../state/tracker-state.ts';
 import { SwarmTable } from '../../swarms/swarm-table.ts';
+import { clientDigest } from '../peer-ids.ts';
 import type { PrivateApi } from '../private-api.ts';
 import { PrivateChanges } from '../private-changes.ts';
-import { Report, writeReport } from '../private-operations.ts';
 import { PrivateReader } from '../private-reader.ts';
 import { PrivateWriter } from '../private-writer.ts';
 import type { PrivateChange } from '../records.ts';
+import { Report, writeReport } from '../reports.ts';
 
 /** The real parts of a private tracker on one thread, with its tables in memory. They are created when they are first used. */
 export class MemoryUsers implements PrivateApi {
@@ -35,15 +37,27 @@ export class MemoryUsers implements PrivateApi {
   }
 }
 
+/** Unix time in seconds at which the cluster of these reports began. */
+export const UNIX_START = 1_800_000_000;
 /** The content of a report that names none. */
 export const SHA1 = '61'.repeat(20);
 
-export function reportOf(fields: Partial<Report>): Report {
-  return Object.assign(new Report(), { content: 'a'.repeat(20), until: (fields.time ?? 0) + 3_600 }, fields);
+/** Unless other fields say so, `client` stands for a peer ID and a port, and `isSeeder` for `left`. */
+export function reportOf({ client = 0, ...fields }: Partial<Report>): Report {
+  const {
+    time = 0,
+    isIpv6 = false,
+    isSeeder = fields.left === 0,
+    peerId = `-XY1000-${String(client).padStart(12, '0')}`,
+  } = fields;
+  const address = `${isIpv6 ? '\0'.repeat(15) : '\x7f\0\0'}\x01${String.fromCharCode(1, client)}`;
+  const usual = { content: 'a'.repeat(20), until: time + 3_600, unixTime: UNIX_START + time, left: isSeeder ? 0 : 1 };
+  const identity = { peerId, address, isSeeder, client: peerId === '' ? client : clientDigest(peerId) };
+  return Object.assign(new Report(), usual, identity, fields);
 }
 
 export function batchOfReports(reports: readonly Partial<Report>[]): Uint8Array {
-  const writer = new BatchWriter(128 * (reports.length + 1));
+  const writer = new BatchWriter(256 * (reports.length + 1));
   for (const fields of reports) writeReport(writer, reportOf(fields));
   return writer.take(0);
 }
@@ -62,5 +76,12 @@ function makeParts() {
   const log = new MemoryLog('one');
   log.setMaster('one');
   log.decide = async () => apply(log.proposed[log.proposed.length - 1]);
-  return { db, state, log, apply, changes: new PrivateChanges(log, state), reader: new PrivateReader(db) };
+  return {
+    db,
+    state,
+    log,
+    apply,
+    changes: new PrivateChanges(log, state, new LogGroups(log, state.clock)),
+    reader: new PrivateReader(db),
+  };
 }

@@ -1,0 +1,117 @@
+/**
+ * Turns the counters that clients report into credit. A counter says how many bytes the client has transferred in its current run. So
+ * the tracker remembers the highest values of each client, its baseline, and credits only growth above them. A report that is repeated,
+ * late, or sent once more by another channel then earns nothing.
+ */
+
+import { EVENT_STARTED, EVENT_STOPPED } from '../../bittorrent/bep15.ts';
+import { type Baseline, baselineAt, IS_HYBRID, IS_SEEDER, isListed, putLast, unlist } from './baseline.ts';
+import { Credit, creditFormerRun, creditGrowth, isSeeding } from './growth.ts';
+import { adoptBaselines } from './level-3/adopt.ts';
+import { ABSURD_COUNTER, ignoreJumps, keepPlausible, mostBytesIn } from './plausible-counters.ts';
+import type { Report } from './reports.ts';
+import { followProgress, followStart, resumesDownload } from './runs.ts';
+
+/** The cluster was restored from a backup, and lacks the reports between these seconds of cluster time. */
+export interface Gap {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** Updates the baselines of a user in a content with a report, and returns its credit. May change the report. */
+export function credit(baselines: Baseline[], report: Report, gap?: Gap): Credit {
+  const earned = new Credit(report);
+  const at = baselines.findIndex(({ peerId }) => peerId === report.peerId);
+  const known = at < 0 ? adoptBaselines(baselines, report) : baselines.splice(at, 1)[0];
+  const baseline = known ?? firstBaseline(baselines, report, gap);
+  const outage = outageBefore(report, baseline);
+  putLast(baselines, baseline, report.time);
+  follow(baseline, report);
+  forgetAbsurd(baseline, report);
+
+  keepPlausible(baseline, report, report.time - baseline.seenAt + outage, earned);
+  if (report.event === EVENT_STARTED) {
+    followStart(baseline, report, outage);
+  } else {
+    if (mayBeOfFormerRun(baseline, report) && creditFormerRun(baseline, report, earned)) return earned;
+    followProgress(baseline, report, known !== undefined && gap !== undefined && known.seenAt <= gap.from);
+  }
+  // The baseline may be that of a new run by now.
+  ignoreJumps(baseline, report);
+  const hasSeeded = isSeeding(baseline, report.time + outage);
+  if (!creditGrowth(baseline, report, earned)) return earned;
+  if (hasSeeded && outage > 0 && !baselines.some((other) => other !== baseline && seedsIn(report.term, other))) {
+    earned.outageSeconds = outage;
+  }
+  baseline.left = report.left;
+  baseline.unixTime = report.unixTime;
+  baseline.term = report.term;
+  return earned;
+}
+
+/** A client that is unknown may come from another tracker, which has credited its bytes. So usually its first report earns none. */
+function firstBaseline(others: readonly Baseline[], report: Report, gap: Gap | undefined): Baseline {
+  const baseline = baselineAt(report);
+  const zeroAt = timeOfZero(others, report, gap);
+  if (zeroAt !== undefined && Math.max(report.uploaded, report.downloaded) <= mostBytesIn(report.time - zeroAt)) {
+    baseline.uploaded = 0;
+    baseline.downloaded = 0;
+    baseline.seenAt = zeroAt;
+  }
+  return baseline;
+}
+
+/** Returns the earliest time at which an unknown client has started, if this tracker has been its only one. */
+function timeOfZero(others: readonly Baseline[], report: Report, gap: Gap | undefined): number | undefined {
+  // A client that was running at the restore reports within two intervals.
+  if (gap !== undefined && report.time - gap.to <= report.until - report.time) return gap.from;
+  return resumesDownload(others, report) ? others[others.length - 1].seenAt : undefined;
+}
+
+/** An absurd counter in a first report, or in a baseline of level 3, would keep the client from ever earning again. */
+function forgetAbsurd(baseline: Baseline, report: Report): void {
+  if (baseline.uploaded >= ABSURD_COUNTER) baseline.uploaded = report.uploaded;
+  if (baseline.downloaded >= ABSURD_COUNTER) baseline.downloaded = report.downloaded;
+}
+
+/**
+ * Returns for how many seconds cluster time has stood still since the client's last report. That happens only between two terms, so
+ * changing a master's wall clock has no effect.
+ */
+function outageBefore(report: Report, { unixTime, term, seenAt }: Baseline): number {
+  if (unixTime === 0 || term === report.term) return 0;
+  const seconds = report.unixTime - unixTime - (report.time - seenAt);
+  // Both clocks are rounded to seconds.
+  return seconds > 1 ? seconds : 0;
+}
+
+/** While several clients of a user seed the same content, only the first one that reports after an outage earns it. */
+function seedsIn(term: number, baseline: Baseline): boolean {
+  return baseline.term === term && (baseline.flags & IS_SEEDER) !== 0;
+}
+
+/** A report of the run before shows no progress, and differs from the last one of this run. */
+function mayBeOfFormerRun(baseline: Baseline, { uploaded, downloaded, left }: Report): boolean {
+  return !(left < baseline.left) && (uploaded !== baseline.uploaded || downloaded !== baseline.downloaded);
+}
+
+/** Notes who and where the client is. As in the swarm, the last report decides that, even if its counters are outdated. */
+function follow(baseline: Baseline, report: Report): void {
+  baseline.peerId = report.peerId;
+  if (report.secondHash !== '') baseline.flags |= IS_HYBRID;
+  if (Number.isNaN(baseline.left)) baseline.left = report.left;
+  if (report.event === EVENT_STOPPED) {
+    unlist(baseline);
+    return;
+  }
+  if (!isListed(baseline)) baseline.arrivedAt = report.unixTime;
+  if (report.isIpv6) {
+    baseline.address6 = report.address;
+    baseline.until6 = report.until;
+  } else {
+    baseline.address4 = report.address;
+    baseline.until4 = report.until;
+  }
+  if (baseline.until4 < report.time) baseline.address4 = '';
+  if (baseline.until6 < report.time) baseline.address6 = '';
+}

@@ -34,7 +34,8 @@ async function site(t: TestContext, level?: number) {
     (await tables.ask('feed', { limit })).totals.map(({ sha1, uploaded }) => `${sha1.slice(0, 2)}: ${uploaded}`);
   const pass = async (ms: number) => {
     await cluster.pass(ms);
-    for (const { service } of cluster.instances) service.turn();
+    // The instances take the jump of the clock for a stall, and need three turns to catch up.
+    for (let turn = 0; turn < 3; turn++) for (const { service } of cluster.instances) service.turn();
     await cluster.settle();
   };
   return { ...made, announce, listed, places, inSwarms, totals, pass };

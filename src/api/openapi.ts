@@ -17,7 +17,7 @@ export const OPENAPI: FastifyDynamicSwaggerOptions = {
           type: 'http',
           scheme: 'bearer',
           description:
-            'Required for changes. If the instance has no admin token, only the user who runs it can make changes, on the same machine',
+            'Required for changes, backups and the present clients of users. If the instance has no admin token, only the user who runs it has these rights, on the same machine',
         },
       },
     },

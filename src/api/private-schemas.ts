@@ -5,19 +5,22 @@ import {
   CLIENT_PREFIX,
   MAX_CHANGES,
   MAX_CLIENT_PREFIXES,
+  MAX_DOWNLOADS,
   MAX_FACTOR,
   MAX_PEERS_PER_CONTENT,
+  MAX_REASON_LENGTH,
   PASSKEY,
   USER_ID,
 } from '../tracker/users/records.ts';
 import { DEFAULT_PAGE, MAX_PAGE, Sha1Schema } from './schemas.ts';
 
-export { MAX_CHANGES, MAX_FACTOR, MAX_PEERS_PER_CONTENT };
+export { MAX_CHANGES, MAX_DOWNLOADS, MAX_FACTOR, MAX_PEERS_PER_CONTENT, MAX_REASON_LENGTH };
 
-/** Maximum number of totals on a page of the feed. */
+/** Maximum number of pairs of user and content on a page of a feed. */
 export const MAX_FEED_PAGE = 10_000;
 
-const count = z.int().nonnegative();
+const COUNT = { error: `must be a whole number from 0 to ${Number.MAX_SAFE_INTEGER}` };
+const count = z.int(COUNT).nonnegative(COUNT);
 const text = (pattern: RegExp, error: string) => z.string({ error }).regex(pattern, { error });
 const flag = z.boolean({ error: 'must be true or false' });
 const listOf = <Item extends z.ZodType>(item: Item, most = MAX_CHANGES) =>
@@ -26,6 +29,8 @@ const listOf = <Item extends z.ZodType>(item: Item, most = MAX_CHANGES) =>
 /** A misspelt field is refused. Otherwise a site would believe that it has, say, disabled a user. */
 const fields = <Shape extends z.ZodRawShape>(shape: Shape) =>
   z.strictObject(shape, { error: `must be an object with no other fields than ${Object.keys(shape).join(', ')}` });
+
+const optional = <Shape extends z.ZodRawShape>(shape: Shape) => z.object(shape).partial().shape;
 
 function limitOf(most: number, usual: number) {
   const error = `must be a whole number from 1 to ${most}`;
@@ -47,6 +52,24 @@ export const FactorSchema = z.number(FACTOR).min(0, FACTOR).max(MAX_FACTOR, FACT
 const PEERS = { error: `must be a whole number from 0 to ${MAX_PEERS_PER_CONTENT}` };
 export const PeersPerContentSchema = z.int(PEERS).min(0, PEERS).max(MAX_PEERS_PER_CONTENT, PEERS);
 
+const DOWNLOADS = { error: `must be a whole number from 0 to ${MAX_DOWNLOADS}` };
+export const MaxDownloadsSchema = z.int(DOWNLOADS).min(0, DOWNLOADS).max(MAX_DOWNLOADS, DOWNLOADS);
+
+export const PeerIdSchema = text(/^[0-9a-fA-F]{40}$/, 'must be the 40 hexadecimal digits of a peer ID').toLowerCase();
+
+/** Clients announce only the first 20 bytes of the SHA-256. */
+export const SecondHashSchema = text(
+  /^(?:[0-9a-fA-F]{40}|[0-9a-fA-F]{64})$/,
+  'must be 40 or 64 hexadecimal digits',
+).overwrite((hash) => hash.slice(0, 40).toLowerCase());
+
+export const ReasonSchema = text(
+  new RegExp(`^[^\\p{Cc}\\p{Cs}\\p{Zl}\\p{Zp}]{1,${MAX_REASON_LENGTH}}$`, 'u'),
+  `must be one line of 1 to ${MAX_REASON_LENGTH} characters`,
+);
+
+// The command line and the pages also read the replies of release 0.3.0. So the fields that it lacks are optional.
+
 const FACTORS = {
   uploadFactor: FactorSchema.meta({ description: 'Uploaded bytes are multiplied by this; 2 doubles them' }),
   downloadFactor: FactorSchema.meta({ description: 'Downloaded bytes are multiplied by this; 0 makes them free' }),
@@ -60,6 +83,12 @@ const SITE = {
   }),
   clientPrefixes: listOf(ClientPrefixSchema, MAX_CLIENT_PREFIXES).meta({
     description: 'A peer ID must begin with one of these, such as -qB5. Without any, all clients are allowed',
+  }),
+  deniedClientPrefixes: listOf(ClientPrefixSchema, MAX_CLIENT_PREFIXES).optional().meta({
+    description: 'A peer ID must not begin with one of these, even if `clientPrefixes` allows it',
+  }),
+  maxDownloads: MaxDownloadsSchema.optional().meta({
+    description: 'How many clients of a user may download at a time, in all contents together; 0 for any number',
   }),
 };
 
@@ -76,16 +105,32 @@ const USER = {
   peersPerContent: PeersPerContentSchema.nullable().meta({
     description: 'Replaces the limit of the site, unless it is null',
   }),
+  maxDownloads: MaxDownloadsSchema.nullable().optional().meta({
+    description: 'Replaces the limit of the site, unless it is null',
+  }),
 };
 
 const TOTALS = {
   uploaded: count.meta({ description: 'Bytes, as the clients reported them' }),
   downloaded: count,
-  creditedUpload: count.meta({ description: 'Bytes, multiplied by the factors of the site, the content and the user' }),
+  creditedUpload: count.meta({
+    description: 'Bytes, multiplied by the factors of the site, the content, the user and the pair',
+  }),
   creditedDownload: count,
   seedingSeconds: count,
   completions: count,
+  implausibleUpload: count.optional().meta({
+    description: 'Bytes by which counters grew faster than any link could carry. They are in no other total',
+  }),
+  implausibleDownload: count.optional(),
 };
+
+/** One user in one content. */
+const PAIR = { user: z.string(), sha1: z.string() };
+
+const SECOND_HASH = 'The other info-hash of a hybrid torrent, which counts as the same content';
+
+const cursor = z.string().meta({ description: 'Pass it with the next request, to any instance' });
 
 const next = z.string().nullable().meta({ description: 'Pass as `after` for the next page; null on the last' });
 
@@ -104,8 +149,8 @@ export const UsersSchema = z.object({ users: z.array(UserSchema), next }).meta({
 export type Users = z.infer<typeof UsersSchema>;
 
 export const TotalsSchema = z
-  .object({ user: z.string(), sha1: z.string(), ...TOTALS })
-  .meta({ id: 'Totals', description: 'The totals of one user in one content' });
+  .object({ ...PAIR, ...TOTALS, ...optional(FACTORS) })
+  .meta({ id: 'Totals', description: 'The totals of one user in one content, and the factors of this pair alone' });
 export type Totals = z.infer<typeof TotalsSchema>;
 
 export const UserDetailSchema = z
@@ -113,8 +158,15 @@ export const UserDetailSchema = z
   .meta({ id: 'UserDetail' });
 export type UserDetail = z.infer<typeof UserDetailSchema>;
 
+const SiteContentSchema = z.object({
+  sha1: z.string(),
+  ...FACTORS,
+  secondHash: z.string().nullable().optional().meta({ description: SECOND_HASH }),
+});
+export type SiteContent = z.infer<typeof SiteContentSchema>;
+
 export const FactorsPageSchema = z
-  .object({ contents: z.array(z.object({ sha1: z.string(), ...FACTORS })), next })
+  .object({ contents: z.array(SiteContentSchema), next })
   .meta({ id: 'ContentFactors' });
 
 export const FeedSchema = z
@@ -122,11 +174,55 @@ export const FeedSchema = z
     totals: z
       .array(TotalsSchema)
       .meta({ description: 'Current totals, not increments, in the order of their last changes' }),
-    cursor: z.string().meta({ description: 'Pass it with the next request, to any instance' }),
+    cursor,
     hasMore: z.boolean().meta({ description: 'Whether the next page has totals already' }),
   })
   .meta({ id: 'Feed' });
 export type Feed = z.infer<typeof FeedSchema>;
+
+export const ClientSchema = z
+  .object({
+    ...PAIR,
+    peerId: z.string().meta({ description: '40 hexadecimal digits' }),
+    client: z
+      .string()
+      .meta({ description: 'Name and version that the peer ID claims, such as qBittorrent 5.0.2, or unknown' }),
+    addresses: z
+      .array(z.object({ host: z.string(), port: count }))
+      .meta({ description: 'At most one of each IP version' }),
+    left: count.meta({ description: 'Bytes that the client still lacks; 0 for a seeder' }),
+    uploaded: count.meta({ description: 'Bytes in the current run of the client' }),
+    downloaded: count,
+    firstAnnounceAt: count.meta({ description: 'When the client arrived, Unix time in milliseconds' }),
+    lastAnnounceAt: count,
+  })
+  .meta({ id: 'Client', description: 'A client that has neither stopped nor been silent for two intervals' });
+export type Client = z.infer<typeof ClientSchema>;
+
+export const ClientsSchema = z.object({ clients: z.array(ClientSchema), next }).meta({ id: 'Clients' });
+export type Clients = z.infer<typeof ClientsSchema>;
+
+const PresenceSchema = z.object({
+  ...PAIR,
+  clients: z.array(ClientSchema).meta({ description: 'All that are present now. They replace those of earlier pages' }),
+  lastAnnounceAt: count.nullable().meta({
+    description: 'Unix time in milliseconds, also of clients that have left; null if none is known',
+  }),
+});
+
+export const ClientsFeedSchema = z
+  .object({
+    removedUsers: z.array(z.string()).meta({
+      description: 'Users who were removed with all their clients. Apply this first, since an ID may be in use again',
+    }),
+    pairs: z
+      .array(PresenceSchema)
+      .meta({ description: 'The pairs of user and content whose clients may have changed' }),
+    cursor,
+    hasMore: z.boolean().meta({ description: 'Whether the next page has changes already' }),
+  })
+  .meta({ id: 'ClientsFeed' });
+export type ClientsFeed = z.infer<typeof ClientsFeedSchema>;
 
 // ---- Requests ----
 
@@ -140,10 +236,17 @@ export const UsersQuerySchema = z.object({
 export const UserParamsSchema = z.object({ id: UserIdSchema });
 export const Sha1PageQuerySchema = z.object({ after: Sha1Schema.optional(), limit });
 
+const pairLimit = limit.meta({ description: 'Pairs of user and content on a page. Each comes with all its clients' });
+export const UserClientsQuerySchema = z.object({ after: Sha1Schema.optional(), limit: pairLimit });
+export const ContentClientsQuerySchema = z.object({
+  after: text(/^\d{1,9}$/, 'must be `next` of the previous page').optional(),
+  limit: pairLimit,
+});
+
 export const FeedQuerySchema = z.object({
   cursor: text(/^.{1,64}$/, 'is not one that the feed has returned')
     .optional()
-    .meta({ description: 'From the previous reply. Without one, the feed begins with all totals' }),
+    .meta({ description: 'From the previous reply. Without one, the feed begins with all pairs of user and content' }),
   limit: limitOf(MAX_FEED_PAGE, MAX_PAGE),
 });
 
@@ -155,7 +258,7 @@ export const UserChangeSchema = fields({
   passkey: PasskeySchema.nullable()
     .optional()
     .meta({ description: 'Replaces the passkey; null revokes it. The cluster stores only its hash' }),
-  ...z.object(USER).partial().shape,
+  ...optional(USER),
 });
 export type UserChange = z.infer<typeof UserChangeSchema>;
 
@@ -172,6 +275,11 @@ export const ContentsChangeSchema = fields({
       sha1: Sha1Schema,
       uploadFactor: FACTORS.uploadFactor.default(1),
       downloadFactor: FACTORS.downloadFactor.default(1),
+      secondHash: SecondHashSchema.nullable()
+        .optional()
+        .meta({
+          description: `${SECOND_HASH}: its SHA-256, or the first 40 digits. Missing keeps it, null removes it`,
+        }),
     }),
   )
     .optional()
@@ -179,4 +287,28 @@ export const ContentsChangeSchema = fields({
   remove: listOf(Sha1Schema)
     .optional()
     .meta({ description: 'Contents to take off the allow-list, before the rest. Their totals stay' }),
+  reason: ReasonSchema.optional().meta({
+    description: 'Under `admission mode allow`, clients of the removed contents get "unregistered torrent: REASON"',
+  }),
+}).refine(({ reason, remove }) => reason === undefined || remove !== undefined, {
+  path: ['reason'],
+  error: 'needs a list `remove`',
+});
+
+export const TotalsChangeSchema = fields({
+  user: UserIdSchema,
+  sha1: Sha1Schema,
+  ...optional({ ...TOTALS, ...FACTORS }),
+});
+export type TotalsChange = z.infer<typeof TotalsChangeSchema>;
+
+export const TotalsChangesSchema = fields({
+  totals: listOf(TotalsChangeSchema).meta({
+    description: 'The named fields replace those of the pair. Missing fields keep their values',
+  }),
+});
+
+export const ClientSelectionSchema = fields({
+  sha1: Sha1Schema.optional().meta({ description: 'Only the clients in this content' }),
+  peerId: PeerIdSchema.optional().meta({ description: 'Only the clients with this peer ID, 40 hexadecimal digits' }),
 });

@@ -24,6 +24,7 @@ import { healthRoute } from './health-route.ts';
 import { identityRoute } from './identity-route.ts';
 import { InstanceEvents } from './instance-events.ts';
 import { isMemberOrigin, memberOrigins } from './member-origins.ts';
+import { presenceRoutes } from './presence-routes.ts';
 import { privateRoutes } from './private-routes.ts';
 import { settingsRoutes } from './settings-routes.ts';
 import { DumpSender } from './stats/send-dump.ts';
@@ -188,6 +189,7 @@ export async function buildApp(tracker: Tracker, options: AppOptions): Promise<F
     await api.register(contentsRoutes(tracker, readers));
     await api.register(admissionRoutes(tracker, readers, mayWrite));
     await api.register(privateRoutes(tracker.users, readers, mayWrite));
+    await api.register(presenceRoutes(tracker.users, mayWrite));
     await api.register(backupRoute(tracker, mayWrite));
     await api.register(settingsRoutes(tracker, { mayWrite, tokens, peerPages: options.peerPages }));
     api.get('/api/v1/openapi.json', { schema: { hide: true } }, async () => app.swagger());

@@ -14,6 +14,7 @@ import {
   Sha1PageQuerySchema,
   SiteChangeSchema,
   SiteSchema,
+  TotalsChangesSchema,
   UserDetailSchema,
   UserParamsSchema,
   UsersChangeSchema,
@@ -22,9 +23,9 @@ import {
 } from '../private-schemas.ts';
 import { ErrorSchema } from '../schemas.ts';
 
-const tags = ['private'];
-const REFUSALS = { 400: ErrorSchema, 401: ErrorSchema, 503: ErrorSchema };
-const CHANGE_REPLIES = {
+export const tags = ['private'];
+export const REFUSALS = { 400: ErrorSchema, 401: ErrorSchema, 503: ErrorSchema };
+export const CHANGE_REPLIES = {
   204: z.void().meta({ description: 'The whole change is durable' }),
   403: ErrorSchema,
   409: ErrorSchema,
@@ -53,7 +54,11 @@ export function privateRoutes(
       },
       handler: async () => {
         const site = await users.ask('site');
-        return { ...site, clientPrefixes: [...site.clientPrefixes] };
+        return {
+          ...site,
+          clientPrefixes: [...site.clientPrefixes],
+          deniedClientPrefixes: [...site.deniedClientPrefixes],
+        };
       },
     });
 
@@ -61,6 +66,7 @@ export function privateRoutes(
       method: 'POST',
       url: '/api/v1/site',
       onRequest: mayWrite,
+      bodyLimit,
       schema: {
         operationId: 'changeSite',
         tags,
@@ -82,7 +88,7 @@ export function privateRoutes(
       schema: {
         operationId: 'listContentFactors',
         tags,
-        summary: 'List the contents whose factors are not both 1',
+        summary: 'List the contents whose factors are not both 1, or that have a second hash',
         querystring: Sha1PageQuerySchema,
         response: { 200: FactorsPageSchema, ...REFUSALS },
       },
@@ -97,13 +103,13 @@ export function privateRoutes(
       schema: {
         operationId: 'changeSiteContents',
         tags,
-        summary: 'Register and remove contents, and set their factors',
+        summary: 'Register and remove contents, and set their factors and second hashes',
         security: WRITE_SECURITY,
         body: ContentsChangeSchema,
         response: CHANGE_REPLIES,
       },
-      handler: async ({ body: { contents, remove } }, reply) => {
-        await users.change({ contents, removeContents: remove });
+      handler: async ({ body: { contents, remove, reason } }, reply) => {
+        await users.change({ contents, removeContents: remove, removalReason: reason });
         return reply.status(204).send();
       },
     });
@@ -176,6 +182,25 @@ export function privateRoutes(
         response: { 200: FeedSchema, 409: ErrorSchema, ...REFUSALS },
       },
       handler: ({ query }) => users.ask('feed', query),
+    });
+
+    app.route({
+      method: 'POST',
+      url: '/api/v1/totals',
+      onRequest: mayWrite,
+      bodyLimit,
+      schema: {
+        operationId: 'changeTotals',
+        tags,
+        summary: 'Correct totals, and set the factors of one user in one content, as for a freeleech token',
+        security: WRITE_SECURITY,
+        body: TotalsChangesSchema,
+        response: { ...CHANGE_REPLIES, 404: ErrorSchema },
+      },
+      handler: async ({ body: { totals } }, reply) => {
+        await users.change({ totals });
+        return reply.status(204).send();
+      },
     });
   };
 }

@@ -141,9 +141,10 @@ export class PrivateReader {
     return clientsPage(rows, limit, ({ sha1 }) => sha1);
   }
 
-  /** Returns the present clients of a content, oldest user first. `after` is a decimal number. */
+  /** Returns the present clients of a content by either of its hashes, oldest user first. `after` is a decimal number. */
   clientsOfContent(sha1: string, { after = '0', limit }: PageQuery): ClientsPage {
-    const content = '(SELECT number FROM SITE_CONTENTS WHERE sha1 = ?1) << 32';
+    const numberBy = (column: string) => `(SELECT number FROM SITE_CONTENTS WHERE ${column} = ?1)`;
+    const content = `ifnull(${numberBy('second_hash')}, ${numberBy('sha1')}) << 32`;
     const sql = `SELECT id AS user, USERS.number, sha1, baselines FROM ${PRESENT_PAIRS}
       WHERE place BETWEEN (${content} | ?2) + 1 AND (${content} | 0xffffffff) ORDER BY place LIMIT ?3`;
     const rows = hasLevel4(this.#db)

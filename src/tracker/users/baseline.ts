@@ -62,6 +62,8 @@ export const IS_SEEDER = 64;
 export const IS_COUNTED = 128;
 /** The client has reported by a second hash. */
 export const IS_HYBRID = 1 << 10;
+/** This run began with the same `started` as the one before, which had stopped. So it may be a copy of that run. */
+export const MAY_BE_COPY = 1 << 14;
 // These say which fields are stored.
 const HAS_ADDRESS_4 = 1 << 11;
 const HAS_ADDRESS_6 = 1 << 12;

@@ -120,6 +120,12 @@ describe('bytes count once', () => {
     ],
   });
 
+  it('if a whole short download is repeated, but not if the next run loads as much again', () => {
+    const run = (left: number) => [started(0, { left }), stopped(0, { downloaded: 100, left: left - 100 })];
+    assert.equal(earned([...run(900), ...run(900), ...run(900), ...run(800)]).downloaded, 200);
+    assert.equal(earned([...run(900), ...run(800), ...run(700)]).downloaded, 300);
+  });
+
   it('if one counter falls while the other grows', () => {
     const { uploaded, downloaded } = earned([started(), up(5, { downloaded: 100 }), up(9, { downloaded: 80 })]);
     assert.deepEqual([uploaded, downloaded], [9, 100]);

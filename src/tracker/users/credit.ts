@@ -5,7 +5,7 @@
  */
 
 import { EVENT_STARTED, EVENT_STOPPED } from '../../bittorrent/bep15.ts';
-import { type Baseline, baselineAt, IS_HYBRID, IS_SEEDER, isListed, putLast, unlist } from './baseline.ts';
+import { type Baseline, baselineAt, IS_HYBRID, IS_SEEDER, isListed, MAY_BE_COPY, putLast, unlist } from './baseline.ts';
 import { Credit, creditFormerRun, creditGrowth, isSeeding } from './growth.ts';
 import { adoptBaselines } from './level-3/adopt.ts';
 import { ABSURD_COUNTER, ignoreJumps, keepPlausible, mostBytesIn } from './plausible-counters.ts';
@@ -33,6 +33,7 @@ export function credit(baselines: Baseline[], report: Report, gap?: Gap): Credit
   if (report.event === EVENT_STARTED) {
     followStart(baseline, report, outage);
   } else {
+    if (mayEndCopiedRun(baseline, report) && creditFormerRun(baseline, report, earned)) return earned;
     if (mayBeOfFormerRun(baseline, report) && creditFormerRun(baseline, report, earned)) return earned;
     followProgress(baseline, report, known !== undefined && gap !== undefined && known.seenAt <= gap.from);
   }
@@ -93,6 +94,11 @@ function seedsIn(term: number, baseline: Baseline): boolean {
 /** A report of the run before shows no progress, and differs from the last one of this run. */
 function mayBeOfFormerRun(baseline: Baseline, { uploaded, downloaded, left }: Report): boolean {
   return !(left < baseline.left) && (uploaded !== baseline.uploaded || downloaded !== baseline.downloaded);
+}
+
+/** After a late copy of `started`, a late copy of `stopped` seems to show progress. */
+function mayEndCopiedRun({ flags, uploaded, downloaded }: Baseline, { event }: Report): boolean {
+  return (flags & MAY_BE_COPY) !== 0 && event === EVENT_STOPPED && uploaded + downloaded === 0;
 }
 
 /** Notes who and where the client is. As in the swarm, the last report decides that, even if its counters are outdated. */

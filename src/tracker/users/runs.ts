@@ -15,6 +15,7 @@ import {
   isBelow,
   isListed,
   LATE_SECONDS,
+  MAY_BE_COPY,
   MAY_HAVE_RESTARTED,
 } from './baseline.ts';
 import { restart } from './growth.ts';
@@ -30,9 +31,13 @@ const PROGRAM_BYTES = 8;
 /** Follows a `started`. @param outage seconds since the last report in which cluster time stood still */
 export function followStart(baseline: Baseline, report: Report, outage: number): void {
   const run = runOfStart(baseline, report, outage);
+  const isSameStart = digestOfNumbers(report) === baseline.startNumbers;
+  if (!isSameStart) baseline.flags &= ~MAY_BE_COPY;
   if (run === 'unknown') baseline.flags |= MAY_HAVE_RESTARTED;
   if (run === 'new') {
+    const mayBeCopy = isSameStart && (baseline.flags & HAS_STOPPED) !== 0;
     restart(baseline);
+    if (mayBeCopy) baseline.flags |= MAY_BE_COPY;
     if (!report.isSeeder) baseline.flags &= ~IS_COUNTED;
   }
   if ((baseline.flags & CHANNELS) === 0) {

@@ -87,6 +87,9 @@ test('a site sets limits, denies clients, names second hashes and gives reasons'
   assert.equal(await secondAfter('B'.repeat(40) + 'c'.repeat(24)), 'b'.repeat(40));
   assert.equal(await secondAfter(undefined), 'b'.repeat(40));
   assert.equal(await secondAfter('d'.repeat(40)), 'd'.repeat(40));
+  const half = await post('site/contents', { remove: ['d'.repeat(40)] });
+  assert.equal(half.json().error.code, 'HASH_TAKEN');
+  await change('site/contents', { remove: ['d'.repeat(40), SHA1] });
   assert.equal(await secondAfter(null), null);
 
   await change('site/contents', { remove: [SHA1], reason: 'Trumped by № 7' });

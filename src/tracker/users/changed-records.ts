@@ -48,6 +48,10 @@ export function changedContents(
   };
   const unlisted = removeContents.flatMap(bothHashes);
   for (const sha1 of removeContents) {
+    const owner = ownerOf(sha1);
+    if (owner !== undefined && !removeContents.includes(owner)) {
+      throw hashTaken(`${sha1} is the second hash of ${owner}; name that one`);
+    }
     const factors = { uploadFactor: 1, downloadFactor: 1 };
     changed.set(sha1, { sha1, ...factors, secondHash: secondOf(sha1), removalReason: removalReason ?? null });
   }

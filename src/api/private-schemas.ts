@@ -125,6 +125,8 @@ const TOTALS = {
   implausibleDownload: count.optional(),
 };
 
+export const TOTAL_NAMES = Object.keys(TOTALS);
+
 /** One user in one content. */
 const PAIR = { user: z.string(), sha1: z.string() };
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { clientPrefixes, expiry, factor, ownPeersPerContent } from './private-values.ts';
+import { clientPrefixes, expiry, factor, namedTotals, ownMaxDownloads, ownPeersPerContent } from './private-values.ts';
 
 test('values of options are exact or refused', () => {
   assert.deepEqual(['0', '.5', '100'].map(factor), [0, 0.5, 100]);
@@ -11,6 +11,16 @@ test('values of options are exact or refused', () => {
   }
   assert.deepEqual(['0', 'site'].map(ownPeersPerContent), [0, 'site']);
   assert.throws(() => ownPeersPerContent('1.5'), /whole number/);
+  assert.deepEqual(['10000', 'site'].map(ownMaxDownloads), [10_000, 'site']);
+  assert.throws(() => ownMaxDownloads('10001'), /whole number/);
+  assert.deepEqual(namedTotals('uploaded=0, completions=2', { downloaded: 1 }), {
+    downloaded: 1,
+    uploaded: 0,
+    completions: 2,
+  });
+  for (const wrong of ['', 'uploaded', 'uploaded=1G', 'uploaded=-1', `uploaded=${2 ** 53}`, 'user=5']) {
+    assert.throws(() => namedTotals(wrong), /The names are uploaded, /);
+  }
   assert.deepEqual(['all', '-qB, -TR'].map(clientPrefixes), [[], ['-qB', '-TR']]);
   assert.throws(() => clientPrefixes('-qB,'), /beginnings of peer IDs/);
 });

@@ -1,10 +1,18 @@
 import { InvalidArgumentError } from '@commander-js/extra-typings';
+import type { z } from 'zod';
 import {
   ClientPrefixSchema,
   FactorSchema,
+  MAX_DOWNLOADS,
   MAX_FACTOR,
   MAX_PEERS_PER_CONTENT,
+  MAX_REASON_LENGTH,
+  MaxDownloadsSchema,
+  PeerIdSchema,
   PeersPerContentSchema,
+  ReasonSchema,
+  SecondHashSchema,
+  TOTAL_NAMES,
 } from '../../../api/private-schemas.ts';
 import { Sha1Schema } from '../../../api/schemas.ts';
 
@@ -26,6 +34,30 @@ export function ownPeersPerContent(value: string): number | 'site' {
   return value === 'site' ? value : peersPerContent(value);
 }
 
+export function maxDownloads(value: string): number {
+  if (DECIMAL.test(value) && MaxDownloadsSchema.safeParse(Number(value)).success) return Number(value);
+  throw new InvalidArgumentError(`Give a whole number from 1 to ${MAX_DOWNLOADS}, or 0 for any number.`);
+}
+
+export function ownMaxDownloads(value: string): number | 'site' {
+  return value === 'site' ? value : maxDownloads(value);
+}
+
+/** Parses a list such as `uploaded=0,completions=1`. @param before from an earlier use of the same option */
+export function namedTotals(value: string, before: Record<string, number> = {}): Record<string, number> {
+  const totals = { ...before };
+  for (const part of value.split(',')) {
+    const [, name, digits] = /^(\w+)=(\d+)$/.exec(part.trim()) ?? [];
+    if (!TOTAL_NAMES.includes(name) || !Number.isSafeInteger(Number(digits))) {
+      throw new InvalidArgumentError(
+        `Give names with whole numbers, such as uploaded=0,creditedUpload=0. The names are ${TOTAL_NAMES.join(', ')}.`,
+      );
+    }
+    totals[name] = Number(digits);
+  }
+  return totals;
+}
+
 /** Returns a Unix time in milliseconds. */
 export function expiry(value: string): number | 'never' {
   if (value === 'never') return value;
@@ -37,14 +69,41 @@ export function expiry(value: string): number | 'never' {
 }
 
 export function clientPrefixes(value: string): string[] {
-  if (value === 'all') return [];
-  const prefixes = value.split(',').map((prefix) => prefix.trim());
-  if (prefixes.every((prefix) => ClientPrefixSchema.safeParse(prefix).success)) return prefixes;
-  throw new InvalidArgumentError('Give beginnings of peer IDs with commas between them, such as -qB,-TR4, or all.');
+  return prefixesOr('all', value);
+}
+
+export function deniedClientPrefixes(value: string): string[] {
+  return prefixesOr('none', value);
 }
 
 export function infoHash(value: string): string {
-  const { data } = Sha1Schema.safeParse(value);
-  if (data === undefined) throw new InvalidArgumentError('Give the 40 hexadecimal digits of an info-hash.');
+  return parsed(Sha1Schema, value, 'Give the 40 hexadecimal digits of an info-hash.');
+}
+
+export function secondHash(value: string): string {
+  return value === 'none' ? value : parsed(SecondHashSchema, value, 'Give 40 or 64 hexadecimal digits, or none.');
+}
+
+export function peerId(value: string): string {
+  return parsed(PeerIdSchema, value, 'Give the 40 hexadecimal digits that `users show` prints.');
+}
+
+export function reason(value: string): string {
+  return parsed(ReasonSchema, value, `Give one line of at most ${MAX_REASON_LENGTH} characters.`);
+}
+
+/** @param empty the word for the empty list */
+function prefixesOr(empty: 'all' | 'none', value: string): string[] {
+  if (value === empty) return [];
+  const prefixes = value.split(',').map((prefix) => prefix.trim());
+  if (prefixes.every((prefix) => ClientPrefixSchema.safeParse(prefix).success)) return prefixes;
+  throw new InvalidArgumentError(
+    `Give beginnings of peer IDs with commas between them, such as -qB,-TR4, or ${empty}.`,
+  );
+}
+
+function parsed(schema: z.ZodType<string>, value: string, advice: string): string {
+  const { data } = schema.safeParse(value);
+  if (data === undefined) throw new InvalidArgumentError(advice);
   return data;
 }

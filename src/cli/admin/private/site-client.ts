@@ -1,4 +1,5 @@
 import type { z } from 'zod';
+import { MAX_PAGE } from '../../../api/schemas.ts';
 import type { CommandError } from '../../command-error.ts';
 import type { AdminAccess } from '../admin-access.ts';
 import { askApi, askChange } from '../api-client.ts';
@@ -18,6 +19,17 @@ export class SiteClient {
     );
   }
 
+  /** Reads a list to its end. @param path may have a query */
+  async *pages<Page extends { next: string | null }>(path: string, schema: z.ZodType<Page>): AsyncGenerator<Page> {
+    const first = `${path}${path.includes('?') ? '&' : '?'}limit=${MAX_PAGE}`;
+    for (let after = ''; ; ) {
+      const page = await this.read(first + after, schema);
+      yield page;
+      if (page.next === null) return;
+      after = `&after=${page.next}`;
+    }
+  }
+
   change(path: string, body: object): Promise<void> {
     return this.#ask((adminToken) =>
       askChange(this.#access.tracker, `/api/v1/${path}`, { method: 'POST', body, adminToken }),
@@ -29,10 +41,12 @@ export class SiteClient {
       return await repeated(() => this.#access.ask(send));
     } catch (thrown) {
       const error = thrown as CommandError;
-      if (error.message.includes('openapi.json')) error.message = OLD_INSTANCE;
+      if (UNKNOWN_REQUEST.test(error.message)) error.message = OLD_INSTANCE;
       throw error;
     }
   }
 }
 
-const OLD_INSTANCE = 'this instance runs a release without private trackers; upgrade all instances of the cluster';
+/** What an instance says to a route or field that it does not know. */
+const UNKNOWN_REQUEST = /openapi\.json|no other fields than/;
+const OLD_INSTANCE = 'this instance runs an older release, which cannot do this; upgrade all instances of the cluster';

@@ -1,10 +1,21 @@
 import { Option } from '@commander-js/extra-typings';
-import { FactorsPageSchema, type SiteChange, SiteSchema } from '../../../api/private-schemas.ts';
-import { MAX_PAGE } from '../../../api/schemas.ts';
-import { printJson, printLine } from '../../terminal/output.ts';
+import { FactorsPageSchema, type SiteChange, type SiteContent, SiteSchema } from '../../../api/private-schemas.ts';
+import { AdmissionSchema } from '../../../api/schemas.ts';
+import { printError, printJson, printLine } from '../../terminal/output.ts';
 import { AdminAccess, adminCommand } from '../admin-access.ts';
-import { clientPrefixes, factor, infoHash, peersPerContent } from './private-values.ts';
+import {
+  clientPrefixes,
+  deniedClientPrefixes,
+  factor,
+  infoHash,
+  maxDownloads,
+  peersPerContent,
+  reason,
+  secondHash,
+} from './private-values.ts';
 import { SiteClient } from './site-client.ts';
+
+const OF_WHOLE_SITE = ['mode', 'peersPerContent', 'maxDownloads', 'clients', 'deniedClients'];
 
 export function siteCommand() {
   return adminCommand('site')
@@ -20,20 +31,43 @@ export function siteCommand() {
     .addOption(
       new Option(
         '--content <sha1>',
-        'Give the two factors to this content instead of the whole site, and put it on the allow-list. A missing factor is 1',
+        'Give the two factors to this content instead of the whole site, and put it on the allow-list. A missing factor is 1, unless --second-hash is given',
       )
         .argParser(infoHash)
-        .conflicts(['mode', 'peersPerContent', 'clients']),
+        .conflicts(OF_WHOLE_SITE),
     )
+    .option(
+      '--second-hash <hash>',
+      'With --content: the SHA-256 of a hybrid torrent, which then counts as the same content, or `none`',
+      secondHash,
+    )
+    .addOption(
+      new Option(
+        '--remove-content <sha1>',
+        'Take this content off the allow-list, and reset its factors. Its totals stay',
+      )
+        .argParser(infoHash)
+        .conflicts([...OF_WHOLE_SITE, 'content', 'uploadFactor', 'downloadFactor']),
+    )
+    .option('--reason <text>', 'With --remove-content: what its clients are told', reason)
     .option(
       '--peers-per-content <n>',
       'How many clients a user may have in one content; 0 for any number',
       peersPerContent,
     )
+    .option('--max-downloads <n>', 'How many downloads a user may run at a time; 0 for any number', maxDownloads)
     .option('--clients <prefixes>', 'Allowed beginnings of peer IDs, such as -qB,-TR4, or `all`', clientPrefixes)
+    .option(
+      '--denied-clients <prefixes>',
+      'Refused beginnings of peer IDs, even if --clients allows them, or `none`',
+      deniedClientPrefixes,
+    )
     .option('--json', 'Print one JSON object per line')
     .addHelpText('after', '\nExample:\n  swarmkeeper site --mode private --download-factor 0')
-    .action(async ({ json = false, mode, content, uploadFactor, downloadFactor, ...options }) => {
+    .action(async ({ json = false, mode, content, uploadFactor, downloadFactor, ...options }, command) => {
+      const { secondHash, removeContent, reason } = options;
+      if (secondHash !== undefined && content === undefined) command.error('error: --second-hash needs --content');
+      if (reason !== undefined && removeContent === undefined) command.error('error: --reason needs --remove-content');
       const client = new SiteClient(await AdminAccess.open(options));
       const change: SiteChange = {
         isPrivate: mode && mode === 'private',
@@ -41,9 +75,23 @@ export function siteCommand() {
         downloadFactor,
         peersPerContent: options.peersPerContent,
         clientPrefixes: options.clients,
+        deniedClientPrefixes: options.deniedClients,
+        maxDownloads: options.maxDownloads,
       };
       if (content !== undefined) {
-        await client.change('site/contents', { contents: [{ sha1: content, uploadFactor, downloadFactor }] });
+        // The API resets a missing factor, and naming a second hash must not end a freeleech.
+        const before =
+          secondHash === undefined ? undefined : (await readContents(client)).find(({ sha1 }) => sha1 === content);
+        const changed = {
+          sha1: content,
+          uploadFactor: uploadFactor ?? before?.uploadFactor,
+          downloadFactor: downloadFactor ?? before?.downloadFactor,
+          secondHash: secondHash === 'none' ? null : secondHash,
+        };
+        await client.change('site/contents', { contents: [changed] });
+      } else if (removeContent !== undefined) {
+        await client.change('site/contents', { remove: [removeContent], reason });
+        await warnIfStillServed(client);
       } else if (Object.values(change).some((value) => value !== undefined)) {
         await client.change('site', change);
       }
@@ -60,15 +108,27 @@ async function show(client: SiteClient, json: boolean): Promise<void> {
     printLine(`users              ${site.users}`);
     printLine(`factors            upload x${site.uploadFactor}, download x${site.downloadFactor}`);
     printLine(`peers per content  ${site.peersPerContent || 'any number'}`);
+    printLine(`max downloads      ${site.maxDownloads || 'any number'}`);
     printLine(`clients            ${site.clientPrefixes.join(', ') || 'all'}`);
+    printLine(`denied clients     ${site.deniedClientPrefixes?.join(', ') || 'none'}`);
   }
-  for (let after = ''; ; ) {
-    const { contents, next } = await client.read(`site/contents?limit=${MAX_PAGE}${after}`, FactorsPageSchema);
-    for (const content of contents) {
-      if (json) printJson({ event: 'content', ...content });
-      else printLine(`${content.sha1}  upload x${content.uploadFactor}, download x${content.downloadFactor}`);
-    }
-    if (next === null) return;
-    after = `&after=${next}`;
+  for (const content of await readContents(client)) {
+    const { sha1, uploadFactor, downloadFactor, secondHash } = content;
+    if (json) printJson({ event: 'content', ...content });
+    else
+      printLine(
+        `${sha1}  upload x${uploadFactor}, download x${downloadFactor}${secondHash ? `, second hash ${secondHash}` : ''}`,
+      );
   }
+}
+
+async function readContents(client: SiteClient): Promise<SiteContent[]> {
+  return (await Array.fromAsync(client.pages('site/contents', FactorsPageSchema))).flatMap(({ contents }) => contents);
+}
+
+async function warnIfStillServed(client: SiteClient): Promise<void> {
+  if ((await client.read('admission?list=allow&limit=1', AdmissionSchema)).mode === 'allow') return;
+  printError(
+    'Users may still announce this content. To serve only registered ones, run `swarmkeeper admission mode allow`.',
+  );
 }

@@ -4,39 +4,61 @@ import {
   SiteSchema,
   type User,
   type UserChange,
-  type UserDetail,
   UserDetailSchema,
   UserIdSchema,
   UsersSchema,
 } from '../../../api/private-schemas.ts';
-import { MAX_PAGE } from '../../../api/schemas.ts';
 import { newPasskey } from '../../../tracker/users/passkeys.ts';
 import { CommandError } from '../../command-error.ts';
 import { printError, printJson, printLine } from '../../terminal/output.ts';
 import { AdminAccess, adminCommand } from '../admin-access.ts';
 import { readListFile } from '../list-file.ts';
 import { type PasskeyList, parsePasskeyList } from './passkey-list.ts';
-import { expiry, factor, ownPeersPerContent } from './private-values.ts';
+import {
+  expiry,
+  factor,
+  infoHash,
+  namedTotals,
+  ownMaxDownloads,
+  ownPeersPerContent,
+  peerId,
+} from './private-values.ts';
 import { SiteClient } from './site-client.ts';
-import { rulesOf, totalsLines, userLines } from './user-lines.ts';
+import { changeTotals, removeClients, showUser } from './user-details.ts';
+import { rulesOf, userLines } from './user-lines.ts';
 
-const ACTIONS = ['list', 'show', 'add', 'set', 'rotate', 'revoke', 'remove', 'import'] as const;
+const ACTIONS = [
+  'list',
+  'show',
+  'add',
+  'set',
+  'rotate',
+  'revoke',
+  'remove',
+  'import',
+  'correct',
+  'remove-clients',
+] as const;
 const YES_OR_NO = ['yes', 'no'] as const;
 
 const HELP = `
 Actions:
   list [PREFIX]  list the users and their totals
-  show USER      show a user's totals for each content
+  show USER      show a user's totals for each content, and their present clients
   add USER       create a user, and print the passkey. It cannot be shown again
-  set USER       change a user's rules, with the options above
+  set USER       change a user's rules, with the options above. With --content, only the two factors
   rotate USER    replace the passkey, and print the new one
   revoke USER    delete the passkey, and keep the user
   remove USER    delete the user and all their totals
   import FILE    create users or replace their passkeys. Each line has a user and a passkey, or a header
                  names the columns id and passkey, as in an export of a database; - reads stdin
+  correct USER   replace the totals that --totals names, in the content that --content names
+  remove-clients USER
+                 remove ghosts: all present clients, or those that match --content and --peer-id
 
-Example:
-  swarmkeeper users add alice --expires 2030-01-31`;
+Examples:
+  swarmkeeper users add alice --expires 2030-01-31
+  swarmkeeper users set alice --content SHA1 --download-factor 0`;
 
 type Rules = Omit<UserChange, 'id' | 'passkey'>;
 
@@ -55,9 +77,21 @@ export function usersCommand() {
       'How many clients the user may have in one content; 0 for any number, `site` for the limit of the site',
       ownPeersPerContent,
     )
+    .option(
+      '--max-downloads <n>',
+      'How many downloads the user may run at a time; 0 for any number, `site` for the limit of the site',
+      ownMaxDownloads,
+    )
+    .addOption(
+      new Option('--content <sha1>', 'For set, correct and remove-clients: only this content')
+        .argParser(infoHash)
+        .conflicts(['enabled', 'mayLeech', 'expires', 'peersPerContent', 'maxDownloads']),
+    )
+    .option('--totals <list>', 'For correct: the new totals, such as uploaded=0,creditedUpload=0', namedTotals)
+    .option('--peer-id <hex>', 'For remove-clients: only this peer ID', peerId)
     .option('--json', 'Print one JSON object per line')
     .addHelpText('after', HELP)
-    .action(async (action, value = '', { json = false, ...options }, command) => {
+    .action(async (action, value = '', { json = false, content: sha1, totals, peerId, ...options }, command) => {
       const rules: Rules = {
         isEnabled: options.enabled && options.enabled === 'yes',
         mayLeech: options.mayLeech && options.mayLeech === 'yes',
@@ -65,10 +99,21 @@ export function usersCommand() {
         uploadFactor: options.uploadFactor,
         downloadFactor: options.downloadFactor,
         peersPerContent: options.peersPerContent === 'site' ? null : options.peersPerContent,
+        maxDownloads: options.maxDownloads === 'site' ? null : options.maxDownloads,
       };
       const hasRules = Object.values(rules).some((rule) => rule !== undefined);
       if (hasRules && !['add', 'set', 'rotate', 'import'].includes(action)) {
         command.error(`error: ${action} changes no rules; use \`swarmkeeper users set USER\``);
+      }
+      // `remove USER --content SHA1` must not delete the whole user.
+      if (sha1 !== undefined && !['set', 'correct', 'remove-clients'].includes(action)) {
+        command.error('error: --content works only with set, correct and remove-clients');
+      }
+      if (peerId !== undefined && action !== 'remove-clients')
+        command.error('error: --peer-id works only with remove-clients');
+      if (totals !== undefined && action !== 'correct') command.error('error: --totals works only with correct');
+      if (action === 'correct' && (sha1 === undefined || totals === undefined)) {
+        command.error('error: say what to correct, with --content and --totals');
       }
       if (action === 'set' && !hasRules) command.error('error: say what to change, such as --may-leech no');
       if (value === '' && action !== 'list') command.error(`error: name a ${action === 'import' ? 'file' : 'user'}`);
@@ -77,38 +122,23 @@ export function usersCommand() {
 
       const client = new SiteClient(await AdminAccess.open(options));
       if (action === 'list') await list(client, value, json);
-      else if (action === 'show') await show(client, value, json);
+      else if (action === 'show') await showUser(client, value, json);
       else if (action === 'import') await importUsers(client, value, rules, json);
-      else await changeUser(client, action, value, rules, json);
+      else if (action === 'remove-clients') await removeClients(client, value, { sha1, peerId }, json);
+      else if (sha1 === undefined && action !== 'correct') await changeUser(client, action, value, rules, json);
+      else await changeTotals(client, action, { user: value, sha1: sha1!, ...totals, ...rules }, json);
     });
 }
 
 async function list(client: SiteClient, prefix: string, json: boolean): Promise<void> {
   const users: User[] = [];
-  for (let after = ''; ; ) {
-    const page = await client.read(`users?limit=${MAX_PAGE}${prefix && `&prefix=${prefix}`}${after}`, UsersSchema);
+  for await (const page of client.pages(`users${prefix && `?prefix=${prefix}`}`, UsersSchema)) {
     if (json) for (const user of page.users) printJson({ event: 'user', ...user });
     else users.push(...page.users);
-    if (page.next === null) break;
-    after = `&after=${page.next}`;
   }
   if (json) return;
   if (users.length > 0) for (const line of userLines(users)) printLine(line);
   else printLine(prefix ? `No user begins with ${prefix}.` : 'There are no users. Run `swarmkeeper users add NAME`.');
-}
-
-async function show(client: SiteClient, id: string, json: boolean): Promise<void> {
-  const path = `users/${id}?limit=${MAX_PAGE}`;
-  const { totals, next: first, ...user } = await client.read(path, UserDetailSchema);
-  for (let next = first; next !== null; ) {
-    const page: UserDetail = await client.read(`${path}&after=${next}`, UserDetailSchema);
-    totals.push(...page.totals);
-    next = page.next;
-  }
-  if (json) printJson({ event: 'user', ...user, totals });
-  else
-    for (const line of [...userLines([user]), ...(totals.length > 0 ? ['', ...totalsLines(totals)] : [])])
-      printLine(line);
 }
 
 async function changeUser(

@@ -1,0 +1,77 @@
+// The actions of `users` that concern a user's contents and clients.
+
+import { type Client, ClientsSchema, type TotalsChange, UserDetailSchema } from '../../../api/private-schemas.ts';
+import type { CommandError } from '../../command-error.ts';
+import { printError, printJson, printLine } from '../../terminal/output.ts';
+import { mayPass } from '../repeated.ts';
+import type { SiteClient } from './site-client.ts';
+import { clientLines, implausibleOf, totalsLines, userLines } from './user-lines.ts';
+
+export async function showUser(site: SiteClient, id: string, json: boolean): Promise<void> {
+  const user = await readUser(site, id);
+  let problem: CommandError | undefined;
+  // Viewers, and clusters with members of release 0.3.0, have only the totals.
+  const clients = await readClients(site, id).catch((error: CommandError) => {
+    if (error.code === 'UNREACHABLE' || mayPass(error)) throw error;
+    problem = error;
+    return null;
+  });
+  if (json) {
+    const clientsProblem = problem && { code: problem.code, message: problem.message };
+    printJson({ event: 'user', ...user, clients, clientsProblem });
+    return;
+  }
+  const parts = [
+    userLines([user]),
+    user.totals.length > 0 && totalsLines(user.totals),
+    implausibleOf(user) !== '' && [
+      'Implausible bytes are not credited: the counters grew faster than any link could carry.',
+    ],
+    clients !== null && clientLines(clients),
+  ];
+  for (const line of parts.flatMap((lines) => (lines ? ['', ...lines] : [])).slice(1)) printLine(line);
+  if (problem) printError(`The present clients are not shown: ${problem.message}`);
+}
+
+/** Replaces totals or factors of one user in one content, and prints the result. */
+export async function changeTotals(
+  site: SiteClient,
+  action: string,
+  change: TotalsChange,
+  json: boolean,
+): Promise<void> {
+  await site.change('totals', { totals: [change] });
+  const { user: id, sha1 } = change;
+  if (json) return printJson({ event: 'changed', action, id, sha1 });
+  const totals = (await readUser(site, id)).totals.filter((each) => each.sha1 === sha1);
+  // A second hash has no totals of its own.
+  for (const line of totals.length > 0 ? totalsLines(totals) : [`Changed ${id} in ${sha1}.`]) printLine(line);
+}
+
+/** Removes a user's present clients, or those that match, and says how many have gone. */
+export async function removeClients(
+  site: SiteClient,
+  id: string,
+  selection: { sha1: string | undefined; peerId: string | undefined },
+  json: boolean,
+): Promise<void> {
+  const keyOf = ({ sha1, peerId }: Client) => sha1 + peerId;
+  const before = await readClients(site, id);
+  await site.change(`users/${id}/clients/remove`, selection);
+  const present = new Set((await readClients(site, id)).map(keyOf));
+  const removed = before.filter((client) => !present.has(keyOf(client))).length;
+  if (json) return printJson({ event: 'changed', action: 'remove-clients', id, removed, present: present.size });
+  printLine(
+    `Removed ${removed} ${removed === 1 ? 'client' : 'clients'} of ${id}, who has ${present.size} now. A running client returns with its next announce.`,
+  );
+}
+
+async function readUser(site: SiteClient, id: string) {
+  const pages = await Array.fromAsync(site.pages(`users/${id}`, UserDetailSchema));
+  const { next: _, ...user } = pages[0];
+  return { ...user, totals: pages.flatMap(({ totals }) => totals) };
+}
+
+async function readClients(site: SiteClient, id: string): Promise<Client[]> {
+  return (await Array.fromAsync(site.pages(`users/${id}/clients`, ClientsSchema))).flatMap(({ clients }) => clients);
+}

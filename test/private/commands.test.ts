@@ -1,0 +1,109 @@
+import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { announceQuery } from '../harness/http-tracker.ts';
+import { runSwarmkeeper, startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
+import { testNetwork } from '../harness/test-network.ts';
+import { TrackerApi } from '../harness/tracker-api.ts';
+import { programOf, releasesFrom } from '../upgrades/releases.ts';
+import { type Instance, Site } from './site.ts';
+
+const KEY = 'k'.repeat(32);
+const SHA1 = 'ab'.repeat(20);
+const PEER_ID = Buffer.from('-TR4060-\x1b[2J\x07\r\n\0\x9b\xff..', 'latin1');
+
+function commandsAt({ clientPort }: Instance) {
+  const run = (...args: string[]) => runSwarmkeeper([...args, '--tracker', `127.0.0.1:${clientPort}`]);
+  const succeed = async (...args: string[]) => {
+    const { code, stdout, stderr } = await run(...args);
+    assert.equal(code, 0, stderr);
+    return stdout + stderr;
+  };
+  return { run, succeed };
+}
+
+async function announce(instance: Instance, fields = {}): Promise<string> {
+  const query = announceQuery(Buffer.from(SHA1, 'hex'), 7, { peer_id: PEER_ID, left: 1, ...fields });
+  return (await new TrackerApi(instance).request('GET', `/${KEY}/announce?${query}`)).body.toString('latin1');
+}
+
+test('an operator manages clients, totals and rules with `users` and `site`', async (t) => {
+  await using folder = await temporaryFolder();
+  const tokenFile = join(folder.path, 'token');
+  await writeFile(tokenFile, 'the-token-of-a-viewer', { mode: 0o600 });
+  await using instance = await startSwarmkeeper({ args: ['--private', '--viewer-token-file', tokenFile] });
+  const { run, succeed } = commandsAt(instance);
+  const site = new Site();
+  await site.change(instance, 'users', { users: [{ id: 'ann', passkey: KEY }] });
+
+  await t.test('a token makes a download free, and `show` has the clients and implausible bytes', async () => {
+    assert.match(await succeed('users', 'set', 'ann', '--content', SHA1, '--download-factor', '0'), /download x0/);
+    await announce(instance);
+    await announce(instance, { uploaded: 2 ** 50, downloaded: 5 });
+    assert.partialDeepStrictEqual(await site.user(instance, 'ann'), {
+      downloaded: 5,
+      creditedDownload: 0,
+      downloadFactor: 1,
+    });
+    const shown = await succeed('users', 'show', 'ann');
+    assert.match(shown, /IMPLAUSIBLE.*\nann .* up\n/);
+    assert.match(shown, RegExp(`${SHA1} +Transmission 4.0.6 +127.0.0.1:7 +1 B .* ${PEER_ID.toString('hex')}\n`));
+  });
+
+  await t.test('a viewer gets the totals, and is told that the clients are missing', async () => {
+    const shown = await succeed('users', 'show', 'ann', '--admin-token-file', tokenFile);
+    assert.match(shown, RegExp(`${SHA1}.*clients are not shown.*admin token`, 's'));
+    assert.doesNotMatch(shown, /Transmission/);
+  });
+
+  await t.test('ghosts are removed and totals corrected, but only those that are named', async () => {
+    assert.equal((await run('users', 'remove', 'ann', '--content', SHA1)).code, 2);
+    assert.match(await succeed('users', 'remove-clients', 'ann', '--peer-id', SHA1), /Removed 0 clients/);
+    assert.match(await succeed('users', 'remove-clients', 'ann', '--content', SHA1), /Removed 1 client /);
+    await succeed('users', 'correct', 'ann', '--content', SHA1, '--totals', 'uploaded=9,implausibleUpload=0');
+    const user = JSON.parse(await succeed('users', 'show', 'ann', '--json'));
+    assert.partialDeepStrictEqual(user, { uploaded: 9, implausibleUpload: 0, downloaded: 5 });
+    assert.deepEqual(user.clients, []);
+  });
+
+  await t.test('limits, denied clients, second hashes and reasons take effect', async () => {
+    assert.match(await succeed('users', 'set', 'ann', '--max-downloads', '2'), /max downloads: 2/);
+    assert.match(await succeed('site', '--denied-clients', '-TR4', '--max-downloads', '1'), /max downloads +1\n/);
+    assert.match(await announce(instance), /does not allow your BitTorrent client/);
+    await succeed('site', '--denied-clients', 'none');
+    await site.change(instance, 'site/contents', { contents: [{ sha1: SHA1, uploadFactor: 2 }] });
+    assert.match(
+      await succeed('site', '--content', SHA1, '--second-hash', 'c'.repeat(64)),
+      /upload x2, .* hash c{40}\n/,
+    );
+    assert.match(await succeed('site', '--remove-content', SHA1, '--reason', 'Dupe'), /may still announce/);
+    await succeed('admission', 'mode', 'allow');
+    assert.match(await announce(instance), /unregistered torrent: Dupe/);
+  });
+});
+
+test('the commands work with release 0.3.0 and beside it, and say what needs an upgrade', async () => {
+  const network = testNetwork();
+  await using old = await startSwarmkeeper({
+    network,
+    args: ['--private'],
+    program: await programOf(releasesFrom('0.3.0')[0]),
+  });
+  await new Site().change(old, 'users', { users: [{ id: 'ann', passkey: KEY }] });
+  await announce(old);
+  await using upgraded = await startSwarmkeeper({ network, args: ['--expect', '3'] });
+  for (const instance of [old, upgraded]) {
+    const { run, succeed } = commandsAt(instance);
+    assert.match(await succeed('users', 'show', 'ann'), RegExp(`${SHA1}.*clients are not shown.*upgrade`, 's'));
+    assert.match(await succeed('site', '--content', SHA1, '--upload-factor', '2'), /upload x2/);
+    for (const change of [
+      ['site', '--max-downloads', '1'],
+      ['users', 'set', 'ann', '--content', SHA1, '--upload-factor', '2'],
+    ]) {
+      const { code, stderr } = await run(...change);
+      assert.equal(code, 1);
+      assert.match(stderr, instance === old ? /older release/ : /needs feature level 4/);
+    }
+  }
+});

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { test } from 'node:test';
-import { startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
+import { startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
 import { DEADLINE_MS } from '../harness/wait-for.ts';
 import { sendReport } from '../private/send-report.ts';
@@ -12,32 +14,51 @@ const VIEWS = [
   { colorScheme: 'light', width: 1_280 },
 ] as const;
 
-test('the pages show the totals of users but no passkey, and can disable a user', {
+test('the pages show the totals of users but no passkey; an administrator also sees their clients, and can disable a user', {
   skip: browserMissing,
 }, async () => {
   await using browser = await TestBrowser.start();
-  await using instance = await startSwarmkeeper({ args: ['--private'] });
-  const site = new Site();
+  await using folder = await temporaryFolder();
+  const [tokenFile, token] = [join(folder.path, 'token'), 'a-token-of-more-than-sixteen-characters'];
+  await writeFile(tokenFile, token, { mode: 0o600 });
+  await using instance = await startSwarmkeeper({ args: ['--private', '--admin-token-file', tokenFile] });
+  const site = new Site(token);
   const passkey = 'k'.repeat(32);
   const others = [{ id: 'bob', isEnabled: false }, { id: 'c'.repeat(64) }];
   await site.change(instance, 'users', { users: [{ id: 'ann', passkey, uploadFactor: 2 }, ...others] });
-  const client = { passkey, infoHash: newInfoHash(), peerId: new Uint8Array(20), key: 1, port: 1, left: 1 };
+  const peerId = Buffer.from('-qB5020-<img src=x>\xff', 'latin1');
+  const client = { passkey, infoHash: newInfoHash(), peerId, key: 1, port: 4_321, left: 1, event: undefined };
   const way = { protocol: 'http', host: '127.0.0.1', port: instance.clientPort, shape: 0 } as const;
-  for (const bytes of [0, 3 * 2 ** 30]) {
-    assert.ok(await sendReport({ ...client, event: undefined, uploaded: bytes, downloaded: bytes }, way, DEADLINE_MS));
+  const bytes = 3 * 2 ** 30;
+  for (const [uploaded, downloaded] of [
+    [0, 0],
+    [bytes, bytes],
+    [2 ** 50, bytes],
+  ]) {
+    assert.ok(await sendReport({ ...client, uploaded, downloaded }, way, DEADLINE_MS));
   }
 
   await browser.visit(instance.url, {}, async (page) => {
     await page.getByRole('link', { name: 'Users' }).click();
-    await page.getByRole('row', { name: /^ann active 6\S* GiB 3\S* GiB reported 3\S* GiB 2\.00/ }).waitFor();
+    await page
+      .getByRole('row', { name: /^ann active 6\S* GiB 3\S* GiB reported implausible 3\S* GiB 2\.00/ })
+      .waitFor();
     await assertAccessibleIn(page, VIEWS);
     await page.getByRole('searchbox', { name: 'Search the users' }).fill('a');
     await page.getByRole('link', { name: 'bob' }).waitFor({ state: 'detached' });
     await page.getByRole('link', { name: 'ann' }).click();
+    await page.getByText(/PiB of upload and 0 B of download are not credited/).waitFor();
+    await page.getByText('Only administrators see the clients').waitFor();
+    assert.ok(!(await page.content()).includes(':4321'));
+    await page.getByLabel('Admin token').fill(token);
+    await page.getByRole('button', { name: 'Sign in' }).click();
+    await page.getByRole('row', { name: /^qBittorrent 5\.0\.2 127\.0\.0\.1:4321 / }).waitFor();
     await page.getByRole('checkbox', { name: 'Enabled' }).click();
     await page.getByText('disabled', { exact: true }).waitFor();
     assert.equal((await site.user(instance, 'ann')).isEnabled, false);
     await assertAccessibleIn(page, VIEWS);
     assert.ok(!(await page.content()).includes(passkey));
+    await site.change(instance, 'users/ann/clients/remove', {});
+    await page.getByText('No client is present').waitFor();
   });
 });

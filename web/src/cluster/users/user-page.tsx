@@ -3,20 +3,21 @@ import type { Settings } from '../../../../src/api/schemas.ts';
 import { ApiFailure, adminToken, getJson, send } from '../../api/api-client.ts';
 import { useCursors } from '../../api/use-cursors.ts';
 import { useResource } from '../../api/use-resource.ts';
+import { Banner } from '../../components/banner.tsx';
 import { Card, Fact, Facts, StatTile, StatTiles } from '../../components/card.tsx';
 import { DataTable, Pager, type TableColumn } from '../../components/data-table.tsx';
 import { EmptyState } from '../../components/empty-state.tsx';
 import { CheckBox } from '../../components/field.tsx';
 import { Page } from '../../components/page.tsx';
-import { Sha1 } from '../../components/text.tsx';
 import { toast, toastError } from '../../components/toasts.tsx';
 import { formatBytes } from '../../formatting/bytes.ts';
 import { formatDuration } from '../../formatting/durations.ts';
 import { formatCount } from '../../formatting/numbers.ts';
 import { commitIndex, connection } from '../../live/cluster-live.ts';
 import { Access } from '../settings/access.tsx';
-import { formatRatio, TOTALS_COLUMNS } from './totals-columns.tsx';
+import { ContentLink, formatRatio, TOTALS_COLUMNS } from './totals-columns.tsx';
 import { UserBadge } from './user-badge.tsx';
+import { UserClients } from './user-clients.tsx';
 import { UsersRefusal } from './users-refusal.tsx';
 
 const PAGE_SIZE = 50;
@@ -27,22 +28,27 @@ const COLUMNS: readonly TableColumn<Totals>[] = [
     key: 'sha1',
     title: 'Content',
     grow: true,
-    cell: ({ sha1 }) => (
-      <a class="cell-link" href={`/contents/${sha1}`}>
-        <Sha1 value={sha1} />
-      </a>
+    cell: ({ sha1, uploadFactor = 1, downloadFactor = 1 }) => (
+      <>
+        <ContentLink sha1={sha1} />
+        {uploadFactor !== 1 && <span class="cell-sub">upload ×{uploadFactor}</span>}
+        {downloadFactor !== 1 && <span class="cell-sub">download ×{downloadFactor}</span>}
+      </>
     ),
   },
   ...TOTALS_COLUMNS,
 ];
 
-/** One user: totals, rules, and the totals for each content. */
+/** One user: totals, rules, present clients, and the totals for each content. */
 export function UserPage({ id }: { id: string }) {
   const cursors = useCursors(id, PAGE_SIZE);
   const { after, before, first, previous } = cursors;
   const path = `/api/v1/users/${id}?limit=${PAGE_SIZE}${after === undefined ? '' : `&after=${after}`}`;
   const load = (signal: AbortSignal) => getJson<UserDetail>(path, signal);
   const { data: user, error, busy, reload } = useResource(`${path} ${adminToken.value}`, load, commitIndex);
+  const { data: settings } = useResource(`${connection.value.origin} ${adminToken.value}`, (signal) =>
+    getJson<Settings>('/api/v1/settings', signal),
+  );
 
   const isMissing = error instanceof ApiFailure && (error.status === 404 || error.status === 400);
   if (user === undefined || isMissing) {
@@ -55,6 +61,7 @@ export function UserPage({ id }: { id: string }) {
   return (
     <Page title={user.id} note={<UserBadge user={user} />} back={BACK}>
       <UsersRefusal error={error} />
+      <Implausible user={user} />
       <StatTiles label="Totals of the user">
         <StatTile
           label="Uploaded"
@@ -70,7 +77,8 @@ export function UserPage({ id }: { id: string }) {
         <StatTile label="Seeded" value={formatDuration(user.seedingSeconds * 1_000)} detail="all contents together" />
         <StatTile label="Completed" value={formatCount(user.completions)} detail="downloads so far" />
       </StatTiles>
-      <Rules user={user} onChanged={reload} />
+      <Rules user={user} settings={settings} onChanged={reload} />
+      {settings !== undefined && <UserClients id={id} isAdmin={settings.mayWrite} />}
       <Card title="Contents" flush>
         <DataTable
           caption={`Totals of ${user.id} for each content`}
@@ -97,12 +105,19 @@ export function UserPage({ id }: { id: string }) {
   );
 }
 
-function Rules({ user, onChanged }: { user: User; onChanged: () => void }) {
+function Implausible({ user: { id, implausibleUpload = 0, implausibleDownload = 0 } }: { user: User }) {
+  if (implausibleUpload + implausibleDownload === 0) return null;
+  return (
+    <Banner tone="warning" title="A client has reported more than any link could carry">
+      {formatBytes(implausibleUpload)} of upload and {formatBytes(implausibleDownload)} of download are not credited. To
+      change the totals, use <code>swarmkeeper users correct {id}</code>.
+    </Banner>
+  );
+}
+
+function Rules({ user, settings, onChanged }: { user: User; settings: Settings | undefined; onChanged: () => void }) {
   const { id, isEnabled, mayLeech, hasPasskey, expiresAt, uploadFactor, downloadFactor, peersPerContent } = user;
   const { origin } = connection.value;
-  const { data: settings } = useResource(`${origin} ${adminToken.value}`, (signal) =>
-    getJson<Settings>('/api/v1/settings', signal),
-  );
   const disabled = settings?.mayWrite !== true || origin !== '';
   const change = async (rules: Omit<UserChange, 'id'>, done: string) => {
     await send('POST', '/api/v1/users', { users: [{ id, ...rules }] }).then(() => toast(done), toastError);
@@ -137,11 +152,14 @@ function Rules({ user, onChanged }: { user: User; onChanged: () => void }) {
           <Fact label="Factors">
             upload ×{uploadFactor}, download ×{downloadFactor}
           </Fact>
-          <Fact label="Peers per content">
-            {peersPerContent === null ? 'the limit of the site' : peersPerContent || 'any number'}
-          </Fact>
+          <Fact label="Peers per content">{formatLimit(peersPerContent)}</Fact>
+          <Fact label="Download limit">{formatLimit(user.maxDownloads)}</Fact>
         </Facts>
       </Card>
     </>
   );
+}
+
+function formatLimit(limit: number | null = null): string {
+  return limit === null ? 'the limit of the site' : String(limit || 'any number');
 }

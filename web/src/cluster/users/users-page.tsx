@@ -53,7 +53,9 @@ export function UsersPage() {
   );
 }
 
-function SiteTiles({ site: { users, uploadFactor, downloadFactor, peersPerContent, clientPrefixes } }: { site: Site }) {
+function SiteTiles({ site }: { site: Site }) {
+  const { users, uploadFactor, downloadFactor, peersPerContent, maxDownloads, clientPrefixes } = site;
+  const denied = site.deniedClientPrefixes?.length;
   return (
     <StatTiles label="Rules of the site">
       <StatTile label="Users" value={formatCount(users)} />
@@ -64,7 +66,12 @@ function SiteTiles({ site: { users, uploadFactor, downloadFactor, peersPerConten
         detail={downloadFactor === 0 ? 'all downloads are free' : 'for the whole site'}
       />
       <StatTile label="Peers per content" value={peersPerContent || 'any'} detail="for each user" />
-      <StatTile label="Allowed clients" value={clientPrefixes.length || 'all'} detail="by the start of the peer ID" />
+      <StatTile label="Download limit" value={maxDownloads || 'any'} detail="for each user" />
+      <StatTile
+        label="Allowed clients"
+        value={clientPrefixes.length || 'all'}
+        detail={denied ? `except ${denied} denied` : 'by the start of the peer ID'}
+      />
     </StatTiles>
   );
 }

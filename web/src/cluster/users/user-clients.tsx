@@ -1,0 +1,108 @@
+import type { Client, Clients } from '../../../../src/api/private-schemas.ts';
+import { ApiFailure, getJson } from '../../api/api-client.ts';
+import { useCursors } from '../../api/use-cursors.ts';
+import { useResource } from '../../api/use-resource.ts';
+import { Card } from '../../components/card.tsx';
+import { DataTable, Pager, type TableColumn } from '../../components/data-table.tsx';
+import { EmptyState } from '../../components/empty-state.tsx';
+import { RelativeTime } from '../../components/text.tsx';
+import { formatBytes } from '../../formatting/bytes.ts';
+import { commitIndex } from '../../live/cluster-live.ts';
+import { ContentLink } from './totals-columns.tsx';
+
+/** Contents on a page. Each comes with all its clients. */
+const PAGE_SIZE = 20;
+
+const COLUMNS: readonly TableColumn<Client>[] = [
+  {
+    key: 'client',
+    title: 'Client',
+    grow: true,
+    cell: ({ client, peerId, addresses }) => (
+      <div class="cell-wrap">
+        <span title={`Peer ID ${peerId}`}>{client}</span>
+        {addresses.map(({ host, port }) => (
+          <span key={host} class="cell-sub">
+            {host.includes(':') ? `[${host}]` : host}:{port}
+          </span>
+        ))}
+      </div>
+    ),
+  },
+  { key: 'sha1', title: 'Content', cell: ({ sha1 }) => <ContentLink sha1={sha1} /> },
+  { key: 'left', title: 'Left', align: 'end', cell: ({ left }) => formatLeft(left) },
+  { key: 'uploaded', title: 'Uploaded', align: 'end', hideBelow: 'desk', cell: (each) => formatBytes(each.uploaded) },
+  {
+    key: 'downloaded',
+    title: 'Downloaded',
+    align: 'end',
+    hideBelow: 'desk',
+    cell: (each) => formatBytes(each.downloaded),
+  },
+  { key: 'first', title: 'Arrived', hideBelow: 'desk', cell: (each) => <RelativeTime at={each.firstAnnounceAt} /> },
+  {
+    key: 'last',
+    title: 'Last announce',
+    hideBelow: 'tablet',
+    cell: (each) => <RelativeTime at={each.lastAnnounceAt} />,
+  },
+];
+
+/** The present clients of a user. Only administrators may read them. */
+export function UserClients({ id, isAdmin }: { id: string; isAdmin: boolean }) {
+  return (
+    <Card title="Present clients" flush>
+      {isAdmin ? (
+        <ClientTable key={id} id={id} />
+      ) : (
+        <EmptyState icon="lock" title="Only administrators see the clients and addresses of a user" />
+      )}
+    </Card>
+  );
+}
+
+function ClientTable({ id }: { id: string }) {
+  const cursors = useCursors(id, PAGE_SIZE);
+  const { after, before, first, previous } = cursors;
+  const path = `/api/v1/users/${id}/clients?limit=${PAGE_SIZE}${after === undefined ? '' : `&after=${after}`}`;
+  const { data, error, busy } = useResource(path, (signal) => getJson<Clients>(path, signal), commitIndex);
+  if (error !== undefined) {
+    // Release 0.3.0 lacks the route.
+    const isOld = error instanceof ApiFailure && (error.status === 404 || error.code === 'OLD_MEMBERS');
+    return (
+      <EmptyState icon="peers" title="The clients cannot be listed">
+        {isOld ? 'Upgrade all instances of the cluster to release 0.4.0 or later.' : error.message}
+      </EmptyState>
+    );
+  }
+  const { clients = [], next = null } = data ?? {};
+  return (
+    <>
+      <DataTable
+        caption={`Present clients of ${id}`}
+        columns={COLUMNS}
+        rows={clients}
+        rowKey={({ sha1, peerId }) => sha1 + peerId}
+        busy={busy}
+        empty={<EmptyState icon="peers" title="No client is present" />}
+      />
+      {(first !== undefined || next !== null) && (
+        <Pager
+          what="contents with present clients"
+          from={before + 1}
+          to={before + new Set(clients.map(({ sha1 }) => sha1)).size}
+          total={undefined}
+          onFirst={first}
+          onPrevious={previous}
+          onNext={busy ? undefined : cursors.next(next)}
+        />
+      )}
+    </>
+  );
+}
+
+/** The tracker takes the highest number for a client that does not say how much it lacks. */
+function formatLeft(left: number): string {
+  if (left === 0) return 'seeding';
+  return left === Number.MAX_SAFE_INTEGER ? 'unknown' : formatBytes(left);
+}

@@ -60,6 +60,7 @@ test('the package has the manual', { skip }, () => {
     assert.ok(existsSync(join(manual, page)), `the package lacks ${page}`);
   }
   accessSync(join(manual, 'postgresql/copy-totals.sh'), constants.X_OK);
+  accessSync(join(manual, 'postgresql/rewards.sql'));
 });
 
 test('the package runs every command', { skip }, async () => {

@@ -15,6 +15,7 @@ const USAGE = `usage: npm run bench:capacity -- [options]
   --contents N   contents that arrive (2000000)
   --peers N      their peers (as many as contents)
   --named        each content has a name and a seeder, as with \`share\`
+  --users N      the tracker is private, and the peers are clients of this many users
   --in-flight N  announces in flight (200)
   --steps LIST   of table (in memory, without an instance), fill and restart (all)
   --data FOLDER  keep the data here; \`--steps restart\` can use it again`;
@@ -35,6 +36,7 @@ await runBenchmark(async () => {
       contents: { type: 'string', default: `${TARGET_PEERS}` },
       peers: { type: 'string' },
       named: { type: 'boolean', default: false },
+      users: { type: 'string' },
       'in-flight': { type: 'string', default: '200' },
       steps: { type: 'string', default: STEPS.join() },
       data: { type: 'string' },
@@ -48,7 +50,15 @@ await runBenchmark(async () => {
   const contents = positive('--contents', values.contents);
   const peers = positive('--peers', values.peers ?? values.contents);
   if (peers < contents) throw new UsageError('--peers: each content needs a peer');
-  const arrivals = { peers, contents, named: values.named, inFlight: positive('--in-flight', values['in-flight']) };
+  const users = values.users === undefined ? 0 : positive('--users', values.users);
+  if (users > 0 && values.named) throw new UsageError('--named: the clients of users send no names');
+  const arrivals = {
+    peers,
+    contents,
+    users,
+    named: values.named,
+    inFlight: positive('--in-flight', values['in-flight']),
+  };
   const steps = names('--steps', values.steps, STEPS);
   const folder = values.data ?? mkdtempSync(join(tmpdir(), 'swarmkeeper-capacity-'));
   if (steps.includes('fill') && existsSync(folder) && readdirSync(folder).length > 0) {
@@ -74,12 +84,18 @@ async function measureFilling(folder: string, arrivals: Arrivals): Promise<Usage
   row('fill: longest wait for a connect, ms (needs an idle machine)', filled.longestWaitMs);
   row('fill: the tables were complete after another, s', filled.lagSeconds, 1);
   row('fill: processor seconds', filled.processorSeconds, 1);
+  row('fill: memory before, MiB', filled.residentBefore / MIB);
   row('fill: peak memory, MiB', filled.peakBytes / MIB);
   row('fill: memory afterwards, MiB', filled.residentBytes / MIB);
   row('fill: written to disk, MB', filled.writtenBytes / 1e6);
   row('fill: data folder, MB', filled.folderBytes / 1e6);
   atMost('peak memory of the instance, GiB', 4, filled.peakBytes / GIB);
-  if (arrivals.peers <= TARGET_PEERS) atMost('bytes written / folder', 5, filled.writtenBytes / filled.folderBytes);
+  if (arrivals.users > 0) {
+    const added = filled.residentBytes - filled.residentBefore;
+    atMost('memory for a million present clients, MiB', 200, ((added / MIB) * 1e6) / arrivals.peers);
+  } else if (arrivals.peers <= TARGET_PEERS) {
+    atMost('bytes written / folder', 5, filled.writtenBytes / filled.folderBytes);
+  }
   return filled;
 }
 

@@ -4,8 +4,8 @@ import { rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { FeedSchema, MAX_CHANGES } from '../src/api/private-schemas.ts';
-import { askApi, askChange, askText } from '../src/cli/admin/api-client.ts';
+import { FeedSchema } from '../src/api/private-schemas.ts';
+import { askApi, askText } from '../src/cli/admin/api-client.ts';
 import { noiseLines, processSeconds, watchOthers } from './cpu-use.ts';
 import { LOAD_CPU } from './cpus.ts';
 import { LoadFailedError, type LoadOptions, type Population, runLoad } from './load.ts';
@@ -13,6 +13,7 @@ import { describeMachine, machineLine } from './machine.ts';
 import { SWARM_SIZE } from './measure.ts';
 import { median } from './median.ts';
 import { positive, runBenchmark } from './options.ts';
+import { addressOf, addUsers, post } from './private-site.ts';
 import type { RunningServer } from './server.ts';
 import { swarmkeeper } from './swarmkeeper.ts';
 import { aligned, format } from './table.ts';
@@ -38,31 +39,22 @@ interface Figures {
   readonly serving: number;
 }
 
-const addressOf = ({ port }: RunningServer) => ({ host: '127.0.0.1', port });
-const post = (server: RunningServer, path: string, body: object) =>
-  askChange(addressOf(server), `/api/v1/${path}`, { method: 'POST', body });
-
-/** The load generator uses the number of a user as the passkey. */
-async function addUsers(server: RunningServer, count: number): Promise<void> {
-  const users = Array.from({ length: count }, (_, id) => ({ id: String(id), passkey: String(id).padStart(32, '0') }));
-  for (let at = 0; at < count; at += MAX_CHANGES)
-    await post(server, 'users', { users: users.slice(at, at + MAX_CHANGES) });
-}
-
 async function servingSeconds(server: RunningServer): Promise<number> {
   // The thread publishes its time four times a second.
   await pause(300);
-  return Number(/^swarmkeeper_serve_cpu_seconds_total (\S+)/m.exec(await askText(addressOf(server), '/metrics'))?.[1]);
+  return Number(
+    /^swarmkeeper_serve_cpu_seconds_total (\S+)/m.exec(await askText(addressOf(server.port), '/metrics'))?.[1],
+  );
 }
 
 async function measure(server: RunningServer, population: Population, options: LoadOptions): Promise<Figures> {
-  await post(server, 'site', { isPrivate: options.users !== undefined });
+  await post(server.port, 'site', { isPrivate: options.users !== undefined });
   const serving = await servingSeconds(server);
   const processor = processSeconds(server.pid);
   const { ok, errors, acknowledged, perSecond } = await runLoad('http', server, population, { ...options, warmup: 0 });
   if (!ok) throw new LoadFailedError(`${errors} wrong answers`);
   const ended = performance.now();
-  await askApi(addressOf(server), '/api/v1/totals?limit=1', FeedSchema);
+  await askApi(addressOf(server.port), '/api/v1/totals?limit=1', FeedSchema);
   return {
     perSecond: acknowledged / (acknowledged / perSecond + (performance.now() - ended) / 1_000),
     microseconds: ((processSeconds(server.pid) - processor) * 1e6) / acknowledged,
@@ -102,7 +94,7 @@ async function main(): Promise<number> {
   const others = watchOthers();
   try {
     await runLoad('arrivals', server, population);
-    await addUsers(server, users);
+    await addUsers(server.port, users);
     // Compiles the code, and gives the peers their baselines.
     await measure(server, population, loads.private);
     for (let round = 0; round < rounds; round++) {

@@ -1,9 +1,11 @@
 /*
- * Fills a tracker on 127.0.0.1 by UDP: arrivals PORT PEERS CONTENTS IN_FLIGHT NAMED
+ * Fills a tracker on 127.0.0.1 by UDP: arrivals PORT PEERS CONTENTS IN_FLIGHT NAMED USERS
  *
  * Each peer announces once, with an address and port of its own. The first peers bring one content each. The others join contents
  * with a long tail: half of them go to a sixteenth of the contents. With NAMED = 1, a peer that brings a content seeds it and sends
  * a name. Otherwise one peer in five is a seeder. One socket sends from all addresses (IP_PKTINFO).
+ *
+ * Unless USERS is 0, the peers are clients of this many users, whose numbers are their passkeys.
  *
  * A connect request every few milliseconds needs no disk, so its longest wait shows the longest pause of the serve thread.
  * Prints one JSON object.
@@ -29,7 +31,7 @@ struct slot {
 
 static struct slot slots[MAX_IN_FLIGHT + 1];
 static struct { uint64_t id; double until; } connections[SOURCES];
-static uint32_t peers, contents;
+static uint32_t peers, contents, users;
 static bool named;
 static int fd;
 static double now;
@@ -71,6 +73,12 @@ static size_t write_announce(uint8_t *packet, uint32_t peer) {
   put32(packet + 92, 5);
   /* 25013 has no factor in common with PORTS, so an address uses no port twice. */
   memcpy(packet + 96, &(uint16_t){htons((uint16_t)(1024 + peer / SOURCES * 25013 % PORTS))}, 2);
+  if (users > 0) {
+    sprintf((char *)packet + 36, "-qB5000-%012u", peer);
+    packet[98] = URL_DATA;
+    packet[99] = (uint8_t)sprintf((char *)packet + 100, "/%032u/announce", peer % users);
+    return 100u + packet[99];
+  }
   if (!named || !brings) return 98;
   packet[98] = URL_DATA;
   packet[99] = (uint8_t)sprintf((char *)packet + 100, "/?name=%016llx.iso&size=700000000", (unsigned long long)splitmix(hash[0]));
@@ -116,9 +124,9 @@ static int receive(uint8_t replies[BATCH][REPLY_BYTES]) {
 }
 
 int main(int argc, char **argv) {
-  uint32_t in_flight = argc == 6 ? (uint32_t)atol(argv[4]) : 0;
+  uint32_t in_flight = argc == 7 ? (uint32_t)atol(argv[4]) : 0;
   if (in_flight == 0 || in_flight > MAX_IN_FLIGHT) {
-    fprintf(stderr, "usage: arrivals PORT PEERS CONTENTS IN_FLIGHT NAMED, with at most %d in flight\n", MAX_IN_FLIGHT);
+    fprintf(stderr, "usage: arrivals PORT PEERS CONTENTS IN_FLIGHT NAMED USERS, with at most %d in flight\n", MAX_IN_FLIGHT);
     return 2;
   }
   server.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
@@ -126,6 +134,7 @@ int main(int argc, char **argv) {
   peers = (uint32_t)atol(argv[2]);
   contents = (uint32_t)atol(argv[3]);
   named = atol(argv[5]) == 1;
+  users = (uint32_t)atol(argv[6]);
   fd = socket(AF_INET, SOCK_DGRAM, 0);
   setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, "lo", 3);
   if (setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &(int){8 << 20}, sizeof(int)) < 0)

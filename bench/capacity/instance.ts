@@ -7,6 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { compileArrivals } from '../compile.ts';
 import { processSeconds } from '../cpu-use.ts';
+import { addUsers } from '../private-site.ts';
 import { announcedPort, type Program, startProgram } from '../program.ts';
 
 export interface Arrivals {
@@ -14,6 +15,8 @@ export interface Arrivals {
   readonly contents: number;
   readonly inFlight: number;
   readonly named: boolean;
+  /** Unless this is 0, the tracker is private, and the peers belong to this many users. */
+  readonly users: number;
 }
 
 /** What an instance holds, and what it has used since its start. */
@@ -34,6 +37,8 @@ export interface Filling extends Usage {
   readonly lagSeconds: number;
   readonly repeated: number;
   readonly longestWaitMs: number;
+  /** Before the first peer. */
+  readonly residentBefore: number;
   /** After the instance has stopped. */
   readonly folderBytes: number;
 }
@@ -52,9 +57,11 @@ const START_DEADLINE_MS = 600_000;
 const INTERVAL_SECONDS = 7_200;
 
 /** @param folder an empty data folder */
-export async function fill(folder: string, { peers, contents, inFlight, named }: Arrivals): Promise<Filling> {
+export async function fill(folder: string, { peers, contents, inFlight, named, users }: Arrivals): Promise<Filling> {
   const program = await start(folder, announcedPort);
-  const args = [program.ready, peers, contents, inFlight, Number(named)].map(String);
+  if (users > 0) await addUsers(program.ready, users);
+  const residentBefore = procNumber(program.pid, 'status', 'VmRSS') * 1024;
+  const args = [program.ready, peers, contents, inFlight, Number(named), users].map(String);
   const { seconds, repeated, longestWaitMs } = JSON.parse((await promisify(execFile)(compileArrivals(), args)).stdout);
   const answeredAt = performance.now();
   while ((await metrics(program))('tables_lag_entries') > 0) await delay(POLL_MS);
@@ -63,7 +70,7 @@ export async function fill(folder: string, { peers, contents, inFlight, named }:
   for (let before = -1; before !== written(); await delay(QUIET_MS)) before = written();
   const usage = await usageOf(program);
   await program.stop();
-  return { ...usage, seconds, lagSeconds, repeated, longestWaitMs, folderBytes: sizeOf(folder) };
+  return { ...usage, seconds, lagSeconds, repeated, longestWaitMs, residentBefore, folderBytes: sizeOf(folder) };
 }
 
 /** Starts an instance on a filled folder. Counts its work until it has also checked its tables, which it does while it serves. */

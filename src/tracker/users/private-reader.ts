@@ -7,7 +7,7 @@ import {
   hasLevel4,
   hasPrivateTables,
   OF_USER,
-  PRESENT_PAIRS,
+  PRESENT_TOTALS,
   readSite,
   TOTALS_WITH_SHA1,
   userOf,
@@ -145,7 +145,8 @@ export class PrivateReader {
   clientsOfContent(sha1: string, { after = '0', limit }: PageQuery): ClientsPage {
     const numberBy = (column: string) => `(SELECT number FROM SITE_CONTENTS WHERE ${column} = ?1)`;
     const content = `ifnull(${numberBy('second_hash')}, ${numberBy('sha1')}) << 32`;
-    const sql = `SELECT id AS user, USERS.number, sha1, baselines FROM ${PRESENT_PAIRS}
+    const sql = `SELECT id AS user, USERS.number, sha1, baselines FROM ${PRESENT_TOTALS}
+      CROSS JOIN USERS ON USERS.number = key >> 32 CROSS JOIN SITE_CONTENTS ON SITE_CONTENTS.number = key & 0xffffffff
       WHERE place BETWEEN (${content} | ?2) + 1 AND (${content} | 0xffffffff) ORDER BY place LIMIT ?3`;
     const rows = hasLevel4(this.#db)
       ? this.#all<PairRow & { number: number }>(sql, sha1, Number(after), limit + 1)

@@ -1,7 +1,8 @@
 import type { DatabaseSync } from 'node:sqlite';
 import { DIGEST_SEED, mix, StateHash } from '../swarms/state-hash.ts';
-import { isListed, isRunning, unpackBaselines } from './baseline.ts';
+import { isRunning, unpackBaselines } from './baseline.ts';
 import { LimitedClients } from './level-3/limited-clients.ts';
+import { loadClients } from './load-clients.ts';
 import { PresentClients } from './present-clients.ts';
 import {
   isOfLevel3,
@@ -12,17 +13,9 @@ import {
   type LoggedChange,
   readChange,
 } from './private-operations.ts';
-import {
-  hasLevel4,
-  hasPrivateTables,
-  OF_USER,
-  PRESENT_PAIRS,
-  readSite,
-  TOTALS_WITH_SHA1,
-  userOf,
-} from './private-tables.ts';
+import { hasLevel4, hasPrivateTables, OF_USER, readSite, TOTALS_WITH_SHA1, userOf } from './private-tables.ts';
 import { NEW_SITE, type Site, type User } from './records.ts';
-import { readDeparture, readReport, textOfHex } from './reports.ts';
+import { readClientKey, readReport, textOfHex } from './reports.ts';
 import { type ContentNotes, SiteContents } from './site-contents.ts';
 
 /** The part of a private tracker that the serve thread needs in order to admit requests. Totals are only in the tables. */
@@ -84,7 +77,7 @@ export class PrivateState {
       const report = readReport(batch, at);
       if (this.#byId.has(report.user)) this.clients.note(report);
     } else if (kind === KIND_DEPARTURE) {
-      this.clients.depart(readDeparture(batch, at), now);
+      this.clients.depart(readClientKey(batch, at), now);
     } else if (kind !== KIND_LEVEL_3_REPORT) {
       this.#change(readChange(batch, at));
     } else if (this.#hasLimits) {
@@ -121,8 +114,10 @@ export class PrivateState {
 
   *#loadRows(db: DatabaseSync, now: number): Generator<void, void> {
     const totals = db.prepare(`SELECT sha1, baselines FROM ${TOTALS_WITH_SHA1} WHERE ${OF_USER}`);
+    const ids = new Map<number, string>();
     for (const row of db.prepare('SELECT * FROM USERS').iterate()) {
       const user = userOf(row);
+      ids.set(row.number as number, user.id);
       yield this.#put(user);
       if (this.hasLevel4 || this.limitOf(user) === 0) continue;
       for (const { sha1, baselines } of totals.iterate(row.number)) {
@@ -135,11 +130,7 @@ export class PrivateState {
     const contents = `SELECT sha1, second_hash AS secondHash, removal_reason AS removalReason FROM SITE_CONTENTS
       WHERE second_hash IS NOT NULL OR removal_reason IS NOT NULL`;
     for (const content of db.prepare(contents).iterate()) yield this.#putContent(content as unknown as ContentNotes);
-    for (const { id, sha1, baselines } of db.prepare(`SELECT id, sha1, baselines FROM ${PRESENT_PAIRS}`).iterate()) {
-      for (const baseline of unpackBaselines(baselines as Uint8Array)) {
-        if (isListed(baseline)) yield this.clients.load(id as string, textOfHex(sha1 as string), baseline);
-      }
-    }
+    yield* loadClients(db, ids, this.clients);
   }
 
   #change({ site, removeUsers, users, contents }: LoggedChange): void {

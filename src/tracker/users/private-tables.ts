@@ -90,9 +90,8 @@ const ADD_LEVEL_4 = `ALTER TABLE main.SITE ADD denied_client_prefixes TEXT NOT N
   CREATE TABLE PRESENT (place INTEGER PRIMARY KEY);
   CREATE TABLE REMOVED_USERS (removed INTEGER PRIMARY KEY, id TEXT NOT NULL UNIQUE);`;
 
-/** The rows of PRESENT with those of TOTALS, and the IDs of their users. */
-export const PRESENT_PAIRS = `PRESENT CROSS JOIN TOTALS ON key = ((place & 0xffffffff) << 32 | (place >> 32))
-  CROSS JOIN USERS ON USERS.number = key >> 32 CROSS JOIN SITE_CONTENTS ON SITE_CONTENTS.number = key & 0xffffffff`;
+/** The rows of PRESENT with those of TOTALS. */
+export const PRESENT_TOTALS = 'PRESENT CROSS JOIN TOTALS ON key = ((place & 0xffffffff) << 32 | (place >> 32))';
 
 /** Creates the tables unless they exist. Release 0.2.0 then refuses the file and its backups, which it would serve to everybody. */
 export function createPrivateTables(db: DatabaseSync): void {

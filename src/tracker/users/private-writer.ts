@@ -20,7 +20,7 @@ import {
   type SiteRow,
 } from './private-tables.ts';
 import { CORRECTABLE } from './records.ts';
-import { type ClientKey, Report, readDeparture, readReport, textOfHex } from './reports.ts';
+import { type ClientKey, type Report, readClientKey, readReport, textOfHex } from './reports.ts';
 import { type Numbered, SiteRows } from './site-rows.ts';
 import { type TotalsRow, TotalsRows } from './totals-rows.ts';
 
@@ -48,7 +48,9 @@ interface Tables {
 export class PrivateWriter {
   readonly #db: DatabaseSync;
   #tables: Tables | undefined;
-  #gathered: ClientKey[] = [];
+  /** The batch and offset of each operation that is gathered. As objects, they would live long enough to swell the heap. */
+  #batches: Uint8Array[] = [];
+  #offsets: number[] = [];
   /** Whether an operation of level 4 has been taken since the tables were last opened. */
   #needsLevel4 = false;
 
@@ -64,11 +66,10 @@ export class PrivateWriter {
   /** Takes the operation at `at`. @throws {BatchError} */
   add(batch: Uint8Array, at: number): void {
     const kind = batch[at + KIND];
-    const isReport = kind === KIND_REPORT || kind === KIND_LEVEL_3_REPORT;
-    if (isReport || kind === KIND_DEPARTURE) {
+    if (kind === KIND_REPORT || kind === KIND_LEVEL_3_REPORT || kind === KIND_DEPARTURE) {
       this.#needsLevel4 ||= !isOfLevel3(batch, at);
-      if (this.#gathered.push(isReport ? readReport(batch, at) : readDeparture(batch, at)) === MAX_GATHERED)
-        this.finish();
+      this.#batches.push(batch);
+      if (this.#offsets.push(at) === MAX_GATHERED) this.finish();
     } else {
       this.finish();
       this.#needsLevel4 ||= !isOfLevel3(batch, at);
@@ -76,17 +77,22 @@ export class PrivateWriter {
     }
   }
 
-  /** Writes the reports that are gathered. Call this before the commit. */
+  /** Writes the reports that are gathered. Call this before the commit. @throws {BatchError} */
   finish(): void {
-    const gathered = this.#gathered;
-    if (gathered.length === 0) return;
-    this.#gathered = [];
+    const [batches, offsets] = [this.#batches, this.#offsets];
+    if (offsets.length === 0) return;
+    this.#batches = [];
+    this.#offsets = [];
     if (!hasPrivateTables(this.#db)) return;
-    if (gathered.length >= MANY_REPORTS) this.#enlargeCache();
+    if (offsets.length >= MANY_REPORTS) this.#enlargeCache();
     const site = readSite(this.#db);
     const tables = this.#open(site.operations);
-    const contents = gathered.map(({ content }) => tables.site.content(content));
-    const users = gathered.map(({ user }) => tables.site.user(user));
+    const contents: Numbered[] = [];
+    const users = offsets.map((offset, at) => {
+      const { user, content } = readClientKey(batches[at], offset);
+      contents.push(tables.site.content(content));
+      return tables.site.user(user);
+    });
     // Sorts by the number of the user, and then by the position among the reports.
     const order = Float64Array.from(users, (user, at) => (user?.number ?? 0) * MAX_GATHERED + at).sort();
     const rows = new Map<number, TotalsRow>();
@@ -97,15 +103,16 @@ export class PrivateWriter {
       if (user === undefined) continue;
       const content = contents[at];
       const row = rows.get(content.number) ?? tables.totals.read(user.number, content.number);
-      const operation = gathered[at];
+      const batch = batches[at];
       const position = site.operations + at + 1;
-      if (operation instanceof Report) addReport(row, operation, position, site, content, user);
-      if (operation instanceof Report || depart(row, operation, position)) rows.set(content.number, row);
+      const isReport = batch[offsets[at] + KIND] !== KIND_DEPARTURE;
+      if (isReport) addReport(row, readReport(batch, offsets[at]), position, site, content, user);
+      if (isReport || depart(row, readClientKey(batch, offsets[at]), position)) rows.set(content.number, row);
       if (i + 1 < order.length && users[order[i + 1] % MAX_GATHERED]?.number === user.number) continue;
       for (const [number, each] of rows) tables.totals.write(user.number, number, each);
       rows.clear();
     }
-    tables.operations += gathered.length;
+    tables.operations += offsets.length;
     tables.site.saveOperations(tables.operations);
   }
 

@@ -126,9 +126,8 @@ export function writeDeparture(writer: BatchWriter, client: ClientKey): void {
 /** Reads a report of either kind. @throws {BatchError} */
 export function readReport(batch: Uint8Array, at: number): Report {
   const flags = batch[at + FLAGS];
-  const isLevel3 = batch[at + KIND] === KIND_LEVEL_3_REPORT;
-  const secondHashAt = ADDRESS + (flags & FLAG_IPV6 ? ADDRESS_BYTES_6 : ADDRESS_BYTES_4);
-  const userAt = isLevel3 ? PEER_ID : secondHashAt + (flags & FLAG_SECOND_HASH ? INFO_HASH_BYTES : 0);
+  const secondHashAt = secondHashOffset(flags);
+  const userAt = userOffset(batch, at);
   const length = load(batch, at, userAt);
   const report = new Report();
   report.user = scratch.toString('latin1', userAt, length);
@@ -143,7 +142,7 @@ export function readReport(batch: Uint8Array, at: number): Report {
   report.time = view.getUint32(TIME, true);
   report.until = view.getUint32(UNTIL, true);
   if (!isCount(report.uploaded) || !isCount(report.downloaded) || !isCount(report.client)) throw unreadable(at);
-  if (isLevel3) return report;
+  if (batch[at + KIND] === KIND_LEVEL_3_REPORT) return report;
   report.peerId = scratch.toString('latin1', PEER_ID, LEFT);
   report.left = view.getFloat64(LEFT, true);
   report.unixTime = view.getUint32(UNIX_TIME, true);
@@ -154,11 +153,12 @@ export function readReport(batch: Uint8Array, at: number): Report {
   return report;
 }
 
-/** @throws {BatchError} */
-export function readDeparture(batch: Uint8Array, at: number): ClientKey {
-  const length = load(batch, at, TAG);
+/** Reads a departure, or the same fields of a report. @throws {BatchError} */
+export function readClientKey(batch: Uint8Array, at: number): ClientKey {
+  const userAt = userOffset(batch, at);
+  const length = load(batch, at, userAt);
   return {
-    user: scratch.toString('latin1', TAG, length),
+    user: scratch.toString('latin1', userAt, length),
     content: scratch.toString('latin1', CONTENT, CLIENT),
     client: view.getFloat64(CLIENT, true),
   };
@@ -185,6 +185,16 @@ function write(writer: BatchWriter, kind: number, { user, content, client }: Cli
   putText(scratch, CONTENT, content);
   view.setFloat64(CLIENT, client, true);
   writer.encoded(scratch, length);
+}
+
+function secondHashOffset(flags: number): number {
+  return ADDRESS + (flags & FLAG_IPV6 ? ADDRESS_BYTES_6 : ADDRESS_BYTES_4);
+}
+
+function userOffset(batch: Uint8Array, at: number): number {
+  if (batch[at + KIND] === KIND_DEPARTURE) return TAG;
+  if (batch[at + KIND] === KIND_LEVEL_3_REPORT) return PEER_ID;
+  return secondHashOffset(batch[at + FLAGS]) + (batch[at + FLAGS] & FLAG_SECOND_HASH ? INFO_HASH_BYTES : 0);
 }
 
 /** Copies an operation into `scratch`, and returns its length. */

@@ -48,9 +48,15 @@ interface Tables {
 export class PrivateWriter {
   readonly #db: DatabaseSync;
   #tables: Tables | undefined;
-  /** The batch and offset of each operation that is gathered. As objects, they would live long enough to swell the heap. */
-  #batches: Uint8Array[] = [];
-  #offsets: number[] = [];
+  /**
+   * The first `#count` entries describe the operations that are gathered. The arrays are reused, since an idle thread would keep large
+   * garbage for a long time.
+   */
+  readonly #batches: Uint8Array[] = [];
+  readonly #offsets: number[] = [];
+  readonly #users: (Numbered | undefined)[] = [];
+  readonly #contents: Numbered[] = [];
+  #count = 0;
   /** Whether an operation of level 4 has been taken since the tables were last opened. */
   #needsLevel4 = false;
 
@@ -68,8 +74,9 @@ export class PrivateWriter {
     const kind = batch[at + KIND];
     if (kind === KIND_REPORT || kind === KIND_LEVEL_3_REPORT || kind === KIND_DEPARTURE) {
       this.#needsLevel4 ||= !isOfLevel3(batch, at);
-      this.#batches.push(batch);
-      if (this.#offsets.push(at) === MAX_GATHERED) this.finish();
+      this.#batches[this.#count] = batch;
+      this.#offsets[this.#count] = at;
+      if (++this.#count === MAX_GATHERED) this.finish();
     } else {
       this.finish();
       this.#needsLevel4 ||= !isOfLevel3(batch, at);
@@ -79,22 +86,27 @@ export class PrivateWriter {
 
   /** Writes the reports that are gathered. Call this before the commit. @throws {BatchError} */
   finish(): void {
-    const [batches, offsets] = [this.#batches, this.#offsets];
-    if (offsets.length === 0) return;
-    this.#batches = [];
-    this.#offsets = [];
-    if (!hasPrivateTables(this.#db)) return;
-    if (offsets.length >= MANY_REPORTS) this.#enlargeCache();
+    const [batches, offsets, users, contents, count] = [
+      this.#batches,
+      this.#offsets,
+      this.#users,
+      this.#contents,
+      this.#count,
+    ];
+    this.#count = 0;
+    if (count === 0 || !hasPrivateTables(this.#db)) return;
+    if (count >= MANY_REPORTS) this.#enlargeCache();
     const site = readSite(this.#db);
     const tables = this.#open(site.operations);
-    const contents: Numbered[] = [];
-    const users = offsets.map((offset, at) => {
-      const { user, content } = readClientKey(batches[at], offset);
-      contents.push(tables.site.content(content));
-      return tables.site.user(user);
-    });
     // Sorts by the number of the user, and then by the position among the reports.
-    const order = Float64Array.from(users, (user, at) => (user?.number ?? 0) * MAX_GATHERED + at).sort();
+    const order = new Float64Array(count);
+    for (let at = 0; at < count; at++) {
+      const { user, content } = readClientKey(batches[at], offsets[at]);
+      contents[at] = tables.site.content(content);
+      users[at] = tables.site.user(user);
+      order[at] = (users[at]?.number ?? 0) * MAX_GATHERED + at;
+    }
+    order.sort();
     const rows = new Map<number, TotalsRow>();
     for (let i = 0; i < order.length; i++) {
       const at = order[i] % MAX_GATHERED;
@@ -112,7 +124,7 @@ export class PrivateWriter {
       for (const [number, each] of rows) tables.totals.write(user.number, number, each);
       rows.clear();
     }
-    tables.operations += offsets.length;
+    tables.operations += count;
     tables.site.saveOperations(tables.operations);
   }
 

@@ -16,7 +16,7 @@ export class Baseline {
   /** `time` and `until` of the last report that was not outdated. */
   seenAt = 0;
   until = 0;
-  /** `tag` of this run's first `started`. At level 3, of the last report that was not outdated. */
+  /** `tag` of this run's first `started`, or of the first report. At level 3, of the last report that was not outdated. */
   tag = 0;
   flags = 0;
 

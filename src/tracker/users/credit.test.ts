@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { EVENT_COMPLETED, EVENT_STARTED, EVENT_STOPPED } from '../../bittorrent/bep15.ts';
 import { type Baseline, LATE_SECONDS, MAX_BASELINES, packBaselines, unpackBaselines } from './baseline.ts';
-import { credit, type Gap } from './credit.ts';
+import { credit } from './credit.ts';
+import type { Gap } from './first-report.ts';
 import { creditAtLevel3 } from './level-3/credit.ts';
 import { clientDigest } from './peer-ids.ts';
 import type { Report } from './reports.ts';
@@ -126,6 +127,14 @@ describe('bytes count once', () => {
     assert.equal(earned([...run(900), ...run(800), ...run(700)]).downloaded, 300);
   });
 
+  it('if the last report of a seeder is repeated after it has lost pieces and started again', () => {
+    for (const downloaded of [0, 600]) {
+      const last = stopped(100, { downloaded, left: 0 });
+      const sums = earned([started(), last, started(0, { left: 20 }), last, up(5, { downloaded: 20, left: 0 })]);
+      assert.deepEqual([sums.uploaded, sums.downloaded], [105, downloaded + 20]);
+    }
+  });
+
   it('if one counter falls while the other grows', () => {
     const { uploaded, downloaded } = earned([started(), up(5, { downloaded: 100 }), up(9, { downloaded: 80 })]);
     assert.deepEqual([uploaded, downloaded], [9, 100]);
@@ -226,6 +235,98 @@ describe('a new run counts from zero', () => {
       },
       { from: 10, to: 1_000 },
     );
+  });
+});
+
+describe('bytes count once in the sequences of real clients', () => {
+  /** The tracker was dead for this long, and has a new term. */
+  const after = (seconds: number, more: Fields = {}) => ({ term: 77, unixTime: UNIX_START + seconds, ...more });
+  const named = (program: string, id: number, tag: number, more: Fields = {}) => ({
+    peerId: `${program}${id}`.padEnd(20, '-'),
+    address: 'home!!',
+    tag,
+    ...more,
+  });
+  const KEY = 7;
+  const tr = (id: number, more: Fields = {}) => named('-TR3000-', id, KEY, more);
+  const lt = (id: number, more: Fields = {}) => named('-LT2080-', id, id, more);
+  const rt = named('-lt0D80-', 1, KEY);
+  const elsewhere = { address: 'away!!' };
+
+  countsBytes({
+    'libtorrent pauses and resumes during a short outage': [
+      260,
+      [started(), up(100), started(40, after(3)), up(160, after(4))],
+    ],
+    'libtorrent opens its port again during an outage': [160, [started(), up(100), started(140, after(60)), up(160)]],
+    'rTorrent replaces its failed `started` by a regular announce': [
+      260,
+      [started(0, rt), up(100, rt), up(40, after(60, rt)), up(160, after(60, rt))],
+    ],
+    'rTorrent does so after `stopped`': [250, [started(0, rt), stopped(100, rt), up(150, after(60, rt))]],
+    'a failover reorders two of its reports': [
+      110,
+      [started(0, rt), up(100, rt), up(40, after(3, rt)), up(110, after(3, rt))],
+    ],
+    'an old report of another program is repeated after an outage': [
+      110,
+      [started(), up(100), up(40, after(60)), up(110, after(60))],
+    ],
+    'Transmission repeats `stopped` with its next peer ID': [
+      180,
+      [started(0, tr(1)), up(100, tr(1)), stopped(130, tr(2, after(9))), started(0, tr(3)), up(50, tr(3))],
+    ],
+    'Transmission does so, and the first `stopped` arrives too': [
+      130,
+      [started(0, tr(1)), up(100, tr(1)), stopped(130, tr(2)), stopped(120, tr(1))],
+    ],
+    'Transmission does so, because only the reply was lost': [
+      100,
+      [started(0, tr(1)), stopped(100, tr(1)), stopped(100, tr(2, after(9)))],
+    ],
+    'Transmission pauses a run whose `started` has failed': [
+      290,
+      [started(0, tr(1)), stopped(100, tr(1)), stopped(40, tr(2)), stopped(150, tr(3))],
+    ],
+    'a second Transmission moves over from another tracker': [
+      100,
+      [started(0, tr(1)), up(100, tr(1)), up(500, tr(2, { tag: 8, ...elsewhere }))],
+    ],
+    'a program is restarted during an outage': [
+      140,
+      [started(0, lt(1)), stopped(100, lt(1)), started(40, lt(2, after(9, elsewhere)))],
+    ],
+    'a program crashes during an outage, and its first report from the same place is `stopped`': [
+      250,
+      [started(0, tr(1)), up(100, tr(1)), stopped(150, tr(2, after(9, { tag: 8 })))],
+    ],
+    'a second client moves over after an outage, while the first is present': [
+      100,
+      [started(0, lt(1)), up(100, lt(1)), started(500, lt(2, after(9, elsewhere)))],
+    ],
+    'a second client moves over long after the first has left': [
+      100,
+      [started(0, lt(1)), stopped(100, lt(1)), started(500, lt(2, after(9_000, { time: 9_000 })))],
+    ],
+  });
+
+  countsBytes(
+    {
+      'Transmission has resumed since a backup': [
+        250,
+        [started(0, tr(1)), up(100, tr(1)), up(150, tr(2, { time: 99 }))],
+      ],
+    },
+    { from: 10, to: 20 },
+  );
+
+  it('Transmission completes a download, and says so with its next peer ID', () => {
+    const [complete, repeated] = [{ event: EVENT_COMPLETED }, { event: EVENT_STOPPED }].map((each) =>
+      tr(2, { ...each, downloaded: 600, left: 0, isSeeder: true }),
+    );
+    const before = [started(0, tr(1, { left: 600 })), tr(1, { downloaded: 200, left: 400 })];
+    const { downloaded, completions } = earned([...before, complete, repeated]);
+    assert.deepEqual([downloaded, completions], [600, 1]);
   });
 });
 

@@ -5,18 +5,13 @@
  */
 
 import { EVENT_STARTED, EVENT_STOPPED } from '../../bittorrent/bep15.ts';
-import { type Baseline, baselineAt, IS_HYBRID, IS_SEEDER, isListed, MAY_BE_COPY, putLast, unlist } from './baseline.ts';
+import { type Baseline, IS_HYBRID, IS_SEEDER, isListed, MAY_BE_COPY, putLast, unlist } from './baseline.ts';
+import { firstBaseline, type Gap } from './first-report.ts';
 import { Credit, creditFormerRun, creditGrowth, isSeeding } from './growth.ts';
 import { adoptBaselines } from './level-3/adopt.ts';
-import { ABSURD_COUNTER, ignoreJumps, keepPlausible, mostBytesIn } from './plausible-counters.ts';
+import { ABSURD_COUNTER, ignoreJumps, keepPlausible } from './plausible-counters.ts';
 import type { Report } from './reports.ts';
-import { followProgress, followStart, resumesDownload } from './runs.ts';
-
-/** The cluster was restored from a backup, and lacks the reports between these seconds of cluster time. */
-export interface Gap {
-  readonly from: number;
-  readonly to: number;
-}
+import { followProgress, followStart } from './runs.ts';
 
 /** Updates the baselines of a user in a content with a report, and returns its credit. May change the report. */
 export function credit(baselines: Baseline[], report: Report, gap?: Gap): Credit {
@@ -35,7 +30,7 @@ export function credit(baselines: Baseline[], report: Report, gap?: Gap): Credit
   } else {
     if (mayEndCopiedRun(baseline, report) && creditFormerRun(baseline, report, earned)) return earned;
     if (mayBeOfFormerRun(baseline, report) && creditFormerRun(baseline, report, earned)) return earned;
-    followProgress(baseline, report, known !== undefined && gap !== undefined && known.seenAt <= gap.from);
+    followProgress(baseline, report, outage, known !== undefined && gap !== undefined && known.seenAt <= gap.from);
   }
   // The baseline may be that of a new run by now.
   ignoreJumps(baseline, report);
@@ -48,25 +43,6 @@ export function credit(baselines: Baseline[], report: Report, gap?: Gap): Credit
   baseline.unixTime = report.unixTime;
   baseline.term = report.term;
   return earned;
-}
-
-/** A client that is unknown may come from another tracker, which has credited its bytes. So usually its first report earns none. */
-function firstBaseline(others: readonly Baseline[], report: Report, gap: Gap | undefined): Baseline {
-  const baseline = baselineAt(report);
-  const zeroAt = timeOfZero(others, report, gap);
-  if (zeroAt !== undefined && Math.max(report.uploaded, report.downloaded) <= mostBytesIn(report.time - zeroAt)) {
-    baseline.uploaded = 0;
-    baseline.downloaded = 0;
-    baseline.seenAt = zeroAt;
-  }
-  return baseline;
-}
-
-/** Returns the earliest time at which an unknown client has started, if this tracker has been its only one. */
-function timeOfZero(others: readonly Baseline[], report: Report, gap: Gap | undefined): number | undefined {
-  // A client that was running at the restore reports within two intervals.
-  if (gap !== undefined && report.time - gap.to <= report.until - report.time) return gap.from;
-  return resumesDownload(others, report) ? others[others.length - 1].seenAt : undefined;
 }
 
 /** An absurd counter in a first report, or in a baseline of level 3, would keep the client from ever earning again. */
@@ -93,7 +69,9 @@ function seedsIn(term: number, baseline: Baseline): boolean {
 
 /** A report of the run before shows no progress, and differs from the last one of this run. */
 function mayBeOfFormerRun(baseline: Baseline, { uploaded, downloaded, left }: Report): boolean {
-  return !(left < baseline.left) && (uploaded !== baseline.uploaded || downloaded !== baseline.downloaded);
+  const growth = downloaded - baseline.downloaded;
+  const showsProgress = growth > 0 && baseline.left - left >= growth / 2;
+  return !showsProgress && (uploaded !== baseline.uploaded || downloaded !== baseline.downloaded);
 }
 
 /** After a late copy of `started`, a late copy of `stopped` seems to show progress. */

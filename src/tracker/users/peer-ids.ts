@@ -33,11 +33,30 @@ export function keyNumber(key: string | number = 0): number {
 const HEXADECIMAL_KEY = /^[0-9a-f]{1,8}$/i;
 
 /**
- * Returns true for the clients that may be built on libtorrent 2: itself, qBittorrent from 4.4 on and Deluge from 2.1 on. They choose a
+ * Returns true for the clients that may be built on libtorrent 2: itself, qBittorrent from 4.4 on and Deluge 2. They choose a
  * random peer ID for each torrent. So if such an ID appears with two info-hashes, these belong to one hybrid torrent.
  */
 export function namesOneTorrent(peerId: string): boolean {
   return BUILT_ON_LIBTORRENT_2.test(peerId);
 }
 
-const BUILT_ON_LIBTORRENT_2 = /^-(?:LT2|qB(?:4[4-9]|[5-9])|DE2[1-9])/;
+const BUILT_ON_LIBTORRENT_2 = /^-(?:LT2|qB(?:4[4-9]|[5-9])|DE2)/;
+
+/** Returns true for Transmission before version 4. It takes a new peer ID whenever a torrent resumes, but keeps its `key`. */
+export function changesPeerIdAtResume(peerId: string): boolean {
+  return OLD_TRANSMISSION.test(peerId);
+}
+
+const OLD_TRANSMISSION = /^-TR[23]/;
+
+/** Returns true for rTorrent. If its user asks for an announce after `started` has failed, it sends a regular one instead. */
+export function mayOmitStarted(peerId: string): boolean {
+  return peerId.startsWith('-lt');
+}
+
+/** Compares the parts of two peer IDs that name the program and its version. */
+export function isSameProgram(one: string, other: string): boolean {
+  return one.startsWith(other.slice(0, PROGRAM_BYTES));
+}
+
+const PROGRAM_BYTES = 8;

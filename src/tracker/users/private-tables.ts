@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import type { DatabaseSync } from 'node:sqlite';
 import { requireLevel } from '../../runtime/sqlite-file.ts';
 import { LEVELS } from '../feature-levels.ts';
-import type { Gap } from './credit.ts';
+import type { Gap } from './first-report.ts';
 import { NEW_SITE, type Site, type User } from './records.ts';
 
 /** A condition for rows of SITE_CONTENTS. */

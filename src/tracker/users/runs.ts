@@ -4,7 +4,6 @@
  * report may arrive late, with any counters. README.md lists the cases that the protocol leaves undecidable.
  */
 
-import { EVENT_STARTED } from '../../bittorrent/bep15.ts';
 import { mix } from '../swarms/state-hash.ts';
 import {
   type Baseline,
@@ -12,21 +11,20 @@ import {
   channelOf,
   HAS_STOPPED,
   IS_COUNTED,
+  IS_RUNNING,
   isBelow,
-  isListed,
   LATE_SECONDS,
   MAY_BE_COPY,
   MAY_HAVE_RESTARTED,
 } from './baseline.ts';
 import { restart } from './growth.ts';
+import { mayOmitStarted } from './peer-ids.ts';
 import type { Report } from './reports.ts';
 
 /** Reports that a client sent at about the same time may arrive in any order within this time. */
 const REORDER_SECONDS = 10;
 /** A client whose counters continue after `stopped` may add the bytes that were still on their way. */
 const TRAILING_SHARE = 1 / 16;
-/** The part of a peer ID that names the program and its version. */
-const PROGRAM_BYTES = 8;
 
 /** Follows a `started`. @param outage seconds since the last report in which cluster time stood still */
 export function followStart(baseline: Baseline, report: Report, outage: number): void {
@@ -49,24 +47,23 @@ export function followStart(baseline: Baseline, report: Report, outage: number):
   baseline.startedAt = report.time;
 }
 
-/** Follows any other report. @param hasGap true if reports since the last one, and so a `started`, may have been lost in a restore */
-export function followProgress(baseline: Baseline, report: Report, hasGap: boolean): void {
+/**
+ * Follows any other report. Its `started` may have been lost in a restore, or in an outage.
+ * @param hasGap true if the cluster was restored since the last report
+ */
+export function followProgress(baseline: Baseline, report: Report, outage: number, hasGap: boolean): void {
   // A `key` that changes within a run is no sign of a new one.
   if (channelOf(report) === baseline.startChannel && report.tag !== baseline.tag) baseline.startChannel = 0;
   const mayHaveRestarted = (baseline.flags & MAY_HAVE_RESTARTED) !== 0;
+  const mayLackStart = hasGap || (outage > REORDER_SECONDS && mayOmitStarted(report.peerId));
   if (mayHaveRestarted && (isBelow(report, baseline) || showsNewDownload(baseline, report))) restart(baseline);
-  else if (hasGap && isNewRun(baseline, report)) restart(baseline);
+  else if (mayLackStart && isNewRun(baseline, report)) restart(baseline);
 }
 
-/**
- * Returns true if a client with a new peer ID resumes a download that the same program left unfinished. It was restarted then, and has
- * not come from another tracker.
- */
-export function resumesDownload(others: readonly Baseline[], report: Report): boolean {
-  if (report.event !== EVENT_STARTED || report.downloaded === 0) return false;
-  const program = report.peerId.slice(0, PROGRAM_BYTES);
-  const before = others.findLast(({ peerId }) => peerId.startsWith(program));
-  return before !== undefined && !isListed(before) && before.left - report.left >= report.downloaded / 2;
+/** Returns true if a report begins a new run, given that it cannot be late and that its `started` may be missing. */
+export function isNewRun(baseline: Baseline, report: Report): boolean {
+  if ((baseline.flags & (HAS_STOPPED | IS_RUNNING)) === HAS_STOPPED) return isNewAfterStop(baseline, report);
+  return hasFallen(baseline, report) || showsNewDownload(baseline, report);
 }
 
 function runOfStart(baseline: Baseline, report: Report, outage: number): 'same' | 'new' | 'unknown' {
@@ -81,14 +78,9 @@ function runOfStart(baseline: Baseline, report: Report, outage: number): 'same' 
   const isTwin = (baseline.flags & CHANNELS) !== 0 && (baseline.flags & channel) === 0;
   if (isTwin) return isRecent || hasBytes ? 'same' : 'unknown';
   const hasNewKey = channel === baseline.startChannel && report.tag !== baseline.tag;
-  const isOvertaken = report.time - baseline.seenAt + outage <= REORDER_SECONDS;
+  const isOvertaken = report.term === baseline.term && report.time - baseline.seenAt <= REORDER_SECONDS;
   if (hasBytes) return isOvertaken && !hasNewKey ? 'unknown' : 'new';
   return isRecent && !hasNewKey ? 'unknown' : 'new';
-}
-
-function isNewRun(baseline: Baseline, report: Report): boolean {
-  if (baseline.flags & HAS_STOPPED) return isNewAfterStop(baseline, report);
-  return hasFallen(baseline, report) || showsNewDownload(baseline, report);
 }
 
 /** Nearly all clients begin at zero after `stopped`. The others continue with about the same counters. */

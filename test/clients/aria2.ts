@@ -8,6 +8,8 @@ import { bareEnvironment, type ClientProgram, PATIENCE_MS } from './client.ts';
 const UNFINISHED = 7;
 /** Longer than any test. */
 const SEED_MINUTES = 60;
+/** The name of the only download in calls. */
+const GID = '0000000000000001';
 
 /** aria2c, with one process for each torrent. It never scrapes. */
 export const aria2: ClientProgram = {
@@ -26,7 +28,7 @@ export const aria2: ClientProgram = {
 
   needsName: () => false,
 
-  async start({ host, port, metainfoPath, downloadFolder, homeFolder, certificate }) {
+  async start({ host, port, metainfoPath, downloadFolder, homeFolder, certificate, announcesOften }) {
     const args = [
       '--no-conf',
       `--dir=${downloadFolder}`,
@@ -48,31 +50,54 @@ export const aria2: ClientProgram = {
       '--summary-interval=0',
       '--show-console-readout=false',
       ...(certificate === undefined ? [] : [`--ca-certificate=${certificate}`]),
+      ...(announcesOften ? ['--bt-tracker-interval=1'] : []),
+      `--gid=${GID}`,
       metainfoPath,
     ];
     const process = new RunningProcess(findProgram('aria2c')!, args, { env: bareEnvironment(homeFolder) });
+    const call = (method: string) => callJsonRpc(port + 1, method);
+    const status = () => call('tellStatus') as Promise<Status>;
+    const stop = async () => {
+      process.kill('SIGINT');
+      const { code, stdout, stderr } = await process.ended();
+      assert.ok(code === 0 || code === UNFINISHED, `aria2 ended with ${code}:\n${stdout}${stderr}`);
+    };
     return {
       process,
+      controls: {
+        bytesDone: async () => Number((await status()).completedLength),
+        pause: async () => void (await call('pause')),
+        async resume() {
+          // A pause is not complete until the tracker has answered. Only force ends that wait.
+          await call('forcePauseAll');
+          await process.until('aria2 has paused', async () => (await status()).status === 'paused');
+          await call('unpause');
+        },
+        async announce() {},
+        quit: stop,
+      },
       async complete() {
-        await process.until('aria2 completes the download', () => isSeeder(port + 1), PATIENCE_MS);
+        const isSeeder = async () => (await status()).seeder === 'true';
+        await process.until('aria2 completes the download', isSeeder, PATIENCE_MS);
       },
-      async stop() {
-        process.kill('SIGINT');
-        const { code, stdout, stderr } = await process.ended();
-        assert.ok(code === 0 || code === UNFINISHED, `aria2 ended with ${code}:\n${stdout}${stderr}`);
-      },
+      stop,
     };
   },
 };
 
-/** Returns true if aria2 reports by JSON-RPC that it seeds its only torrent. */
-async function isSeeder(rpcPort: number): Promise<boolean> {
-  const question = { jsonrpc: '2.0', id: '', method: 'aria2.tellActive', params: [['seeder']] };
+interface Status {
+  readonly status: string;
+  readonly completedLength: string;
+  readonly seeder?: string;
+}
+
+async function callJsonRpc(rpcPort: number, method: string): Promise<unknown> {
   const response = await fetch(`http://127.0.0.1:${rpcPort}/jsonrpc`, {
     method: 'POST',
     headers: { Connection: 'close' },
-    body: JSON.stringify(question),
+    body: JSON.stringify({ jsonrpc: '2.0', id: '', method: `aria2.${method}`, params: [GID] }),
   });
-  const { result } = (await response.json()) as { result: { seeder?: string }[] };
-  return result[0]?.seeder === 'true';
+  const { result, error } = (await response.json()) as { result?: unknown; error?: { message: string } };
+  if (error !== undefined) throw new Error(`aria2's ${method} failed: ${error.message}`);
+  return result;
 }

@@ -38,6 +38,11 @@ export interface ClientProgram {
   start(task: ClientTask): Promise<RunningClient>;
 }
 
+/** The part of a program that a test needs if it only uses the controls. */
+export interface ControlledProgram extends Pick<ClientProgram, 'name' | 'missing'> {
+  start(task: ClientTask): Promise<Pick<RunningClient, 'process' | 'controls'>>;
+}
+
 /** The settings of a client with one torrent. */
 export interface ClientTask {
   /** The client's address, for peers and for its announces. */
@@ -52,10 +57,29 @@ export interface ClientTask {
   readonly homeFolder: string;
   /** File with the only certificate (PEM) to trust, for an HTTPS tracker. */
   readonly certificate?: string | undefined;
+  /** True if a program that cannot be told to announce must do so every second. */
+  readonly announcesOften?: boolean;
+}
+
+/** What a user can do with a running client. */
+export interface Controls {
+  /** Returns the bytes of the pieces that it has. */
+  bytesDone(): Promise<number>;
+  pause(): Promise<void>;
+  resume(): Promise<void>;
+  /** Asks for an announce. The client ignores this if it waits for a reply, or for the tracker's `min interval`. */
+  announce(): Promise<void>;
+  /** Changes the address and port for peers. Returns the new address, because some clients can change only the port. */
+  listenAt?(host: string, port: number): Promise<string>;
+  /** Skips the wait for the next choice of peers. Undefined if the client serves a new peer immediately. */
+  choosePeers?(): Promise<void>;
+  /** Ends the program in the regular way, and waits for its end. */
+  quit(): Promise<void>;
 }
 
 export interface RunningClient {
   readonly process: RunningProcess;
+  readonly controls: Controls;
   /** Waits until the client reports that the content is complete. */
   complete(): Promise<void>;
   /** Waits for a scrape of the torrent and returns the tracker's reply. Undefined if the client never scrapes. */

@@ -4,11 +4,12 @@ usage: libtorrent-client.py HOST PORT TORRENT FOLDER
 
 Listens at HOST:PORT. FOLDER contains the content, or receives it.
 
-Prints JSON objects, one on each line: {"event": "complete"}, {"event": "uploaded", "bytes": N} and
+Prints JSON objects, one on each line: {"event": "complete"}, {"event": "status", "uploaded": N, "done": N, "announcing": BOOL} and
 {"event": "scraped", "seeders": N, "leechers": N, "completed": N}.
 
-Reads commands from stdin, one on each line: "announce" forces another announce, "scrape" scrapes, "pause" stops the
-torrent and tells the tracker, "uploaded" prints its count. Exits at the end of stdin.
+Reads commands from stdin, one on each line: "announce" forces another announce, "postpone" cancels one that is due,
+"scrape" scrapes, "pause" stops the torrent and tells the tracker, "resume" starts it again, "listen HOST PORT" moves the
+client, "status" prints its status. Exits at "end" and at the end of stdin.
 """
 
 import json
@@ -20,6 +21,7 @@ import time
 import libtorrent
 
 POLL_S = 0.02
+HOUR_S = 3600
 ALL_TRACKERS = -1
 FAILURES = (libtorrent.tracker_error_alert, libtorrent.scrape_failed_alert, libtorrent.listen_failed_alert)
 
@@ -41,15 +43,21 @@ def main(host, port, torrent, folder):
         for alert in session.pop_alerts():
             report(alert, handle)
         while not words.empty():
-            word = words.get()
+            word, *arguments = words.get().split()
             if word == "announce":
                 handle.force_reannounce(0, ALL_TRACKERS, libtorrent.reannounce_flags_t.ignore_min_interval)
+            elif word == "postpone":
+                handle.force_reannounce(HOUR_S, ALL_TRACKERS, libtorrent.reannounce_flags_t.ignore_min_interval)
             elif word == "scrape":
                 handle.scrape_tracker()
-            elif word == "uploaded":
-                say("uploaded", bytes=handle.status().total_payload_upload)
+            elif word == "status":
+                say_status(handle)
             elif word == "pause":
                 handle.pause()
+            elif word == "resume":
+                handle.resume()
+            elif word == "listen":
+                session.apply_settings(settings(*arguments))
             elif word == "end":
                 return
 
@@ -82,6 +90,14 @@ def report(alert, handle):
         say("scraped", seeders=alert.complete, leechers=alert.incomplete, completed=completed)
     elif isinstance(alert, FAILURES):
         print(alert.message(), file=sys.stderr, flush=True)
+
+
+def say_status(handle):
+    status = handle.status()
+    announces = [each for endpoint in handle.trackers()[0]["endpoints"] for each in endpoint["info_hashes"]]
+    announcing = any(each["updating"] for each in announces)
+    done = status.num_pieces * handle.torrent_file().piece_length()
+    say("status", uploaded=status.total_payload_upload, done=min(done, status.total_done), announcing=announcing)
 
 
 def say(event, **details):

@@ -5,6 +5,12 @@ import { bareEnvironment, type ClientProgram, PATIENCE_MS, type Scrape } from '.
 
 const SCRIPT = join(import.meta.dirname, 'libtorrent-client.py');
 
+interface Status {
+  readonly uploaded: number;
+  readonly done: number;
+  readonly announcing: boolean;
+}
+
 /** Cached, because the check starts Python. */
 let missing: string | false | undefined;
 
@@ -28,8 +34,40 @@ export const libtorrent: ClientProgram = {
     const env = { ...bareEnvironment(homeFolder), ...(certificate !== undefined && { SSL_CERT_FILE: certificate }) };
     const process = new RunningProcess(SYSTEM_PYTHON, args, { env, stdin: 'pipe' });
     const said = (event: string) => process.jsonLines.filter((line) => line.event === event);
+    const status = async () => {
+      const before = said('status').length;
+      process.tell('status');
+      return (await process.until('libtorrent tells its status', () => said('status')[before])) as unknown as Status;
+    };
+    const order = async (command: string) => {
+      process.tell(command);
+      await status();
+    };
+    // It would send no `stopped` while it waits for a reply.
+    const hasItsReplies = async () => {
+      process.tell('postpone');
+      await process.until('libtorrent has its replies', async () => !(await status()).announcing);
+    };
     return {
       process,
+      controls: {
+        bytesDone: async () => (await status()).done,
+        async pause() {
+          await hasItsReplies();
+          await order('pause');
+        },
+        resume: () => order('resume'),
+        announce: () => order('announce'),
+        async listenAt(newHost, newPort) {
+          await order(`listen ${newHost} ${newPort}`);
+          return newHost;
+        },
+        async quit() {
+          await hasItsReplies();
+          process.tell('end');
+          await process.ended();
+        },
+      },
       async complete() {
         await process.until('libtorrent completes the download', () => said('complete').length > 0, PATIENCE_MS);
       },
@@ -45,9 +83,7 @@ export const libtorrent: ClientProgram = {
         process.tell('announce');
       },
       async uploaded() {
-        const before = said('uploaded').length;
-        process.tell('uploaded');
-        return (await process.until('libtorrent tells its count', () => said('uploaded')[before])).bytes as number;
+        return (await status()).uploaded;
       },
       async stop() {
         process.tell('pause');

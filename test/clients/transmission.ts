@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
@@ -7,6 +8,7 @@ import {
   bareEnvironment,
   type ClientProgram,
   type ClientTask,
+  type Controls,
   PATIENCE_MS,
   type Scrape,
   type Transport,
@@ -39,9 +41,11 @@ export const transmission: ClientProgram = {
     const rpc = new TransmissionRpc(rpcPort);
     await process.until('Transmission answers', () => rpc.call('session-get', { fields: ['version'] }));
     const metainfo = await readFile(task.metainfoPath, 'base64');
-    await rpc.call('torrent-add', { metainfo, paused: false });
+    const added = await rpc.call('torrent-add', { metainfo, paused: false });
+    if ('torrent-duplicate' in added) await rpc.call('torrent-start', {});
     return {
       process,
+      controls: controlsOf(process, rpc, task.host),
       async complete() {
         await process.until('Transmission completes the download', () => isSeeder(rpc), PATIENCE_MS);
       },
@@ -59,12 +63,43 @@ export const transmission: ClientProgram = {
   },
 };
 
+function controlsOf(process: RunningProcess, rpc: TransmissionRpc, host: string): Controls {
+  const call = async (method: string, args = {}) => void (await rpc.call(method, args));
+  const setStatus = async (method: string, ...expected: number[]) => {
+    await call(method);
+    await process.until(`${method} has its effect`, async () =>
+      expected.includes((await rpc.torrent('status')).status as number),
+    );
+  };
+  return {
+    bytesDone: async () => (await rpc.torrent('haveValid')).haveValid as number,
+    pause: () => setStatus('torrent-stop', STOPPED),
+    resume: () => setStatus('torrent-start', DOWNLOADING, SEEDING),
+    announce: () => call('torrent-reannounce'),
+    async listenAt(_, port) {
+      await call('session-set', { 'peer-port': port });
+      return host;
+    },
+    // It chooses the peers of all torrents every ten seconds, and whenever a torrent starts. This one has no source at all.
+    async choosePeers() {
+      const ids = [randomBytes(20).toString('hex')];
+      await call('torrent-add', { filename: `magnet:?xt=urn:btih:${ids[0]}` });
+      await call('torrent-start-now', { ids });
+      await call('torrent-remove', { ids });
+    },
+    async quit() {
+      process.kill('SIGTERM');
+      await process.ended();
+    },
+  };
+}
+
 function isUdpOverIPv6({ protocol, family }: Transport): boolean {
   return protocol === 'udp' && family === 6;
 }
 
-/** A value of a torrent's `status`. */
-const SEEDING = 6;
+/** Values of a torrent's `status`. */
+const [STOPPED, DOWNLOADING, SEEDING] = [0, 4, 6];
 
 function settings({ host, port, downloadFolder }: ClientTask, rpcPort: number): Record<string, unknown> {
   return {

@@ -33,6 +33,7 @@ export const deluge: OtherProgram = {
       '--do-not-daemonize',
       '--config',
       homeFolder,
+      '--ui-interface=127.0.0.1',
       '--port',
       `${rpcPort}`,
     ]);

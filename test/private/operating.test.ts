@@ -2,6 +2,9 @@ import assert from 'node:assert/strict';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { setTimeout as pause } from 'node:timers/promises';
+import { repeated } from '../../src/cli/admin/repeated.ts';
+import { Stage } from '../faults/stage.ts';
 import { announceQuery } from '../harness/http-tracker.ts';
 import { runSwarmkeeper, startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { testNetwork } from '../harness/test-network.ts';
@@ -10,6 +13,7 @@ import { newInfoHash } from '../harness/udp-client.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { programOf, RELEASES } from '../upgrades/releases.ts';
 import { type Instance, Site } from './site.ts';
+import { SteadyClient } from './steady-client.ts';
 
 const KEY = 'c0ffee'.repeat(5);
 const ANSWERED = /^200 d8:complete/;
@@ -72,19 +76,57 @@ test('a cluster of 0.2.0 becomes private after its upgrade, and nothing makes it
     for (const text of [...texts, metrics, strict.process.stderr]) assert.ok(!text.includes(KEY));
   });
 
-  await t.test('a restored cluster is private, continues the totals, and refuses old cursors', async () => {
-    assert.equal((await runSwarmkeeper(['backup', path('backup'), ...tracker])).code, 0);
-    assert.equal((await runSwarmkeeper(['restore', path('backup'), '--data', path('restored')])).code, 0);
-    await using restored = await startSwarmkeeper({ dataDir: path('restored') });
-    assert.match(await announce(restored, '/announce'), PRIVATE);
-    assert.match(await upload(restored, 150), ANSWERED);
-    await assert.rejects(site.follow(restored), { code: 'FOREIGN_CURSOR' });
-    assert.equal((await site.user(restored, '17')).uploaded, 150);
-  });
+  await t.test(
+    'a restored cluster is private, continues the totals, counts later clients from zero, and refuses old cursors',
+    async () => {
+      assert.equal((await runSwarmkeeper(['backup', path('backup'), ...tracker])).code, 0);
+      const later = new SteadyClient('d'.repeat(32), infoHash);
+      await later.announce([upgraded]);
+      await later.announce([upgraded]);
+      assert.equal((await runSwarmkeeper(['restore', path('backup'), '--data', path('restored')])).code, 0);
+      await using restored = await startSwarmkeeper({ dataDir: path('restored') });
+      assert.match(await announce(restored, '/announce'), PRIVATE);
+      assert.match(await upload(restored, 150), ANSWERED);
+      await assert.rejects(site.follow(restored), { code: 'FOREIGN_CURSOR' });
+      assert.equal((await site.user(restored, '17')).uploaded, 150);
+      await later.announce([restored]);
+      const { uploaded, downloaded } = await site.user(restored, '18');
+      assert.deepEqual([uploaded, downloaded], [later.report.uploaded, later.report.downloaded]);
+    },
+  );
 
   await t.test('release 0.2.0 refuses the backup and the restored folder', async () => {
     const refused = await runSwarmkeeper(['restore', path('backup'), '--data', path('none')], { program });
     assert.match(refused.stderr, /Upgrade the program/);
     await assert.rejects(startSwarmkeeper({ dataDir: path('restored'), program }), /upgrade the program/);
   });
+});
+
+test('seeding time continues while the whole cluster is down', async () => {
+  const DOWN_MS = 4_000;
+  await using stage = await Stage.open({ args: ['--private'] });
+  await stage.begin();
+  const members = stage.alive;
+  const site = new Site();
+  await site.change(members[0], 'users', { users: [{ id: 'ann', passkey: KEY }] });
+  await waitFor('a private cluster', async () => PRIVATE.test(await announce(members[0], '/announce')));
+  const seeder = new SteadyClient(KEY, infoHash, { left: 0 });
+  /** Returns the earliest and the latest second at which the master can have seen the announce. */
+  const timedAnnounce = async () => {
+    const sentAt = Date.now() / 1_000;
+    await seeder.announce(members);
+    return [sentAt, Date.now() / 1_000];
+  };
+
+  const first = await timedAnnounce();
+  await Promise.all(members.map((member) => member.kill()));
+  await pause(DOWN_MS);
+  await Promise.all(members.map((member) => member.start()));
+  const last = await timedAnnounce();
+  // The tracker rounds its clocks to seconds.
+  const [least, most] = [last[0] - first[1] - 1, last[1] - first[0] + 1];
+  const users = await Promise.all(members.map((member) => repeated(() => site.user(member, 'ann'))));
+  const [{ seedingSeconds }] = users;
+  assert.ok(seedingSeconds >= least && seedingSeconds <= most, `${seedingSeconds} s are not from ${least} to ${most}`);
+  for (const user of users) assert.equal(user.seedingSeconds, seedingSeconds);
 });

@@ -1,0 +1,269 @@
+import assert from 'node:assert/strict';
+import { readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { setTimeout as pause } from 'node:timers/promises';
+import { FactorsPageSchema, SiteSchema, UsersSchema } from '../../src/api/private-schemas.ts';
+import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
+import { askFile } from '../../src/cli/admin/api-client.ts';
+import { repeated } from '../../src/cli/admin/repeated.ts';
+import { MINIMUM_TAIL_ENTRIES, TRIM_SLICE_ENTRIES } from '../../src/cluster/engine/log-messages.ts';
+import { NEWEST_LEVEL } from '../../src/tracker/feature-levels.ts';
+import { newPasskey } from '../../src/tracker/users/passkeys.ts';
+import { Stage, type StageMember } from '../faults/stage.ts';
+import {
+  LONG_ELECTION_TIMEOUT_MS,
+  runSwarmkeeper,
+  SWARMKEEPER,
+  startSwarmkeeper,
+} from '../harness/start-swarmkeeper.ts';
+import { newInfoHash } from '../harness/udp-client.ts';
+import { waitFor } from '../harness/wait-for.ts';
+import { type Instance, keyOf, Site } from '../private/site.ts';
+import { SteadyClient } from '../private/steady-client.ts';
+import { programOf, releasesFrom } from './releases.ts';
+
+const [RELEASE] = releasesFrom('0.3.0');
+const SITE = { uploadFactor: 2, peersPerContent: 1 };
+const USERS = [
+  { id: 'ann', passkey: newPasskey(), uploadFactor: 1.5, downloadFactor: 1 },
+  { id: 'bob', passkey: newPasskey(), uploadFactor: 1, downloadFactor: 0.5, peersPerContent: 2 },
+];
+const CONTENTS = [1, 0, 0.5].map((downloadFactor) => {
+  const infoHash = newInfoHash();
+  return { infoHash, sha1: formatInfoHash(infoHash), downloadFactor };
+});
+/** Each of these needs feature level 4. */
+const NEW_CHANGES = Object.entries({
+  site: { maxDownloads: 9 },
+  users: { users: [{ id: 'ann', maxDownloads: 9 }] },
+  'site/contents': { contents: [{ sha1: 'a'.repeat(40), secondHash: 'b'.repeat(40) }] },
+  totals: { totals: [{ user: 'ann', sha1: CONTENTS[1].sha1, downloadFactor: 0 }] },
+  'users/ann/clients/remove': {},
+});
+const PAUSE_MS = 100;
+
+/** One client for each user in each content. */
+class Community {
+  readonly site = new Site();
+  readonly pairs = USERS.flatMap((user) =>
+    CONTENTS.map((content, at) => {
+      const client = new SteadyClient(user.passkey, content.infoHash, at === 0 ? { left: 0 } : {});
+      return { user, content, client };
+    }),
+  );
+  readonly clients = this.pairs.map(({ client }) => client);
+
+  async register(instance: Instance): Promise<void> {
+    await this.site.change(instance, 'site', { isPrivate: true, ...SITE });
+    await this.site.change(instance, 'users', { users: USERS });
+    await this.site.change(instance, 'site/contents', { contents: CONTENTS.map(({ infoHash: _, ...rest }) => rest) });
+  }
+
+  async announce(instances: readonly Instance[], clients = this.clients): Promise<void> {
+    await Promise.all(clients.map((client) => client.announce(instances)));
+  }
+
+  /** Lets clients announce until `work` is done. */
+  async during(instances: readonly Instance[], work: () => Promise<void>, clients = this.clients): Promise<void> {
+    let isDone = false;
+    const announce = async () => {
+      for (; !isDone; await pause(PAUSE_MS)) await this.announce(instances, clients);
+    };
+    const working = work().finally(() => {
+      isDone = true;
+    });
+    const ends = await Promise.allSettled([working, announce()]);
+    for (const end of ends) if (end.status === 'rejected') throw end.reason;
+  }
+
+  /** Checks the site's copy, whose cursor continues, and the whole feed of each instance. */
+  async assertTotals(instances: readonly Instance[], site = this.site): Promise<void> {
+    await repeated(() => site.follow(instances[0]));
+    assert.equal(site.totals.size, this.pairs.length);
+    for (const { user, content, client } of this.pairs) {
+      const { uploaded, downloaded } = client.report;
+      const totals = site.totals.get(keyOf({ user: user.id, sha1: content.sha1 }));
+      const creditedUpload = uploaded * SITE.uploadFactor * user.uploadFactor;
+      const creditedDownload = downloaded * content.downloadFactor * user.downloadFactor;
+      assert.deepEqual(totals, { ...totals, uploaded, downloaded, creditedUpload, creditedDownload });
+    }
+    for (const instance of instances) {
+      const fresh = new Site();
+      await repeated(() => fresh.follow(instance));
+      assert.deepEqual([fresh.cursor, ofLevel3(fresh.totals.values())], [site.cursor, ofLevel3(site.totals.values())]);
+    }
+  }
+
+  /** Ann's only place in a content is taken. */
+  async assertLimit(instance: Instance): Promise<void> {
+    await assert.rejects(
+      new SteadyClient(USERS[0].passkey, CONTENTS[0].infoHash).announce([instance]),
+      /in only 1 client/,
+    );
+  }
+}
+
+test('a private cluster of 0.3.0 is upgraded one instance at a time, and no byte is lost or counted twice', async (t) => {
+  const program = await programOf(RELEASE);
+  const args = ['--keep-log', '1', '--election-timeout', String(LONG_ELECTION_TIMEOUT_MS)];
+  await using stage = await Stage.open({ program, args });
+  await stage.begin();
+  const old = await stage.master();
+  const [first, second] = stage.alive.filter((member) => member !== old);
+  const all = [old, first, second];
+  const community = new Community();
+  const { site, clients } = community;
+
+  async function restart(member: StageMember, next: string, meanwhile?: () => Promise<void>): Promise<void> {
+    assert.equal((await member.instance.stop()).code, 0);
+    await meanwhile?.();
+    member.program = next;
+    await member.start();
+    await stage.voters(3);
+  }
+
+  /** The member misses so much of the log that the master sends it the tables. */
+  async function restartWithSnapshot(member: StageMember, next: string): Promise<void> {
+    await community.during(all, () => restart(member, next, async () => overflowLog(site, await stage.master())));
+    await stage.agreed();
+    assert.notDeepEqual(await readdir(join(member.dataDir, 'snapshots')), []);
+  }
+
+  async function assertMixed(): Promise<void> {
+    await community.announce(all);
+    await community.assertTotals(all);
+    for (const member of all) await community.assertLimit(member);
+    for (const [path, body] of NEW_CHANGES)
+      await assert.rejects(site.change(first, path, body), { code: 'OLD_MEMBERS' }, path);
+    for (const owner of ['users/ann', `contents/${CONTENTS[0].sha1}`]) {
+      await assert.rejects(site.listClients(first, owner), { code: 'OLD_MEMBERS' });
+    }
+    await assert.rejects(site.followClients(first), { code: 'OLD_MEMBERS' });
+    for (const { cluster } of await stage.agreed()) assert.equal(cluster.featureLevel, RELEASE.level);
+  }
+
+  await community.register(old);
+  await community.announce(all);
+  await community.announce(all);
+  await community.assertTotals(all);
+
+  t.diagnostic('an old master sends its tables to an upgraded instance');
+  await restartWithSnapshot(first, SWARMKEEPER);
+  assert.equal(await stage.master(), old);
+  await assertMixed();
+
+  t.diagnostic('an upgraded master sends its tables to an old instance');
+  await community.during(all, () => restart(second, SWARMKEEPER));
+  await restartWithSnapshot(old, program);
+  assert.notEqual(await stage.master(), old);
+  await site.change(old, 'users', { users: [{ id: 'cid', mayLeech: false }] });
+  await assertMixed();
+
+  t.diagnostic('the last instance is upgraded, and half of the clients change their key at that moment');
+  const [keeping, changing] = [0, 1].map((half) => clients.filter((_, at) => at % 2 === half));
+  const upgrade = async () => {
+    await restart(old, SWARMKEEPER);
+    await waitFor('the newest feature level everywhere', async () => {
+      const seen = await Promise.all(all.map(({ api }) => api.cluster()));
+      return seen.every(({ featureLevel }) => featureLevel === NEWEST_LEVEL);
+    });
+  };
+  await community.during(all, upgrade, keeping);
+  for (const client of changing) client.changeKey();
+  await community.announce(all);
+  await community.assertTotals(all);
+  await community.assertLimit(old);
+  await site.followClients(old);
+  assert.equal([...site.clients.values()].flat().length, clients.length);
+  for (const [path, body] of NEW_CHANGES) await site.change(old, path, body);
+  await stage.agreed();
+
+  t.diagnostic('0.3.0 refuses the data folder and a backup, and changes neither');
+  const backup = stage.folderOf('backup');
+  assert.equal((await runSwarmkeeper(['backup', backup, '--tracker', `127.0.0.1:${old.clientPort}`])).code, 0);
+  await restart(old, SWARMKEEPER, async () => {
+    const before = await databasesIn(old.dataDir);
+    old.program = program;
+    const [refused] = await Promise.all([
+      runSwarmkeeper(['restore', backup, '--data', stage.folderOf('none')], { program }),
+      assert.rejects(old.start(), /upgrade the program/),
+    ]);
+    assert.match(refused.stderr, /Upgrade the program/);
+    assert.deepEqual(await databasesIn(old.dataDir), before);
+  });
+  await community.announce(all);
+  await community.assertTotals(all);
+  await stage.agreed();
+});
+
+test('the data folder and a backup of a private 0.3.0 open whole', async () => {
+  const program = await programOf(RELEASE);
+  await using stage = await Stage.open({ program, instances: 1 });
+  await stage.begin();
+  const [member] = stage.alive;
+  const community = new Community();
+  const { site, clients } = community;
+  const recordsAt = async (instance: Instance) => {
+    const ask: typeof site.ask = (...parameters) => repeated(() => site.ask(...parameters));
+    const { users } = await ask(instance, 'users', UsersSchema);
+    const { contents } = await ask(instance, 'site/contents', FactorsPageSchema);
+    return ofLevel3([await ask(instance, 'site', SiteSchema), ...users, ...contents]);
+  };
+  await community.register(member);
+  await community.announce([member]);
+  await community.announce([member]);
+  await community.assertTotals([member]);
+  const records = await recordsAt(member);
+  const [backup, dataDir] = ['backup', 'restored'].map((name) => stage.folderOf(name));
+  const saved = await runSwarmkeeper(['backup', backup, '--tracker', `127.0.0.1:${member.clientPort}`], { program });
+  assert.equal(saved.code, 0, saved.stderr);
+  // After a kill, the new release must apply the old one's log to its tables.
+  await member.kill();
+
+  member.program = SWARMKEEPER;
+  const [{ code, stderr }] = await Promise.all([
+    runSwarmkeeper(['restore', backup, '--data', dataDir]),
+    member.start(),
+  ]);
+  assert.equal(code, 0, stderr);
+  await using restored = await startSwarmkeeper({ dataDir });
+  for (const instance of [member, restored]) assert.deepEqual(await recordsAt(instance), records);
+  await waitFor('the newest feature level', async () => (await member.api.cluster()).featureLevel === NEWEST_LEVEL);
+  for (const client of clients) client.changeKey();
+  for (const instance of [member, restored]) {
+    await community.announce([instance]);
+    await community.assertTotals([instance], instance === member ? site : new Site());
+    await community.assertLimit(instance);
+  }
+});
+
+/** Makes the master drop all entries that its log has now. */
+async function overflowLog(site: Site, master: StageMember): Promise<void> {
+  const { commitIndex: before } = await master.api.cluster();
+  // Together these changes have more than the MiB of --keep-log.
+  let changes = MINIMUM_TAIL_ENTRIES + TRIM_SLICE_ENTRIES + 2;
+  const change = async (id: string) => {
+    while (changes-- > 0) await site.change(master, 'users', { users: [{ id, passkey: newPasskey() }] });
+  };
+  await Promise.all(['w', 'x', 'y', 'z'].map((letter) => change(letter.repeat(64))));
+  // A backup makes the tables durable. Otherwise the log waits for their next checkpoint.
+  await (await askFile({ host: master.host, port: master.clientPort }, '/api/v1/backup', {})).toArray();
+  await waitFor('the master to trim its log', async () => {
+    const { commitIndex } = await master.api.cluster();
+    return commitIndex - (await master.api.metric('log_entries')) > before;
+  });
+}
+
+/** Returns records without the fields that 0.3.0 lacks, in a fixed order. */
+function ofLevel3(records: Iterable<object>): string[] {
+  const isNew = /^(?:implausible|maxDownloads|deniedClientPrefixes|secondHash)/;
+  const fieldsOf = (record: object) =>
+    Object.entries(record).filter(([name]) => !isNew.test(name) && !('user' in record && name.endsWith('Factor')));
+  return Array.from(records, (record) => JSON.stringify(fieldsOf(record).sort())).sort();
+}
+
+async function databasesIn(folder: string): Promise<Buffer[]> {
+  const names = (await readdir(folder)).filter((name) => name.endsWith('.db')).sort();
+  return await Promise.all(names.map((name) => readFile(join(folder, name))));
+}

@@ -21,7 +21,7 @@ function* randomFaults(): Generator<Fault> {
 
 for (const engine of [raft, etcd]) {
   const options = { skip: engine.missing(), timeout: (seconds + MORE_SECONDS) * 1_000 };
-  test(`with ${engine.name}, the feed equals the truth after ${seconds} s of random faults`, options, (t) =>
+  test(`with ${engine.name}, the feeds equal the truth after ${seconds} s of random faults`, options, (t) =>
     underFaults(t, engine, seed, randomFaults()),
   );
 }

@@ -1,24 +1,29 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
-import { setTimeout as pause } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { Random } from '../../sim/random.ts';
+import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
 import { ADMIN_TOKEN_VARIABLE } from '../../src/cli/options/access-tokens.ts';
 import { newPasskey } from '../../src/tracker/users/passkeys.ts';
 import { Stage, type StageMember } from '../faults/stage.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
 import { waitFor } from '../harness/wait-for.ts';
+import { CLIENT } from '../network/lan.ts';
 import { type Engine, NAMES, type Surroundings } from './places.ts';
-import { SimulatedClient, type World } from './simulated-client.ts';
+import { Counts, PORTS, SimulatedClient, type World } from './simulated-client.ts';
 import { Site } from './site.ts';
+import { SiteChecks } from './site-checks.ts';
 
 const ADMIN_TOKEN = 'the-admin-token-of-the-site';
 const ELECTION_TIMEOUT_MS = 2_000;
 const USERS = 10;
 const CLIENTS = 20;
 const CONTENTS = 8;
+const HYBRIDS = 3;
+/** A silent client departs after two of these. */
+const INTERVAL_SECONDS = 2;
 /** The cluster counts as serving once it has acknowledged this many more announces. */
 const SOME_ANNOUNCES = 60;
-const FOLLOW_MS = 300;
 
 interface Scene {
   readonly stage: Stage;
@@ -58,8 +63,9 @@ export interface Fault {
 }
 
 /**
- * Lets simulated clients announce to a private cluster of three during faults, while a site follows the feed at changing instances.
- * At all times the site must have at least what was acknowledged. In the end it must have exactly that.
+ * Lets simulated clients announce to a private cluster of three during faults, while a site follows both feeds at changing instances.
+ * At all times the site must have at least the bytes that were acknowledged, and the clients that the API lists. In the end it must have
+ * exactly the true totals and the true clients.
  */
 export async function underFaults(
   t: TestContext,
@@ -74,6 +80,7 @@ export async function underFaults(
     await Stage.open({
       place: surroundings.place,
       electionTimeoutMs: ELECTION_TIMEOUT_MS,
+      args: ['--interval', String(INTERVAL_SECONDS)],
       // Only one instance has the option. The others must be private as well.
       members: Object.fromEntries(
         NAMES.map((name) => [
@@ -97,6 +104,16 @@ export async function underFaults(
     downloadFactor: (at % 3) / 2,
   }));
   await site.change(members[1], 'users', { users });
+  const contents = Array.from({ length: CONTENTS }, (_, at) => ({
+    infoHash: newInfoHash(),
+    secondHash: at < HYBRIDS ? newInfoHash() : undefined,
+  }));
+  await site.change(members[2], 'site/contents', {
+    contents: contents.map(({ infoHash, secondHash }) => ({
+      sha1: formatInfoHash(infoHash),
+      secondHash: secondHash && formatInfoHash(secondHash),
+    })),
+  });
 
   const ending = new AbortController();
   stack.defer(() => ending.abort());
@@ -105,23 +122,43 @@ export async function underFaults(
       hosts: [host, surroundings.ipv6Of(name)],
       port: clientPort,
     })),
-    contents: Array.from({ length: CONTENTS }, newInfoHash),
+    hosts: [surroundings.place?.client ?? '127.0.0.1', surroundings.ipv6Of(CLIENT)],
+    intervalSeconds: INTERVAL_SECONDS,
+    contents,
     truth: new Map(),
-    counts: { acknowledged: 0, unanswered: 0, copies: 0, restarts: 0 },
+    counts: new Counts(),
+    history: [],
+    isListed: (peerId) => [...site.clients.values()].flat().some((client) => client.peerId === peerId),
     isOver: false,
     signal: ending.signal,
   };
   const random = new Random(seed);
-  const clients = Array.from({ length: CLIENTS }, (_, at) =>
-    new SimulatedClient(world, users[at % USERS], 10_000 + at, new Random(random.integer(1, 2 ** 30))).run(),
+  const newRandom = () => new Random(random.integer(1, 2 ** 30));
+  const clients = Array.from(
+    { length: CLIENTS },
+    (_, at) => new SimulatedClient(world, users[at % USERS], 10_000 + at * PORTS, newRandom()),
   );
-  const following = follow(site, members, world, new Random(seed + 1));
+  const checks = new SiteChecks(
+    site,
+    members,
+    world,
+    users.map(({ id }) => id),
+    newRandom(),
+  );
   const causing = cause(faults, { stage, surroundings, random }, world).finally(() => {
     world.isOver = true;
   });
   try {
-    const [caused] = await Promise.all([causing, following, ...clients]);
-    t.diagnostic(`seed ${seed}, faults ${JSON.stringify(caused)}, announces ${JSON.stringify(world.counts)}`);
+    const [caused] = await Promise.all([
+      causing,
+      checks.follow(),
+      checks.manage(),
+      ...clients.map((client) => client.run()),
+    ]);
+    // A third of the clients starts again and stays, and a third stays unless it has stopped. The others must depart.
+    await Promise.all(clients.filter((_, at) => at % 3 === 0).map((client) => client.begin()));
+    await checks.expect(clients.filter((_, at) => at % 3 !== 2));
+    t.diagnostic(`seed ${seed}, faults ${JSON.stringify(caused)}, ${JSON.stringify(Object.fromEntries(world.counts))}`);
   } catch (error) {
     world.isOver = true;
     await causing.catch(() => {});
@@ -130,20 +167,28 @@ export async function underFaults(
   }
 
   await waitFor('the end of the feed', () => site.follow(members[0]).then(() => true));
-  assert.deepEqual(new Set(site.totals.keys()), new Set(world.truth.keys()));
-  for (const [key, { user, sha1: _, seedingSeconds: __, ...totals }] of site.totals) {
+  // A pair whose clients have only started may have seeding time.
+  const earned = [...site.totals].filter(([, { uploaded, downloaded }]) => uploaded + downloaded > 0);
+  assert.deepEqual(new Set(earned.map(([key]) => key)), new Set(world.truth.keys()));
+  for (const [key, totals] of earned) {
     const truth = world.truth.get(key)!;
-    const { uploadFactor, downloadFactor } = users[Number(user)];
+    const { uploadFactor, downloadFactor } = users[Number(totals.user)];
     const credited = {
       creditedUpload: truth.uploaded * uploadFactor,
       creditedDownload: truth.downloaded * downloadFactor,
+      implausibleUpload: 0,
+      implausibleDownload: 0,
     };
-    assert.deepEqual({ seed, key, ...totals }, { seed, key, ...truth, ...credited });
+    const expected = { ...totals, ...truth, ...credited };
+    if (!isDeepStrictEqual(totals, expected)) {
+      for (const line of world.history) if (line.startsWith(key)) t.diagnostic(line.slice(key.length));
+    }
+    assert.deepEqual(totals, expected);
   }
   for (const member of members) {
     const fresh = new Site(ADMIN_TOKEN);
     await waitFor(`the feed of ${member.name}`, () => fresh.follow(member).then(() => true));
-    for (const [key, { uploaded }] of site.totals) assert.equal(fresh.totals.get(key)?.uploaded, uploaded, member.name);
+    for (const [key, { uploaded }] of earned) assert.equal(fresh.totals.get(key)?.uploaded, uploaded, member.name);
     assert.ok(users.every(({ passkey }) => !member.stderr.includes(passkey)));
   }
   await stage.agreed();
@@ -152,8 +197,8 @@ export async function underFaults(
 async function cause(faults: Iterable<Fault>, scene: Omit<Scene, 'victim' | 'othersServe'>, world: World) {
   const { stage, random } = scene;
   const serves = () => {
-    const wanted = world.counts.acknowledged + SOME_ANNOUNCES;
-    return waitFor('more acknowledged announces', () => world.isOver || world.counts.acknowledged >= wanted);
+    const wanted = world.counts.of('acknowledged') + SOME_ANNOUNCES;
+    return waitFor('more acknowledged announces', () => world.isOver || world.counts.of('acknowledged') >= wanted);
   };
   const caused: Record<string, number> = {};
   await serves();
@@ -173,20 +218,3 @@ async function cause(faults: Iterable<Fault>, scene: Omit<Scene, 'victim' | 'oth
   }
   return caused;
 }
-
-async function follow(site: Site, members: readonly StageMember[], world: World, random: Random): Promise<void> {
-  for (; !world.isOver; await pause(FOLLOW_MS)) {
-    const acknowledged = new Map(world.truth);
-    try {
-      await site.follow(random.pick(members), 1_000);
-    } catch (error) {
-      if (PASSING.has((error as { code: string }).code)) continue;
-      throw error;
-    }
-    for (const [key, { uploaded }] of acknowledged) {
-      assert.ok((site.totals.get(key)?.uploaded ?? 0) >= uploaded, `the feed lacks acknowledged bytes of ${key}`);
-    }
-  }
-}
-
-const PASSING = new Set(['UNREACHABLE', 'NOT_MASTER', 'UNCERTAIN', 'TABLES_BEHIND']);

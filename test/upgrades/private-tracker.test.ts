@@ -8,7 +8,6 @@ import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
 import { askFile } from '../../src/cli/admin/api-client.ts';
 import { repeated } from '../../src/cli/admin/repeated.ts';
 import { MINIMUM_TAIL_ENTRIES, TRIM_SLICE_ENTRIES } from '../../src/cluster/engine/log-messages.ts';
-import { NEWEST_LEVEL } from '../../src/tracker/feature-levels.ts';
 import { newPasskey } from '../../src/tracker/users/passkeys.ts';
 import { Stage, type StageMember } from '../faults/stage.ts';
 import {
@@ -90,8 +89,13 @@ class Community {
     }
     for (const instance of instances) {
       const fresh = new Site();
-      await repeated(() => fresh.follow(instance));
-      assert.deepEqual([fresh.cursor, ofLevel3(fresh.totals.values())], [site.cursor, ofLevel3(site.totals.values())]);
+      // A late copy of an announce may still add a second of seeding.
+      await waitFor('both feeds to end at the same cursor', async () => {
+        await fresh.follow(instance);
+        await site.follow(instances[0]);
+        return fresh.cursor === site.cursor;
+      });
+      assert.deepEqual(ofLevel3(fresh.totals.values()), ofLevel3(site.totals.values()));
     }
   }
 
@@ -125,9 +129,11 @@ test('a private cluster of 0.3.0 is upgraded one instance at a time, and no byte
 
   /** The member misses so much of the log that the master sends it the tables. */
   async function restartWithSnapshot(member: StageMember, next: string): Promise<void> {
+    const snapshots = () => readdir(join(member.dataDir, 'snapshots')).catch(() => []);
+    const before = await snapshots();
     await community.during(all, () => restart(member, next, async () => overflowLog(site, await stage.master())));
     await stage.agreed();
-    assert.notDeepEqual(await readdir(join(member.dataDir, 'snapshots')), []);
+    assert.ok((await snapshots()).some((name) => !before.includes(name)));
   }
 
   async function assertMixed(): Promise<void> {
@@ -164,10 +170,7 @@ test('a private cluster of 0.3.0 is upgraded one instance at a time, and no byte
   const [keeping, changing] = [0, 1].map((half) => clients.filter((_, at) => at % 2 === half));
   const upgrade = async () => {
     await restart(old, SWARMKEEPER);
-    await waitFor('the newest feature level everywhere', async () => {
-      const seen = await Promise.all(all.map(({ api }) => api.cluster()));
-      return seen.every(({ featureLevel }) => featureLevel === NEWEST_LEVEL);
-    });
+    await reachLevel4(site, old);
   };
   await community.during(all, upgrade, keeping);
   for (const client of changing) client.changeKey();
@@ -229,7 +232,7 @@ test('the data folder and a backup of a private 0.3.0 open whole', async () => {
   assert.equal(code, 0, stderr);
   await using restored = await startSwarmkeeper({ dataDir });
   for (const instance of [member, restored]) assert.deepEqual(await recordsAt(instance), records);
-  await waitFor('the newest feature level', async () => (await member.api.cluster()).featureLevel === NEWEST_LEVEL);
+  await reachLevel4(site, member);
   for (const client of clients) client.changeKey();
   for (const instance of [member, restored]) {
     await community.announce([instance]);
@@ -237,6 +240,11 @@ test('the data folder and a backup of a private 0.3.0 open whole', async () => {
     await community.assertLimit(instance);
   }
 });
+
+/** Once the master has accepted a change of the new level, it logs reports of that level too. */
+async function reachLevel4(site: Site, instance: Instance): Promise<void> {
+  await waitFor('feature level 4', () => site.changeOnce(instance, ...NEW_CHANGES[0]).then(() => true));
+}
 
 /** Makes the master drop all entries that its log has now. */
 async function overflowLog(site: Site, master: StageMember): Promise<void> {

@@ -86,11 +86,16 @@ export class SiteChecks {
     const site = this.#site;
     await site.followClients(this.#anyInstance, timeoutMs);
     const copy = this.#copy;
+    // A reply includes all that was acknowledged. With etcd, one instance may show more than that before another does. After a change,
+    // every instance shows all that any has shown before.
+    const barrier = () => site.changeOnce(this.#anyInstance, 'site', {}, timeoutMs);
+    await barrier();
     const lists = await Promise.all(
       instances.flatMap((instance) =>
         owners.map(async (owner) => ({ owner, clients: await site.listClients(instance, owner, timeoutMs) })),
       ),
     );
+    await barrier();
     const changed = await site.followClients(this.#anyInstance, timeoutMs);
     const unchanged = (all: Client[]) =>
       sorted(all.filter((one) => !changed.has(keyOf(one)) && !changed.has(one.user)));

@@ -3,7 +3,15 @@
 import { PrivateChangeError } from './private-api.ts';
 import type { LoggedContent } from './private-operations.ts';
 import type { PrivateState } from './private-state.ts';
-import { type ClientSelection, MAX_USERS, NEW_USER, type Patch, type PrivateChange, type User } from './records.ts';
+import {
+  type ClientSelection,
+  MAX_USERS,
+  NEW_USER,
+  type Patch,
+  type PrivateChange,
+  type TotalsChange,
+  type User,
+} from './records.ts';
 import { hexOfText, textOfHex } from './reports.ts';
 import type { SiteContents } from './site-contents.ts';
 
@@ -75,6 +83,23 @@ export function checkedPair<Named extends ClientSelection>(state: PrivateState, 
   if (state.user(named.user) === undefined) throw new PrivateChangeError('NO_USER', `there is no user ${named.user}`);
   const owner = state.contents.ownerOf(textOfHex(named.sha1 ?? ''));
   return owner === undefined ? named : { ...named, sha1: hexOfText(owner) };
+}
+
+/**
+ * A second hash may have totals from the time before it was registered, so a correction stays with the hash that it names. Factors go
+ * to the content, where the reports count. @throws {PrivateChangeError}
+ */
+export function checkedTotals(state: PrivateState, change: TotalsChange): TotalsChange[] {
+  const { sha1: owner } = checkedPair(state, change);
+  if (owner === change.sha1) return [change];
+  const { user, sha1, uploadFactor, downloadFactor, ...totals } = change;
+  const parts = [
+    [sha1, totals],
+    [owner, { uploadFactor, downloadFactor }],
+  ] as const;
+  return parts
+    .filter(([, fields]) => Object.values(fields).some((value) => value !== undefined))
+    .map(([sha1, fields]) => ({ user, sha1, ...fields }));
 }
 
 function hashTaken(message: string): PrivateChangeError {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Random } from '../../../sim/random.ts';
-import { ClientTable } from './client-table.ts';
+import { ClientTable, MAX_INDEXED } from './client-table.ts';
 
 test('the table finds what a map finds, while it grows and reuses its records', () => {
   const random = new Random(1);
@@ -27,4 +27,12 @@ test('the table finds what a map finds, while it grows and reuses its records', 
     assert.equal(table.clientOf(record), Math.abs(client));
     assert.equal(table.indexed(user, Math.abs(client)), client > 0 ? record : 0);
   }
+});
+
+test('one client in many contents makes no long chain', () => {
+  const table = new ClientTable();
+  for (let content = 0; content < 100; content++) table.add(String(content).padStart(20), 1, 7, true);
+  let indexed = 0;
+  for (; table.indexed(1, 7) !== 0; indexed++) table.remove(table.indexed(1, 7));
+  assert.equal(indexed, MAX_INDEXED);
 });

@@ -22,6 +22,8 @@ const IS_INDEXED = 1 << 10;
 
 /** Their number is fixed, so that no rehashing stops the replies. */
 const BUCKETS = 1 << 20;
+/** Records to index for one client of a user. They share a chain, which each removal follows. */
+export const MAX_INDEXED = 8;
 const RECORDS_A_STEP = 1 << 16;
 
 /**
@@ -42,7 +44,7 @@ export class ClientTable {
   readonly #key = new Int32Array(CLIENT_HIGH + 1);
   readonly #keyBytes = new Uint8Array(this.#key.buffer);
 
-  /** Returns the records of a user under an info-hash. */
+  /** Returns the records of a user under an info-hash, newest first. */
   ofPair(infoHash: string, user: number): number[] {
     const words = this.#words;
     const found: number[] = [];
@@ -76,8 +78,10 @@ export class ClientTable {
     setClient(words, at, user, client);
     this.#link(record, this.#byPair, this.#bucket(words, at, PAIR_WORDS), NEXT_OF_PAIR);
     if (!isIndexed) return record;
+    const bucket = this.#bucket(words, at + USER, CLIENT_WORDS);
+    if (this.#countIndexed(bucket, user, client) === MAX_INDEXED) return record;
     words[at + FLAGS] = IS_INDEXED;
-    this.#link(record, this.#byClient, this.#bucket(words, at + USER, CLIENT_WORDS), NEXT_OF_CLIENT);
+    this.#link(record, this.#byClient, bucket, NEXT_OF_CLIENT);
     return record;
   }
 
@@ -147,6 +151,14 @@ export class ClientTable {
   clearAddresses(record: number): void {
     this.#words[record * WORDS + FLAGS] &= ~(HAS_ADDRESS_4 | HAS_ADDRESS_6);
     this.#words.fill(0, record * WORDS + ADDRESSES, (record + 1) * WORDS);
+  }
+
+  #countIndexed(bucket: number, user: number, client: number): number {
+    let count = 0;
+    for (let each = this.#byClient[bucket]; each !== 0; each = this.#words[each * WORDS + NEXT_OF_CLIENT]) {
+      if (this.userOf(each) === user && this.clientOf(each) === client) count++;
+    }
+    return count;
   }
 
   #append(): number {

@@ -4,6 +4,7 @@ import { clientDigest } from './peer-ids.ts';
 import type { Leaving, PresentClients } from './present-clients.ts';
 import type { ClientSelection } from './records.ts';
 import { putText, textOfHex, writeDeparture } from './reports.ts';
+import type { SiteContents } from './site-contents.ts';
 
 /** Silent clients to log in one turn. This leaves most of a group to announces. */
 const MAX_IN_A_TURN = 1_024;
@@ -54,10 +55,10 @@ export class Departures {
   }
 
   /** Removes clients for the site, and resolves when that is applied. @throws the errors of `ReplicatedLog.propose` */
-  async remove({ user, sha1, peerId }: ClientSelection): Promise<void> {
+  async remove({ user, sha1, peerId }: ClientSelection, contents: SiteContents): Promise<void> {
     const content = sha1 === undefined ? undefined : textOfHex(sha1);
     const client = peerId === undefined ? undefined : clientDigest(textOfHex(peerId));
-    const leaving = this.#clients.select(user, content, client);
+    const leaving = this.#clients.select(user, content, client, contents);
     for (let at = 0; at < leaving.length; ) {
       while (at < leaving.length && this.write(leaving[at])) at++;
       await new Promise<void>((resolve, reject) => {

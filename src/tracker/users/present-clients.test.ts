@@ -4,8 +4,10 @@ import { Random } from '../../../sim/random.ts';
 import { ADMISSION_ALLOW } from '../state/operations.ts';
 import { MAX_BASELINES } from './baseline.ts';
 import { hashPasskey } from './passkeys.ts';
+import { MAX_CLIENTS_OF_USER, PresentClients } from './present-clients.ts';
 import type { PresentClient } from './records.ts';
 import { hexOfText } from './reports.ts';
+import { reportOf } from './testing/memory-users.ts';
 import { ANSWERED, ann, type Fields, privateCluster } from './testing/private-cluster.ts';
 
 const [A, B, C] = ['a', 'b', 'c'].map((letter) => letter.repeat(20));
@@ -173,6 +175,30 @@ describe('a hybrid torrent', () => {
     assert.deepEqual([await totals(), await places()], [['61: 150'], ['a 192.0.2.8 1 2001:db8::64 1']]);
   });
 
+  it('counts once although its totals move between its hashes, since it was silent for days', async (t) => {
+    const { announce, totals, pass } = await site(t);
+    const announceBoth = async (hashes: string[], ...counters: number[]) => {
+      for (const uploaded of counters) await announce(...both({ ...libtorrent, uploaded }, hashes));
+      await pass(TWO_INTERVALS_MS);
+      await pass(2 * 86_400_000);
+    };
+    await announceBoth([A, B], 0, 100);
+    await announceBoth([B, A], 100, 150);
+    await announceBoth([A, B], 150, 157);
+    assert.deepEqual(await totals(), ['62: 50', '61: 107']);
+  });
+
+  it('is removed alone, although its client has the same peer ID in others', async (t) => {
+    const { change, announce, places, inSwarms } = await site(t);
+    const D = 'd'.repeat(20);
+    const factors = { uploadFactor: 1, downloadFactor: 1 };
+    const pair = (one: string, other: string) => ({ sha1: hexOfText(one), secondHash: hexOfText(other), ...factors });
+    await change({ contents: [pair(A, B), pair(C, D)] });
+    await announce(...both({}, [A, B, C, D]));
+    await change({ removeClients: { user: 'ann', sha1: hexOfText(A) } });
+    assert.deepEqual([await places(), inSwarms()], [['c 192.0.2.7 1'], 2]);
+  });
+
   it('is not mistaken for two torrents of a client that has one peer ID for all', async (t) => {
     const { announce, totals } = await site(t);
     await announce(...run({ key: 'AB' }));
@@ -218,6 +244,32 @@ it('a user downloads only a few torrents at a time, and gets each place back', a
   await announce({ info_hash: C }, {});
   await change({ users: [{ id: 'ann', maxDownloads: 0 }] });
   await announce({ info_hash: B });
+});
+
+describe('one user', () => {
+  it('cannot fill the memory for clients', async (t) => {
+    const { cluster, change, ask, announce } = await site(t);
+    await change({ users: [{ id: 'bob', keyHash: hashPasskey('b'.repeat(32)) }] });
+    await announce({});
+    const { clients } = cluster.instances[0].state.users;
+    const report = reportOf({ user: 'ann' });
+    for (let count = 1; count < MAX_CLIENTS_OF_USER; count++) {
+      report.content = String(count).padStart(20);
+      clients.note(report);
+    }
+    assert.match(await ask({ info_hash: B }), /too many torrents/);
+    await announce({}, { passkey: 'b'.repeat(32) }, { event: 'stopped' }, { info_hash: B });
+  });
+
+  it('leaves few records behind with ever new peer IDs in a hybrid torrent', () => {
+    const clients = new PresentClients();
+    for (let client = 0; client < 10 * MAX_BASELINES; client++) {
+      const report = reportOf({ user: 'ann', client, secondHash: B });
+      clients.note(report);
+      clients.depart(report, 0);
+    }
+    assert.ok(clients.recordsOf('ann') <= 2 * MAX_BASELINES, `${clients.recordsOf('ann')} records`);
+  });
 });
 
 it('the deny-list of clients wins over the allow-list', async (t) => {

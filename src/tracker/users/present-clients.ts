@@ -3,6 +3,7 @@ import { type Baseline, IS_HYBRID, MAX_BASELINES } from './baseline.ts';
 import { ClientTable, MAX_CLIENTS } from './client-table.ts';
 import { namesOneTorrent } from './peer-ids.ts';
 import type { ClientKey, Report } from './reports.ts';
+import type { SiteContents } from './site-contents.ts';
 
 /** The tables list this client, or will once the log is applied. Only a `stopped` or a departure in the log ends that. */
 const IS_LISTED = 1;
@@ -13,6 +14,8 @@ const HAS_SECOND_HASH = 4;
 /** This record has only the addresses of a client in the swarm of its second hash. */
 const IS_SECOND = 8;
 
+/** Records of one user. A hybrid torrent takes two. */
+export const MAX_CLIENTS_OF_USER = 500_000;
 /** How long after a client has left it is still known which of its two hashes has the totals. */
 const KEEP_HYBRID_SECONDS = 86_400;
 /** `overdue` visits all records within this many calls, and at least MIN_VISITS in each. */
@@ -46,11 +49,23 @@ export class PresentClients {
   /** By the number of the user. */
   #ids = [''];
   #downloads = [0];
+  #records = [0];
   #visited = 0;
 
   /** True if there is no room for the reports that may be on their way. */
   get isFull(): boolean {
     return this.#clients.size > MAX_CLIENTS - (1 << 15);
+  }
+
+  recordsOf(user: string): number {
+    return this.#records[this.#numberOf(user)];
+  }
+
+  /** Returns false if the client is new, and its user has their share of the memory already. */
+  hasRoomFor(report: Report): boolean {
+    return (
+      this.recordsOf(report.user) < MAX_CLIENTS_OF_USER || this.#find(report.secondHash || report.content, report) !== 0
+    );
   }
 
   /** Returns the content under which a user's client is known, if its peer ID names one torrent. */
@@ -104,23 +119,22 @@ export class PresentClients {
   }
 
   /** Returns a user's present clients, in all contents unless one is given, and with any peer ID unless its digest is given. */
-  select(user: string, content: string | undefined, client: number | undefined): Leaving[] {
+  select(user: string, content: string | undefined, client: number | undefined, contents: SiteContents): Leaving[] {
     const table = this.#clients;
-    const records = this.#recordsOf(new Set([this.#numberOf(user)])).filter(
-      (record) => client === undefined || table.clientOf(record) === client,
-    );
-    const seconds = Map.groupBy(
-      records.filter((record) => table.flagsOf(record) & IS_SECOND),
-      (record) => table.clientOf(record),
-    );
-    return records
-      .filter((record) => table.flagsOf(record) & IS_LISTED)
-      .filter((record) => content === undefined || table.infoHashOf(record) === content)
-      .map((record) => {
-        const ofSecondHash = table.flagsOf(record) & HAS_SECOND_HASH ? seconds.get(table.clientOf(record)) : undefined;
-        const places = [record, ...(ofSecondHash ?? NONE)].flatMap((each) => this.#placesOf(each));
-        return { client: this.#keyOf(record), places };
-      });
+    const number = this.#numberOf(user);
+    const contentOf = (record: number) => {
+      const infoHash = table.infoHashOf(record);
+      if (!(table.flagsOf(record) & IS_SECOND)) return infoHash;
+      return contents.ownerOf(infoHash) ?? table.infoHashOf(table.indexed(number, table.clientOf(record)));
+    };
+    return this.#ofUsers(new Set([number]))
+      .filter((record) => table.flagsOf(record) & (IS_LISTED | IS_SECOND))
+      .filter((record) => client === undefined || table.clientOf(record) === client)
+      .filter((record) => content === undefined || contentOf(record) === content)
+      .map((record) => ({
+        client: table.flagsOf(record) & IS_LISTED ? this.#keyOf(record) : undefined,
+        places: this.#placesOf(record),
+      }));
   }
 
   /** Visits the next records. Frees those that are no longer needed, and returns up to `most` clients that are listed but silent. */
@@ -133,7 +147,7 @@ export class PresentClients {
       const record = this.#visited + 1 < table.limit ? this.#visited + 1 : 1;
       this.#visited = record;
       if (table.untilOf(record) >= now || table.userOf(record) === 0) continue;
-      if (!(table.flagsOf(record) & IS_LISTED)) table.remove(record);
+      if (!(table.flagsOf(record) & IS_LISTED)) this.#remove(record);
       else if (most > 0) found.push(this.#keyOf(record));
     }
     return found;
@@ -145,7 +159,7 @@ export class PresentClients {
     if (report.event !== EVENT_STOPPED) return;
     this.depart(report, report.time);
     const second = report.secondHash === '' ? 0 : this.#find(report.secondHash, report);
-    if (second !== 0 && !(this.#clients.flagsOf(second) & IS_LISTED)) this.#clients.remove(second);
+    if (second !== 0 && !(this.#clients.flagsOf(second) & IS_LISTED)) this.#remove(second);
   }
 
   /** Follows a report that the master has just logged, since the next one may arrive before it is applied. It may never be applied. */
@@ -158,7 +172,7 @@ export class PresentClients {
     const { content, secondHash, until, address } = report;
     let record = this.#find(content, report);
     if (record === 0 || table.flagsOf(record) & IS_SECOND) {
-      if (record !== 0) table.remove(record);
+      if (record !== 0) this.#remove(record);
       record = this.#add(content, report, namesOneTorrent(report.peerId));
     }
     if (record === 0) return;
@@ -190,7 +204,7 @@ export class PresentClients {
     const isHybrid = (this.#clients.flagsOf(record) & HAS_SECOND_HASH) !== 0;
     this.#set(record, isHybrid ? HAS_SECOND_HASH : 0, now + KEEP_HYBRID_SECONDS);
     if (isHybrid) this.#clients.clearAddresses(record);
-    else this.#clients.remove(record);
+    else this.#remove(record);
   }
 
   /** Adds a client that the tables list. */
@@ -207,7 +221,7 @@ export class PresentClients {
   forget(users: readonly string[]): void {
     const numbers = new Set(users.flatMap((id) => this.#numbers.get(id) ?? []));
     if (numbers.size === 0) return;
-    for (const record of this.#recordsOf(numbers)) this.#clients.remove(record);
+    for (const record of this.#ofUsers(numbers)) this.#remove(record);
     for (const id of users) this.#numbers.delete(id);
     for (const number of numbers) this.#ids[number] = '';
   }
@@ -217,6 +231,7 @@ export class PresentClients {
     this.#numbers.clear();
     this.#ids = [''];
     this.#downloads = [0];
+    this.#records = [0];
   }
 
   get #clients(): ClientTable {
@@ -229,6 +244,7 @@ export class PresentClients {
     if (number === undefined) {
       number = this.#ids.push(user) - 1;
       this.#downloads.push(0);
+      this.#records.push(0);
       this.#numbers.set(user, number);
     }
     return number;
@@ -244,7 +260,19 @@ export class PresentClients {
   }
 
   #add(infoHash: string, { user, client }: ClientKey, isIndexed: boolean): number {
-    return this.#clients.add(infoHash, this.#numberOf(user), client, isIndexed);
+    const table = this.#clients;
+    const number = this.#numberOf(user);
+    // Every report visits all records of its pair, so those of hybrid torrents must not pile up.
+    const unlisted = table.ofPair(infoHash, number).filter((record) => !(table.flagsOf(record) & IS_LISTED));
+    for (const record of unlisted.slice(MAX_BASELINES - 1)) this.#remove(record);
+    const record = table.add(infoHash, number, client, isIndexed);
+    if (record !== 0) this.#records[number]++;
+    return record;
+  }
+
+  #remove(record: number): void {
+    this.#records[this.#clients.userOf(record)]--;
+    this.#clients.remove(record);
   }
 
   #set(record: number, flags: number, until: number): void {
@@ -267,7 +295,7 @@ export class PresentClients {
     return this.#clients.clientOf(record) === client || this.#clients.hasAddress(record, address);
   }
 
-  #recordsOf(users: ReadonlySet<number>): number[] {
+  #ofUsers(users: ReadonlySet<number>): number[] {
     const table = this.#clients;
     const records: number[] = [];
     for (let record = 1; record < table.limit; record++) if (users.has(table.userOf(record))) records.push(record);

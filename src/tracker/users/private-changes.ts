@@ -12,7 +12,7 @@ import {
   OP_ADMISSION_REMOVE,
 } from '../state/operations.ts';
 import type { TrackerState } from '../state/tracker-state.ts';
-import { changedContents, changedUsers, checkedPair, patched } from './changed-records.ts';
+import { changedContents, changedUsers, checkedPair, checkedTotals, patched } from './changed-records.ts';
 import { Departures } from './departures.ts';
 import { PrivateChangeError } from './private-api.ts';
 import { encodeChange, KIND_CHANGE, KIND_LEVEL_3_CHANGE } from './private-operations.ts';
@@ -54,7 +54,7 @@ export class PrivateChanges {
   async #make(change: PrivateChange): Promise<bigint> {
     if (change.removeClients !== undefined) {
       this.#requireMaster(change);
-      await this.#departures.remove(checkedPair(this.#state.users, change.removeClients));
+      await this.#departures.remove(checkedPair(this.#state.users, change.removeClients), this.#state.users.contents);
     }
     this.#requireMaster(change);
     return this.#log.propose(this.#batchOf(change));
@@ -80,7 +80,7 @@ export class PrivateChanges {
         removeUsers: change.removeUsers ?? [],
         users: changedUsers(users, change),
         contents,
-        totals: (change.totals ?? []).map((each) => checkedPair(users, each)),
+        totals: (change.totals ?? []).flatMap((each) => checkedTotals(users, each)),
         feedId: newFeedId(),
       },
       isLevel3 ? KIND_LEVEL_3_CHANGE : KIND_CHANGE,

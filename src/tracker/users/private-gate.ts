@@ -167,6 +167,7 @@ export class PrivateGate {
     const { users } = this.#options.state;
     if (!isAllowedClient(announce.peerId, users.site)) return refusals.WRONG_CLIENT;
     if (!user.mayLeech && !report.isSeeder) return refusals.NO_LEECHING;
+    if (!isLevel3 && !users.clients.hasRoomFor(report)) return refusals.TOO_MANY_TORRENTS;
     const limit = users.limitOf(user);
     if (limit > 0 && (isLevel3 ? users.limitedClients : users.clients).othersBeside(report) >= limit) {
       return refusals.tooManyClients(limit);

@@ -61,7 +61,7 @@ const TOTALS = `uploaded, downloaded, round(credited_upload) AS creditedUpload, 
 const sumOf = (value: string) => `min(total(${value}), ${Number.MAX_SAFE_INTEGER})`;
 const SUMS = `${sumOf('uploaded')} AS uploaded, ${sumOf('downloaded')} AS downloaded,
   ${sumOf('round(credited_upload)')} AS creditedUpload, ${sumOf('round(credited_download)')} AS creditedDownload,
-  total(seeding_seconds) AS seedingSeconds, total(completions) AS completions`;
+  ${sumOf('seeding_seconds')} AS seedingSeconds, ${sumOf('completions')} AS completions`;
 
 /** The fields of level 4, with their columns and their values below that level. */
 const IMPLAUSIBLE = {
@@ -110,9 +110,12 @@ export class PrivateReader {
 
   /** Lists the contents whose factors are not both 1, or that have a second hash. */
   factors({ after = '', limit }: PageQuery): { contents: SiteContent[]; next: string | null } {
-    const second = hasLevel4(this.#db) ? 'second_hash' : 'NULL';
-    const sql = `SELECT sha1, upload_factor AS uploadFactor, download_factor AS downloadFactor, ${second} AS secondHash
-      FROM SITE_CONTENTS WHERE (${HAS_FACTORS} OR ${second} IS NOT NULL) AND sha1 > ? ORDER BY sha1 LIMIT ?`;
+    const has = hasLevel4(this.#db);
+    const select = `SELECT sha1, upload_factor AS uploadFactor, download_factor AS downloadFactor,
+      ${has ? 'second_hash' : 'NULL'} AS secondHash FROM SITE_CONTENTS`;
+    // By itself, SQLite would visit all contents.
+    const hybrids = `UNION ALL ${select} INDEXED BY WITH_NOTES WHERE second_hash IS NOT NULL AND NOT ${HAS_FACTORS} AND sha1 > ?1`;
+    const sql = `${select} INDEXED BY WITH_FACTORS WHERE ${HAS_FACTORS} AND sha1 > ?1 ${has ? hybrids : ''} ORDER BY sha1 LIMIT ?2`;
     const rows = this.#all<SiteContent>(sql, after, limit + 1);
     return { contents: rows.slice(0, limit), next: rows.length > limit ? rows[limit - 1].sha1 : null };
   }

@@ -13,7 +13,15 @@ import {
   type LoggedChange,
   readChange,
 } from './private-operations.ts';
-import { hasLevel4, hasPrivateTables, OF_USER, readSite, TOTALS_WITH_SHA1, userOf } from './private-tables.ts';
+import {
+  HAS_NOTES,
+  hasLevel4,
+  hasPrivateTables,
+  OF_USER,
+  readSite,
+  TOTALS_WITH_SHA1,
+  userOf,
+} from './private-tables.ts';
 import { NEW_SITE, type Site, type User } from './records.ts';
 import { readClientKey, readReport, textOfHex } from './reports.ts';
 import { type ContentNotes, SiteContents } from './site-contents.ts';
@@ -128,7 +136,7 @@ export class PrivateState {
     }
     if (!this.hasLevel4) return;
     const contents = `SELECT sha1, second_hash AS secondHash, removal_reason AS removalReason FROM SITE_CONTENTS
-      WHERE second_hash IS NOT NULL OR removal_reason IS NOT NULL`;
+      WHERE ${HAS_NOTES}`;
     for (const content of db.prepare(contents).iterate()) yield this.#putContent(content as unknown as ContentNotes);
     yield* loadClients(db, ids, this.clients);
   }

@@ -11,7 +11,11 @@ import { loadState } from '../state/load-state.ts';
 import { TrackerState } from '../state/tracker-state.ts';
 import { TABLES_FORMAT } from '../tables/schema.ts';
 import { PrivateReader } from './private-reader.ts';
+import { CORRECTABLE } from './records.ts';
+import { textOfHex } from './reports.ts';
 import { batchOfReports, MemoryUsers, reportOf, SHA1 } from './testing/memory-users.ts';
+
+const OTHER = '62'.repeat(20);
 
 async function withUsers(...ids: string[]) {
   const users = new MemoryUsers();
@@ -96,6 +100,35 @@ describe('totals', () => {
     }
   });
 
+  it('that were corrected to the highest exact number stay there', async () => {
+    const users = await withUsers('ann');
+    const highest = Object.fromEntries(
+      CORRECTABLE.filter((name) => !name.endsWith('Factor')).map((name) => [name, Number.MAX_SAFE_INTEGER]),
+    );
+    await users.change({ totals: [SHA1, OTHER].map((sha1) => ({ user: 'ann', sha1, ...highest })) });
+    for (const time of [1, 2, 3]) {
+      users.report({ user: 'ann', event: EVENT_COMPLETED, left: 0, uploaded: time, downloaded: time, time });
+    }
+    const user = (await users.ask('user', 'ann', { limit: 9 }))!;
+    for (const each of [user, ...user.totals]) assert.partialDeepStrictEqual(each, highest);
+  });
+
+  it('under a second hash are corrected there, while its factors are those of its content', async () => {
+    const users = await withUsers('ann');
+    for (const uploaded of [0, 100])
+      users.report({ user: 'ann', uploaded }, { user: 'ann', content: textOfHex(OTHER), uploaded });
+    await users.change({ contents: [{ sha1: SHA1, uploadFactor: 1, downloadFactor: 1, secondHash: OTHER }] });
+    await users.change({ totals: [{ user: 'ann', sha1: OTHER, uploaded: 0, downloadFactor: 0 }] });
+    const { totals } = (await users.ask('user', 'ann', { limit: 9 }))!;
+    assert.deepEqual(
+      totals.map(({ uploaded, downloadFactor }) => [uploaded, downloadFactor]),
+      [
+        [100, 0],
+        [0, 1],
+      ],
+    );
+  });
+
   it('are deleted with their user, and reports that were on their way are ignored', async () => {
     const users = await withUsers('ann', 'bob');
     users.report({ user: 'ann', uploaded: 1 }, { user: 'bob', uploaded: 2 });
@@ -127,6 +160,22 @@ it('the feed returns the totals that changed after its cursor, and refuses the c
   assert.deepEqual(await read(second.cursor), { totals: [], cursor: second.cursor, hasMore: false, seen: '' });
   await assert.rejects(read('x'), { code: 'BAD_CURSOR' });
   await assert.rejects((await withUsers()).ask('feed', { ...second, limit: 1 }), { code: 'FOREIGN_CURSOR' });
+});
+
+it('a page of factors or clients is found without visiting all contents, and without sorting', async (t) => {
+  const users = await withUsers('ann');
+  const { db } = users.parts;
+  const prepare = t.mock.method(db, 'prepare');
+  await users.ask('factors', { limit: 9 });
+  await users.ask('clientsFeed', { limit: 9 });
+  await users.ask('clientsOfUser', 'ann', { limit: 9 });
+  await users.ask('clientsOfContent', SHA1, { limit: 9 });
+  prepare.mock.restore();
+  const steps = prepare.mock.calls.flatMap(({ arguments: [sql] }) => db.prepare(`EXPLAIN QUERY PLAN ${sql}`).all());
+  assert.ok(steps.length > 0);
+  for (const { detail } of steps) {
+    assert.doesNotMatch(String(detail), /SCAN (?:TOTALS|PRESENT|USERS|SITE_CONTENTS)|PRIMARY KEY \(sha1>|TEMP B-TREE/);
+  }
 });
 
 function tables(t: TestContext) {

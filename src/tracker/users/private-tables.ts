@@ -5,8 +5,9 @@ import { LEVELS } from '../feature-levels.ts';
 import type { Gap } from './first-report.ts';
 import { NEW_SITE, type Site, type User } from './records.ts';
 
-/** A condition for rows of SITE_CONTENTS. */
+/** Conditions for rows of SITE_CONTENTS. */
 export const HAS_FACTORS = '(upload_factor <> 1 OR download_factor <> 1)';
+export const HAS_NOTES = '(second_hash IS NOT NULL OR removal_reason IS NOT NULL)';
 /** A condition for the rows of TOTALS that belong to the user whose number is the first parameter. */
 export const OF_USER = 'key BETWEEN ?1 << 32 AND (?1 << 32 | 0xffffffff)';
 /** The rows of TOTALS with the sha1 of their contents. */
@@ -86,6 +87,7 @@ const ADD_LEVEL_4 = `ALTER TABLE main.SITE ADD denied_client_prefixes TEXT NOT N
   ALTER TABLE main.TOTALS ADD own_upload_factor REAL NOT NULL DEFAULT 1;
   ALTER TABLE main.TOTALS ADD own_download_factor REAL NOT NULL DEFAULT 1;
   CREATE INDEX WITH_SECOND_HASH ON SITE_CONTENTS (second_hash) WHERE second_hash IS NOT NULL;
+  CREATE INDEX WITH_NOTES ON SITE_CONTENTS (sha1) WHERE ${HAS_NOTES};
   CREATE INDEX TOTALS_TOUCHED ON TOTALS (touched) WHERE touched IS NOT NULL;
   CREATE TABLE PRESENT (place INTEGER PRIMARY KEY);
   CREATE TABLE REMOVED_USERS (removed INTEGER PRIMARY KEY, id TEXT NOT NULL UNIQUE);`;

@@ -1,6 +1,7 @@
 import type { DatabaseSync } from 'node:sqlite';
-import { isListed, unlist } from './baseline.ts';
+import { type Baseline, IS_HYBRID, isListed, unlist } from './baseline.ts';
 import { credit } from './credit.ts';
+import { adoptBaselines } from './level-3/adopt.ts';
 import { creditAtLevel3 } from './level-3/credit.ts';
 import {
   isOfLevel3,
@@ -118,8 +119,16 @@ export class PrivateWriter {
       const batch = batches[at];
       const position = site.operations + at + 1;
       const isReport = batch[offsets[at] + KIND] !== KIND_DEPARTURE;
-      if (isReport) addReport(row, readReport(batch, offsets[at]), position, site, content, user);
       if (isReport || depart(row, readClientKey(batch, offsets[at]), position)) rows.set(content.number, row);
+      if (isReport) {
+        const report = readReport(batch, offsets[at]);
+        const second = isFirstBySecondHash(row, report) ? tables.site.numberOf(report.secondHash) : undefined;
+        addReport(row, report, position, site, content, user);
+        if (second !== undefined) {
+          const other = rows.get(second) ?? tables.totals.read(user.number, second);
+          if (forgetClient(other.baselines, report)) rows.set(second, other);
+        }
+      }
       if (i + 1 < order.length && users[order[i + 1] % MAX_GATHERED]?.number === user.number) continue;
       for (const [number, each] of rows) tables.totals.write(user.number, number, each);
       rows.clear();
@@ -189,8 +198,8 @@ function addReport(
   row.creditedDownload = sum(row.creditedDownload, downloaded * downloadFactor);
   row.implausibleUpload = sum(row.implausibleUpload, implausibleUpload);
   row.implausibleDownload = sum(row.implausibleDownload, implausibleDownload);
-  row.seedingSeconds += seconds;
-  row.completions += completions;
+  row.seedingSeconds = sum(row.seedingSeconds, seconds);
+  row.completions = sum(row.completions, completions);
   if (uploaded + downloaded + seconds + completions + implausibleUpload + implausibleDownload > 0)
     setChanged(row, position);
   else if (!isLevel3) row.touched = position;
@@ -202,6 +211,21 @@ function depart(row: TotalsRow, { client }: ClientKey, position: number): boolea
   if (baseline === undefined) return false;
   unlist(baseline);
   row.touched = position;
+  return true;
+}
+
+function isFirstBySecondHash({ baselines }: TotalsRow, { secondHash, client }: Report): boolean {
+  return secondHash !== '' && !baselines.some((each) => each.client === client && each.flags & IS_HYBRID);
+}
+
+/**
+ * Removes the baseline that a client has under its second hash. If its totals returned to that hash, the old baseline would credit
+ * everything since then again. One that is listed stays, since the feed needs a departure for it. @returns true if one was removed
+ */
+function forgetClient(baselines: Baseline[], report: Report): boolean {
+  const at = baselines.findIndex((each) => each.peerId === report.peerId && !isListed(each));
+  if (at < 0) return adoptBaselines(baselines, report) !== undefined;
+  baselines.splice(at, 1);
   return true;
 }
 

@@ -7,6 +7,7 @@ export const EXPIRED = 'your passkey has expired; get a new one from the site';
 export const DISABLED = 'your account is disabled';
 export const WRONG_CLIENT = 'this tracker does not allow your BitTorrent client; see the site for those that it does';
 export const NO_LEECHING = 'your account may only seed';
+export const TOO_MANY_TORRENTS = 'you are running too many torrents; stop some';
 
 export function tooManyClients(limit: number): string {
   return `you may run this torrent in only ${limit} ${limit === 1 ? 'client' : 'clients'} at a time; stop another one`;

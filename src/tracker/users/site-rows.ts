@@ -41,6 +41,11 @@ export class SiteRows {
     return cached(this.#contents, content, (stored ?? select.get(sha1)) as unknown as Numbered);
   }
 
+  /** Returns undefined for a content that is new. */
+  numberOf(content: string): number | undefined {
+    return this.#sql.content.get(hexOfText(content))?.number as number | undefined;
+  }
+
   saveOperations(operations: number): void {
     this.#sql.saveOperations.run(operations);
   }

@@ -135,6 +135,13 @@ describe('bytes count once', () => {
     }
   });
 
+  it('if the `stopped` of a download arrives after the next run has made progress', () => {
+    const down = (downloaded: number, left: number, more: Fields = {}) => ({ downloaded, left, ...more });
+    const first = [down(0, 900, started()), down(500, 400)];
+    const second = [down(0, 300, started()), down(100, 200), down(600, 300, stopped(0)), down(300, 0)];
+    assert.equal(earned([...first, ...second]).downloaded, 900);
+  });
+
   it('if one counter falls while the other grows', () => {
     const { uploaded, downloaded } = earned([started(), up(5, { downloaded: 100 }), up(9, { downloaded: 80 })]);
     assert.deepEqual([uploaded, downloaded], [9, 100]);

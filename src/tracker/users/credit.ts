@@ -16,7 +16,7 @@ import { followProgress, followStart } from './runs.ts';
 /** Updates the baselines of a user in a content with a report, and returns its credit. May change the report. */
 export function credit(baselines: Baseline[], report: Report, gap?: Gap): Credit {
   const earned = new Credit(report);
-  const at = baselines.findIndex(({ peerId }) => peerId === report.peerId);
+  const at = baselines.findIndex(({ client, peerId }) => client === report.client && peerId !== '');
   const known = at < 0 ? adoptBaselines(baselines, report) : baselines.splice(at, 1)[0];
   const baseline = known ?? firstBaseline(baselines, report, gap);
   const outage = outageBefore(report, baseline);

@@ -80,7 +80,9 @@ export function creditFormerRun(baseline: Baseline, report: Report, earned: Cred
   if (!hadFormer || uploaded < 0 || downloaded < 0 || report.time - baseline.startedAt > LATE_SECONDS) return false;
   if (uploaded === 0 && downloaded === 0) return true;
   const isIdle = baseline.uploaded === 0 && baseline.downloaded === 0;
-  if (report.event !== EVENT_STOPPED || !(baseline.flags & FORMER_IS_OPEN) || !isIdle) return false;
+  // Baselines of level 3 have no `left`.
+  const isEarlier = report.left > baseline.left;
+  if (report.event !== EVENT_STOPPED || !(baseline.flags & FORMER_IS_OPEN) || !(isIdle || isEarlier)) return false;
   earned.uploaded = uploaded;
   earned.downloaded = downloaded;
   baseline.formerUploaded = report.uploaded;

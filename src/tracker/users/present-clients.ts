@@ -52,9 +52,9 @@ export class PresentClients {
   #records = [0];
   #visited = 0;
 
-  /** True if there is no room for the reports that may be on their way. */
-  get isFull(): boolean {
-    return this.#clients.size > MAX_CLIENTS - (1 << 15);
+  /** Returns true if the client is new, and there is only room for the reports that may be on their way. */
+  isFullFor(report: Report): boolean {
+    return this.#clients.size > MAX_CLIENTS - (1 << 15) && this.#isNew(report);
   }
 
   recordsOf(user: string): number {
@@ -63,9 +63,7 @@ export class PresentClients {
 
   /** Returns false if the client is new, and its user has their share of the memory already. */
   hasRoomFor(report: Report): boolean {
-    return (
-      this.recordsOf(report.user) < MAX_CLIENTS_OF_USER || this.#find(report.secondHash || report.content, report) !== 0
-    );
+    return this.recordsOf(report.user) < MAX_CLIENTS_OF_USER || !this.#isNew(report);
   }
 
   /** Returns the content under which a user's client is known, if its peer ID names one torrent. */
@@ -248,6 +246,10 @@ export class PresentClients {
       this.#numbers.set(user, number);
     }
     return number;
+  }
+
+  #isNew(report: Report): boolean {
+    return this.#find(report.secondHash || report.content, report) === 0;
   }
 
   #find(infoHash: string, { user, client }: ClientKey): number {

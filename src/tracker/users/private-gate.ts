@@ -84,7 +84,7 @@ export class PrivateGate {
     // A client may always leave, so that its last bytes count.
     const refusal = announce.event === EVENT_STOPPED ? undefined : this.#brokenRule(user, announce, report, isLevel3);
     if (refusal !== undefined) return this.#refuse(refusal);
-    if (tablesAreBehind() || users.clients.isFull) {
+    if (tablesAreBehind() || users.clients.isFullFor(report)) {
       counters[COUNTER.refusedWhileFull]++;
       return DROP;
     }

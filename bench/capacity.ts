@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { type Arrivals, fill, restart, type Usage } from './capacity/instance.ts';
+import { type Arrivals, type Filling, fill, restart, type Usage } from './capacity/instance.ts';
 import { fillTable } from './capacity/memory.ts';
 import { describeMachine, machineLine } from './machine.ts';
 import { names, positive, runBenchmark, UsageError } from './options.ts';
@@ -23,7 +23,7 @@ const USAGE = `usage: npm run bench:capacity -- [options]
 const STEPS = ['table', 'fill', 'restart'] as const;
 const MIB = 2 ** 20;
 const GIB = 2 ** 30;
-/** The targets for bytes written and for the restart apply up to this many peers. */
+/** The targets for bytes written and for the restart apply to an open tracker with up to this many peers. */
 const TARGET_PEERS = 2_000_000;
 
 const rows: string[][] = [];
@@ -76,7 +76,7 @@ await runBenchmark(async () => {
   return wrong.length > 0 ? 1 : 0;
 });
 
-async function measureFilling(folder: string, arrivals: Arrivals): Promise<Usage> {
+async function measureFilling(folder: string, arrivals: Arrivals): Promise<Filling> {
   const filled = await fill(folder, arrivals);
   check('fill', filled, arrivals);
   row('fill: new peers a second', arrivals.peers / filled.seconds);
@@ -90,16 +90,11 @@ async function measureFilling(folder: string, arrivals: Arrivals): Promise<Usage
   row('fill: written to disk, MB', filled.writtenBytes / 1e6);
   row('fill: data folder, MB', filled.folderBytes / 1e6);
   atMost('peak memory of the instance, GiB', 4, filled.peakBytes / GIB);
-  if (arrivals.users > 0) {
-    const added = filled.residentBytes - filled.residentBefore;
-    atMost('memory for a million present clients, MiB', 200, ((added / MIB) * 1e6) / arrivals.peers);
-  } else if (arrivals.peers <= TARGET_PEERS) {
-    atMost('bytes written / folder', 5, filled.writtenBytes / filled.folderBytes);
-  }
+  if (hasTargets(arrivals)) atMost('bytes written / folder', 5, filled.writtenBytes / filled.folderBytes);
   return filled;
 }
 
-async function measureRestart(folder: string, arrivals: Arrivals, filled: Usage | undefined): Promise<void> {
+async function measureRestart(folder: string, arrivals: Arrivals, filled: Filling | undefined): Promise<void> {
   const restarted = await restart(folder);
   check('restart', restarted, arrivals);
   if (filled && filled.stateHash !== restarted.stateHash) wrong.push('WRONG  restart: the state hash has changed');
@@ -107,7 +102,11 @@ async function measureRestart(folder: string, arrivals: Arrivals, filled: Usage 
   row('restart: processor seconds', restarted.processorSeconds, 1);
   row('restart: peak memory, MiB', restarted.peakBytes / MIB);
   row('restart: memory afterwards, MiB', restarted.residentBytes / MIB);
-  if (arrivals.peers <= TARGET_PEERS) atMost('restart, processor seconds', 10, restarted.processorSeconds);
+  if (hasTargets(arrivals)) atMost('restart, processor seconds', 10, restarted.processorSeconds);
+  if (filled && arrivals.users > 0) {
+    const mib = (restarted.residentBytes - filled.residentBefore) / MIB;
+    atMost('restart: memory for a million present clients, MiB', 200, (mib * 1e6) / arrivals.peers);
+  }
 }
 
 async function measureTable(arrivals: Arrivals): Promise<void> {
@@ -117,6 +116,10 @@ async function measureTable(arrivals: Arrivals): Promise<void> {
   row('table: peak memory, MiB', table.peakBytes / MIB);
   row('table: longest batch, processor ms', table.longestBatchMs);
   atMost('longest pause while the table grows, ms', 50, table.longestBatchMs);
+}
+
+function hasTargets({ peers, users }: Arrivals): boolean {
+  return users === 0 && peers <= TARGET_PEERS;
 }
 
 function check(step: string, found: Pick<Usage, 'peers' | 'contents'>, { peers, contents }: Arrivals): void {

@@ -37,7 +37,7 @@ export interface Filling extends Usage {
   readonly lagSeconds: number;
   readonly repeated: number;
   readonly longestWaitMs: number;
-  /** Before the first peer. */
+  /** Before the first user and peer. */
   readonly residentBefore: number;
   /** After the instance has stopped. */
   readonly folderBytes: number;
@@ -59,8 +59,8 @@ const INTERVAL_SECONDS = 7_200;
 /** @param folder an empty data folder */
 export async function fill(folder: string, { peers, contents, inFlight, named, users }: Arrivals): Promise<Filling> {
   const program = await start(folder, announcedPort);
-  if (users > 0) await addUsers(program.ready, users);
   const residentBefore = procNumber(program.pid, 'status', 'VmRSS') * 1024;
+  if (users > 0) await addUsers(program.ready, users);
   const args = [program.ready, peers, contents, inFlight, Number(named), users].map(String);
   const { seconds, repeated, longestWaitMs } = JSON.parse((await promisify(execFile)(compileArrivals(), args)).stdout);
   const answeredAt = performance.now();

@@ -103,7 +103,7 @@ export const privateRequests: Target = {
 /** The operations of a private tracker, applied to memory and to the tables. */
 export const privateBatches: Target = {
   name: 'private-batches',
-  covers: ['tracker/users/private-operations.ts', 'tracker/users/reports.ts', 'tracker/users/private-writer.ts'],
+  covers: ['tracker/users/private-operations.ts', 'tracker/users/reports.ts', 'tracker/users/tables/private-writer.ts'],
   refusals: [BatchError],
   tokens: ['null', '1e999', '-1', '"users":[{}]'],
   quickInputs: 100,

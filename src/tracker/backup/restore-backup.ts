@@ -12,7 +12,7 @@ import { syncFolder } from '../../runtime/sync-to-disk.ts';
 import { TrackerDatabase } from '../database.ts';
 import { TABLES_FILE, TABLES_FORMAT } from '../tables/schema.ts';
 import { readMeta } from '../tables/table-loader.ts';
-import { noteRestore } from '../users/private-tables.ts';
+import { noteRestore } from '../users/tables/private-tables.ts';
 import { BackupError, type BackupHeader } from './backup-header.ts';
 import { readBackupHeader, verifyBackup } from './read-backup.ts';
 

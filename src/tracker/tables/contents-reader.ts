@@ -11,7 +11,7 @@ import type {
   ContentsQuery,
   PeersQuery,
 } from '../tracker.ts';
-import { readSite } from '../users/private-tables.ts';
+import { readSite } from '../users/tables/private-tables.ts';
 import { ContentsByName, TooManyMatchesError } from './contents-by-name.ts';
 import { TABLES_FORMAT } from './schema.ts';
 import { openForContents, preparePages, type ReadPage, selectContents } from './select-contents.ts';

@@ -7,7 +7,7 @@ import { keepCompiledCode } from '../../runtime/compiled-code.ts';
 import { Logger } from '../../runtime/logger.ts';
 import { openSqliteReader } from '../../runtime/sqlite-file.ts';
 import { TrackerDatabase } from '../database.ts';
-import { PrivateReader } from '../users/private-reader.ts';
+import { PrivateReader } from '../users/tables/private-reader.ts';
 import { removeSecret } from './backup-copy.ts';
 import { ContentsReader } from './contents-reader.ts';
 import { DatabaseFollower, FOLLOWER_WINDOW } from './database-follower.ts';

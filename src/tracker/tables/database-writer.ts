@@ -29,7 +29,7 @@ import {
   PEER_INFO_HASH,
   viewOf,
 } from '../state/operations.ts';
-import { PrivateWriter } from '../users/private-writer.ts';
+import { PrivateWriter } from '../users/tables/private-writer.ts';
 import { ipv4Locality, ipv4PeerId, ipv6Locality, ipv6PeerId } from './peer-id.ts';
 import { SharingDates } from './sharing-dates.ts';
 import { prepareWithBigInts } from './statement.ts';

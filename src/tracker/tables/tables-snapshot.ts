@@ -9,7 +9,7 @@ import {
   storageError,
   upgradeSqliteFile,
 } from '../../runtime/sqlite-file.ts';
-import { prepareTablesLike } from '../users/private-tables.ts';
+import { prepareTablesLike } from '../users/tables/private-tables.ts';
 import { MIGRATIONS, TABLES_FORMAT } from './schema.ts';
 import { createSharingDates, hasSharingDates } from './sharing-dates.ts';
 import { readMeta } from './table-loader.ts';

@@ -1,5 +1,5 @@
-import type { PrivateReader } from './private-reader.ts';
 import type { PrivateChange } from './records.ts';
+import type { PrivateReader } from './tables/private-reader.ts';
 
 /** A change was refused as a whole. */
 export class PrivateChangeError extends Error {

@@ -13,12 +13,12 @@ import {
 } from '../state/operations.ts';
 import type { TrackerState } from '../state/tracker-state.ts';
 import { changedContents, changedUsers, checkedPair, checkedTotals, patched } from './changed-records.ts';
-import { Departures } from './departures.ts';
+import { Departures } from './present/departures.ts';
 import { PrivateChangeError } from './private-api.ts';
 import { encodeChange, KIND_CHANGE, KIND_LEVEL_3_CHANGE } from './private-operations.ts';
-import { newFeedId } from './private-tables.ts';
 import type { PrivateChange } from './records.ts';
 import { levelOf, levelProblem } from './required-level.ts';
+import { newFeedId } from './tables/private-tables.ts';
 
 const MAX_WAITING = 64;
 const ADMISSION_OPERATION_BYTES = 22;

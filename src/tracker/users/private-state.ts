@@ -1,9 +1,9 @@
 import type { DatabaseSync } from 'node:sqlite';
 import { DIGEST_SEED, mix, StateHash } from '../swarms/state-hash.ts';
-import { isRunning, unpackBaselines } from './baseline.ts';
+import { isRunning, unpackBaselines } from './counting/baseline.ts';
 import { LimitedClients } from './level-3/limited-clients.ts';
-import { loadClients } from './load-clients.ts';
-import { PresentClients } from './present-clients.ts';
+import { loadClients } from './present/load-clients.ts';
+import { PresentClients } from './present/present-clients.ts';
 import {
   isOfLevel3,
   KIND,
@@ -13,6 +13,9 @@ import {
   type LoggedChange,
   readChange,
 } from './private-operations.ts';
+import { NEW_SITE, type Site, type User } from './records.ts';
+import { readClientKey, readReport, textOfHex } from './reports.ts';
+import { type ContentNotes, SiteContents } from './site-contents.ts';
 import {
   HAS_NOTES,
   hasLevel4,
@@ -21,10 +24,7 @@ import {
   readSite,
   TOTALS_WITH_SHA1,
   userOf,
-} from './private-tables.ts';
-import { NEW_SITE, type Site, type User } from './records.ts';
-import { readClientKey, readReport, textOfHex } from './reports.ts';
-import { type ContentNotes, SiteContents } from './site-contents.ts';
+} from './tables/private-tables.ts';
 
 /** The part of a private tracker that the serve thread needs in order to admit requests. Totals are only in the tables. */
 export class PrivateState {

@@ -1,7 +1,7 @@
 import { PEER_ID_BYTES } from '../../../bittorrent/bep15.ts';
 import { mix } from '../../swarms/state-hash.ts';
-import { type Baseline, CHANNELS, LATE_SECONDS } from '../baseline.ts';
-import { clientDigest, wordAt } from '../peer-ids.ts';
+import { type Baseline, CHANNELS, LATE_SECONDS } from '../counting/baseline.ts';
+import { clientDigest, wordAt } from '../counting/peer-ids.ts';
 import type { Report } from '../reports.ts';
 
 /**

@@ -12,8 +12,8 @@ import {
   LATE_SECONDS,
   MAY_HAVE_RESTARTED,
   putLast,
-} from '../baseline.ts';
-import { Credit, creditFormerRun, creditGrowth, restart } from '../growth.ts';
+} from '../counting/baseline.ts';
+import { Credit, creditFormerRun, creditGrowth, restart } from '../counting/growth.ts';
 import type { Report } from '../reports.ts';
 
 /** Updates the baselines of a user in a content with a report of level 3, and returns its credit. */

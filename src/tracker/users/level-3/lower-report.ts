@@ -1,6 +1,6 @@
 import type { Announce } from '../../answering/announce.ts';
 import { mix } from '../../swarms/state-hash.ts';
-import { clientDigest } from '../peer-ids.ts';
+import { clientDigest } from '../counting/peer-ids.ts';
 import type { Report } from '../reports.ts';
 
 /** Turns a report into the one that release 0.3.0 logs for the same announce. */

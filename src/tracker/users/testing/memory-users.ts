@@ -5,13 +5,13 @@ import { ClusterClock } from '../../state/cluster-clock.ts';
 import { BATCH_HEADER_BYTES, BatchWriter, OP_PRIVATE, operationLength } from '../../state/operations.ts';
 import { TrackerState } from '../../state/tracker-state.ts';
 import { SwarmTable } from '../../swarms/swarm-table.ts';
-import { clientDigest } from '../peer-ids.ts';
+import { clientDigest } from '../counting/peer-ids.ts';
 import type { PrivateApi } from '../private-api.ts';
 import { PrivateChanges } from '../private-changes.ts';
-import { PrivateReader } from '../private-reader.ts';
-import { PrivateWriter } from '../private-writer.ts';
 import type { PrivateChange } from '../records.ts';
 import { Report, writeReport } from '../reports.ts';
+import { PrivateReader } from '../tables/private-reader.ts';
+import { PrivateWriter } from '../tables/private-writer.ts';
 
 /** The real parts of a private tracker on one thread, with its tables in memory. They are created when they are first used. */
 export class MemoryUsers implements PrivateApi {

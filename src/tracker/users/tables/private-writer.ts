@@ -1,8 +1,8 @@
 import type { DatabaseSync } from 'node:sqlite';
-import { type Baseline, IS_HYBRID, isListed, unlist } from './baseline.ts';
-import { credit } from './credit.ts';
-import { adoptBaselines } from './level-3/adopt.ts';
-import { creditAtLevel3 } from './level-3/credit.ts';
+import { type Baseline, IS_HYBRID, isListed, unlist } from '../counting/baseline.ts';
+import { credit } from '../counting/credit.ts';
+import { adoptBaselines } from '../level-3/adopt.ts';
+import { creditAtLevel3 } from '../level-3/credit.ts';
 import {
   isOfLevel3,
   KIND,
@@ -11,7 +11,9 @@ import {
   KIND_REPORT,
   type LoggedChange,
   readChange,
-} from './private-operations.ts';
+} from '../private-operations.ts';
+import { CORRECTABLE } from '../records.ts';
+import { type ClientKey, type Report, readClientKey, readReport, textOfHex } from '../reports.ts';
 import {
   addLevel4,
   createPrivateTables,
@@ -20,8 +22,6 @@ import {
   readSite,
   type SiteRow,
 } from './private-tables.ts';
-import { CORRECTABLE } from './records.ts';
-import { type ClientKey, type Report, readClientKey, readReport, textOfHex } from './reports.ts';
 import { type Numbered, SiteRows } from './site-rows.ts';
 import { type TotalsRow, TotalsRows } from './totals-rows.ts';
 

@@ -1,7 +1,7 @@
-import { readCompactPeers } from '../../bittorrent/compact-peers.ts';
-import { type Baseline, isListed, unpackBaselines } from './baseline.ts';
-import type { Pair, Presence, PresentClient } from './records.ts';
-import { hexOfText } from './reports.ts';
+import { readCompactPeers } from '../../../bittorrent/compact-peers.ts';
+import { type Baseline, isListed, unpackBaselines } from '../counting/baseline.ts';
+import type { Pair, Presence, PresentClient } from '../records.ts';
+import { hexOfText } from '../reports.ts';
 
 export interface PairRow extends Pair {
   readonly baselines: Uint8Array;

@@ -4,13 +4,13 @@
  * late, or sent once more by another channel then earns nothing.
  */
 
-import { EVENT_STARTED, EVENT_STOPPED } from '../../bittorrent/bep15.ts';
+import { EVENT_STARTED, EVENT_STOPPED } from '../../../bittorrent/bep15.ts';
+import { adoptBaselines } from '../level-3/adopt.ts';
+import type { Report } from '../reports.ts';
 import { type Baseline, IS_HYBRID, IS_SEEDER, isListed, MAY_BE_COPY, putLast, unlist } from './baseline.ts';
 import { firstBaseline, type Gap } from './first-report.ts';
 import { Credit, creditFormerRun, creditGrowth, isSeeding } from './growth.ts';
-import { adoptBaselines } from './level-3/adopt.ts';
 import { ABSURD_COUNTER, ignoreJumps, keepPlausible } from './plausible-counters.ts';
-import type { Report } from './reports.ts';
 import { followProgress, followStart } from './runs.ts';
 
 /** Updates the baselines of a user in a content with a report, and returns its credit. May change the report. */

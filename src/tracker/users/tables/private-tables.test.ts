@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { Random } from '../../../sim/random.ts';
-import { EVENT_COMPLETED, EVENT_STARTED } from '../../bittorrent/bep15.ts';
-import { openSqliteReader } from '../../runtime/sqlite-file.ts';
-import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
-import { TrackerDatabase } from '../database.ts';
-import { ClusterClock } from '../state/cluster-clock.ts';
-import { loadState } from '../state/load-state.ts';
-import { TrackerState } from '../state/tracker-state.ts';
-import { TABLES_FORMAT } from '../tables/schema.ts';
+import { Random } from '../../../../sim/random.ts';
+import { EVENT_COMPLETED, EVENT_STARTED } from '../../../bittorrent/bep15.ts';
+import { openSqliteReader } from '../../../runtime/sqlite-file.ts';
+import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
+import { TrackerDatabase } from '../../database.ts';
+import { ClusterClock } from '../../state/cluster-clock.ts';
+import { loadState } from '../../state/load-state.ts';
+import { TrackerState } from '../../state/tracker-state.ts';
+import { TABLES_FORMAT } from '../../tables/schema.ts';
+import { CORRECTABLE } from '../records.ts';
+import { textOfHex } from '../reports.ts';
+import { batchOfReports, MemoryUsers, reportOf, SHA1 } from '../testing/memory-users.ts';
 import { PrivateReader } from './private-reader.ts';
-import { CORRECTABLE } from './records.ts';
-import { textOfHex } from './reports.ts';
-import { batchOfReports, MemoryUsers, reportOf, SHA1 } from './testing/memory-users.ts';
 
 const OTHER = '62'.repeat(20);
 

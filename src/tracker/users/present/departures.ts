@@ -1,10 +1,10 @@
-import type { LogGroups } from '../answering/log-group.ts';
-import { ADDRESS_BYTES_6, FLAG_IPV6 } from '../state/operations.ts';
-import { clientDigest } from './peer-ids.ts';
+import type { LogGroups } from '../../answering/log-group.ts';
+import { ADDRESS_BYTES_6, FLAG_IPV6 } from '../../state/operations.ts';
+import { clientDigest } from '../counting/peer-ids.ts';
+import type { ClientSelection } from '../records.ts';
+import { putText, textOfHex, writeDeparture } from '../reports.ts';
+import type { SiteContents } from '../site-contents.ts';
 import type { Leaving, PresentClients } from './present-clients.ts';
-import type { ClientSelection } from './records.ts';
-import { putText, textOfHex, writeDeparture } from './reports.ts';
-import type { SiteContents } from './site-contents.ts';
 
 /** Silent clients to log in one turn. This leaves most of a group to announces. */
 const MAX_IN_A_TURN = 1_024;

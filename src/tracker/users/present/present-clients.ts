@@ -1,9 +1,9 @@
-import { EVENT_STOPPED } from '../../bittorrent/bep15.ts';
-import { type Baseline, IS_HYBRID, MAX_BASELINES } from './baseline.ts';
+import { EVENT_STOPPED } from '../../../bittorrent/bep15.ts';
+import { type Baseline, IS_HYBRID, MAX_BASELINES } from '../counting/baseline.ts';
+import { namesOneTorrent } from '../counting/peer-ids.ts';
+import type { ClientKey, Report } from '../reports.ts';
+import type { SiteContents } from '../site-contents.ts';
 import { ClientTable, MAX_CLIENTS } from './client-table.ts';
-import { namesOneTorrent } from './peer-ids.ts';
-import type { ClientKey, Report } from './reports.ts';
-import type { SiteContents } from './site-contents.ts';
 
 /** The tables list this client, or will once the log is applied. Only a `stopped` or a departure in the log ends that. */
 const IS_LISTED = 1;

@@ -1,5 +1,5 @@
-import { PEER_ID_BYTES } from '../../bittorrent/bep15.ts';
-import { mix } from '../swarms/state-hash.ts';
+import { PEER_ID_BYTES } from '../../../bittorrent/bep15.ts';
+import { mix } from '../../swarms/state-hash.ts';
 
 /**
  * Returns a number of 53 bits for a peer ID. It is stored, so it must never change. A collision concerns only two clients of the same

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { EVENT_COMPLETED, EVENT_STARTED, EVENT_STOPPED } from '../../bittorrent/bep15.ts';
+import { EVENT_COMPLETED, EVENT_STARTED, EVENT_STOPPED } from '../../../bittorrent/bep15.ts';
+import { creditAtLevel3 } from '../level-3/credit.ts';
+import type { Report } from '../reports.ts';
+import { reportOf, UNIX_START } from '../testing/memory-users.ts';
 import { type Baseline, LATE_SECONDS, MAX_BASELINES, packBaselines, unpackBaselines } from './baseline.ts';
 import { credit } from './credit.ts';
 import type { Gap } from './first-report.ts';
-import { creditAtLevel3 } from './level-3/credit.ts';
 import { clientDigest } from './peer-ids.ts';
-import type { Report } from './reports.ts';
-import { reportOf, UNIX_START } from './testing/memory-users.ts';
 
 type Fields = Partial<Report>;
 const up = (uploaded: number, more: Fields = {}): Fields => ({ uploaded, ...more });

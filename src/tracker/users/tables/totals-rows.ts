@@ -1,6 +1,6 @@
 import type { DatabaseSync, StatementSync } from 'node:sqlite';
-import { prepareWithBigInts, type Statement } from '../tables/statement.ts';
-import { type Baseline, isListed, packBaselines, unpackBaselines } from './baseline.ts';
+import { prepareWithBigInts, type Statement } from '../../tables/statement.ts';
+import { type Baseline, isListed, packBaselines, unpackBaselines } from '../counting/baseline.ts';
 
 /** A row of TOTALS. */
 export class TotalsRow {

@@ -3,11 +3,11 @@
  * usually it earns none. But programs take a new peer ID when they restart, and their first report may be late.
  */
 
-import { EVENT_STARTED, EVENT_STOPPED } from '../../bittorrent/bep15.ts';
+import { EVENT_STARTED, EVENT_STOPPED } from '../../../bittorrent/bep15.ts';
+import type { Report } from '../reports.ts';
 import { type Baseline, baselineAt, isListed } from './baseline.ts';
 import { changesPeerIdAtResume, isSameProgram } from './peer-ids.ts';
 import { mostBytesIn } from './plausible-counters.ts';
-import type { Report } from './reports.ts';
 import { isNewRun } from './runs.ts';
 
 /** The cluster was restored from a backup, and lacks the reports between these seconds of cluster time. */

@@ -1,9 +1,9 @@
 import type { DatabaseSync } from 'node:sqlite';
-import { prepareWithBigInts } from '../tables/statement.ts';
-import type { LoggedContent } from './private-operations.ts';
+import { prepareWithBigInts } from '../../tables/statement.ts';
+import type { LoggedContent } from '../private-operations.ts';
+import type { Factors, Site, User } from '../records.ts';
+import { hexOfText, textOfHex } from '../reports.ts';
 import { OF_USER } from './private-tables.ts';
-import type { Factors, Site, User } from './records.ts';
-import { hexOfText, textOfHex } from './reports.ts';
 
 /** Users and contents to keep in memory, of each. */
 const MAX_CACHED = 1 << 18;

@@ -1,6 +1,6 @@
+import type { Report } from '../reports.ts';
 import type { Baseline } from './baseline.ts';
 import type { Credit } from './growth.ts';
-import type { Report } from './reports.ts';
 
 /** 100 Gbit/s. */
 const MAX_BYTES_PER_SECOND = 12.5e9;

@@ -4,7 +4,8 @@
  * report may arrive late, with any counters. README.md lists the cases that the protocol leaves undecidable.
  */
 
-import { mix } from '../swarms/state-hash.ts';
+import { mix } from '../../swarms/state-hash.ts';
+import type { Report } from '../reports.ts';
 import {
   type Baseline,
   CHANNELS,
@@ -19,7 +20,6 @@ import {
 } from './baseline.ts';
 import { restart } from './growth.ts';
 import { mayOmitStarted } from './peer-ids.ts';
-import type { Report } from './reports.ts';
 
 /** Reports that a client sent at about the same time may arrive in any order within this time. */
 const REORDER_SECONDS = 10;

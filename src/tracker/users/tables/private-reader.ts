@@ -1,5 +1,6 @@
 import type { DatabaseSync } from 'node:sqlite';
-import { closeQuietly } from '../../runtime/sqlite-file.ts';
+import { closeQuietly } from '../../../runtime/sqlite-file.ts';
+import type { ContentTotals, Presence, PresentClient, Site, SiteContent, UserSummary } from '../records.ts';
 import { cursorAt, positionOf } from './feed-cursor.ts';
 import { type PairRow, presenceOf } from './presence-rows.ts';
 import {
@@ -12,7 +13,6 @@ import {
   TOTALS_WITH_SHA1,
   userOf,
 } from './private-tables.ts';
-import type { ContentTotals, Presence, PresentClient, Site, SiteContent, UserSummary } from './records.ts';
 
 /** A page of a list in the order of its keys. */
 export interface PageQuery {

@@ -1,6 +1,6 @@
-import { PEER_ID_BYTES } from '../../bittorrent/bep15.ts';
-import { ADDRESS_BYTES_4, ADDRESS_BYTES_6 } from '../state/operations.ts';
-import { putText, type Report } from './reports.ts';
+import { PEER_ID_BYTES } from '../../../bittorrent/bep15.ts';
+import { ADDRESS_BYTES_4, ADDRESS_BYTES_6 } from '../../state/operations.ts';
+import { putText, type Report } from '../reports.ts';
 
 /** What the tracker remembers of one client of a user in a content. It outlives the peer. Times are seconds of cluster time. */
 export class Baseline {

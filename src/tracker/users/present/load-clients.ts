@@ -1,9 +1,9 @@
 import type { DatabaseSync } from 'node:sqlite';
-import { JoinedColumn, joined } from '../tables/joined-column.ts';
-import { isListed, unpackBaselines } from './baseline.ts';
+import { JoinedColumn, joined } from '../../tables/joined-column.ts';
+import { isListed, unpackBaselines } from '../counting/baseline.ts';
+import { textOfHex } from '../reports.ts';
+import { PRESENT_TOTALS } from '../tables/private-tables.ts';
 import type { PresentClients } from './present-clients.ts';
-import { PRESENT_TOTALS } from './private-tables.ts';
-import { textOfHex } from './reports.ts';
 
 const PAGE_ROWS = 2_048;
 

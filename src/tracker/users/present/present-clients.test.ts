@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { Random } from '../../../sim/random.ts';
-import { ADMISSION_ALLOW } from '../state/operations.ts';
-import { MAX_BASELINES } from './baseline.ts';
-import { hashPasskey } from './passkeys.ts';
+import { Random } from '../../../../sim/random.ts';
+import { ADMISSION_ALLOW } from '../../state/operations.ts';
+import { MAX_BASELINES } from '../counting/baseline.ts';
+import { hashPasskey } from '../passkeys.ts';
+import type { PresentClient } from '../records.ts';
+import { hexOfText } from '../reports.ts';
+import { reportOf } from '../testing/memory-users.ts';
+import { ANSWERED, ann, type Fields, privateCluster } from '../testing/private-cluster.ts';
 import { MAX_CLIENTS_OF_USER, PresentClients } from './present-clients.ts';
-import type { PresentClient } from './records.ts';
-import { hexOfText } from './reports.ts';
-import { reportOf } from './testing/memory-users.ts';
-import { ANSWERED, ann, type Fields, privateCluster } from './testing/private-cluster.ts';
 
 const [A, B, C] = ['a', 'b', 'c'].map((letter) => letter.repeat(20));
 const TWO_INTERVALS_MS = 1_201_000;
@@ -292,7 +292,7 @@ it("only a content that is not served gets the words by which users' tools delet
   await change({ contents: [{ ...content, secondHash: undefined }] });
   assert.match(await ask({ info_hash: B }), ANSWERED);
 
-  const { unregistered: _, ...others } = await import('./refusals.ts');
+  const { unregistered: _, ...others } = await import('../refusals.ts');
   for (const reason of Object.values(others)) {
     assert.doesNotMatch(typeof reason === 'string' ? reason : reason(2), /registered|found|exist|unknown|deleted/i);
   }

@@ -1,7 +1,8 @@
 // The part of the rule that reports of all feature levels share. A cluster that still has a member of release 0.3.0 must get the
 // same totals as that member, so a change here must not affect reports of level 3.
 
-import { EVENT_COMPLETED, EVENT_STOPPED } from '../../bittorrent/bep15.ts';
+import { EVENT_COMPLETED, EVENT_STOPPED } from '../../../bittorrent/bep15.ts';
+import type { Report } from '../reports.ts';
 import {
   type Baseline,
   FORMER_IS_OPEN,
@@ -15,7 +16,6 @@ import {
   LATE_SECONDS,
   MAY_HAVE_RESTARTED,
 } from './baseline.ts';
-import type { Report } from './reports.ts';
 
 /** What a report has earned. */
 export class Credit {

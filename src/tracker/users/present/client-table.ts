@@ -1,8 +1,8 @@
-import { INFO_HASH_BYTES } from '../../bittorrent/info-hash.ts';
-import { ADDRESS_BYTES_4, ADDRESS_BYTES_6 } from '../state/operations.ts';
-import { bytesOf, grow, reserve, roomFor } from '../swarms/growing-array.ts';
-import { HalfSipHash } from '../swarms/half-siphash.ts';
-import { putText, textOf } from './reports.ts';
+import { INFO_HASH_BYTES } from '../../../bittorrent/info-hash.ts';
+import { ADDRESS_BYTES_4, ADDRESS_BYTES_6 } from '../../state/operations.ts';
+import { bytesOf, grow, reserve, roomFor } from '../../swarms/growing-array.ts';
+import { HalfSipHash } from '../../swarms/half-siphash.ts';
+import { putText, textOf } from '../reports.ts';
 
 export const MAX_CLIENTS = 1 << 24;
 

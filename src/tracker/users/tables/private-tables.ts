@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import type { DatabaseSync } from 'node:sqlite';
-import { requireLevel } from '../../runtime/sqlite-file.ts';
-import { LEVELS } from '../feature-levels.ts';
-import type { Gap } from './first-report.ts';
-import { NEW_SITE, type Site, type User } from './records.ts';
+import { requireLevel } from '../../../runtime/sqlite-file.ts';
+import { LEVELS } from '../../feature-levels.ts';
+import type { Gap } from '../counting/first-report.ts';
+import { NEW_SITE, type Site, type User } from '../records.ts';
 
 /** Conditions for rows of SITE_CONTENTS. */
 export const HAS_FACTORS = '(upload_factor <> 1 OR download_factor <> 1)';

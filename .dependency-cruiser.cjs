@@ -59,7 +59,7 @@ module.exports = {
       name: 'the-parts-of-a-peer-do-not-import-control',
       severity: 'error',
       from: { path: layer('peer'), pathNot: layer('peer/control') },
-      to: { path: layer('peer/control') },
+      to: { path: layer('peer/control'), pathNot: '^src/peer/control/peer\\.ts$' },
     },
     {
       name: 'programs-do-not-import-pages',

@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { zipStream } from '../src/api/peer/links/zip-stream.ts';
+import { WORST_SHAPES, worstManifest } from '../src/peer/base/manifest/testing/worst-manifests.ts';
+import { DownloadManager } from '../src/peer/content/download-manager.ts';
 import { servedContent } from '../src/peer/control/served-content.ts';
-import { DownloadManager } from '../src/peer/download-manager.ts';
-import { WORST_SHAPES, worstManifest } from '../src/peer/folders/manifest/testing/worst-manifests.ts';
 import type { Download } from '../src/peer/swarm/download.ts';
 
 const HOST = '127.0.0.1';

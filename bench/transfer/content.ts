@@ -1,7 +1,7 @@
 import { createCipheriv, randomBytes } from 'node:crypto';
 import { closeSync, fsyncSync, mkdirSync, openSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { makeTorrent } from '../../src/peer/create-torrent/make-torrent.ts';
+import { makeTorrent } from '../../src/peer/store/create-torrent/make-torrent.ts';
 
 /** The number of small files in total, and in each folder. */
 export const SMALL_FILES = 10_000;

@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { parseHost } from '../../src/api/access/host-names.ts';
 import { formatEndpoint, parseEndpoint } from '../../src/bittorrent/magnet.ts';
 import { formatIpv4, formatIpv6, parseIp } from '../../src/net/address.ts';
-import { parseTrackerUrl } from '../../src/peer/sources/trackers/tracker-address.ts';
-import { TrackerError } from '../../src/peer/sources/trackers/tracker-error.ts';
+import { parseTrackerUrl } from '../../src/peer/discovery/trackers/tracker-address.ts';
+import { TrackerError } from '../../src/peer/discovery/trackers/tracker-error.ts';
 import { anyHost, anyNumber, anyText } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
 /** Addresses that strangers write: of trackers, of peers, and in the Host header. */
 export const addresses: Target = {
   name: 'addresses',
-  covers: ['api/access/host-names.ts', 'peer/sources/trackers/tracker-address.ts', 'net/address.ts'],
+  covers: ['api/access/host-names.ts', 'peer/discovery/trackers/tracker-address.ts', 'net/address.ts'],
   refusals: [TrackerError],
   known: [`http://${'x'.repeat(60_000)} `, 'udp://0\\:99999'],
   tokens: ['udp://', 'http://', '@', '[::1]', '%', '::', '0x7f.1', '127.1'],

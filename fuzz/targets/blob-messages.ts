@@ -8,10 +8,10 @@ import {
   parseBlobMessage,
 } from '../../src/bittorrent/blob-messages.ts';
 import { ExtensionProtocolError } from '../../src/bittorrent/extension-protocol.ts';
-import { RateLimiter } from '../../src/peer/exchange/rate-limiter.ts';
-import { BlobShelf } from '../../src/peer/folders/exchange/blob-shelf.ts';
-import { BlobError, buildTree, knownBlocks } from '../../src/peer/folders/exchange/block-tree.ts';
-import { fetchBlob } from '../../src/peer/folders/exchange/fetch-blob.ts';
+import { BlobShelf } from '../../src/peer/swarm/blobs/blob-shelf.ts';
+import { BlobError, buildTree, knownBlocks } from '../../src/peer/swarm/blobs/block-tree.ts';
+import { fetchBlob } from '../../src/peer/swarm/blobs/fetch-blob.ts';
+import { RateLimiter } from '../../src/peer/swarm/exchange/rate-limiter.ts';
 import { anyBytes, anyList, anyText, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
@@ -25,7 +25,7 @@ const shelf = new BlobShelf(new RateLimiter(Number.POSITIVE_INFINITY, 0));
 /** The messages for file lists and manifests. Questions go to a real sender, and answers to a real receiver. */
 export const blobMessages: Target = {
   name: 'blob-messages',
-  covers: ['bittorrent/blob-messages.ts', 'peer/folders/exchange/block-tree.ts', 'peer/folders/exchange/fetch-blob.ts'],
+  covers: ['bittorrent/blob-messages.ts', 'peer/swarm/blobs/block-tree.ts', 'peer/swarm/blobs/fetch-blob.ts'],
   refusals: [ExtensionProtocolError, BlobError],
   tokens: ['1:ti3e', '1:zi1e', '1:sli1ee', '1:li5e', 'i4294967295e', '4:treei1e', '5:added'],
   sample: (random) => encodeBlobMessage(anyMessage(random)),

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import type { RandomBytes } from '../../src/peer/encryption/key-exchange.ts';
-import { MseError } from '../../src/peer/encryption/mse-error.ts';
-import { initiate, respond } from '../../src/peer/encryption/mse-handshake.ts';
-import { hiddenInfoHash } from '../../src/peer/encryption/mse-keys.ts';
-import { type Agreement, advance, type Negotiation } from '../../src/peer/encryption/negotiation.ts';
+import type { RandomBytes } from '../../src/peer/base/encryption/key-exchange.ts';
+import { MseError } from '../../src/peer/base/encryption/mse-error.ts';
+import { initiate, respond } from '../../src/peer/base/encryption/mse-handshake.ts';
+import { hiddenInfoHash } from '../../src/peer/base/encryption/mse-keys.ts';
+import { type Agreement, advance, type Negotiation } from '../../src/peer/base/encryption/negotiation.ts';
 import { anyBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
@@ -15,7 +15,7 @@ const NOTHING = new Uint8Array(0);
 /** What a stranger sends during an encrypted handshake. The first byte of the input decides which side it takes. */
 export const encryptedHandshakes: Target = {
   name: 'encrypted-handshakes',
-  covers: ['peer/encryption/mse-handshake.ts', 'peer/encryption/negotiation.ts'],
+  covers: ['peer/base/encryption/mse-handshake.ts', 'peer/base/encryption/negotiation.ts'],
   refusals: [MseError],
   tokens: ['\x13BitTorrent protocol'],
   // Each input takes several key exchanges.

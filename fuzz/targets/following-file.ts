@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { FollowingFileError, parseFollowing } from '../../src/peer/folders/following/following-file.ts';
+import { FollowingFileError, parseFollowing } from '../../src/peer/paths/following/following-file.ts';
 import { anyText, exactBytes, spoil, type Tree } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
 /** The watched and followed paths of a peer, which a crash or a user may have damaged. */
 export const followingFile: Target = {
   name: 'following-file',
-  covers: ['peer/folders/following/following-file.ts'],
+  covers: ['peer/paths/following/following-file.ts'],
   refusals: [FollowingFileError],
   sample(random) {
     const hex = (bytes: number) => Buffer.from(exactBytes(random, bytes)).toString('hex');

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { posix } from 'node:path';
-import { encodeManifest } from '../../src/peer/folders/manifest/encode-manifest.ts';
-import { ManifestError, sharedPathOf } from '../../src/peer/folders/manifest/manifest.ts';
-import { parseManifest } from '../../src/peer/folders/manifest/parse-manifest.ts';
-import { noise } from '../../src/peer/folders/manifest/testing/test-data.ts';
-import { testManifest } from '../../src/peer/folders/manifest/testing/test-manifest.ts';
+import { encodeManifest } from '../../src/peer/base/manifest/encode-manifest.ts';
+import { ManifestError, sharedPathOf } from '../../src/peer/base/manifest/manifest.ts';
+import { parseManifest } from '../../src/peer/base/manifest/parse-manifest.ts';
+import { noise } from '../../src/peer/base/manifest/testing/test-data.ts';
+import { testManifest } from '../../src/peer/base/manifest/testing/test-manifest.ts';
 import { anyList, anyNumber, anyText } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
@@ -18,7 +18,7 @@ const NAMES = ['a', 'b', 'c', 'run', 'l', '..', '.'];
 /** What a stranger says about the modes, folders, links and chunks of a torrent. */
 export const manifests: Target = {
   name: 'manifests',
-  covers: ['peer/folders/manifest/parse-manifest.ts'],
+  covers: ['peer/base/manifest/parse-manifest.ts'],
   refusals: [ManifestError],
   tokens: ['..', '/', '\\', '\x02..', '\x01a'],
   sample(random) {

@@ -6,7 +6,7 @@ import {
   firstThatFit,
   parseNeighbourMessage,
   shortened,
-} from '../../src/peer/sources/local/neighbour-messages.ts';
+} from '../../src/peer/discovery/local/neighbour-messages.ts';
 import { anyList, anyText, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
@@ -15,7 +15,7 @@ const DOMAIN = '_x._udp.local';
 /** What peers tell each other about names, sha1s and lists: inside multicast DNS, or alone as a page of a list. */
 export const neighbourMessages: Target = {
   name: 'neighbour-messages',
-  covers: ['net/discovery/mdns-notice.ts', 'peer/sources/local/neighbour-messages.ts'],
+  covers: ['net/discovery/mdns-notice.ts', 'peer/discovery/local/neighbour-messages.ts'],
   refusals: [],
   tokens: ['i-1e', 'i65536e', 'i9007199254740993e', '1:cl', '1:h20:', 'le'],
   sample: (random) => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { parseRangeReply } from '../../src/peer/sources/web/range-reply.ts';
-import { WebError } from '../../src/peer/sources/web/web-error.ts';
+import { parseRangeReply } from '../../src/peer/swarm/web/range-reply.ts';
+import { WebError } from '../../src/peer/swarm/web/web-error.ts';
 import { anyNumber } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
@@ -9,7 +9,7 @@ const [OFFSET, SIZE] = [500, 1_000];
 /** The heads of replies from web seeds: the status and three headers, one a line. */
 export const rangeReplies: Target = {
   name: 'range-replies',
-  covers: ['peer/sources/web/range-reply.ts'],
+  covers: ['peer/swarm/web/range-reply.ts'],
   refusals: [WebError],
   tokens: ['bytes ', '-', '/', '*', '999999999999999999'],
   sample(random) {

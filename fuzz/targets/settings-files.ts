@@ -11,14 +11,14 @@ import {
   parseMemberKey,
   readMemberKey,
 } from '../../src/cluster/transport/member-key.ts';
-import { RememberedContents } from '../../src/peer/remembered-contents.ts';
+import { RememberedContents } from '../../src/peer/content/remembered-contents.ts';
 import { anyText, exactBytes, spoil } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
 /** Files that people edit or that a crash may have damaged: key, admin token, and the saved state of a peer. */
 export const settingsFiles: Target = {
   name: 'settings-files',
-  covers: ['cli/options/access-tokens.ts', 'cluster/transport/member-key.ts', 'peer/remembered-contents.ts'],
+  covers: ['cli/options/access-tokens.ts', 'cluster/transport/member-key.ts', 'peer/content/remembered-contents.ts'],
   refusals: [MemberKeyError, CommandError],
   quickInputs: 30,
   sample(random) {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { changedPaths } from '../../src/peer/folders/update/switch/change.ts';
-import { type Journal, parseRecord } from '../../src/peer/folders/update/switch/journal.ts';
-import { JOURNAL } from '../../src/peer/folders/update/switch/journal-schemas.ts';
-import { UpdateError } from '../../src/peer/folders/update/update-error.ts';
+import { changedPaths } from '../../src/peer/disk/switch/change.ts';
+import { type Journal, parseRecord } from '../../src/peer/disk/switch/journal.ts';
+import { JOURNAL } from '../../src/peer/disk/switch/journal-schemas.ts';
+import { UpdateError } from '../../src/peer/disk/switch/update-error.ts';
 import { anyList, anyText } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
@@ -11,7 +11,7 @@ const SHA1 = '7'.repeat(40);
 /** The journal of an update, which a later run reads from the work folder. */
 export const updateRecords: Target = {
   name: 'update-records',
-  covers: ['peer/folders/update/switch/journal.ts'],
+  covers: ['peer/disk/switch/journal.ts'],
   refusals: [UpdateError],
   tokens: ['../', '/', '\\u0000', 'null', '-1', '"format":3', '[]', '{}'],
   sample: (random) => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { ContentVersion } from '../../src/peer/folders/versions/content-version.ts';
+import { testVersion } from '../../src/peer/base/versions/testing/test-versions.ts';
+import { encodeVersion, parseVersion, uncheckedVersion } from '../../src/peer/base/versions/version.ts';
 import {
   encodeSwarmMessage,
   MAX_HOPS,
@@ -7,9 +8,8 @@ import {
   MAX_PROBLEM_BYTES,
   MAX_REPORTS_IN_MESSAGE,
   parseSwarmMessage,
-} from '../../src/peer/folders/versions/swarm-messages.ts';
-import { testVersion } from '../../src/peer/folders/versions/testing/test-versions.ts';
-import { encodeVersion, parseVersion, uncheckedVersion } from '../../src/peer/folders/versions/version.ts';
+} from '../../src/peer/paths/versions/swarm-messages.ts';
+import { ContentVersion } from '../../src/peer/swarm/versions/content-version.ts';
 import { anyList, anyText, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
@@ -18,7 +18,7 @@ const GENUINE = [testVersion(1), testVersion(2 ** 32 - 1), testVersion(2, { isPr
 /** Signed versions, alone and as `peer.db` stores them, and the messages that carry them through the swarm of a key. */
 export const versions: Target = {
   name: 'versions',
-  covers: ['peer/folders/versions/version.ts', 'peer/folders/versions/swarm-messages.ts'],
+  covers: ['peer/base/versions/version.ts', 'peer/paths/versions/swarm-messages.ts'],
   refusals: [],
   tokens: ['i-1e', 'i25e', 'i4294967296e', '1:ml', '1:sd', '1:a16:', 'le', 'de'],
   sample: (random) => {

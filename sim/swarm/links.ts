@@ -1,6 +1,10 @@
 import type { PeerEndpoint } from '../../src/bittorrent/magnet.ts';
+import {
+  type PeerLink,
+  type PeerLinkEvents,
+  WANTED_UNSENT_BYTES,
+} from '../../src/peer/base/transport/peer-transport.ts';
 import { UPLOAD_READ_BYTES } from '../../src/peer/swarm/uploader.ts';
-import { type PeerLink, type PeerLinkEvents, WANTED_UNSENT_BYTES } from '../../src/peer/transport/peer-transport.ts';
 import type { Timeline } from '../timeline.ts';
 
 /** A link sends this much at a time before the next link of its machine gets its turn. */

@@ -1,11 +1,11 @@
 import type { TorrentInfo } from '../../src/bittorrent/metainfo.ts';
-import { RateLimiter } from '../../src/peer/exchange/rate-limiter.ts';
-import type { Bitfield } from '../../src/peer/picking/bitfield.ts';
-import { PiecePicker } from '../../src/peer/picking/piece-picker.ts';
+import type { Bitfield } from '../../src/peer/base/bitfield.ts';
 import { Connections } from '../../src/peer/swarm/connections.ts';
 import { PIECE_MEMORY_BYTES } from '../../src/peer/swarm/download.ts';
 import type { DownloadState, DownloadStatus } from '../../src/peer/swarm/download-status.ts';
+import { RateLimiter } from '../../src/peer/swarm/exchange/rate-limiter.ts';
 import { Judge } from '../../src/peer/swarm/judge.ts';
+import { PiecePicker } from '../../src/peer/swarm/picking/piece-picker.ts';
 import type { Random } from '../random.ts';
 import type { Timeline } from '../timeline.ts';
 import { connect, type Machine } from './links.ts';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { PIECE_HASH_BYTES, parseInfo } from '../../src/bittorrent/metainfo.ts';
 import { encodeInfo, planContent } from '../../src/bittorrent/metainfo-create.ts';
-import { Bitfield } from '../../src/peer/picking/bitfield.ts';
+import { Bitfield } from '../../src/peer/base/bitfield.ts';
 import { Random } from '../random.ts';
 import { Timeline } from '../timeline.ts';
 import { Machine, withHeaders } from './links.ts';

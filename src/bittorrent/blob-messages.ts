@@ -1,6 +1,6 @@
 // Our extension `sk_blobs` (BEP 10) carries two blobs between Swarmkeeper peers: the info dictionary and the manifest. Each message
 // is a dictionary, which may be followed by more bytes. Unknown types and keys are ignored; any other change needs another name for
-// the extension. ../peer/folders/exchange/README.md describes the conversation.
+// the extension. ../peer/swarm/blobs/README.md describes the conversation.
 
 import { type BencodeDictionary, type BencodeInput, encode } from './bencode.ts';
 import { ExtensionProtocolError, readExtendedDictionary, within } from './extension-protocol.ts';

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { serve } from '../../src/peer/sources/web/testing/test-web-seed.ts';
+import { serve } from '../../src/peer/swarm/web/testing/test-web-seed.ts';
 import { ANSWER_MS } from '../../src/tracker/tables/database-client.ts';
 import { startCluster } from '../harness/start-cluster.ts';
 import { runSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { copyFile } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
-import { makeEntries } from '../../src/peer/folders/tree/testing/disk-tree.ts';
-import { sendRange, serve, withWebSeeds } from '../../src/peer/sources/web/testing/test-web-seed.ts';
+import { makeEntries } from '../../src/peer/disk/tree/testing/disk-tree.ts';
 import { testContent } from '../../src/peer/store/testing/test-content.ts';
+import { sendRange, serve, withWebSeeds } from '../../src/peer/swarm/web/testing/test-web-seed.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
 import { waitFor } from '../harness/wait-for.ts';

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { EXTENDED_HANDSHAKE, encodeExtendedHandshake } from '../../src/bittorrent/extension-protocol.ts';
 import { parseInfoHash } from '../../src/bittorrent/info-hash.ts';
 import { encodeExtended, encodeHandshake } from '../../src/bittorrent/peer-wire.ts';
-import { TestUdpTracker } from '../../src/peer/sources/trackers/testing/test-udp-tracker.ts';
+import { TestUdpTracker } from '../../src/peer/discovery/trackers/testing/test-udp-tracker.ts';
 import { announceContents } from '../harness/announce-contents.ts';
 import { startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { newInfoHash } from '../harness/udp-client.ts';

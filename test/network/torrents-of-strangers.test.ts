@@ -7,9 +7,9 @@ import { encode } from '../../src/bittorrent/bencode.ts';
 import { writeCompactPeer } from '../../src/bittorrent/compact-peers.ts';
 import type { PeerEndpoint } from '../../src/bittorrent/magnet.ts';
 import { parseIp } from '../../src/net/address.ts';
-import { TestContent } from '../../src/peer/sources/testing/test-content.ts';
-import { TrackerClient } from '../../src/peer/sources/trackers/tracker-client.ts';
-import { WebClient } from '../../src/peer/sources/web/web-client.ts';
+import { TestContent } from '../../src/peer/discovery/testing/test-content.ts';
+import { TrackerClient } from '../../src/peer/discovery/trackers/tracker-client.ts';
+import { WebClient } from '../../src/peer/swarm/web/web-client.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { CLIENT, Lan, missingForLan } from './lan.ts';
 

@@ -6,7 +6,7 @@ import { cp, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
-import { makeTorrent } from '../../src/peer/create-torrent/make-torrent.ts';
+import { makeTorrent } from '../../src/peer/store/create-torrent/make-torrent.ts';
 import { RunningProcess } from '../harness/running-process.ts';
 import { temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { Lan, missingForLan } from '../network/lan.ts';

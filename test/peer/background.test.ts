@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { encode } from '../../src/bittorrent/bencode.ts';
-import { serve } from '../../src/peer/sources/web/testing/test-web-seed.ts';
+import { serve } from '../../src/peer/swarm/web/testing/test-web-seed.ts';
 import { isRunning } from '../harness/processes.ts';
 import { runSwarmkeeper, SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
 import { waitFor } from '../harness/wait-for.ts';

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { attributesOf, listEntries, makeEntries } from '../../src/peer/folders/tree/testing/disk-tree.ts';
+import { attributesOf, listEntries, makeEntries } from '../../src/peer/disk/tree/testing/disk-tree.ts';
 import { missingPrograms } from '../harness/programs.ts';
 import { Stage } from './stage.ts';
 

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdirSync, readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
 import { qrCodeLines } from '../../src/cli/terminal/qr-code.ts';
-import { attributesOf, makeEntries } from '../../src/peer/folders/tree/testing/disk-tree.ts';
+import { attributesOf, makeEntries } from '../../src/peer/disk/tree/testing/disk-tree.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { missingLibtorrent, missingPrograms } from '../harness/programs.ts';
 import { RunningProcess } from '../harness/running-process.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
+import { TcpPeerTransport } from '../../src/peer/base/transport/tcp-peer-transport.ts';
 import { testContent } from '../../src/peer/store/testing/test-content.ts';
 import { TestPeer } from '../../src/peer/swarm/testing/test-peer.ts';
-import { TcpPeerTransport } from '../../src/peer/transport/tcp-peer-transport.ts';
 import { doneOf, Stage } from './stage.ts';
 
 test('a download completes although its only source sends a wrong byte, and names that peer', async (t) => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { globSync } from 'node:fs';
 import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
-import { PEER_FILE, PeerDatabase } from '../../src/peer/database.ts';
+import { PEER_FILE, PeerDatabase } from '../../src/peer/store/database.ts';
 import { SWARMKEEPER, SwarmkeeperProcess, startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { bytesOf, doneOf, listed, Stage } from '../peer/stage.ts';
 import { programOf, RELEASES } from './releases.ts';

@@ -3,19 +3,19 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { deleteTree } from '../../src/peer/folders/disk/hidden-tree.ts';
-import { workFoldersOf } from '../../src/peer/folders/disk/place.ts';
-import { LockedPlace } from '../../src/peer/folders/update/locked-place.ts';
-import { DiskSteps } from '../../src/peer/folders/update/testing/disk-steps.ts';
+import { deleteTree } from '../../src/peer/disk/work-folders/hidden-tree.ts';
+import { workFoldersOf } from '../../src/peer/disk/work-folders/place.ts';
+import { LockedPlace } from '../../src/peer/paths/update/locked-place.ts';
+import { DiskSteps } from '../../src/peer/paths/update/testing/disk-steps.ts';
 import {
   assertReported,
   NEW,
   OLD,
   userWithConflicts,
   VERSIONS,
-} from '../../src/peer/folders/update/testing/interrupted-update.ts';
-import { readEntries } from '../../src/peer/folders/update/testing/random-trees.ts';
-import { TestPlace } from '../../src/peer/folders/update/testing/test-place.ts';
+} from '../../src/peer/paths/update/testing/interrupted-update.ts';
+import { readEntries } from '../../src/peer/paths/update/testing/random-trees.ts';
+import { TestPlace } from '../../src/peer/paths/update/testing/test-place.ts';
 import { enterPrivateNetwork } from '../clients/private-network.ts';
 import { programOf, RELEASES } from './releases.ts';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { openPeer } from '../../peer/control/open-peer.ts';
 import type { GetOptions, PeerControl } from '../../peer/control/peer-control.ts';
-import { listEntries, makeEntries } from '../../peer/folders/tree/testing/disk-tree.ts';
+import { listEntries, makeEntries } from '../../peer/disk/tree/testing/disk-tree.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { TestPeerApi } from './testing/test-peer-api.ts';
 

@@ -1,8 +1,8 @@
 // What "done" means for a download and for a share. Both implementations of `PeerControl` use it.
 
 import { join } from 'node:path';
-import { NEEDS_THE_USER } from '../folders/following/following.ts';
-import { PUBLISHER_VERDICT_MS } from '../folders/versions/publisher-check.ts';
+import { NEEDS_THE_USER } from '../paths/following/following.ts';
+import { PUBLISHER_VERDICT_MS } from '../swarm/versions/publisher-check.ts';
 import type {
   CompleteContent,
   ContentHandle,

@@ -31,7 +31,7 @@ export interface ConnectedPeer {
 }
 
 import { formatEndpoint } from '../../bittorrent/magnet.ts';
-import type { PeerContent } from '../peer-content.ts';
+import type { PeerContent } from '../content/peer-content.ts';
 
 export function contentStatus(content: PeerContent, following: FollowingStatus | undefined): ContentStatus {
   const { version, sharedPath } = content;

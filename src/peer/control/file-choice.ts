@@ -1,5 +1,5 @@
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
-import { Bitfield } from '../picking/bitfield.ts';
+import { Bitfield } from '../base/bitfield.ts';
 import type { Download } from '../swarm/download.ts';
 import { bytesThere } from './file-views.ts';
 import { PeerError } from './peer-error.ts';

@@ -3,8 +3,8 @@ import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { describe, it } from 'node:test';
 import { waitFor } from '../../../test/harness/wait-for.ts';
+import { seeder } from '../content/testing/test-managers.ts';
 import { testContent } from '../store/testing/test-content.ts';
-import { seeder } from '../testing/test-managers.ts';
 import { Room } from './testing/room.ts';
 
 describe('Following', { concurrency: 4 }, () => {

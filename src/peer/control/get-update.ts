@@ -2,16 +2,16 @@
 
 import { resolve } from 'node:path';
 import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
-import { type Place, pathOfPlace } from '../folders/disk/place.ts';
-import { sharedError, UpdateError } from '../folders/update/update-error.ts';
-import type { UpdateOptions } from '../folders/update/updates.ts';
-import { PUBLISHER_VERDICT_MS } from '../folders/versions/publisher-check.ts';
-import { succession, type Version } from '../folders/versions/version.ts';
-import type { Peer } from '../peer.ts';
-import type { PeerContent } from '../peer-content.ts';
+import { succession, type Version } from '../base/versions/version.ts';
+import type { PeerContent } from '../content/peer-content.ts';
+import { checkedName, type WantedContent } from '../content/wanted-content.ts';
+import { sharedError, UpdateError } from '../disk/switch/update-error.ts';
+import { type Place, pathOfPlace } from '../disk/work-folders/place.ts';
+import type { UpdateOptions } from '../paths/update/updates.ts';
 import { visibleName } from '../store/ownership/saved-name.ts';
-import { checkedName, type WantedContent } from '../wanted-content.ts';
+import { PUBLISHER_VERDICT_MS } from '../swarm/versions/publisher-check.ts';
 import { untilAborted } from './completion.ts';
+import type { Peer } from './peer.ts';
 import type { Address } from './peer-control.ts';
 
 export interface UpdateRequest {

@@ -1,6 +1,6 @@
 import type { LeftOut, LeftOutReason } from './peer-control.ts';
 
-export { secretPattern } from '../folders/tree/well-known-secrets.ts';
+export { secretPattern } from '../disk/tree/well-known-secrets.ts';
 
 /** Paths that a group names. */
 const MAX_NAMED = 5;

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { formatEndpoint } from '../../bittorrent/magnet.ts';
-import type { PeerContent } from '../peer-content.ts';
+import type { PeerContent } from '../content/peer-content.ts';
 import { renamedFiles } from '../store/renamed-files.ts';
 import { streamContent } from '../swarm/content-stream.ts';
 import type { Download } from '../swarm/download.ts';

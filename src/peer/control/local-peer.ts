@@ -3,12 +3,11 @@ import { resolve } from 'node:path';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import { formatEndpoint, formatMagnet } from '../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
-import type { Peer, PeerEvent as PeerNotice } from '../peer.ts';
-import type { PeerContent } from '../peer-content.ts';
+import type { PeerContent } from '../content/peer-content.ts';
+import { type WantedContent, wantedTorrent } from '../content/wanted-content.ts';
+import { nobodyHas } from '../discovery/directory.ts';
 import type { OfferPlace } from '../sending/offer-datagrams.ts';
 import type { CodeQuestion, PrivateSenderOptions } from '../sending/private/private-sender.ts';
-import { nobodyHas } from '../sources/directory.ts';
-import { type WantedContent, wantedTorrent } from '../wanted-content.ts';
 import { contentHandle, sharedContent, untilAborted } from './completion.ts';
 import { ContentEvents } from './content-events.ts';
 import { contentStatus } from './content-status.ts';
@@ -17,6 +16,7 @@ import { fileFilter } from './file-filter.ts';
 import { FollowingControl, type FollowingOptions, type ShareOnce } from './following-control.ts';
 import { findUpdate, getPrevious, startUpdate } from './get-update.ts';
 import { LocalContent } from './local-content.ts';
+import type { Peer, PeerEvent as PeerNotice } from './peer.ts';
 import type {
   ContentHandle,
   ContentStatus,

@@ -1,5 +1,5 @@
-import { PeerInfoRequester } from '../peer-info-requester.ts';
-import type { ClusterPlace } from '../sources/cluster/cluster-lanes.ts';
+import type { ClusterPlace } from '../discovery/cluster/cluster-lanes.ts';
+import { PeerInfoRequester } from '../discovery/peer-info-requester.ts';
 import type { Address } from './peer-control.ts';
 
 export type { ClusterPlace };

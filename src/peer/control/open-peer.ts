@@ -4,15 +4,15 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
 import { Logger, type LogSettings, SILENT } from '../../runtime/logger.ts';
-import { lockFolder } from '../folder-lock.ts';
-import type { PeerOptions } from '../peer.ts';
-import { ClusterFile } from '../sources/cluster/cluster-file.ts';
-import type { ClusterPlace } from '../sources/cluster/cluster-lanes.ts';
+import { ClusterFile } from '../discovery/cluster/cluster-file.ts';
+import type { ClusterPlace } from '../discovery/cluster/cluster-lanes.ts';
+import { lockFolder } from '../disk/folder-lock.ts';
 import { Storage } from '../store/storage.ts';
 import type { LocalPeer } from './local-peer.ts';
+import type { PeerOptions } from './peer.ts';
 import { lastingFolder, trackerMemory } from './peer-folder.ts';
 
-export { TRANSPORT_MODES } from '../transport/transport-mode.ts';
+export { TRANSPORT_MODES } from '../base/transport/transport-mode.ts';
 
 export interface OpenPeerOptions
   extends Pick<PeerOptions, 'host' | 'port' | 'transport' | 'localDiscovery' | 'encryption'> {
@@ -66,10 +66,10 @@ async function assemble(options: OpenPeerOptions, { path: dataFolder, release }:
   if (keeps === 'downloads') storage.expectPieces();
   const [{ Peer }, { LocalPeer }, { PLACES_FILE, PlaceKeys }, { HASHES_FOLDER, HashMemory }, memory] =
     await Promise.all([
-      import('../peer.ts'),
+      import('./peer.ts'),
       import('./local-peer.ts'),
-      import('../place-keys.ts'),
-      import('../create-torrent/hash-memory.ts'),
+      import('../content/signing/place-keys.ts'),
+      import('../store/create-torrent/hash-memory.ts'),
       trackerMemory(data, cluster.group),
     ]).catch(async (error) => {
       await storage.close();
@@ -115,7 +115,7 @@ async function assemble(options: OpenPeerOptions, { path: dataFolder, release }:
 }
 
 async function savedFollowing(dataFolder: string) {
-  const { FollowingFile } = await import('../folders/following/following-file.ts');
+  const { FollowingFile } = await import('../paths/following/following-file.ts');
   const file = new FollowingFile(dataFolder);
   return { file, saved: await file.load() };
 }

@@ -10,7 +10,7 @@ import { after, before, describe, test } from 'node:test';
 import { testNetwork } from '../../../test/harness/test-network.ts';
 import { waitFor } from '../../../test/harness/wait-for.ts';
 import { parseMagnet } from '../../bittorrent/magnet.ts';
-import { makeEntries } from '../folders/tree/testing/disk-tree.ts';
+import { makeEntries } from '../disk/tree/testing/disk-tree.ts';
 import { folderOfSender } from '../sending/private/visit.ts';
 import type { LocalPeer } from './local-peer.ts';
 import { openPeer } from './open-peer.ts';

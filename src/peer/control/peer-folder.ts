@@ -23,6 +23,6 @@ export function lastingFolder(data: string | undefined): string {
 
 /** Opens the list of trackers that answered in a group earlier. Peers add to it. */
 export async function trackerMemory(data: string, group: Address) {
-  const { TrackerFile } = await import('../sources/trackers/tracker-memory.ts');
+  const { TrackerFile } = await import('../discovery/trackers/tracker-memory.ts');
   return new TrackerFile(join(data, 'trackers.json'), group);
 }

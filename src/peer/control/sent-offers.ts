@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
-import type { Peer } from '../peer.ts';
-import type { PeerContent } from '../peer-content.ts';
+import type { PeerContent } from '../content/peer-content.ts';
 import type { ContentOffers, ContentOffersOptions } from '../sending/content-offers.ts';
 import type { PrivateSenderOptions } from '../sending/private/private-sender.ts';
 import type { Recipients } from '../sending/recipients.ts';
+import type { Peer } from './peer.ts';
 import type { MachineStatus, NearbyMachine } from './peer-control.ts';
 import { closedError, PeerError } from './peer-error.ts';
 

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { encodeMetainfo } from '../../bittorrent/metainfo-create.ts';
 import { inTurns } from '../../runtime/steps.ts';
-import type { Manifest, ManifestInfo } from '../folders/manifest/manifest.ts';
-import { readManifest } from '../folders/manifest/parse-manifest.ts';
+import type { Manifest, ManifestInfo } from '../base/manifest/manifest.ts';
+import { readManifest } from '../base/manifest/parse-manifest.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import type { StoreError } from '../store/threads/storage-messages.ts';
 import { StreamEndedError, streamContent } from '../swarm/content-stream.ts';

@@ -1,8 +1,8 @@
-import { PeerInfoRequester } from '../peer-info-requester.ts';
-import type { ClusterPlace } from '../sources/cluster/cluster-lanes.ts';
-import { listNearby } from '../sources/local/lists.ts';
-import { openMdns } from '../sources/local/open-mdns.ts';
-import { besideCluster } from '../sources/merged-list.ts';
+import type { ClusterPlace } from '../discovery/cluster/cluster-lanes.ts';
+import { listNearby } from '../discovery/local/lists.ts';
+import { openMdns } from '../discovery/local/open-mdns.ts';
+import { besideCluster } from '../discovery/merged-list.ts';
+import { PeerInfoRequester } from '../discovery/peer-info-requester.ts';
 
 /** By then, the search for a tracker has also tried broadcast and the remembered instances. */
 const WIDE_SEARCH_MS = 2_000;

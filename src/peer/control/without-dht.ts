@@ -2,8 +2,8 @@
 // `share`, whose contents the cluster and the neighbours know. So it is tried, and if nobody has it, the user learns why.
 
 import { setTimeout as pause } from 'node:timers/promises';
-import type { PeerContent } from '../peer-content.ts';
-import { TrackerError } from '../sources/trackers/tracker-error.ts';
+import type { PeerContent } from '../content/peer-content.ts';
+import { TrackerError } from '../discovery/trackers/tracker-error.ts';
 
 /** How long the cluster and the neighbours get to name a peer, before the user is warned. */
 const PATIENCE_MS = 10_000;

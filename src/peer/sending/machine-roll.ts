@@ -1,5 +1,5 @@
 import { localMinute } from '../../runtime/local-time.ts';
-import { MAX_MACHINES, MachineIds } from './machine-ids.ts';
+import { MAX_MACHINES, MachineIds } from '../discovery/machine-ids.ts';
 import type { FoundMachine, MachineSearch } from './machine-search.ts';
 import type { Report } from './offer-messages.ts';
 import { BY_NAME, type KnownMachine } from './recipients.ts';

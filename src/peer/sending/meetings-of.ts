@@ -1,4 +1,4 @@
-import type { Peer } from '../peer.ts';
+import type { Peer } from '../control/peer.ts';
 import { mdnsMeeting } from './mdns-meeting.ts';
 import type { Meeting } from './meeting.ts';
 import { trackerMeeting } from './tracker-meeting.ts';

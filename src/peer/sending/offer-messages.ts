@@ -1,6 +1,6 @@
 import { type BencodeDictionary, BencodeError, decodeDictionary, encode } from '../../bittorrent/bencode.ts';
 import { INFO_HASH_BYTES } from '../../bittorrent/info-hash.ts';
-import type { OfferedAs } from '../offered-as.ts';
+import type { OfferedAs } from '../content/offered-as.ts';
 
 /** A machine that has a content offers it to others. Sent to the group, and to single machines that ask for it. */
 export interface Offer {

@@ -2,7 +2,7 @@
 // connection. Addressing, checking, waiting and the table are the same for both kinds.
 
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
-import type { PeerContent } from '../peer-content.ts';
+import type { PeerContent } from '../content/peer-content.ts';
 import type { Offer, Report } from './offer-messages.ts';
 
 /** The sender's connections to the machines that it invited. */

@@ -2,7 +2,7 @@
 
 import { stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import type { PeerContent } from '../peer-content.ts';
+import type { PeerContent } from '../content/peer-content.ts';
 import type { Download } from '../swarm/download.ts';
 import type { Replaced, Report } from './offer-messages.ts';
 

@@ -9,7 +9,7 @@ import { testNetwork } from '../../../test/harness/test-network.ts';
 import { waitFor } from '../../../test/harness/wait-for.ts';
 import { generateMemberKey, type MemberKey } from '../../cluster/transport/member-key.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
-import { Peer } from '../peer.ts';
+import { Peer } from '../control/peer.ts';
 import { OfferSeal, offerGroup } from './offer-datagrams.ts';
 import type { Offer } from './offer-messages.ts';
 import { MAX_OFFERS, makeRoom, ReceivedOffers } from './received-offers.ts';

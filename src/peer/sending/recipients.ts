@@ -1,4 +1,4 @@
-import { MachineIds } from './machine-ids.ts';
+import { MachineIds } from '../discovery/machine-ids.ts';
 import { ALL_MACHINES, type Replaced, type Report, type ReportState } from './offer-messages.ts';
 import { answersTo, isAddress, isSameAddress, type Named, sentAs } from './targets.ts';
 

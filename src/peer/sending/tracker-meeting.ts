@@ -2,9 +2,9 @@ import { parseInfoHash } from '../../bittorrent/info-hash.ts';
 import { MACHINES_SWARM } from '../../bittorrent/machines-swarm.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { isLoopback } from '../../net/address.ts';
-import { newPeerId } from '../new-peer-id.ts';
-import type { PeerInfoRequester } from '../peer-info-requester.ts';
-import type { Announcing } from '../sources/announcement.ts';
+import { newPeerId } from '../base/new-peer-id.ts';
+import type { Announcing } from '../discovery/announcement.ts';
+import type { PeerInfoRequester } from '../discovery/peer-info-requester.ts';
 import type { Meeting } from './meeting.ts';
 
 /** How often a machine asks the tracker whether anybody seeks machines. That is one small datagram, and changes nothing there. */

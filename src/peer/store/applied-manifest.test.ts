@@ -12,7 +12,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { before, describe, it, type TestContext } from 'node:test';
-import { TEST_MTIME_US, testManifest } from '../folders/manifest/testing/test-manifest.ts';
+import { TEST_MTIME_US, testManifest } from '../base/manifest/testing/test-manifest.ts';
 import { modeOf, PIECE, TestCopy } from './testing/test-copy.ts';
 
 const NOBODY = 65_534;

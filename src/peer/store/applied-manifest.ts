@@ -2,12 +2,12 @@ import { join } from 'node:path';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { atOnce, type Steps } from '../../runtime/steps.ts';
-import type { Applied, PeerDatabase } from '../database.ts';
-import type { Manifest } from '../folders/manifest/manifest.ts';
-import { readManifest } from '../folders/manifest/parse-manifest.ts';
-import { applyTree, removeTree, type TreePlace, unlockFolders } from '../folders/tree/apply-tree.ts';
-import type { NotCopied } from '../folders/tree/tree.ts';
+import type { Manifest } from '../base/manifest/manifest.ts';
+import { readManifest } from '../base/manifest/parse-manifest.ts';
+import { applyTree, removeTree, type TreePlace, unlockFolders } from '../disk/tree/apply-tree.ts';
+import type { NotCopied } from '../disk/tree/tree.ts';
 import type { ChunkStore } from './chunk-store.ts';
+import type { Applied, PeerDatabase } from './database.ts';
 import { SourceAttributes } from './source-attributes.ts';
 
 export interface AppliedManifestOptions {

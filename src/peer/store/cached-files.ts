@@ -1,15 +1,15 @@
 import { fileSpans } from '../../bittorrent/content-layout.ts';
-import type { FileRange } from '../transport/peer-transport.ts';
+import type { FileRange } from '../base/transport/peer-transport.ts';
+import { DiskFiles } from '../disk/disk-files.ts';
+import { FileError } from '../disk/file-layer.ts';
 import { readContent } from './content-reader.ts';
-import { DiskFiles } from './disk-files.ts';
-import { FileError } from './file-layer.ts';
 import { infoSavedAs } from './known-info.ts';
 import { readMetainfo } from './local-metainfo.ts';
 import { type Seal, SealedFiles } from './ownership/sealed-files.ts';
 import { PartNames } from './part-names.ts';
 import type { PlacedContent } from './threads/storage-messages.ts';
 
-let calls: typeof import('./linux-cached-read.ts') | undefined;
+let calls: typeof import('../disk/linux-cached-read.ts') | undefined;
 let loading: Promise<void> | undefined;
 
 /** The reading thread handles contents with more files than this, because opening and checking many files takes time. */
@@ -31,7 +31,7 @@ export class CachedFiles {
 
   /** Loads the native calls, which only uploads need. Does nothing on systems without them. */
   static makeReady(): Promise<void> {
-    loading ??= import('./linux-cached-read.ts').then(
+    loading ??= import('../disk/linux-cached-read.ts').then(
       (loaded) => {
         calls = loaded;
       },

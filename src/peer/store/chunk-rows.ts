@@ -2,8 +2,8 @@ import { pieceBytes } from '../../bittorrent/content-layout.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
-import type { FileStamp, PeerDatabase } from '../database.ts';
-import { Bitfield } from '../picking/bitfield.ts';
+import { Bitfield } from '../base/bitfield.ts';
+import type { FileStamp, PeerDatabase } from './database.ts';
 
 /** Chunks that cannot be trusted when a content is opened, by what is wrong with one of their files. */
 export interface DoubtedChunks {

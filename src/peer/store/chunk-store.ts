@@ -1,15 +1,15 @@
 import { piecesOf } from '../../bittorrent/content-layout.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
-import type { PeerDatabase } from '../database.ts';
-import type { NotCopied } from '../folders/tree/tree.ts';
-import { Bitfield } from '../picking/bitfield.ts';
-import { wantedPieces } from '../picking/file-choice.ts';
+import { Bitfield } from '../base/bitfield.ts';
+import { wantedPieces } from '../base/file-choice.ts';
+import type { FileLayer } from '../disk/file-layer.ts';
+import type { NotCopied } from '../disk/tree/tree.ts';
 import { ChunkRows } from './chunk-rows.ts';
 import { ChunkWriter, type StoreParts } from './chunk-writer.ts';
 import { replaceFiles, surveyFiles } from './claim-files.ts';
 import { readContent } from './content-reader.ts';
-import type { FileLayer } from './file-layer.ts';
+import type { PeerDatabase } from './database.ts';
 import {
   type AppliedSoFar,
   applyAttributes,

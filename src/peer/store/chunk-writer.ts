@@ -1,10 +1,10 @@
 import { type FileSpan, fileSpans, pieceBytes, piecesOf } from '../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
-import { Bitfield } from '../picking/bitfield.ts';
+import { Bitfield } from '../base/bitfield.ts';
+import { FileError, type FileLayer, type NewFile } from '../disk/file-layer.ts';
+import { findHoles } from '../disk/holes.ts';
 import type { ChunkRows } from './chunk-rows.ts';
-import { FileError, type FileLayer, type NewFile } from './file-layer.ts';
-import { findHoles } from './holes.ts';
 import type { ModesAndTimes } from './modes-and-times.ts';
 import type { FileEdits } from './ownership/file-edits.ts';
 import type { FinalNames } from './ownership/final-names.ts';

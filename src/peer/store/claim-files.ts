@@ -1,8 +1,8 @@
 import { piecesOf } from '../../bittorrent/content-layout.ts';
-import type { Bitfield } from '../picking/bitfield.ts';
+import type { Bitfield } from '../base/bitfield.ts';
+import { type FilePath, isSameState } from '../disk/file-layer.ts';
 import { LostChunksError } from './chunk-rows.ts';
 import type { ChunkWriter, StoreParts } from './chunk-writer.ts';
-import { type FilePath, isSameState } from './file-layer.ts';
 import { endGroup } from './finish-files.ts';
 import { changeError } from './ownership/sealed-files.ts';
 

@@ -1,5 +1,5 @@
 import { type ContentFile, fileSpans } from '../../bittorrent/content-layout.ts';
-import type { FileLayer } from './file-layer.ts';
+import type { FileLayer } from '../disk/file-layer.ts';
 import type { PartNames } from './part-names.ts';
 
 /**

@@ -1,5 +1,5 @@
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
-import type { Content, PeerDatabase } from '../database.ts';
+import type { Content, PeerDatabase } from './database.ts';
 import { MAX_SAME_NAME, numberedName, visibleName } from './ownership/saved-name.ts';
 
 /** Earlier versions that one download may take bytes from. */

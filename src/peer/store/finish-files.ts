@@ -1,8 +1,8 @@
 import { piecesOf } from '../../bittorrent/content-layout.ts';
-import type { NotCopied } from '../folders/tree/tree.ts';
+import { FileError } from '../disk/file-layer.ts';
+import type { NotCopied } from '../disk/tree/tree.ts';
 import { LostChunksError } from './chunk-rows.ts';
 import type { ChunkWriter, StoreParts } from './chunk-writer.ts';
-import { FileError } from './file-layer.ts';
 import type { SourceAttributes } from './source-attributes.ts';
 
 // Makes chunks durable, and gives complete files their attributes and their final names. `place` is a file's index in the torrent.

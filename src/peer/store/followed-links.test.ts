@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
-import { listEntries, makeEntries } from '../folders/tree/testing/disk-tree.ts';
-import { DiskFiles } from './disk-files.ts';
+import { DiskFiles } from '../disk/disk-files.ts';
+import { listEntries, makeEntries } from '../disk/tree/testing/disk-tree.ts';
 
 const ENTRIES = ['real/file', 'real/link -> file', 'real/here -> .', 'real/empty/', 'top -> real'];
 const REFUSED = { code: 'LEADS_ELSEWHERE' };

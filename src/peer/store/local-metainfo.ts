@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { type Metainfo, parseMetainfo } from '../../bittorrent/metainfo.ts';
+import { LOCAL_PATHS } from '../disk/local-paths.ts';
 import { KNOWN_LISTS } from './known-info.ts';
-import { LOCAL_PATHS } from './local-paths.ts';
 
 export function sha1(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(createHash('sha1').update(bytes).digest());

@@ -1,7 +1,7 @@
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
-import type { NotCopied } from '../folders/tree/tree.ts';
-import type { AttributeName, FileAttributes, FileLayer } from './file-layer.ts';
+import type { AttributeName, FileAttributes, FileLayer } from '../disk/file-layer.ts';
+import type { NotCopied } from '../disk/tree/tree.ts';
 import type { FileEdits } from './ownership/file-edits.ts';
 import type { OwnFiles } from './ownership/own-files.ts';
 import type { PartNames } from './part-names.ts';

@@ -33,7 +33,9 @@ describe('Native calls', { skip: !hasBatchedCalls }, () => {
   it('are used if the system has them, and this test reaches all that the source declares', async () => {
     assert.equal(await useCalls('all'), true);
     assert.deepEqual([...declaredCalls].sort(), names.toSorted());
-    const direct = sources.filter(({ path, text }) => /^(net|peer\/store)\//.test(path) && text.includes('.func('));
+    const direct = sources.filter(
+      ({ path, text }) => /^(net|peer\/(disk|store))\//.test(path) && text.includes('.func('),
+    );
     assert.deepEqual(
       direct.map(({ path }) => path),
       ['net/linux/native-calls.ts'],

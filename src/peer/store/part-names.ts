@@ -1,7 +1,7 @@
 import type { ContentFile } from '../../bittorrent/content-layout.ts';
 import { shortened } from '../../bittorrent/repaired-paths.ts';
 import { foldCase } from '../../bittorrent/torrent-paths.ts';
-import { FileError, type FilePath } from './file-layer.ts';
+import { FileError, type FilePath } from '../disk/file-layer.ts';
 
 // An unfinished file, a *part*, lies beside its final place under a temporary name: `big.iso.1a2b3c4d.swarmkeeper-part`. The digits
 // are from the sha1, so that two contents never use the same name, and no file of the user has it by chance.

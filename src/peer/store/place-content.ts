@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { PeerDatabase, RenamedPaths } from '../database.ts';
-import { unlikeWorkFolder } from '../folders/tree/own-names.ts';
-import { outsideWorkFolders, pathsOfWindows, storableName, storablePaths } from './disk-names.ts';
+import { outsideWorkFolders, pathsOfWindows, storableName, storablePaths } from '../disk/disk-names.ts';
+import { unlikeWorkFolder } from '../disk/tree/own-names.ts';
+import type { PeerDatabase, RenamedPaths } from './database.ts';
 import { chooseName, type NameOptions, visibleName } from './ownership/saved-name.ts';
 import { notLikePart } from './part-names.ts';
 

@@ -1,8 +1,8 @@
 import type { ContentLayout } from '../../bittorrent/content-layout.ts';
 import { repairedName } from '../../bittorrent/repaired-paths.ts';
 import { PORTABLE_PATHS } from '../../bittorrent/torrent-paths.ts';
-import { unlikeWorkFolder } from '../folders/tree/own-names.ts';
-import type { FilePath } from './file-layer.ts';
+import type { FilePath } from '../disk/file-layer.ts';
+import { unlikeWorkFolder } from '../disk/tree/own-names.ts';
 
 /** A file or folder whose name in the torrent this disk cannot store. Both paths are relative to the download folder. */
 export interface RenamedFile {

@@ -1,7 +1,7 @@
 import type { ContentLayout } from '../../bittorrent/content-layout.ts';
 import { currentUmask } from '../../runtime/umask.ts';
-import { type Manifest, MODE_BITS, sharedPathOf, ZEROS } from '../folders/manifest/manifest.ts';
-import type { ByteRange, FileAttributes, NewFile } from './file-layer.ts';
+import { type Manifest, MODE_BITS, sharedPathOf, ZEROS } from '../base/manifest/manifest.ts';
+import type { ByteRange, FileAttributes, NewFile } from '../disk/file-layer.ts';
 
 /** Space is reserved for shorter runs of zeros, and freed when they arrive. */
 const UNRESERVED_FROM_BYTES = 64 * 1024;

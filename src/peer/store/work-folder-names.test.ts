@@ -3,10 +3,10 @@ import { mkdirSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
-import { PEER_FILE, PeerDatabase } from '../database.ts';
-import { testManifest } from '../folders/manifest/testing/test-manifest.ts';
-import { listEntries, makeEntries } from '../folders/tree/testing/disk-tree.ts';
-import { storablePaths } from './disk-names.ts';
+import { testManifest } from '../base/manifest/testing/test-manifest.ts';
+import { storablePaths } from '../disk/disk-names.ts';
+import { listEntries, makeEntries } from '../disk/tree/testing/disk-tree.ts';
+import { PEER_FILE, PeerDatabase } from './database.ts';
 import { placeDownload } from './place-content.ts';
 import { TestCopy } from './testing/test-copy.ts';
 

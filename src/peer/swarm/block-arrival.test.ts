@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { BLOCK_BYTES, type Block } from '../../bittorrent/peer-wire.ts';
-import { STALL_MS } from '../exchange/request-pipeline.ts';
-import { Bitfield } from '../picking/bitfield.ts';
-import { PiecePicker } from '../picking/piece-picker.ts';
+import { Bitfield } from '../base/bitfield.ts';
+import { MemoryPeerNetwork } from '../base/transport/memory-peer-transport.ts';
 import { testContent } from '../store/testing/test-content.ts';
-import { MemoryPeerNetwork } from '../transport/memory-peer-transport.ts';
 import { BlockArrival } from './block-arrival.ts';
 import { BlockRequests } from './block-requests.ts';
+import { STALL_MS } from './exchange/request-pipeline.ts';
 import { MessageWriter } from './message-writer.ts';
+import { PiecePicker } from './picking/piece-picker.ts';
 
 const PEER = 1;
 const { info } = testContent([{ path: [], length: 4 * BLOCK_BYTES }], { pieceLength: 4 * BLOCK_BYTES });

@@ -1,8 +1,8 @@
 import type { Block } from '../../bittorrent/peer-wire.ts';
-import type { PeerNumber } from '../picking/active-piece.ts';
-import type { PiecePicker } from '../picking/piece-picker.ts';
-import { copyBytes } from '../store/copy-bytes.ts';
+import { copyBytes } from '../disk/copy-bytes.ts';
 import type { BlockRequests } from './block-requests.ts';
+import type { PeerNumber } from './picking/active-piece.ts';
+import type { PiecePicker } from './picking/piece-picker.ts';
 
 /** If a block takes longer than this, another peer may be asked for it too. */
 export const SLOW_BLOCK_MS = 4_000;

@@ -1,13 +1,13 @@
 import type { Block } from '../../bittorrent/peer-wire.ts';
-import { countedBytes } from '../exchange/request-budget.ts';
+import { countedBytes } from './exchange/request-budget.ts';
 import {
   FIRST_PIPELINE_BYTES,
   LEAST_PIPELINE_BYTES,
   PIPELINE_SECONDS,
   RequestPipeline,
-} from '../exchange/request-pipeline.ts';
-import type { PeerNumber } from '../picking/active-piece.ts';
-import type { PiecePicker } from '../picking/piece-picker.ts';
+} from './exchange/request-pipeline.ts';
+import type { PeerNumber } from './picking/active-piece.ts';
+import type { PiecePicker } from './picking/piece-picker.ts';
 
 /** For this long after unchoking us, a peer is asked for at least as much as an unknown one. */
 const FRESH_MS = 5_000;

@@ -1,11 +1,11 @@
 import { ALLOWED_FAST_PIECES, allowedFastPieces } from '../../bittorrent/allowed-fast.ts';
 import { ALLOWED_FAST, type Block, CHOKE, UNCHOKE } from '../../bittorrent/peer-wire.ts';
 import { parseIp } from '../../net/address.ts';
-import { UploadQueue } from '../exchange/upload-queue.ts';
-import type { RemotePieces } from '../picking/remote-pieces.ts';
 import { sha1 } from '../store/local-metainfo.ts';
 import type { DownloadStatus } from './download-status.ts';
+import { UploadQueue } from './exchange/upload-queue.ts';
 import type { MessageWriter } from './message-writer.ts';
+import type { RemotePieces } from './picking/remote-pieces.ts';
 
 /** The requests of one peer to us: whether we accept them, and which wait for an answer. `Uploader` answers them. */
 export class BlockUploads {

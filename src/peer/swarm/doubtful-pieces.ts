@@ -1,8 +1,8 @@
 import { pieceBytes } from '../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
-import { SpeedMeter } from '../exchange/speed-meter.ts';
-import { Bitfield } from '../picking/bitfield.ts';
+import { Bitfield } from '../base/bitfield.ts';
 import type { DownloadStorage } from '../store/storage.ts';
+import { SpeedMeter } from './exchange/speed-meter.ts';
 
 /** Stored pieces that are hashed at the same time: two threads each work on a pair and have the next pair queued. */
 export const CHECKS_UNDER_WAY = 8;

@@ -1,12 +1,12 @@
 import type { ContentFile } from '../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
-import type { ManifestSetting } from '../folders/exchange/manifest-exchange.ts';
-import type { EarlierVersions } from '../folders/reuse/earlier-versions.ts';
-import type { NotCopiedGroup } from '../folders/tree/not-copied.ts';
-import type { SessionVersion } from '../folders/versions/version-keeper.ts';
-import type { Bitfield } from '../picking/bitfield.ts';
+import type { Bitfield } from '../base/bitfield.ts';
+import type { NotCopiedGroup } from '../disk/tree/not-copied.ts';
+import type { EarlierVersions } from '../store/reuse/earlier-versions.ts';
 import type { DownloadStorage } from '../store/storage.ts';
+import type { ManifestSetting } from './blobs/manifest-exchange.ts';
 import type { ConnectionsOptions } from './connections.ts';
+import type { SessionVersion } from './versions/version-keeper.ts';
 
 /** What the user can choose for a download. `Peer.get` passes this object on to the `Download` as it is. */
 export interface DownloadChoices {

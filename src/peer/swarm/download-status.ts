@@ -1,9 +1,9 @@
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
-import type { SpeedMeter } from '../exchange/speed-meter.ts';
-import type { ManifestExchange } from '../folders/exchange/manifest-exchange.ts';
-import type { SessionVersion } from '../folders/versions/version-keeper.ts';
-import type { Bitfield } from '../picking/bitfield.ts';
-import type { PiecePicker } from '../picking/piece-picker.ts';
+import type { Bitfield } from '../base/bitfield.ts';
+import type { ManifestExchange } from './blobs/manifest-exchange.ts';
+import type { SpeedMeter } from './exchange/speed-meter.ts';
+import type { PiecePicker } from './picking/piece-picker.ts';
+import type { SessionVersion } from './versions/version-keeper.ts';
 
 /** `paused` by the user or, if there is a reason, because of a problem with the files. */
 export type DownloadState = 'checking' | 'downloading' | 'seeding' | 'paused';

@@ -2,26 +2,26 @@ import { type ContentFile, pieceBytes } from '../../bittorrent/content-layout.ts
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
-import type { SpeedMeter } from '../exchange/speed-meter.ts';
-import { ManifestExchange } from '../folders/exchange/manifest-exchange.ts';
-import type { ManifestErrorCode } from '../folders/manifest/manifest.ts';
-import { PieceFiller } from '../folders/reuse/piece-filler.ts';
-import type { NotCopiedGroup } from '../folders/tree/not-copied.ts';
-import { PublisherCheck } from '../folders/versions/publisher-check.ts';
-import type { SessionVersion } from '../folders/versions/version-keeper.ts';
-import type { Bitfield } from '../picking/bitfield.ts';
-import { wantedPieces } from '../picking/file-choice.ts';
-import { PiecePicker } from '../picking/piece-picker.ts';
-import type { Fault } from '../picking/trust.ts';
-import type { WebSeedProblem } from '../sources/web/web-seed.ts';
+import type { Bitfield } from '../base/bitfield.ts';
+import { wantedPieces } from '../base/file-choice.ts';
+import type { ManifestErrorCode } from '../base/manifest/manifest.ts';
+import type { NotCopiedGroup } from '../disk/tree/not-copied.ts';
 import type { DownloadStorage } from '../store/storage.ts';
 import type { StoreError } from '../store/threads/storage-messages.ts';
+import { ManifestExchange } from './blobs/manifest-exchange.ts';
 import { Connections } from './connections.ts';
 import { DoubtfulPieces } from './doubtful-pieces.ts';
 import type { DownloadChoices, DownloadOptions } from './download-options.ts';
 import type { DownloadState, DownloadStatus } from './download-status.ts';
+import type { SpeedMeter } from './exchange/speed-meter.ts';
 import { Judge } from './judge.ts';
+import { PiecePicker } from './picking/piece-picker.ts';
+import type { Fault } from './picking/trust.ts';
+import { PieceFiller } from './piece-filler.ts';
 import { PieceIntake } from './piece-intake.ts';
+import { PublisherCheck } from './versions/publisher-check.ts';
+import type { SessionVersion } from './versions/version-keeper.ts';
+import type { WebSeedProblem } from './web/web-seed.ts';
 
 export type { DownloadChoices };
 

@@ -13,7 +13,7 @@ import { basename, join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { REQUEST } from '../../bittorrent/peer-wire.ts';
-import { Bitfield } from '../picking/bitfield.ts';
+import { Bitfield } from '../base/bitfield.ts';
 import { MAX_CACHED_FILES } from '../store/cached-files.ts';
 import { LOOK_MS } from '../store/ownership/sealed-files.ts';
 import { currentPath } from '../store/testing/part-path.ts';

@@ -5,9 +5,9 @@ import { describe, it, type TestContext } from 'node:test';
 import { waitFor } from '../../../test/harness/wait-for.ts';
 import { HAVE_NONE } from '../../bittorrent/peer-wire.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
-import { DownloadManager } from '../download-manager.ts';
+import { TcpPeerTransport } from '../base/transport/tcp-peer-transport.ts';
+import { DownloadManager } from '../content/download-manager.ts';
 import { testContent } from '../store/testing/test-content.ts';
-import { TcpPeerTransport } from '../transport/tcp-peer-transport.ts';
 import { streamContent } from './content-stream.ts';
 import { TestPeer } from './testing/test-peer.ts';
 

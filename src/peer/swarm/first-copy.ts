@@ -1,6 +1,6 @@
 import { LazySet } from '../../runtime/lazy-collections.ts';
-import { InitialSeeding } from '../exchange/initial-seeding.ts';
 import type { DownloadStatus } from './download-status.ts';
+import { InitialSeeding } from './exchange/initial-seeding.ts';
 import type { PeerSession } from './peer-session.ts';
 
 /** Peer IDs of clients that confirm each piece to the peer that sent it. Others are recognised when they do so. */

@@ -3,10 +3,10 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
-import { DownloadManager } from '../download-manager.ts';
+import { MemoryPeerNetwork } from '../base/transport/memory-peer-transport.ts';
+import type { PeerLink, PeerTransport } from '../base/transport/peer-transport.ts';
+import { DownloadManager } from '../content/download-manager.ts';
 import { testContent } from '../store/testing/test-content.ts';
-import { MemoryPeerNetwork } from '../transport/memory-peer-transport.ts';
-import type { PeerLink, PeerTransport } from '../transport/peer-transport.ts';
 import { Candidates } from './candidates.ts';
 
 const CONTENTS = 6;

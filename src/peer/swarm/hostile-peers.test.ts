@@ -16,12 +16,12 @@ import {
   writeBlockMessage,
 } from '../../bittorrent/peer-wire.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
-import { DownloadManager } from '../download-manager.ts';
-import { FIRST_PIPELINE_BYTES } from '../exchange/request-pipeline.ts';
+import type { PeerLink } from '../base/transport/peer-transport.ts';
+import { DownloadManager } from '../content/download-manager.ts';
 import { testContent } from '../store/testing/test-content.ts';
-import type { PeerLink } from '../transport/peer-transport.ts';
 import { MAX_SESSIONS } from './connections.ts';
 import type { DownloadEvent } from './download.ts';
+import { FIRST_PIPELINE_BYTES } from './exchange/request-pipeline.ts';
 import { MAX_INCOMING_HANDSHAKES, MAX_INCOMING_HANDSHAKES_PER_SOURCE } from './incoming-handshakes.ts';
 import { HANDSHAKE_MS, MAX_UNREAD_BYTES, MAX_UNWANTED_BYTES } from './peer-session.ts';
 import { content, hello, scene, until } from './testing/test-download.ts';

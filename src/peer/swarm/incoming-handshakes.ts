@@ -1,8 +1,8 @@
 import { HANDSHAKE_BYTES, mayBeHandshake, readHandshake } from '../../bittorrent/peer-wire.ts';
 import { boundByDescriptors } from '../../net/descriptor-limit.ts';
 import { SilentConnections } from '../../net/tcp/silent-connections.ts';
-import { TLS_START, type TlsDoors } from '../encryption/tls-doors.ts';
-import type { PeerLink, PeerLinkEvents } from '../transport/peer-transport.ts';
+import { TLS_START, type TlsDoors } from '../base/encryption/tls-doors.ts';
+import type { PeerLink, PeerLinkEvents } from '../base/transport/peer-transport.ts';
 import { HANDSHAKE_MS } from './peer-session.ts';
 
 /** Links that may wait for their handshake. One more closes the oldest link of the address that has the most. */

@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import { formatEndpoint } from '../../bittorrent/magnet.ts';
 import { LazyMap } from '../../runtime/lazy-collections.ts';
-import { LOCAL, type PeerNumber } from '../picking/active-piece.ts';
-import { Blame } from '../picking/blame.ts';
-import { type Fault, type JudgedPeer, Trust } from '../picking/trust.ts';
 import type { BlockSource } from './block-source.ts';
 import type { PeerSession } from './peer-session.ts';
+import { LOCAL, type PeerNumber } from './picking/active-piece.ts';
+import { Blame } from './picking/blame.ts';
+import { type Fault, type JudgedPeer, Trust } from './picking/trust.ts';
 
 /** Sessions whose peers are remembered, even after they end, because their blocks may prove corrupt later. */
 const MAX_REMEMBERED_SESSIONS = 1000;

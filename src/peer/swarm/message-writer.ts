@@ -10,7 +10,7 @@ import {
   writePieceIndex,
   writeSignal,
 } from '../../bittorrent/peer-wire.ts';
-import type { FileRange, PeerLink } from '../transport/peer-transport.ts';
+import type { FileRange, PeerLink } from '../base/transport/peer-transport.ts';
 import type { RequestChannel } from './block-requests.ts';
 
 /** Room for a few hundred requests. More messages in one turn take several writes. */

@@ -15,9 +15,9 @@ import {
 } from '../../bittorrent/metadata-exchange.ts';
 import { encodeExtended, encodeHandshake, HAVE_NONE, type Handshake } from '../../bittorrent/peer-wire.ts';
 import { PeerWireParser, type PeerWireReceiver } from '../../bittorrent/peer-wire-parser.ts';
-import { BlobChannel, type BlobHolder } from '../folders/exchange/blob-channel.ts';
-import { isSwarmkeeper } from '../new-peer-id.ts';
-import { type PeerLink, type PeerLinkEvents, WANTED_UNSENT_BYTES } from '../transport/peer-transport.ts';
+import { isSwarmkeeper } from '../base/new-peer-id.ts';
+import { type PeerLink, type PeerLinkEvents, WANTED_UNSENT_BYTES } from '../base/transport/peer-transport.ts';
+import { BlobChannel, type BlobHolder } from './blobs/blob-channel.ts';
 import { MessageWriter } from './message-writer.ts';
 
 /** Requests in flight to one peer. */

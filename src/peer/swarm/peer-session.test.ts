@@ -23,10 +23,10 @@ import {
   REQUEST,
 } from '../../bittorrent/peer-wire.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
-import { DownloadManager, type DownloadManagerOptions } from '../download-manager.ts';
-import { MAX_QUEUED_REQUESTS } from '../exchange/upload-queue.ts';
+import { MemoryPeerNetwork } from '../base/transport/memory-peer-transport.ts';
+import { DownloadManager, type DownloadManagerOptions } from '../content/download-manager.ts';
 import { testContent } from '../store/testing/test-content.ts';
-import { MemoryPeerNetwork } from '../transport/memory-peer-transport.ts';
+import { MAX_QUEUED_REQUESTS } from './exchange/upload-queue.ts';
 import { LARGE_REQUEST_BYTES } from './session-extensions.ts';
 import { TestPeer } from './testing/test-peer.ts';
 

@@ -14,19 +14,19 @@ import {
   writeBitfieldHeader,
 } from '../../bittorrent/peer-wire.ts';
 import { PeerWireParser, type PeerWireReceiver } from '../../bittorrent/peer-wire-parser.ts';
-import { SpeedMeter } from '../exchange/speed-meter.ts';
-import type { PeerNumber } from '../picking/active-piece.ts';
-import { Bitfield } from '../picking/bitfield.ts';
-import { RemotePieces } from '../picking/remote-pieces.ts';
-import type { JudgedPeer } from '../picking/trust.ts';
-import { isNearby } from '../transport/nearby.ts';
-import { type PeerLink, type PeerLinkEvents, WANTED_UNSENT_BYTES } from '../transport/peer-transport.ts';
+import { Bitfield } from '../base/bitfield.ts';
+import { isNearby } from '../base/transport/nearby.ts';
+import { type PeerLink, type PeerLinkEvents, WANTED_UNSENT_BYTES } from '../base/transport/peer-transport.ts';
 import { type ArrivalOwner, BlockArrival, SLOW_BLOCK_MS } from './block-arrival.ts';
 import { BlockRequests } from './block-requests.ts';
 import type { BlockSource } from './block-source.ts';
 import { BlockUploads } from './block-uploads.ts';
 import type { DownloadStatus } from './download-status.ts';
+import { SpeedMeter } from './exchange/speed-meter.ts';
 import { MessageWriter } from './message-writer.ts';
+import type { PeerNumber } from './picking/active-piece.ts';
+import { RemotePieces } from './picking/remote-pieces.ts';
+import type { JudgedPeer } from './picking/trust.ts';
 import type { ReceiveBrake } from './receive-brake.ts';
 import { type ExtensionsOwner, LARGE_REQUEST_BYTES, SessionExtensions } from './session-extensions.ts';
 

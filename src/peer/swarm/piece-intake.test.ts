@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { BLOCK_BYTES } from '../../bittorrent/peer-wire.ts';
-import type { PieceFiller } from '../folders/reuse/piece-filler.ts';
-import { Bitfield } from '../picking/bitfield.ts';
-import { PiecePicker } from '../picking/piece-picker.ts';
+import { Bitfield } from '../base/bitfield.ts';
 import type { Storage } from '../store/storage.ts';
 import { testContent } from '../store/testing/test-content.ts';
 import { Judge } from './judge.ts';
+import { PiecePicker } from './picking/piece-picker.ts';
+import type { PieceFiller } from './piece-filler.ts';
 import { PieceIntake } from './piece-intake.ts';
 
 it('A piece gets the memory of one that was given up', () => {

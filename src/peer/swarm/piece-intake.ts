@@ -1,11 +1,11 @@
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
-import type { PieceFiller } from '../folders/reuse/piece-filler.ts';
-import type { PiecePicker } from '../picking/piece-picker.ts';
-import type { Fault } from '../picking/trust.ts';
 import { hashOfPiece } from '../store/piece-hash.ts';
 import type { Storage } from '../store/storage.ts';
 import { SharedBuffers } from '../store/threads/shared-buffers.ts';
 import type { Judge } from './judge.ts';
+import type { PiecePicker } from './picking/piece-picker.ts';
+import type { Fault } from './picking/trust.ts';
+import type { PieceFiller } from './piece-filler.ts';
 
 export interface PieceIntakeOptions {
   readonly info: TorrentInfo;

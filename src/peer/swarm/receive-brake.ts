@@ -1,5 +1,5 @@
 import { LazySet } from '../../runtime/lazy-collections.ts';
-import type { RateLimiter } from '../exchange/rate-limiter.ts';
+import type { RateLimiter } from './exchange/rate-limiter.ts';
 
 /** A link to a peer, or the connections to a web seed. */
 export interface Pausable {

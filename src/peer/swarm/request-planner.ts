@@ -1,13 +1,13 @@
 import { pieceBytes } from '../../bittorrent/content-layout.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
-import { requestBudget } from '../exchange/request-budget.ts';
-import type { SpeedMeter } from '../exchange/speed-meter.ts';
-import type { PeerNumber } from '../picking/active-piece.ts';
-import type { PieceSet } from '../picking/bitfield.ts';
-import { LONG_SECONDS, type PickFor } from '../picking/piece-picker.ts';
+import type { PieceSet } from '../base/bitfield.ts';
 import type { BlockSource } from './block-source.ts';
 import type { DownloadStatus } from './download-status.ts';
+import { requestBudget } from './exchange/request-budget.ts';
+import type { SpeedMeter } from './exchange/speed-meter.ts';
 import type { Judge } from './judge.ts';
+import type { PeerNumber } from './picking/active-piece.ts';
+import { LONG_SECONDS, type PickFor } from './picking/piece-picker.ts';
 import { sparedBytes } from './spared-seeds.ts';
 
 /** A peer that has had no blocks of its own to send for this long may be asked for those that slower peers still owe us. */

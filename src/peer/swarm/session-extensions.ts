@@ -19,11 +19,11 @@ import {
 import { type ExchangedPeer, encodePeerExchange, parsePeerExchange } from '../../bittorrent/peer-exchange.ts';
 import { BLOCK_BYTES, readUint32 } from '../../bittorrent/peer-wire.ts';
 import { MAX_BLOCK_BYTES } from '../../bittorrent/peer-wire-parser.ts';
-import { MAX_QUEUED_REQUESTS } from '../exchange/upload-queue.ts';
-import { BlobChannel } from '../folders/exchange/blob-channel.ts';
-import { PexListener } from '../sources/pex/pex-listener.ts';
-import { PexTeller } from '../sources/pex/pex-teller.ts';
+import { BlobChannel } from './blobs/blob-channel.ts';
 import type { DownloadStatus } from './download-status.ts';
+import { MAX_QUEUED_REQUESTS } from './exchange/upload-queue.ts';
+import { PexListener } from './pex/pex-listener.ts';
+import { PexTeller } from './pex/pex-teller.ts';
 
 /** Longest request between swarmkeeper peers. */
 export const LARGE_REQUEST_BYTES = MAX_BLOCK_BYTES;

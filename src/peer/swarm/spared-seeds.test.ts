@@ -4,9 +4,9 @@ import { describe, it, type TestContext } from 'node:test';
 import { waitFor } from '../../../test/harness/wait-for.ts';
 import { BLOCK_BYTES, HAVE_ALL, HAVE_NONE } from '../../bittorrent/peer-wire.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
-import { DownloadManager } from '../download-manager.ts';
+import { MemoryPeerNetwork } from '../base/transport/memory-peer-transport.ts';
+import { DownloadManager } from '../content/download-manager.ts';
 import { testContent } from '../store/testing/test-content.ts';
-import { MemoryPeerNetwork } from '../transport/memory-peer-transport.ts';
 import { LEAST_BLOCKS, SPARED_BLOCKS } from './spared-seeds.ts';
 import { TestPeer } from './testing/test-peer.ts';
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { BLOCK_BYTES } from '../../bittorrent/peer-wire.ts';
-import { Bitfield } from '../picking/bitfield.ts';
-import { PiecePicker } from '../picking/piece-picker.ts';
-import { RemotePieces } from '../picking/remote-pieces.ts';
+import { Bitfield } from '../base/bitfield.ts';
 import { testContent } from '../store/testing/test-content.ts';
 import type { DownloadStatus } from './download-status.ts';
 import type { PeerSession } from './peer-session.ts';
+import { PiecePicker } from './picking/piece-picker.ts';
+import { RemotePieces } from './picking/remote-pieces.ts';
 import { PATIENCE_MS, SPARING_MS, TurnTaking } from './turn-taking.ts';
 
 const { info } = testContent([{ path: [], length: 3 * BLOCK_BYTES }], { pieceLength: BLOCK_BYTES });

@@ -1,12 +1,12 @@
 import type { Block } from '../../bittorrent/peer-wire.ts';
 import { LazyMap, LazySet } from '../../runtime/lazy-collections.ts';
-import type { SpeedMeter } from '../exchange/speed-meter.ts';
-import { Turns } from '../exchange/turns.ts';
-import type { PeerNumber } from '../picking/active-piece.ts';
-import { Bitfield, type PieceSet } from '../picking/bitfield.ts';
+import { Bitfield, type PieceSet } from '../base/bitfield.ts';
 import type { BlockSource } from './block-source.ts';
 import type { DownloadStatus } from './download-status.ts';
+import type { SpeedMeter } from './exchange/speed-meter.ts';
+import { Turns } from './exchange/turns.ts';
 import type { PeerSession } from './peer-session.ts';
+import type { PeerNumber } from './picking/active-piece.ts';
 
 /** If the other peers are too slow for this long, we also ask the publisher for pieces that they have. */
 export const SPARING_MS = 10_000;

@@ -4,10 +4,10 @@ import { describe, it, type TestContext } from 'node:test';
 import { waitFor } from '../../../test/harness/wait-for.ts';
 import { encodeHandshake, HANDSHAKE_BYTES, HAVE_ALL, HAVE_NONE, writeSignal } from '../../bittorrent/peer-wire.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
-import { DownloadManager } from '../download-manager.ts';
+import { MemoryPeerNetwork } from '../base/transport/memory-peer-transport.ts';
+import type { PeerLink } from '../base/transport/peer-transport.ts';
+import { DownloadManager } from '../content/download-manager.ts';
 import { testContent } from '../store/testing/test-content.ts';
-import { MemoryPeerNetwork } from '../transport/memory-peer-transport.ts';
-import type { PeerLink } from '../transport/peer-transport.ts';
 import { MessageWriter } from './message-writer.ts';
 
 const content = testContent([{ path: [], length: 100_000 }], { pieceLength: 64 * 1024 });

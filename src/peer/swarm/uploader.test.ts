@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { BLOCK_HEADER_BYTES, type Block } from '../../bittorrent/peer-wire.ts';
-import { RateLimiter } from '../exchange/rate-limiter.ts';
-import { SpeedMeter } from '../exchange/speed-meter.ts';
-import { UploadQueue } from '../exchange/upload-queue.ts';
-import type { FileRange } from '../transport/peer-transport.ts';
+import type { FileRange } from '../base/transport/peer-transport.ts';
+import { RateLimiter } from './exchange/rate-limiter.ts';
+import { SpeedMeter } from './exchange/speed-meter.ts';
+import { UploadQueue } from './exchange/upload-queue.ts';
 import type { PeerSession } from './peer-session.ts';
 import { UPLOAD_MEMORY_BYTES, UPLOAD_READ_BYTES, Uploader } from './uploader.ts';
 

@@ -1,8 +1,8 @@
 import { BLOCK_HEADER_BYTES, type Block, writeBlockHeader } from '../../bittorrent/peer-wire.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
-import type { RateLimiter } from '../exchange/rate-limiter.ts';
+import { type FileRange, WANTED_UNSENT_BYTES } from '../base/transport/peer-transport.ts';
 import { SharedBuffers } from '../store/threads/shared-buffers.ts';
-import { type FileRange, WANTED_UNSENT_BYTES } from '../transport/peer-transport.ts';
+import type { RateLimiter } from './exchange/rate-limiter.ts';
 import type { PeerSession } from './peer-session.ts';
 import { LARGE_REQUEST_BYTES } from './session-extensions.ts';
 

@@ -3,9 +3,9 @@ import { cpSync, readdirSync, readFileSync, renameSync, rmSync, statSync, utimes
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { PLACE_BYTES } from '../../../src/bittorrent/publication.ts';
-import { listEntries, makeEntries } from '../../../src/peer/folders/tree/testing/disk-tree.ts';
-import { entriesOf, readEntries, writeEntries } from '../../../src/peer/folders/update/testing/random-trees.ts';
-import { PLACES_FILE, PlaceKeys } from '../../../src/peer/place-keys.ts';
+import { PLACES_FILE, PlaceKeys } from '../../../src/peer/content/signing/place-keys.ts';
+import { listEntries, makeEntries } from '../../../src/peer/disk/tree/testing/disk-tree.ts';
+import { entriesOf, readEntries, writeEntries } from '../../../src/peer/paths/update/testing/random-trees.ts';
 import { currentPath, partPath } from '../../../src/peer/store/testing/part-path.ts';
 import { Logger, SILENT } from '../../../src/runtime/logger.ts';
 import { doneOf, Stage } from '../../peer/stage.ts';

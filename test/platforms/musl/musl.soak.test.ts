@@ -43,7 +43,7 @@ describe('With musl', { skip }, () => {
   test('the native calls pass their own tests', () => {
     const files = [
       'src/net/udp/udp-socket.test.ts',
-      'src/peer/store/disk-files.test.ts',
+      'src/peer/disk/disk-files.test.ts',
       'src/peer/store/cached-files.test.ts',
       'src/peer/store/native-fallbacks.system.test.ts',
     ];

@@ -1,12 +1,12 @@
 import { realpath } from 'node:fs/promises';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { makeFolder } from '../../../runtime/make-folder.ts';
-import type { Peer } from '../../peer.ts';
 import { meetingsOf } from '../../sending/meetings-of.ts';
 import type { OfferPlace } from '../../sending/offer-datagrams.ts';
 import { PrivateReceiver } from '../../sending/private/private-receiver.ts';
 import { SigningSenders } from '../../sending/private/signing-senders.ts';
 import { ReceivedOffers, type UndecidedOffer } from '../../sending/received-offers.ts';
+import type { Peer } from '../peer.ts';
 import { PeerError } from '../peer-error.ts';
 import { AllowedFolders, requireAbsolute } from './allowed-folders.ts';
 import { DiskWatch } from './disk-watch.ts';

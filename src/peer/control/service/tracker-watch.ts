@@ -1,5 +1,5 @@
 import { formatEndpoint } from '../../../bittorrent/magnet.ts';
-import type { PeerInfoRequester } from '../../peer-info-requester.ts';
+import type { PeerInfoRequester } from '../../discovery/peer-info-requester.ts';
 
 const LOOK_EVERY_MS = 5_000;
 

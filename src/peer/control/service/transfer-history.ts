@@ -1,5 +1,5 @@
-import type { Peer } from '../../peer.ts';
 import { MAX_SAMPLES, SAMPLE_MS } from '../limits.ts';
+import type { Peer } from '../peer.ts';
 
 /** Bytes received and sent in SAMPLE_MS. */
 type TransferSample = [received: number, sent: number];

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { checkPath, TorrentPathError } from '../../../bittorrent/torrent-paths.ts';
 import { renamePatiently, renamePatientlySync } from '../../../runtime/rename-patiently.ts';
-import { LOCAL_PATHS } from '../../store/local-paths.ts';
+import { LOCAL_PATHS } from '../../disk/local-paths.ts';
 import { MAX_SAME_NAME, numberedName } from '../../store/ownership/saved-name.ts';
 import { NameTakenError, PeerError } from '../peer-error.ts';
 

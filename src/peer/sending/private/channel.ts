@@ -1,7 +1,7 @@
 import { createHmac } from 'node:crypto';
 import { deriveKey, type MemberKey } from '../../../cluster/transport/member-key.ts';
-import { type TlsKey, tlsKey } from '../../encryption/tls-doors.ts';
-import type { TlsLink } from '../../encryption/tls-link.ts';
+import { type TlsKey, tlsKey } from '../../base/encryption/tls-doors.ts';
+import type { TlsLink } from '../../base/encryption/tls-link.ts';
 import { ChannelError, type ChannelMessage, ChannelParser, encodeChannelMessage } from './channel-messages.ts';
 
 /** A side that lets more than this pile up is not reading, or is flooding us. */

@@ -2,7 +2,7 @@
 
 import { timingSafeEqual } from 'node:crypto';
 import { isSignedBy, type SigningKey } from '../../../runtime/ed25519.ts';
-import { type TlsKey, tlsKey } from '../../encryption/tls-doors.ts';
+import { type TlsKey, tlsKey } from '../../base/encryption/tls-doors.ts';
 import type { Channel } from './channel.ts';
 
 type Role = 'sender' | 'recipient';

@@ -6,7 +6,7 @@ import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { describe, type TestContext, test } from 'node:test';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { generateMemberKey } from '../../../cluster/transport/member-key.ts';
-import type { TlsKey } from '../../encryption/tls-doors.ts';
+import type { TlsKey } from '../../base/encryption/tls-doors.ts';
 import { acceptNext, HOST, Machines, rowOf, type TestMachine } from '../testing/machines.ts';
 import { Channel, channelKey } from './channel.ts';
 import type { ChannelMessage } from './channel-messages.ts';

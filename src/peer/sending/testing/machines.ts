@@ -5,11 +5,11 @@ import { waitFor } from '../../../../test/harness/wait-for.ts';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { Logger, SILENT } from '../../../runtime/logger.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
+import { PLACES_FILE, PlaceKeys } from '../../content/signing/place-keys.ts';
 import { LocalPeer } from '../../control/local-peer.ts';
+import { Peer } from '../../control/peer.ts';
 import type { Delivery, MachineStatus } from '../../control/peer-control.ts';
 import type { PeerService } from '../../control/service/peer-service.ts';
-import { Peer } from '../../peer.ts';
-import { PLACES_FILE, PlaceKeys } from '../../place-keys.ts';
 
 export const HOST = '127.0.0.1';
 

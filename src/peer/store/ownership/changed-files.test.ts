@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { layOut } from '../../../bittorrent/content-layout.ts';
-import type { FileState } from '../file-layer.ts';
+import type { FileState } from '../../disk/file-layer.ts';
 import type { StoreError } from '../threads/storage-messages.ts';
 import { ChangedFiles, LONGEST_PAUSE, LONGEST_RESTORE_MS, REST_MS } from './changed-files.ts';
 

@@ -1,6 +1,6 @@
 import { type ContentLayout, fileSpans, pieceBytes, piecesOf } from '../../../bittorrent/content-layout.ts';
-import { Bitfield } from '../../picking/bitfield.ts';
-import type { FileState } from '../file-layer.ts';
+import { Bitfield } from '../../base/bitfield.ts';
+import type { FileState } from '../../disk/file-layer.ts';
 import { StoreError } from '../threads/storage-messages.ts';
 import { changeError, type FileStates } from './sealed-files.ts';
 

@@ -1,10 +1,10 @@
 import { piecesOf } from '../../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import { LazySet } from '../../../runtime/lazy-collections.ts';
-import type { KnownFiles } from '../../database.ts';
-import { Bitfield } from '../../picking/bitfield.ts';
+import { Bitfield } from '../../base/bitfield.ts';
+import type { FileLayer } from '../../disk/file-layer.ts';
 import type { ChunkRows, DoubtedChunks } from '../chunk-rows.ts';
-import type { FileLayer } from '../file-layer.ts';
+import type { KnownFiles } from '../database.ts';
 import type { FileNews } from '../threads/storage-messages.ts';
 import type { OwnFiles } from './own-files.ts';
 import type { FileStates } from './sealed-files.ts';

@@ -1,7 +1,7 @@
 import { type ContentLayout, pieceBytes, piecesOf } from '../../../bittorrent/content-layout.ts';
 import { BLOCK_BYTES } from '../../../bittorrent/peer-wire.ts';
-import type { Bitfield } from '../../picking/bitfield.ts';
-import type { ByteRange, FileLayer } from '../file-layer.ts';
+import type { Bitfield } from '../../base/bitfield.ts';
+import type { ByteRange, FileLayer } from '../../disk/file-layer.ts';
 import type { PartNames } from '../part-names.ts';
 
 /**

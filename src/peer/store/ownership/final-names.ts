@@ -1,6 +1,6 @@
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import { LazyMap } from '../../../runtime/lazy-collections.ts';
-import { FileError, type FileLayer, type FileState, isSameState } from '../file-layer.ts';
+import { FileError, type FileLayer, type FileState, isSameState } from '../../disk/file-layer.ts';
 import type { PartNames } from '../part-names.ts';
 import { NOT_OURS, type OwnFiles } from './own-files.ts';
 import type { VerifiedFiles } from './verified-files.ts';

@@ -1,5 +1,5 @@
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
-import type { Saved } from '../../database.ts';
+import type { Saved } from '../database.ts';
 import { type OwnFilesOptions, TOP_FOLDER } from './own-files.ts';
 
 /**

@@ -4,8 +4,8 @@ import { join, relative } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import type { SourceFile } from '../../../bittorrent/metainfo-create.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
-import { DiskFiles } from '../disk-files.ts';
-import { identityOf, isNumber } from '../file-identity.ts';
+import { DiskFiles } from '../../disk/disk-files.ts';
+import { identityOf, isNumber } from '../../disk/file-identity.ts';
 import {
   FileError,
   type FileIdentity,
@@ -13,7 +13,7 @@ import {
   type FileState,
   type NewFile,
   type WrittenFile,
-} from '../file-layer.ts';
+} from '../../disk/file-layer.ts';
 import { Download, PIECE } from '../testing/test-download.ts';
 
 /** A disk without times of birth, at its worst: a new file gets the number of the former one at its path. */

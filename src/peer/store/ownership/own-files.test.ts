@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import type { SourceFile } from '../../../bittorrent/metainfo-create.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
-import type { PeerDatabase } from '../../database.ts';
-import { Bitfield } from '../../picking/bitfield.ts';
-import type { DiskFiles } from '../disk-files.ts';
-import { FileError } from '../file-layer.ts';
+import { Bitfield } from '../../base/bitfield.ts';
+import type { DiskFiles } from '../../disk/disk-files.ts';
+import { FileError } from '../../disk/file-layer.ts';
+import type { PeerDatabase } from '../database.ts';
 import { Download, PIECE } from '../testing/test-download.ts';
 import { noteFormerFiles } from './former-files.ts';
 

@@ -1,10 +1,10 @@
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import { LazyMap, LazySet } from '../../../runtime/lazy-collections.ts';
-import type { PeerDatabase } from '../../database.ts';
-import type { Bitfield } from '../../picking/bitfield.ts';
-import { isNumber } from '../file-identity.ts';
-import { FileError, type FileIdentity, type FileLayer, type FilePath } from '../file-layer.ts';
+import type { Bitfield } from '../../base/bitfield.ts';
+import { isNumber } from '../../disk/file-identity.ts';
+import { FileError, type FileIdentity, type FileLayer, type FilePath } from '../../disk/file-layer.ts';
+import type { PeerDatabase } from '../database.ts';
 import type { PartNames } from '../part-names.ts';
 import { FileEvidence } from './file-evidence.ts';
 import { filledAs, formatRecord, GIVEN_BACK, type MadeRecord, madeAs, parseRecord } from './made-record.ts';

@@ -1,4 +1,4 @@
-import { isNumber } from '../file-identity.ts';
+import { isNumber } from '../../disk/file-identity.ts';
 import type { MadeRecord } from './made-record.ts';
 
 // Decides whose a file is. Downloads, updates and removal all ask here, and only gather the facts. ../README.md explains the rules.

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import { withEnding } from '../../../bittorrent/repaired-paths.ts';
 import { foldCase } from '../../../bittorrent/torrent-paths.ts';
-import type { PeerDatabase } from '../../database.ts';
-import { FileError } from '../file-layer.ts';
+import { FileError } from '../../disk/file-layer.ts';
+import type { PeerDatabase } from '../database.ts';
 import { singlePartName } from '../part-names.ts';
 
 // Chooses the name of a content's file or folder on this disk. The name in the torrent was chosen by a stranger.

@@ -1,5 +1,5 @@
 import type { ContentFile } from '../../../bittorrent/content-layout.ts';
-import { FileError, type FileLayer, type FilePath, type FileState, isSameState } from '../file-layer.ts';
+import { FileError, type FileLayer, type FilePath, type FileState, isSameState } from '../../disk/file-layer.ts';
 import type { PartNames } from '../part-names.ts';
 
 /** A file is checked for changes at most this often while it is read, so wrong data is sent for no longer than this. */

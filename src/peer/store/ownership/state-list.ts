@@ -1,7 +1,7 @@
 // The states of all files of a content in one text. As objects, they would take more than twice the memory, and much more while they
 // pass to another thread.
 
-import type { FileState } from '../file-layer.ts';
+import type { FileState } from '../../disk/file-layer.ts';
 
 const MISSING = '-';
 /** Short texts are joined early, so that few of them exist at a time. */

@@ -1,7 +1,7 @@
 import type { ContentFile } from '../../../bittorrent/content-layout.ts';
 import { LazySet } from '../../../runtime/lazy-collections.ts';
-import type { FileStamp } from '../../database.ts';
-import { type FileLayer, type FileState, isSameState } from '../file-layer.ts';
+import { type FileLayer, type FileState, isSameState } from '../../disk/file-layer.ts';
+import type { FileStamp } from '../database.ts';
 import type { PartNames } from '../part-names.ts';
 import type { FileStates } from './sealed-files.ts';
 import { listStates, type StateList } from './state-list.ts';

@@ -7,7 +7,7 @@ import {
   type FilePath,
   type FileState,
   type WrittenFile,
-} from '../file-layer.ts';
+} from '../../disk/file-layer.ts';
 
 /** A power cut keeps or loses whole sectors. */
 const SECTOR_BYTES = 512;

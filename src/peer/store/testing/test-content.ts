@@ -3,7 +3,7 @@ import { pieceBytes } from '../../../bittorrent/content-layout.ts';
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import { parseInfo, type Sent, type TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import { encodeInfo, encodeMetainfo, planContent, type SourceFile } from '../../../bittorrent/metainfo-create.ts';
-import type { FileLayer, FileState } from '../file-layer.ts';
+import type { FileLayer, FileState } from '../../disk/file-layer.ts';
 
 /** A generated content for tests. */
 export interface TestContent {

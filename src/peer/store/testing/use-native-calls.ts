@@ -9,7 +9,7 @@ import { hasNativeSockets, loadNative } from '../../../net/platform.ts';
 import { isOwnConnection } from '../../../net/tcp/connection-owner.ts';
 import { ENDPOINT_BYTES } from '../../../net/udp/datagram-slots.ts';
 import { openBurstSocket, openUdpSocket } from '../../../net/udp/open-udp-socket.ts';
-import { DiskFiles, SYNC_ALL_FROM } from '../disk-files.ts';
+import { DiskFiles, SYNC_ALL_FROM } from '../../disk/disk-files.ts';
 
 // Does every job that has a native call, and checks its result.
 
@@ -28,13 +28,13 @@ export async function useNativeCalls(folder: string): Promise<boolean> {
 }
 
 async function useFiles(folder: string): Promise<void> {
-  const files = new DiskFiles({ folder, calls: await import('../linux-file-calls.ts') });
+  const files = new DiskFiles({ folder, calls: await import('../../disk/linux-file-calls.ts') });
   const paths = Array.from({ length: SYNC_ALL_FROM }, (_, i) => [String(i)]);
   for (const [i, path] of paths.entries()) assert.ok(files.create(path, i < 2 ? BYTES.length : 1));
   assert.equal(files.length(paths[0]), BYTES.length);
   files.write(paths[0], 0, BYTES);
   // Written pages stay in the cache until they are synced. An upload that has begun to send them must be able to read them.
-  const { isCached, readCached } = await import('../linux-cached-read.ts');
+  const { isCached, readCached } = await import('../../disk/linux-cached-read.ts');
   const fd = files.descriptor(paths[0]);
   if (isCached(fd, 0, BYTES.length)) {
     const into = Buffer.alloc(BYTES.length);
@@ -44,7 +44,7 @@ async function useFiles(folder: string): Promise<void> {
   files.write(paths[1], 0, BYTES);
   files.write(paths[1], 0, new Uint8Array(BYTES.length));
   assert.ok(readFileSync(join(folder, '1')).equals(Buffer.alloc(BYTES.length)));
-  const { endOfHole } = await import('../../create-torrent/linux-holes.ts');
+  const { endOfHole } = await import('../create-torrent/linux-holes.ts');
   assert.equal(endOfHole(fd, 0), 0);
   files.sync(paths);
   assert.deepEqual([files.rename(paths[2], paths[0], false), files.rename(paths[2], ['new'], false)], [false, true]);

@@ -1,7 +1,7 @@
 // Each call to the reading thread brings the few files that it needs, so that thread never holds the whole list of a large folder.
 
 import type { ContentFile } from '../../../bittorrent/content-layout.ts';
-import type { FileLayer } from '../file-layer.ts';
+import type { FileLayer } from '../../disk/file-layer.ts';
 import { type Seal, SealedFiles } from '../ownership/sealed-files.ts';
 import { PartNames } from '../part-names.ts';
 import type { ContentToRead } from './storage-messages.ts';

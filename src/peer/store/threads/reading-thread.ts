@@ -1,8 +1,8 @@
 import { workerData } from 'node:worker_threads';
 import { answerCalls } from '../../../runtime/answer-calls.ts';
 import { Logger } from '../../../runtime/logger.ts';
+import { DiskFiles } from '../../disk/disk-files.ts';
 import { readContent } from '../content-reader.ts';
-import { DiskFiles } from '../disk-files.ts';
 import { FilesToRead } from './files-to-read.ts';
 import { type ContentToRead, notOpen, type ReadingCalls, type StoreThreadOptions } from './storage-messages.ts';
 

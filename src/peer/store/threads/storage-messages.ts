@@ -1,13 +1,13 @@
 import type { LogSettings } from '../../../runtime/logger.ts';
-import type { Content, RenamedPaths } from '../../database.ts';
-import type { Place } from '../../folders/disk/place.ts';
-import type { EarlierQuery } from '../../folders/exchange/earlier-blob.ts';
-import type { NotCopiedGroup } from '../../folders/tree/not-copied.ts';
-import type { NotCopied } from '../../folders/tree/tree.ts';
-import type { LiveRecord, NewRecord, PlacedRecord } from '../../folders/update/records.ts';
+import type { NotCopiedGroup } from '../../disk/tree/not-copied.ts';
+import type { NotCopied } from '../../disk/tree/tree.ts';
+import type { Place } from '../../disk/work-folders/place.ts';
+import type { Content, RenamedPaths } from '../database.ts';
+import type { EarlierQuery } from '../earlier-blob.ts';
 import type { StoredVersion } from '../earlier-version.ts';
 import type { FileStates } from '../ownership/sealed-files.ts';
 import type { StateList } from '../ownership/state-list.ts';
+import type { LiveRecord, NewRecord, PlacedRecord } from '../stage/records.ts';
 
 // What the threads that hash, write and read offer to the network thread. Data is in shared memory, so it is never copied.
 

@@ -8,22 +8,22 @@ import { answerCalls } from '../../../runtime/answer-calls.ts';
 import { Logger } from '../../../runtime/logger.ts';
 import { atOnce, inTurns, type Steps } from '../../../runtime/steps.ts';
 import { type Answers, moving } from '../../../runtime/thread-messages.ts';
-import { PEER_FILE, PeerDatabase } from '../../database.ts';
-import { earlierBlob } from '../../folders/exchange/earlier-blob.ts';
-import { manifestHash } from '../../folders/manifest/manifest-hash.ts';
-import { readManifest } from '../../folders/manifest/parse-manifest.ts';
-import { condensed, isWorthRetrying } from '../../folders/tree/not-copied.ts';
-import { installRecord, isUnfinished, liveRecord, recordAt } from '../../folders/update/records.ts';
-import { Bitfield } from '../../picking/bitfield.ts';
+import { Bitfield } from '../../base/bitfield.ts';
+import { manifestHash } from '../../base/manifest/manifest-hash.ts';
+import { readManifest } from '../../base/manifest/parse-manifest.ts';
+import { DiskFiles, type FileCalls } from '../../disk/disk-files.ts';
+import { awayDisk, diskGuard, mountsOf, unmountedError } from '../../disk/mount-points.ts';
+import { condensed, isWorthRetrying } from '../../disk/tree/not-copied.ts';
 import { AppliedManifest } from '../applied-manifest.ts';
 import { ChunkStore } from '../chunk-store.ts';
 import { collectGarbage, LONG_LIST } from '../collect-garbage.ts';
-import { DiskFiles, type FileCalls } from '../disk-files.ts';
+import { PEER_FILE, PeerDatabase } from '../database.ts';
+import { earlierBlob } from '../earlier-blob.ts';
 import { earlierVersions, storedVersion } from '../earlier-version.ts';
 import { infoSavedAs, knownInfo } from '../known-info.ts';
-import { awayDisk, diskGuard, mountsOf, unmountedError } from '../mount-points.ts';
 import { noteFormerFiles } from '../ownership/former-files.ts';
 import { placeDownload, placedAs, placedAsBefore } from '../place-content.ts';
+import { installRecord, isUnfinished, liveRecord, recordAt } from '../stage/records.ts';
 import { inOrderOfContent } from './content-turns.ts';
 import {
   type ContentToOpen,
@@ -60,7 +60,7 @@ interface OpenContent {
   failure: unknown;
 }
 
-const calls: FileCalls = (await loadNative(() => import('../linux-file-calls.ts'))) ?? {};
+const calls: FileCalls = (await loadNative(() => import('../../disk/linux-file-calls.ts'))) ?? {};
 const { dataFolder, logging } = workerData as WritingThreadOptions;
 const logger = new Logger(logging, 'writing');
 const database = PeerDatabase.open(join(dataFolder, PEER_FILE));

@@ -5,9 +5,9 @@ import type { TestContext } from 'node:test';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
 import type { Block } from '../../../bittorrent/peer-wire.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
-import { DownloadManager } from '../../download-manager.ts';
+import { MemoryPeerNetwork } from '../../base/transport/memory-peer-transport.ts';
+import { DownloadManager } from '../../content/download-manager.ts';
 import { type TestContent, testContent } from '../../store/testing/test-content.ts';
-import { MemoryPeerNetwork } from '../../transport/memory-peer-transport.ts';
 import type { Download, DownloadChoices, DownloadEvent } from '../download.ts';
 import { TestPeer } from './test-peer.ts';
 

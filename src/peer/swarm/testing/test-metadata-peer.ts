@@ -11,7 +11,7 @@ import {
   parseMetadataMessage,
 } from '../../../bittorrent/metadata-exchange.ts';
 import { encodeExtended } from '../../../bittorrent/peer-wire.ts';
-import type { PeerLink } from '../../transport/peer-transport.ts';
+import type { PeerLink } from '../../base/transport/peer-transport.ts';
 import { TestPeer } from './test-peer.ts';
 
 /** The message ID that others must use to send it metadata messages. */

@@ -10,7 +10,7 @@ import {
   writeBlockHeader,
 } from '../../../bittorrent/peer-wire.ts';
 import { PeerWireParser, type PeerWireReceiver } from '../../../bittorrent/peer-wire-parser.ts';
-import type { PeerLink } from '../../transport/peer-transport.ts';
+import type { PeerLink } from '../../base/transport/peer-transport.ts';
 import { MessageWriter } from '../message-writer.ts';
 
 /** A peer that a test controls: the test decides what it has and how it answers requests. */

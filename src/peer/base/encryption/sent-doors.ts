@@ -1,0 +1,119 @@
+import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { type ConnectOptions, PeerTransportError } from '../transport/peer-transport.ts';
+import type { TlsDoors, TlsKey } from './tls-doors.ts';
+import type { TlsLink } from './tls-link.ts';
+
+/** One run of `send`, as a way to a content. */
+export interface Access {
+  /** Also accepts another key, but only from this address. */
+  admit(host: string, key: TlsKey): void;
+  /** Ends it. The last one of a content keeps working until another is opened, so that begun downloads can finish. */
+  release(): void;
+}
+
+interface Run {
+  readonly key: TlsKey;
+  /** By address. */
+  readonly admitted: Map<string, TlsKey>;
+  isReleased: boolean;
+}
+
+interface Entrance {
+  /** Oldest first. A released one is the only one. */
+  runs: Run[];
+  closeDoors: (() => void)[];
+  /** With the identity of the key that each has proven. */
+  readonly links: Map<TlsLink, string>;
+}
+
+/** Decides which keys lead to each sent content. A content has none at first. When a key ends, so do the links that proved it. */
+export class SentDoors<Content extends object> {
+  readonly #doors: TlsDoors;
+  readonly #onLink: (link: TlsLink, content: Content) => void;
+  readonly #entrances = new WeakMap<Content, Entrance>();
+
+  /** @param onLink receives the incoming links that have proven a key of a content */
+  constructor(doors: TlsDoors, onLink: (link: TlsLink, content: Content) => void) {
+    this.#doors = doors;
+    this.#onLink = onLink;
+  }
+
+  /** Accepts links with this key, and opens links with it. */
+  open(content: Content, key: TlsKey): Access {
+    const run: Run = { key, admitted: new Map(), isReleased: false };
+    const entrance: Entrance = this.#entrances.get(content) ?? { runs: [], closeDoors: [], links: new Map() };
+    this.#entrances.set(content, entrance);
+    entrance.runs.push(run);
+    this.expire(content);
+    return {
+      admit: (host, other) => {
+        run.admitted.set(host, other);
+        this.#apply(content);
+      },
+      release: () => {
+        run.isReleased = true;
+        if (entrance.runs.length > 1) this.expire(content);
+      },
+    };
+  }
+
+  /** Returns the keys that lead to a content from every address. */
+  keysOf(content: Content): TlsKey[] {
+    return this.#entrances.get(content)?.runs.map(({ key }) => key) ?? [];
+  }
+
+  /** Ends the key that was released. */
+  expire(content: Content): void {
+    this.#keep(content, ({ isReleased }) => !isReleased);
+  }
+
+  /** Ends all keys of a content. */
+  close(content: Content): void {
+    this.#keep(content, () => false);
+    this.#entrances.delete(content);
+  }
+
+  /** Opens a link with the newest key. @throws {PeerTransportError} as `TlsDoors.connect` */
+  async connect(content: Content, endpoint: PeerEndpoint, options?: ConnectOptions): Promise<TlsLink> {
+    const key = this.keysOf(content).at(-1);
+    const link = key && (await this.#doors.connect(endpoint, key, options));
+    if (link && this.#enter(content, link, key)) return link;
+    throw new PeerTransportError('BROKEN', 'this content is not being sent to this machine now');
+  }
+
+  #keep(content: Content, stays: (run: Run) => boolean): void {
+    const entrance = this.#entrances.get(content);
+    if (entrance) entrance.runs = entrance.runs.filter(stays);
+    this.#apply(content);
+  }
+
+  /** Makes the doors and the links match the runs. */
+  #apply(content: Content): void {
+    const entrance = this.#entrances.get(content);
+    if (!entrance) return;
+    const { runs, links } = entrance;
+    for (const close of entrance.closeDoors) close();
+    entrance.closeDoors = runs
+      .flatMap(({ key, admitted }) => [key, ...new Set(admitted.values())])
+      .map((key) => this.#doors.open(key, (link) => this.#enter(content, link, key) && this.#onLink(link, content)));
+    for (const [link, identity] of links) if (!allows(runs, link, identity)) link.close();
+  }
+
+  /** @returns false if the link is not allowed; it is closed then */
+  #enter(content: Content, link: TlsLink, { identity }: TlsKey): boolean {
+    const entrance = this.#entrances.get(content);
+    if (!entrance || !allows(entrance.runs, link, identity)) {
+      link.close();
+      return false;
+    }
+    entrance.links.set(link, identity);
+    link.onClose(() => entrance.links.delete(link));
+    return true;
+  }
+}
+
+function allows(runs: readonly Run[], { remote }: TlsLink, identity: string): boolean {
+  return runs.some(
+    ({ key, admitted }) => key.identity === identity || admitted.get(remote.host)?.identity === identity,
+  );
+}

@@ -1,0 +1,121 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { waitFor } from '../../../../test/harness/wait-for.ts';
+import { encodeHandshake } from '../../../bittorrent/peer-wire.ts';
+import { assertFiles, KIB, peer, reached, seeder } from '../../content/testing/test-managers.ts';
+import { testContent } from '../../store/testing/test-content.ts';
+import { IncomingHandshakes } from '../../swarm/incoming-handshakes.ts';
+import { MemoryPeerNetwork } from '../transport/memory-peer-transport.ts';
+import { openPeerTransport } from '../transport/open-peer-transport.ts';
+import { peerTransportConformance } from '../transport/peer-transport.conformance.ts';
+import type { PeerLink, PeerTransport } from '../transport/peer-transport.ts';
+import { TcpPeerTransport } from '../transport/tcp-peer-transport.ts';
+import { EncryptingTransport } from './encrypting-transport.ts';
+import { TlsDoors, type TlsKey, tlsKey } from './tls-doors.ts';
+
+const KEY = tlsKey(randomBytes(32), 'test');
+const HOST = '127.0.0.1';
+
+function withTls(inner: PeerTransport): PeerTransport {
+  const doors = new TlsDoors(inner);
+  return {
+    connect: (endpoint, options) => doors.connect(endpoint, KEY, options),
+    listen(host, port, onLink) {
+      doors.open(KEY, onLink);
+      const incoming = new IncomingHandshakes(() => undefined, doors);
+      return inner.listen(host, port, (link) => incoming.enter(link));
+    },
+  };
+}
+
+for (const mode of ['tcp', 'utp'] as const) {
+  peerTransportConformance(`Peers over TLS and ${mode}`, () => ({
+    near: withTls(openPeerTransport(mode)),
+    far: withTls(openPeerTransport(mode)),
+    host: HOST,
+  }));
+}
+
+it('A connection that breaks together with its handshake is not opened', async () => {
+  const network = new MemoryPeerNetwork();
+  const far = network.transport('far');
+  const doors = new TlsDoors(far);
+  doors.open(KEY, (link) => link.close());
+  const incoming = new IncomingHandshakes(() => undefined, doors);
+  const brokenRecord = Uint8Array.of(0x17, 0x03, 0x03, 0, 32, ...new Uint8Array(32));
+  const listener = await far.listen('far', 0, (link) => {
+    const write = link.write.bind(link);
+    link.write = (parts, done) => write([Buffer.concat([...parts, brokenRecord])], done);
+    incoming.enter(link);
+  });
+  const opened = new TlsDoors(network.transport('near')).connect(listener, KEY);
+  await assert.rejects(
+    opened.then((link) => link.exported(32, 'test', new Uint8Array(0))),
+    { code: 'BROKEN' },
+  );
+});
+
+describe('A sent content', () => {
+  const files = [{ path: [], length: 600 * KIB }];
+  const sent = { from: 'pc-1', secret: randomBytes(32) };
+  const content = testContent(files, { pieceLength: 32 * KIB, sent });
+  const { infoHash } = content.info;
+
+  /** Asks for a content, and returns the number of bytes that arrive before the link closes or the reply begins. */
+  async function replyBytes(link: PeerLink, wanted = infoHash): Promise<number> {
+    const { promise, resolve } = Promise.withResolvers<number>();
+    const features = { extended: true, fast: true, dht: false };
+    link.write([encodeHandshake({ infoHash: wanted, peerId: randomBytes(20), features })]);
+    link.start({ chunk: ({ length }) => resolve(length), drained: () => {}, closed: () => resolve(0) });
+    return await promise.finally(() => link.close());
+  }
+
+  async function receive(t: TestContext, from: { port: number }, wanted = content, options = {}) {
+    const { manager, folder } = await peer(t, options);
+    const peers = [{ host: HOST, port: from.port }];
+    const place = { infoHash: wanted.info.infoHash, folder: join(folder, 'files'), peers, sent };
+    const received = await manager.enter(place, {}, 'paused');
+    manager.sentDoors.open(received, KEY);
+    await received.resume();
+    return received;
+  }
+
+  for (const mode of ['tcp', 'utp'] as const) {
+    it(`arrives over ${mode} at a peer that has the key of its run`, async (t) => {
+      const options = () => ({ transport: openPeerTransport(mode), encryption: 'require' as const });
+      const { manager } = await seeder(t, content, options());
+      manager.sentDoors.open(manager.contents.get(content.sha1)!, KEY);
+      const received = await receive(t, manager.address!, content, options());
+      await waitFor('the metadata', () => received.download !== undefined);
+      await reached(received.download!, 'seeding');
+      assertFiles(received.folder, content);
+      assert.equal(received.announcing, undefined);
+    });
+  }
+
+  it('is refused to a peer that knows only its sha1 or its secret, or the key of another content', async (t) => {
+    const { manager, folder } = await seeder(t, content);
+    const other = testContent(files, { pieceLength: 32 * KIB, sent: { from: 'pc-1', secret: randomBytes(32) } });
+    await reached(await manager.add({ metainfo: other.metainfo, folder: join(folder, 'other') }), 'downloading');
+    const address = manager.address!;
+    const tcp = new TcpPeerTransport();
+    const mse = new EncryptingTransport(tcp, { mode: 'require', findInfoHash: () => undefined });
+    const withKey = (key: TlsKey) => new TlsDoors(tcp).connect(address, key);
+    const otherKey = tlsKey(randomBytes(32), 'test');
+    manager.sentDoors.open(manager.contents.get(content.sha1)!, KEY);
+    manager.sentDoors.open(manager.contents.get(other.sha1)!, otherKey);
+
+    assert.equal(await replyBytes(await tcp.connect(address)), 0);
+    assert.equal(await replyBytes(await mse.connect(address, { infoHash })), 0);
+    assert.equal(await replyBytes(await withKey(otherKey)), 0);
+    for (const known of [infoHash, sent.secret])
+      await assert.rejects(withKey(tlsKey(known, 'sent content')), { code: 'BROKEN' });
+    await assert.rejects(withKey({ identity: KEY.identity, psk: randomBytes(32) }), { code: 'BROKEN' });
+    assert.ok((await replyBytes(await withKey(KEY))) > 0);
+
+    await manager.remove(content.sha1);
+    await assert.rejects(withKey(KEY), { code: 'BROKEN' });
+  });
+});

@@ -1,0 +1,153 @@
+import { constants, hkdfSync } from 'node:crypto';
+import type { SecureContext, TLSSocket } from 'node:tls';
+import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import {
+  CONNECT_TIMEOUT_MS,
+  type ConnectOptions,
+  type PeerLink,
+  type PeerLinkEvents,
+  type PeerTransport,
+  PeerTransportError,
+} from '../transport/peer-transport.ts';
+import { LinkStream, TlsLink } from './tls-link.ts';
+
+/** How every TLS connection begins: a handshake record of the version that a ClientHello must name (RFC 8446 §5.1). */
+export const TLS_START: Uint8Array = Uint8Array.of(0x16, 0x03, 0x01);
+
+/** A pre-shared key of TLS. */
+export interface TlsKey {
+  /** Tells the other end which key is meant. It is not encrypted, and reveals nothing about the key. */
+  readonly identity: string;
+  readonly psk: Buffer;
+}
+
+/**
+ * Derives the key for one purpose (HKDF-SHA256, RFC 5869).
+ * @param salt makes several keys from one secret
+ */
+export function tlsKey(secret: Uint8Array, purpose: string, salt: Uint8Array = new Uint8Array(0)): TlsKey {
+  const derive = (part: string, length: number) =>
+    Buffer.from(hkdfSync('sha256', secret, salt, `swarmkeeper 1 ${purpose} ${part}`, length));
+  return { identity: derive('identity', 16).toString('hex'), psk: derive('key', 32) };
+}
+
+/**
+ * There are no certificates, so none are trusted, and no session can be resumed: a pre-shared key is the only way through the
+ * handshake. Such a key allows only suites with SHA-256 (RFC 8446 §4.2.11).
+ */
+const SETTINGS = {
+  ca: [] as string[],
+  minVersion: 'TLSv1.3',
+  maxVersion: 'TLSv1.3',
+  ciphers: 'TLS_AES_128_GCM_SHA256:TLS_CHACHA20_POLY1305_SHA256',
+  ecdhCurve: 'X25519',
+  secureOptions: constants.SSL_OP_NO_TICKET,
+} as const;
+
+interface Door {
+  readonly psk: Buffer;
+  readonly onLink: (link: TlsLink) => void;
+}
+
+/**
+ * TLS 1.3 with pre-shared keys over any transport, on the port that a peer has anyway. Each key that the peer accepts is a door, and
+ * the links that prove it lead only to whoever opened that door. Every connection also has an ephemeral key exchange (psk_dhe_ke), so
+ * even a holder of the key cannot read the connections of others.
+ */
+export class TlsDoors {
+  readonly #transport: PeerTransport;
+  /** By the identity of their keys. */
+  readonly #doors = new Map<string, Door>();
+  #context: SecureContext | undefined;
+
+  constructor(transport: PeerTransport) {
+    this.#transport = transport;
+  }
+
+  /** Accepts links that prove this key. @returns a function that ends this; existing links stay open */
+  open({ identity, psk }: TlsKey, onLink: (link: TlsLink) => void): () => void {
+    const door = { psk, onLink };
+    this.#doors.set(identity, door);
+    return () => {
+      if (this.#doors.get(identity) === door) this.#doors.delete(identity);
+    };
+  }
+
+  /** Opens a link on which both ends have proven the key. @throws {PeerTransportError} as `PeerTransport.connect`, or BROKEN */
+  async connect(endpoint: PeerEndpoint, key: TlsKey, options: ConnectOptions = {}): Promise<TlsLink> {
+    const { timeoutMs = CONNECT_TIMEOUT_MS, signal } = options;
+    const stream = new LinkStream(await this.#transport.connect(endpoint, options));
+    stream.link.start(stream.events);
+    this.#context ??= tls().createSecureContext(SETTINGS);
+    const socket = tls().connect({
+      socket: stream,
+      secureContext: this.#context,
+      pskCallback: () => key,
+      rejectUnauthorized: true,
+    });
+    const { promise, resolve, reject } = Promise.withResolvers<TlsLink>();
+    const fail = (cause?: unknown) => {
+      socket.destroy();
+      const message = `${formatEndpoint(endpoint)} did not prove the key for an encrypted connection`;
+      reject(new PeerTransportError(signal?.aborted ? 'ABORTED' : 'BROKEN', message, { cause }));
+    };
+    socket.on('error', fail).once('close', fail);
+    socket.once('secureConnect', () => {
+      if (!hasProvenKey(socket)) return fail();
+      socket.off('error', fail).off('close', fail);
+      resolve(new TlsLink(stream, socket));
+    });
+    const timer = setTimeout(fail, timeoutMs);
+    signal?.addEventListener('abort', fail);
+    if (signal?.aborted) fail();
+    const link = await promise.finally(() => {
+      clearTimeout(timer);
+      signal?.removeEventListener('abort', fail);
+    });
+    // A bad record may arrive together with the end of the handshake. `exported` would then throw.
+    if (socket.destroyed) {
+      throw new PeerTransportError('BROKEN', `the connection to ${formatEndpoint(endpoint)} broke after its handshake`);
+    }
+    return link;
+  }
+
+  /**
+   * Answers the handshake on an incoming link that began with TLS_START. The caller limits how long that may take.
+   * @param onProven called before the link goes to its door
+   * @returns the receiver of the link's events, from its first byte on; undefined if no door is open
+   */
+  answer(link: PeerLink, onProven: () => void): PeerLinkEvents | undefined {
+    if (this.#doors.size === 0) return undefined;
+    const stream = new LinkStream(link);
+    let identity = '';
+    // A server of its own, because the callbacks of a shared one would not tell which link they are about.
+    const server = tls().createServer({
+      ...SETTINGS,
+      pskCallback: (_socket, named) => {
+        identity = named;
+        return this.#doors.get(named)?.psk ?? null;
+      },
+    });
+    server.on('tlsClientError', (_error, socket) => socket.destroy());
+    server.on('secureConnection', (socket) => {
+      const secured = new TlsLink(stream, socket);
+      const door = this.#doors.get(identity);
+      if (!door) return secured.close();
+      onProven();
+      door.onLink(secured);
+    });
+    server.emit('connection', stream);
+    return stream.events;
+  }
+}
+
+/** OpenSSL counts a handshake with a pre-shared key as a reused session. */
+function hasProvenKey(socket: TLSSocket): boolean {
+  const exchange = socket.getEphemeralKeyInfo();
+  return socket.isSessionReused() && exchange !== null && 'type' in exchange && exchange.type === 'ECDH';
+}
+
+/** Most peers never need the module. */
+function tls() {
+  return process.getBuiltinModule('node:tls');
+}

@@ -1,0 +1,201 @@
+import { Duplex } from 'node:stream';
+import type { TLSSocket } from 'node:tls';
+import { formatEndpoint } from '../../../bittorrent/magnet.ts';
+import { readInto } from '../../../net/tcp/socket-handle.ts';
+import {
+  type PeerLink,
+  type PeerLinkEvents,
+  PeerTransportError,
+  WANTED_UNSENT_BYTES,
+} from '../transport/peer-transport.ts';
+
+/** Collects the packets of one burst, so that TLS is called once for all. Each link empties it before the next one fills it. */
+let received: Uint8Array | undefined;
+const RECEIVED_BYTES = 256 * 1024;
+/** Holds one TLS record at a time, for all links. Node would allocate memory for each record. */
+const decrypted = new Uint8Array(16 * 1024);
+
+/** A link as a stream, which Node's TLS needs below it. It holds no writer back: `TlsLink.unsentBytes` does that. */
+export class LinkStream extends Duplex {
+  readonly link: PeerLink;
+  /** Why the link has closed. */
+  failure: PeerTransportError | undefined;
+  /** Called when the link has sent more. */
+  onSent: (() => void) | undefined;
+  /** The number of writes that the link was given, and that it has sent. */
+  writesBegun = 0;
+  writesSent = 0;
+
+  /** The caller passes the events of the link to these. */
+  readonly events: PeerLinkEvents = {
+    chunk: (bytes) => this.#receive(bytes),
+    place: () => {
+      received ??= new Uint8Array(RECEIVED_BYTES);
+      return received;
+    },
+    placed: (count) => this.#receive(received!.subarray(0, count)),
+    drained: () => this.onSent?.(),
+    closed: (error) => {
+      this.failure = error;
+      this.push(null);
+    },
+  };
+
+  constructor(link: PeerLink) {
+    super({ allowHalfOpen: false });
+    this.link = link;
+  }
+
+  override _read(): void {}
+
+  override _writev(chunks: { chunk: Uint8Array }[], callback: () => void): void {
+    this.writesBegun++;
+    const parts = chunks.map(({ chunk }) => chunk);
+    this.link.write(parts, () => {
+      for (const part of parts) free(part);
+      this.writesSent++;
+      this.onSent?.();
+    });
+    callback();
+  }
+
+  override _destroy(error: Error | null, callback: (error: Error | null) => void): void {
+    this.link.close();
+    callback(error);
+  }
+
+  #receive(bytes: Uint8Array): void {
+    // The link reuses the memory. TLS copies the bytes during the event, but a queue needs a copy of its own.
+    if (this.readableFlowing && this.readableLength === 0) this.emit('data', bytes);
+    else if (!this.destroyed) this.push(Buffer.from(bytes));
+  }
+}
+
+/** A link inside a TLS connection whose handshake is over. */
+export class TlsLink implements PeerLink {
+  readonly remote: PeerLink['remote'];
+  readonly incoming: boolean;
+  readonly isEncrypted = true;
+  readonly #stream: LinkStream;
+  readonly #socket: TLSSocket;
+  /** Encrypted writes, oldest first. Each is done once `writesSent` of the stream has reached `after`. */
+  readonly #unsent: { readonly after: number; readonly done: () => void }[] = [];
+  #events: PeerLinkEvents | undefined;
+  #failure: PeerTransportError | undefined;
+  #wasFull = false;
+  #isPaused = false;
+  #hasEnded = false;
+
+  constructor(stream: LinkStream, socket: TLSSocket) {
+    this.#stream = stream;
+    this.#socket = socket;
+    this.remote = stream.link.remote;
+    this.incoming = stream.link.incoming;
+    // Read nothing before `start`.
+    stream.link.pause();
+    stream.onSent = () => this.#settle();
+    socket.on('error', (cause: NodeJS.ErrnoException) => {
+      const message = `the connection to ${formatEndpoint(this.remote)} broke: ${cause.code ?? cause.message}`;
+      this.#failure = new PeerTransportError('BROKEN', message, { cause });
+      socket.destroy();
+    });
+    socket.on('end', () => socket.destroy());
+    socket.on('close', () => this.#end());
+  }
+
+  get transport(): PeerLink['transport'] {
+    return this.#stream.link.transport;
+  }
+
+  get unsentBytes(): number {
+    return this.#socket.writableLength + this.#stream.link.unsentBytes;
+  }
+
+  /** Returns bytes that both ends of this connection get, and nobody else (RFC 8446 §7.5). */
+  exported(length: number, label: string, context: Uint8Array): Buffer {
+    return this.#socket.exportKeyingMaterial(length, label, Buffer.from(context));
+  }
+
+  /** Calls the listener when the link has closed, even if it was never started. */
+  onClose(listener: () => void): void {
+    if (this.#socket.closed) listener();
+    else this.#socket.once('close', listener);
+  }
+
+  start(events: PeerLinkEvents): void {
+    this.#events = events;
+    const socket = this.#socket;
+    const pass = (bytes: Uint8Array) => {
+      if (!socket.destroyed) events.chunk(bytes);
+    };
+    socket.on('data', (bytes: Buffer) => {
+      pass(bytes);
+      // Later records must not overtake those that wait in the socket.
+      if (socket.readableLength === 0) readInto(socket, decrypted, (n) => pass(decrypted.subarray(0, n)));
+    });
+    if (this.#socket.closed) queueMicrotask(() => this.#end());
+    else if (!this.#isPaused) this.#stream.link.resume();
+  }
+
+  write(parts: readonly Uint8Array[], done?: () => void): void {
+    const socket = this.#socket;
+    if (socket.destroyed || parts.length === 0) {
+      if (done) queueMicrotask(done);
+      return;
+    }
+    const encrypted = () => {
+      // The uploader writes more when a write is done, so that must not happen while its bytes still wait in the link.
+      if (done) this.#unsent.push({ after: this.#stream.writesBegun, done });
+      this.#settle();
+    };
+    socket.cork();
+    for (const [i, part] of parts.entries()) socket.write(part, i === parts.length - 1 ? encrypted : undefined);
+    socket.uncork();
+    if (this.unsentBytes >= WANTED_UNSENT_BYTES) this.#wasFull = true;
+  }
+
+  pause(): void {
+    this.#isPaused = true;
+    this.#stream.link.pause();
+  }
+
+  resume(): void {
+    this.#isPaused = false;
+    if (this.#events) this.#stream.link.resume();
+  }
+
+  close(): void {
+    this.#socket.destroy();
+    this.#stream.link.close();
+  }
+
+  /** The link may report a write during the call, which comes from inside TLS. Nobody may write or close there. */
+  #settle(): void {
+    if (this.#unsent.length > 0 || this.#wasFull) queueMicrotask(this.#report);
+  }
+
+  readonly #report = () => {
+    const { destroyed } = this.#socket;
+    while (this.#unsent.length > 0 && (destroyed || this.#unsent[0].after <= this.#stream.writesSent)) {
+      this.#unsent.shift()!.done();
+    }
+    if (destroyed || !this.#wasFull || this.unsentBytes >= WANTED_UNSENT_BYTES) return;
+    this.#wasFull = false;
+    this.#events?.drained();
+  };
+
+  #end(): void {
+    this.#report();
+    if (this.#hasEnded || !this.#events) return;
+    this.#hasEnded = true;
+    this.#events.closed(this.#stream.failure ?? this.#failure);
+  }
+}
+
+/**
+ * Frees a buffer that Node's TLS has allocated for us. Left to the garbage collector, a fast transfer would fill fresh memory all the
+ * time, and cause a full collection several times a second.
+ */
+function free({ buffer, length }: Uint8Array): void {
+  if (buffer instanceof ArrayBuffer && buffer.byteLength === length) buffer.transfer(0);
+}

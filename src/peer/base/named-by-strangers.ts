@@ -1,0 +1,109 @@
+import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
+import { addressKind, isIpv4LinkLocal, isOwnAddress } from '../../net/address-kind.ts';
+
+/**
+ * Authors of torrents and magnet links, trackers and other peers all give this peer addresses to contact. They must not use it to
+ * reach services that they cannot reach themselves, on this machine or in its private networks.
+ *
+ * | the place is                            | a torrent's tracker there | a redirect there, by a tracker | a peer there, named by   |
+ * |-----------------------------------------|---------------------------|--------------------------------|--------------------------|
+ * | HERE: a loopback address                | only `/announce`          | on this machine                | this machine             |
+ * | NEAR: private, or this machine's own    | only an announce path     | here or near                   | here or near; a cluster  |
+ * | FAR: all of the internet                | yes                       | anywhere                       | anybody                  |
+ * | nowhere: 0.0.0.0, multicast, reserved   | no                        | no                             | nobody                   |
+ *
+ * Announce paths are `/announce`, `/KEY/announce` and the same with `.php`. For HERE and NEAR, the URL may have no query except
+ * `?passkey=KEY`, and no user name. The check applies to the address after the look-up, and the connection uses that same
+ * address.
+ *
+ * A web seed serves files, so it may have any path. HERE and NEAR, its URL may have no query and no user name, and its address may not be
+ * IPv4 link-local, where cloud machines keep their credentials. Web servers may redirect as trackers may.
+ *
+ * Addresses from the user are not checked: `--tracker`, `--peer`, `share --announce`, the URL of a torrent file.
+ */
+type Distance = typeof HERE | typeof NEAR | typeof FAR;
+const HERE = 0;
+const NEAR = 1;
+const FAR = 2;
+
+/** A request that is about to be sent to a tracker. */
+export interface TrackerRequest {
+  readonly protocol: 'udp' | 'http' | 'https';
+  /** Path and query. Both may be missing for a UDP tracker. */
+  readonly path: string;
+  readonly namesUser: boolean;
+}
+
+/**
+ * Returns why a tracker from a stranger must not be contacted; undefined if it may be.
+ * @param address the tracker's address after the look-up
+ * @param redirectedBy the address of the tracker that redirected us. The redirect repeats the announce, so any query is allowed.
+ */
+export function refusalToAsk(request: TrackerRequest, address: string, redirectedBy?: string): string | undefined {
+  const distance = distanceOf(address);
+  if (distance === undefined) return `no tracker can be at ${address}`;
+  const place = `${address} is on this machine or in a private network`;
+  if (redirectedBy !== undefined && distance < distanceOfTeller(redirectedBy)) {
+    return `${place}, and the tracker that redirects there is not`;
+  }
+  if (distance === FAR) return undefined;
+  const path = redirectedBy === undefined ? request.path : request.path.replace(/\?.*$/s, '');
+  const hasNone = request.protocol === 'udp' && (path === '' || path === '/');
+  if (!request.namesUser && (hasNone || ANNOUNCE_PATHS[distance].test(path))) return undefined;
+  return `${place}, where a torrent may only name a tracker whose path is /announce`;
+}
+
+/**
+ * Returns why a file must not be fetched from a web seed, or from where a web server redirects; undefined if it may be.
+ * @param address the server's address after the look-up
+ * @param redirectedBy the address of the server that redirected us. It may add a query, such as a signature.
+ */
+export function refusalToFetch(url: URL, address: string, redirectedBy?: string): string | undefined {
+  const distance = distanceOf(address);
+  if (distance === undefined) return `no web server can be at ${address}`;
+  if (distance === FAR) return undefined;
+  const place = `${address} is on this machine or in a private network`;
+  if (redirectedBy !== undefined && distance < distanceOfTeller(redirectedBy)) {
+    return `${place}, and the server that redirects there is not`;
+  }
+  if (isIpv4LinkLocal(address)) return `${address} is a link-local address`;
+  const hasQuery = url.search !== '' && redirectedBy === undefined;
+  if (hasQuery || url.username !== '' || url.password !== '')
+    return `${place}, where a URL may have no query and no user name`;
+  return undefined;
+}
+
+/**
+ * Returns whether to connect to a peer that a stranger named.
+ * @param teller address of the tracker or peer that named it; undefined for the author of a magnet link, who may be anywhere
+ */
+export function mayTellOf({ host, port }: PeerEndpoint, teller: string | undefined): boolean {
+  const distance = distanceOf(host);
+  return distance !== undefined && port !== 0 && distance >= (teller === undefined ? FAR : distanceOfTeller(teller));
+}
+
+/** The same for peers from an instance of the cluster, which the user named or which is in our network. */
+export function clusterMayTellOf({ host, port }: PeerEndpoint, instance: string): boolean {
+  const distance = distanceOf(host);
+  return distance !== undefined && port !== 0 && (distance !== HERE || distanceOfTeller(instance) === HERE);
+}
+
+const ANNOUNCE_PATHS = {
+  [HERE]: /^\/announce(?:\?passkey=[\w-]+)?$/,
+  // The key may contain no dot, so that it cannot be the name of a script.
+  [NEAR]: /^(?:\/[\w-]+)?\/announce(?:\.php)?(?:\?passkey=[\w-]+)?$/,
+};
+
+/** Returns undefined if no host can have this address. */
+function distanceOf(host: string): Distance | undefined {
+  const kind = addressKind(host);
+  if (kind === 'none') return undefined;
+  if (kind === 'loopback') return HERE;
+  // A service on one of our own addresses may be closed to the internet but open to this machine.
+  return kind === 'private' || isOwnAddress(host) ? NEAR : FAR;
+}
+
+/** A host with one of our own addresses is this machine. Only peers that the user typed have names; all others have addresses. */
+function distanceOfTeller(host: string): Distance {
+  return isOwnAddress(host) ? HERE : (distanceOf(host) ?? NEAR);
+}

@@ -1,0 +1,139 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { freePorts } from '../../../../test/harness/free-ports.ts';
+import { hasBatchedCalls } from '../../../net/platform.ts';
+import { EitherPeerTransport } from './either-peer-transport.ts';
+import { MemoryPeerNetwork } from './memory-peer-transport.ts';
+import { openPeerTransport } from './open-peer-transport.ts';
+import { peerTransportConformance } from './peer-transport.conformance.ts';
+import { type PeerLink, type PeerTransport, PeerTransportError } from './peer-transport.ts';
+import { TcpPeerTransport } from './tcp-peer-transport.ts';
+import { UtpPeerTransport } from './utp-peer-transport.ts';
+
+for (const host of ['127.0.0.1', '::1']) {
+  peerTransportConformance(`Peers over TCP on ${host}`, () => ({
+    near: new TcpPeerTransport(),
+    far: new TcpPeerTransport(),
+    host,
+  }));
+}
+
+for (const host of ['127.0.0.1', '::1']) {
+  peerTransportConformance(`Peers over uTP on ${host}`, () => ({
+    near: new UtpPeerTransport(),
+    far: new UtpPeerTransport(),
+    host,
+  }));
+}
+
+peerTransportConformance('Peers over TCP or uTP', () => ({
+  near: openPeerTransport('both'),
+  far: openPeerTransport('both'),
+  host: '127.0.0.1',
+}));
+
+peerTransportConformance('Peers in memory', () => {
+  const network = new MemoryPeerNetwork();
+  return { near: network.transport('near'), far: network.transport('far'), host: 'far' };
+});
+
+describe('A peer over TCP', { skip: !hasBatchedCalls }, () => {
+  it('reads all but the beginning of a long block straight into its place, without a copy', async (t) => {
+    const transport = new TcpPeerTransport();
+    const block = Buffer.alloc(8 * 1024 * 1024, 'bytes');
+    const heard = Buffer.alloc(block.length);
+    let [at, placed] = [0, 0];
+    const listener = await transport.listen('127.0.0.1', 0, (link) => {
+      t.after(() => link.close());
+      link.start({
+        chunk: (bytes) => {
+          heard.set(bytes, at);
+          at += bytes.length;
+        },
+        place: () => (at === 0 ? undefined : heard.subarray(at)),
+        placed: (count) => {
+          at += count;
+          placed += count;
+        },
+        drained: () => {},
+        closed: () => {},
+      });
+    });
+    t.after(() => listener.close());
+    const link = await transport.connect({ host: '127.0.0.1', port: listener.port });
+    t.after(() => link.close());
+    link.start({ chunk: () => {}, drained: () => {}, closed: () => {} });
+    link.write([block]);
+    while (at < block.length) await new Promise((resolve) => setImmediate(resolve));
+    assert.ok(heard.equals(block));
+    // The native calls are loaded only after the first mebibyte, which Node reads.
+    assert.ok(placed > block.length / 2, `${placed} bytes`);
+  });
+});
+
+describe('A peer that speaks both TCP and uTP', { concurrency: true }, () => {
+  for (const only of ['tcp', 'utp'] as const) {
+    it(`connects to a peer that speaks only ${only}, and remembers that`, async (t) => {
+      const far = openPeerTransport(only);
+      const links: PeerLink[] = [];
+      // No other process may use the port of the same number with the other transport.
+      const [port] = freePorts(1);
+      const listener = await far.listen('127.0.0.1', port, (link) => links.push(link));
+      t.after(() => listener.close());
+      const tried: string[] = [];
+      const recorded = (name: 'tcp' | 'utp'): PeerTransport => {
+        const inner = openPeerTransport(name);
+        return {
+          connect: (...args) => {
+            tried.push(name);
+            return inner.connect(...args);
+          },
+          listen: (...args) => inner.listen(...args),
+        };
+      };
+      const near = new EitherPeerTransport({ tcp: recorded('tcp'), utp: recorded('utp') });
+      for (const first of ['tcp', only]) {
+        tried.length = 0;
+        const link = await near.connect({ host: '127.0.0.1', port: listener.port });
+        links.push(link);
+        assert.deepEqual([tried[0], link.transport], [first, only]);
+      }
+      for (const link of links) link.close();
+    });
+  }
+
+  it('keeps to TCP if this process stalled while the connection was being opened', async (t) => {
+    const listener = await new TcpPeerTransport().listen('127.0.0.1', 0, (link) => link.close());
+    t.after(() => listener.close());
+    const utp = new UtpPeerTransport();
+    const triedUtp = t.mock.method(utp, 'connect');
+    const near = new EitherPeerTransport({ tcp: new TcpPeerTransport(), utp });
+    const endpoint = { host: '127.0.0.1', port: listener.port };
+    near.admit(endpoint);
+    // The timers are next after this phase of the event loop.
+    await new Promise(setImmediate);
+    const connecting = near.connect(endpoint);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 150);
+    const link = await connecting;
+    link.close();
+    assert.deepEqual([link.transport, triedUtp.mock.callCount()], ['tcp', 0]);
+  });
+
+  it('waits a second for a peer that does not answer, then tries the other transport', async (t) => {
+    const network = new MemoryPeerNetwork();
+    const [silent, answering] = ['silent', 'answering'].map((host) => network.transport(host));
+    const listener = await answering.listen('far', 1, () => {});
+    t.after(() => listener.close());
+    const never: PeerTransport = {
+      connect: (_, { signal } = {}) =>
+        new Promise((_, reject) => {
+          signal?.addEventListener('abort', () => reject(new PeerTransportError('ABORTED', 'cancelled')));
+        }),
+      listen: silent.listen,
+    };
+    const startedMs = performance.now();
+    const link = await new EitherPeerTransport({ tcp: answering, utp: never }).connect({ host: 'far', port: 1 });
+    t.after(() => link.close());
+    assert.ok(performance.now() - startedMs >= 900);
+  });
+});

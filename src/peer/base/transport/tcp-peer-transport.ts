@@ -1,0 +1,79 @@
+import { once } from 'node:events';
+import { type AddressInfo, createServer } from 'node:net';
+import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { unmapped } from '../../../net/address.ts';
+import {
+  CONNECT_TIMEOUT_MS,
+  type ConnectOptions,
+  type PeerLink,
+  type PeerListener,
+  type PeerTransport,
+  PeerTransportError,
+  WANTED_UNSENT_BYTES,
+} from './peer-transport.ts';
+import { TcpPeerLink } from './tcp-peer-link.ts';
+
+/** Connections that the kernel queues until we accept them. */
+const BACKLOG = 128;
+
+/** Connects peers over TCP. */
+export class TcpPeerTransport implements PeerTransport {
+  async connect(endpoint: PeerEndpoint, options: ConnectOptions = {}): Promise<PeerLink> {
+    const { timeoutMs = CONNECT_TIMEOUT_MS, signal } = options;
+    const timeout = AbortSignal.timeout(timeoutMs);
+    const link = new TcpPeerLink(endpoint, undefined);
+    const name = formatEndpoint(endpoint);
+    try {
+      link.socket.connect({ host: endpoint.host, port: endpoint.port });
+      await once(link.socket, 'connect', { signal: signal ? AbortSignal.any([signal, timeout]) : timeout });
+    } catch (cause) {
+      link.socket.destroy();
+      if (signal?.aborted) throw new PeerTransportError('ABORTED', `connecting to ${name} was cancelled`, { cause });
+      if (timeout.aborted) {
+        throw new PeerTransportError('TIMED_OUT', `${name} did not answer within ${timeoutMs} ms`, { cause });
+      }
+      const reason = (cause as NodeJS.ErrnoException).code ?? (cause as Error).message;
+      if (reason === 'ECONNREFUSED') options.onRefused?.();
+      throw new PeerTransportError('UNREACHABLE', `${name} cannot be reached: ${reason}`, { cause });
+    }
+    link.socket.setNoDelay(true);
+    return link;
+  }
+
+  async listen(host: string, port: number, onLink: (link: PeerLink) => void): Promise<PeerListener> {
+    const server = createServer(
+      { pauseOnConnect: true, noDelay: true, highWaterMark: WANTED_UNSENT_BYTES },
+      (socket) => {
+        const { remoteAddress, remotePort } = socket;
+        if (remoteAddress === undefined || remotePort === undefined) {
+          // The peer disconnected before we accepted the connection.
+          socket.destroy();
+          return;
+        }
+        onLink(new TcpPeerLink({ host: unmapped(remoteAddress), port: remotePort }, socket));
+      },
+    );
+    try {
+      server.listen({ host, port, backlog: BACKLOG });
+      await once(server, 'listening');
+    } catch (cause) {
+      const { code } = cause as NodeJS.ErrnoException;
+      throw new PeerTransportError(
+        code === 'EADDRINUSE' ? 'ADDRESS_IN_USE' : 'CANNOT_LISTEN',
+        `cannot listen on ${formatEndpoint({ host, port })}: ${code}; choose another address or port`,
+        { cause },
+      );
+    }
+    // Accepting a connection failed, or no file descriptor was free. Keep listening: the next one may succeed.
+    server.on('error', () => {});
+    const address = server.address() as AddressInfo;
+    return {
+      host: address.address,
+      port: address.port,
+      close: async () => {
+        // This frees the port immediately. The event `close` would also wait for the links.
+        if (server.listening) server.close();
+      },
+    };
+  }
+}

@@ -1,0 +1,61 @@
+import type { Sent } from '../../bittorrent/metainfo.ts';
+import type { FollowedLinks } from '../disk/file-layer.ts';
+import type { StateList } from '../store/ownership/state-list.ts';
+import type { DownloadStorage } from '../store/storage.ts';
+import type { KnownPeer } from '../swarm/candidates.ts';
+import type { DownloadChoices } from '../swarm/download-options.ts';
+import type { VersionOptions } from '../swarm/versions/content-version.ts';
+import type { OfferedAs } from './offered-as.ts';
+
+/** How to start a content. */
+export type StartMode = 'run' | 'paused' | 'preview';
+
+/** What the Download Manager needs to open the files of a content. */
+export interface AddOptions {
+  /** A torrent file. */
+  readonly metainfo: Uint8Array;
+  /** The folder of its files, an absolute path. */
+  readonly folder: string;
+  /** Peers to connect to first. */
+  readonly peers?: readonly KnownPeer[] | undefined;
+  readonly choices?: DownloadChoices | undefined;
+  /** File states from `makeTorrent`, if the torrent was just created from this folder. Unchanged files are not hashed again. */
+  readonly hashedStates?: StateList | undefined;
+  /** From `makeTorrent`. It is stored before any peer can ask for it. */
+  readonly manifest?: Uint8Array | undefined;
+  /** With `hashedStates`: the links through which they were read. */
+  readonly follows?: FollowedLinks | undefined;
+  /** True if this peer created these files, from an upload. They can then be deleted with the content. */
+  readonly areCopies?: boolean | undefined;
+  /** The name for its file or folder. Default: its former name or, for a new content, the torrent's. */
+  readonly saveAs?: string | undefined;
+  /** The sha1 of an earlier version. Its file list and its manifest are the base for differences. */
+  readonly replaces?: string | undefined;
+  /** For an update: returns the storage for this torrent; undefined for the usual one. */
+  readonly staging?: ((metainfo: Uint8Array) => Promise<DownloadStorage | undefined>) | undefined;
+}
+
+/** What a `PeerContent` starts with. */
+export interface PeerContentOptions extends Omit<AddOptions, 'metainfo'>, VersionOptions {
+  /** 20 bytes. */
+  readonly infoHash: Uint8Array;
+  /** A torrent file. If omitted, it is fetched from peers. */
+  readonly metainfo?: Uint8Array | undefined;
+  /** See `PeerContent.expectManifest`. */
+  readonly manifestHash?: string | undefined;
+  /** Its name and its size in bytes, if known without a torrent file. */
+  readonly name?: string | undefined;
+  readonly size?: number | undefined;
+  /** For a content from an offer. If its torrent file says something else, no file is opened. */
+  readonly offered?: OfferedAs | undefined;
+  /** For a content that another machine sends to this one. Its torrent file must have the same secret. */
+  readonly sent?: Sent | undefined;
+  /** Trackers from a magnet link. */
+  readonly trackers?: readonly string[] | undefined;
+  /** When the user shared it in this run, Unix time in milliseconds. */
+  readonly sharedMs?: number | undefined;
+  /** If it is complete, it is not announced before this resolves. */
+  readonly turn?: Promise<void> | undefined;
+  /** True if the user chose the torrent's trackers, rather than a stranger who created it. */
+  readonly areTrackersTyped?: boolean | undefined;
+}

@@ -1,0 +1,488 @@
+import { formatInfoHash } from '../../bittorrent/info-hash.ts';
+import type { Magnet, PeerEndpoint } from '../../bittorrent/magnet.ts';
+import { encodeMetainfo } from '../../bittorrent/metainfo-create.ts';
+import { addressKind, isOwnAddress } from '../../net/address-kind.ts';
+import { boundByDescriptors } from '../../net/descriptor-limit.ts';
+import { EncryptingTransport, type EncryptionMode } from '../base/encryption/encrypting-transport.ts';
+import { SentDoors } from '../base/encryption/sent-doors.ts';
+import { TlsDoors } from '../base/encryption/tls-doors.ts';
+import { unwantedFiles } from '../base/file-choice.ts';
+import { newPeerId } from '../base/new-peer-id.ts';
+import type { PeerLink, PeerListener, PeerTransport } from '../base/transport/peer-transport.ts';
+import { TcpPeerTransport } from '../base/transport/tcp-peer-transport.ts';
+import { groupNotCopied, type NotCopiedGroup } from '../disk/tree/not-copied.ts';
+import type { VersionNetwork } from '../paths/versions/version-network.ts';
+import type { Content } from '../store/database.ts';
+import { infoSavedAs } from '../store/known-info.ts';
+import { readMetainfo } from '../store/local-metainfo.ts';
+import { EarlierVersions, earlierThread } from '../store/reuse/earlier-versions.ts';
+import { Storage } from '../store/storage.ts';
+import { BlobShelf } from '../swarm/blobs/blob-shelf.ts';
+import type { Candidates, KnownPeer } from '../swarm/candidates.ts';
+import type { Connections, Traffic } from '../swarm/connections.ts';
+import { Download } from '../swarm/download.ts';
+import { RateLimiter } from '../swarm/exchange/rate-limiter.ts';
+import { SpeedMeter } from '../swarm/exchange/speed-meter.ts';
+import { Handshakes } from '../swarm/handshakes.ts';
+import { IncomingHandshakes } from '../swarm/incoming-handshakes.ts';
+import { ROOM_NEEDED, sessionToEnd } from '../swarm/make-room.ts';
+import { fetchMetadata, type TakeLink } from '../swarm/metadata-fetch.ts';
+import { ContentRegistry } from './content-registry.ts';
+import {
+  type AddOptions,
+  type ContentHost,
+  PeerContent,
+  type PeerContentOptions,
+  type PeerSources,
+  type StartMode,
+} from './peer-content.ts';
+
+/** Maximum number of connections for all contents together. */
+export const MAX_CONNECTIONS = boundByDescriptors(300, 1 / 3);
+/** Maximum number of connections being opened at the same time. */
+export const MAX_CONNECTING = 20;
+const TICK_MS = 1_000;
+
+export interface DownloadManagerOptions {
+  /** The folder of `peer.db`, created if it does not exist. */
+  readonly dataFolder: string;
+  /** The storage of that folder, if it is open already. The manager closes it. */
+  readonly storage?: Storage;
+  /** Default: TCP. */
+  readonly transport?: PeerTransport;
+  /** Default: `allow`. */
+  readonly encryption?: EncryptionMode | undefined;
+  /** Peers of one content that receive data at the same time. */
+  readonly uploadSlots?: number;
+  /**
+   * Pauses a download if the user has edited one of its files since. By default it is restored at the start, which the user of a
+   * single command expects, but not the user of a peer that resumes everything by itself.
+   */
+  readonly keepsEdits?: boolean | undefined;
+  /** Bytes per second. Default: no limit. */
+  readonly uploadRate?: number;
+  readonly downloadRate?: number;
+}
+
+/** Limits in bytes per second; Infinity for no limit. */
+export interface TransferRates {
+  readonly upload: number;
+  readonly download: number;
+}
+
+/**
+ * The Download Manager: downloads contents from peers and uploads them to others. Its one timer visits only the contents that have
+ * something to do.
+ *
+ * ```ts
+ * const manager = new DownloadManager({ dataFolder });
+ * await manager.listen('0.0.0.0', 6881);
+ * const download = await manager.add({ metainfo, folder, peers: [{ host: '192.0.2.1', port: 6881 }] });
+ * download.on((event) => { ... });
+ * ```
+ */
+export class DownloadManager implements ContentHost {
+  /** 20 bytes, chosen at random at each start. */
+  readonly peerId: Uint8Array;
+  readonly contents = new ContentRegistry();
+  readonly traffic: Traffic = {
+    sessions: new Set(),
+    downMeter: new SpeedMeter(performance.now()),
+    upMeter: new SpeedMeter(performance.now()),
+  };
+  /** Encrypted connections for sent contents and their offers. */
+  readonly doors: TlsDoors;
+  readonly sentDoors: SentDoors<PeerContent>;
+  /** Takes the incoming links whose info-hash is no content's. */
+  versions: Pick<VersionNetwork, 'accept' | 'findInfoHash'> | undefined;
+  readonly #options: DownloadManagerOptions;
+  readonly #transport: PeerTransport;
+  readonly #storage: Storage;
+  /** Active contents that found all places for connections taken, in the order of their arrival. */
+  readonly #crowdedOut = new Set<PeerContent>();
+  /** The incoming links that have proven a key of a sent content. */
+  readonly #proven = new WeakMap<PeerLink, PeerContent>();
+  /** For each content without its torrent file, what takes over incoming links until its download does. */
+  readonly #searches = new WeakMap<PeerContent, TakeLink | undefined>();
+  /** Contents for which a peer named a manifest while their metadata was fetched. */
+  readonly #withManifest = new WeakSet<PeerContent>();
+  readonly #shelf: BlobShelf;
+  readonly #earlierThread = earlierThread();
+  readonly #incomingHandshakes: IncomingHandshakes;
+  readonly #handshakes = new Handshakes();
+  readonly #uploadLimiter: RateLimiter;
+  readonly #downloadLimiter: RateLimiter;
+  readonly #timer: NodeJS.Timeout;
+  readonly #stop = new AbortController();
+  #listener: PeerListener | undefined;
+  #connecting = 0;
+  #closed: Promise<void> | undefined;
+
+  constructor(options: DownloadManagerOptions) {
+    this.#options = options;
+    const transport = options.transport ?? new TcpPeerTransport();
+    this.doors = new TlsDoors(transport);
+    this.sentDoors = new SentDoors(this.doors, (link, content) => {
+      this.#proven.set(link, content);
+      this.#incomingHandshakes.enter(link);
+    });
+    this.#transport = new EncryptingTransport(transport, {
+      mode: options.encryption ?? 'allow',
+      findInfoHash: (hidden) => {
+        const content = this.contents.getHidden(hidden);
+        if (!content) return this.versions?.findInfoHash(hidden);
+        const accepts = content.download?.connections.acceptsPeers || this.#searchOf(content);
+        return accepts && !content.sent ? content.infoHash : undefined;
+      },
+    });
+    this.#storage = options.storage ?? new Storage(options.dataFolder);
+    this.#storage.has = (sha1, piece) => this.download(sha1)?.have.has(piece) ?? false;
+    this.#storage.failed = (sha1, error) => this.download(sha1)?.filesFailed(error);
+    this.#storage.applied = (sha1, notCopied) => this.#applied(sha1, groupNotCopied(notCopied));
+    this.#storage.onManifest((sha1, hash) => this.download(sha1)?.manifest.replace(hash));
+    this.peerId = newPeerId();
+    this.#uploadLimiter = new RateLimiter(options.uploadRate ?? Number.POSITIVE_INFINITY, performance.now());
+    this.#downloadLimiter = new RateLimiter(options.downloadRate ?? Number.POSITIVE_INFINITY, performance.now());
+    this.#shelf = new BlobShelf(this.#uploadLimiter);
+    this.#incomingHandshakes = new IncomingHandshakes((infoHash, link) => {
+      const content = this.contents.get(formatInfoHash(infoHash));
+      // A sent content needs one of its keys, and that key opens no other content.
+      if (this.#proven.get(link) !== (content?.sent && content)) return undefined;
+      if (!content) return this.versions?.accept(infoHash, link);
+      if (!this.#hasRoomFor(link)) return undefined;
+      if (!content.download?.connections.acceptsPeers) return this.#searchOf(content)?.(link);
+      this.contents.wake(content);
+      return content.download.connections.open(link);
+    }, this.doors);
+    this.#timer = setInterval(() => this.#tick(), TICK_MS);
+  }
+
+  /** For `Updates`, which reads and replaces what the database knows of a content. */
+  get storage(): Storage {
+    return this.#storage;
+  }
+
+  /** The address that this peer listens on; undefined before `listen`. */
+  get address(): PeerEndpoint | undefined {
+    return this.#listener && { host: this.#listener.host, port: this.#listener.port };
+  }
+
+  /** Opens connections as the contents do, with encryption where it is needed. */
+  get transport(): Pick<PeerTransport, 'connect'> {
+    return this.#transport;
+  }
+
+  /** Limits for all contents together. */
+  get rates(): TransferRates {
+    return { upload: this.#uploadLimiter.bytesPerSecond, download: this.#downloadLimiter.bytesPerSecond };
+  }
+
+  /** Changes the limits for all contents together, with immediate effect. Omitted limits stay as they are. */
+  setRates({ upload, download }: Partial<TransferRates>): void {
+    const now = performance.now();
+    if (upload !== undefined) this.#uploadLimiter.setRate(upload, now);
+    if (download !== undefined) this.#downloadLimiter.setRate(download, now);
+    for (const { download } of this.contents.active) download?.connections.ratesChanged();
+  }
+
+  /** Returns all contents that were added, in this run or earlier ones, and not removed. @throws {StoreError} */
+  savedContents(): Promise<Content[]> {
+    return this.#storage.contents();
+  }
+
+  /** Replaces the manifest of an open content. @throws {StoreError} */
+  async saveManifest(sha1: string, bytes: Uint8Array): Promise<void> {
+    await this.#storage.saveManifest(sha1, bytes);
+  }
+
+  /** Returns `ContentVersion.stored` of a content of any run. @throws {StoreError} */
+  storedVersion(sha1: string): Promise<Uint8Array | undefined> {
+    return this.#storage.version(sha1);
+  }
+
+  saveVersion(sha1: string, stored: Uint8Array | undefined): void {
+    this.#storage.saveVersion(sha1, stored).catch((error) => this.download(sha1)?.pause(error.message, error.code));
+  }
+
+  download(sha1: string): Download | undefined {
+    return this.contents.get(sha1)?.download;
+  }
+
+  /** Accepts connections from peers. @throws {PeerTransportError} */
+  async listen(host: string, port: number): Promise<void> {
+    this.#listener = await this.#transport.listen(host, port, (link) => this.#incomingHandshakes.enter(link));
+  }
+
+  /**
+   * Puts a content into the list and starts it, see `PeerContent.start`. If it is there already, it only gets the peers.
+   * @param sources where to announce it
+   * @param onFailure by default, a content that cannot start leaves the list. With `pause`, it stays there with the reason
+   * @throws {StoreError} and the errors of `parseMetainfo`
+   */
+  async enter(
+    options: PeerContentOptions,
+    sources: PeerSources,
+    mode?: StartMode,
+    onFailure?: 'pause',
+  ): Promise<PeerContent> {
+    const there = this.contents.get(formatInfoHash(options.infoHash));
+    if (options.manifestHash) there?.expectManifest(options.manifestHash);
+    if (options.offered) there?.offeredAgain(options.offered);
+    there?.versions.learn(options);
+    there?.addPeers(options.peers ?? []);
+    if (there) return there;
+    const content = new PeerContent(this, sources, options);
+    this.contents.add(content);
+    try {
+      await content.start(mode);
+    } catch (error) {
+      if (onFailure === 'pause') content.failed((error as Error).message);
+      else {
+        this.#delete(content);
+        throw error;
+      }
+    }
+    return content;
+  }
+
+  /** Enters a torrent that is announced nowhere. Returns before its files are hashed, in state `checking`. @throws as `enter` */
+  async add(options: AddOptions): Promise<Download> {
+    const { infoHash } = readMetainfo(options.metainfo).info;
+    return (await this.enter({ ...options, infoHash }, {})).download!;
+  }
+
+  async openDownload(options: AddOptions, candidates: Candidates): Promise<Download> {
+    const { info, webSeeds, createdBy } = readMetainfo(options.metainfo);
+    const sha1 = formatInfoHash(info.infoHash);
+    const { folder, saveAs, hashedStates, follows, areCopies = false, choices } = options;
+    const content = { sha1, folder, metainfo: options.metainfo, saveAs, follows, isShared: hashedStates !== undefined };
+    const asked = { isRequested: choices !== undefined, isSequential: choices?.sequential };
+    const staged = await options.staging?.(options.metainfo);
+    const storage = staged ?? this.#storage;
+    const opened = await storage.open({ ...content, ...asked, manifest: options.manifest }, info.pieceCount);
+    const adopted = hashedStates && (await this.#storage.adopt(sha1, info.pieceCount, hashedStates, areCopies));
+    const unwanted = choices?.wants && unwantedFiles(info, choices.wants);
+    if (unwanted) await storage.choose(sha1, unwanted);
+    // The user may have removed it meanwhile.
+    if (!this.contents.get(sha1) && !staged) await this.#storage.remove(sha1, false);
+    const { uploadSlots, keepsEdits } = this.#options;
+    const listed = this.contents.get(sha1);
+    const isNamed = listed && this.#withManifest.has(listed);
+    listed?.versions.opened(opened.version, opened.have.isFull);
+    return new Download({
+      info: infoSavedAs(info, opened.savedAs, opened.renamed),
+      storage,
+      ...opened,
+      ...adopted,
+      ...(unwanted && { unwanted }),
+      choices,
+      sessionVersion: listed?.versions,
+      earlier: opened.have.isFull && !staged ? undefined : this.#earlierVersions(options.replaces, opened.earlier),
+      manifestSetting: {
+        shelf: this.#shelf,
+        evidence: isNamed ? 'named' : createdBy?.startsWith('Swarmkeeper') ? 'likely' : 'none',
+        earlier: () => this.#earlier(sha1, 'manifest'),
+        addPeers: (peers) => listed?.addPeers(peers.map((peer) => ({ ...peer, isHearsay: true, isWaiting: true }))),
+      },
+      webSeeds,
+      keepsEdits,
+      candidates,
+      traffic: this.traffic,
+      peerId: this.peerId,
+      port: () => this.#listener?.port,
+      now: () => performance.now(),
+      random: Math.random,
+      uploadLimiter: this.#uploadLimiter,
+      downloadLimiter: this.#downloadLimiter,
+      ...(uploadSlots === undefined ? {} : { uploadSlots }),
+    });
+  }
+
+  #applied(sha1: string, notCopied: readonly NotCopiedGroup[]): void {
+    const download = this.download(sha1);
+    if (!download || (!download.notCopied && notCopied.length === 0)) return;
+    download.notCopied = notCopied.length > 0 ? notCopied : undefined;
+    this.#storage.saveNotCopied(sha1, download.notCopied).catch((error) => download.filesFailed(error));
+  }
+
+  /**
+   * Fetches the torrent file of a magnet link from peers (BEP 9).
+   * @param candidates peers to ask. The caller may add more at any time; this method adds the peers of the link
+   * @throws the signal's reason, or an `AbortError` if the manager closes
+   */
+  async fetchMetainfo(magnet: Magnet, candidates: Candidates, signal?: AbortSignal): Promise<Uint8Array> {
+    for (const peer of magnet.peers) candidates.add(peer);
+    const content = this.contents.get(formatInfoHash(magnet.infoHash));
+    const infoBytes = await fetchMetadata({
+      infoHash: magnet.infoHash,
+      peerId: this.peerId,
+      transport: this.#transportFor(content),
+      listen: (take) => content && this.#searches.set(content, take),
+      blobs: {
+        shelf: this.#shelf,
+        port: content?.isPrivate ? undefined : this.#listener?.port,
+        earlier: (name) => this.#earlier(formatInfoHash(magnet.infoHash), 'torrent', name),
+        manifestNamed: () => content && this.#withManifest.add(content),
+      },
+      candidates,
+      handshakes: this.#handshakes,
+      now: () => performance.now(),
+      signal: signal ? AbortSignal.any([signal, this.#stop.signal]) : this.#stop.signal,
+    });
+    return encodeMetainfo(infoBytes, { trackers: magnet.trackers.map((url) => [url]) });
+  }
+
+  /** Adds peers to a download and connects to them. */
+  addPeers({ sha1 }: Download, peers: readonly KnownPeer[]): void {
+    this.contents.get(sha1)?.addPeers(peers);
+  }
+
+  wake(content: PeerContent): void {
+    if (this.contents.wake(content)) this.#connect(content);
+  }
+
+  /**
+   * Removes a content.
+   * @param deletesFiles also deletes the files that `Download.deletable` returns; all others stay
+   * @throws {StoreError}
+   */
+  async remove(sha1: string, deletesFiles = false): Promise<void> {
+    const content = this.contents.get(sha1);
+    if (!content) return;
+    this.#delete(content);
+    content.download?.close();
+    const isSaved = content.wanted.metainfo !== undefined;
+    await Promise.all([content.close(), isSaved && this.#storage.remove(sha1, deletesFiles)]);
+  }
+
+  /** Takes a content out of the list, but not out of the database. The caller must close it, which tells the trackers. */
+  async retire(content: PeerContent): Promise<void> {
+    this.#delete(content);
+    content.download?.close();
+    await this.#storage.closeContent(content.sha1).catch((error) => {
+      if (error.code !== 'NOT_OPEN') throw error;
+    });
+  }
+
+  /** Stops cleanly, so that the next start need not hash anything. May be called more than once. */
+  async close(): Promise<void> {
+    this.#closed ??= this.#close();
+    await this.#closed;
+  }
+
+  async #close(): Promise<void> {
+    clearInterval(this.#timer);
+    this.#stop.abort();
+    this.#incomingHandshakes.close();
+    this.#shelf.close();
+    for (const { download } of this.contents.all) download?.close();
+    await this.#listener?.close();
+    await Promise.all([this.#storage.close(), this.#earlierThread.end()]);
+  }
+
+  #earlierVersions(replaces: string | undefined, namesakes: readonly string[]): EarlierVersions | undefined {
+    const sha1s = replaces ? [replaces] : namesakes;
+    if (sha1s.length === 0) return undefined;
+    const load = (sha1: string) => this.#storage.storedVersion(sha1);
+    return new EarlierVersions({ sha1s, isSuccessor: replaces !== undefined, load, thread: this.#earlierThread });
+  }
+
+  #searchOf(content: PeerContent): TakeLink | undefined {
+    return content.state === 'paused' ? undefined : this.#searches.get(content);
+  }
+
+  /** @param claimedName what a peer calls the content, which counts only if we know no name */
+  async #earlier(sha1: string, part: 'torrent' | 'manifest', claimedName?: string): Promise<Uint8Array | undefined> {
+    const content = this.contents.get(sha1);
+    if (!content) return undefined;
+    const { folder, saveAs, name = claimedName, isPrivate, wanted } = content;
+    const query = { sha1, folder, name: saveAs ?? name, replaces: wanted.replaces, isPrivate };
+    return await this.#storage.earlierBlob(query, part);
+  }
+
+  #delete(content: PeerContent): void {
+    this.contents.delete(content);
+    this.sentDoors.close(content);
+  }
+
+  #transportFor(content: PeerContent | undefined): Pick<PeerTransport, 'connect'> {
+    if (!content?.sent) return this.#transport;
+    return { connect: (endpoint, options) => this.sentDoors.connect(content, endpoint, options) };
+  }
+
+  get #connections(): number {
+    return this.#connecting + this.traffic.sessions.size;
+  }
+
+  get #mayConnect(): boolean {
+    return this.#connecting < MAX_CONNECTING && this.#connections < MAX_CONNECTIONS && !this.#stop.signal.aborted;
+  }
+
+  /** Returns whether to accept a connection. If all places are taken, closes a less useful session of any content. */
+  #hasRoomFor({ remote }: PeerLink): boolean {
+    if (this.#connections < MAX_CONNECTIONS) return true;
+    const idle = sessionToEnd(this.traffic.sessions, remote.host, performance.now());
+    idle?.close(ROOM_NEEDED);
+    return idle !== undefined;
+  }
+
+  #tick(): void {
+    this.#connectCrowdedOut();
+    for (const content of this.contents.active) {
+      if (content.tick(performance.now())) this.#connect(content);
+      else this.contents.rest(content);
+    }
+  }
+
+  /** Opens connections for a content if it needs more peers. */
+  #connect(content: PeerContent): void {
+    const { candidates, download: { connections } = {}, wake } = content;
+    while (candidates.size > 0 && connections?.acceptsPeers && connections.seeksPeers) {
+      if (!this.#mayConnect) return void this.#crowdedOut.add(content);
+      const endpoint = candidates.next(performance.now(), (each) => this.#handshakes.isFree(each, wake));
+      if (!endpoint) return;
+      // A tracker that knows several addresses of ours returns the others.
+      if (this.#isHere(endpoint)) candidates.forget(endpoint);
+      else if (connections.isConnectedTo(endpoint)) candidates.ended(performance.now(), endpoint, true);
+      else void this.#connectTo(content, connections, endpoint);
+    }
+  }
+
+  #connectCrowdedOut(): void {
+    for (const content of this.#crowdedOut) {
+      if (!this.#mayConnect) return;
+      this.#crowdedOut.delete(content);
+      this.#connect(content);
+    }
+  }
+
+  #isHere({ host, port }: PeerEndpoint): boolean {
+    const bound = this.#listener;
+    if (port !== bound?.port) return false;
+    // At our other addresses, other peers may use the same port, unless we listen on all of them.
+    return host === bound.host || (addressKind(bound.host) === 'none' && isOwnAddress(host));
+  }
+
+  async #connectTo(content: PeerContent, connections: Connections, endpoint: PeerEndpoint): Promise<void> {
+    this.#connecting++;
+    const over = this.#handshakes.begin(endpoint);
+    let greeted: Promise<void> | undefined;
+    try {
+      const { infoHash } = content;
+      const link = await this.#transportFor(content).connect(endpoint, { infoHash, signal: this.#stop.signal });
+      const session = connections.open(link);
+      greeted = session?.greeted;
+      if (session) session.start();
+      else link.close();
+      if (!session) connections.candidates.ended(performance.now(), endpoint, false);
+    } catch {
+      // Most known addresses belong to peers that have left. Try this one again later.
+      connections.candidates.ended(performance.now(), endpoint, false);
+    } finally {
+      this.#connecting--;
+    }
+    await greeted;
+    over();
+    this.#connectCrowdedOut();
+  }
+}

@@ -1,0 +1,22 @@
+import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
+import type { Sent } from '../../bittorrent/metainfo.ts';
+import type { DownloadChoices } from '../swarm/download.ts';
+import type { VersionOptions } from '../swarm/versions/content-version.ts';
+import type { AddOptions, StartMode } from './peer-content.ts';
+
+/** The options of `Peer.get`. */
+export interface GetOptions extends Pick<VersionOptions, 'version' | 'publisher'>, Pick<AddOptions, 'staging'> {
+  /** The folder for its files. */
+  readonly folder: string;
+  /** Peers to connect to, in addition to those from trackers. */
+  readonly peers?: readonly PeerEndpoint[];
+  readonly choices?: DownloadChoices;
+  /** By default the download starts immediately. */
+  readonly start?: StartMode;
+  /** For a content that another machine sends to this one. */
+  readonly sent?: Sent | undefined;
+  /** See `PeerContent.expectManifest`. It applies also if the peer has the content already. */
+  readonly manifestHash?: string | undefined;
+  /** See `AddOptions.replaces`. */
+  readonly replaces?: string | undefined;
+}

@@ -1,0 +1,556 @@
+import { join } from 'node:path';
+import { formatInfoHash } from '../../bittorrent/info-hash.ts';
+import type { Magnet, PeerEndpoint } from '../../bittorrent/magnet.ts';
+import type { Metainfo, Sent } from '../../bittorrent/metainfo.ts';
+import { LazySet } from '../../runtime/lazy-collections.ts';
+import type { Bitfield } from '../base/bitfield.ts';
+import type { Version } from '../base/versions/version.ts';
+import type { AnnouncedContent, AnnouncingStatus, Progress } from '../discovery/announcement.ts';
+import { type AnnouncePlaces, ContentPresence } from '../discovery/content-presence.ts';
+import { refusalOf } from '../discovery/trackers/tracker-error.ts';
+import { readMetainfo } from '../store/local-metainfo.ts';
+import type { UpdateStatus } from '../store/stage/update-status.ts';
+import { Candidates, type KnownPeer } from '../swarm/candidates.ts';
+import type { Download, DownloadEvent } from '../swarm/download.ts';
+import type { DownloadState } from '../swarm/download-status.ts';
+import { VersionKeeper } from '../swarm/versions/version-keeper.ts';
+import type { AddOptions, PeerContentOptions, StartMode } from './content-options.ts';
+import { type OfferedAs, requireAsOffered } from './offered-as.ts';
+import type { PlaceKeys } from './signing/place-keys.ts';
+import { fallbackPublicationOf, publicationOf } from './signing/publications.ts';
+
+export type { AddOptions, PeerContentOptions, StartMode };
+
+/** `metadata`: the torrent file is being fetched from peers. */
+export type ContentState = 'metadata' | DownloadState;
+
+export type ContentEvent =
+  | { readonly type: 'state'; readonly state: ContentState; readonly reason: string | undefined }
+  /** The torrent file of a content that was known only by its sha1 has arrived. */
+  | { readonly type: 'metainfo'; readonly metainfo: Uint8Array }
+  /** A tracker refused the content, or must not be asked. */
+  | { readonly type: 'refused'; readonly message: string }
+  /** Its version has become known, or is another one now. */
+  | { readonly type: 'version'; readonly version: Version }
+  /** These events of its download are passed on. */
+  | Extract<DownloadEvent, { readonly type: 'fault' | 'web seed' | 'manifest' | 'done' }>;
+
+/** What all contents of a peer use to find other peers, and to be found. */
+export interface PeerSources extends AnnouncePlaces {
+  readonly places?: PlaceKeys | undefined;
+  /** Receives each warning of a tracker once. */
+  readonly warned?: (content: PeerContent, message: string) => void;
+}
+
+/** What the Download Manager does for each of its contents. */
+export interface ContentHost {
+  readonly peerId: Uint8Array;
+  readonly address: PeerEndpoint | undefined;
+  /** Opens the files of a content. The download is not started. @throws {StoreError} */
+  openDownload(options: AddOptions, candidates: Candidates): Promise<Download>;
+  fetchMetainfo(magnet: Magnet, candidates: Candidates, signal: AbortSignal): Promise<Uint8Array>;
+  /** Pauses the content if that fails. @param stored from `ContentVersion` */
+  saveVersion(sha1: string, stored: Uint8Array | undefined): void;
+  /** Connects to the content's candidates, and calls its `tick` from now on until it is idle. */
+  wake(content: PeerContent): void;
+}
+
+/**
+ * One content that this peer shares or downloads, together with its announces. It is announced while it downloads or seeds. When
+ * it is paused, by the user or because of an error, the trackers are told that this peer has left.
+ */
+export class PeerContent implements AnnouncedContent {
+  readonly infoHash: Uint8Array;
+  /** The info-hash, 40 digits. */
+  readonly sha1: string;
+  readonly folder: string;
+  /** Known addresses of its peers, from all sources. The search for metadata and the download both use them. */
+  readonly candidates = new Candidates();
+  /** Set by `Updates` if it replaces an earlier download. */
+  update: UpdateStatus | undefined;
+  readonly versions: VersionKeeper;
+  #options: PeerContentOptions;
+  readonly #manager: ContentHost;
+  readonly #sources: PeerSources;
+  readonly #presence: ContentPresence;
+  readonly #listeners = new LazySet<(event: ContentEvent) => void>();
+  /** Its torrent file, once that is known. */
+  #torrent: Uint8Array | undefined;
+  #download: Download | undefined;
+  /** Defined while its files are being opened. */
+  #opening: Promise<void> | undefined;
+  /** Aborts the search for metadata. */
+  #search: AbortController | undefined;
+  /** What the user wants. A problem can pause a content in mode `run` too. */
+  #mode: StartMode = 'run';
+  readonly #addedMs = Date.now();
+  /** Why there is no download. Once there is one, it has the reasons. */
+  #reason: string | undefined;
+  #publication: Uint8Array | undefined;
+  #closed = false;
+
+  constructor(manager: ContentHost, sources: PeerSources, options: PeerContentOptions) {
+    this.#manager = manager;
+    this.#sources = sources;
+    this.#presence = new ContentPresence(this, sources);
+    this.#options = options;
+    this.infoHash = options.infoHash;
+    this.sha1 = formatInfoHash(options.infoHash);
+    this.folder = options.folder;
+    this.versions = new VersionKeeper(this, options);
+    if (options.metainfo) this.#learn(options.metainfo);
+    for (const peer of options.peers ?? []) this.candidates.add(peer);
+  }
+
+  /** Call this when there may be something to do, or to show. */
+  readonly wake = (): void => this.#manager.wake(this);
+
+  get state(): ContentState {
+    if (this.#download) return this.#download.state;
+    return this.#isPaused || this.#reason !== undefined ? 'paused' : 'metadata';
+  }
+
+  /** Why it is paused, unless the user paused it. */
+  get reason(): string | undefined {
+    return this.#download ? this.#download.reason : this.#reason;
+  }
+
+  /** The error code for programs. On FILE_EXISTS and FOLDER_EXISTS the user must decide, see `Peer.resume`. */
+  get reasonCode(): string | undefined {
+    return this.#download?.reasonCode;
+  }
+
+  /** Whether the user paused it, or wants to look at its files before it is downloaded. */
+  get isPausedByHand(): boolean {
+    return this.#mode !== 'run';
+  }
+
+  /** Whether `Updates` has started it, and so resumes it after a restart. */
+  get isStaged(): boolean {
+    return this.#options.staging !== undefined;
+  }
+
+  /** Whether the user has yet to look at its files and decide. */
+  get isPreview(): boolean {
+    return this.#mode === 'preview';
+  }
+
+  /** When it was added, Unix time in milliseconds; undefined if an earlier release added it. */
+  get addedMs(): number | undefined {
+    return this.#download ? this.#download.added : this.#addedMs;
+  }
+
+  /** Trackers of its torrent or magnet link, in tiers as in BEP 12. */
+  get tiers(): readonly (readonly string[])[] {
+    return this.#metainfo?.trackers ?? (this.#options.trackers ?? []).map((url) => [url]);
+  }
+
+  /** Undefined until the metadata is known. */
+  get download(): Download | undefined {
+    return this.#download;
+  }
+
+  get name(): string | undefined {
+    return this.#metainfo?.info.name ?? this.#options.name;
+  }
+
+  /** The path of its file or folder if the user shares it; undefined for a downloaded content. */
+  get sharedPath(): string | undefined {
+    return this.#download?.isShared ? join(this.folder, this.#download.savedAs) : undefined;
+  }
+
+  /** When the user shared it, Unix time in milliseconds; undefined for a downloaded content. */
+  get sharedAt(): number | undefined {
+    return this.#download?.isShared ? (this.#options.sharedMs ?? this.#download.added ?? 0) : undefined;
+  }
+
+  /** Undefined for a downloaded content. */
+  get publication(): Uint8Array | undefined {
+    this.#publication ??= publicationOf(this, this.#sources.places);
+    return this.#publication;
+  }
+
+  get fallbackPublication(): Uint8Array | undefined {
+    return fallbackPublicationOf(this, this.#sources.places, this.#options.sharedMs !== undefined);
+  }
+
+  /** Undefined if it comes from other clients or earlier releases, and until a peer has named it. */
+  get version(): Version | undefined {
+    return this.versions.known.current;
+  }
+
+  get encodedVersion(): Uint8Array | undefined {
+    return this.versions.encoded;
+  }
+
+  /** For the user: why no update may trust the key of `version`; undefined if it may. */
+  get versionDispute(): string | undefined {
+    return this.versions.known.dispute;
+  }
+
+  /** The name of its file or folder; undefined until the metadata is known. */
+  get savedAs(): string | undefined {
+    return this.#download?.savedAs;
+  }
+
+  /** The name that the user asked for. */
+  get saveAs(): string | undefined {
+    return this.#options.saveAs;
+  }
+
+  /** The number of peers that may have it, from any source, and of its web seeds. */
+  get knownPeers(): number {
+    return this.candidates.size + (this.#download?.connections.webSeeds?.allowed ?? 0);
+  }
+
+  /** The options to download it again to another place. */
+  get wanted(): PeerContentOptions {
+    const { endpoints } = this.candidates;
+    return {
+      ...this.#options,
+      metainfo: this.#torrent,
+      hashedStates: undefined,
+      staging: undefined,
+      manifest: undefined,
+      publisher: this.versions.namedKey,
+      version: this.versionDispute ? undefined : this.version,
+      peers: endpoints,
+    };
+  }
+
+  /** Bytes. */
+  get size(): number | undefined {
+    return this.#metainfo?.info.size ?? this.#options.size;
+  }
+
+  get isPrivate(): boolean {
+    return this.#metainfo?.info.isPrivate ?? this.#options.sent !== undefined;
+  }
+
+  /** Defined if it was sent to chosen machines. It is then announced nowhere, and only links with a key of `SentDoors` may carry it. */
+  get sent(): Sent | undefined {
+    return this.#metainfo?.info.sent ?? this.#options.sent;
+  }
+
+  /** The name of the machine that sent it; undefined if it is not a sent content. */
+  get sentBy(): string | undefined {
+    return this.sent?.from;
+  }
+
+  /** What its torrent must say, if it comes from an offer. */
+  get offered(): OfferedAs | undefined {
+    return this.#options.offered;
+  }
+
+  /** The latest replies of the trackers; undefined while it is not announced. */
+  get announcing(): AnnouncingStatus | undefined {
+    return this.#presence.announcing?.status;
+  }
+
+  get peerId(): Uint8Array {
+    return this.#manager.peerId;
+  }
+
+  get port(): number {
+    return this.#manager.address?.port ?? 0;
+  }
+
+  progress(): Progress {
+    return this.#download?.progress() ?? { uploaded: 0, downloaded: 0, left: undefined };
+  }
+
+  on(listener: (event: ContentEvent) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /**
+   * Starts the content. When this resolves, existing files may still be being hashed, or the metadata may still be missing.
+   * @param mode `paused`: do nothing until `resume`. `preview`: get the metadata, then wait for `resume`
+   * @throws {StoreError}
+   */
+  async start(mode: StartMode = 'run'): Promise<void> {
+    this.#mode = mode;
+    this.#reason = undefined;
+    if (this.#options.metainfo) await this.#begin(this.#options.metainfo);
+    else if (!this.#isPaused) this.#findMetadata();
+  }
+
+  pause(): void {
+    this.#mode = 'paused';
+    if (this.#download) this.#download.pause();
+    else this.#stopSearch(undefined);
+  }
+
+  /** @param overwrite allows replacing the user's files that are in the way */
+  async resume(overwrite = false): Promise<void> {
+    this.#mode = 'run';
+    if (this.#opening) await this.#opening;
+    if (this.#closed || this.#mode !== 'run') return;
+    if (this.#download) await this.#download.resume(overwrite);
+    else if (this.#options.metainfo) await this.start();
+    else if (!this.#search) this.#findMetadata();
+  }
+
+  /**
+   * Waits until its files are open and checked.
+   * @returns false if it was removed, or the peer has stopped
+   * @throws {StoreError}
+   */
+  async settled(): Promise<boolean> {
+    await this.#opening;
+    await this.#download?.settled();
+    return !this.#closed && !this.#download?.isClosed;
+  }
+
+  /** Changes which files are downloaded, see `Download.choose`. @throws {StoreError} */
+  async choose(unwanted: Bitfield): Promise<void> {
+    await this.#download?.choose(unwanted);
+    this.wake();
+    // While nothing was missing, it may have lost touch with the peers that have everything.
+    if (this.#isHungry) this.#presence.announcing?.morePeers();
+  }
+
+  /**
+   * From now on, takes only this manifest. A complete download that has another one fetches it, and is then done again.
+   * @param hash 64 digits, from a signed version
+   * @param peers that may have it
+   */
+  expectManifest(hash: string, peers: readonly KnownPeer[] = []): void {
+    const wasSeeding = this.state === 'seeding';
+    this.#options = { ...this.#options, manifestHash: hash };
+    this.#download?.expectManifest(hash);
+    this.addPeers(peers);
+    if (wasSeeding && this.state !== 'seeding') this.#askForSeeders();
+  }
+
+  /** Pins the key of a trusted version of this sha1, and takes only its manifest. @param peers that may have it */
+  expectVersion(version: Version, peers: readonly KnownPeer[] = []): void {
+    this.versions.learn({ version });
+    this.addPeers(peers);
+  }
+
+  /** Lets a later offer that was accepted count instead of the first one, which may have been false. */
+  offeredAgain(offered: OfferedAs): void {
+    if (this.offered && !this.#torrent)
+      this.#options = { ...this.#options, offered, name: offered.name, size: offered.size };
+  }
+
+  /** For `versions`. */
+  versionChanged(before: Version | undefined, stored: Uint8Array | undefined): void {
+    const { version } = this;
+    this.#manager.saveVersion(this.sha1, stored);
+    if (!version || version === before) return;
+    this.#publication = undefined;
+    this.expectManifest(version.manifest);
+    for (const { extensions } of this.#download?.connections.sessions.values() ?? []) extensions.tellVersion();
+    // Other contents of the place may have come in between, and the cluster reads a publication only from a peer that is new to it.
+    if (this.sharedPath && this.#presence.announcing && version.number !== (before?.number ?? 0) + 1) {
+      this.#presence.leave();
+      this.#announce();
+    }
+    this.#tell({ type: 'version', version });
+  }
+
+  /** For `versions`. A download that was paused for a wrong key resumes with the next one. */
+  awaitedKeyChanged(): void {
+    const download = this.#download;
+    const going = download?.reasonCode === 'OTHER_PUBLISHER' ? this.resume() : download?.checkPublisherAgain();
+    going?.catch((error: Error & { code?: string }) => download?.pause(error.message, error.code));
+  }
+
+  /** True if it has finished without a manifest that is known to exist. */
+  get isManifestMissing(): boolean {
+    return this.#download?.state === 'seeding' && this.#download.manifest.isMissing;
+  }
+
+  /** Looks for a missing manifest again. */
+  retryManifest(): void {
+    if (!this.isManifestMissing) return;
+    this.#download?.seekManifest();
+    this.#askForSeeders();
+  }
+
+  /** Hashes all existing data again. @throws {StoreError} */
+  async recheck(): Promise<void> {
+    await this.#download?.recheck();
+  }
+
+  /** Pauses a content that could not start, with this reason. `resume` tries again. */
+  failed(reason: string): void {
+    this.#stopSearch(reason);
+  }
+
+  addPeers(peers: readonly KnownPeer[]): void {
+    for (const peer of peers) this.candidates.add(peer);
+    this.wake();
+  }
+
+  /** Tells the trackers immediately that this machine has new addresses, and tries all known peers again. */
+  moved(): void {
+    this.#presence.announcing?.changed();
+    this.candidates.retryAll();
+  }
+
+  /**
+   * Must be called every second after `wake`.
+   * @returns false if it is idle: it is paused, or it seeds and knows of no peer. It then needs no more calls until it wakes
+   */
+  tick(nowMs: number): boolean {
+    this.#presence.tick(nowMs, this.#isHungry);
+    const download = this.#download;
+    if (!download) return this.state === 'metadata';
+    const { connections, state } = download;
+    connections.tick();
+    if (state === 'checking' || state === 'downloading') return true;
+    const hasStrangers =
+      state === 'seeding' && connections.seeksPeers && this.#presence.announcing?.meetLeechers(connections.leechers);
+    if (connections.sources.size > 0) return true;
+    download.shrink();
+    const speed = connections.upMeter.bytesPerSecond(nowMs) + connections.downMeter.bytesPerSecond(nowMs);
+    return hasStrangers || speed > 0 || (state === 'seeding' && this.candidates.size > 0);
+  }
+
+  #askForSeeders(): void {
+    this.#presence.announcing?.changed();
+    this.#presence.announcing?.morePeers();
+  }
+
+  /** Tells the trackers that this peer has left. The manager ends the download itself. May be called more than once. */
+  async close(): Promise<void> {
+    this.#closed = true;
+    this.#search?.abort();
+    this.#presence.leave();
+    await this.#presence.farewell;
+  }
+
+  /** A preview pauses once the metadata is known. */
+  get #isPaused(): boolean {
+    return (
+      this.#mode === 'paused' || (this.#mode === 'preview' && (this.#download ?? this.#options.metainfo) !== undefined)
+    );
+  }
+
+  get #metainfo(): Metainfo | undefined {
+    return this.#torrent && readMetainfo(this.#torrent);
+  }
+
+  /** @throws the errors of `parseMetainfo` */
+  #learn(torrent: Uint8Array): void {
+    const { info } = readMetainfo(torrent);
+    const { sent } = info;
+    if (this.offered) requireAsOffered(this.offered, info);
+    const promised = this.#options.sent;
+    // After a restart, only the torrent file keeps it private.
+    if (promised && !(sent && Buffer.from(sent.secret).equals(promised.secret))) {
+      throw new Error(`what ${promised.from} sends is not private, although it said so; remove it`);
+    }
+    this.#torrent = torrent;
+  }
+
+  /** True if no connected peer has anything we need. The tracker may have returned only waiting leechers. */
+  get #isHungry(): boolean {
+    if (this.state === 'metadata') return true;
+    const download = this.#download;
+    if (download?.state !== 'downloading') return false;
+    for (const { requests } of download.connections.sessions.values()) if (requests.amInterested) return false;
+    return true;
+  }
+
+  #findMetadata(): void {
+    this.#reason = undefined;
+    const search = new AbortController();
+    this.#search = search;
+    this.#announce();
+    this.#tell({ type: 'state', state: 'metadata', reason: undefined });
+    const { name, trackers = [] } = this.#options;
+    const magnet = { infoHash: this.infoHash, trackers, peers: [], ...(name === undefined ? {} : { name }) };
+    const fetched = this.#manager.fetchMetainfo(magnet, this.candidates, search.signal);
+    fetched
+      .then(async (metainfo) => {
+        if (this.#closed || search.signal.aborted) return;
+        this.#learn(metainfo);
+        await this.#begin(metainfo);
+        this.#tell({ type: 'metainfo', metainfo });
+        this.#presence.announcing?.changed();
+      })
+      .catch((error: Error) => {
+        if (this.#closed || search.signal.aborted) return;
+        // The torrent is not what was offered, or contains file names that are not allowed on this machine.
+        this.#torrent = undefined;
+        this.#stopSearch(error.message);
+      });
+  }
+
+  #stopSearch(reason: string | undefined): void {
+    this.#search?.abort();
+    this.#search = undefined;
+    this.#reason = reason;
+    this.#presence.leave();
+    this.#tell({ type: 'state', state: 'paused', reason });
+  }
+
+  #begin(metainfo: Uint8Array): Promise<void> {
+    this.#opening = this.#open(metainfo).finally(() => {
+      this.#opening = undefined;
+    });
+    return this.#opening;
+  }
+
+  async #open(metainfo: Uint8Array): Promise<void> {
+    const download = await this.#manager.openDownload({ ...this.#options, metainfo }, this.candidates);
+    // The store has these now, and they are large.
+    this.#options = { ...this.#options, hashedStates: undefined, manifest: undefined };
+    if (this.#closed) return download.close();
+    this.#download = download;
+    download.on((event) => {
+      if (event.type === 'state') this.#stateChanged(event);
+      if (event.type === 'done') this.#presence.announcing?.changed();
+      if (event.type !== 'state' && event.type !== 'piece' && event.type !== 'closed') this.#tell(event);
+    });
+    const manifestHash = this.#options.manifestHash ?? this.version?.manifest;
+    if (manifestHash) download.expectManifest(manifestHash);
+    download.start().catch((error: Error & { code?: string }) => download.pause(error.message, error.code));
+    if (this.#isPaused) download.pause();
+    else this.#stateChanged({ type: 'state', state: download.state, reason: download.reason });
+  }
+
+  #stateChanged(event: ContentEvent & { type: 'state' }): void {
+    // While files are being hashed, it is unknown what is missing. A tracker told now would count a finished download afterwards.
+    if (event.state === 'downloading' || event.state === 'seeding') this.#announce();
+    else if (event.state === 'paused') this.#presence.leave();
+    this.#tell(event);
+  }
+
+  #announce(): void {
+    if (this.sent) return;
+    const { tiers } = this;
+    const everyTier = this.#options.metainfo === undefined;
+    const areTyped = this.#options.areTrackersTyped ?? false;
+    const turn = this.state === 'seeding' ? this.#options.turn : undefined;
+    void this.#presence.ready(turn).then(() => {
+      const isWanted = !this.#isPaused && this.state !== 'paused' && !this.#closed;
+      if (this.#presence.announcing || !isWanted) return;
+      this.wake();
+      this.#presence.enter(
+        { tiers, everyTier, areTyped },
+        {
+          peers: (peers) => this.addPeers(peers),
+          switched: () => this.#download?.connections.leaveSwarm(),
+          counted: this.wake,
+          warned: (message) => this.#sources.warned?.(this, message),
+          failed: (error) => {
+            this.wake();
+            const refusal = refusalOf(error);
+            if (refusal) this.#tell({ type: 'refused', message: refusal.message });
+          },
+        },
+      );
+    });
+  }
+
+  #tell(event: ContentEvent): void {
+    if (event.type === 'state') this.wake();
+    for (const listener of this.#listeners) listener(event);
+  }
+}

@@ -1,0 +1,119 @@
+import { createHmac, randomBytes } from 'node:crypto';
+import { linkSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { Sent } from '../../../bittorrent/metainfo.ts';
+import { PUBLICATION_SIGNATURE, signedText, unsignedPublication } from '../../../bittorrent/publication.ts';
+import { type SigningKey, signingKey } from '../../../runtime/ed25519.ts';
+import type { Logger } from '../../../runtime/logger.ts';
+import { makeFolder } from '../../../runtime/make-folder.ts';
+import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
+import { VERSIONS_FOLDER, VersionCounter } from './version-counter.ts';
+
+/** The file in the folder of the user's peers. All of them use it. */
+export const PLACES_FILE = 'places.key';
+const SECRET_BYTES = 32;
+
+/** Who may get a content. A place has a key for each, so that public versions reveal nothing of the others. */
+export type Audience = 'public' | 'private' | 'sent';
+
+/** Signs publications and versions. The key of a place follows from its path and a secret of the user, so that it is the same in every run. */
+export class PlaceKeys {
+  /** The numbers of the versions. They are kept beside the secret, because they belong to its keys. */
+  readonly counter: VersionCounter;
+  readonly #path: string;
+  readonly #logger: Logger;
+  #secret: Uint8Array | undefined;
+
+  /** @param path the file with the secret, which is created when it is needed */
+  constructor(path: string, logger: Logger) {
+    this.#path = path;
+    this.#logger = logger;
+    this.counter = new VersionCounter(join(dirname(path), VERSIONS_FOLDER), logger);
+  }
+
+  /** @param place the path of a file or folder */
+  keyOf(place: string, audience: Audience): SigningKey {
+    this.#secret ??= readOrCreate(this.#path, this.#logger);
+    // No path contains a zero byte.
+    const name = audience === 'public' ? place : `${place}\0${audience}`;
+    return signingKey(createHmac('sha256', this.#secret).update(name).digest());
+  }
+
+  /**
+   * States that this content is shared in a place from a time on.
+   * @param place the path of its file or folder
+   * @param atMs orders the contents of the place; trackers take it for a Unix time in milliseconds
+   */
+  publish(place: string, infoHash: Uint8Array, atMs: number): Uint8Array {
+    const key = this.keyOf(place, 'public');
+    const publication = unsignedPublication(key.publicKey, atMs);
+    publication.set(key.sign(signedText(publication, infoHash)), PUBLICATION_SIGNATURE);
+    return publication;
+  }
+
+  /**
+   * Returns what makes a content a sent one. The same files get the same secret and sha1 in every run, so that sending them again
+   * continues an interrupted delivery. So the secret gives access to nothing: each run has its own pass for that.
+   * @param from the name of this machine
+   * @param info the info dictionary without this
+   */
+  sent(from: string, info: Uint8Array): Sent {
+    this.#secret ??= readOrCreate(this.#path, this.#logger);
+    // No path begins with a zero byte, so no place has the same key.
+    return { from, secret: createHmac('sha256', this.#secret).update(`\0${from}\0`).update(info).digest() };
+  }
+}
+
+function readOrCreate(path: string, logger: Logger): Uint8Array {
+  const secret = read(path);
+  if (secret && isUsable(secret)) return secret;
+  const made = randomBytes(SECRET_BYTES);
+  const part = `${path}.${process.pid}.part`;
+  try {
+    makeFolder(dirname(path), PRIVATE_FOLDER);
+    writeFileSync(part, made, { mode: PRIVATE_FILE, flush: true });
+    if (secret) removeDamaged(path, secret, logger);
+    publish(part, path, made);
+  } catch {
+    // If the file cannot be created, contents of this run replace none of other runs. Sharing them works as usual.
+  }
+  try {
+    rmSync(part, { force: true });
+  } catch {
+    // It does not exist either.
+  }
+  const stored = read(path);
+  return stored && isUsable(stored) ? stored : made;
+}
+
+/** Unlike renaming, both ways fail if another process has created the file in the meantime. */
+function publish(part: string, path: string, secret: Uint8Array): void {
+  try {
+    linkSync(part, path);
+  } catch {
+    // exFAT has no hard links. This way, other processes can see the file empty for a moment.
+    writeFileSync(path, secret, { flag: 'wx', mode: PRIVATE_FILE, flush: true });
+  }
+}
+
+function read(path: string): Uint8Array | undefined {
+  try {
+    return readFileSync(path);
+  } catch {
+    return undefined;
+  }
+}
+
+/** After a power failure, a file may be empty, or have the right length but only zeros. */
+function isUsable(secret: Uint8Array): boolean {
+  return secret.length === SECRET_BYTES && secret.some((byte) => byte !== 0);
+}
+
+function removeDamaged(path: string, content: Uint8Array, logger: Logger): void {
+  if (content.length > SECRET_BYTES) {
+    logger.warn(`${path} is not a key of this program, so new versions replace no old ones in the list; move it away`);
+    return;
+  }
+  logger.warn(`${path} was damaged and is replaced; what was shared before stays in the list beside its new versions`);
+  rmSync(path);
+}

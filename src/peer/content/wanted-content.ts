@@ -1,0 +1,172 @@
+import { existsSync } from 'node:fs';
+import { readFile, stat } from 'node:fs/promises';
+import { sep } from 'node:path';
+import { INFO_HASH_DIGITS, parseInfoHash } from '../../bittorrent/info-hash.ts';
+import { type Magnet, type MagnetError, type PeerEndpoint, parseMagnet } from '../../bittorrent/magnet.ts';
+import { MAX_METAINFO_BYTES } from '../../bittorrent/metainfo.ts';
+import { checkPath } from '../../bittorrent/torrent-paths.ts';
+import { fileProblem } from '../../runtime/file-problem.ts';
+import type { Version } from '../base/versions/version.ts';
+import type { NameMatch } from '../discovery/cluster/find-content.ts';
+import type { Directory } from '../discovery/directory.ts';
+import { peersOfLink } from '../discovery/peers-of-link.ts';
+import { LOCAL_PATHS } from '../disk/local-paths.ts';
+import { readMetainfo } from '../store/local-metainfo.ts';
+import { visibleName } from '../store/ownership/saved-name.ts';
+import { shownUrl } from '../swarm/web/web-error.ts';
+import type { OfferedAs } from './offered-as.ts';
+
+/** What is known about a content to download. Pass it to `Peer.get`. */
+export interface WantedContent {
+  /** 20 bytes. */
+  readonly infoHash: Uint8Array;
+  readonly metainfo?: Uint8Array;
+  readonly name?: string | undefined;
+  /** The name for its file or folder. Default: the torrent's name, without a leading dot. */
+  readonly saveAs?: string | undefined;
+  /** Bytes. */
+  readonly size?: number | undefined;
+  /** See `PeerContentOptions.offered`. */
+  readonly offered?: OfferedAs | undefined;
+  /** Trackers of the torrent or magnet link. If empty, peers come only from the cluster and the user. */
+  readonly trackers: readonly string[];
+  readonly peers: readonly PeerEndpoint[];
+  /** How many other contents in the list have the same name. */
+  readonly namesakes?: number;
+  /** Which machine of this network has it, if it was found by its name; see `NearbyContent`. */
+  readonly origin?: string | undefined;
+  /** If it was found by its name: the versions that peers of this network name for it, one for each key. */
+  readonly claimed?: readonly Version[] | undefined;
+  /** If it was found by its name: the key that published it first, as the cluster says. */
+  readonly listedKey?: string | undefined;
+  /** Peers in a magnet link that must not be contacted (see `peersOfLink`). */
+  readonly refusedPeers?: readonly PeerEndpoint[];
+}
+
+export type WantedErrorCode = 'NO_SUCH_FILE' | 'CANNOT_FETCH' | 'NOT_A_TORRENT' | 'BAD_MAGNET' | 'BAD_NAME';
+
+/** The user's input does not identify a content. */
+export class WantedError extends Error {
+  override readonly name = 'WantedError';
+  readonly code: WantedErrorCode;
+
+  constructor(code: WantedErrorCode, message: string, options?: ErrorOptions) {
+    super(message, options);
+    this.code = code;
+  }
+}
+
+/**
+ * Finds a content by its sha1, its magnet link, the path or URL of its torrent file, or its name in the list of contents.
+ * @param signal cancels the download of a torrent file
+ * @throws {WantedError} {@link AmbiguousNameError} {@link TrackerError} as `Directory.find`
+ */
+export async function findWanted(
+  text: string,
+  directory: Pick<Directory, 'find'>,
+  signal?: AbortSignal,
+  match?: NameMatch,
+): Promise<WantedContent> {
+  const nothing = { trackers: [], peers: [] };
+  if (text.length === INFO_HASH_DIGITS && /^[0-9a-f]+$/i.test(text)) {
+    return { infoHash: parseInfoHash(text), ...nothing };
+  }
+  if (/^magnet:/i.test(text)) return await fromMagnet(text);
+  if (/^https?:\/\//i.test(text)) return await fromUrl(text, signal);
+  // Accept only names that end in .torrent: a partly downloaded file has the name of its content.
+  const isTorrent = text.toLowerCase().endsWith('.torrent');
+  if (text.includes('/') || text.includes(sep) || (isTorrent && existsSync(text))) return await fromFile(text);
+  const { sha1, name, size, namesakes, origin, versions, publisher } = await directory.find(text, match);
+  return {
+    infoHash: parseInfoHash(sha1),
+    name: name ?? undefined,
+    saveAs: askedName(text, name ?? ''),
+    size: size ?? undefined,
+    namesakes,
+    origin,
+    ...(publisher && { listedKey: publisher }),
+    ...(versions && { claimed: versions }),
+    ...nothing,
+  };
+}
+
+/** Returns the typed name if it is complete. Otherwise returns the listed name, whose end the user has not seen. */
+function askedName(text: string, listed: string): string {
+  return checkedName(listed.normalize() === text.normalize() ? text : visibleName(listed));
+}
+
+/**
+ * Checks the user's name for a file or folder, and returns it.
+ * @throws {WantedError} BAD_NAME
+ */
+export function checkedName(name: string): string {
+  try {
+    checkPath([name], LOCAL_PATHS);
+    return name;
+  } catch (cause) {
+    const message = `cannot save anything as ${JSON.stringify(name)}: ${(cause as Error).message}; choose another name, or give the sha1`;
+    throw new WantedError('BAD_NAME', message, { cause });
+  }
+}
+
+async function fromMagnet(link: string): Promise<WantedContent> {
+  const magnet = readMagnet(link);
+  const { peers, refused } = await peersOfLink(magnet.peers);
+  return { ...magnet, peers, refusedPeers: refused };
+}
+
+function readMagnet(link: string): Magnet {
+  try {
+    return parseMagnet(link);
+  } catch (error) {
+    const { code, message } = error as MagnetError;
+    const advice = code === 'UNSUPPORTED_VERSION' ? '' : '; check that the link is complete and in quotes';
+    throw new WantedError('BAD_MAGNET', message + advice, { cause: error });
+  }
+}
+
+async function fromUrl(text: string, signal: AbortSignal | undefined): Promise<WantedContent> {
+  const url = URL.parse(text);
+  if (!url)
+    throw new WantedError('CANNOT_FETCH', `${text} is not a valid URL; check that it is complete and in quotes`);
+  const { fetchTorrent } = await import('../swarm/web/fetch-torrent.ts');
+  const metainfo = await fetchTorrent(url, signal).catch((cause: Error) => {
+    signal?.throwIfAborted();
+    const message = `cannot fetch a torrent file from ${shownUrl(url)}: ${cause.message}; check the URL, or save the file and give its path`;
+    throw new WantedError('CANNOT_FETCH', message, { cause });
+  });
+  return wantedTorrent(metainfo, shownUrl(url));
+}
+
+async function fromFile(path: string): Promise<WantedContent> {
+  let metainfo: Uint8Array;
+  try {
+    const { size } = await stat(path);
+    if (size > MAX_METAINFO_BYTES) throw notATorrent(path, `it has ${size} bytes; the limit is ${MAX_METAINFO_BYTES}`);
+    metainfo = await readFile(path);
+  } catch (cause) {
+    if (cause instanceof WantedError) throw cause;
+    const why = fileProblem(cause as Error);
+    throw new WantedError('NO_SUCH_FILE', `the torrent file ${path} cannot be read: ${why}`, { cause });
+  }
+  return wantedTorrent(metainfo, path);
+}
+
+/**
+ * Parses a torrent file and returns its content.
+ * @param called the file's name in error messages
+ * @throws {WantedError} NOT_A_TORRENT
+ */
+export function wantedTorrent(metainfo: Uint8Array, called: string): WantedContent {
+  try {
+    const { info, trackers } = readMetainfo(metainfo);
+    const { infoHash, name, size } = info;
+    return { infoHash, metainfo, name, size, trackers: trackers.flat(), peers: [] };
+  } catch (cause) {
+    throw notATorrent(called, (cause as Error).message, cause);
+  }
+}
+
+function notATorrent(path: string, why: string, cause?: unknown): WantedError {
+  return new WantedError('NOT_A_TORRENT', `${path} is not a usable torrent file: ${why}`, { cause });
+}

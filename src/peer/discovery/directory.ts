@@ -1,0 +1,196 @@
+import { parseInfoHash } from '../../bittorrent/info-hash.ts';
+import type { Version } from '../base/versions/version.ts';
+import type { ContentsPage, ContentsQuery, ListedContent } from './cluster/cluster-api.ts';
+import {
+  AmbiguousNameError,
+  type FoundContent,
+  findContent,
+  MAX_CANDIDATES,
+  type NameMatch,
+} from './cluster/find-content.ts';
+import type { NameSearch } from './local/names.ts';
+import type { NearbyContent } from './local/nearby-contents.ts';
+import type { Neighbourhood } from './local/neighbourhood.ts';
+import { besideCluster, mergedPage } from './merged-list.ts';
+import type { PeerInfoRequester } from './peer-info-requester.ts';
+import { ConcurrencyLimit } from './trackers/concurrency-limit.ts';
+import { TrackerError } from './trackers/tracker-error.ts';
+import { pause, withTimeout } from './trackers/with-timeout.ts';
+
+/** Answers are collected this long, so that the quickest does not decide what a name means. */
+export const COLLECT_MS = 200;
+/** How long a name that the cluster does not know is looked for. */
+export const UNLISTED_MS = 2_000;
+/** After a choice, the user is still told of other contents of that name that turn up within this time. */
+export const LATE_MS = 5_000;
+/** This leaves time for one more question, in case a peer has missed the earlier ones. */
+const ASKED_ON_MS = 400;
+/** Together with COLLECT_MS, this keeps a `get` of many names within what peers answer (`NAME_ANSWERS`). */
+const MAX_SEARCHES = 8;
+/** The pages ask for the list at each key press, and the network only this often. */
+export const LIST_KEPT_MS = 5_000;
+/** A cluster that does not say in this time which contents it knows is taken to know none. */
+const KNOWN_MS = 3_000;
+/** How long the list waits for a cluster that has just fallen silent. */
+const ELECTION_MS = 1_000;
+
+/** Other contents have the name by which one was chosen. */
+export interface LateNamesake {
+  readonly type: 'namesake';
+  /** The one that was chosen. */
+  readonly sha1: string;
+  /** For the user. */
+  readonly message: string;
+}
+
+export interface NamedFind extends FoundContent {
+  /** What the peers of this network say that it is: one version for each key. */
+  readonly versions?: readonly Version[];
+}
+
+/** Knows which contents exist, from the cluster's list and from the peers of this network together. It waits for neither if one has the answer. */
+export class Directory {
+  readonly #cluster: PeerInfoRequester;
+  readonly #neighbours: Neighbourhood | undefined;
+  readonly #warn: (news: LateNamesake) => void;
+  readonly #searches = new ConcurrencyLimit(MAX_SEARCHES);
+  readonly #closing = new AbortController();
+  #list:
+    | {
+        readonly nearby: Promise<readonly NearbyContent[]>;
+        untilMs: number;
+        unlisted?: Promise<readonly NearbyContent[]>;
+      }
+    | undefined;
+
+  /** @param neighbours undefined if only the cluster counts */
+  constructor(cluster: PeerInfoRequester, neighbours: Neighbourhood | undefined, warn: (news: LateNamesake) => void) {
+    this.#cluster = cluster;
+    this.#neighbours = neighbours;
+    this.#warn = warn;
+  }
+
+  /**
+   * Returns the content of that name or, if there is none, the only one whose name starts with it.
+   * @throws {AmbiguousNameError} {@link TrackerError} NO_SUCH_CONTENT; NO_TRACKER if no cluster answers and no peer has the name
+   */
+  async find(name: string, match: NameMatch = 'start'): Promise<NamedFind> {
+    const neighbours = this.#neighbours;
+    if (!neighbours) return await this.#cluster.find(name, match);
+    // Its failure matters only if the network has no answer either.
+    const listed = this.#cluster.named(name).catch((error: Error) => error);
+    const { signal } = this.#closing;
+    const answered = Promise.withResolvers<undefined>();
+    const search = await this.#searches.run(signal, async () => {
+      const search = neighbours.names.search(name, () => answered.resolve(undefined), match);
+      await search.asked;
+      await pause(COLLECT_MS, signal).catch((error) => {
+        search.end();
+        throw error;
+      });
+      return search;
+    });
+    try {
+      if (search.found.size === 0) {
+        const first = await withTimeout(Number.POSITIVE_INFINITY, signal, Promise.race([listed, answered.promise]));
+        const counts = (each: ListedContent) => match === 'start' || each.name?.normalize() === name.normalize();
+        if (Array.isArray(first) && !first.some(counts)) await withTimeout(UNLISTED_MS, signal, answered.promise);
+        if (search.found.size > 0) await pause(COLLECT_MS, signal);
+      }
+      // If several contents match, the cluster's list may tell which of them is current.
+      const alone = await choose(name, match, [], search).catch(() => undefined);
+      const found =
+        alone && !(await this.#cluster.answersNow()) ? alone : await choose(name, match, await listed, search);
+      void this.#watchForLate(name, found, listed, search);
+      const versions = search.found.versions.of(found.sha1);
+      return versions.length > 0 ? { ...found, versions } : found;
+    } catch (error) {
+      search.end();
+      throw error;
+    }
+  }
+
+  /** Returns one page of the contents that match a search. @throws {TrackerError} as `PeerInfoRequester.search` */
+  async search(query: ContentsQuery): Promise<ContentsPage> {
+    const neighbours = this.#neighbours;
+    if (!neighbours) return await this.#cluster.search(query);
+    if (!this.#list || performance.now() > this.#list.untilMs) {
+      const nearby = neighbours.list(this.#closing.signal).then(({ found }) => found.all);
+      this.#list = { nearby, untilMs: Number.POSITIVE_INFINITY };
+    }
+    const list = this.#list;
+    const nearby = await list.nearby;
+    list.untilMs = Math.min(list.untilMs, performance.now() + LIST_KEPT_MS);
+    // During an election, the cluster's part of the list must not vanish.
+    const hasCluster = await this.#cluster.answersNow(ELECTION_MS - this.#cluster.aloneMs);
+    if (!hasCluster) return await mergedPage(query, nearby, nearby, undefined);
+    list.unlisted ??= this.#unknownToCluster(nearby);
+    return await mergedPage(query, nearby, await list.unlisted, (part) => this.#cluster.search(part));
+  }
+
+  close(): void {
+    this.#closing.abort(new TrackerError('STOPPED', 'the peer was closed'));
+  }
+
+  /** The cluster's list decides about every content that has peers there. It leaves out older versions on purpose. */
+  async #unknownToCluster(nearby: readonly NearbyContent[]): Promise<readonly NearbyContent[]> {
+    const signal = AbortSignal.any([this.#closing.signal, AbortSignal.timeout(KNOWN_MS)]);
+    const hashes = nearby.map(({ sha1 }) => parseInfoHash(sha1));
+    const counts = await this.#cluster.countAll(hashes, signal).catch(() => []);
+    return nearby.filter((_, i) => !counts[i] || counts[i].seeders + counts[i].leechers === 0);
+  }
+
+  async #watchForLate(name: string, chosen: FoundContent, listed: Promise<Listed>, search: NameSearch): Promise<void> {
+    let all: readonly ListedContent[] = [];
+    void listed.then((late) => {
+      if (Array.isArray(late)) all = late;
+    });
+    try {
+      for (let waitedMs = 0; waitedMs < LATE_MS; waitedMs += COLLECT_MS) {
+        await pause(COLLECT_MS, this.#closing.signal);
+        if (waitedMs >= ASKED_ON_MS) search.quiet();
+        const other = together(all, search).find(
+          (each) => each.sha1 !== chosen.sha1 && each.seeders > 0 && each.name?.normalize() === name.normalize(),
+        );
+        if (!other) continue;
+        const which = (each: ListedContent) => `${each.sha1}${each.origin ? `, ${each.origin}` : ''}`;
+        const message = `another content is named ${JSON.stringify(name)} too: ${which(other)}. This download is ${which(chosen)}. To get the other one, give its sha1`;
+        return this.#warn({ type: 'namesake', sha1: chosen.sha1, message });
+      }
+    } catch {
+      // The peer was closed.
+    } finally {
+      search.end();
+    }
+  }
+}
+
+type Listed = ListedContent[] | Error;
+
+function together(listed: readonly ListedContent[], { found }: NameSearch): ListedContent[] {
+  const { annotated, rest } = besideCluster(found.all);
+  // What the cluster lists stays: its real peers may be in another network, where they cannot object.
+  return [...listed.map(annotated), ...rest().filter((each) => !found.versions.isReplaced(each))];
+}
+
+async function choose(name: string, match: NameMatch, listed: Listed, search: NameSearch): Promise<FoundContent> {
+  if (listed instanceof Error && (search.found.size === 0 || (listed as TrackerError).code === 'AMBIGUOUS_NAME')) {
+    throw (listed as TrackerError).code === 'NO_TRACKER' ? nobodyHas(JSON.stringify(name), listed) : listed;
+  }
+  const all = together(listed instanceof Error ? [] : listed, search);
+  const found = await findContent([all], name, match);
+  if (!search.hasMore || found.name?.normalize() === name.normalize()) return found;
+  const problem = `many contents start with ${JSON.stringify(name)}; give more of the name, or the sha1 of one`;
+  throw new AmbiguousNameError(problem, all.slice(0, MAX_CANDIDATES), all.length);
+}
+
+/** Returns the error for a content that no peer of this network has, while there is no cluster to ask. */
+export function nobodyHas(what: string, noTracker: Error): TrackerError {
+  const check =
+    '`swarmkeeper contents` lists what they share. Check that `swarmkeeper share` still runs, and that both firewalls admit multicast DNS (UDP port 5353)';
+  return new TrackerError(
+    'NO_TRACKER',
+    `no machine in this network shares ${what}; ${check}. Other networks need a tracker, but ${noTracker.message}`,
+    { cause: noTracker },
+  );
+}

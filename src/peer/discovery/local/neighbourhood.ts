@@ -1,0 +1,134 @@
+import { hostname } from 'node:os';
+import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
+import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import type { MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
+import type { PeerTransport } from '../../base/transport/peer-transport.ts';
+import type { AnnouncedContent, AnnounceEvents, Announcing } from '../announcement.ts';
+import { NOBODY_TO_ASK } from '../composite-announcer.ts';
+import type { Blockage } from './blockage.ts';
+import { FirewallCheck } from './firewall-check.ts';
+import { ListServer, type ListsOptions, listNearby, type NearbyList } from './lists.ts';
+import { LocalDiscovery, type LocalDiscoveryOptions } from './local-discovery.ts';
+import { Meetings } from './meetings.ts';
+import { Names } from './names.ts';
+import { type NeighbourPlace, openMdns } from './open-mdns.ts';
+import { type OwnContent, OwnContents } from './own-contents.ts';
+
+export interface NeighbourhoodOptions extends NeighbourPlace, ListsOptions, LocalDiscoveryOptions {
+  readonly transport: PeerTransport;
+  /** The name under which others see this peer's contents. Default: the host name. */
+  readonly machine?: string;
+  readonly onBlockage: (blockage: Blockage) => void;
+}
+
+/** All that a peer does in its own network without a tracker. */
+export class Neighbourhood {
+  readonly mdns: MdnsSocket;
+  readonly names: Names;
+  readonly #options: NeighbourhoodOptions;
+  readonly #machine: string;
+  readonly #own = new OwnContents();
+  readonly #meetings: Meetings;
+  readonly #lists: ListServer;
+  readonly #check: FirewallCheck;
+  readonly #otherClients: LocalDiscovery;
+
+  constructor(options: NeighbourhoodOptions) {
+    const [mdns, own, machine] = [openMdns(options), this.#own, options.machine ?? hostname()];
+    this.#machine = machine;
+    this.#options = options;
+    this.mdns = mdns;
+    this.names = new Names(mdns, own, machine);
+    this.#meetings = new Meetings(mdns, own, (endpoint) => this.admit(endpoint));
+    this.#lists = new ListServer(mdns, own, machine, options);
+    this.#check = new FirewallCheck({ transport: options.transport, mdns, own, machine, report: options.onBlockage });
+    this.#otherClients = new LocalDiscovery(options);
+  }
+
+  /** The transport of the options. Connecting through this one lets the peer explain a firewall. */
+  get transport(): PeerTransport {
+    return this.#check;
+  }
+
+  /** Answers for the content, and looks for its other peers, until `stop`. The content must not be private. */
+  announce(content: AnnouncedContent, events: AnnounceEvents): Announcing {
+    const own = this.#own.add(formatInfoHash(content.infoHash), content, events);
+    return new NearbyAnnouncing(own, this.#own, this.#meetings, this.#otherClients.announce(content, events));
+  }
+
+  /** Like `announce`, for a swarm without a content, which is of no use to other clients. */
+  meet(swarm: AnnouncedContent, events: AnnounceEvents): Announcing {
+    const own = this.#own.add(formatInfoHash(swarm.infoHash), swarm, events);
+    return new NearbyAnnouncing(own, this.#own, this.#meetings, undefined);
+  }
+
+  /** See `Meetings.onUnknown`. There is one listener at a time. */
+  onUnknown(listener: (sha1: string) => void): void {
+    this.#meetings.onUnknown = listener;
+  }
+
+  /** Lists the contents of all peers in this network, including this one. @throws {TrackerError} STOPPED */
+  async list(signal: AbortSignal): Promise<NearbyList> {
+    const list = await listNearby(this.mdns, this.#options, signal);
+    list.found.add({ machine: this.#machine, host: undefined }, this.#own.after(''));
+    return list;
+  }
+
+  /**
+   * Lets the peer that listens at this endpoint connect over uTP for the next 30 s, through a firewall on this machine that admits only
+   * replies. If both peers do this, either can connect. Addresses outside this machine's own networks are ignored.
+   */
+  admit(endpoint: PeerEndpoint): void {
+    if (this.mdns.reaches(endpoint.host)) this.#options.transport.admit?.(endpoint);
+  }
+
+  /** Call this when the machine has new addresses. */
+  moved(): void {
+    this.mdns.moved();
+    this.#otherClients.moved();
+  }
+
+  /** Can be called twice. */
+  close(): void {
+    for (const part of [this.#meetings, this.#lists, this.#check, this.mdns, this.#otherClients]) part.close();
+  }
+}
+
+/** A class, because a peer may have ten thousand of these. */
+class NearbyAnnouncing implements Announcing {
+  readonly #own: OwnContent;
+  readonly #all: OwnContents;
+  readonly #meetings: Meetings;
+  readonly #toOtherClients: Announcing | undefined;
+
+  constructor(own: OwnContent, all: OwnContents, meetings: Meetings, toOtherClients: Announcing | undefined) {
+    this.#own = own;
+    this.#all = all;
+    this.#meetings = meetings;
+    this.#toOtherClients = toOtherClients;
+    meetings.begin(own);
+  }
+
+  get status() {
+    return NOBODY_TO_ASK;
+  }
+
+  changed(): void {
+    this.#all.changed(this.#own);
+    this.#meetings.begin(this.#own);
+  }
+
+  morePeers(): void {
+    this.#meetings.repeat(this.#own);
+  }
+
+  meetLeechers(): boolean {
+    return false;
+  }
+
+  stop(): Promise<boolean> {
+    this.#all.delete(this.#own);
+    this.#meetings.end(this.#own);
+    return this.#toOtherClients?.stop() ?? Promise.resolve(true);
+  }
+}

@@ -1,0 +1,284 @@
+import { MAX_SCRAPE_HASHES, type ScrapeEntry } from '../../bittorrent/bep15.ts';
+import { type ContentQuery, MAX_CONTENT_NAME_BYTES } from '../../bittorrent/content-query.ts';
+import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
+import { clusterMayTellOf } from '../base/named-by-strangers.ts';
+import type { AnnounceAnswer, AnnouncedContent, AnnounceEvents, Announcing } from './announcement.ts';
+import { type AnnounceRound, Announcer } from './announcer.ts';
+import type { ContentsPage, ContentsQuery, InstanceFinder, ListedContent } from './cluster/cluster-api.ts';
+import { IDENTITY_TIMEOUT_MS } from './cluster/cluster-identity.ts';
+import type { ClusterPlace } from './cluster/cluster-lanes.ts';
+import { ClusterLink, type LinkEvent } from './cluster/cluster-link.ts';
+import { type FoundContent, findContent, type NameMatch } from './cluster/find-content.ts';
+import { type ObservedSwarm, type WatchedContent, watchSwarms } from './cluster/swarm-watch.ts';
+import { ContentReport } from './content-report.ts';
+import { TrackerAccount } from './trackers/tracker-account.ts';
+import { TrackerError } from './trackers/tracker-error.ts';
+import { pause, withTimeout } from './trackers/with-timeout.ts';
+
+/** How long to look for a cluster while the user waits. An election takes a fraction of a second, a start a few seconds. */
+export const PATIENCE_MS = 5_000;
+/** Minimum time between a reply and the announce that `morePeers` requests. */
+export const LEAST_GAP_MS = 5_000;
+/** First delay before asking again if no peer is known. It grows each time. On a LAN, the seeder may appear a moment later. */
+export const LONELY_MS = 1_000;
+export const LONGEST_LONELY_MS = 30_000;
+/** How often to refresh the list of instances if the cluster was given by address. */
+const LEARN_EVERY_MS = 60_000;
+const LOOK_MS = 20;
+
+export interface RequesterOptions extends ClusterPlace {
+  /** Returns a number from 0 to below 1. */
+  readonly random?: () => number;
+  /** Called when trackers stop answering for more than a few seconds, when one answers again, and with news about other clusters. */
+  readonly onEvent?: (event: LinkEvent) => void;
+}
+
+/**
+ * The Peer Info Requester: asks the cluster which contents exist and which peers have them. It finds the master by multicast and
+ * keeps using it. If the master stops answering, it finds the next one, and callers notice only a short delay.
+ *
+ * ```ts
+ * const requester = await PeerInfoRequester.open({ group: { host: '239.255.77.69', port: 6969 } });
+ * const announcing = requester.announce(content, { peers: (peers) => ... });
+ * const { sha1 } = await requester.find('big.iso');
+ * await announcing.stop();
+ * await requester.close();
+ * ```
+ */
+export class PeerInfoRequester {
+  /** Is called every few seconds. The swarms that it returns are counted together with the announced contents. */
+  observed: () => readonly ObservedSwarm[] = () => [];
+  readonly #link: ClusterLink;
+  readonly #place: ClusterPlace;
+  readonly #random: () => number;
+  readonly #closing = new AbortController();
+  readonly #announced = new Set<WatchedContent>();
+  readonly #finder: InstanceFinder = {
+    locate: () => this.locate(),
+    forget: (instance) => this.#link.forget(instance),
+  };
+  readonly #openedAtMs = performance.now();
+  #learnedAtMs = Number.NEGATIVE_INFINITY;
+
+  /**
+   * Opens the sockets for requests to the cluster. The cluster need not be running yet.
+   * @throws {TrackerError} BAD_INTERFACE or UNREACHABLE if no network interface can be used
+   */
+  static async open(options: RequesterOptions): Promise<PeerInfoRequester> {
+    return new PeerInfoRequester(options, await ClusterLink.open(options, options.onEvent));
+  }
+
+  private constructor(options: RequesterOptions, link: ClusterLink) {
+    this.#place = options;
+    this.#link = link;
+    this.#random = options.random ?? Math.random;
+    const { signal } = this.#closing;
+    watchSwarms(link, this.#announced, signal, () => this.observed()).catch((error) => {
+      if (!signal.aborted) throw error;
+    });
+  }
+
+  /** The instance that answered last; undefined during the search for one. */
+  get tracker(): PeerEndpoint | undefined {
+    return this.#link.master;
+  }
+
+  /** Tells the user that this peer uses another cluster than its own, or why it ignores one; undefined if neither is so. */
+  get notice(): string | undefined {
+    return this.#link.notice;
+  }
+
+  /** Milliseconds since the start, if no tracker has ever answered; otherwise 0. */
+  get aloneMs(): number {
+    return this.#link.hasFoundAny || this.#link.isPromising ? 0 : performance.now() - this.#openedAtMs;
+  }
+
+  /**
+   * Returns whether there is a cluster, for callers that can do without. Beyond `patienceMs`, it waits only for a tracker that has
+   * answered already and is being checked.
+   */
+  async answersNow(patienceMs = 0): Promise<boolean> {
+    await this.locate(Math.max(0, patienceMs)).catch(() => {});
+    for (let ms = 0; ms <= IDENTITY_TIMEOUT_MS && !this.tracker && this.#link.isPromising; ms += LOOK_MS) {
+      await pause(LOOK_MS, this.#closing.signal);
+    }
+    return this.tracker !== undefined;
+  }
+
+  /**
+   * Finds an instance that answers.
+   * @throws {TrackerError} NO_TRACKER if no instance answers in time; STOPPED
+   */
+  async locate(patienceMs = PATIENCE_MS): Promise<PeerEndpoint> {
+    const searching = new AbortController();
+    const { signal } = this.#closing;
+    try {
+      const found = await withTimeout(
+        patienceMs,
+        signal,
+        this.#link.locate(AbortSignal.any([signal, searching.signal])),
+      );
+      if (found) return found;
+    } finally {
+      searching.abort();
+    }
+    const ignored = this.notice === undefined ? '' : ` (${this.notice})`;
+    throw new TrackerError(
+      'NO_TRACKER',
+      `no tracker answers ${this.#whereAsked}${ignored}: start one with \`swarmkeeper up --lan\`, or name an instance with --tracker HOST:PORT`,
+    );
+  }
+
+  /**
+   * Announces the content from now on, and reports the peers that the cluster returns as events.
+   * @throws {TrackerError} PRIVATE
+   */
+  announce(content: AnnouncedContent, events: AnnounceEvents): Announcing {
+    if (content.isPrivate) {
+      throw new TrackerError('PRIVATE', 'a private torrent may be announced only to its own trackers (BEP 27)');
+    }
+    const announcer = new Announcer(this.#round(content, events), {
+      random: this.#random,
+      gapMs: LEAST_GAP_MS,
+      lonelyMs: LONELY_MS,
+      longestLonelyMs: LONGEST_LONELY_MS,
+      isIncomplete: () => content.progress().left !== 0,
+      ...(events.failed && { failed: (error) => events.failed?.(error) }),
+      warned: (warning) => events.warned?.(warning),
+      counted: () => events.counted?.(),
+      stopped: () => this.#announced.delete(watched),
+    });
+    const watched = { infoHash: content.infoHash, announcer };
+    this.#announced.add(watched);
+    return announcer;
+  }
+
+  /** Returns how many peers a swarm has, without joining it. @throws {TrackerError} NO_ANSWER, REFUSED, STOPPED */
+  async count(infoHash: Uint8Array, signal: AbortSignal): Promise<{ readonly leechers: number } | undefined> {
+    return (await this.#link.scrape([infoHash], signal))[0];
+  }
+
+  /**
+   * Lists all contents page by page, ordered by sha1. If the instance fails meanwhile, another one takes over.
+   * @throws {TrackerError} NO_TRACKER, UNREACHABLE, NO_ANSWER, MALFORMED_REPLY, STOPPED
+   */
+  async *contents(): AsyncGenerator<readonly ListedContent[]> {
+    const { listContents } = await clusterApi();
+    yield* listContents(this.#finder, this.#closing.signal);
+  }
+
+  /** Returns one page of the contents that match a search, in the requested order. @throws {TrackerError} as `contents` */
+  async search(query: ContentsQuery): Promise<ContentsPage> {
+    const { findContents } = await clusterApi();
+    return await findContents(this.#finder, query, this.#closing.signal);
+  }
+
+  /**
+   * Returns the content of that name or, if there is none, the only one whose name starts with it.
+   * @throws {AmbiguousNameError} {@link TrackerError} NO_SUCH_CONTENT; as `contents`
+   */
+  async find(name: string, match?: NameMatch): Promise<FoundContent> {
+    const { listNamed } = await clusterApi();
+    return await findContent(listNamed(this.#finder, name, this.#closing.signal), name, match);
+  }
+
+  /** Returns the contents of that name or, if there are none, those whose names start with it. @throws as `find` */
+  async named(name: string): Promise<ListedContent[]> {
+    // Without a cluster, the rest is never loaded.
+    await this.locate();
+    const { listNamed } = await clusterApi();
+    const [wanted, found] = [name.normalize(), [] as ListedContent[]];
+    for await (const page of listNamed(this.#finder, name, this.#closing.signal)) {
+      found.push(...page.filter((each) => each.name?.normalize().startsWith(wanted)));
+    }
+    return found;
+  }
+
+  /** Returns how many peers each content has in the cluster. @throws {TrackerError} as `ClusterLink.scrape` */
+  async countAll(infoHashes: readonly Uint8Array[], signal: AbortSignal): Promise<ScrapeEntry[]> {
+    const counts: ScrapeEntry[] = [];
+    for (let at = 0; at < infoHashes.length; at += MAX_SCRAPE_HASHES) {
+      counts.push(...(await this.#link.scrape(infoHashes.slice(at, at + MAX_SCRAPE_HASHES), signal)));
+    }
+    return counts;
+  }
+
+  /** Tells the cluster that this peer has left, for all contents, within this time. May be called more than once. */
+  async close(withinMs?: number): Promise<void> {
+    await Promise.all([...this.#announced].map(({ announcer }) => announcer.stop(withinMs)));
+    this.#closing.abort(new TrackerError('STOPPED', 'the requester was closed'));
+    this.#link.close();
+  }
+
+  /** `in group 239.255.77.69:6969, by broadcast or by multicast DNS, or at 10.0.0.1:6969, where one was before` */
+  get #whereAsked(): string {
+    const { group, interfaces, instances, memory } = this.#place;
+    const list = (all: readonly PeerEndpoint[]) => all.map((each) => formatEndpoint(each)).join(', ');
+    if (instances) return `at ${list(instances)}`;
+    const earlier = interfaces ? [] : (memory?.trackers ?? []);
+    const on = interfaces ? ` on ${interfaces.join(', ')}` : '';
+    const before = earlier.length > 0 ? `, or at ${list(earlier)}, where one was before` : '';
+    return `in group ${formatEndpoint(group)}${on}, by broadcast or by multicast DNS${before}`;
+  }
+
+  #round(content: AnnouncedContent, events: AnnounceEvents): AnnounceRound {
+    let tracker: PeerEndpoint | undefined;
+    const account = new TrackerAccount(new ContentReport(content), async (fields, _patience, signal) => {
+      const { answer, from } = await this.#link.announce({ ...fields, content: description(content) }, signal);
+      const publication = fields.event === 'started' && content.fallbackPublication;
+      if (publication) {
+        const { event: _, ...again } = fields;
+        await this.#link.announce({ ...again, numWant: 0, content: { ...description(content), publication } }, signal);
+      }
+      tracker = from;
+      this.#learnInstances();
+      return answer;
+    });
+    return {
+      announce: async (signal): Promise<AnnounceAnswer> => {
+        const answer = await account.announce(UNLIMITED, signal);
+        if (tracker) {
+          const { host } = tracker;
+          const allowed = answer.peers.filter((peer) => clusterMayTellOf(peer, host));
+          events.peers(allowed, { kind: 'cluster', tracker });
+        }
+        return answer;
+      },
+      stop: async (leave) => {
+        if (this.#link.hasFoundAny) await account.stop(UNLIMITED, leave);
+      },
+    };
+  }
+
+  /** Learns the other instances of a cluster that was given by one address, so that they can replace it. */
+  #learnInstances(): void {
+    const now = performance.now();
+    if (!this.#link.isByAddress || now - this.#learnedAtMs < LEARN_EVERY_MS) return;
+    this.#learnedAtMs = now;
+    const learn = async () => {
+      const { listInstances } = await clusterApi();
+      this.#link.learn(await listInstances(this.#finder, this.#closing.signal));
+    };
+    // If this fails, the next announce tries again. The given address stays known.
+    learn().catch(() => {});
+  }
+}
+
+/** Loaded on first use, because it takes a while and announces do not need it. */
+const clusterApi = () => import('./cluster/cluster-api.ts');
+
+/** Repeat requests until the cluster replies. */
+const UNLIMITED = { firstMs: Number.POSITIVE_INFINITY, attempts: Number.POSITIVE_INFINITY };
+
+/** Returns what the cluster may know. The name is shortened to what its list can hold. */
+function description({ name, size, publication }: AnnouncedContent): ContentQuery {
+  const room = new Uint8Array(MAX_CONTENT_NAME_BYTES);
+  const { written } = new TextEncoder().encodeInto(name ?? '', room);
+  const shown = new TextDecoder('utf-8', { ignoreBOM: true }).decode(room.subarray(0, written));
+  return {
+    ...(shown === '' ? {} : { name: shown }),
+    ...(size !== undefined && { size }),
+    ...(publication && { publication }),
+    warnings: true,
+  };
+}

@@ -1,0 +1,36 @@
+import { isIP } from 'node:net';
+import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
+import { mayTellOf } from '../base/named-by-strangers.ts';
+import { addressesOf, type LookUp } from './trackers/tracker-address.ts';
+
+/** Maximum number of host names to look up for one link. Further ones are ignored. */
+export const MAX_NAMES = 10;
+/** The download waits no longer than this for the look-ups. */
+export const NAMES_MS = 3_000;
+
+export interface PeersOfLink {
+  /** Peers by IP address, because a second look-up of a name could return another one. */
+  readonly peers: readonly PeerEndpoint[];
+  /** Peers on this machine or in a private network. The author of a link must not make us connect there. */
+  readonly refused: readonly PeerEndpoint[];
+}
+
+/** Looks up the peers in a magnet link, and separates those that must not be contacted. Ignores unknown names. */
+export async function peersOfLink(named: readonly PeerEndpoint[], lookUp?: LookUp): Promise<PeersOfLink> {
+  const peers: PeerEndpoint[] = [];
+  const refused: PeerEndpoint[] = [];
+  const signal = AbortSignal.timeout(NAMES_MS);
+  const names = new Set(named.map(({ host }) => host).filter((host) => isIP(host) === 0));
+  const wanted = new Set([...names].slice(0, MAX_NAMES));
+  await Promise.all(
+    named.map(async (peer) => {
+      if (names.has(peer.host) && !wanted.has(peer.host)) return;
+      const addresses = await addressesOf(peer.host, signal, lookUp).catch(() => new Map<never, string>());
+      const found = [...addresses.values()].map((host) => ({ host, port: peer.port }));
+      const allowed = found.filter((each) => mayTellOf(each, undefined));
+      peers.push(...allowed);
+      if (allowed.length < found.length) refused.push(peer);
+    }),
+  );
+  return { peers, refused };
+}

@@ -1,0 +1,220 @@
+import type { AddressFamily } from '../../../net/address.ts';
+import { mayTellOf, refusalToAsk, type TrackerRequest } from '../../base/named-by-strangers.ts';
+import type { AnnouncedContent, AnnounceEvents, Announcing, AskTracker, Patience } from '../announcement.ts';
+import { Announcer } from '../announcer.ts';
+import { CompositeAnnouncer } from '../composite-announcer.ts';
+import { ContentReport } from '../content-report.ts';
+import { ConcurrencyLimit } from './concurrency-limit.ts';
+import { type GetOptions, HTTP_TIMEOUT_MS, type Place } from './http-get.ts';
+import { HttpTracker } from './http-tracker.ts';
+import { PlainTracker } from './plain-tracker.ts';
+import { TieredRound } from './tiered-round.ts';
+import { addressesOf, type LookUp, parseTrackerUrl, type TrackerUrl } from './tracker-address.ts';
+import { TrackerError } from './tracker-error.ts';
+import { TrackerTiers } from './tracker-tiers.ts';
+import { FIRST_ATTEMPT_MS, MAX_DOUBLINGS, UdpTrackers } from './udp-trackers.ts';
+import { UntilPrivate } from './until-private.ts';
+
+/** Attempts at a UDP tracker if the content has others: 45 seconds in total. */
+export const ATTEMPTS_AMONG_OTHERS = 2;
+/** After this much silence, the next trackers of the content are asked too. */
+export const SILENCE_MS = 3_000;
+/** Timeout of the first `stopped` attempt. It is short, so that several fit into the time limit. */
+export const FIRST_STOP_ATTEMPT_MS = 500;
+/** Concurrent requests over TCP, for all contents together. */
+export const MAX_HTTP_REQUESTS = 50;
+/** Minimum time between announces if the tracker names none, as in other clients. */
+export const LEAST_GAP_MS = 60_000;
+
+export interface TrackerClientOptions {
+  /** Default (BEP 15): 15 seconds, doubled up to 8 times. */
+  readonly udpPatience?: Patience;
+  /** Time limit for a whole HTTP announce. */
+  readonly httpTimeoutMs?: number;
+  /** Trusted CA certificates in PEM format, instead of the system's. */
+  readonly ca?: string;
+  /** Resolves host names. Default: the system's resolver. */
+  readonly lookUp?: LookUp;
+  /** Returns a number from 0 to below 1. */
+  readonly random?: () => number;
+}
+
+export interface AnnounceOptions {
+  /**
+   * Asks one tracker of each tier instead of only one. For magnet links, whose trackers have no order and know different peers.
+   */
+  readonly everyTier?: boolean;
+  /** True if the user typed the URLs, which may then point to any address. */
+  readonly areTyped?: boolean;
+}
+
+/** What the trackers of one content share. */
+interface Asked {
+  readonly content: AnnouncedContent;
+  readonly report: ContentReport;
+  readonly events: AnnounceEvents;
+  readonly areTyped: boolean;
+  readonly isPrivate: boolean;
+}
+
+/**
+ * Announces all contents of a process to the trackers of their torrent files and magnet links.
+ *
+ * ```ts
+ * const trackers = new TrackerClient();
+ * const announcing = trackers.announce(content, metainfo.trackers, { peers: (peers) => ... });
+ * await announcing.stop();
+ * await trackers.close();
+ * ```
+ */
+export class TrackerClient {
+  readonly #options: TrackerClientOptions;
+  readonly #udp = new UdpTrackers();
+  readonly #http = new ConcurrencyLimit(MAX_HTTP_REQUESTS);
+  readonly #announcing = new Set<Announcing>();
+  /** The URL of the tracker that last gave peers for each content. It outlasts a pause, as those peers do. */
+  readonly #lastTrackers = new WeakMap<AnnouncedContent, string>();
+
+  constructor(options: TrackerClientOptions = {}) {
+    this.#options = options;
+  }
+
+  /**
+   * Starts announcing the content. Skips invalid addresses.
+   * @param tiers tracker URLs in tiers (BEP 12)
+   */
+  announce(
+    content: AnnouncedContent,
+    tiers: readonly (readonly string[])[],
+    events: AnnounceEvents,
+    { everyTier = false, areTyped = false }: AnnounceOptions = {},
+  ): Announcing {
+    const report = new ContentReport(content);
+    const urls = distinctUrls(tiers);
+    const start = (isPrivate: boolean): Announcing => {
+      const known = this.#lastTrackers.get(content);
+      // A private content continues with the tracker that it used last.
+      const first = isPrivate ? urls.flat().filter(({ href }) => href === known) : [];
+      const ordered = [first, ...urls.map((tier) => tier.filter((url) => !first.includes(url)))];
+      const parts = everyTier && !isPrivate ? urls.map((tier) => [tier]) : [ordered];
+      const asked = { content, report, events, areTyped, isPrivate };
+      return new CompositeAnnouncer(
+        parts.filter((part) => part.flat().length > 0).map((part) => this.#announcer(part, asked)),
+      );
+    };
+    const announcing: Announcing = new CompositeAnnouncer(
+      [content.isPrivate ? start(true) : new UntilPrivate(content, start, events)],
+      () => this.#announcing.delete(announcing),
+    );
+    this.#announcing.add(announcing);
+    return announcing;
+  }
+
+  /** Sends `stopped` to all trackers, within this time. */
+  async close(withinMs?: number): Promise<void> {
+    await Promise.all([...this.#announcing].map((each) => each.stop(withinMs)));
+    await this.#udp.close();
+  }
+
+  #announcer(urls: readonly TrackerUrl[][], asked: Asked): Announcer {
+    const { content, events, isPrivate } = asked;
+    const tiers = urls.map((tier) => tier.map((url) => this.#tracker(url, asked, (each) => round.accepts(each))));
+    const { udpPatience, random = Math.random } = this.#options;
+    const patience = udpPatience ?? { firstMs: FIRST_ATTEMPT_MS, attempts: MAX_DOUBLINGS + 1 };
+    const round: TieredRound = new TieredRound(new TrackerTiers(tiers, random), {
+      random,
+      patience,
+      patienceAmongOthers: { ...patience, attempts: Math.min(patience.attempts, ATTEMPTS_AMONG_OTHERS) },
+      silenceMs: SILENCE_MS,
+      isPrivate,
+      hurry: { firstMs: Math.min(FIRST_STOP_ATTEMPT_MS, patience.firstMs), attempts: patience.attempts },
+    });
+    return new Announcer(round, {
+      random,
+      gapMs: LEAST_GAP_MS,
+      isIncomplete: () => content.progress().left !== 0,
+      ...(events.failed && { failed: (error) => events.failed?.(error) }),
+      warned: (warning) => events.warned?.(warning),
+    });
+  }
+
+  #tracker(url: TrackerUrl, asked: Asked, accepts: (tracker: PlainTracker) => boolean): PlainTracker {
+    const { content, report, events, areTyped, isPrivate } = asked;
+    const tracker: PlainTracker = new PlainTracker(
+      url,
+      report,
+      {
+        wayTo: (...to) => this.#wayTo(...to),
+        lookUp: this.#options.lookUp,
+        refusal: areTyped ? undefined : (to, address) => refusalToAsk(requestTo(to), address),
+      },
+      ({ peers }, address) => {
+        if (!accepts(tracker)) return;
+        if (isPrivate && (this.#lastTrackers.get(content) ?? url.href) !== url.href) events.switched?.();
+        this.#lastTrackers.set(content, url.href);
+        const allowed = peers.filter((peer) => mayTellOf(peer, address));
+        events.peers(allowed, { kind: 'tracker', url: url.href });
+      },
+    );
+    return tracker;
+  }
+
+  #wayTo(url: TrackerUrl, family: AddressFamily, address: string): AskTracker {
+    if (url.protocol === 'udp') {
+      const to = { endpoint: { host: address, port: url.port }, family, path: url.path };
+      return (fields, patience, signal) => this.#udp.announce(to, fields, patience, signal);
+    }
+    const { httpTimeoutMs = HTTP_TIMEOUT_MS, ca } = this.#options;
+    const follow: GetOptions['follow'] = (to, from, signal) => this.#follow(to, from ?? { family, address }, signal);
+    const tracker = new HttpTracker(url.href, { family, address }, { timeoutMs: httpTimeoutMs, ca, follow });
+    return (fields, _patience, signal) => this.#http.run(signal, () => tracker.announce(fields, signal));
+  }
+
+  /** Resolves the target of a redirect in the same address family. @throws {TrackerError} NOT_ALLOWED, UNREACHABLE, STOPPED */
+  async #follow(to: URL, from: Place, signal: AbortSignal): Promise<Place> {
+    const host = to.hostname.replace(/^\[|\]$/g, '');
+    const address = (await addressesOf(host, signal, this.#options.lookUp)).get(from.family);
+    if (address === undefined) {
+      throw new TrackerError('UNREACHABLE', `the tracker redirects to ${host}, which has no IPv${from.family} address`);
+    }
+    const refusal = refusalToAsk(webRequest(to), address, from.address);
+    if (refusal) throw new TrackerError('NOT_ALLOWED', `the tracker's redirect to ${host} is not followed: ${refusal}`);
+    return { family: from.family, address };
+  }
+}
+
+/** Describes the first request to the tracker. A UDP tracker gets its path only later, and never a user name. */
+function requestTo({ protocol, path, href }: TrackerUrl): TrackerRequest {
+  return protocol === 'udp' ? { protocol, path, namesUser: false } : webRequest(new URL(href));
+}
+
+function webRequest({ protocol, pathname, search, username, password }: URL): TrackerRequest {
+  return {
+    protocol: protocol === 'https:' ? 'https' : 'http',
+    path: pathname + search,
+    namesUser: username !== '' || password !== '',
+  };
+}
+
+/** Removes duplicate trackers and keeps the first of each. */
+function distinctUrls(tiers: readonly (readonly string[])[]): TrackerUrl[][] {
+  const seen = new Set<string>();
+  return tiers
+    .map((tier) =>
+      tier.flatMap((text) => {
+        const url = seen.has(text) ? undefined : usable(text);
+        seen.add(text);
+        return url ?? [];
+      }),
+    )
+    .filter((tier) => tier.length > 0);
+}
+
+function usable(text: string): TrackerUrl | undefined {
+  try {
+    return parseTrackerUrl(text);
+  } catch {
+    // Torrents may list trackers that we do not support, such as wss://. Skip them.
+    return undefined;
+  }
+}

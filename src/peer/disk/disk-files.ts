@@ -1,0 +1,486 @@
+import {
+  closeSync,
+  constants,
+  existsSync,
+  fstatSync,
+  fsyncSync,
+  lstatSync,
+  openSync,
+  readdirSync,
+  readSync,
+  rmdirSync,
+  statSync,
+  unlinkSync,
+} from 'node:fs';
+import { sep } from 'node:path';
+import { LazySet } from '../../runtime/lazy-collections.ts';
+import { renamePatientlySync } from '../../runtime/rename-patiently.ts';
+import { syncFile, syncFolder } from '../../runtime/sync-to-disk.ts';
+import { applyAttributes, unlessRefused } from './disk-attributes.ts';
+import { fileError, missing, requireFile, requireFolder } from './disk-errors.ts';
+import { openFolder } from './download-folder.ts';
+import { identityOf, stateOf } from './file-identity.ts';
+import {
+  type AttributeName,
+  type FileAttributes,
+  FileError,
+  type FileIdentity,
+  type FileLayer,
+  type FilePath,
+  type FileState,
+  type FollowedLinks,
+  type NewFile,
+  type WrittenFile,
+} from './file-layer.ts';
+import { type PunchHole, writeWithHoles } from './holes.ts';
+import { openNew, type Preallocate, SAFE_FLAGS, setLength, writeNew } from './new-file.ts';
+import { RealFolders } from './real-folders.ts';
+import { type RenameCall, renameIfFree } from './rename-file.ts';
+
+/** Files kept open at the same time. The least recently used one is closed first. */
+export const MAX_OPEN_FILES = 128;
+
+export interface DiskFilesOptions {
+  /** The download folder. It may itself be a link, since the user chose it. */
+  readonly folder: string;
+  /** Opens files for reading only. */
+  readonly readOnly?: boolean;
+  /** Whether to create the folder if it does not exist. Default: unless it is read only. */
+  readonly createsFolder?: boolean;
+  /** For a content that the user shares through links. None of its files can be changed then. */
+  readonly follows?: FollowedLinks | undefined;
+  /** Native system calls. Without them, slower ways are used. */
+  readonly calls?: FileCalls;
+  /** Throws if no file may be created now. */
+  readonly beforeCreating?: () => void;
+}
+
+/** System calls that Node does not offer (linux-file-calls.ts). */
+export interface FileCalls {
+  /** Syncs the whole file system of a descriptor, which covers many files in one call. Returns false if it cannot. */
+  readonly syncFileSystem?: (fd: number, folder: string) => boolean;
+  readonly preallocate?: Preallocate;
+  readonly punchHole?: PunchHole;
+  readonly renameNoReplace?: RenameCall;
+  /** Starts writing cached data of a file to the disk, without waiting. */
+  readonly startWriting?: (fd: number, offset: number, bytes: number) => void;
+  /** Reads from an open file without waiting for the disk, or throws. Returns the number of bytes. */
+  readonly read?: (fd: number, into: Uint8Array, offset: number) => number;
+}
+
+const PLAIN_FILE: NewFile = { mode: 0o666 };
+/** Shorter writes are left to the system, which combines them until the next sync. */
+const START_WRITING_FROM_BYTES = 32 * 1024;
+
+/** From this many files on, sync the whole file system in one call. This measured 20 times as fast for 1,000 files of 100 KiB. */
+export const SYNC_ALL_FROM = 16;
+
+/**
+ * Files of a real folder. It follows no link below that folder, unless told to, and opens only regular files. Otherwise anyone who can place a
+ * link there could make this peer read or overwrite other files.
+ */
+export class DiskFiles implements FileLayer {
+  readonly #folder: string;
+  /** The prefix of all paths in the folder. */
+  readonly #inside: string;
+  readonly #readOnly: boolean;
+  readonly #hasLinks: boolean;
+  readonly #calls: FileCalls;
+  readonly #folders: RealFolders;
+  readonly #beforeCreating: (() => void) | undefined;
+  /** Descriptors by path, least recently used first. */
+  readonly #open = new Map<string, OpenFile>();
+  /** Folders with new entries that a power cut could still lose. */
+  readonly #changedFolders = new LazySet<string>();
+  /** Files with a new mode or time, which a sync of their bytes does not cover. */
+  readonly #changedAttributes = new LazySet<string>();
+  /** The last path looked up, cached because several calls in a row usually use the same file. */
+  #last: Located | undefined;
+
+  /** @throws {FileError} if the folder cannot be created or is not a folder */
+  constructor(options: DiskFilesOptions) {
+    const { folder, readOnly = false, createsFolder = !readOnly, follows, calls = {} } = options;
+    this.#beforeCreating = options.beforeCreating;
+    this.#readOnly = readOnly;
+    this.#hasLinks = follows !== undefined;
+    this.#calls = calls;
+    this.#folder = openFolder(folder, createsFolder);
+    this.#folders = new RealFolders(this.#folder, follows);
+    this.#inside = this.#folder.endsWith(sep) ? this.#folder : this.#folder + sep;
+  }
+
+  /** The real path of the download folder. */
+  get folder(): string {
+    return this.#folder;
+  }
+
+  stat(path: FilePath): FileState | undefined {
+    const file = this.#locate(path);
+    const { place } = file;
+    return this.#guard(place, () => {
+      if (!this.#folders.has(file)) return undefined;
+      const stats = file.look(place, { bigint: true, throwIfNoEntry: false });
+      if (!stats) return undefined;
+      requireFile(place, stats);
+      return stateOf(stats);
+    });
+  }
+
+  length(path: FilePath): number | undefined {
+    const file = this.#locate(path);
+    const { place } = file;
+    return this.#guard(place, () => {
+      const stats = this.#folders.has(file) ? file.look(place, { throwIfNoEntry: false }) : undefined;
+      if (stats) requireFile(place, stats);
+      return stats?.size;
+    });
+  }
+
+  identify(path: FilePath, kind: 'file' | 'folder' = 'file'): FileIdentity | undefined {
+    const file = this.#locate(path);
+    const { place } = file;
+    return this.#guard(place, () => {
+      const stats = this.#folders.has(file) ? file.look(place, { bigint: true, throwIfNoEntry: false }) : undefined;
+      if (!stats) return undefined;
+      if (kind === 'file') requireFile(place, stats);
+      else requireFolder(place, stats);
+      const owner = Number(stats.uid);
+      const isOfStranger = owner !== (process.geteuid?.() ?? owner) && owner !== statSync(file.folder).uid;
+      return { ...identityOf(stats), isOfStranger };
+    });
+  }
+
+  remove(path: FilePath): void {
+    const file = this.#locateToChange(path);
+    const { place, folder } = file;
+    this.#guard(place, () => {
+      if (!this.#folders.has(file)) return;
+      const stats = lstatSync(place, { throwIfNoEntry: false });
+      if (!stats) return;
+      requireFile(place, stats);
+      this.#forget(place);
+      unlinkSync(place);
+      this.#changedFolders.add(folder);
+    });
+  }
+
+  isUnused(path: FilePath): boolean {
+    const { place } = this.#locate(path);
+    return this.#guard(place, () => readdirSync(place).every((name) => name === 'lost+found'));
+  }
+
+  removeFolder(path: FilePath): void {
+    const file = this.#locateToChange(path);
+    const { place, folder } = file;
+    this.#guard(place, () => {
+      if (!this.#folders.has(file)) return;
+      const stats = lstatSync(place, { throwIfNoEntry: false });
+      if (!stats?.isDirectory() || readdirSync(place).length > 0) return;
+      this.#folders.forget();
+      rmdirSync(place);
+      this.#changedFolders.add(folder);
+    });
+  }
+
+  create(path: FilePath, bytes: number, how = PLAIN_FILE): boolean {
+    const file = this.#locateToChange(path);
+    return this.#guard(file.place, () => {
+      this.#makeFolders(file, how);
+      const fd = openNew(file.place, how.mode);
+      if (fd === undefined) return false;
+      this.#changedFolders.add(file.folder);
+      this.#keepOpen(file.place, { fd, isWritable: true });
+      if (bytes > 0) setLength(fd, 0, bytes, how.holes ?? [], this.#calls.preallocate);
+      return true;
+    });
+  }
+
+  createWith(path: FilePath, bytes: Uint8Array, how: NewFile): WrittenFile | undefined {
+    const file = this.#locateToChange(path);
+    return this.#guard(file.place, () => {
+      this.#makeFolders(file, how);
+      this.#forget(file.place);
+      this.#changedFolders.add(file.folder);
+      return writeNew(file.place, bytes, how);
+    });
+  }
+
+  #makeFolders(file: Located, { folderMode }: NewFile): void {
+    this.#beforeCreating?.();
+    this.#folders.make(file, this.#changedFolders, folderMode);
+  }
+
+  resize(path: FilePath, bytes: number, how = PLAIN_FILE): void {
+    if (this.length(path) === undefined && this.create(path, bytes, how)) return;
+    const file = this.#locateToChange(path);
+    this.#guard(file.place, () => {
+      const fd = this.#descriptor(file, 'write');
+      setLength(fd, fstatSync(fd).size, bytes, how.holes ?? [], this.#calls.preallocate);
+    });
+  }
+
+  setAttributes(path: FilePath, attributes: FileAttributes): AttributeName[] {
+    const file = this.#locateToChange(path);
+    this.#changedAttributes.add(file.place);
+    return this.#guard(file.place, () => applyAttributes(this.#descriptor(file, 'read'), file.place, attributes));
+  }
+
+  rename(fromPath: FilePath, toPath: FilePath, replaces: boolean): boolean {
+    const [from, to] = [this.#locateToChange(fromPath), this.#locate(toPath)];
+    return this.#guard(to.place, () => {
+      if (!this.#folders.has(from)) throw missing(from.place);
+      this.#forget(from.place);
+      this.#forget(to.place);
+      this.#changedFolders.add(to.folder);
+      if (replaces) renamePatientlySync(from.place, to.place);
+      return replaces || renameIfFree(from.place, to.place, this.#calls.renameNoReplace);
+    });
+  }
+
+  open(path: FilePath): FileState | undefined {
+    const file = this.#locate(path);
+    return this.#guard(file.place, () => {
+      if (this.#open.has(file.place) || !this.#folders.has(file)) return undefined;
+      const found = this.#openIfThere(file);
+      if (found) this.#keepOpen(file.place, found.opened);
+      return found?.state;
+    });
+  }
+
+  /**
+   * Opens a file for callers that read it with calls of their own.
+   * @returns its descriptor, valid until the next call
+   * @throws {FileError} as `read`
+   */
+  descriptor(path: FilePath): number {
+    const file = this.#locate(path);
+    return this.#guard(file.place, () => this.#descriptor(file, 'read'));
+  }
+
+  read(path: FilePath, offset: number, into: Uint8Array): void {
+    const file = this.#locate(path);
+    this.#guard(file.place, () => this.#fill(this.#descriptor(file, 'read'), file.place, offset, into));
+  }
+
+  readOnce(path: FilePath, into: Uint8Array, accepts: (state: FileState) => boolean): boolean {
+    const file = this.#locate(path);
+    return this.#guard(file.place, () => {
+      const found = this.#folders.has(file) ? this.#openIfThere(file) : undefined;
+      if (!found) return false;
+      try {
+        if (!accepts(found.state)) return false;
+        this.#fill(found.opened.fd, file.place, 0, into);
+        return true;
+      } finally {
+        closeSync(found.opened.fd);
+      }
+    });
+  }
+
+  #fill(fd: number, place: string, offset: number, into: Uint8Array): void {
+    const read = this.#calls.read ?? readAnyway;
+    for (let at = 0; at < into.length; ) {
+      const count = read(fd, at === 0 ? into : into.subarray(at), offset + at);
+      if (count === 0) {
+        throw new FileError(
+          'TOO_SHORT',
+          place,
+          `${place} ends before byte ${offset + into.length}; re-check the content`,
+        );
+      }
+      at += count;
+    }
+  }
+
+  write(path: FilePath, offset: number, bytes: Uint8Array, identity?: string): void {
+    const file = this.#locateToChange(path);
+    this.#guard(file.place, () => {
+      const fd = this.#descriptor(file, 'write', identity);
+      writeWithHoles(fd, offset, bytes, this.#calls.punchHole);
+      if (bytes.length >= START_WRITING_FROM_BYTES) this.#calls.startWriting?.(fd, offset, bytes.length);
+    });
+  }
+
+  sync(paths: Iterable<FilePath>): void {
+    const all = [...paths];
+    // The user may have taken away a folder as soon as its files had their names.
+    for (const folder of this.#changedFolders) if (!existsSync(folder)) this.#changedFolders.delete(folder);
+    const isMany = all.length >= SYNC_ALL_FROM || this.#changedFolders.size >= SYNC_ALL_FROM;
+    if (isMany && this.#syncAll(all)) this.#changedAttributes.clear();
+    else {
+      for (const path of all) {
+        const file = this.#locate(path);
+        this.#guard(file.place, () => {
+          const fd = this.#descriptor(file, 'read');
+          syncFile(fd, file.place);
+          if (this.#changedAttributes.delete(file.place)) unlessRefused(() => fsyncSync(fd));
+        });
+      }
+      for (const folder of this.#changedFolders) this.#guard(folder, () => syncFolder(folder));
+    }
+    this.#changedFolders.clear();
+  }
+
+  /** @returns false if this is not supported, or if some of the files are on another file system */
+  #syncAll(paths: readonly FilePath[]): boolean {
+    const { syncFileSystem } = this.#calls;
+    if (!syncFileSystem) return false;
+    return this.#guard(this.#folder, () => {
+      const { dev } = statSync(this.#folder);
+      const folders = new Set([...paths.map((path) => this.#locate(path).folder), ...this.#changedFolders]);
+      for (const folder of folders) if (statSync(folder).dev !== dev) return false;
+      const fd = openSync(this.#folder, constants.O_RDONLY);
+      try {
+        return syncFileSystem(fd, this.#folder);
+      } finally {
+        closeSync(fd);
+      }
+    });
+  }
+
+  close(): void {
+    for (const { fd } of this.#open.values()) closeSync(fd);
+    this.#open.clear();
+    this.#folders.forget();
+  }
+
+  /** Opens for reading only if that is enough: the user may share files without permission to write them. */
+  #descriptor(file: Located, purpose: Purpose, identity?: string): number {
+    const { place } = file;
+    const open = this.#open.get(place);
+    if (open) {
+      this.#open.delete(place);
+      if (open.isWritable || purpose === 'read') {
+        // Reinsert it at the end, as the most recently used one.
+        this.#open.set(place, open);
+        return open.fd;
+      }
+      closeSync(open.fd);
+    }
+    const isWritable = purpose !== 'read' && !this.#readOnly;
+    const { opened } = this.#openFile(file, purpose, isWritable, identity);
+    this.#keepOpen(place, opened);
+    return opened.fd;
+  }
+
+  #forget(place: string): void {
+    if (this.#open.size === 0) return;
+    const open = this.#open.get(place);
+    if (open) closeSync(open.fd);
+    this.#open.delete(place);
+  }
+
+  #keepOpen(place: string, opened: OpenFile): void {
+    // Drop the descriptor of a former file at this path.
+    this.#forget(place);
+    this.#open.set(place, opened);
+    if (this.#open.size <= MAX_OPEN_FILES) return;
+    const [[oldestPlace, oldest]] = this.#open;
+    this.#open.delete(oldestPlace);
+    closeSync(oldest.fd);
+  }
+
+  #openIfThere(file: Located): { opened: OpenFile; state: FileState } | undefined {
+    try {
+      return this.#openFile(file, 'read', false);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+      throw error;
+    }
+  }
+
+  /** @param identity of the expected file; without it, any file is accepted */
+  #openFile(
+    file: Located,
+    purpose: Purpose,
+    isWritable: boolean,
+    identity?: string,
+  ): { opened: OpenFile; state: FileState } {
+    const { place } = file;
+    if (!this.#folders.has(file)) throw missing(place);
+    // Opening something else for reading does no harm, so reads save the first of the two checks.
+    if (purpose !== 'read' || !NEVER_FOLLOWS) {
+      const there = file.look(place, { throwIfNoEntry: false });
+      if (!there) throw missing(place);
+      requireFile(place, there);
+    }
+    const access = isWritable ? constants.O_RDWR : constants.O_RDONLY;
+    const fd = openSync(place, access | (file.look === lstatSync ? SAFE_FLAGS : FOLLOWING_FLAGS));
+    try {
+      // The file may have been replaced between the check and the opening.
+      const stats = fstatSync(fd, { bigint: true });
+      requireFile(place, stats);
+      if (identity !== undefined && identityOf(stats).identity !== identity) {
+        throw new FileError('FILE_EXISTS', place, `${place} was replaced by another program; move it away`);
+      }
+      return { opened: { fd, isWritable }, state: stateOf(stats) };
+    } catch (error) {
+      closeSync(fd);
+      throw error;
+    }
+  }
+
+  /** Joins the path without normalizing it, as names in torrents contain no separators. */
+  #locate(path: FilePath): Located {
+    if (this.#last?.path === path) return this.#last;
+    // Reuse the string: a Set finds one that it has seen before without reading it again.
+    const folder = this.#last && areNeighbours(this.#last.path, path) ? this.#last.folder : this.#folderOf(path);
+    const place = (path.length > 1 ? folder + sep : this.#inside) + path[path.length - 1];
+    const look = this.#folders.mayBeLink(path.length - 1) ? statSync : lstatSync;
+    this.#last = { path, place, look, folder };
+    return this.#last;
+  }
+
+  #folderOf(path: FilePath): string {
+    return path.length > 1 ? this.#inside + path.slice(0, -1).join(sep) : this.#folder;
+  }
+
+  /** @throws {FileError} if the path may lead through a link */
+  #locateToChange(path: FilePath): Located {
+    const file = this.#locate(path);
+    if (!this.#hasLinks) return file;
+    const message = `${file.place} lies behind a link, and nothing is written through links; put it back, or else share it again or get it with --update`;
+    throw new FileError('LEADS_ELSEWHERE', file.place, message);
+  }
+
+  #guard<Result>(place: string, act: () => Result): Result {
+    try {
+      return act();
+    } catch (error) {
+      this.#folders.forget();
+      throw fileError(place, error);
+    }
+  }
+}
+
+/** Returns whether two files are in the same folder. */
+function areNeighbours(one: FilePath, other: FilePath): boolean {
+  if (one.length !== other.length) return false;
+  for (let depth = one.length - 2; depth >= 0; depth--) if (one[depth] !== other[depth]) return false;
+  return true;
+}
+
+function readAnyway(fd: number, into: Uint8Array, offset: number): number {
+  return readSync(fd, into, 0, into.length, offset);
+}
+
+type Purpose = 'read' | 'write';
+
+/** A file of the content and its path on this system. */
+interface Located {
+  readonly path: FilePath;
+  readonly place: string;
+  /** `statSync` if the file itself may be a link. */
+  readonly look: typeof lstatSync;
+  /** The folder that contains it. */
+  readonly folder: string;
+}
+
+interface OpenFile {
+  readonly fd: number;
+  readonly isWritable: boolean;
+}
+
+const FOLLOWING_FLAGS = SAFE_FLAGS & ~(constants.O_NOFOLLOW ?? 0);
+/** Whether this system has `SAFE_FLAGS`. */
+const NEVER_FOLLOWS = constants.O_NOFOLLOW !== undefined && constants.O_NONBLOCK !== undefined;

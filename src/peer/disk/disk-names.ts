@@ -1,0 +1,125 @@
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import type { ContentLayout } from '../../bittorrent/content-layout.ts';
+import { parseInfo, type TorrentInfo } from '../../bittorrent/metainfo.ts';
+import { repairedName, repairedPaths } from '../../bittorrent/repaired-paths.ts';
+import { isStorable, PORTABLE_PATHS, POSIX_PATHS } from '../../bittorrent/torrent-paths.ts';
+import type { RenamedPaths } from '../store/database.ts';
+import { followsRules, type NameTest, rulesOfDisk } from './disk-rules.ts';
+import type { FilePath } from './file-layer.ts';
+import { isLikeWorkFolder, unlikeWorkFolder } from './tree/own-names.ts';
+
+// Gives other names to the files of a download that its disk cannot store, such as `Part 1: intro.txt` on exFAT. A file that is
+// already there keeps its name, so that a download resumes whichever release began it.
+//
+// No file gets a name of a work folder on its way either, because an update would obey a journal there.
+
+export interface DiskNamesOptions {
+  readonly info: ContentLayout;
+  /** The download folder. */
+  readonly folder: string;
+  /** The name of the content's folder there. */
+  readonly savedAs: string;
+  /** The result of an earlier run. */
+  readonly former: RenamedPaths;
+  /** Whether an earlier run has stored this very content there. Otherwise a work folder on the disk is a real one. */
+  readonly isResumed?: boolean;
+  /** For tests. */
+  readonly canHold?: NameTest;
+}
+
+/** Returns a name that a file or folder can have in this folder: the same one, if possible. */
+export function storableName(folder: string, name: string, canHold?: NameTest): string {
+  if (isStorable(name, PORTABLE_PATHS) || new Listings(folder).has([name])) return name;
+  return repairedName(name, rulesOfDisk(folder, [[name]], canHold));
+}
+
+/** Returns the paths of the files that cannot have those of the torrent. */
+export function storablePaths(options: DiskNamesOptions): RenamedPaths {
+  const { info, folder, savedAs, canHold } = options;
+  const former = outsideWorkFolders(options);
+  if (!info.isFolder) return former;
+  const places = placesOfFiles(info);
+  const pathOf = (place: number) => former.get(place) ?? info.files[place].path.slice(1);
+  const paths = places.map(pathOf);
+  const rules = rulesOfDisk(folder, paths, canHold);
+  if ((rules.caseSensitive && rules.windowsNames) || followsRules(paths, rules)) return former;
+  const listings = new Listings(join(folder, savedAs));
+  const changes = (order: readonly number[]) => {
+    const repaired = repairedPaths(order.map(pathOf), rules);
+    return new Map(
+      order.flatMap((place, at) => (isSamePath(repaired[at], pathOf(place)) ? [] : [[place, repaired[at]]])),
+    );
+  };
+  const isThere = (place: number) => listings.has(pathOf(place));
+  // Of two files with the same name, the first keeps it. So those that would lose the name that they have must come first.
+  const first = new Set(changes(places).keys().filter(isThere));
+  const renamed = new Map(former);
+  for (const [place, path] of changes([...first, ...places.filter((place) => !first.has(place))])) {
+    if (!isThere(place)) renamed.set(place, path);
+  }
+  return renamed;
+}
+
+/** Returns `former` itself if no file must move. Releases before 0.4.0 stored such files, and those stay where they are. */
+export function outsideWorkFolders({ info, folder, savedAs, former, isResumed }: DiskNamesOptions): RenamedPaths {
+  if (!info.isFolder || !info.files.some(({ path }) => path.some(isLikeWorkFolder))) return former;
+  const listings = new Listings(join(folder, savedAs));
+  const pathOf = (place: number) => former.get(place) ?? info.files[place].path.slice(1);
+  const mustMove = (place: number) =>
+    pathOf(place).some(isLikeWorkFolder) && !(isResumed && listings.has(pathOf(place)));
+  const { staying = [], moving = [] } = Object.groupBy(placesOfFiles(info), (place) =>
+    mustMove(place) ? 'moving' : 'staying',
+  );
+  if (moving.length === 0) return former;
+  const paths = [...staying.map(pathOf), ...moving.map((place) => pathOf(place).map(unlikeWorkFolder))];
+  const repaired = repairedPaths(paths, POSIX_PATHS);
+  const renamed = new Map(former);
+  for (const [at, place] of [...staying, ...moving].entries()) {
+    if (!isSamePath(repaired[at], pathOf(place))) renamed.set(place, repaired[at]);
+  }
+  return renamed;
+}
+
+/** Returns the paths that releases before 0.3.0 used on macOS, where they followed the rules of Windows on every disk. */
+export function pathsOfWindows(info: TorrentInfo): RenamedPaths {
+  const { files } = parseInfo(info.infoBytes, () => info.infoHash, PORTABLE_PATHS);
+  const paths = files.map(({ path }, place) => [place, path.slice(1)] as const);
+  return new Map(paths.filter(([place, path]) => !isSamePath(path, info.files[place].path.slice(1))));
+}
+
+function placesOfFiles({ files }: ContentLayout): number[] {
+  return [...files.keys()].filter((place) => files[place].kind === 'file');
+}
+
+function isSamePath(one: FilePath, other: FilePath): boolean {
+  return one.join('/') === other.join('/');
+}
+
+/** Finds files by their exact names. Asking for a path would also find `README` as `readme`. */
+class Listings {
+  readonly #top: string;
+  readonly #names = new Map<string, ReadonlySet<string>>();
+
+  constructor(top: string) {
+    this.#top = top;
+  }
+
+  has(path: FilePath): boolean {
+    return path.every((name, depth) => this.#namesIn(join(this.#top, ...path.slice(0, depth))).has(name));
+  }
+
+  #namesIn(folder: string): ReadonlySet<string> {
+    let names = this.#names.get(folder);
+    if (!names) {
+      try {
+        names = new Set(readdirSync(folder));
+      } catch {
+        // Either it does not exist, or the first write reports the reason.
+        names = new Set();
+      }
+      this.#names.set(folder, names);
+    }
+    return names;
+  }
+}

@@ -1,0 +1,95 @@
+import { lstatSync, mkdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { LazySet } from '../../runtime/lazy-collections.ts';
+import { requireFolder } from './disk-errors.ts';
+import type { FilePath, FollowedLinks } from './file-layer.ts';
+
+/**
+ * A path that was found to be a folder is not checked again for this long, which is about the time that a chunk of many small
+ * files takes. An attacker fast enough to use this gap could also slip in between the check and the opening of a file.
+ */
+const LOOK_MS = 5;
+
+/** A file of the content, and the path of the folder that contains it. */
+interface FileInFolder {
+  readonly path: FilePath;
+  readonly folder: string;
+}
+
+/**
+ * The folders below the download folder. Each must be a real folder, because a link could lead outside. All methods throw `FileError` or the
+ * system's error.
+ */
+export class RealFolders {
+  readonly #top: string;
+  readonly #follows: FollowedLinks | undefined;
+  /** Folders that were checked since `#lookedAtMs` and are not links. */
+  readonly #seen = new LazySet<string>();
+  /** Folders that were found missing since then, or whose parent was. */
+  readonly #missing = new LazySet<string>();
+  #lookedAtMs = 0;
+
+  constructor(top: string, follows?: FollowedLinks) {
+    this.#top = top;
+    this.#follows = follows;
+  }
+
+  /** Returns whether the user has allowed a link as the name with this index in a path. */
+  mayBeLink(depth: number): boolean {
+    return this.#follows === 'all' || (this.#follows === 'top' && depth === 0);
+  }
+
+  /** Returns whether all folders of the file's path exist. */
+  has({ path, folder }: FileInFolder): boolean {
+    const now = performance.now();
+    if (now - this.#lookedAtMs >= LOOK_MS) {
+      this.forget();
+      this.#lookedAtMs = now;
+    }
+    if (this.#seen.has(folder)) return true;
+    if (this.#missing.has(folder)) return false;
+    const isThere = this.#look(path);
+    (isThere ? this.#seen : this.#missing).add(folder);
+    return isThere;
+  }
+
+  #look(path: FilePath): boolean {
+    let folder = this.#top;
+    for (let depth = 0; depth < path.length - 1; depth++) {
+      folder = join(folder, path[depth]);
+      if (this.#seen.has(folder)) continue;
+      const stats = (this.mayBeLink(depth) ? statSync : lstatSync)(folder, { throwIfNoEntry: false });
+      if (!stats) return false;
+      requireFolder(folder, stats);
+      this.#seen.add(folder);
+    }
+    return true;
+  }
+
+  /**
+   * Creates the missing folders of the file's path.
+   * @param changed receives the folders that have new entries
+   * @param modeOf see `NewFile.folderMode`
+   */
+  make(file: FileInFolder, changed: Pick<LazySet<string>, 'add'>, modeOf?: (depth: number) => number): void {
+    // A path that was missing may be a link by now, so check again before creating anything.
+    this.#missing.clear();
+    if (this.has(file)) return;
+    this.#missing.clear();
+    let folder = this.#top;
+    for (const [depth, name] of file.path.slice(0, -1).entries()) {
+      const inside = join(folder, name);
+      if (!lstatSync(inside, { throwIfNoEntry: false })) {
+        mkdirSync(inside, modeOf?.(depth));
+        changed.add(folder);
+      }
+      folder = inside;
+    }
+  }
+
+  /** Checks every folder again from now on. */
+  forget(): void {
+    this.#seen.clear();
+    this.#missing.clear();
+  }
+}

@@ -1,0 +1,178 @@
+import { hash } from 'node:crypto';
+import { type BigIntStats, rmdirSync, unlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { renamePatientlySync as rename } from '../../../runtime/rename-patiently.ts';
+import {
+  codeOf,
+  isSameEntry,
+  look,
+  markOf,
+  RealTree,
+  type SwitchCalls,
+  setAttributes,
+  tryLink,
+  unlock,
+} from '../work-folders/entries.ts';
+import type { KeptFiles } from '../work-folders/kept-files.ts';
+import { copyEntry } from '../work-folders/move-entry.ts';
+import { parentOf } from '../work-folders/paths.ts';
+import type { WorkDisks } from '../work-folders/work-disks.ts';
+import type { Arrival, Change, Displaced, TouchedFile } from './change.ts';
+
+// Changes a tree entry by entry. Nothing in the tree is deleted or overwritten. The user's work is renamed where it is. An entry of the
+// old version moves to the work folder, and is judged there again, so that an edit in the last moment returns too.
+// After an interruption, each step can be run again from its beginning.
+
+export interface ChangeOptions {
+  readonly tree: RealTree;
+  readonly disks: WorkDisks;
+  readonly kept: KeptFiles;
+  readonly calls: SwitchCalls;
+}
+
+/** Errors of `rmdir` for a folder that the user still needs. */
+const STILL_USED: ReadonlySet<string> = new Set(['ENOTEMPTY', 'EEXIST', 'EBUSY', 'ENOENT']);
+
+export class TreeChange {
+  readonly #change: Change;
+  readonly #options: ChangeOptions;
+  /** Paths that the new version needs. */
+  readonly #reserved: ReadonlySet<string>;
+
+  constructor(change: Change, options: ChangeOptions) {
+    this.#change = change;
+    this.#options = options;
+    this.#reserved = new Set([...change.newFolders, ...change.arriving.map(({ path }) => path)]);
+  }
+
+  /** The first step. It must not run again after `add` has begun: some disks take a new name for an old one. */
+  remove(): void {
+    const { tree } = this.#options;
+    this.#unlockFolders();
+    for (const leaving of this.#change.leaving) {
+      this.#judgeRetired(leaving);
+      if (tree.look(leaving.path)?.isDirectory() !== false || !this.#keepUnlessOld(leaving)) continue;
+      rename(tree.at(leaving.path), this.#slot(leaving));
+      this.#judgeRetired(leaving);
+    }
+    for (const path of this.#change.goneFolders) {
+      try {
+        if (tree.isFolder(path)) rmdirSync(tree.at(path));
+      } catch (error) {
+        if (!STILL_USED.has(codeOf(error))) throw error;
+      }
+    }
+    tree.forget();
+  }
+
+  add(): void {
+    const { newFolders, folders, arriving } = this.#change;
+    const { tree, kept } = this.#options;
+    this.#unlockFolders();
+    const modes = new Map(folders.map(({ path, mode }) => [path, mode === undefined ? mode : mode | 0o700]));
+    for (const path of newFolders) kept.makeFolder(tree, path, modes.get(path), this.#reserved);
+    for (const arrival of arriving) this.#arrive(arrival);
+  }
+
+  #unlockFolders(): void {
+    const { tree } = this.#options;
+    for (const { path } of this.#change.folders) {
+      const there = tree.contains(path) ? tree.look(path) : undefined;
+      if (there?.isDirectory()) unlock(tree.at(path), there);
+    }
+  }
+
+  #arrive(arrival: Arrival): void {
+    const { tree, disks, kept } = this.#options;
+    const { path } = arrival;
+    const staged = disks.stagedPath(path, arrival.staged);
+    const fresh = look(staged);
+    if (fresh) {
+      kept.makeFolder(tree, parentOf(path), undefined, this.#reserved);
+      if (!isSameEntry(fresh, tree.look(path))) {
+        // An interrupted run may have left a second name of the new file, or of the old one.
+        const left = this.#retired(path).look(slotOf(arrival));
+        if (isSameEntry(left, fresh) || isSameEntry(left, tree.look(path))) unlinkSync(this.#slot(arrival));
+        this.#judgeRetired(arrival);
+        this.#replace(staged, arrival);
+      }
+      if (look(staged)) unlinkSync(staged);
+    }
+    this.#judgeRetired(arrival);
+  }
+
+  /** Unless there is a conflict, readers find the old file or the new one at every moment. */
+  #replace(staged: string, arrival: Arrival): void {
+    const { tree, calls } = this.#options;
+    const target = tree.at(arrival.path);
+    const old = this.#keepUnlessOld(arrival);
+    if (!old) {
+      // Unlike renaming, this fails if the user has created the file since.
+      if (!tryLink(staged, target)) rename(staged, target);
+      return;
+    }
+    const slot = this.#slot(arrival);
+    if (look(slot)) unlinkSync(slot);
+    // An exchange also catches a file that the user saves in this very moment.
+    if (calls.exchange && tryLink(staged, slot)) {
+      if (calls.exchange(slot, target)) return;
+      unlinkSync(slot);
+    }
+    if (!tryLink(target, slot)) {
+      copyEntry(target, old, `${staged}.old`);
+      rename(`${staged}.old`, slot);
+    }
+    rename(staged, target);
+  }
+
+  /** Returns the entry at a path if it is the unchanged one of the old version. Anything else gets a new name. */
+  #keepUnlessOld({ path, mark, why }: Displaced): BigIntStats | undefined {
+    const { tree, kept } = this.#options;
+    const there = tree.look(path);
+    if (!there || markOf(tree.at(path), there) === mark) return there;
+    kept.keep(tree, { path, why: there.isDirectory() ? 'added' : why, reserved: this.#reserved });
+    return undefined;
+  }
+
+  /** Gives a retired entry back to the user, unless it is the unchanged one of the old version. */
+  #judgeRetired(displaced: Displaced): void {
+    const { tree, kept } = this.#options;
+    const { path, mark, why } = displaced;
+    const retired = this.#retired(path);
+    const [from, there] = [retired.at(slotOf(displaced)), retired.look(slotOf(displaced))];
+    if (there && markOf(from, there) !== mark) kept.keep(tree, { from, path, why, reserved: this.#reserved });
+  }
+
+  /** Returns the place for what is retired from a path. */
+  #slot(displaced: Displaced): string {
+    const [retired, path] = [this.#retired(displaced.path), slotOf(displaced)];
+    retired.makeFolder(parentOf(path));
+    return retired.at(path);
+  }
+
+  #retired(path: string): RealTree {
+    return new RealTree(join(this.#options.disks.folderFor(path), 'retired', 'files'));
+  }
+}
+
+/** Entries of the old version keep their paths. Only release 0.3.0 moved those of the user too, for a moment. */
+function slotOf({ path, mark }: Displaced): string {
+  return mark === undefined ? `.swarmkeeper-${hash('sha1', path)}` : path;
+}
+
+/** The last step: sets modes and times. @returns the paths for which that was refused */
+export function applyAttributes({ files, folders, newFolders }: Change, tree: RealTree): string[] {
+  const isRefused = (file: TouchedFile) => {
+    const [at, there] = [tree.at(file.path), tree.look(file.path)];
+    // The user may have given it a second name since the plan.
+    return there && markOf(at, there) === file.mark && (there.nlink > 1 || !setAttributes(at, file));
+  };
+  const refused = files.filter(isRefused).map(({ path }) => path);
+  const areNew = new Set(newFolders);
+  for (const { path, mode, mtimeUs } of folders.filter((each) => tree.isFolder(each.path)).reverse()) {
+    // A new folder keeps what it has inherited, such as the setgid bit.
+    const limited = mode !== undefined && areNew.has(path) ? Number(tree.look(path)?.mode) & (mode | 0o7000) : mode;
+    if (!setAttributes(tree.at(path), { mode: limited, mtimeUs })) refused.push(path);
+  }
+  return refused;
+}

@@ -1,0 +1,254 @@
+import { mkdirSync, renameSync, rmSync } from 'node:fs';
+import { dirname, join, relative, sep } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { withEnding } from '../../../bittorrent/repaired-paths.ts';
+import { PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
+import { syncFolder } from '../../../runtime/sync-to-disk.ts';
+import {
+  bringToTheirDisks,
+  deleteStandIn,
+  dissolveStandIn,
+  hiddenRealFolder,
+} from '../work-folders/compat/unfinished-switch.ts';
+import { codeOf, look, RealTree, type SwitchCalls, syncEntries } from '../work-folders/entries.ts';
+import { deleteTree, dissolveTree, knownEntries, type Marks } from '../work-folders/hidden-tree.ts';
+import { type KeptFile, KeptFiles } from '../work-folders/kept-files.ts';
+import { moveEntry } from '../work-folders/move-entry.ts';
+import { parentOf } from '../work-folders/paths.ts';
+import type { Place } from '../work-folders/place.ts';
+import { VersionFolders } from '../work-folders/version-folders.ts';
+import { WorkDisks } from '../work-folders/work-disks.ts';
+import { applyAttributes, TreeChange } from './apply-change.ts';
+import { type Change, changedPaths, retiredBy } from './change.ts';
+import { type Journal, type PreviousVersion, readJournal, readPrevious, writeRecord } from './journal.ts';
+
+/** The journal has the name of the last step that is complete and durable. */
+const PHASES = ['begun', 'removed', 'added'] as const;
+type Phase = (typeof PHASES)[number];
+
+/** With these errors, an entry was not as it had just been seen. */
+const SURPRISES: ReadonlySet<string> = new Set(['ENOENT', 'EEXIST', 'ENOTDIR', 'EISDIR', 'ENOTEMPTY']);
+/** The user may have changed it. Or the kernel still finds it under another spelling, which it does for a second with FUSE. */
+const PAUSES_MS = [0, 1_100];
+
+/** A switch whose files are in place. */
+export interface Switched {
+  readonly journal: Journal;
+  /** The folder that holds the content's file or folder, without the link of `--atomic`. */
+  readonly folder: string;
+  readonly kept: readonly KeptFile[];
+  /** Paths whose mode or time the disk refused. */
+  readonly refused: readonly string[];
+}
+
+/**
+ * The work folder of one place, and the switch from one version to the next. ../../paths/update/README.md describes the steps. If a method throws,
+ * or the process dies in it, `recover` finishes the switch. The caller must keep other processes out.
+ */
+export class WorkFolder {
+  readonly path: string;
+  readonly disks: WorkDisks;
+  readonly versions: VersionFolders;
+  readonly #place: Place;
+  readonly #calls: SwitchCalls;
+  readonly #kept: KeptFiles;
+
+  /** Creates the folder if it is missing. @throws BAD_WORK_FOLDER */
+  constructor(place: Place, calls: SwitchCalls) {
+    this.#place = place;
+    this.#calls = calls;
+    this.disks = new WorkDisks(place);
+    this.versions = new VersionFolders(place);
+    this.path = this.disks.main;
+    this.#kept = new KeptFiles(join(this.path, 'kept'));
+  }
+
+  get hasJournal(): boolean {
+    return this.#phase() !== undefined;
+  }
+
+  /** Returns undefined if there is none. @throws {UpdateError} BAD_WORK_FOLDER */
+  async previous(): Promise<PreviousVersion | undefined> {
+    const path = join(this.path, 'previous', 'version.json');
+    return look(path) && (await readPrevious(path));
+  }
+
+  /** Returns the tree that has the file with this path, if the last update has retired it. */
+  previousTree({ at }: PreviousVersion, path: string): RealTree {
+    if (at !== undefined) return new RealTree(join(this.#place.folder, at), this.#place.savedAs);
+    return new RealTree(join(this.disks.folderFor(path), 'previous', 'files'));
+  }
+
+  /** Returns a free path next to the work folder, such as `scans (replaced 2026-03-31)`. */
+  visiblePath(now = new Date()): string {
+    const day = new Date(now.getTime() - now.getTimezoneOffset() * 60_000).toISOString().slice(0, 10);
+    for (let number = 1; ; number++) {
+      const ending = ` (replaced ${day}${number > 1 ? `, ${number}` : ''})`;
+      const path = join(dirname(this.path), withEnding(this.#place.savedAs, ending, false));
+      if (!look(path)) return relative(this.#place.folder, path).replaceAll(sep, '/');
+    }
+  }
+
+  /** Puts the staged files in place. They must be durable. Call `close` once the database knows of the new version. */
+  async switchTo(journal: Journal, previous: PreviousVersion): Promise<Switched> {
+    const { change } = journal;
+    const replaced = [...change.leaving, ...change.arriving].map(({ path }) => path);
+    this.disks.requireChangeable([...replaced, ...change.newFolders], new Set(changedPaths(change).map(parentOf)));
+    this.clear();
+    this.#openRetired(change);
+    writeRecord(join(this.path, 'retired', 'version.json'), previous);
+    for (const work of this.disks.all) for (const folder of [join(work, 'retired'), work]) syncFolder(folder);
+    writeRecord(this.#journal('begun'), journal);
+    syncFolder(this.path);
+    await this.#apply(change, this.#live(), 'begun');
+    return await this.#finish(journal);
+  }
+
+  /** Finishes a switch that was interrupted. @returns undefined if there was none, or if it had changed nothing */
+  async recover(): Promise<Switched | undefined> {
+    const phase = this.#phase();
+    this.disks.forget();
+    if (phase === undefined) return void this.clear();
+    const journal = await readJournal(this.#journal(phase));
+    const { standIn, change } = journal;
+    bringToTheirDisks(change.arriving, this.disks);
+    if (phase !== 'added') this.#openRetired(change);
+    const tree = standIn ? hiddenRealFolder(this.path, standIn) : this.#live();
+    if (tree) await this.#apply(change, tree, phase);
+    if (standIn) dissolveStandIn(this.path, standIn, this.#live(), this.#kept);
+    if (tree || phase === 'added') return await this.#finish(journal);
+    this.#deleteJournal();
+    return void this.clear();
+  }
+
+  /** Ends a switch that was reported. */
+  close(): void {
+    this.#deleteJournal();
+    this.#kept.clear();
+  }
+
+  /** Deletes what was prepared for a switch that has no journal. */
+  clear(): void {
+    this.disks.tidy();
+    deleteStandIn(this.path);
+    this.versions.dropUnfinished();
+    for (const work of this.disks.all) deleteTree(join(work, 'retired'));
+  }
+
+  dropStaged(): void {
+    for (const work of this.disks.all) deleteTree(join(work, 'staged'));
+    this.disks.forget();
+  }
+
+  /** Deletes the previous version, and all versions of `--atomic`. What the user has written there returns. */
+  async dropVersions(): Promise<void> {
+    const marks = (await this.previous())?.retired ?? [];
+    for (const work of this.disks.all) this.#dissolve(join(work, 'previous'), marks);
+    this.versions.remove(this.#kept);
+    this.close();
+  }
+
+  /** A switch that is resumed may meet disks that its first run did not know. */
+  #openRetired({ leaving, arriving }: Change): void {
+    for (const { path } of [...leaving, ...arriving]) this.disks.folderFor(path);
+    for (const work of this.disks.all) mkdirSync(join(work, 'retired', 'files'), { recursive: true });
+  }
+
+  async #apply(change: Change, tree: RealTree, from: Phase): Promise<void> {
+    const steps = new TreeChange(change, { tree, disks: this.disks, kept: this.#kept, calls: this.#calls });
+    let phase = from;
+    const reach = (next: Phase) => {
+      const folders = [...new Set(changedPaths(change).map(parentOf))].filter(
+        (path) => tree.contains(path) && tree.isFolder(path),
+      );
+      syncEntries(
+        folders.map((path) => tree.at(path)),
+        this.#calls,
+      );
+      renameSync(this.#journal(phase), this.#journal(next));
+      syncFolder(this.path);
+      phase = next;
+    };
+    if (phase === 'begun' && change.leaving.length + change.goneFolders.length > 0) {
+      await despiteChanges(tree, () => steps.remove());
+      reach('removed');
+    }
+    if (phase === 'added') return;
+    await despiteChanges(tree, () => steps.add());
+    reach('added');
+  }
+
+  async #finish(journal: Journal): Promise<Switched> {
+    const { change, isRepair, keptIn, shown } = journal;
+    if (shown !== undefined) this.versions.show(shown, this.#kept);
+    const marks = isRepair ? retiredBy(change) : ((await this.previous())?.retired ?? []);
+    // The main one comes last, because it has the marks of all.
+    for (const work of this.disks.all.filter((each) => look(join(each, 'retired')))) {
+      if (keptIn !== undefined) this.#reveal(join(work, 'retired', 'files', this.#place.savedAs), keptIn);
+      this.#dissolve(join(work, isRepair ? 'retired' : 'previous'), marks);
+      if (!isRepair) renameSync(join(work, 'retired'), join(work, 'previous'));
+    }
+    if (shown !== undefined) {
+      // Losing a name changes the state of a file, so this must come before the store sees them.
+      this.dropStaged();
+      const at = (await this.previous())?.at;
+      this.versions.dropOthers(this.#kept, (number) => number === shown - 1 || this.versions.targetOf(number) === at);
+    }
+    const refused = applyAttributes(change, this.#live());
+    const number = this.versions.shown;
+    const folder = number === undefined ? this.#place.folder : this.versions.folderOf(number);
+    return { journal, folder, kept: this.#kept.list(this.#live()), refused };
+  }
+
+  /** The folder is private, because the files may have been in one that is. */
+  #reveal(retired: string, path: string): void {
+    const [there, live] = [look(retired), this.#live()];
+    if (!there) return;
+    if (there.isDirectory()) this.#kept.makeFolder(live, path, PRIVATE_FOLDER);
+    moveEntry(retired, live.at(path));
+    syncEntries([live.at(path), live.at(parentOf(path))], this.#calls);
+  }
+
+  /** Deletes retired files. Those that the user has changed, through a program that had them open, return. */
+  #dissolve(folder: string, marks: Marks): void {
+    const live = this.#live();
+    dissolveTree(join(folder, 'files'), knownEntries(marks), ({ from, path, why, stats }) => {
+      if (stats.isDirectory()) return;
+      // Its folder may be gone, and may have been private.
+      this.#kept.makeFolder(live, parentOf(path), PRIVATE_FOLDER);
+      this.#kept.keep(live, { from, path, why });
+    });
+    deleteTree(folder);
+  }
+
+  #deleteJournal(): void {
+    const phase = this.#phase();
+    if (phase !== undefined) rmSync(this.#journal(phase));
+    syncFolder(this.path);
+  }
+
+  #phase(): Phase | undefined {
+    return PHASES.find((phase) => look(this.#journal(phase)));
+  }
+
+  #journal(phase: Phase): string {
+    return join(this.path, `journal-${phase}.json`);
+  }
+
+  #live(): RealTree {
+    return new RealTree(this.#place.folder);
+  }
+}
+
+async function despiteChanges(tree: RealTree, step: () => void): Promise<void> {
+  for (const pauseMs of PAUSES_MS) {
+    try {
+      return step();
+    } catch (error) {
+      if (!SURPRISES.has(codeOf(error))) throw error;
+      await sleep(pauseMs);
+      tree.forget();
+    }
+  }
+  step();
+}

@@ -1,0 +1,329 @@
+// Walks a folder that is shared. It waits for the disk, so it runs on a thread of its own (../../store/create-torrent/source-files.ts).
+
+import { isUtf8 } from 'node:buffer';
+import {
+  type BigIntStats,
+  closeSync,
+  constants,
+  type Dirent,
+  lstatSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  statSync,
+} from 'node:fs';
+import { basename, join, resolve, sep } from 'node:path';
+import { MAX_FILES } from '../../../bittorrent/content-layout.ts';
+import { MAX_METAINFO_BYTES } from '../../../bittorrent/metainfo.ts';
+import { LONGEST_CHOSEN_PIECE } from '../../../bittorrent/metainfo-create.ts';
+import { kindByName } from '../../../bittorrent/plain-file-entries.ts';
+import { isStorable, MAX_PATH_BYTES, MAX_PATH_NAMES, utf8Bytes } from '../../../bittorrent/torrent-paths.ts';
+import { fileProblem } from '../../../runtime/file-problem.ts';
+import { readUserText } from '../../../runtime/user-text.ts';
+import { MAX_LINK_TARGET_BYTES, MAX_TREE_ENTRIES, type ManifestLink } from '../../base/manifest/manifest.ts';
+import { LOCAL_PATHS } from '../local-paths.ts';
+import { foundFile, foundFolder, mtimeUsOf, stampOf } from './found-entries.ts';
+import { IGNORE_FILE, IgnoreRules } from './ignore-rules.ts';
+import { isOwnEntry, OwnDataCheck } from './own-data.ts';
+import { isOwnName } from './own-names.ts';
+import {
+  type FoundFile,
+  type FoundFolder,
+  type IgnoreFile,
+  type LeftOut,
+  type LeftOutReason,
+  listTooLong,
+  reasonOf,
+  type ScanChoices,
+  SHARE_LESS,
+  SourceError,
+} from './source.ts';
+import { endOfLink, namesBelow, type Root, realPlace } from './source-links.ts';
+import { secretPattern } from './well-known-secrets.ts';
+
+/** Bytes of a file's entry in a torrent, at least, without its names: `d6:lengthi0e4:pathlee`. */
+const ENTRY_BYTES = 21;
+/** These errors concern one entry. Any other one may mean that the disk fails, and then the list would be wrong. */
+const REFUSED = new Set(['EACCES', 'EPERM', 'EBUSY']);
+const VANISHED = new Set(['ENOENT', 'ENOTDIR']);
+const BIG = { bigint: true } as const;
+
+export interface ScanRequest extends ScanChoices {
+  /** As the user gave it. */
+  readonly path: string;
+  /** From `nowNs`, before the scan. */
+  readonly beganNs: bigint;
+}
+
+export interface FolderScan extends ScanRequest {
+  /** Receives the files, sorted by path. */
+  readonly onFile: (file: FoundFile) => void;
+  readonly isCancelled: () => boolean;
+}
+
+/** Everything but the files. */
+export interface ScannedFolder {
+  readonly folders: FoundFolder[];
+  readonly links: ManifestLink[];
+  readonly leftOut: LeftOut[];
+  readonly secrets: string[];
+  readonly ignoreFiles: IgnoreFile[];
+  /** Whether a link inside the folder was followed. */
+  hasFollowed: boolean;
+}
+
+/** A folder that the scan is in. */
+interface Inside extends Root {
+  readonly rules: IgnoreRules;
+  readonly roots: readonly Root[];
+  /** Bytes that its path leaves for a name. */
+  readonly room: number;
+  readonly isDataFolder: boolean;
+}
+
+/** A file or folder that is shared, if it can be read. */
+interface Entry extends Root {
+  readonly isFolder: boolean;
+  readonly isFollowed: boolean;
+  /** Sorts it among its neighbours as whole paths are sorted. */
+  readonly key: string;
+}
+
+/** @throws {SourceError} */
+export function scanFolder(scan: FolderScan): ScannedFolder {
+  return new Scan(scan).run();
+}
+
+/**
+ * Returns whether no entry was added to these folders or removed from them, and these files are still empty.
+ * @param top the content's folder
+ */
+export function haveSameEntries(top: string, folders: readonly FoundFolder[], empty: readonly string[]): boolean {
+  try {
+    const isSame = ({ path, stamp }: FoundFolder) => stamp === stampOf(statSync(join(top, ...path), BIG));
+    return folders.every(isSame) && empty.every((path) => statSync(join(top, path)).size === 0);
+  } catch {
+    return false;
+  }
+}
+
+class Scan {
+  readonly #scan: FolderScan;
+  /** Of the content. */
+  readonly #name: string;
+  readonly #found: ScannedFolder = {
+    folders: [],
+    links: [],
+    leftOut: [],
+    secrets: [],
+    ignoreFiles: [],
+    hasFollowed: false,
+  };
+  readonly #user = BigInt(process.geteuid?.() ?? -1);
+  readonly #own: OwnDataCheck;
+  #files = 0;
+  /** What the files take in a torrent, at least. */
+  #bytes = 0;
+
+  constructor(scan: FolderScan) {
+    this.#scan = scan;
+    this.#own = new OwnDataCheck(scan.own);
+    this.#name = basename(resolve(scan.path));
+  }
+
+  run(): ScannedFolder {
+    const { path, exclude } = this.#scan;
+    const whole = resolve(path);
+    const root = { place: realPlace(whole) ?? whole, path: [] };
+    try {
+      this.#enter(root, IgnoreRules.of(whole, exclude), [root]);
+    } catch (cause) {
+      throw notReadable(path, cause);
+    }
+    const { folders, links, leftOut } = this.#found;
+    for (const list of [folders, links]) list.sort((a, b) => compare(a.path.join('/'), b.path.join('/')));
+    leftOut.sort((a, b) => compare(a.path, b.path));
+    return this.#found;
+  }
+
+  /** @throws the system's error if the folder itself cannot be read; {@link SourceError} */
+  #enter({ place, path }: Root, outer: IgnoreRules, roots: readonly Root[]): void {
+    if (path.length >= MAX_PATH_NAMES) {
+      throw new SourceError('TOO_DEEP', `${place} is more than ${MAX_PATH_NAMES} folders deep; share only part of it`);
+    }
+    // The dot needs the permission to enter the folder, which listing it does not.
+    const stats = statSync(`${place}${sep}.`, BIG);
+    const listed = list(place);
+    // It may have become a link since its parent was listed. Like any entry that is newer than that list, the link is not shared.
+    if (!lstatSync(place).isDirectory()) return;
+    const names = listed.map(({ name }) => name.toString());
+    const isDataFolder = this.#own.isDataFolder(place, stats, names);
+    if (isDataFolder && path.length > 0) {
+      this.#leaveOut(path, 'own-data');
+      return;
+    }
+    this.#noteSecret(path);
+    this.#found.folders.push(foundFolder(path, stats, this.#scan.beganNs));
+    this.#requireRoom();
+    const hasIgnoreFile = listed.some((each) => each.name.toString() === IGNORE_FILE && !each.isDirectory());
+    const text = hasIgnoreFile ? readIgnoreFile(join(place, IGNORE_FILE)) : undefined;
+    if (text !== undefined) this.#found.ignoreFiles.push({ folder: path, text });
+    const room = MAX_PATH_BYTES - Buffer.byteLength([this.#name, ...path, ''].join('/'));
+    const folder = { place, path, roots, room, isDataFolder, rules: outer.inside(path, text) };
+    const entries = listed.flatMap((each) => this.#choose(each, folder) ?? []).sort((a, b) => compare(a.key, b.key));
+    const folderBytes = path.reduce((sum, name) => sum + nameBytes(name), 0);
+    for (const entry of entries) {
+      if (this.#scan.isCancelled()) throw new SourceError('ABORTED', 'hashing was cancelled');
+      try {
+        if (entry.isFolder) this.#enter(entry, folder.rules, entry.isFollowed ? [...roots, entry] : roots);
+        else this.#addFile(entry, folderBytes);
+      } catch (error) {
+        this.#failed(entry, error);
+      }
+    }
+  }
+
+  /** Returns the entry if it is a file or folder to share. Takes note of all others. */
+  #choose(listed: Dirent<string | Buffer>, folder: Inside): Entry | undefined {
+    const name = listed.name.toString();
+    const [path, place] = [[...folder.path, name], folder.place + sep + name];
+    const isFolder = listed.isDirectory();
+    const unwanted = folder.rules.test(path, isFolder);
+    if (unwanted) return this.#leaveOut(path, unwanted);
+    const isValid = isText(listed.name) && isStorable(name, LOCAL_PATHS) && utf8Bytes(name) <= folder.room;
+    if (!isValid) return this.#leaveOut(path, 'invalid-name');
+    if (isOwnName(name)) return this.#leaveOut(path, 'temporary');
+    if (folder.isDataFolder && isOwnEntry(name)) return this.#leaveOut(path, 'own-data');
+    if (isFolder || listed.isFile()) return entryOf({ path, place }, isFolder, false);
+    if (!listed.isSymbolicLink()) return this.#leaveOut(path, 'special-file');
+    try {
+      return this.#chooseLink({ path, place }, folder);
+    } catch (error) {
+      return this.#failed({ path, place }, error);
+    }
+  }
+
+  #chooseLink({ path, place }: Root, folder: Inside): Entry | undefined {
+    const target = readlinkSync(place, 'buffer');
+    if (!isText(target)) return this.#leaveOut(path, 'invalid-name');
+    const end = endOfLink({ folder, target: target.toString(), roots: folder.roots });
+    if (end.kind === 'loop') return this.#leaveOut(path, 'link-loop');
+    if (end.kind === 'inside') {
+      const isValid = end.target.split('/').every((name) => /^\.{0,2}$/.test(name) || isStorable(name, LOCAL_PATHS));
+      if (!isValid || utf8Bytes(end.target) > MAX_LINK_TARGET_BYTES) return this.#leaveOut(path, 'invalid-name');
+      this.#found.links.push({ path, target: end.target, mtimeUs: mtimeUsOf(lstatSync(place, BIG)) });
+      this.#requireRoom();
+      return undefined;
+    }
+    if (!this.#scan.followLinks) return this.#leaveOut(path, 'outside-link');
+    const stats = statSync(end.place, { throwIfNoEntry: false });
+    if (!stats) return this.#leaveOut(path, 'broken-link');
+    if (!stats.isFile() && !stats.isDirectory()) return this.#leaveOut(path, 'special-file');
+    if (folder.roots.some((root) => namesBelow(end.place, root.place))) return this.#leaveOut(path, 'link-loop');
+    const unwanted = folder.rules.test(path, stats.isDirectory());
+    if (unwanted) return this.#leaveOut(path, unwanted);
+    if (this.#own.covers(end.place)) return this.#leaveOut(path, 'own-data');
+    this.#found.hasFollowed = true;
+    return entryOf({ path, place: end.place }, stats.isDirectory(), true);
+  }
+
+  #addFile({ path, place }: Entry, folderBytes: number): void {
+    const stats = lstatSync(place, BIG);
+    if (!stats.isFile()) {
+      this.#leaveOut(path, 'special-file');
+      return;
+    }
+    if (!this.#isOwnAndReadable(stats)) closeSync(openSync(place, constants.O_RDONLY | (constants.O_NONBLOCK ?? 0)));
+    if (this.#own.isSecretFile(place, stats)) {
+      this.#leaveOut(path, 'own-data');
+      return;
+    }
+    this.#noteSecret(path);
+    if (kindByName(path) === 'pad') {
+      // No client stores such a file, and all take it for zeros. If it is zeros, it stays in the torrent, which so keeps its sha1.
+      const isZeros = stats.size <= LONGEST_CHOSEN_PIECE && readFileSync(place).every((byte) => byte === 0);
+      this.#leaveOut(path, 'invalid-name');
+      if (!isZeros) return;
+    }
+    this.#files++;
+    this.#requireRoom();
+    this.#bytes += ENTRY_BYTES + folderBytes + nameBytes(path.at(-1)!);
+    if (this.#bytes > MAX_METAINFO_BYTES) throw listTooLong(this.#scan.path);
+    this.#scan.onFile(foundFile(path, stats, this.#scan.beganNs));
+  }
+
+  #noteSecret(path: readonly string[]): void {
+    const { secrets } = this.#found;
+    if (path.length === 0 || secretPattern(path.at(-1)!) === undefined) return;
+    // A folder stands for everything in it.
+    const text = path.join('/');
+    if (secrets.length === 0 || !text.startsWith(`${secrets.at(-1)}/`)) secrets.push(text);
+  }
+
+  /** Saves opening most files just to see whether that is allowed. */
+  #isOwnAndReadable({ uid, mode }: BigIntStats): boolean {
+    return uid === this.#user && (mode & 0o400n) !== 0n;
+  }
+
+  #requireRoom(): void {
+    const { folders, links } = this.#found;
+    if (this.#files <= MAX_FILES && folders.length + links.length <= MAX_TREE_ENTRIES) return;
+    const limit = this.#files > MAX_FILES ? `${MAX_FILES} files` : `${MAX_TREE_ENTRIES} folders and links`;
+    const message = `${this.#scan.path} cannot be shared: it has more than ${limit}; ${SHARE_LESS}`;
+    throw new SourceError('TOO_MANY_FILES', message);
+  }
+
+  #failed({ path, place }: Root, error: unknown): undefined {
+    const { code = '' } = error as NodeJS.ErrnoException;
+    if (REFUSED.has(code)) return this.#leaveOut(path, 'unreadable');
+    if (!VANISHED.has(code)) throw notReadable(place, error);
+    return undefined;
+  }
+
+  #leaveOut(path: readonly string[], reason: LeftOutReason): undefined {
+    this.#found.leftOut.push({ path: path.join('/'), reason });
+    return undefined;
+  }
+}
+
+function entryOf({ path, place }: Root, isFolder: boolean, isFollowed: boolean): Entry {
+  return { path, place, isFolder, isFollowed, key: path.at(-1) + (isFolder ? '/' : '') };
+}
+
+/** Names are bytes only if one of them may not be UTF-8, because bytes cost much more than text. */
+function list(folder: string): Dirent<string | Buffer>[] {
+  const listed = readdirSync(folder, { withFileTypes: true });
+  const isDoubtful = listed.some(({ name }) => name.includes('\ufffd'));
+  return isDoubtful ? readdirSync(folder, { withFileTypes: true, encoding: 'buffer' }) : listed;
+}
+
+function isText(name: string | Buffer): boolean {
+  return typeof name === 'string' || isUtf8(name);
+}
+
+/** Sharing without its patterns would expose what they hide, so any problem is an error. */
+function readIgnoreFile(place: string): string {
+  try {
+    if (!statSync(place).isFile()) throw new Error('it is not a regular file; remove it');
+    return readUserText(place, { isExact: true }).text;
+  } catch (cause) {
+    const problem = fileProblem(cause as Error);
+    throw new SourceError('NOT_READABLE', `the ignore file ${place} cannot be read: ${problem}`, { cause });
+  }
+}
+
+function notReadable(place: string, cause: unknown): SourceError {
+  if (cause instanceof SourceError) return cause;
+  return new SourceError('NOT_READABLE', `${place} cannot be read: ${reasonOf(cause as Error)}`, { cause });
+}
+
+/** Returns the length of a name in a torrent, where its length and a colon precede it. */
+function nameBytes(name: string): number {
+  const bytes = Buffer.byteLength(name);
+  return `${bytes}:`.length + bytes;
+}
+
+function compare(one: string, other: string): number {
+  return one < other ? -1 : one > other ? 1 : 0;
+}

@@ -1,0 +1,129 @@
+import { MAX_METAINFO_BYTES } from '../../../bittorrent/metainfo.ts';
+import type { SourceFile } from '../../../bittorrent/metainfo-create.ts';
+import type { Attributes, ManifestFolder } from '../../base/manifest/manifest.ts';
+import type { FileState, FollowedLinks } from '../file-layer.ts';
+import type { OwnData } from './own-data.ts';
+import type { Tree } from './tree.ts';
+
+// The library declares the first three types too, and explains them (../../control/peer-control.ts).
+
+export interface SourceChoices {
+  readonly exclude?: readonly string[] | undefined;
+  readonly followLinks?: boolean | undefined;
+}
+
+export interface LeftOut {
+  readonly path: string;
+  readonly reason: LeftOutReason;
+}
+
+export type LeftOutReason =
+  | 'unreadable'
+  | 'invalid-name'
+  | 'outside-link'
+  | 'broken-link'
+  | 'link-loop'
+  | 'special-file'
+  | 'temporary'
+  | 'own-data'
+  | 'excluded'
+  | 'ignored';
+
+export interface ScanChoices extends SourceChoices {
+  readonly own?: OwnData | undefined;
+}
+
+/** A file or folder to share, as it was found on the disk. */
+export interface Source extends Tree {
+  /** The name of the torrent, which is the last name in the path, even if that is a link. */
+  readonly name: string;
+  /** The folder that contains the file or folder `name`. */
+  readonly folder: string;
+  /** Sorted by path, so that equal folders give equal torrents. */
+  readonly files: PackedFiles;
+  readonly folders: readonly FoundFolder[];
+  /** Sorted by path. A folder stands for everything in it. */
+  readonly leftOut: readonly LeftOut[];
+  /** The paths of `leftOut` whose names a torrent cannot contain. */
+  readonly skipped: readonly string[];
+  /** The links through which its files must be read; undefined if there are none. */
+  readonly follows: FollowedLinks | undefined;
+  /** The paths of the well-known secrets that it contains; its name if it is one itself. */
+  readonly secrets: readonly string[];
+  readonly choices: ScanChoices;
+  /** Outer ones first. */
+  readonly ignoreFiles: readonly IgnoreFile[];
+}
+
+/** The files of a source. `filesIn` (packed-files.ts) reads them. */
+export interface PackedFiles {
+  /** Equal for equal files. */
+  readonly batches: readonly string[];
+  readonly count: number;
+  /** The paths of the empty ones, with slashes. */
+  readonly empty: readonly string[];
+  /** Whether `isSettled` holds for all of them. */
+  readonly areSettled: boolean;
+}
+
+export interface FoundFile extends SourceFile, Attributes {
+  readonly state: FileState;
+  /** False if it changed so recently that another change could leave it in the same state. */
+  readonly isSettled: boolean;
+}
+
+export interface FoundFolder extends ManifestFolder {
+  /** Changes with each entry that is added or removed; undefined if that is not certain (`FoundFile.isSettled`). */
+  readonly stamp: string | undefined;
+}
+
+export interface IgnoreFile {
+  /** The path of its folder inside the content. */
+  readonly folder: readonly string[];
+  readonly text: string;
+}
+
+export type SourceErrorCode =
+  | 'NOT_FOUND'
+  | 'NOT_READABLE'
+  | 'EMPTY'
+  | 'EXCLUDED'
+  | 'OWN_DATA'
+  | 'TOO_MANY_FILES'
+  | 'LIST_TOO_LONG'
+  | 'TOO_DEEP'
+  | 'CHANGED'
+  | 'ABORTED';
+
+/** A file or folder cannot be shared. The message names it and says what to do. */
+export class SourceError extends Error {
+  override readonly name = 'SourceError';
+  readonly code: SourceErrorCode;
+
+  constructor(code: SourceErrorCode, message: string, options?: ErrorOptions) {
+    super(message, options);
+    this.code = code;
+  }
+}
+
+export const SHARE_LESS = 'share its folders one by one, or pack it into an archive';
+
+export function listTooLong(path: string): SourceError {
+  return new SourceError(
+    'LIST_TOO_LONG',
+    `${path} cannot be shared: the list of its files, with their paths and hashes, is longer than the limit of ${MAX_METAINFO_BYTES >> 20} MiB; ${SHARE_LESS}`,
+  );
+}
+
+/** Says why the system refuses to look at a path. */
+export function reasonOf({ code, message }: NodeJS.ErrnoException): string {
+  return REASONS[code ?? ''] ?? message;
+}
+
+const REASONS: Readonly<Record<string, string>> = {
+  ENOENT: 'there is no such file or folder; check the path',
+  ENOTDIR: 'there is no such file or folder, because part of the path is not a folder; check the path',
+  ELOOP: 'its links lead in a circle; check the path',
+  EACCES: 'you have no permission to read it; make it readable, or share it as another user',
+  EPERM: 'you have no permission to read it; make it readable, or share it as another user',
+};

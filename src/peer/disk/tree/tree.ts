@@ -1,0 +1,14 @@
+import type { Manifest } from '../../base/manifest/manifest.ts';
+
+/** What a folder has besides its files: all its folders, each before those inside it, and its links. */
+export type Tree = Pick<Manifest, 'folders' | 'links'>;
+
+/** Something of the source that its copy lacks. */
+export interface NotCopied {
+  /** Inside the content's folder, with slashes; empty for that folder itself. */
+  readonly path: string;
+  readonly what: 'link' | 'folder' | 'mode' | 'time';
+  readonly reason: string;
+  /** The number of further paths that it stands for. */
+  readonly more?: number;
+}

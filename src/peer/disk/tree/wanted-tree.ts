@@ -1,0 +1,72 @@
+import type { ContentFile } from '../../../bittorrent/content-layout.ts';
+import { type ManifestLink, sharedPathOf } from '../../base/manifest/manifest.ts';
+import { plainTarget, targetBetween } from './link-target.ts';
+import type { Tree } from './tree.ts';
+
+/** Indexes of files in a torrent. */
+export interface FileSet {
+  has(place: number): boolean;
+}
+
+/**
+ * Returns the folders and links that a copy must have, with the paths that they have on its disk. If only some files are wanted, a
+ * link or a folder without files belongs to the nearest folder that has files, and is wanted if all of those are.
+ * @param files with the paths that they have on this disk (`infoSavedAs`)
+ */
+export function wantedTree(tree: Tree, files: readonly ContentFile[], unwanted?: FileSet): Tree {
+  const isPartial = unwanted && files.some(({ kind }, place) => kind === 'file' && unwanted.has(place));
+  return renamed(isPartial ? chosen(tree, files, unwanted) : tree, files);
+}
+
+function chosen({ folders, links }: Tree, files: readonly ContentFile[], unwanted: FileSet): Tree {
+  // The folders that have wanted files somewhere below them, and those that have others.
+  const [withWanted, withOthers] = [new Set<string>(), new Set<string>()];
+  for (const [place, file] of files.entries()) {
+    if (file.kind !== 'file') continue;
+    const found = unwanted.has(place) ? withOthers : withWanted;
+    const path = sharedPathOf(file);
+    for (let depth = path.length - 1; depth >= 0 && !found.has(keyOf(path, depth)); depth--) {
+      found.add(keyOf(path, depth));
+    }
+  }
+  const isInWholeFolder = (path: readonly string[]) => {
+    for (let depth = path.length; depth >= 0; depth--) {
+      if (withOthers.has(keyOf(path, depth))) return false;
+      if (withWanted.has(keyOf(path, depth))) return true;
+    }
+    return false;
+  };
+  return {
+    folders: folders.filter(({ path }) => withWanted.has(keyOf(path)) || isInWholeFolder(path)),
+    links: links.filter(({ path }) => isInWholeFolder(path)),
+  };
+}
+
+/** Follows the files whose names this disk cannot store. */
+function renamed(tree: Tree, files: readonly ContentFile[]): Tree {
+  /** The last name of each changed file or folder, by its path in the torrent. */
+  const names = new Map<string, string>();
+  for (const { kind, path, torrentPath } of files) {
+    if (kind !== 'file' || torrentPath?.length !== path.length) continue;
+    for (let at = 1; at < path.length; at++) {
+      if (path[at] !== torrentPath[at]) names.set(torrentPath.slice(1, at + 1).join('/'), path[at]);
+    }
+  }
+  if (names.size === 0) return tree;
+  const onDisk = (path: readonly string[]) => path.map((name, at) => names.get(keyOf(path, at + 1)) ?? name);
+  const targetOnDisk = ({ path, target }: ManifestLink) => {
+    const plain = plainTarget(target, path.length - 1);
+    if (!plain) return target;
+    const end = [...path.slice(0, path.length - 1 - plain.ups), ...plain.names];
+    return keyOf(onDisk(end)) === keyOf(end) ? target : targetBetween(onDisk(path.slice(0, -1)), onDisk(end));
+  };
+  return {
+    folders: tree.folders.map((folder) => ({ ...folder, path: onDisk(folder.path) })),
+    links: tree.links.map((link) => ({ ...link, path: onDisk(link.path), target: targetOnDisk(link) })),
+  };
+}
+
+/** Returns the first names of a path as text. */
+export function keyOf(path: readonly string[], names = path.length): string {
+  return path.slice(0, names).join('/');
+}

@@ -1,0 +1,64 @@
+// Followers delete what a new version lacks. These checks tell files that cannot be seen now from files that the user deleted.
+
+import { realpath } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { ContentFile } from '../../../../bittorrent/content-layout.ts';
+import { IGNORE_FILE } from '../../../disk/tree/ignore-rules.ts';
+import { filesIn } from '../../../disk/tree/packed-files.ts';
+import type { Source } from '../../../disk/tree/source.ts';
+import { type Problem, problemOf } from '../following.ts';
+import { mountedAmong } from './mount-points.ts';
+
+/** Files that stay behind when a user deletes everything that they see. */
+const UNSEEN = new Set([IGNORE_FILE, '.DS_Store', 'Thumbs.db', 'desktop.ini']);
+const HELD = 'nothing is published';
+const ON_PURPOSE = 'If this is on purpose, share it again';
+
+/** What is known of the source when its last version was published. */
+export interface LastPublished {
+  readonly mounts: readonly string[];
+  /** Whether its path contained no link when the user named it. */
+  readonly isDirect: boolean;
+  /** Their paths begin with the name of the content. */
+  readonly files: readonly ContentFile[];
+}
+
+/** Returns why a scan must not become the next version. */
+export async function lossIn(source: Source, last: LastPublished): Promise<Problem | undefined> {
+  const top = join(source.folder, source.name);
+  // Whoever may write there could otherwise have any folder published.
+  if (last.isDirect && (await realpath(top).catch(() => top)) !== top) {
+    return { code: 'SOURCE_GONE', message: `${top} leads through a link now; ${HELD} until it is back. ${ON_PURPOSE}` };
+  }
+  const lost = await unmounted(last.mounts);
+  if (lost) return lost;
+  if (filesIn(source.files).every(({ path, length }) => length === 0 || UNSEEN.has(path.at(-1) ?? '')))
+    return emptied(top);
+  const unseen = source.leftOut.filter(({ reason }) => reason === 'unreadable' || reason === 'broken-link');
+  if (unseen.length === 0) return undefined;
+  const published = new Set(last.files.flatMap(({ path }) => path.map((_, at) => path.slice(1, at + 1).join('/'))));
+  const closed = unseen.find(({ path }) => published.has(path));
+  const message = `cannot be read any more; ${HELD} until you make it readable, delete it or exclude it`;
+  return closed && { code: 'UNREADABLE', message: `${join(top, closed.path)} ${message}` };
+}
+
+/** Explains why a source could not be scanned. */
+export async function lossBehind(error: unknown, top: string, mounts: readonly string[]): Promise<Problem> {
+  const problem = problemOf(error);
+  const lost = await unmounted(mounts);
+  if (lost) return lost;
+  if (problem.code === 'EMPTY' || problem.code === 'EXCLUDED') return emptied(top);
+  if (problem.code === 'NOT_FOUND') return { code: 'SOURCE_GONE', message: `${top} is gone; ${HELD} until it is back` };
+  return problem.code === 'NOT_READABLE' ? { ...problem, code: 'UNREADABLE' } : problem;
+}
+
+function emptied(top: string): Problem {
+  return { code: 'SOURCE_EMPTY', message: `${top} is empty; ${HELD} until it has data again` };
+}
+
+async function unmounted(mounts: readonly string[]): Promise<Problem | undefined> {
+  const mounted = await mountedAmong(mounts);
+  const gone = mounts.find((path) => !mounted.includes(path));
+  if (gone === undefined) return undefined;
+  return { code: 'UNMOUNTED', message: `${gone} is no longer mounted; ${HELD} until it is back. ${ON_PURPOSE}` };
+}

@@ -1,0 +1,99 @@
+import { join } from 'node:path';
+import { formatInfoHash } from '../../../../bittorrent/info-hash.ts';
+import { temporaryFolder } from '../../../../runtime/testing/storage-faults.ts';
+import { Bitfield } from '../../../base/bitfield.ts';
+import { type TestEntry, type TestTree, testManifest } from '../../../base/manifest/testing/test-manifest.ts';
+import type { KeptFile } from '../../../disk/work-folders/kept-files.ts';
+import type { Place } from '../../../disk/work-folders/place.ts';
+import type { HandOver } from '../../../store/stage/hand-over.ts';
+import type { LiveRecord } from '../../../store/stage/records.ts';
+import type { UpdateCalls, UpdateStyle } from '../../../store/stage/staged-update.ts';
+import { LockedPlace } from '../locked-place.ts';
+import { type Entries, FOLDER } from './random-trees.ts';
+
+export const PIECE_LENGTH = 16_384;
+
+export function versionOf(entries: Entries): TestTree {
+  const entryOf = (text: string): TestEntry =>
+    text === FOLDER ? { isFolder: true } : text.startsWith('-> ') ? { target: text.slice(3) } : text;
+  const given = Object.fromEntries([...entries].map(([path, text]) => [path, entryOf(text)]));
+  return testManifest(given, { name: 'lesson', pieceLength: PIECE_LENGTH });
+}
+
+/** Does with a real folder what a peer does, without its network, threads and database. */
+export class TestPlace {
+  readonly place: Place;
+  readonly top: string;
+  /** Everything that was reported. */
+  readonly kept: KeptFile[] = [];
+  /** The pieces that the last update has hashed on the disk, and those that it has fetched. */
+  work = { hashed: 0, fetched: 0 };
+  style: UpdateStyle = {};
+  /** That of an earlier release may take its place. */
+  Locked = LockedPlace;
+  readonly #calls: () => UpdateCalls;
+  #record: LiveRecord;
+
+  /** It begins with a version of which nothing is on the disk. */
+  constructor(calls: () => UpdateCalls, savedAs = 'lesson') {
+    this.place = { folder: temporaryFolder(), savedAs };
+    this.top = join(this.place.folder, savedAs);
+    this.#calls = calls;
+    const { metainfo, info } = testManifest({ nothing: 'x' }, { name: 'lesson' });
+    const unknown = { manifest: undefined, manifestHash: undefined, version: undefined, unwanted: undefined };
+    const files = { chunks: [], stamps: [], made: [], madeFolder: undefined, isApplied: false };
+    this.#record = { sha1: formatInfoHash(info.infoHash), metainfo, renamed: new Map(), ...unknown, ...files };
+  }
+
+  /** @param manifest null for none */
+  update({ info, metainfo, data, ...tree }: TestTree, manifest: Uint8Array | null = tree.manifest.bytes) {
+    return this.#locked(async (locked) => {
+      const next = { sha1: formatInfoHash(info.infoHash), metainfo, manifest: undefined, unwanted: undefined };
+      const opened = locked.open(this.#record, { ...next, ...this.style });
+      if (manifest) locked.saveManifest(manifest);
+      const [have, doubtful] = [opened.have, opened.doubtful].map((bits) => Bitfield.fromWire(bits, info.pieceCount));
+      this.work = { hashed: doubtful.count, fetched: 0 };
+      for (let pieces = [...Bitfield.full(info.pieceCount)].filter((piece) => !have.has(piece)); ; ) {
+        for (const piece of pieces) {
+          if (doubtful.has(piece) && locked.check(piece)) continue;
+          this.work.fetched++;
+          locked.put(piece, data.subarray(piece * info.pieceLength, (piece + 1) * info.pieceLength));
+        }
+        const finished = await locked.finish(undefined);
+        if (!('lost' in finished)) return this.#take(locked, finished);
+        pieces = finished.lost;
+      }
+    });
+  }
+
+  revert() {
+    return this.#locked(async (locked) => this.#take(locked, await locked.revert(this.#record)));
+  }
+
+  /** What a peer does when it starts. */
+  recover(): Promise<void> {
+    return this.#locked(async () => {});
+  }
+
+  async #locked<Result>(act: (locked: LockedPlace) => Promise<Result>): Promise<Result> {
+    const locked = new this.Locked(this.place, this.#calls());
+    let isDone = false;
+    try {
+      const recovered = await locked.recover();
+      if (recovered) this.#take(locked, recovered);
+      const result = await act(locked);
+      isDone = recovered === undefined && result !== undefined;
+      return result;
+    } finally {
+      await locked.unlock(isDone ? 'staged' : 'nothing');
+    }
+  }
+
+  #take<Result extends HandOver>(locked: LockedPlace, handOver: Result): Result {
+    const { record, kept } = handOver;
+    this.#record = record.isProven ? record : { ...record, chunks: [] };
+    this.kept.push(...kept);
+    locked.handedOver();
+    return handOver;
+  }
+}

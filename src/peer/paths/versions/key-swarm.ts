@@ -1,0 +1,260 @@
+// One member's part in the swarm of a key. Versions flood the swarm: a member tells its neighbours whatever is newer than what it knew.
+// Reports go the other way, along the shortest route to the publisher, which each member works out from those of its neighbours.
+
+import { randomBytes } from 'node:crypto';
+import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import {
+  encodeVersion,
+  parseVersion,
+  succession,
+  uncheckedVersion,
+  type Version,
+} from '../../base/versions/version.ts';
+import type { MemberLink } from './member-link.ts';
+import { ENOUGH_NEIGHBOURS, Members, type SwarmHost, WANTED_NEIGHBOURS } from './members.ts';
+import {
+  ID_BYTES,
+  MAX_HOPS,
+  MAX_REPORTS_IN_MESSAGE,
+  type MachineReport,
+  type Route,
+  type SwarmMessage,
+} from './swarm-messages.ts';
+
+/** The publisher keeps this many neighbours. */
+export const PUBLISHER_NEIGHBOURS = 4;
+/** To all others it claims to be this far away. They leave it as soon as they have a shorter route. */
+const CROWDED_HOPS = 8;
+/** Changes of the route, and reports, are gathered for this time. Versions never wait. */
+export const GATHER_MS = 100;
+/** A follower repeats its report, so that the publisher sees that it is there. */
+export const REPORT_EVERY_MS = 60_000;
+/** Without a route, a member looks for further members after this time. The wait doubles each time. */
+export const FIRST_SEARCH_MS = 1_000;
+export const LONGEST_SEARCH_MS = 60_000;
+const MAX_WAITING_REPORTS = 1_000;
+
+export interface KeySwarmEvents {
+  /** `newest` or `rival` has changed, or a neighbour has told its state. */
+  changed(): void;
+  /** Is called only at the publisher. */
+  reported(reports: readonly MachineReport[]): void;
+  /** Asks for the addresses of more members. */
+  search(): void;
+}
+
+export class KeySwarm {
+  readonly members: Members;
+  /** Genuine. Its number never falls. */
+  newest: Version;
+  /** Another genuine version with the same number. */
+  rival: Version | undefined;
+  readonly #host: SwarmHost;
+  readonly #events: KeySwarmEvents;
+  /** Defined while this member is the publisher. */
+  #publisherId: string | undefined;
+  #route: Route | undefined;
+  /** The neighbour at which the route begins. */
+  #parent: MemberLink | undefined;
+  #ownReport: MachineReport | undefined;
+  #reportedMs = 0;
+  /** The reports to pass on, by their `run`. */
+  readonly #waiting = new Map<string, MachineReport>();
+  #gathering: NodeJS.Timeout | undefined;
+  #searchMs = FIRST_SEARCH_MS;
+  #searchAtMs = performance.now() + FIRST_SEARCH_MS;
+  /** Since when there is no route. */
+  #lostMs = performance.now();
+
+  constructor(infoHash: Uint8Array, known: Version, host: SwarmHost, events: KeySwarmEvents) {
+    this.newest = known;
+    this.#host = host;
+    this.#events = events;
+    this.members = new Members(infoHash, host, {
+      opened: (member) => this.#tell(member),
+      heard: (member, message) => this.#hear(member, message),
+      closed: () => this.#reroute(),
+    });
+  }
+
+  /** Whether this member is the publisher, or has a route to it. */
+  get hasPublisher(): boolean {
+    return this.#route !== undefined;
+  }
+
+  /** The neighbours that know the newest version, the nearest to the publisher first. */
+  get informed(): PeerEndpoint[] {
+    const newest = encodeVersion(this.newest);
+    return this.members.greeted
+      .filter(({ state }) => Buffer.compare(state!.version, newest) === 0)
+      .sort((a, b) => hopsOf(a) - hopsOf(b))
+      .flatMap(({ endpoint }) => endpoint ?? []);
+  }
+
+  setPublisher(isPublisher: boolean): void {
+    if (isPublisher === (this.#publisherId !== undefined)) return;
+    this.#publisherId = isPublisher ? randomBytes(ID_BYTES).toString('hex') : undefined;
+    this.#reroute();
+  }
+
+  /** Takes a genuine version, and passes it on if it is news. */
+  learn(version: Version): void {
+    const verdict = succession(this.newest, version);
+    if (!this.#isNews(version)) return;
+    if (verdict === 'newer') this.newest = version;
+    this.rival = verdict === 'newer' ? undefined : version;
+    for (const member of this.members.all) this.#tell(member);
+    this.#events.changed();
+  }
+
+  /** Tells the publisher about this member's folder, now and whenever that is needed again. */
+  report(report: MachineReport): void {
+    this.#ownReport = report;
+    this.#sendOwnReport();
+  }
+
+  /** Says that this member follows no longer. */
+  endReports(): void {
+    const report = this.#ownReport;
+    this.#ownReport = undefined;
+    if (!report) return;
+    this.#waiting.delete(report.run);
+    this.#parent?.send({ reports: [{ ...report, serial: report.serial + 1, state: 'left', problem: undefined }] });
+  }
+
+  /** Must be called a few times a second. */
+  tick(nowMs: number): void {
+    this.members.tick(nowMs);
+    if (nowMs - this.#reportedMs >= REPORT_EVERY_MS) this.#sendOwnReport();
+    // One more neighbour lets this member leave a crowded publisher.
+    if (this.members.count === WANTED_NEIGHBOURS && this.members.greeted.some(isCrowdedPublisher))
+      this.members.connect(1);
+    // The swarm may have fallen apart, with the publisher or a newer version in the other part.
+    if (this.#route && this.members.count > 0) return;
+    if (nowMs - this.#lostMs >= FIRST_SEARCH_MS && this.members.hasUntried) this.members.connect(WANTED_NEIGHBOURS);
+    if (nowMs < this.#searchAtMs) return;
+    this.#searchMs = Math.min(2 * this.#searchMs, LONGEST_SEARCH_MS);
+    this.#searchAtMs = nowMs + this.#searchMs;
+    this.members.connect(1);
+    if (!this.#publisherId) this.#events.search();
+  }
+
+  close(): void {
+    this.endReports();
+    this.members.close();
+    clearTimeout(this.#gathering);
+  }
+
+  #isNews(version: Version): boolean {
+    const verdict = succession(this.newest, version);
+    return verdict === 'newer' || (verdict === 'conflict' && !this.rival);
+  }
+
+  #hear(member: MemberLink, { state, reports = [] }: SwarmMessage): void {
+    for (const bytes of [state?.version, state?.rival]) {
+      if (!bytes || this.#take(bytes)) continue;
+      member.close();
+      return;
+    }
+    const [host] = member.link.remote.host.split('%');
+    for (const report of reports) this.#pass({ ...report, host: report.hops === 0 ? host : report.host });
+    if (!state) return;
+    this.#reroute();
+    this.#events.changed();
+  }
+
+  /** @returns false for what no honest member sends */
+  #take(bytes: Uint8Array): boolean {
+    const claimed = uncheckedVersion(bytes);
+    if (claimed?.key !== this.newest.key) return false;
+    if (!this.#isNews(claimed)) return true;
+    const version = parseVersion(bytes);
+    if (version) this.learn(version);
+    return version !== undefined;
+  }
+
+  #reroute(): void {
+    const [before, formerParent] = [this.#route, this.#parent];
+    const reaching = this.#publisherId ? [] : this.members.greeted.filter((member) => hopsOf(member) < MAX_HOPS);
+    const least = Math.min(...reaching.map(hopsOf));
+    const nearest = reaching.filter((member) => hopsOf(member) === least);
+    this.#parent = nearest.find((member) => member === formerParent) ?? nearest.at(0);
+    const publisher = this.#publisherId ?? this.#parent?.state?.route?.publisher;
+    this.#route = publisher === undefined ? undefined : { publisher, hops: this.#parent ? least + 1 : 0 };
+    if (before && !this.#route) {
+      this.#lostMs = performance.now();
+      this.#searchMs = FIRST_SEARCH_MS;
+      this.#searchAtMs = this.#lostMs + FIRST_SEARCH_MS;
+    }
+    const isOtherRoute = publisher !== before?.publisher || this.#route?.hops !== before?.hops;
+    // The last report may have been lost on the former route.
+    if (isOtherRoute || this.#parent !== formerParent) this.#sendOwnReport();
+    this.#gather();
+  }
+
+  #sendOwnReport(): void {
+    this.#reportedMs = performance.now();
+    if (!this.#ownReport) return;
+    this.#waiting.set(this.#ownReport.run, this.#ownReport);
+    this.#gather();
+  }
+
+  #pass(report: MachineReport): void {
+    if (report.hops >= MAX_HOPS || this.#waiting.size >= MAX_WAITING_REPORTS) return;
+    if ((this.#waiting.get(report.run)?.serial ?? 0) > report.serial) return;
+    this.#waiting.set(report.run, { ...report, hops: report.hops + 1 });
+    this.#gather();
+  }
+
+  #gather(): void {
+    this.#gathering ??= setTimeout(() => {
+      this.#gathering = undefined;
+      this.#closeSpare();
+      for (const member of this.members.all) this.#tell(member);
+      this.#sendReports();
+    }, GATHER_MS).unref();
+  }
+
+  #sendReports(): void {
+    // Without a route they are dropped. Their senders report again when they have one.
+    const reports = [...this.#waiting.values().take(this.#parent ? MAX_REPORTS_IN_MESSAGE : MAX_WAITING_REPORTS)];
+    if (reports.length === 0) return;
+    for (const { run } of reports) this.#waiting.delete(run);
+    if (this.#publisherId) this.#events.reported(reports);
+    else this.#parent?.send({ reports });
+    if (this.#waiting.size > 0) this.#gather();
+  }
+
+  /** Leaves a crowded publisher, and the members that a search has added to no purpose. */
+  #closeSpare(): void {
+    const hops = this.#route?.hops ?? MAX_HOPS;
+    for (const member of this.members.greeted.reverse()) {
+      if (member === this.#parent || this.#publisherId) continue;
+      const needsUs = hopsOf(member) > hops;
+      const isSpare = !member.link.incoming && !needsUs && this.members.count > ENOUGH_NEIGHBOURS;
+      // With fewer neighbours, this member would only connect again.
+      if (isSpare || (isCrowdedPublisher(member) && this.members.count > WANTED_NEIGHBOURS)) member.close();
+    }
+  }
+
+  #tell(member: MemberLink): void {
+    const isPublisher = this.#publisherId !== undefined;
+    const isCrowded = isPublisher && ![...this.members.all.values().take(PUBLISHER_NEIGHBOURS)].includes(member);
+    member.tell({
+      port: this.#host.port,
+      version: encodeVersion(this.newest),
+      rival: this.rival && encodeVersion(this.rival),
+      route: this.#route && isCrowded ? { ...this.#route, hops: CROWDED_HOPS } : this.#route,
+      isPublisher,
+    });
+  }
+}
+
+/** MAX_HOPS if the member has no route. */
+function hopsOf({ state }: MemberLink): number {
+  return state?.route?.hops ?? MAX_HOPS;
+}
+
+function isCrowdedPublisher(member: MemberLink): boolean {
+  return member.state?.isPublisher === true && hopsOf(member) === CROWDED_HOPS;
+}

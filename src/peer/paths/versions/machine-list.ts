@@ -1,0 +1,85 @@
+import { visibleText } from '../../../runtime/visible-text.ts';
+import { MachineIds } from '../../discovery/machine-ids.ts';
+import { SILENCE_MS } from './member-link.ts';
+import type { MachineReport, MachineState } from './swarm-messages.ts';
+
+/** If there are more, the one that was silent for longest leaves the list. */
+export const MAX_LISTED_MACHINES = 1_000;
+
+/** A follower as it describes itself. Anybody can claim any of this. */
+export interface MachineVersion {
+  /** Stays the same when the follower restarts. */
+  readonly id: string;
+  readonly name: string;
+  /** Its address; empty if unknown. */
+  readonly host: string;
+  /** The version that is whole in its folder; 0 for none. */
+  readonly number: number;
+  readonly state: MachineState;
+  readonly problem?: string;
+  /** Unix time in milliseconds, by this machine's clock. */
+  readonly lastSeenMs: number;
+  /** False once it has left, or has been silent for a few minutes. */
+  readonly isPresent: boolean;
+}
+
+interface Entry extends Pick<MachineReport, 'run' | 'serial'> {
+  machine: MachineVersion;
+  readonly heardMs: number;
+}
+
+/** Which machine has which version of one place, as its publisher hears it. */
+export class MachineList {
+  /** The one that was heard last comes last. */
+  readonly #byId = new Map<string, Entry>();
+  #ids = new MachineIds();
+
+  /** By name. */
+  get all(): MachineVersion[] {
+    const all = [...this.#byId.values()].map(({ machine }) => machine);
+    // `localeCompare` would build a collator for each pair.
+    const { compare } = new Intl.Collator('en', { numeric: true });
+    return all.sort((a, b) => compare(a.name, b.name) || (a.id < b.id ? -1 : 1));
+  }
+
+  get hasPresent(): boolean {
+    return this.#byId.values().some(({ machine }) => machine.isPresent);
+  }
+
+  /** @param nowMs a time of `performance.now()` */
+  hear(report: MachineReport, nowMs: number): void {
+    const { run, serial, name, host = '', number, state, problem } = report;
+    const id = this.#idOf(report);
+    const before = this.#byId.get(id);
+    if (before?.run === run && before.serial > serial) return;
+    const machine = { id, name: visibleText(name), host, number, state, lastSeenMs: Date.now() };
+    this.#byId.delete(id);
+    this.#byId.set(id, {
+      machine: { ...machine, ...(problem && { problem: visibleText(problem) }), isPresent: state !== 'left' },
+      run,
+      serial,
+      heardMs: nowMs,
+    });
+    if (this.#byId.size > MAX_LISTED_MACHINES) this.#byId.delete(this.#byId.keys().next().value!);
+  }
+
+  /** Marks silent machines as absent. @returns whether there were any */
+  expire(nowMs: number): boolean {
+    let hasChanged = false;
+    for (const entry of this.#byId.values()) {
+      if (nowMs - entry.heardMs < SILENCE_MS) break;
+      if (!entry.machine.isPresent) continue;
+      entry.machine = { ...entry.machine, isPresent: false };
+      hasChanged = true;
+    }
+    return hasChanged;
+  }
+
+  #idOf(report: MachineReport): string {
+    const id = this.#ids.of(Buffer.from(report.machine, 'hex'), Buffer.from(report.run, 'hex'), report.host ?? '');
+    if (id !== undefined) return id;
+    // Invented machines must not keep real ones out permanently.
+    this.#ids = new MachineIds();
+    return this.#idOf(report);
+  }
+}

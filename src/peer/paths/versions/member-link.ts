@@ -1,0 +1,146 @@
+import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
+import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { encodeHandshake, HANDSHAKE_BYTES, mayBeHandshake, readHandshake } from '../../../bittorrent/peer-wire.ts';
+import type { PeerLink, PeerLinkEvents } from '../../base/transport/peer-transport.ts';
+import { Allowance } from '../../discovery/local/allowance.ts';
+import {
+  encodeSwarmMessage,
+  MAX_MESSAGE_BYTES,
+  type MemberState,
+  parseSwarmMessage,
+  type SwarmMessage,
+} from './swarm-messages.ts';
+
+/** A link on which nothing was sent for this time gets four bytes. */
+export const KEEP_ALIVE_MS = 60_000;
+/** A member that is silent for this time is gone. */
+export const SILENCE_MS = 150_000;
+/** The time for its handshake and its first state. */
+const GREETING_MS = 10_000;
+/** A member that sends more, or reads so little, is disconnected. Each message may cost two checks of a signature. */
+const MESSAGES = { burst: 200, perSecond: 50 };
+const MAX_UNSENT_BYTES = 256 * 1024;
+/** Further reports are dropped. This is enough for each listed machine to report once a minute. */
+const REPORTS = { burst: 2_000, perSecond: 40 };
+const LENGTH_BYTES = 4;
+
+export interface MemberLinkOwner {
+  readonly infoHash: Uint8Array;
+  readonly peerId: Uint8Array;
+  /** `member.state` is up to date already. */
+  heard(member: MemberLink, message: SwarmMessage): void;
+  closed(member: MemberLink): void;
+}
+
+/** The connection to one other member of a key's swarm. */
+export class MemberLink implements PeerLinkEvents {
+  readonly link: PeerLink;
+  /** The other member's peer ID in hex; undefined before its handshake. */
+  id: string | undefined;
+  /** What it said last; undefined before its first message. */
+  state: MemberState | undefined;
+  /** True if the link was closed from the other side, or broke. */
+  hasHungUp = false;
+  readonly #owner: MemberLinkOwner;
+  readonly #messages = new Allowance(MESSAGES);
+  readonly #reports = new Allowance(REPORTS);
+  /** Received bytes that are no whole message yet. */
+  #held: Buffer = Buffer.alloc(0);
+  /** The last state that was sent, encoded. */
+  #told: Uint8Array | undefined;
+  #sentMs = performance.now();
+  #endsAtMs = performance.now() + GREETING_MS;
+  #isClosed = false;
+
+  /** Sends our handshake. The caller passes the link's events to this. */
+  constructor(link: PeerLink, owner: MemberLinkOwner) {
+    this.link = link;
+    this.#owner = owner;
+    const features = { extended: false, fast: false, dht: false };
+    link.write([encodeHandshake({ infoHash: owner.infoHash, peerId: owner.peerId, features })]);
+  }
+
+  /** Where the member accepts connections, as far as that is known. */
+  get endpoint(): PeerEndpoint | undefined {
+    const { incoming, remote } = this.link;
+    if (!incoming) return remote;
+    return this.state?.port ? { host: remote.host, port: this.state.port } : undefined;
+  }
+
+  /** Sends our state, unless the member has it already. */
+  tell(state: MemberState): void {
+    const bytes = encodeSwarmMessage({ state });
+    if (this.#told && Buffer.compare(bytes, this.#told) === 0) return;
+    this.#told = bytes;
+    this.#send(bytes);
+  }
+
+  send(message: SwarmMessage): void {
+    this.#send(encodeSwarmMessage(message));
+  }
+
+  tick(nowMs: number): void {
+    if (nowMs >= this.#endsAtMs) this.close();
+    else if (nowMs - this.#sentMs >= KEEP_ALIVE_MS) this.#send(new Uint8Array(0));
+  }
+
+  chunk(bytes: Uint8Array): void {
+    if (this.#isClosed) return;
+    this.#held = Buffer.concat([this.#held, bytes]);
+    if (this.id === undefined && !this.#takeHandshake()) return;
+    while (!this.#isClosed && this.#held.length >= LENGTH_BYTES) {
+      const end = LENGTH_BYTES + this.#held.readUInt32BE(0);
+      if (end > LENGTH_BYTES + MAX_MESSAGE_BYTES) this.close();
+      if (this.#isClosed || this.#held.length < end) return;
+      const payload = this.#held.subarray(LENGTH_BYTES, end);
+      this.#held = this.#held.subarray(end);
+      this.#take(payload);
+    }
+  }
+
+  drained(): void {}
+
+  closed(): void {
+    this.hasHungUp ||= !this.#isClosed;
+    this.close();
+  }
+
+  /** Can be called twice. */
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.link.close();
+    this.#owner.closed(this);
+  }
+
+  #takeHandshake(): boolean {
+    if (!mayBeHandshake(this.#held, 0, this.#held.length)) this.close();
+    if (this.#isClosed || this.#held.length < HANDSHAKE_BYTES) return false;
+    const { infoHash, peerId } = readHandshake(this.#held, 0);
+    this.#held = this.#held.subarray(HANDSHAKE_BYTES);
+    this.id = formatInfoHash(peerId);
+    if (Buffer.compare(infoHash, this.#owner.infoHash) !== 0) this.close();
+    return !this.#isClosed;
+  }
+
+  #take(payload: Uint8Array): void {
+    const message = payload.length === 0 ? {} : parseSwarmMessage(payload);
+    this.state = message?.state ?? this.state;
+    if (!message || !this.state || !this.#messages.take()) {
+      this.close();
+      return;
+    }
+    this.#endsAtMs = performance.now() + SILENCE_MS;
+    this.#owner.heard(this, { state: message.state, reports: message.reports?.filter(() => this.#reports.take()) });
+  }
+
+  #send(payload: Uint8Array): void {
+    if (this.link.unsentBytes > MAX_UNSENT_BYTES) this.close();
+    if (this.#isClosed) return;
+    const bytes = Buffer.alloc(LENGTH_BYTES + payload.length);
+    bytes.writeUInt32BE(payload.length);
+    bytes.set(payload, LENGTH_BYTES);
+    this.#sentMs = performance.now();
+    this.link.write([bytes]);
+  }
+}

@@ -1,0 +1,180 @@
+import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
+import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import type { SilentConnections } from '../../../net/tcp/silent-connections.ts';
+import type { PeerLink, PeerLinkEvents, PeerTransport } from '../../base/transport/peer-transport.ts';
+import { Candidates, type KnownPeer } from '../../swarm/candidates.ts';
+import { MemberLink, type MemberLinkOwner } from './member-link.ts';
+import type { SwarmMessage } from './swarm-messages.ts';
+
+/** A member connects to others until it has this many. Others may connect to it besides. */
+export const WANTED_NEIGHBOURS = 3;
+/** With more than this, a member closes connections of its own that it can spare. */
+export const ENOUGH_NEIGHBOURS = 2 * WANTED_NEIGHBOURS;
+const MAX_CONNECTING = 16;
+/** Many addresses belong to members that are off, or behind a firewall. */
+const CONNECT_MS = 4_000;
+
+/** What the swarms of all keys of a peer have in common. */
+export interface SwarmHost {
+  readonly peerId: Uint8Array;
+  /** The port on which this peer listens. */
+  readonly port: number;
+  readonly transport: Pick<PeerTransport, 'connect'>;
+  /** Returns a number from 0 to below 1. */
+  readonly random: () => number;
+  /** Limits the connections that others have opened. */
+  readonly incoming: SilentConnections<MemberLink>;
+}
+
+export interface MembersEvents {
+  /** A connection was opened, and needs our state. */
+  opened(member: MemberLink): void;
+  heard(member: MemberLink, message: SwarmMessage): void;
+  closed(member: MemberLink): void;
+}
+
+/** The connections of one member to others of its swarm, and the addresses for more. */
+export class Members implements MemberLinkOwner {
+  readonly infoHash: Uint8Array;
+  readonly peerId: Uint8Array;
+  /** Oldest first. */
+  readonly all = new Set<MemberLink>();
+  readonly #host: SwarmHost;
+  readonly #events: MembersEvents;
+  readonly #candidates = new Candidates();
+  /** The candidates that were not tried since they turned up. One of them may be the publisher. */
+  readonly #untried = new Set<string>();
+  /** The candidate of each connection that we opened. */
+  readonly #dialled = new Map<MemberLink, PeerEndpoint>();
+  readonly #closing = new AbortController();
+  #connecting = 0;
+
+  constructor(infoHash: Uint8Array, host: SwarmHost, events: MembersEvents) {
+    this.infoHash = infoHash;
+    this.peerId = host.peerId;
+    this.#host = host;
+    this.#events = events;
+  }
+
+  /** Those that have told their state. */
+  get greeted(): MemberLink[] {
+    return [...this.all].filter(({ state }) => state);
+  }
+
+  /** The number of different peers among them. */
+  get count(): number {
+    return new Set(this.greeted.map(({ id }) => id)).size;
+  }
+
+  get hasUntried(): boolean {
+    return this.#untried.size > 0;
+  }
+
+  add(peers: readonly KnownPeer[]): void {
+    // Members that all chose the first or the last ones would form a star or a chain.
+    const drawn = peers.map((peer) => ({ peer, lot: this.#host.random() })).sort((a, b) => a.lot - b.lot);
+    for (const { peer } of drawn) {
+      const isNew = this.#candidates.add(peer) || (peer.isWaiting && this.#candidates.has(peer));
+      if (isNew && !this.#isConnectedTo(peer)) this.#untried.add(formatEndpoint(peer));
+    }
+    this.connect(WANTED_NEIGHBOURS - this.all.size - this.#connecting);
+  }
+
+  /** Takes over a link that another member has opened. */
+  accept(link: PeerLink): PeerLinkEvents {
+    const member = new MemberLink(link, this);
+    this.#host.incoming.enter(member, link.remote.host);
+    this.all.add(member);
+    this.#events.opened(member);
+    return member;
+  }
+
+  /** Connects to at most this many more candidates, the untried ones first. */
+  connect(count: number): void {
+    const nowMs = performance.now();
+    const isFree = (each: PeerEndpoint) => !this.#isConnectedTo(each);
+    const isUntried = (each: PeerEndpoint) => this.#untried.has(formatEndpoint(each)) && isFree(each);
+    for (let left = count; left > 0 && this.#connecting < MAX_CONNECTING && !this.#closing.signal.aborted; left--) {
+      const untried = this.#candidates.next(nowMs, isUntried);
+      if (!untried) this.#untried.clear();
+      const endpoint = untried ?? this.#candidates.next(nowMs, isFree);
+      if (!endpoint) return;
+      this.#untried.delete(formatEndpoint(endpoint));
+      void this.#connectTo(endpoint);
+    }
+  }
+
+  /** Attempts that take long do not count here, so that dead addresses delay the others only by a tick. */
+  tick(nowMs: number): void {
+    for (const member of this.all) member.tick(nowMs);
+    this.connect(WANTED_NEIGHBOURS - this.count);
+  }
+
+  /** After a sleep or a move, connections are dead without a sign of it. New ones find that out sooner than waiting does. */
+  moved(): void {
+    for (const member of this.all) member.close();
+    this.#candidates.retryAll();
+  }
+
+  close(): void {
+    this.#closing.abort();
+    for (const member of this.all) member.close();
+  }
+
+  heard(member: MemberLink, message: SwarmMessage): void {
+    if (member.id === formatInfoHash(this.peerId)) {
+      // Trackers return our own address too.
+      const own = this.#dialled.get(member);
+      if (own) this.#candidates.forget(own);
+      member.close();
+      return;
+    }
+    const { endpoint } = member;
+    if (endpoint && member.link.incoming) this.#candidates.add(endpoint);
+    this.#events.heard(member, message);
+    if (message.state) this.#closeTwin(member);
+  }
+
+  closed(member: MemberLink): void {
+    const endpoint = this.#dialled.get(member);
+    if (endpoint && member.state) this.#candidates.ended(performance.now(), endpoint, true);
+    // A member that has hung up may be restarting, so try it again sooner than one that we could spare.
+    if (endpoint && (!member.state || member.hasHungUp)) this.#candidates.ended(performance.now(), endpoint, false);
+    this.#dialled.delete(member);
+    this.#host.incoming.leave(member);
+    this.all.delete(member);
+    if (!this.#closing.signal.aborted) this.#events.closed(member);
+  }
+
+  /** If both members have connected, the one with the smaller ID closes its connection. A copied ID at another address closes nothing. */
+  #closeTwin(member: MemberLink): void {
+    const { id, link } = member;
+    const twin = this.greeted.find(
+      (other) =>
+        other.id === id && other.link.incoming !== link.incoming && other.link.remote.host === link.remote.host,
+    );
+    if (twin && this.all.has(member) && formatInfoHash(this.peerId) < id!) (link.incoming ? twin : member).close();
+  }
+
+  #isConnectedTo({ host, port }: PeerEndpoint): boolean {
+    return this.all.values().some(({ endpoint }) => endpoint?.host === host && endpoint.port === port);
+  }
+
+  async #connectTo(endpoint: PeerEndpoint): Promise<void> {
+    const { signal } = this.#closing;
+    this.#connecting++;
+    const options = { infoHash: this.infoHash, timeoutMs: CONNECT_MS, signal };
+    const link = await this.#host.transport.connect(endpoint, options).catch(() => undefined);
+    this.#connecting--;
+    if (!link || signal.aborted) {
+      link?.close();
+      this.#candidates.ended(performance.now(), endpoint, false);
+      return;
+    }
+    const member = new MemberLink(link, this);
+    this.#dialled.set(member, endpoint);
+    this.all.add(member);
+    this.#events.opened(member);
+    link.start(member);
+  }
+}

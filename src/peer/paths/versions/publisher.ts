@@ -1,0 +1,89 @@
+import type { SigningKey } from '../../../runtime/ed25519.ts';
+import type { Version } from '../../base/versions/version.ts';
+import type { Audience, PlaceKeys } from '../../content/signing/place-keys.ts';
+import type { VersionNetwork } from './version-network.ts';
+
+/** Two running copies of one machine would outdo each other forever. */
+export const MAX_RENUMBERINGS = 3;
+
+/** A shared content, as the publisher sees it. */
+export interface PublishedContent {
+  readonly state: string;
+  readonly version: Version | undefined;
+  readonly sharedPath: string | undefined;
+  expectVersion(version: Version): void;
+}
+
+/** The followers of a content get another machine's versions. */
+export interface PublisherWarning {
+  readonly type: 'outdone';
+  readonly sha1: string;
+  /** For the user. */
+  readonly message: string;
+}
+
+/** A path that was just hashed. */
+export interface Place {
+  readonly path: string;
+  readonly audience: Audience;
+}
+
+/** Numbers what the user shares, and keeps its number above all that the followers know. */
+export class Publisher {
+  readonly #places: PlaceKeys;
+  readonly #network: VersionNetwork;
+  readonly #warn: (warning: PublisherWarning) => void;
+
+  constructor(places: PlaceKeys, network: VersionNetwork, warn: (warning: PublisherWarning) => void) {
+    this.#places = places;
+    this.#network = network;
+    this.#warn = warn;
+  }
+
+  /** Returns the version of a place's present content. @param earlier what this peer shares from the same path */
+  async number(place: Place, sha1: string, manifest: string, earlier: readonly PublishedContent[]): Promise<Version> {
+    const signer = this.#signer(place);
+    const key = Buffer.from(signer.publicKey).toString('hex');
+    const [known] = earlier
+      .flatMap(({ version }) => (version?.key === key ? version : []))
+      .sort((a, b) => b.number - a.number);
+    return await this.#places.counter.next(signer, { sha1, manifest, isPrivate: place.audience !== 'public' }, known);
+  }
+
+  /** Tells the followers of a version from `number`. */
+  publish(place: Place, version: Version, content: PublishedContent, renumberings = 0): void {
+    // The peer may have the same data already, as a download or from another path.
+    if (content.sharedPath === place.path) content.expectVersion(version);
+    let isOutdone = false;
+    const outdone = (by: Version) => {
+      if (!isOutdone) void this.#renumber(place, version, content, by, renumberings);
+      isOutdone = true;
+    };
+    this.#network.publish({ version, content, outdone, later: this.#later });
+  }
+
+  /** Answers the followers of a content from an earlier run, if it is a shared one. */
+  restore(content: PublishedContent): void {
+    const { sharedPath, version } = content;
+    if (sharedPath && version) this.#network.publish({ version, content, later: this.#later });
+  }
+
+  readonly #later = (version: Version) => this.#places.counter.later(version);
+
+  /** The counter was lost or restored from a backup, unless another peer of the user has simply shared the path since. */
+  async #renumber(place: Place, own: Version, content: PublishedContent, by: Version, count: number): Promise<void> {
+    const { counter } = this.#places;
+    if (await counter.later(own)) return;
+    if (count >= MAX_RENUMBERINGS) {
+      const message = `another machine publishes ${place.path} with the same key, and its followers have that one's version ${by.number}; if this machine is a copy of the other, delete its places.key and share again`;
+      return this.#warn({ type: 'outdone', sha1: own.sha1, message });
+    }
+    const { sha1, manifest, isPrivate } = own;
+    const version = await counter.next(this.#signer(place), { sha1, manifest, isPrivate }, by);
+    if (this.#network.isPublishing(own)) this.publish(place, version, content, count + 1);
+  }
+
+  #signer({ path, audience }: Place): SigningKey {
+    return this.#places.keyOf(path, audience);
+  }
+}

@@ -1,0 +1,155 @@
+// What the members of a key's swarm tell each other. After the BitTorrent handshake, each message is a length of 4 bytes and a bencoded
+// dictionary; a length of 0 only keeps the link alive. Unknown keys are ignored. The README of this folder says who sends what.
+
+import {
+  BencodeDictionary,
+  BencodeError,
+  type BencodeValue,
+  decodeDictionary,
+  encode,
+} from '../../../bittorrent/bencode.ts';
+import { within } from '../../../bittorrent/extension-protocol.ts';
+import { formatIp, parseIp } from '../../../net/address.ts';
+import { MAX_VERSION_NUMBER, VERSION_BYTES } from '../../base/versions/version.ts';
+import { shortened } from '../../discovery/local/neighbour-messages.ts';
+
+/** Changes only if older members would misread a message. They close the link then. */
+const FORMAT = 1;
+export const MAX_MESSAGE_BYTES = 32 * 1024;
+export const MAX_REPORTS_IN_MESSAGE = 64;
+export const MAX_NAME_BYTES = 63;
+export const MAX_PROBLEM_BYTES = 300;
+/** A longer way to the publisher counts as none. That ends the loops which remain when it leaves. */
+export const MAX_HOPS = 24;
+export const ID_BYTES = 8;
+
+const STATES = ['current', 'updating', 'paused', 'failed', 'left'] as const;
+export type MachineState = (typeof STATES)[number];
+
+/** A member's way to the publisher. */
+export interface Route {
+  /** Random, for each run of the publisher; 16 digits. */
+  readonly publisher: string;
+  readonly hops: number;
+}
+
+/** All that a member says about itself. It replaces what the member said before. */
+export interface MemberState {
+  /** Where it accepts connections. */
+  readonly port: number;
+  /** The newest version that it knows, encoded. Its signature is not checked yet. */
+  readonly version: Uint8Array;
+  /** Another version with the same number, if it has seen one. */
+  readonly rival?: Uint8Array | undefined;
+  readonly route?: Route | undefined;
+  /** True if it says that it is the publisher. */
+  readonly isPublisher: boolean;
+}
+
+/** What a follower says about its folder. Members pass it on towards the publisher. */
+export interface MachineReport {
+  /** The same in each run; 16 digits. */
+  readonly machine: string;
+  /** Random, for each run; 16 digits. */
+  readonly run: string;
+  /** Rises with each change in a run. A report can overtake an earlier one that takes another route. */
+  readonly serial: number;
+  /** Its host name. */
+  readonly name: string;
+  /** Its address, as the first member on the way sees it. */
+  readonly host?: string | undefined;
+  /** The version that is whole in its folder; 0 for none. */
+  readonly number: number;
+  readonly state: MachineState;
+  readonly problem?: string | undefined;
+  /** How many members have passed it on. */
+  readonly hops: number;
+}
+
+export interface SwarmMessage {
+  readonly state?: MemberState | undefined;
+  readonly reports?: readonly MachineReport[] | undefined;
+}
+
+/** Shortens names and problems to their limits. */
+export function encodeSwarmMessage({ state, reports }: SwarmMessage): Uint8Array {
+  return encode({
+    f: FORMAT,
+    s: state && {
+      p: state.port,
+      v: state.version,
+      c: state.rival,
+      r: state.route && Buffer.from(state.route.publisher, 'hex'),
+      h: state.route?.hops,
+      i: state.isPublisher ? 1 : undefined,
+    },
+    m: reports?.map(({ machine, run, serial, name, host, number, state, problem, hops }) => ({
+      m: Buffer.from(machine, 'hex'),
+      r: Buffer.from(run, 'hex'),
+      i: serial,
+      n: shortened(name, MAX_NAME_BYTES),
+      a: host === undefined ? undefined : parseIp(host),
+      v: number,
+      s: STATES.indexOf(state),
+      p: problem && shortened(problem, MAX_PROBLEM_BYTES),
+      h: hops,
+    })),
+  });
+}
+
+/** Returns undefined for anything but a dictionary of this format. A state or report that is not well-formed is left out. */
+export function parseSwarmMessage(bytes: Uint8Array): SwarmMessage | undefined {
+  let fields: BencodeDictionary;
+  try {
+    fields = decodeDictionary(bytes, { maxBytes: MAX_MESSAGE_BYTES, maxDepth: 6 });
+  } catch (error) {
+    if (error instanceof BencodeError) return undefined;
+    throw error;
+  }
+  if (fields.get('f') !== FORMAT) return undefined;
+  const rows = fields.get('m');
+  const some = Array.isArray(rows) ? rows.slice(0, MAX_REPORTS_IN_MESSAGE) : undefined;
+  return { state: stateOf(fields.get('s')), reports: some?.flatMap((row) => reportOf(row) ?? []) };
+}
+
+function stateOf(fields: BencodeValue | undefined): MemberState | undefined {
+  if (!(fields instanceof BencodeDictionary)) return undefined;
+  const [port, version] = [within(fields.get('p'), 0, 65_535), bytesOf(fields.get('v'), VERSION_BYTES)];
+  if (port === undefined || !version) return undefined;
+  const [publisher, hops] = [idOf(fields.get('r')), within(fields.get('h'), 0, MAX_HOPS)];
+  return {
+    port,
+    version,
+    rival: bytesOf(fields.get('c'), VERSION_BYTES),
+    route: publisher === undefined || hops === undefined ? undefined : { publisher, hops },
+    isPublisher: fields.get('i') === 1,
+  };
+}
+
+function reportOf(fields: BencodeValue): MachineReport | undefined {
+  if (!(fields instanceof BencodeDictionary)) return undefined;
+  const [machine, run, name] = [idOf(fields.get('m')), idOf(fields.get('r')), textOf(fields.get('n'), MAX_NAME_BYTES)];
+  const [number, hops] = [within(fields.get('v'), 0, MAX_VERSION_NUMBER), within(fields.get('h'), 0, MAX_HOPS)];
+  const state = STATES.at(within(fields.get('s'), 0, STATES.length) ?? STATES.length);
+  if (!machine || !run || name === undefined || number === undefined || hops === undefined || !state) return undefined;
+  const serial = within(fields.get('i'), 0, Number.MAX_SAFE_INTEGER) ?? 0;
+  const address = fields.get('a');
+  const host = address instanceof Uint8Array ? formatIp(address) : undefined;
+  const problem = textOf(fields.get('p'), MAX_PROBLEM_BYTES) || undefined;
+  return { machine, run, serial, name, host, number, state, problem, hops };
+}
+
+/** Returns a copy, because the link reuses its memory. */
+function bytesOf(value: BencodeValue | undefined, length: number): Buffer | undefined {
+  return value instanceof Uint8Array && value.length === length ? Buffer.from(value) : undefined;
+}
+
+function idOf(value: BencodeValue | undefined): string | undefined {
+  return bytesOf(value, ID_BYTES)?.toString('hex');
+}
+
+function textOf(value: BencodeValue | undefined, maxBytes: number): string | undefined {
+  if (!(value instanceof Uint8Array) || value.length > maxBytes) return undefined;
+  // Replacement characters could make it longer than its limit.
+  return shortened(Buffer.from(value).toString(), maxBytes);
+}

@@ -1,0 +1,58 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { TestContext } from 'node:test';
+import { testNetwork } from '../../../../../test/harness/test-network.ts';
+import { waitFor } from '../../../../../test/harness/wait-for.ts';
+import { Logger, SILENT } from '../../../../runtime/logger.ts';
+import { temporaryFolder } from '../../../../runtime/testing/storage-faults.ts';
+import type { Version } from '../../../base/versions/version.ts';
+import { PLACES_FILE, PlaceKeys } from '../../../content/signing/place-keys.ts';
+import { type GetOptions, Peer, type PeerOptions } from '../../../control/peer.ts';
+
+/** A user with a data folder, and a folder named `lesson` to share. */
+export type TestUser = ReturnType<ReturnType<typeof testUsers>>;
+
+/** Returns a function that adds a user to one network on loopback. By default it has multicast, and no tracker. */
+export function testUsers(t: TestContext, shared: Partial<PeerOptions> = {}) {
+  const cluster = { group: testNetwork().group, interfaces: ['127.0.0.1'] };
+  const peers: Peer[] = [];
+  t.after(() => Promise.all(peers.map((peer) => peer.close())));
+  return () => {
+    const home = temporaryFolder();
+    const lesson = join(home, 'lesson');
+    mkdirSync(lesson);
+    const open = async (options: Partial<PeerOptions> = {}) => {
+      const places = new PlaceKeys(join(home, PLACES_FILE), new Logger(SILENT));
+      const dataFolder = options.remembers ? join(home, 'peer') : temporaryFolder();
+      const peer = await Peer.open({ dataFolder, cluster, host: '127.0.0.1', places, ...shared, ...options });
+      peers.push(peer);
+      return peer;
+    };
+    const write = (text: string) => writeFileSync(join(lesson, 'task.txt'), text);
+    const share = async (peer: Peer, text?: string) => {
+      if (text !== undefined) write(text);
+      return (await peer.share(lesson)).version!;
+    };
+    const get = async (
+      peer: Peer,
+      what: string,
+      { claimed, ...options }: Partial<GetOptions> & { claimed?: Version[] } = {},
+    ) => {
+      const content = await peer.get(
+        { ...(await peer.find(what)), claimed },
+        { folder: join(home, 'downloads'), ...options },
+      );
+      await waitFor('the end of the download', () => content.state === 'seeding');
+      return content;
+    };
+    return { home, lesson, open, write, share, get };
+  };
+}
+
+/** Follows a version, and collects what comes of it. */
+export function follow(peer: Peer, have: Version, peers: GetOptions['peers'] = []) {
+  const heard: Version[] = [];
+  const following = peer.versions.follow(have, { peers, onVersion: ({ version }) => heard.push(version) });
+  following.report({ number: have.number, state: 'current' });
+  return { following, heard };
+}

@@ -1,0 +1,370 @@
+import { hash, randomBytes } from 'node:crypto';
+import { hostname } from 'node:os';
+import { formatInfoHash, parseInfoHash } from '../../../bittorrent/info-hash.ts';
+import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { versionSwarmOf } from '../../../bittorrent/version-swarm.ts';
+import { boundByDescriptors } from '../../../net/descriptor-limit.ts';
+import { SilentConnections } from '../../../net/tcp/silent-connections.ts';
+import type { PeerLink, PeerLinkEvents } from '../../base/transport/peer-transport.ts';
+import { succession, type Version } from '../../base/versions/version.ts';
+import type { KnownPeer } from '../../swarm/candidates.ts';
+import { KeySwarm } from './key-swarm.ts';
+import { MachineList, type MachineVersion } from './machine-list.ts';
+import type { MemberLink } from './member-link.ts';
+import { MemberSearch, type MemberSources } from './member-search.ts';
+import type { SwarmHost } from './members.ts';
+import { hiddenOf, type Published, PublishedVersions } from './published-versions.ts';
+import { ID_BYTES, type MachineState } from './swarm-messages.ts';
+
+export type { MachineVersion };
+
+/** How long `newest` waits for the publisher. Through a tracker, a plain share notices the question after three seconds. */
+export const NEWEST_WITHIN_MS = 6_000;
+/** It waits this much longer, because the first one to answer may be an earlier `share` that is still running. */
+export const SETTLE_MS = 200;
+/** A publisher leaves a swarm in which it has been alone for this time. */
+export const ALONE_MS = 30_000;
+/** A former follower stays this long, in case it is needed again. */
+export const LINGER_MS = 5_000;
+const TICK_MS = 500;
+/** Connections that others have opened, for all keys together. Followers behind firewalls may reach nobody but the publisher. */
+const MAX_INCOMING = boundByDescriptors(500, 1 / 5);
+/** Swarms that strangers can make this peer join, and lists of machines that it keeps. */
+const MAX_JOINED_FOR_OTHERS = 200;
+/** Places for which the cluster is asked each time whether anybody follows them. They fit into one datagram. */
+const OBSERVED_AT_ONCE = 64;
+
+export interface VersionNetworkOptions extends Omit<SwarmHost, 'incoming'>, MemberSources {
+  /** Tells this peer from others on the same machine, and is the same in its next run. */
+  readonly identity: string;
+  /** The name under which publishers list this peer. Default: the host name. */
+  readonly machine?: string | undefined;
+}
+
+export interface VersionNews {
+  readonly version: Version;
+  /** Neighbours that know it, and have it or soon will. */
+  readonly peers: readonly PeerEndpoint[];
+}
+
+export interface FollowOptions {
+  /** Addresses to try besides those that are found. */
+  readonly peers?: readonly KnownPeer[] | undefined;
+  /** Gets genuine versions of the same key, each with a higher number than all before. Never called before `follow` returns. */
+  readonly onVersion: (news: VersionNews) => void;
+  /** Is told if there are two different versions with one number. */
+  readonly onProblem?: ((message: string) => void) | undefined;
+}
+
+export interface FollowerReport {
+  /** The version that is whole in the folder; 0 for none. */
+  readonly number: number;
+  readonly state: Exclude<MachineState, 'left'>;
+  readonly problem?: string | undefined;
+}
+
+export interface Following {
+  readonly newest: Version;
+  /** The number of members that this peer is connected to. */
+  readonly neighbours: number;
+  /** Whether they can reach the publisher. */
+  readonly hasPublisher: boolean;
+  /** Tells the publisher the state of the folder. Without a call, it does not learn of this follower. */
+  report(report: FollowerReport): void;
+  /** Can be called twice. */
+  close(): void;
+}
+
+/** A swarm that this peer is a member of. */
+interface Joined {
+  readonly swarm: KeySwarm;
+  readonly search: MemberSearch;
+  /** Each is called after anything has changed in the swarm. */
+  readonly followers: Set<() => void>;
+  /** When it was last known to be of use. */
+  usedMs: number;
+}
+
+/** Carries the versions of public contents from their publishers to their followers, and reports back. See the README. */
+export class VersionNetwork {
+  readonly #options: VersionNetworkOptions;
+  readonly #host: SwarmHost;
+  readonly #published = new PublishedVersions();
+  /** These three are by `versionSwarmOf`. */
+  readonly #joined = new Map<string, Joined>();
+  readonly #kept = new Map<string, number>();
+  readonly #lists = new Map<string, { readonly key: string; readonly list: MachineList }>();
+  readonly #listeners = new Set<(key: string) => void>();
+  readonly #run = randomBytes(ID_BYTES).toString('hex');
+  readonly #closing = new AbortController();
+  #serial = 0;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(options: VersionNetworkOptions) {
+    this.#options = options;
+    const limits = { total: MAX_INCOMING, perSource: Math.ceil(MAX_INCOMING / 2) };
+    this.#host = { ...options, incoming: new SilentConnections<MemberLink>(limits, (member) => member.close()) };
+    options.neighbours?.onUnknown((id) => void this.#joinAsPublisher(id));
+    if (options.cluster) options.cluster.observed = () => this.#observed();
+  }
+
+  /**
+   * Reports each newer version of the same key, until `close`.
+   * @throws {RangeError} for the version of a private content
+   */
+  follow(have: Version, { peers = [], onVersion, onProblem }: FollowOptions): Following {
+    let [told, toldRival] = [have, 0];
+    const { swarm, leave } = this.#subscribe(have, peers, ({ newest, rival, informed }) => {
+      const isNewer = succession(told, newest) === 'newer';
+      if (isNewer) told = newest;
+      if (isNewer) onVersion({ version: newest, peers: informed });
+      if (!rival || rival.number <= toldRival) return;
+      toldRival = rival.number;
+      onProblem?.(conflictOf(newest, rival));
+    });
+    const { identity, machine: name = hostname() } = this.#options;
+    // With the key in it, publishers cannot link the ID to that for other folders.
+    const machine = hash('sha256', JSON.stringify([have.key, name, identity])).slice(0, 2 * ID_BYTES);
+    let [reported, isClosed] = ['', false];
+    return {
+      get newest() {
+        return swarm.newest;
+      },
+      get neighbours() {
+        return swarm.members.count;
+      },
+      get hasPublisher() {
+        return swarm.hasPublisher;
+      },
+      report: ({ number, state, problem }) => {
+        const text = JSON.stringify([number, state, problem]);
+        if (isClosed || text === reported) return;
+        reported = text;
+        // The report of a leave takes a number in between.
+        this.#serial += 2;
+        swarm.report({ machine, run: this.#run, serial: this.#serial, name, number, state, problem, hops: 0 });
+      },
+      close: () => {
+        if (!isClosed && reported) swarm.endReports();
+        isClosed = true;
+        leave();
+      },
+    };
+  }
+
+  /**
+   * Returns the newest version of the same key, which may be `have`: soon if the publisher can be reached, and otherwise the newest
+   * that others know after `withinMs`. Undefined if nobody answers.
+   * @throws the signal's reason; as `follow`
+   */
+  async newest(
+    have: Version,
+    options: Pick<FollowOptions, 'peers'> & {
+      readonly signal?: AbortSignal | undefined;
+      readonly withinMs?: number;
+    } = {},
+  ): Promise<VersionNews | undefined> {
+    const { peers = [], withinMs = NEWEST_WITHIN_MS } = options;
+    const signal = AbortSignal.any([this.#closing.signal, ...(options.signal ? [options.signal] : [])]);
+    signal.throwIfAborted();
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const end = () => resolve();
+    let settling: NodeJS.Timeout | undefined;
+    const { swarm, leave } = this.#subscribe(have, peers, ({ hasPublisher }) => {
+      if (hasPublisher) settling ??= setTimeout(end, SETTLE_MS);
+    });
+    const timer = setTimeout(end, withinMs);
+    signal.addEventListener('abort', end);
+    await promise;
+    clearTimeout(timer);
+    clearTimeout(settling);
+    signal.removeEventListener('abort', end);
+    leave();
+    signal.throwIfAborted();
+    const isAnswered = swarm.hasPublisher || swarm.members.count > 0 || swarm.newest.number > have.number;
+    return isAnswered ? { version: swarm.newest, peers: swarm.informed } : undefined;
+  }
+
+  /** Makes this peer the publisher of a version, and tells its followers. Does nothing for a private one. */
+  publish(published: Published): void {
+    const { version, outdone } = published;
+    if (version.isPrivate || !this.#published.set(published)) return;
+    const id = versionSwarmOf(version.key);
+    const isAwaited = outdone !== undefined && version.number > 1;
+    const joined = this.#joined.get(id) ?? (isAwaited || this.#kept.has(id) ? this.#joinAsPublisher(id) : undefined);
+    if (!joined) return;
+    joined.swarm.learn(version);
+    this.#changed(id, joined);
+    if (this.#kept.has(id)) joined.search.joinCluster();
+    if (joined.search.isInCluster) return;
+    // Without an answer, the next turn of `#observed` asks again.
+    const counted = this.#options.cluster?.count(parseInfoHash(id), this.#closing.signal);
+    counted?.then((counts) => this.#counted(id, counts)).catch(() => {});
+  }
+
+  /** Returns whether this is the last version that was given to `publish` for its key, and not withdrawn. */
+  isPublishing(version: Version): boolean {
+    return this.#published.get(versionSwarmOf(version.key))?.version.signature === version.signature;
+  }
+
+  /** Ends `publish`, unless another version has taken the place. */
+  withdraw(version: Version): void {
+    if (!this.isPublishing(version)) return;
+    const id = versionSwarmOf(version.key);
+    this.#published.delete(id);
+    this.#joined.get(id)?.swarm.setPublisher(false);
+  }
+
+  /** Stays in the key's swarm even while nobody follows, so that a new follower finds the publisher immediately. @returns its end */
+  keepPublishing(key: string): () => void {
+    const id = versionSwarmOf(key);
+    this.#kept.set(id, (this.#kept.get(id) ?? 0) + 1);
+    this.#joinAsPublisher(id)?.search.joinCluster();
+    let isKept = true;
+    return () => {
+      if (!isKept) return;
+      isKept = false;
+      const count = this.#kept.get(id)! - 1;
+      if (count > 0) this.#kept.set(id, count);
+      else this.#kept.delete(id);
+    };
+  }
+
+  /** Returns the followers that have reported to this peer as the key's publisher, by name. */
+  machines(key: string): MachineVersion[] {
+    return this.#lists.get(versionSwarmOf(key))?.list.all ?? [];
+  }
+
+  /** Calls the listener when `machines` may have changed for a key. @returns a function that removes it */
+  onMachines(listener: (key: string) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /** Returns what takes over an incoming link; undefined if this peer has nothing to do with that swarm. */
+  accept(infoHash: Uint8Array, link: PeerLink): PeerLinkEvents | undefined {
+    return this.#joinAsPublisher(formatInfoHash(infoHash))?.swarm.members.accept(link);
+  }
+
+  /** Returns the info-hash of a swarm of this peer, given its `hiddenInfoHash`. */
+  findInfoHash(hidden: Uint8Array): Uint8Array | undefined {
+    const wanted = formatInfoHash(hidden);
+    const id = this.#published.swarmOfHidden(hidden) ?? this.#joined.keys().find((each) => hiddenOf(each) === wanted);
+    return id === undefined ? undefined : parseInfoHash(id);
+  }
+
+  /** Call this when the machine has new addresses, or has woken up. */
+  moved(): void {
+    for (const { swarm, search } of this.#joined.values()) {
+      search.changed();
+      swarm.members.moved();
+    }
+  }
+
+  /** Can be called twice. */
+  close(): void {
+    this.#closing.abort(new DOMException('the peer was closed', 'AbortError'));
+    for (const id of this.#joined.keys()) this.#leave(id);
+    clearInterval(this.#timer);
+  }
+
+  #subscribe(have: Version, peers: readonly KnownPeer[], changed: (swarm: KeySwarm) => void) {
+    if (have.isPrivate) throw new RangeError('the versions of a private content cannot be followed');
+    this.#closing.signal.throwIfAborted();
+    const id = versionSwarmOf(have.key);
+    const joined = this.#joinAsPublisher(id) ?? this.#join(id, have, true);
+    const { swarm, search, followers } = joined;
+    swarm.learn(have);
+    search.becomeFollower();
+    search.joinCluster();
+    swarm.members.add(peers);
+    const follower = () => changed(swarm);
+    followers.add(follower);
+    queueMicrotask(() => followers.has(follower) && follower());
+    return { swarm, leave: () => void followers.delete(follower) };
+  }
+
+  /** Returns the swarm if this peer is a member already, or publishes its key. */
+  #joinAsPublisher(id: string): Joined | undefined {
+    const [joined, published] = [this.#joined.get(id), this.#published.get(id)];
+    if (joined || !published || this.#closing.signal.aborted) return joined;
+    const isWanted = published.content.state !== 'paused' && this.#joined.size < MAX_JOINED_FOR_OTHERS;
+    if (!isWanted && !this.#kept.has(id)) return undefined;
+    const entered = this.#join(id, published.version, false);
+    // A `share` that was left running must not pass for the publisher.
+    void published.later?.(published.version).then((later) => later && entered.swarm.learn(later));
+    return entered;
+  }
+
+  #join(id: string, known: Version, isFollower: boolean): Joined {
+    const swarm = new KeySwarm(parseInfoHash(id), known, this.#host, {
+      changed: () => this.#changed(id, joined),
+      search: () => joined.search.more(),
+      reported: (reports) => {
+        const entry = this.#lists.get(id) ?? { key: known.key, list: new MachineList() };
+        this.#lists.delete(id);
+        this.#lists.set(id, entry);
+        if (this.#lists.size > MAX_JOINED_FOR_OTHERS) this.#lists.delete(this.#lists.keys().next().value!);
+        for (const report of reports) entry.list.hear(report, performance.now());
+        for (const listener of this.#listeners) listener(known.key);
+      },
+    });
+    const search = new MemberSearch(swarm, this.#host, this.#options, isFollower);
+    const joined: Joined = { swarm, search, followers: new Set(), usedMs: performance.now() };
+    this.#joined.set(id, joined);
+    swarm.setPublisher(!isFollower);
+    this.#timer ??= setInterval(() => this.#tick(performance.now()), TICK_MS).unref();
+    return joined;
+  }
+
+  #changed(id: string, { swarm, followers }: Joined): void {
+    const published = this.#published.get(id);
+    const other =
+      published && [swarm.newest, swarm.rival].find((each) => each && succession(published.version, each) !== 'same');
+    swarm.setPublisher(published?.version.number === swarm.newest.number);
+    if (other) published.outdone?.(other);
+    for (const follower of [...followers]) if (followers.has(follower)) follower();
+  }
+
+  #observed() {
+    return this.#published
+      .nextInTurn(OBSERVED_AT_ONCE)
+      .filter((id) => !this.#joined.get(id)?.search.isInCluster && this.#published.get(id)?.content.state !== 'paused')
+      .map((id) => ({
+        infoHash: parseInfoHash(id),
+        counted: (counts: { leechers: number }) => this.#counted(id, counts),
+      }));
+  }
+
+  #counted(id: string, counts: { readonly leechers: number } | undefined): void {
+    if (counts?.leechers) this.#joinAsPublisher(id)?.search.joinCluster();
+  }
+
+  #tick(nowMs: number): void {
+    for (const [id, joined] of this.#joined) {
+      const { swarm, followers } = joined;
+      const isPublished = this.#published.get(id) !== undefined;
+      if (followers.size > 0 || this.#kept.has(id) || (isPublished && swarm.members.count > 0)) joined.usedMs = nowMs;
+      if (nowMs - joined.usedMs >= (isPublished ? ALONE_MS : LINGER_MS)) this.#leave(id);
+      else swarm.tick(nowMs);
+    }
+    for (const { key, list } of this.#lists.values()) {
+      if (list.expire(nowMs)) for (const listener of this.#listeners) listener(key);
+    }
+    if (this.#joined.size > 0 || this.#lists.values().some(({ list }) => list.hasPresent)) return;
+    clearInterval(this.#timer);
+    this.#timer = undefined;
+  }
+
+  #leave(id: string): void {
+    const { swarm, search } = this.#joined.get(id)!;
+    this.#joined.delete(id);
+    swarm.close();
+    search.close();
+  }
+}
+
+function conflictOf(one: Version, other: Version): string {
+  const which = one.sha1 === other.sha1 ? `two manifests for ${one.sha1}` : `${one.sha1} and ${other.sha1}`;
+  return `the publisher's key has signed two different versions with the number ${one.number} (${which}), as two copies of one machine would; the folder changes again with the next version`;
+}

@@ -1,0 +1,165 @@
+// Computes the piece hashes and the chunks of a content on several threads, in batches of pieces.
+//
+// A batch that starts inside a file cannot know where the chunk before it ends, so it cuts as if one ended at its start. After a few
+// chunks, its cuts meet the true ones. The batches are joined in order, and only the seam up to that point is cut again. So the chunks
+// of a file do not depend on its position in the torrent, or on the number of threads.
+
+import { availableParallelism } from 'node:os';
+import { type ContentLayout, fileAt } from '../../../bittorrent/content-layout.ts';
+import { PIECE_HASH_BYTES } from '../../../bittorrent/metainfo.ts';
+import type { ThreadCalls } from '../../../runtime/thread-calls.ts';
+import { ChunkList } from '../../base/manifest/chunk-list.ts';
+import type { ChunkColumns } from '../../base/manifest/manifest.ts';
+import { SourceError } from '../../disk/tree/source.ts';
+import { LONG_LIST } from '../collect-garbage.ts';
+import type { Recalled } from './hash-memory.ts';
+import type { Batch, HashedPlace, Hashing } from './hashing-calls.ts';
+import { withHashingThread } from './spare-threads.ts';
+
+/** Bytes that a thread hashes per request. */
+const BATCH_BYTES = 16 * 1024 * 1024;
+/** More threads would only wait for the disk, or slow down the user's other programs. */
+export const MAX_HASHING_THREADS = 4;
+
+export interface HashingOptions {
+  /** Called with the bytes hashed so far and the total. */
+  readonly onProgress?: (done: number, total: number) => void;
+  readonly signal?: AbortSignal | undefined;
+}
+
+type Thread = Pick<ThreadCalls<Hashing>, 'call'>;
+
+/**
+ * Fills in the piece hashes that `recalled` lacks.
+ * @returns the chunks of all files
+ * @throws {SourceError} ABORTED {@link StoreError}
+ */
+export async function hashContent(
+  layout: ContentLayout,
+  place: HashedPlace,
+  recalled: Recalled,
+  { onProgress, signal }: HashingOptions,
+): Promise<ChunkColumns> {
+  const { pieceCount, pieceLength, size } = layout;
+  const { known, hashes } = recalled;
+  const knownCount = known.reduce((sum, each) => sum + each, 0);
+  const perBatch = Math.max(1, Math.floor(BATCH_BYTES / pieceLength));
+  const joined = new JoinedChunks(layout, place, recalled);
+  let next = known.indexOf(0);
+  let done = knownCount * pieceLength;
+  /** Settles when all batches that have begun are joined. */
+  let turn: Promise<unknown> = Promise.resolve();
+  const hashBatch = async (thread: Thread, first: number, end: number, before: Promise<unknown>) => {
+    const firstFile = fileAt(layout.files, first * pieceLength);
+    const batch = batchOf(layout, recalled, firstFile, first * pieceLength, Math.min(size, end * pieceLength));
+    const hashed = await thread.call('hash', place, batch);
+    hashes.set(hashed.hashes, first * PIECE_HASH_BYTES);
+    await before;
+    await joined.add(thread, firstFile, batch, hashed.chunks);
+    done = Math.min(size, done + (end - first) * pieceLength);
+    onProgress?.(done, size);
+  };
+  const work = async (thread: Thread) => {
+    while (next < pieceCount) {
+      if (signal?.aborted) throw new SourceError('ABORTED', 'hashing was cancelled');
+      const first = next;
+      let end = first + 1;
+      while (end < first + perBatch && known[end] === 0) end++;
+      for (next = end; known[next] === 1; ) next++;
+      turn = hashBatch(thread, first, end, turn);
+      await turn;
+    }
+  };
+  const batches = Math.ceil((pieceCount - knownCount) / perBatch);
+  const count = Math.min(MAX_HASHING_THREADS, availableParallelism(), Math.ceil(batches / 2));
+  // The next steps for a long list need the memory that the other threads take.
+  const kept = layout.files.length >= LONG_LIST ? 1 : count;
+  // Each thread has two batches, so that it hashes one while the other waits for its turn.
+  const working = Array.from({ length: count }, (_, index) =>
+    withHashingThread(async (thread) => void (await Promise.all([work(thread), work(thread)])), index >= kept),
+  );
+  try {
+    await Promise.all(working);
+  } finally {
+    // One thread has failed, so stop the others.
+    next = pieceCount;
+    await Promise.allSettled(working);
+  }
+  return joined.finish();
+}
+
+/** @param from a position in the torrent, inside the file with the index `firstFile` */
+function batchOf({ files }: ContentLayout, { earlier }: Recalled, firstFile: number, from: number, to: number): Batch {
+  const paths: string[] = [];
+  const lengths: number[] = [];
+  const needsChunks: boolean[] = [];
+  for (let place = firstFile; place < files.length && files[place].offset < to; place++) {
+    const { kind, path, length } = files[place];
+    paths.push(kind === 'file' ? path.join('/') : '');
+    lengths.push(length);
+    needsChunks.push(kind === 'file' && earlier[place] < 0);
+  }
+  return { start: from - files[firstFile].offset, bytes: to - from, paths, lengths, needsChunks };
+}
+
+/** The chunks of all files, from the batches and from memory. */
+class JoinedChunks {
+  readonly #layout: ContentLayout;
+  readonly #place: HashedPlace;
+  readonly #recalled: Recalled;
+  readonly #list: ChunkList;
+  /** The last file that has its remembered chunks, or some from a batch. */
+  #file = -1;
+  /** Where its last chunk from a batch ends. */
+  #end = 0;
+
+  constructor(layout: ContentLayout, place: HashedPlace, recalled: Recalled) {
+    this.#layout = layout;
+    this.#place = place;
+    this.#recalled = recalled;
+    this.#list = new ChunkList(layout.files.length);
+  }
+
+  /** Takes the batches in order. */
+  async add(thread: Thread, firstFile: number, batch: Batch, chunks: ChunkColumns): Promise<void> {
+    for (let index = 0; index < batch.paths.length; index++) {
+      if (!batch.needsChunks[index]) continue;
+      this.#moveTo(firstFile + index);
+      if (index === 0 && batch.start > 0) await this.#continue(thread, batch, chunks);
+      else this.#take(chunks, index);
+    }
+  }
+
+  finish(): ChunkColumns {
+    this.#moveTo(this.#layout.files.length - 1);
+    return this.#list.finish();
+  }
+
+  /** Joins the first file of a batch to its earlier chunks. */
+  async #continue(thread: Thread, { start, bytes, paths, lengths }: Batch, chunks: ChunkColumns): Promise<void> {
+    const starts: number[] = [];
+    for (let chunk = 0, at = start; chunk < chunks.first[1]; at += chunks.lengths[chunk++]) starts.push(at);
+    const to = Math.min(lengths[0], start + bytes);
+    if (this.#end < to && !starts.includes(this.#end)) {
+      const seam = { path: paths[0], length: lengths[0], from: this.#end, to, stops: new Set(starts) };
+      this.#take(await thread.call('mend', this.#place, seam), 0);
+    }
+    const skipped = starts.indexOf(this.#end);
+    if (skipped >= 0) this.#take(chunks, 0, skipped);
+  }
+
+  #take({ first, lengths, hashes }: ChunkColumns, index: number, skipped = 0): void {
+    for (let chunk = first[index] + skipped; chunk < first[index + 1]; chunk++) {
+      this.#list.add(this.#file, lengths[chunk], hashes[chunk]);
+      this.#end += lengths[chunk];
+    }
+  }
+
+  #moveTo(file: number): void {
+    const { earlier, chunks } = this.#recalled;
+    while (this.#file < file) {
+      this.#end = 0;
+      if (earlier[++this.#file] >= 0) this.#list.copy(this.#file, chunks, earlier[this.#file]);
+    }
+  }
+}

@@ -1,0 +1,102 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { setTimeout as pause } from 'node:timers/promises';
+import { Logger, SILENT } from '../../../runtime/logger.ts';
+import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
+import { HashMemory, KEPT_MS } from './hash-memory.ts';
+import { type MakeTorrentOptions, makeTorrent } from './make-torrent.ts';
+
+const PIECE = 1 << 18;
+const OLD = new Date('2020-01-01');
+
+/** A folder with the files a, b and c, whose ends lie within pieces. The clock is a minute ahead, so they are not recent. */
+function stage(t: TestContext) {
+  const [path, records] = [join(temporaryFolder(), 'shared'), join(temporaryFolder(), 'hashes')];
+  mkdirSync(path);
+  const write = (name: string, length = 2.25 * PIECE) => {
+    writeFileSync(join(path, name), randomBytes(length));
+    utimesSync(join(path, name), OLD, OLD);
+  };
+  for (const name of ['a', 'b', 'c']) write(name);
+  const realNow = Date.now;
+  const now = t.mock.method(Date, 'now', () => realNow() + 60_000);
+  /** Creates the torrent as a new process would, and returns it with the pieces that were remembered and the files that were not. */
+  const share = async (options: MakeTorrentOptions = {}) => {
+    const memory = new HashMemory(records, new Logger(SILENT, 'test'));
+    const recall = t.mock.method(memory, 'recall');
+    let reads = false;
+    const onProgress = () => {
+      reads = true;
+    };
+    const { metainfo, manifest } = await makeTorrent(path, { pieceLength: PIECE, onProgress, ...options, memory });
+    const { known, earlier } = (await recall.mock.calls[0].result)!;
+    const cut = [...earlier.keys()].filter((place) => earlier[place] < 0);
+    // The clock of the file system must move before the next change.
+    await pause(20);
+    return { metainfo, manifest, known: known.join(''), cut, reads };
+  };
+  const fresh = async (options: MakeTorrentOptions = {}) => makeTorrent(path, { pieceLength: PIECE, ...options });
+  return { path, records, now, write, share, fresh };
+}
+
+test('an unchanged folder is not read again, whatever else its torrent says', async (t) => {
+  const { share } = stage(t);
+  const first = await share();
+  assert.deepEqual(await share(), { ...first, known: '1111111', cut: [], reads: false });
+  assert.equal((await share({ isPrivate: true, trackers: [['udp://a:1']] })).reads, false);
+});
+
+test('after a change, only the pieces and files that it may affect are read, and torrent and manifest are right', async (t) => {
+  const { path, write, share, fresh } = stage(t);
+  await share();
+  const changes: [what: string, change: () => void, known: string, cut: number[], options?: MakeTorrentOptions][] = [
+    ['an edit that keeps size and time', () => write('b'), '1100011', [1]],
+    ['a file at the end', () => write('d', 10), '1111110', [3]],
+    ['the last file removed', () => rmSync(join(path, 'd')), '1111110', []],
+    ['a file in the middle', () => write('bb', 10), '1111000', [2]],
+    ['a file in the place of another', () => renameSync(join(path, 'c'), join(path, 'a')), '00010', [0]],
+    ['a longer first file', () => write('a', 3 * PIECE), '000000', [0]],
+    ['other pieces', () => {}, '000', [], { pieceLength: 2 * PIECE }],
+  ];
+  for (const [what, change, known, cut, options] of changes) {
+    change();
+    const again = await share(options);
+    const { metainfo, manifest } = await fresh(options);
+    assert.deepEqual(again, { metainfo, manifest, known, cut, reads: true }, what);
+  }
+});
+
+test('a file is not remembered if another change could still get the same time', async (t) => {
+  const { path, now, share } = stage(t);
+  now.mock.mockImplementation(() => Math.floor(statSync(join(path, 'a')).ctimeMs) + 1);
+  await share();
+  now.mock.restore();
+  assert.equal((await share()).known, '0000000');
+});
+
+test('a damaged record is ignored, and a folder that cannot be written does no harm', async (t) => {
+  const { records, share } = stage(t);
+  const first = await share();
+  const record = join(records, readdirSync(records)[0]);
+  writeFileSync(record, readFileSync(record, 'utf8').replace(/"hashes":"..../, '"hashes":"AAAA'));
+  assert.deepEqual(await share(), { ...first, known: '0000000', reads: true });
+  rmSync(records, { recursive: true });
+  writeFileSync(records, '');
+  assert.deepEqual((await share()).metainfo, first.metainfo);
+});
+
+test('records that are not used any more are deleted, and nothing else', async (t) => {
+  const { records, share } = stage(t);
+  mkdirSync(records);
+  const [unused, newer] = ['v2', 'v3'].map((ending) => `${'a'.repeat(40)}.${ending}`);
+  for (const name of [unused, newer, 'notes.v2']) {
+    writeFileSync(join(records, name), '');
+    utimesSync(join(records, name), OLD, new Date(Date.now() - KEPT_MS - 1_000));
+  }
+  await share();
+  const left = readdirSync(records);
+  assert.deepEqual([left.length, left.includes(unused)], [3, false]);
+});

@@ -1,0 +1,128 @@
+// What a hashing thread does for a new torrent. Each call brings the few files that it needs, so a thread never holds the whole list.
+
+import { fstatSync } from 'node:fs';
+import { loadNative } from '../../../net/platform.ts';
+import { ChunkList } from '../../base/manifest/chunk-list.ts';
+import { type ChunkColumns, chunkSizes } from '../../base/manifest/manifest.ts';
+import { DiskFiles } from '../../disk/disk-files.ts';
+import { type Source, SourceError } from '../../disk/tree/source.ts';
+import { PieceHasher } from './piece-hasher.ts';
+import { type OpenSource, READ_BYTES, readSpan } from './read-span.ts';
+
+/** The unit of `Stats.blocks`. */
+const BLOCK_BYTES = 512;
+
+/** Where the files are, and how they are cut. */
+export interface HashedPlace extends Pick<Source, 'folder' | 'follows'> {
+  readonly pieceLength: number;
+  readonly chunkScale: number;
+}
+
+/** Consecutive pieces and their files. The lists are by file, because objects take longer to send to a thread. */
+export interface Batch {
+  /** The position of the first piece in the first file. */
+  readonly start: number;
+  /** Of the pieces together. */
+  readonly bytes: number;
+  /** Relative to the folder, joined with `/`; empty for a pad file. */
+  readonly paths: readonly string[];
+  /** Of the whole files. */
+  readonly lengths: readonly number[];
+  readonly needsChunks: readonly boolean[];
+}
+
+export interface HashedBatch {
+  readonly hashes: Uint8Array;
+  /** By the index in the batch. The first file is cut as if a chunk began at `start` (`SpanUses.onChunk`). */
+  readonly chunks: ChunkColumns;
+}
+
+/** A part of a file to cut again, because no chunk began where its batch assumed one. */
+export interface Seam {
+  readonly path: string;
+  readonly length: number;
+  /** Positions in the file. */
+  readonly from: number;
+  readonly to: number;
+  /** The positions from which on the chunks are known. */
+  readonly stops: ReadonlySet<number>;
+}
+
+/** The calls throw `FileError`, and CHANGED if a file has another length. */
+export interface Hashing {
+  hash(place: HashedPlace, batch: Batch): Promise<HashedBatch>;
+  /** Returns the chunks of one file up to the first stop, or else those that begin before `to`. */
+  mend(place: HashedPlace, seam: Seam): Promise<ChunkColumns>;
+}
+
+export const hashing: Hashing = {
+  async hash(place, { start, bytes, paths, lengths, needsChunks }) {
+    const pieces = new PieceHasher(place.pieceLength, Math.ceil(bytes / place.pieceLength));
+    const chunks = new ChunkList(paths.length);
+    const sizes = chunkSizes(place.chunkScale);
+    const files = filesOf(place);
+    try {
+      for (let index = 0, left = bytes, from = start; index < paths.length; index++, from = 0) {
+        const length = lengths[index];
+        const count = Math.min(left, length - from);
+        left -= count;
+        if (paths[index] === '') pieces.addZeros(count);
+        if (paths[index] === '' || count === 0) continue;
+        const onChunk = (chunkBytes: number, hash: bigint) => {
+          chunks.add(index, chunkBytes, hash);
+          return false;
+        };
+        const isSmall = count === length && length <= READ_BYTES;
+        const file = isSmall ? smallFile(files, paths[index], length) : await open(files, paths[index], length);
+        readSpan(file, from, from + count, sizes, { pieces, onChunk: needsChunks[index] ? onChunk : undefined });
+      }
+    } finally {
+      files.close();
+    }
+    return { hashes: pieces.finish(), chunks: chunks.finish() };
+  },
+
+  async mend(place, { path, length, from, to, stops }) {
+    const chunks = new ChunkList(1);
+    const files = filesOf(place);
+    let at = from;
+    const onChunk = (chunkBytes: number, hash: bigint) => {
+      chunks.add(0, chunkBytes, hash);
+      at += chunkBytes;
+      return stops.has(at);
+    };
+    try {
+      readSpan(await open(files, path, length), from, to, chunkSizes(place.chunkScale), { onChunk });
+    } finally {
+      files.close();
+    }
+    return chunks.finish();
+  },
+};
+
+function filesOf(place: HashedPlace): DiskFiles {
+  return new DiskFiles({ ...place, readOnly: true });
+}
+
+/** Returns a file that `readSpan` reads in one go. */
+function smallFile(files: DiskFiles, joined: string, length: number): OpenSource {
+  const read = (_: number, into: Uint8Array) => {
+    if (!files.readOnce(joined.split('/'), into, ({ bytes }) => bytes === length)) throw resized(joined);
+  };
+  return { length, read };
+}
+
+async function open(files: DiskFiles, joined: string, length: number): Promise<OpenSource> {
+  const path = joined.split('/');
+  if (files.open(path)?.bytes !== length) throw resized(joined);
+  const file: OpenSource = { length, read: (offset, into) => files.read(path, offset, into) };
+  const fd = files.descriptor(path);
+  // Loading the native calls takes time, so only a file that takes less space than its length is searched for holes.
+  if (fstatSync(fd).blocks * BLOCK_BYTES >= length) return file;
+  const calls = await loadNative(() => import('./linux-holes.ts'));
+  return { ...file, endOfHole: calls && ((offset) => calls.endOfHole(fd, offset)) };
+}
+
+function resized(path: string): SourceError {
+  return new SourceError('CHANGED', `${path} was resized or deleted`);
+}

@@ -1,0 +1,59 @@
+import { createHash, type Hash } from 'node:crypto';
+import { PIECE_HASH_BYTES } from '../../../bittorrent/metainfo.ts';
+
+const ZERO_BYTES = new Uint8Array(64 * 1024);
+
+/** The hash of the last piece of zeros. All of them have the same, so a hole costs no hashing. */
+let zeroPiece: { readonly length: number; readonly hash: Uint8Array } | undefined;
+
+/** Hashes consecutive pieces from bytes that arrive in parts of any length. */
+export class PieceHasher {
+  readonly #pieceLength: number;
+  readonly #hashes: Uint8Array;
+  #piece = 0;
+  /** Of the bytes that the current piece has so far. */
+  #hash: Hash = createHash('sha1');
+  #filled = 0;
+
+  constructor(pieceLength: number, pieceCount: number) {
+    this.#pieceLength = pieceLength;
+    this.#hashes = new Uint8Array(pieceCount * PIECE_HASH_BYTES);
+  }
+
+  add(bytes: Uint8Array): void {
+    for (let at = 0; at < bytes.length; ) {
+      const count = Math.min(bytes.length - at, this.#pieceLength - this.#filled);
+      this.#hash.update(count === bytes.length ? bytes : bytes.subarray(at, at + count));
+      at += count;
+      this.#filled += count;
+      if (this.#filled === this.#pieceLength) this.#endPiece();
+    }
+  }
+
+  addZeros(count: number): void {
+    const length = this.#pieceLength;
+    for (let left = count; left > 0; ) {
+      const part = Math.min(left, length - this.#filled);
+      left -= part;
+      if (part === length && zeroPiece?.length === length) {
+        this.#hashes.set(zeroPiece.hash, this.#piece++ * PIECE_HASH_BYTES);
+        continue;
+      }
+      for (let at = 0; at < part; at += ZERO_BYTES.length) this.add(ZERO_BYTES.subarray(0, part - at));
+      const end = this.#piece * PIECE_HASH_BYTES;
+      if (part === length) zeroPiece = { length, hash: this.#hashes.slice(end - PIECE_HASH_BYTES, end) };
+    }
+  }
+
+  /** Returns the hashes of all pieces. The last piece may be shorter than the others. */
+  finish(): Uint8Array {
+    if (this.#filled > 0) this.#endPiece();
+    return this.#hashes;
+  }
+
+  #endPiece(): void {
+    this.#hashes.set(this.#hash.digest(), this.#piece++ * PIECE_HASH_BYTES);
+    this.#hash = createHash('sha1');
+    this.#filled = 0;
+  }
+}

@@ -1,0 +1,147 @@
+import { lstat, readlink, realpath, stat } from 'node:fs/promises';
+import { basename, dirname, join, resolve } from 'node:path';
+import type { ThreadCalls } from '../../../runtime/thread-calls.ts';
+import { foundFile, nowNs } from '../../disk/tree/found-entries.ts';
+import { OwnDataCheck } from '../../disk/tree/own-data.ts';
+import { FilePacker, filesIn } from '../../disk/tree/packed-files.ts';
+import type { ScanRequest } from '../../disk/tree/scan-folder.ts';
+import {
+  type FoundFile,
+  type LeftOut,
+  reasonOf,
+  type ScanChoices,
+  type Source,
+  SourceError,
+  type SourceErrorCode,
+} from '../../disk/tree/source.ts';
+import { withSpellingsOf } from '../../disk/tree/typed-patterns.ts';
+import { secretPattern } from '../../disk/tree/well-known-secrets.ts';
+import type { Scanning } from './scanning-calls.ts';
+import { withHashingThread } from './spare-threads.ts';
+
+export { type FoundFile, listTooLong, type Source, SourceError } from '../../disk/tree/source.ts';
+
+export interface ScanOptions extends ScanChoices {
+  readonly signal?: AbortSignal | undefined;
+}
+
+/**
+ * Finds what to share: the file `path`, or everything below it. If `path` is a link, it is followed.
+ * @throws {SourceError}
+ */
+export async function findSource(path: string, options: ScanOptions = {}): Promise<Source> {
+  const { followLinks, own, signal } = options;
+  const whole = resolve(path);
+  const beganNs = nowNs();
+  const { stats, isLink } = await lookAt(path);
+  const exclude = options.exclude?.length ? await withSpellingsOf(whole, options.exclude) : undefined;
+  const choices = { exclude, followLinks, own };
+  const top = {
+    name: basename(whole),
+    folder: dirname(whole),
+    choices,
+    follows: isLink ? ('top' as const) : undefined,
+  };
+  if (!stats.isFile() && !stats.isDirectory()) {
+    throw new SourceError('NOT_FOUND', `${path} cannot be shared: it is not a regular file or folder`);
+  }
+  if (exclude && (await import('../../disk/tree/ignore-rules.ts')).excludesItself(top, stats.isDirectory(), exclude)) {
+    const advice = stats.isDirectory() ? '; to match only inside it, begin the pattern with /' : '';
+    throw new SourceError('EXCLUDED', `${path} is not shared, because its own name matches --exclude${advice}`);
+  }
+  if (new OwnDataCheck(own).covers(await realpath(whole).catch(() => whole))) {
+    const message = `${path} is not shared or sent, because it holds a key, a token or data of Swarmkeeper; copy it in another way, such as with scp`;
+    throw new SourceError('OWN_DATA', message);
+  }
+  const asSecret = secretPattern(top.name) === undefined ? undefined : [top.name];
+  if (stats.isFile()) {
+    const files = new FilePacker().add(foundFile([], stats, beganNs)).finish();
+    return {
+      ...top,
+      files,
+      folders: [],
+      links: [],
+      leftOut: [],
+      skipped: [],
+      secrets: asSecret ?? [],
+      ignoreFiles: [],
+    };
+  }
+  const { hasFollowed, ...scanned } = await scan({ ...choices, path, beganNs }, signal);
+  if (scanned.files.count === 0) throw noFiles(path, scanned.leftOut);
+  const skipped = scanned.leftOut.filter(({ reason }) => reason === 'invalid-name').map((each) => each.path);
+  return { ...top, ...scanned, skipped, secrets: asSecret ?? scanned.secrets, ...(hasFollowed && { follows: 'all' }) };
+}
+
+/**
+ * Returns whether a source still has the files that were found. If no folder has changed, it looks only at the empty files: the store
+ * compares the states of the others before it shares them.
+ * @throws {SourceError}
+ */
+export async function isStillAsFound(source: Source, { signal }: ScanOptions = {}): Promise<boolean> {
+  const { folders, files, choices } = source;
+  const whole = join(source.folder, source.name);
+  if (folders.length > 0 && (await onThread((thread) => thread.call('haveSameEntries', whole, folders, files.empty))))
+    return true;
+  const now = (await findSource(whole, { ...choices, signal })).files;
+  const before = filesIn(files);
+  return now.count === files.count && filesIn(now).every((file) => isLaidOutAlike(file, before.next().value!));
+}
+
+/** Compares the properties that are in the torrent. Other changes, such as of its time, need not affect the bytes of a file. */
+function isLaidOutAlike(one: FoundFile, other: FoundFile): boolean {
+  const isSamePath = one.path.length === other.path.length && one.path.every((name, at) => name === other.path[at]);
+  return isSamePath && one.length === other.length && one.executable === other.executable;
+}
+
+async function lookAt(path: string) {
+  const whole = resolve(path);
+  try {
+    const stats = await lstat(whole, { bigint: true });
+    const isLink = stats.isSymbolicLink();
+    return { isLink, stats: isLink ? await stat(whole, { bigint: true }) : stats };
+  } catch (cause) {
+    const target = await readlink(whole).catch(() => undefined);
+    const link = target === undefined ? '' : `it is a link to ${target}, and `;
+    throw new SourceError('NOT_FOUND', `${path} cannot be shared: ${link}${reasonOf(cause as Error)}`, { cause });
+  }
+}
+
+async function scan(request: ScanRequest, signal: AbortSignal | undefined) {
+  const cancelled = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+  const cancel = () => Atomics.store(cancelled, 0, 1);
+  if (signal?.aborted) cancel();
+  signal?.addEventListener('abort', cancel);
+  try {
+    return await onThread((thread) => thread.call('scan', request, cancelled));
+  } finally {
+    signal?.removeEventListener('abort', cancel);
+  }
+}
+
+async function onThread<Result>(call: (thread: Pick<ThreadCalls<Scanning>, 'call'>) => Promise<Result>) {
+  let result!: Result;
+  await withHashingThread(async (thread) => {
+    result = await call(thread);
+  }).catch((cause: Error & { code: SourceErrorCode }) => {
+    // The class of an error does not cross threads.
+    throw new SourceError(cause.code, cause.message, { cause });
+  });
+  return result;
+}
+
+function noFiles(path: string, leftOut: readonly LeftOut[]): SourceError {
+  const has = (...reasons: LeftOut['reason'][]) => leftOut.find(({ reason }) => reasons.includes(reason))?.path;
+  const causes = [
+    [has('outside-link'), 'is a link that leads outside; add --follow-links to share what is behind it'],
+    [has('unreadable'), 'cannot be read; make it readable, or share it as another user'],
+    [has('excluded', 'ignored'), 'is excluded; check the patterns'],
+    [has('own-data'), 'is a key, a token or data of Swarmkeeper'],
+    [has('invalid-name'), 'has a name that a torrent cannot contain; rename it'],
+  ];
+  const cause = causes.find(([name]) => name !== undefined)?.join(' ');
+  return new SourceError(
+    'EMPTY',
+    `${path} cannot be shared: it contains no regular files${cause ? ` to share. ${cause}` : ', and a torrent needs one; add a file, even an empty one'}`,
+  );
+}

@@ -1,0 +1,154 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { ContentFile } from '../../../bittorrent/content-layout.ts';
+import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import { inTurns } from '../../../runtime/steps.ts';
+import { type ChunkSizes, chunkSizes, type ManifestChunks, sharedPathOf } from '../../base/manifest/manifest.ts';
+import { DiskFiles } from '../../disk/disk-files.ts';
+import { FileError } from '../../disk/file-layer.ts';
+import { readContent } from '../../store/content-reader.ts';
+import type { StoredVersion } from '../../store/earlier-version.ts';
+import { knownInfo } from '../../store/known-info.ts';
+import { ChunkTable, NO_CHUNK } from './chunk-table.ts';
+import { audienceOf, type Findings, NOT_FOUND, type Sought } from './earlier-messages.ts';
+import type { Namesake } from './recipes.ts';
+import { storedIndex } from './stored-index.ts';
+
+/** Bytes that are chunked in one step. Between steps, the thread serves other downloads. */
+const STEP_BYTES = 4 * 1024 * 1024;
+
+/** Takes a chunk of the earlier version, with its position in that torrent. */
+type Visit = (hash: bigint, length: number, offset: number) => void;
+
+/**
+ * The files of an earlier version. Only those that its torrent lists are read, and none is written. They may have been edited or
+ * deleted, so the caller must verify all bytes.
+ */
+export class EarlierFiles {
+  readonly #info: TorrentInfo;
+  readonly #disk: DiskFiles;
+
+  /** Returns undefined if its download folder is gone. */
+  static open(stored: StoredVersion): EarlierFiles | undefined {
+    const { folder, follows } = stored;
+    const disk = unlessUnreadable(() => new DiskFiles({ folder, follows, readOnly: true }));
+    return disk && new EarlierFiles(knownInfo(stored), disk);
+  }
+
+  private constructor(info: TorrentInfo, disk: DiskFiles) {
+    this.#info = info;
+    this.#disk = disk;
+  }
+
+  /** @param manifest of this version. Without one that fits, the files are chunked now */
+  async search(sought: Sought, manifest: Uint8Array | undefined, signal: AbortSignal): Promise<Findings> {
+    // The peers of the new content learn which of its bytes we have. Chunks would let them test a guess for each small file.
+    const own = audienceOf(this.#info);
+    const givesChunks = own === 'public' || (own === sought.audience && sought.isSuccessor);
+    const givesPieces = givesChunks || (own === 'private' && sought.audience === 'private');
+    return {
+      offsets: givesChunks ? await this.#findChunks(sought, manifest, signal) : new Float64Array(),
+      namesakes: this.#namesakes(givesPieces ? sought.paths : []),
+    };
+  }
+
+  /** Fills `into` from a position in the torrent. Returns false if a file is gone, too short or unreadable. */
+  read(offset: number, into: Uint8Array): boolean {
+    const isRead = unlessUnreadable(() => {
+      readContent(this.#info.files, this.#disk, offset, into);
+      return true;
+    });
+    return isRead ?? false;
+  }
+
+  /** Closes the files until the next read. On some systems, an open file could be neither renamed nor deleted. */
+  close(): void {
+    this.#disk.close();
+  }
+
+  async #findChunks(sought: Sought, manifest: Uint8Array | undefined, signal: AbortSignal): Promise<Float64Array> {
+    const table = new ChunkTable(sought.chunks);
+    const offsets = new Float64Array(sought.chunks.lengths.length).fill(NOT_FOUND);
+    for (const chunk of offsets.keys()) table.add(chunk);
+    let missing = offsets.length;
+    const visit: Visit = (hash, length, offset) => {
+      const chunk = table.find(hash, length);
+      if (chunk === NO_CHUNK || offsets[chunk] !== NOT_FOUND) return;
+      offsets[chunk] = offset;
+      missing--;
+    };
+    const index = missing > 0 ? await inTurns(storedIndex(manifest, this.#info)) : undefined;
+    if (index?.chunkScale === sought.chunkScale) visitAll(index.chunks, visit);
+    else await this.#chunkFiles(sought, visit, () => missing === 0 || signal.aborted);
+    return offsets;
+  }
+
+  #namesakes(paths: readonly string[]): Map<number, Namesake> {
+    const namesakes = new Map<number, Namesake>();
+    if (paths.length === 0) return namesakes;
+    const indexes = new Map(paths.map((path, index) => [path, index]));
+    for (const file of this.#info.files) {
+      const index = file.kind === 'file' ? indexes.get(sharedPathOf(file).join('/')) : undefined;
+      if (index !== undefined) namesakes.set(index, { offset: file.offset, length: file.length });
+    }
+    return namesakes;
+  }
+
+  async #chunkFiles({ chunkScale, maxChunkedBytes }: Sought, visit: Visit, isOver: () => boolean): Promise<void> {
+    if (isOver() || maxChunkedBytes === 0) return;
+    const sizes = chunkSizes(chunkScale);
+    const chunker = await import('../../base/manifest/chunker.ts');
+    const window = new Uint8Array(STEP_BYTES + sizes.max + sizes.min);
+    let [bytes, nextStep] = [0, STEP_BYTES];
+    for (const file of this.#info.files) {
+      if (file.kind !== 'file') continue;
+      for (const read of this.#chunkFile(file, window, sizes, chunker, visit)) {
+        bytes += read;
+        if (bytes < nextStep) continue;
+        nextStep = bytes + STEP_BYTES;
+        this.close();
+        await nextTurn();
+        if (isOver() || bytes >= maxChunkedBytes) return;
+      }
+    }
+    this.close();
+  }
+
+  /** Visits the chunks of a file as far as it can be read, and yields the number of bytes after each window. */
+  *#chunkFile(
+    file: ContentFile,
+    window: Uint8Array,
+    sizes: ChunkSizes,
+    { nextChunk, endOfZeros }: typeof import('../../base/manifest/chunker.ts'),
+    visit: Visit,
+  ): Generator<number, void> {
+    let endsInZeros = false;
+    for (let start = 0; start < file.length; ) {
+      const end = Math.min(window.length, file.length - start);
+      if (!this.read(file.offset + start, window.subarray(0, end))) return;
+      // A chunk that begins after STEP_BYTES may depend on bytes beyond the window.
+      const last = start + end === file.length ? end : STEP_BYTES;
+      let at: number = endsInZeros ? endOfZeros(window, 0, end) : 0;
+      while (at < last) {
+        const { hash, length } = nextChunk(window, at, end, sizes);
+        visit(hash, length, file.offset + start + at);
+        at += length;
+      }
+      endsInZeros = at === end;
+      start += at;
+      yield at;
+    }
+  }
+}
+
+function visitAll({ hashes, lengths, offsets }: ManifestChunks, visit: Visit): void {
+  for (let chunk = 0; chunk < offsets.length; chunk++) visit(hashes[chunk], lengths[chunk], offsets[chunk]);
+}
+
+function unlessUnreadable<Result>(act: () => Result): Result | undefined {
+  try {
+    return act();
+  } catch (error) {
+    if (error instanceof FileError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,95 @@
+import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import { inTurns } from '../../../runtime/steps.ts';
+import { ThreadCalls } from '../../../runtime/thread-calls.ts';
+import { moving } from '../../../runtime/thread-messages.ts';
+import { workerUrl } from '../../../runtime/worker-url.ts';
+import { sharedPathOf } from '../../base/manifest/manifest.ts';
+import type { StoredVersion } from '../../store/earlier-version.ts';
+import { toStoreError } from '../../store/threads/storage-messages.ts';
+import { audienceOf, type EarlierCalls, NOT_FOUND } from './earlier-messages.ts';
+import type { EarlierPart, Recipes } from './recipes.ts';
+import type { ChunkIndex } from './stored-index.ts';
+
+/** An older version than the newest is searched only while this much is still missing: a long list of files takes time to parse. */
+const WORTH_SEARCHING_BYTES = 1024 * 1024;
+/** Without a manifest, at most this many times the size of the new content is chunked, or LEAST_CHUNKED_BYTES. */
+const MOST_CHUNKED_COPIES = 4;
+const LEAST_CHUNKED_BYTES = 256 * 1024 * 1024;
+
+export type EarlierThread = ThreadCalls<EarlierCalls>;
+
+/** Returns the thread for all downloads of a peer. It starts when the first of them has an earlier version. */
+export function earlierThread(): EarlierThread {
+  return new ThreadCalls(workerUrl('./earlier-thread', import.meta.url), { toError: toStoreError });
+}
+
+export interface EarlierVersionsOptions {
+  /** Their sha1s, newest first. */
+  readonly sha1s: readonly string[];
+  /** See `Sought`. */
+  readonly isSuccessor: boolean;
+  /** Returns a new copy; undefined if the content was removed meanwhile. */
+  readonly load: (sha1: string) => Promise<StoredVersion | undefined>;
+  readonly thread: EarlierThread;
+}
+
+let nextNumber = 1;
+
+/** The earlier versions of one download, as the network thread sees them. Its methods throw `StoreError`. */
+export class EarlierVersions {
+  readonly #options: EarlierVersionsOptions;
+  #number = nextNumber++;
+
+  constructor(options: EarlierVersionsOptions) {
+    this.#options = options;
+    // It loads while we wait for the manifest.
+    options.thread.start();
+  }
+
+  /** Tells `recipes` what the versions have of a content. @param index undefined if the content has no manifest */
+  async search(info: TorrentInfo, index: ChunkIndex | undefined, recipes: Recipes): Promise<void> {
+    const { sha1s, isSuccessor, load, thread } = this.#options;
+    const number = this.#number;
+    for (const [version, sha1] of sha1s.entries()) {
+      const { chunks: sought, lengths, hashes } = await inTurns(recipes.sought());
+      const isNewest = version === 0;
+      if (!isNewest && lengths.reduce((sum, length) => sum + length, 0) < WORTH_SEARCHING_BYTES) return;
+      const stored = await load(sha1);
+      if (number !== this.#number) return;
+      if (!stored) continue;
+      const guessed = isNewest ? filesToGuess(info, index) : [];
+      const { offsets, namesakes } = await thread.call('search', number, version, moving(stored, stored.manifest), {
+        chunks: { lengths, hashes },
+        chunkScale: index?.chunkScale ?? 0,
+        paths: guessed.map((place) => sharedPathOf(info.files[place]).join('/')),
+        maxChunkedBytes: isNewest ? Math.max(LEAST_CHUNKED_BYTES, MOST_CHUNKED_COPIES * info.size) : 0,
+        audience: audienceOf(info),
+        isSuccessor,
+      });
+      for (let at = 0; at < offsets.length; at++)
+        if (offsets[at] !== NOT_FOUND) recipes.found(sought[at], version, offsets[at]);
+      for (const [at, namesake] of namesakes) recipes.namesakes.set(guessed[at], namesake);
+    }
+  }
+
+  /** Reads parts of a piece. @param into shared memory @returns the parts that could not be read */
+  async read(parts: readonly EarlierPart[], into: Uint8Array): Promise<EarlierPart[]> {
+    return (await this.#options.thread.call('read', this.#number, parts, into)).map((index) => parts[index]);
+  }
+
+  /** Frees the thread's memory, and stops a search. A later search starts anew. */
+  forget(): void {
+    this.#options.thread.tell('forget', this.#number);
+    this.#number = nextNumber++;
+  }
+}
+
+/** Returns the indexes of the files whose chunks, if they have any, may not tell which of their pieces are unchanged. */
+function filesToGuess({ files, pieceLength }: TorrentInfo, index: ChunkIndex | undefined): number[] {
+  const first = index?.chunks.first;
+  return [...files.keys()].filter((place) => {
+    const { kind, length } = files[place];
+    const hasChunks = first !== undefined && first[place + 1] > first[place];
+    return kind === 'file' && length > (hasChunks ? pieceLength : 0);
+  });
+}

@@ -1,0 +1,103 @@
+import { type BigIntStats, readSync } from 'node:fs';
+import { identityOf, stateOf } from '../../disk/file-identity.ts';
+import { attributesOf, codeOf, markOf, RealTree, withOpen } from '../../disk/work-folders/entries.ts';
+
+/** An entry of the live folder at one moment. */
+export interface Seen {
+  readonly kind: 'file' | 'folder' | 'other';
+  readonly bytes: number;
+  readonly mode: number;
+  readonly mtimeUs: number;
+  /** `FileState.changed`: no program can write to a file and keep it. */
+  readonly changed: string;
+  readonly identity: string;
+  readonly mark: string;
+  /** The number of its names. */
+  readonly links: number;
+}
+
+/** A file that gives one of these errors is not the one that was seen, or is of no use as a source. */
+const GONE: ReadonlySet<string> = new Set([
+  'ENOENT',
+  'ENOTDIR',
+  'ELOOP',
+  'EISDIR',
+  'ESPIPE',
+  'ENXIO',
+  'EACCES',
+  'EPERM',
+]);
+
+export function isUnchanged(one: Seen | undefined, other: Seen | undefined): boolean {
+  return one?.changed === other?.changed && one?.identity === other?.identity && one?.bytes === other?.bytes;
+}
+
+/** Reads the live folder, in which the user may work at any time. It looks at each path once, until it is told to look again. */
+export class LiveFiles {
+  /** Nothing is seen at the paths for which this returns true. */
+  isHidden: (path: string) => boolean = () => false;
+  readonly #tree: RealTree;
+  readonly #seen = new Map<string, Seen | undefined>();
+
+  /** @param folder the download folder */
+  constructor(folder: string) {
+    this.#tree = new RealTree(folder);
+  }
+
+  /** Returns where a path is on the disk. */
+  at(path: string): string {
+    return this.#tree.at(path);
+  }
+
+  seen(path: string): Seen | undefined {
+    return this.#seen.get(path) ?? (this.#seen.has(path) ? undefined : this.lookAgain(path));
+  }
+
+  lookAgain(path: string): Seen | undefined {
+    const stats = this.isHidden(path) ? undefined : this.#tree.look(path);
+    const seen = stats && seenOf(this.#tree.at(path), stats);
+    this.#seen.set(path, seen);
+    return seen;
+  }
+
+  /** Looks at everything again from now on. */
+  forget(): void {
+    this.#seen.clear();
+    this.#tree.forget();
+  }
+
+  /**
+   * @param seen the state that the file must still have afterwards; undefined if the caller looks at it again later
+   * @returns false if it is gone or has changed; `into` may then hold the user's data
+   */
+  read(path: string, seen: Seen | undefined, offset: number, into: Uint8Array): boolean {
+    const at = this.#tree.at(path);
+    try {
+      return withOpen(
+        at,
+        (fd, stats) => readAll(fd, offset, into) && (!seen || isUnchanged(seenOf(at, stats()), seen)),
+      );
+    } catch (error) {
+      if (GONE.has(codeOf(error))) return false;
+      throw error;
+    }
+  }
+}
+
+/** @returns false if the file is too short */
+export function readAll(fd: number, offset: number, into: Uint8Array): boolean {
+  for (let at = 0; at < into.length; ) {
+    const count = readSync(fd, into, at, into.length - at, offset + at);
+    if (count === 0) return false;
+    at += count;
+  }
+  return true;
+}
+
+function seenOf(path: string, stats: BigIntStats): Seen {
+  const { bytes, changed } = stateOf(stats);
+  const { mode, mtimeUs } = attributesOf(stats);
+  const kind = stats.isFile() ? 'file' : stats.isDirectory() ? 'folder' : 'other';
+  const { identity, links } = identityOf(stats);
+  return { kind, bytes, mode, mtimeUs, changed, identity, links, mark: markOf(path, stats) };
+}

@@ -1,0 +1,151 @@
+import { piecesOf } from '../../../bittorrent/content-layout.ts';
+import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import { foldCase } from '../../../bittorrent/torrent-paths.ts';
+import { Bitfield } from '../../base/bitfield.ts';
+import { hashChunk } from '../../base/manifest/chunker.ts';
+import { ZEROS } from '../../base/manifest/manifest.ts';
+import { parentOf, withParents } from '../../disk/work-folders/paths.ts';
+import type { Place } from '../../disk/work-folders/place.ts';
+import { parseRecord } from '../ownership/made-record.ts';
+import { type FolderOwner, type Owner, ownerOf, ownerOfFolder, recognized } from '../ownership/owner.ts';
+import { hashOfPiece } from '../piece-hash.ts';
+import type { LiveFiles, Seen } from './live-files.ts';
+import { LocalVersion } from './local-version.ts';
+import { inSteps, isPieceRight, spansOf } from './piece-check.ts';
+import type { LiveRecord } from './records.ts';
+import type { StagedFiles } from './staged-files.ts';
+
+/** The version that the live folder has, and what the user has done to it. */
+export class LiveVersion extends LocalVersion {
+  readonly record: LiveRecord;
+  readonly #live: LiveFiles;
+  readonly #have: Bitfield;
+  #tree: LocalVersion['tree'] | undefined;
+  /** The paths of all its files, links and folders, as they are and in one case. */
+  #allPaths: ReadonlySet<string> | undefined;
+  #foldedPaths: ReadonlySet<string> | undefined;
+
+  constructor(place: Place, record: LiveRecord, live: LiveFiles, info?: TorrentInfo) {
+    super(place, record, info);
+    this.record = record;
+    this.#live = live;
+    live.isHidden = (path) => this.#isRespelled(path);
+    const { pieceCount, pieceLength } = this.info;
+    this.#have = new Bitfield(pieceCount);
+    for (const piece of record.chunks.map((offset) => offset / pieceLength)) {
+      if (Number.isInteger(piece) && piece < pieceCount) this.#have.add(piece);
+    }
+  }
+
+  get folderOwner(): FolderOwner {
+    const { madeFolder } = this.record;
+    const there = this.#live.seen(this.savedAs);
+    const record = madeFolder === undefined ? undefined : parseRecord(madeFolder);
+    const isPeers = (place: number) => {
+      if (this.info.files[place].length === 0 || !this.hasMade(place)) return false;
+      const seen = this.#live.seen(this.paths[place]);
+      return seen ? this.ownerOf(place, seen) === 'peer' : this.#live.seen(this.partPath(place)) !== undefined;
+    };
+    return there?.kind !== 'folder' ? 'peer' : ownerOfFolder(record, there.identity, () => this.places.some(isPeers));
+  }
+
+  get isComplete(): boolean {
+    return this.#have.isFull;
+  }
+
+  /** Returns whether this peer has created a file with this index. */
+  hasMade(place: number): boolean {
+    const made = this.record.made[place];
+    return made !== undefined && parseRecord(made).origin !== 'found';
+  }
+
+  /** Returns whether the user has put a file at a path of the next version, rather than changed one of this version. */
+  isAdded(path: string): boolean {
+    const place = this.placeOf(path);
+    return place === undefined || (this.unwanted.has(place) && !this.hasMade(place));
+  }
+
+  /** Judges what is at the path of a file. Only a file with other times than those that were recorded is read. */
+  ownerOf(place: number, seen: Seen): Owner {
+    if (this.isAdded(this.paths[place])) return 'user';
+    const [made, { length }] = [this.record.made[place], this.info.files[place]];
+    const isUntouched = this.#isAsVerified(place, seen);
+    return ownerOf({
+      record: made === undefined ? undefined : recognized(parseRecord(made), seen.identity, isUntouched),
+      identity: seen.identity,
+      isEmpty: length === 0,
+      hasLength: seen.kind === 'file' && seen.bytes === length,
+      isUntouched,
+      hasOnlyPublishedBytes: () => this.#hasRightBytes(place, seen),
+    });
+  }
+
+  /** Returns whether a piece of the next version is a verified one of this version, in the same untouched files. */
+  vouchesFor(next: LocalVersion, staged: StagedFiles, piece: number): boolean {
+    const spans = spansOf(next.info, piece);
+    const first = this.placeOf(next.paths[spans[0].file]);
+    if (first === undefined) return false;
+    const own = (this.info.files[first].offset + spans[0].offset) / this.info.pieceLength;
+    if (!Number.isInteger(own) || own >= this.info.pieceCount || !this.#have.has(own)) return false;
+    if (Buffer.compare(hashOfPiece(this.info, own), hashOfPiece(next.info, piece)) !== 0) return false;
+    const ownSpans = spansOf(this.info, own);
+    return (
+      ownSpans.length === spans.length &&
+      spans.every(({ file, offset, length }, at) => {
+        const other = ownSpans[at];
+        if (other.offset !== offset || other.length !== length) return false;
+        if (next.info.files[file].kind !== 'file') return this.info.files[other.file].kind !== 'file';
+        const seen = staged.borrowed(file);
+        return (
+          this.paths[other.file] === next.paths[file] && seen !== undefined && this.#isAsVerified(other.file, seen)
+        );
+      })
+    );
+  }
+
+  /** Some disks find `readme` as `README`. It would pass for a file of the next version, and then leave with this one. */
+  #isRespelled(path: string): boolean {
+    if (path === '' || path === this.savedAs || this.placeOf(path) !== undefined) return false;
+    this.#tree ??= this.tree;
+    const { folders, links } = this.#tree;
+    if (folders.has(path) || links.has(path)) return false;
+    this.#allPaths ??= withParents([...this.paths, ...folders.keys(), ...links.keys()]);
+    if (this.#allPaths.has(path)) return false;
+    this.#foldedPaths ??= new Set(this.#allPaths.values().map((each) => foldCase(each)));
+    return this.#foldedPaths.has(foldCase(path)) || this.#isRespelled(parentOf(path));
+  }
+
+  #isAsVerified(place: number, seen: Seen): boolean {
+    return this.record.stamps[place] === seen.changed && seen.bytes === this.info.files[place].length;
+  }
+
+  #hasRightBytes(place: number, seen: Seen): boolean {
+    const read = (file: number, offset: number, into: Uint8Array) => {
+      const there = this.#live.seen(this.paths[file]);
+      return there !== undefined && this.#live.read(this.paths[file], there, offset, into);
+    };
+    // A piece also fails if the user has edited a neighbour.
+    return (
+      piecesOf(this.info, place).every((piece) => isPieceRight(this.info, piece, read)) || this.#hasChunks(place, seen)
+    );
+  }
+
+  /** The author of a manifest could only make an edit pass that it knew beforehand, byte for byte. */
+  #hasChunks(place: number, seen: Seen): boolean {
+    if (!this.manifest) return false;
+    const { first, offsets, lengths, hashes } = this.manifest.chunks;
+    const start = this.info.files[place].offset;
+    const read = (offset: number, into: Uint8Array) => this.#live.read(this.paths[place], seen, offset, into);
+    for (let chunk = first[place]; chunk < first[place + 1]; chunk++) {
+      const offset = offsets[chunk] - start;
+      if (hashes[chunk] === ZEROS) {
+        if (!inSteps(offset, lengths[chunk], (at, bytes) => read(at, bytes) && bytes.every((byte) => byte === 0)))
+          return false;
+      } else {
+        const bytes = Buffer.allocUnsafe(lengths[chunk]);
+        if (!read(offset, bytes) || hashChunk(bytes) !== hashes[chunk]) return false;
+      }
+    }
+    return first[place + 1] > first[place];
+  }
+}

@@ -1,0 +1,39 @@
+import { createHash } from 'node:crypto';
+import { type FileSpan, fileSpans, pieceBytes } from '../../../bittorrent/content-layout.ts';
+import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import { hashOfPiece } from '../piece-hash.ts';
+
+/** Fills `into` from a file, given by its index. Returns false if it cannot. */
+export type ReadFile = (place: number, offset: number, into: Uint8Array) => boolean;
+
+/** Longer ranges are read in several steps. */
+const STEP_BYTES = 4 * 1024 * 1024;
+let scratch = Buffer.alloc(0);
+
+export function spansOf(info: TorrentInfo, piece: number): FileSpan[] {
+  const start = piece * info.pieceLength;
+  return fileSpans(info.files, start, start + pieceBytes(info, piece));
+}
+
+/** Calls `visit` for consecutive parts of a range, with memory that is valid during the call. @returns false if `visit` does */
+export function inSteps(offset: number, length: number, visit: (offset: number, bytes: Buffer) => boolean): boolean {
+  const step = Math.min(length, STEP_BYTES);
+  if (scratch.length < step) scratch = Buffer.allocUnsafeSlow(step);
+  for (let at = 0; at < length; at += step) {
+    if (!visit(offset + at, scratch.subarray(0, Math.min(step, length - at)))) return false;
+  }
+  return true;
+}
+
+export function isPieceRight(info: TorrentInfo, piece: number, read: ReadFile): boolean {
+  const sha1 = createHash('sha1');
+  const isRead = spansOf(info, piece).every(({ file, offset, length }) =>
+    inSteps(offset, length, (at, bytes) => {
+      if (info.files[file].kind !== 'file') bytes.fill(0);
+      else if (!read(file, at, bytes)) return false;
+      sha1.update(bytes);
+      return true;
+    }),
+  );
+  return isRead && sha1.digest().equals(hashOfPiece(info, piece));
+}

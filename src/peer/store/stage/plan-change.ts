@@ -1,0 +1,207 @@
+import { currentUmask } from '../../../runtime/umask.ts';
+import { type ManifestFolder, type ManifestLink, MODE_BITS } from '../../base/manifest/manifest.ts';
+import type { Arrival, Change, Displaced, Touched, TouchedFile } from '../../disk/switch/change.ts';
+import { type Attributes, linkMark } from '../../disk/work-folders/entries.ts';
+import { parentOf, withParents } from '../../disk/work-folders/paths.ts';
+import type { WholeVersion } from '../../disk/work-folders/version-folders.ts';
+import type { Owner } from '../ownership/owner.ts';
+import { modeOfCopy } from '../source-attributes.ts';
+import type { LiveFiles } from './live-files.ts';
+import type { LiveVersion } from './live-version.ts';
+import type { LocalVersion } from './local-version.ts';
+import type { StagedFiles } from './staged-files.ts';
+import type { StagedTree } from './staged-links.ts';
+
+/**
+ * Where a file of the next version is.
+ * - `live`: at its path already.
+ * - `staged`: among the staged files.
+ * - `partial`: there too, but it is unwanted, and keeps a temporary name.
+ */
+export type Whereabouts = 'live' | 'staged' | 'partial' | undefined;
+
+export interface PlanOptions {
+  readonly live: LiveFiles;
+  readonly old: LiveVersion;
+  readonly next: LocalVersion;
+  readonly files: StagedFiles;
+  readonly isAtomic: boolean;
+}
+
+/** Without these rights, the peer could neither verify the files in a folder nor pass them on. */
+const OWNER_ENTERS = 0o500;
+const EXECUTE_BITS = 0o111;
+const WRITE_BITS = 0o222;
+
+/** Decides what a switch does, from the two versions and from what is in the live folder. It changes nothing. */
+export class ChangePlan {
+  readonly #options: PlanOptions;
+  readonly #umask = currentUmask();
+  readonly #oldFolders: ReadonlyMap<string, ManifestFolder>;
+  readonly #oldLinks: ReadonlyMap<string, ManifestLink>;
+
+  constructor(options: PlanOptions) {
+    this.#options = options;
+    ({ folders: this.#oldFolders, links: this.#oldLinks } = options.old.tree);
+  }
+
+  /** @param whereabouts by file index */
+  change(whereabouts: readonly Whereabouts[], { folders: wanted, links }: StagedTree): Change {
+    const { live, old, next } = this.#options;
+    const arriving: Arrival[] = [];
+    const files: TouchedFile[] = [];
+    /** The files and links of the next version. */
+    const claimed = new Set(links.keys());
+    for (const place of next.places) {
+      if (whereabouts[place] === undefined) continue;
+      const path = whereabouts[place] === 'partial' ? next.partPath(place) : next.paths[place];
+      claimed.add(path);
+      if (whereabouts[place] === 'live') files.push(...this.#retouched(place));
+      else arriving.push({ ...this.#displaced(path), staged: this.#options.files.nameOf(place) });
+    }
+    for (const [path, staged] of links) if (staged !== undefined) arriving.push({ ...this.#displaced(path), staged });
+    const needed = withParents([...wanted.keys(), ...new Set(claimed.values().map(parentOf))]);
+    const leaving = this.#leaving(claimed);
+    // Without a manifest, nothing says that a folder or link is gone, unless it loses its files.
+    const emptied = withParents(next.manifest ? this.#oldFolders.keys() : []);
+    for (const path of withParents(leaving.map((each) => parentOf(each.path)))) emptied.add(path);
+    const isFolder = (path: string) => live.seen(path)?.kind === 'folder';
+    const goneFolders = parentsFirst(emptied)
+      .filter((path) => !needed.has(path) && isFolder(path) && (path !== old.savedAs || claimed.has(path)))
+      .reverse();
+    const newFolders = parentsFirst(needed).filter((path) => !isFolder(path));
+    const changed = [...leaving, ...arriving].map(({ path }) => parentOf(path));
+    const touched = withParents([...changed, ...goneFolders, ...newFolders, ...this.#withOtherAttributes(wanted)]);
+    const { folderOwner } = old;
+    const isOwn = (path: string) => folderOwner === 'peer' || (folderOwner === 'lent' && path !== old.savedAs);
+    const folders = parentsFirst(touched).map((path) => this.#folder(path, wanted.get(path), isOwn(path)));
+    return { leaving, goneFolders, newFolders, arriving, files, folders };
+  }
+
+  /** Returns all entries of the next version, for a folder of its own. @param stagedPath see `WorkDisks` */
+  whole(
+    whereabouts: readonly Whereabouts[],
+    tree: StagedTree,
+    stagedPath: (path: string, name: string) => string,
+  ): WholeVersion {
+    const { live, next, files } = this.#options;
+    const entries = [
+      ...next.places.map(
+        (place) => [next.paths[place], whereabouts[place] === 'live' ? undefined : files.nameOf(place)] as const,
+      ),
+      ...tree.links,
+    ].map(([path, staged]) => [path, staged === undefined ? live.at(path) : stagedPath(path, staged)] as const);
+    const paths = parentsFirst(withParents([...tree.folders.keys(), ...entries.map(([path]) => parentOf(path))]));
+    return { entries, folders: paths.map((path) => newFolder(path, tree.folders.get(path))) };
+  }
+
+  /** Returns whether a file that has the right bytes must be replaced anyway: a new mode or time would reach its other names. */
+  needsCopy(place: number): boolean {
+    const { live, old, next, isAtomic } = this.#options;
+    const [seen, oldPlace] = [live.seen(next.paths[place])!, old.placeOf(next.paths[place])];
+    // Versions share only the publisher's files.
+    if (isAtomic && (oldPlace === undefined || !isPublishers(old.ownerOf(oldPlace, seen)))) return true;
+    return (isAtomic || seen.links > 1) && this.#retouched(place).length > 0;
+  }
+
+  /** Returns what a staged file must have. Without a manifest, it keeps the mode of the file that it replaces. */
+  attributesOf(place: number): Attributes & { readonly mode: number } {
+    const { live, next, isAtomic } = this.#options;
+    const { manifest } = next;
+    const umask = isAtomic ? this.#umask | WRITE_BITS : this.#umask;
+    if (manifest) return { mode: modeOfCopy(manifest.modes[place], umask), mtimeUs: manifest.mtimesUs[place] };
+    const there = live.seen(next.paths[place]);
+    const mode = (there?.kind === 'file' ? there.mode : 0o666) & ~EXECUTE_BITS;
+    return { mode: modeOfCopy(next.info.files[place].executable ? mode | ((mode & 0o444) >> 2) : mode, umask) };
+  }
+
+  /** Returns whether this peer wrote a file of the next version that is at its path already. */
+  isMade(place: number): boolean {
+    const { old, next } = this.#options;
+    const oldPlace = old.placeOf(next.paths[place]);
+    return oldPlace !== undefined && old.hasMade(oldPlace);
+  }
+
+  #displaced(path: string): Displaced {
+    const { live, old } = this.#options;
+    const [seen, place, link] = [live.seen(path), old.placeOf(path), this.#oldLinks.get(path)];
+    if (link) return { path, mark: linkMark(link.target), why: 'edited' };
+    if (place === undefined || !seen) return { path, why: 'added' };
+    const owner = old.ownerOf(place, seen);
+    return { path, ...(isPublishers(owner) && { mark: seen.mark }), why: owner === 'user' ? 'added' : 'edited' };
+  }
+
+  #leaving(claimed: ReadonlySet<string>): Displaced[] {
+    const { live, old, next } = this.#options;
+    const leaving: Displaced[] = [];
+    const consider = (path: string) => {
+      if (claimed.has(path) || (live.seen(path)?.kind ?? 'folder') === 'folder') return;
+      const displaced = this.#displaced(path);
+      // What the user brought stays as it is. So does an edit of a file that the next version has, but does not bring.
+      const isGone = displaced.why === 'edited' && next.placeOf(path) === undefined;
+      if (displaced.mark !== undefined || isGone) leaving.push(displaced);
+    };
+    const mayHaveParts = !old.isComplete || old.unwanted.count > 0;
+    for (const place of old.places) {
+      consider(old.paths[place]);
+      const part = mayHaveParts && old.hasMade(place) ? live.seen(old.partPath(place)) : undefined;
+      if (part?.kind === 'file' && !claimed.has(old.partPath(place))) {
+        leaving.push({ path: old.partPath(place), mark: part.mark, why: 'edited' });
+      }
+    }
+    if (next.manifest) for (const path of this.#oldLinks.keys()) consider(path);
+    return leaving;
+  }
+
+  /** Only what the publisher has changed is set, so that a mode that the user has chosen stays. */
+  #retouched(place: number): TouchedFile[] {
+    const { live, old, next } = this.#options;
+    const path = next.paths[place];
+    if (!this.isMade(place)) return [];
+    const oldPlace = old.placeOf(path)!;
+    const [before, after] = [old.record.isApplied ? old.manifest : undefined, next.manifest];
+    const hasOtherMode = after
+      ? before?.modes[oldPlace] !== after.modes[place]
+      : old.info.files[oldPlace].executable !== next.info.files[place].executable;
+    const hasOtherTime = after !== undefined && before?.mtimesUs[oldPlace] !== after.mtimesUs[place];
+    if (!hasOtherMode && !hasOtherTime) return [];
+    const [seen, wanted] = [live.seen(path)!, this.attributesOf(place)];
+    const mode = hasOtherMode && seen.mode !== wanted.mode ? wanted.mode : undefined;
+    const mtimeUs = hasOtherTime && seen.mtimeUs !== wanted.mtimeUs ? wanted.mtimeUs : undefined;
+    return mode === undefined && mtimeUs === undefined ? [] : [{ path, mark: seen.mark, mode, mtimeUs }];
+  }
+
+  #withOtherAttributes(folders: StagedTree['folders']): string[] {
+    const { old } = this.#options;
+    const isOther = ([path, { mode, mtimeUs }]: [string, ManifestFolder]) => {
+      const before = old.record.isApplied ? this.#oldFolders.get(path) : undefined;
+      return before?.mode !== mode || before.mtimeUs !== mtimeUs;
+    };
+    return [...folders].filter(isOther).map(([path]) => path);
+  }
+
+  #folder(path: string, after: ManifestFolder | undefined, isOwnFolder: boolean): Touched {
+    const { live, old } = this.#options;
+    const [seen, before] = [live.seen(path), this.#oldFolders.get(path)];
+    const allowed = (mode: number) => (mode & MODE_BITS & ~this.#umask) | OWNER_ENTERS;
+    if (seen?.kind !== 'folder') return newFolder(path, after);
+    if (!after || !isOwnFolder) return { path, mode: seen.mode };
+    if (old.record.isApplied && before?.mode === after.mode) return { path, mode: seen.mode, mtimeUs: after.mtimeUs };
+    // If the user has closed a folder, it stays closed.
+    const isAsApplied = before !== undefined && (seen.mode & MODE_BITS) === allowed(before.mode);
+    const mode = isAsApplied ? allowed(after.mode) : seen.mode & (after.mode | OWNER_ENTERS);
+    return { path, mode: (seen.mode & ~MODE_BITS) | mode, mtimeUs: after.mtimeUs };
+  }
+}
+
+function isPublishers(owner: Owner): boolean {
+  return owner === 'peer' || owner === 'copy';
+}
+
+function newFolder(path: string, source: ManifestFolder | undefined): Touched {
+  return { path, ...(source && { mode: (source.mode & MODE_BITS) | OWNER_ENTERS, mtimeUs: source.mtimeUs }) };
+}
+
+function parentsFirst(paths: Iterable<string>): string[] {
+  return [...paths].sort();
+}

@@ -1,0 +1,242 @@
+import { hash } from 'node:crypto';
+import { chmodSync, closeSync, ftruncateSync, openSync, readdirSync, rmSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { fileSpans, piecesOf } from '../../../bittorrent/content-layout.ts';
+import { PRIVATE_FILE } from '../../../runtime/private-files.ts';
+import { Bitfield } from '../../base/bitfield.ts';
+import { type PunchHole, writeWithHoles } from '../../disk/holes.ts';
+import { look, withOpen } from '../../disk/work-folders/entries.ts';
+import type { WorkDisks } from '../../disk/work-folders/work-disks.ts';
+import { isUnchanged, type LiveFiles, readAll, type Seen } from './live-files.ts';
+import type { LocalVersion } from './local-version.ts';
+import { inSteps, isPieceRight, spansOf } from './piece-check.ts';
+
+export interface StagedFilesOptions {
+  readonly version: Pick<LocalVersion, 'info' | 'paths'>;
+  readonly live: LiveFiles;
+  readonly disks: WorkDisks;
+  /** Returns whether a file of the live folder may stand for the one with this index. */
+  readonly mayBorrow: (place: number) => boolean;
+  /** Returns whether a path is one at which only the user can have put a file. */
+  readonly isAdded: (path: string) => boolean;
+  readonly punchHole: PunchHole | undefined;
+}
+
+/**
+ * The files of the next version while it is downloaded. A file of the live folder that has the right path and length is *borrowed*:
+ * it is read where it is, and never written to. Only when a verified piece differs from it does the file get a *staged* copy. So
+ * the torrent alone decides which files are unchanged, and these take no space twice.
+ *
+ * Nothing is recorded. After an interruption, the staged files are hashed again.
+ */
+export class StagedFiles {
+  /** Pieces whose bytes are right in the staged files, and in the borrowed ones as they were seen. */
+  readonly have: Bitfield;
+  readonly #options: StagedFilesOptions;
+  /** By file index. */
+  readonly #sources: (Seen | 'staged' | undefined)[];
+  /** Pieces that left `have` because the user changed a borrowed file, until `takeLost`. */
+  readonly #lost = new Set<number>();
+
+  /** Keeps the staged files of an earlier attempt that have a path and length of this version, and deletes the others. */
+  constructor(options: StagedFilesOptions) {
+    const { version, disks } = options;
+    const { files, pieceCount } = version.info;
+    this.#options = options;
+    this.have = new Bitfield(pieceCount);
+    const folders = disks.all.map((work) => join(work, 'staged')).filter((folder) => look(folder));
+    const left = new Set(folders.flatMap((folder) => readdirSync(folder).map((name) => join(folder, name))));
+    const names = new Set(left.values().map((path) => basename(path)));
+    this.#sources = files.map(({ kind, length }, place) => {
+      if (kind !== 'file') return undefined;
+      const stats = left.size > 0 && names.has(this.nameOf(place)) ? look(this.pathOf(place)) : undefined;
+      if (!stats?.isFile() || stats.nlink > 1 || Number(stats.size) !== length) return this.#borrow(place);
+      left.delete(this.pathOf(place));
+      // An attempt that was undone has given it its final mode.
+      if (!(Number(stats.mode) & 0o200)) chmodSync(this.pathOf(place), PRIVATE_FILE);
+      return 'staged';
+    });
+    for (const path of left) rmSync(path);
+  }
+
+  /** Returns the name of a file among the staged ones. */
+  nameOf(place: number): string {
+    const { paths, info } = this.#options.version;
+    return hash('sha1', `${info.files[place].length} ${paths[place]}`);
+  }
+
+  pathOf(place: number): string {
+    return this.#options.disks.stagedPath(this.#options.version.paths[place], this.nameOf(place));
+  }
+
+  isStaged(place: number): boolean {
+    return this.#sources[place] === 'staged';
+  }
+
+  /** Returns undefined unless the file is borrowed. */
+  borrowed(place: number): Seen | undefined {
+    const source = this.#sources[place];
+    return source === 'staged' ? undefined : source;
+  }
+
+  /** Returns whether a piece may be right already. One in a file that the user added is fetched, or peers could test guesses about it. */
+  mayHave(piece: number): boolean {
+    const { version, isAdded } = this.#options;
+    const isUsable = (file: number) => this.isStaged(file) || (this.borrowed(file) && !isAdded(version.paths[file]));
+    return spansOf(version.info, piece).every(({ file }) => version.info.files[file].kind !== 'file' || isUsable(file));
+  }
+
+  /** Hashes a piece in its files. */
+  check(piece: number): boolean {
+    // `takeLost` notices if a file has changed meanwhile.
+    const read = (place: number, offset: number, into: Uint8Array) => this.#readFile(place, offset, into, false);
+    const isRight =
+      this.have.has(piece) || (this.mayHave(piece) && isPieceRight(this.#options.version.info, piece, read));
+    if (isRight) this.#got(piece);
+    return isRight;
+  }
+
+  /** Takes a verified piece. */
+  put(piece: number, bytes: Uint8Array): void {
+    const { info } = this.#options.version;
+    let at = 0;
+    for (const { file, offset, length } of spansOf(info, piece)) {
+      const part = bytes.subarray(at, at + length);
+      at += length;
+      if (info.files[file].kind !== 'file' || this.#isBorrowedAs(file, offset, part)) continue;
+      this.stage(file);
+      this.#write(file, (fd) => writeWithHoles(fd, offset, part, this.#options.punchHole));
+    }
+    this.#got(piece);
+  }
+
+  /** Reads verified bytes of the content. @returns false if their pieces are lost */
+  read(offset: number, into: Uint8Array): boolean {
+    const { info } = this.#options.version;
+    let at = 0;
+    for (const span of fileSpans(info.files, offset, offset + into.length)) {
+      const part = into.subarray(at, at + span.length);
+      const [first, last] = [at, at + span.length - 1].map((each) => Math.floor((offset + each) / info.pieceLength));
+      at += span.length;
+      let isRight = true;
+      for (let piece = first; piece <= last; piece++) isRight &&= this.have.has(piece);
+      if (info.files[span.file].kind !== 'file') part.fill(0);
+      else if (!isRight || !this.#readFile(span.file, span.offset, part)) return false;
+    }
+    return true;
+  }
+
+  /** Gives a file a staged copy, unless it has one. The copy has the verified pieces, and zeros elsewhere. */
+  stage(place: number): void {
+    if (this.isStaged(place)) return;
+    const { version, disks } = this.#options;
+    const { length } = version.info.files[place];
+    disks.create(version.paths[place], this.nameOf(place), (at) => closeSync(openSync(at, 'wx', PRIVATE_FILE)));
+    try {
+      this.#write(place, (fd) => {
+        ftruncateSync(fd, length);
+        if (this.borrowed(place) && !this.#copyVerified(place, fd)) ftruncateSync(fd, 0);
+        ftruncateSync(fd, length);
+      });
+    } catch (error) {
+      // A full disk gets its space back.
+      rmSync(this.pathOf(place), { force: true });
+      throw error;
+    }
+    this.#sources[place] = 'staged';
+  }
+
+  /** Lets the caller create a staged file. */
+  adopt(place: number, create: (path: string) => void): void {
+    rmSync(this.pathOf(place), { force: true });
+    create(this.pathOf(place));
+    this.#sources[place] = 'staged';
+  }
+
+  /** Forgets all pieces. */
+  doubtAll(): void {
+    for (const piece of [...this.have]) this.have.remove(piece);
+    this.takeLost();
+  }
+
+  /** Looks at the whole live folder again. @returns the pieces that are no longer known to be right, since the last call */
+  takeLost(): number[] {
+    const { live, version, disks } = this.#options;
+    live.forget();
+    disks.forget();
+    for (const [place, source] of this.#sources.entries()) {
+      if (source === 'staged') {
+        if (Number(look(this.pathOf(place))?.size) !== version.info.files[place].length) this.#changed(place);
+      } else if (source && !isUnchanged(source, live.seen(version.paths[place]))) this.#changed(place);
+    }
+    const lost = [...this.#lost];
+    this.#lost.clear();
+    return lost;
+  }
+
+  #got(piece: number): void {
+    this.have.add(piece);
+    this.#lost.delete(piece);
+  }
+
+  #borrow(place: number): Seen | undefined {
+    const { live, version, mayBorrow } = this.#options;
+    const seen = mayBorrow(place) ? live.seen(version.paths[place]) : undefined;
+    return seen?.kind === 'file' && seen.bytes === version.info.files[place].length ? seen : undefined;
+  }
+
+  #changed(place: number): void {
+    const { live, version } = this.#options;
+    for (const piece of piecesOf(version.info, place)) if (this.have.remove(piece)) this.#lost.add(piece);
+    live.lookAgain(version.paths[place]);
+    this.#sources[place] = this.#borrow(place);
+  }
+
+  #readFile(place: number, offset: number, into: Uint8Array, mustBeAsSeen = true): boolean {
+    const { live, version } = this.#options;
+    const source = this.#sources[place];
+    if (source === undefined) return false;
+    const isRead =
+      source === 'staged'
+        ? look(this.pathOf(place)) !== undefined && withOpen(this.pathOf(place), (fd) => readAll(fd, offset, into))
+        : live.read(version.paths[place], mustBeAsSeen ? source : undefined, offset, into);
+    if (!isRead) this.#changed(place);
+    return isRead;
+  }
+
+  #isBorrowedAs(place: number, offset: number, bytes: Uint8Array): boolean {
+    if (!this.borrowed(place)) return false;
+    return inSteps(
+      offset,
+      bytes.length,
+      (at, there) =>
+        this.#readFile(place, at, there) && there.equals(bytes.subarray(at - offset, at - offset + there.length)),
+    );
+  }
+
+  /** @returns false if the borrowed file has changed */
+  #copyVerified(place: number, fd: number): boolean {
+    const { version, punchHole } = this.#options;
+    const { files, pieceLength } = version.info;
+    const { offset, length } = files[place];
+    return piecesOf(version.info, place).every((piece) => {
+      if (!this.have.has(piece)) return true;
+      const start = Math.max(0, piece * pieceLength - offset);
+      const end = Math.min(length, (piece + 1) * pieceLength - offset);
+      return inSteps(start, end - start, (at, bytes) => {
+        const isRead = this.#readFile(place, at, bytes);
+        if (isRead) writeWithHoles(fd, at, bytes, punchHole);
+        return isRead;
+      });
+    });
+  }
+
+  #write(place: number, act: (fd: number) => void): void {
+    const fd = openSync(this.pathOf(place), 'r+');
+    try {
+      act(fd);
+    } finally {
+      closeSync(fd);
+    }
+  }
+}

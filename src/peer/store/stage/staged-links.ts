@@ -1,0 +1,81 @@
+import { hash } from 'node:crypto';
+import { realpathSync, symlinkSync, unlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { atOnce } from '../../../runtime/steps.ts';
+import type { ManifestFolder } from '../../base/manifest/manifest.ts';
+import { judgeLinks, judgeNames } from '../../disk/tree/judge-entries.ts';
+import type { NotCopied } from '../../disk/tree/tree.ts';
+import {
+  linkMark,
+  RealTree,
+  setAttributes,
+  unlessUnsupported,
+  whileUnlocked,
+} from '../../disk/work-folders/entries.ts';
+import { parentOf } from '../../disk/work-folders/paths.ts';
+import type { WorkDisks } from '../../disk/work-folders/work-disks.ts';
+import type { LiveFiles } from './live-files.ts';
+import type { LiveVersion } from './live-version.ts';
+import type { LocalVersion } from './local-version.ts';
+
+export interface StagedTree {
+  /** The folders of the next version's manifest that this disk can have. */
+  readonly folders: ReadonlyMap<string, ManifestFolder>;
+  /** Its links, each with its staged name unless it is there already. */
+  readonly links: ReadonlyMap<string, string | undefined>;
+  readonly notCopied: NotCopied[];
+}
+
+/** Decides which folders and links of a manifest the live folder gets, by the rules of a first download, and stages the new links. */
+export function stageTree(
+  old: LiveVersion,
+  next: LocalVersion,
+  live: LiveFiles,
+  disks: WorkDisks,
+  top: string,
+): StagedTree {
+  const allowsHidden = old.folderOwner !== 'user';
+  const wanted = next.tree;
+  const [folders, links] = [new Map<string, ManifestFolder>(), new Map<string, string | undefined>()];
+  const notCopied: NotCopied[] = [];
+  for (const [path, folder] of wanted.folders) {
+    const reason = live.seen(path)?.kind === 'folder' ? undefined : judgeNames(folder.path, allowsHidden);
+    if (reason) notCopied.push({ path: folder.path.join('/'), what: 'folder', reason });
+    else folders.set(path, folder);
+  }
+  // A link that is in the way of the new version leaves, whoever has made it.
+  const isLink = (path: string) => live.seen(path)?.kind === 'other';
+  const replaced = wanted.links.size === 0 ? [] : [...folders.keys(), ...next.paths].filter(isLink);
+  const planned = [...replaced.map((path) => ({ path: path.split('/').slice(1) })), ...wanted.links.values()];
+  const refused = atOnce(judgeLinks(wanted.links.values(), { top, allowsHidden, planned }));
+  for (const [path, link] of wanted.links) {
+    const name = live.seen(path)?.mark === linkMark(link.target) ? undefined : hash('sha1', `link ${path}`);
+    const create = (at: string) => {
+      symlinkSync(link.target, at);
+      setAttributes(at, { mtimeUs: link.mtimeUs });
+    };
+    const isStaged = () => name === undefined || unlessUnsupported(() => disks.create(path, name, create));
+    const reason = refused.get(link) ?? (isStaged() ? undefined : 'this disk cannot store links');
+    if (reason) notCopied.push({ path: link.path.join('/'), what: 'link', reason });
+    else links.set(path, name);
+  }
+  return { folders, links, notCopied };
+}
+
+/** Judges the links again after the switch: only the disk knows which names it takes for the same, and the user may have added a link. */
+export function removeEscapingLinks(next: LocalVersion, folder: string, live: LiveFiles): NotCopied[] {
+  const there = [...next.tree.links].filter(([path, { target }]) => live.seen(path)?.mark === linkMark(target));
+  if (there.length === 0) return [];
+  const [tree, top] = [new RealTree(folder), join(realpathSync.native(folder), next.savedAs)];
+  const refused = atOnce(
+    judgeLinks(
+      there.map(([, link]) => link),
+      { top, allowsHidden: true },
+    ),
+  );
+  return there.flatMap(([path, link]) => {
+    const reason = refused.get(link);
+    if (reason) whileUnlocked(tree, parentOf(path), () => unlinkSync(tree.at(path)));
+    return reason ? { path: link.path.join('/'), what: 'link', reason } : [];
+  });
+}

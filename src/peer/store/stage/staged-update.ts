@@ -1,0 +1,294 @@
+import { realpathSync } from 'node:fs';
+import { dirname, join, relative } from 'node:path';
+import { piecesOf } from '../../../bittorrent/content-layout.ts';
+import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import { Bitfield } from '../../base/bitfield.ts';
+import { wantedPieces } from '../../base/file-choice.ts';
+import { applyAttributes } from '../../disk/disk-attributes.ts';
+import { storablePaths } from '../../disk/disk-names.ts';
+import { type AttributeName, FileError } from '../../disk/file-layer.ts';
+import type { PunchHole } from '../../disk/holes.ts';
+import { changedPaths, NO_CHANGE, retiredBy } from '../../disk/switch/change.ts';
+import type { PreviousVersion } from '../../disk/switch/journal.ts';
+import { UpdateError } from '../../disk/switch/update-error.ts';
+import type { WorkFolder } from '../../disk/switch/work-folder.ts';
+import { condensed } from '../../disk/tree/not-copied.ts';
+import { isLikeWorkFolder } from '../../disk/tree/own-names.ts';
+import { look, markOf, type SwitchCalls, syncEntries, tryLink, withOpen } from '../../disk/work-folders/entries.ts';
+import { copyEntry } from '../../disk/work-folders/move-entry.ts';
+import { parentOf } from '../../disk/work-folders/paths.ts';
+import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';
+import type { RenamedPaths } from '../database.ts';
+import { infoSavedAs, knownInfo } from '../known-info.ts';
+import { type FilePaths, filePathsOf } from './file-paths.ts';
+import { bytesOf, type HandOver, handOverOf, notKept, storedOf, textOf } from './hand-over.ts';
+import { LiveFiles } from './live-files.ts';
+import { LiveVersion } from './live-version.ts';
+import { LocalVersion } from './local-version.ts';
+import { ChangePlan, type Whereabouts } from './plan-change.ts';
+import type { LiveRecord, VersionRecord } from './records.ts';
+import { StagedFiles } from './staged-files.ts';
+import { stageTree } from './staged-links.ts';
+
+export interface UpdateCalls extends SwitchCalls {
+  readonly punchHole?: PunchHole | undefined;
+}
+
+export interface UpdateStyle {
+  /** Gives the version a read-only folder of its own, and makes the path a link to that. A path that is such a link stays one. */
+  readonly isAtomic?: boolean | undefined;
+  /** Moves the files that it replaces or deletes to a visible folder, where they stay. */
+  readonly keepsReplaced?: boolean | undefined;
+}
+
+export interface StagedUpdateOptions {
+  readonly place: Place;
+  readonly work: WorkFolder;
+  readonly calls: UpdateCalls;
+  /** Undefined for the first version of `--atomic`. */
+  readonly old: LiveRecord | undefined;
+  /** Without `renamed`, the paths are chosen for this disk. Without `unwanted`, the user's choice of files carries over. */
+  readonly next: Omit<VersionRecord, 'renamed'> & UpdateStyle & { readonly renamed?: RenamedPaths };
+}
+
+/** One update of one place, from the first look at the live folder to the switch. All of it waits for the disk. */
+export class StagedUpdate {
+  readonly next: LocalVersion;
+  readonly files: StagedFiles;
+  readonly #options: StagedUpdateOptions;
+  readonly #live: LiveFiles;
+  readonly #old: LiveVersion;
+  readonly #isAtomic: boolean;
+
+  /** @throws {FileError} */
+  constructor(options: StagedUpdateOptions) {
+    const { place, work, calls, next } = options;
+    const old = options.old ?? { ...next, ...NOTHING_THERE };
+    const { shown } = work.versions;
+    this.#options = options;
+    this.#isAtomic = shown !== undefined || next.isAtomic === true;
+    this.#live = new LiveFiles(this.#isAtomic ? work.versions.folderOf(shown ?? 0) : place.folder);
+    this.#old = new LiveVersion(place, old, this.#live, infoSavedAs(torrentOf(old), place.savedAs, old.renamed));
+    const torrent = torrentOf(next);
+    const renamed = next.renamed ?? this.#storablePaths(torrent);
+    this.next = new LocalVersion(place, { ...next, renamed }, infoSavedAs(torrent, place.savedAs, renamed));
+    if (!next.unwanted) this.#carryChoiceOver();
+    this.#requireUpdatable();
+    const isAdded = (path: string) => this.#old.isAdded(path);
+    const mayBorrow = (at: number) => {
+      const oldPlace = this.next.unwanted.has(at) ? this.#old.placeOf(this.next.paths[at]) : undefined;
+      return !this.next.unwanted.has(at) || (oldPlace !== undefined && this.#old.hasMade(oldPlace));
+    };
+    const [{ disks }, { punchHole }] = [work, calls];
+    this.files = new StagedFiles({ version: this.next, live: this.#live, disks, mayBorrow, isAdded, punchHole });
+  }
+
+  /** Trusts the pieces that the old version has proven. @returns the other pieces that may be right already */
+  survey(): Bitfield {
+    const doubtful = new Bitfield(this.next.info.pieceCount);
+    for (let piece = 0; piece < doubtful.size; piece++) {
+      if (this.#old.vouchesFor(this.next, this.files, piece)) this.files.have.add(piece);
+      else if (this.files.mayHave(piece)) doubtful.add(piece);
+    }
+    return doubtful;
+  }
+
+  /**
+   * Switches the new version in, if all wanted pieces are still right.
+   * @param version see `ContentVersion.stored`
+   * @returns otherwise, the pieces that must be hashed again
+   */
+  async finish(version: Uint8Array | undefined): Promise<HandOver | { readonly lost: number[] }> {
+    const { info, unwanted } = this.next;
+    const { files } = this;
+    this.#requireUpdatable();
+    const [plan, whereabouts] = [this.#plan(), () => info.files.map((_, place) => this.#whereaboutsOf(place))];
+    for (const [place, where] of whereabouts().entries()) {
+      if (where && (where !== 'live' || plan.needsCopy(place))) files.stage(place);
+    }
+    const lacking = [...wantedPieces(info, unwanted)].filter((piece) => !files.have.has(piece));
+    const lost = new Set([...files.takeLost(), ...lacking]);
+    if (lost.size > 0) return { lost: [...lost] };
+    // An empty file has no piece that could be lost.
+    const all = whereabouts();
+    for (const [place, where] of all.entries()) if (where === 'staged') files.stage(place);
+    return await this.#switch(plan, all, version, true);
+  }
+
+  /**
+   * Switches the previous version back in, from its retired files and the unchanged ones in the live folder.
+   * @returns also the paths of the files that are neither here nor there
+   */
+  async revert(previous: PreviousVersion): Promise<HandOver & { readonly lacking: string[] }> {
+    const { info, paths, unwanted } = this.next;
+    const [retired, wasLacking, plan] = [new Map(previous.retired), new Set(previous.lacking), this.#plan()];
+    const stageRetired = (place: number, path: string) => this.#stageRetired(place, previous, path, retired.get(path)!);
+    const whereabouts = info.files.map(({ kind, length }, place): Whereabouts => {
+      const [path, part] = [paths[place], kind === 'file' && unwanted.has(place) ? this.next.partPath(place) : ''];
+      if (kind !== 'file' || wasLacking.has(path)) return undefined;
+      if (retired.has(part)) return stageRetired(place, part) ? 'partial' : undefined;
+      if (retired.has(path)) return stageRetired(place, path) ? 'staged' : undefined;
+      const [seen, oldPlace] = [this.#live.seen(path), this.#old.placeOf(path)];
+      if (seen?.kind !== 'file' || seen.bytes !== length) return undefined;
+      if (oldPlace !== undefined && this.#old.ownerOf(oldPlace, seen) === 'edited') return undefined;
+      if (!plan.needsCopy(place)) return 'live';
+      this.files.adopt(place, (to) => copyEntry(this.#live.at(path), look(this.#live.at(path))!, to));
+      return 'staged';
+    });
+    const missing = [...this.next.places].filter((place) => whereabouts[place] === undefined);
+    this.files.have.addAll();
+    for (const place of missing) for (const piece of piecesOf(info, place)) this.files.have.remove(piece);
+    const lacking = missing.filter((place) => !unwanted.has(place)).map((place) => paths[place]);
+    if (this.#isAtomic && lacking.length > 0) {
+      const message = `the previous version of ${pathOfPlace(this.#options.place)} is not whole, because ${lacking[0]} was edited or deleted`;
+      throw new UpdateError('NO_PREVIOUS', message);
+    }
+    return { ...(await this.#switch(plan, whereabouts, bytesOf(previous.version), false)), lacking };
+  }
+
+  #plan(): ChangePlan {
+    const { next, files } = this;
+    return new ChangePlan({ live: this.#live, old: this.#old, next, files, isAtomic: this.#isAtomic });
+  }
+
+  async #switch(
+    plan: ChangePlan,
+    whereabouts: Whereabouts[],
+    version: Uint8Array | undefined,
+    isProven: boolean,
+  ): Promise<HandOver> {
+    const { place, work, calls } = this.#options;
+    const { next, files } = this;
+    const [live, old, { disks, versions }] = [this.#live, this.#old, work];
+    const { folderOwner } = old;
+    const top = join(realpathSync.native(place.folder), relative(place.folder, live.at(place.savedAs)));
+    const tree = stageTree(old, next, live, disks, top);
+    const planned = plan.change(whereabouts, tree);
+    const placesThat = (test: (where: Whereabouts) => boolean) =>
+      [...next.places].filter((at) => test(whereabouts[at]));
+    const staged = placesThat((where) => where === 'staged' || where === 'partial');
+    const refused: Record<AttributeName, string[]> = { mode: [], time: [] };
+    for (const at of staged) {
+      const { mode, mtimeUs } = plan.attributesOf(at);
+      const wanted =
+        whereabouts[at] === 'partial' ? { mode: mode | 0o200 } : { mode, ...(mtimeUs !== undefined && { mtimeUs }) };
+      // A retired file returns as it was.
+      const missing = withOpen(files.pathOf(at), (fd, stats) =>
+        stats().nlink > 1 ? [] : applyAttributes(fd, files.pathOf(at), wanted),
+      );
+      if (next.manifest) for (const what of missing) refused[what].push(next.paths[at]);
+    }
+    const arriving = planned.arriving.map(({ path, staged: name }) => disks.stagedPath(path, name));
+    syncEntries([...arriving, ...new Set(arriving.map((path) => dirname(path)))], calls);
+    const marks = whereabouts.map((where, at) => {
+      if (where === 'live') return live.seen(next.paths[at])!.mark;
+      return where ? markOf(files.pathOf(at), look(files.pathOf(at))!) : null;
+    });
+    const hasSameManifest = Buffer.compare(next.manifestBytes ?? NOTHING, old.manifestBytes ?? NOTHING) === 0;
+    const isRepair = !this.#options.old || (next.sha1 === old.sha1 && hasSameManifest);
+    const [former, change] = [versions.shown, this.#isAtomic ? NO_CHANGE : planned];
+    const whole = () => plan.whole(whereabouts, tree, (path, name) => disks.stagedPath(path, name));
+    const isNewFolder = this.#isAtomic && (!isRepair || changedPaths(planned).length > 0);
+    const retired = former === undefined ? retiredBy(change) : (versions.marksOf(former) ?? []);
+    const keptIn = this.#options.next.keepsReplaced && retiredBy(change).length > 0 ? work.visiblePath() : undefined;
+    const journal = {
+      ...{ from: old.sha1, change, isRepair, keptIn },
+      shown: isNewFolder ? versions.build(whole(), calls) : undefined,
+      next: {
+        ...storedOf(next, version, folderOwner),
+        marks,
+        foreign: placesThat((where) => where === 'live').filter((at) => !plan.isMade(at)),
+        partial: placesThat((where) => where === 'partial'),
+        have: textOf(files.have.bytes),
+      },
+    };
+    const lacking = [...planned.leaving, ...planned.arriving].filter(({ mark }) => mark === undefined);
+    const switched = await work.switchTo(journal, {
+      ...storedOf(old, old.record.version, folderOwner),
+      retired,
+      at: former === undefined ? keptIn : versions.targetOf(former),
+      lacking: lacking.map(({ path }) => path).filter((path) => old.placeOf(path) !== undefined),
+    });
+    const handOver = handOverOf(place, switched, isProven ? { next, live } : undefined);
+    const unkept = [...notKept(refused.mode, 'mode'), ...notKept(refused.time, 'time')];
+    return { ...handOver, notCopied: condensed([...tree.notCopied, ...unkept, ...handOver.notCopied]) };
+  }
+
+  #whereaboutsOf(place: number): Whereabouts {
+    const { info, unwanted } = this.next;
+    if (info.files[place].kind !== 'file') return undefined;
+    const isBorrowed = this.files.borrowed(place) !== undefined;
+    if (!unwanted.has(place)) return isBorrowed ? 'live' : 'staged';
+    const verified = piecesOf(info, place).map((piece) => this.files.have.has(piece));
+    if (isBorrowed && verified.every(Boolean)) return 'live';
+    return verified.some(Boolean) ? 'partial' : undefined;
+  }
+
+  /** The retired file keeps its name until the switch is over. @returns false if it is missing or was changed */
+  #stageRetired(place: number, previous: PreviousVersion, path: string, mark: string): boolean {
+    const tree = this.#options.work.previousTree(previous, path);
+    const [from, there] = [tree.at(path), tree.look(path)];
+    if (!there?.isFile() || markOf(from, there) !== mark) return false;
+    // A file in a visible folder belongs to the user.
+    const mayLink = this.#isAtomic || previous.at === undefined;
+    this.files.adopt(place, (to) => (mayLink && tryLink(from, to)) || copyEntry(from, there, to));
+    return true;
+  }
+
+  #storablePaths(torrent: TorrentInfo): RenamedPaths {
+    const old = this.#old;
+    // Most versions bring no new name, and trying all names on the disk takes time.
+    const areKnown = ({ paths }: FilePaths) =>
+      paths === old.paths || paths.every((path) => path === '' || old.placeOf(path) !== undefined);
+    const isPlain = this.#options.old && old.renamed.size === 0 && torrent.name === old.savedAs;
+    // Release 0.3.0 has stored such names as they are.
+    const posesAsOurs = () => torrent.files.some(({ path }) => path.some(isLikeWorkFolder));
+    if (isPlain && areKnown(filePathsOf(torrent.files)) && !posesAsOurs()) return new Map();
+    return storablePaths({ info: torrent, ...this.#options.place, former: new Map() });
+  }
+
+  /** A new file is wanted, unless the nearest folder that the old version has holds only unwanted files. */
+  #carryChoiceOver(): void {
+    const old = this.#old;
+    if (old.unwanted.count === 0) return;
+    const hasWanted = new Map<string, boolean>();
+    for (const place of old.places) {
+      for (let path = old.paths[place]; path !== ''; path = parentOf(path)) {
+        hasWanted.set(path, hasWanted.get(path) || !old.unwanted.has(place));
+      }
+    }
+    for (const place of this.next.places) {
+      let path = this.next.paths[place];
+      while (path !== '' && !hasWanted.has(path)) path = parentOf(path);
+      if (hasWanted.get(path) === false) this.next.unwanted.add(place);
+    }
+  }
+
+  #requireUpdatable(): void {
+    const path = pathOfPlace(this.#options.place);
+    if (this.#isAtomic && this.next.unwanted.count > 0)
+      throw new FileError('UNWRITABLE', path, `${path} has only whole versions, so its files cannot be chosen`);
+    if (this.#old.folderOwner !== 'user') return;
+    const hidden = this.next.paths.find(
+      (each, at) => each.includes('/.') && !this.next.unwanted.has(at) && this.#old.placeOf(each) === undefined,
+    );
+    if (hidden === undefined) return;
+    const message = `hidden files such as ${hidden} are only written to a folder that was new or empty, and ${path} is yours; move it away`;
+    throw new FileError('FOLDER_EXISTS', path, message);
+  }
+}
+
+const NOTHING = new Uint8Array(0);
+/** A download that has not begun. */
+const NOTHING_THERE = {
+  ...{ manifest: undefined, manifestHash: undefined, version: undefined, renamed: new Map(), isApplied: false },
+  ...{ chunks: [], stamps: [], made: [], madeFolder: undefined },
+};
+
+/** The torrent that was parsed last. The next update usually replaces that one. */
+let last: { readonly sha1: string; readonly torrent: TorrentInfo } | undefined;
+
+function torrentOf({ sha1, metainfo }: Pick<VersionRecord, 'sha1' | 'metainfo'>): TorrentInfo {
+  if (last?.sha1 !== sha1) last = { sha1, torrent: knownInfo({ sha1, metainfo }) };
+  return last.torrent;
+}

@@ -1,0 +1,187 @@
+import type { BlobQuestion } from '../../../bittorrent/blob-messages.ts';
+import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { mayTellOf } from '../../base/named-by-strangers.ts';
+import type { BlobChannel } from './blob-channel.ts';
+import { type KnownBlocks, knownBlocks } from './block-tree.ts';
+import { fetchBlob } from './fetch-blob.ts';
+
+/** A transfer that takes longer than this, plus `earnedMs`, gets a second one beside it. */
+export const OVERDUE_MS = 2_000;
+const MAX_TRANSFERS = 2;
+/** After a referral, the longest wait while connections are being opened, and while a connected peer waits for the blob too. */
+export const REFERRED_MEETING_MS = 1_000;
+export const REFERRED_WAITING_MS = 3_000;
+const REVIEW_MS = 100;
+const MAX_FAILED_HOSTS = 1_000;
+const EARNING_BYTES_PER_SECOND = 64 * 1024;
+const MAX_EARNED_MS = 300_000;
+
+/** Returns the patience that arriving bytes earn. A peer must really send much to make us wait long. */
+export function earnedMs(receivedBytes: number): number {
+  return Math.min(MAX_EARNED_MS, (1_000 * receivedBytes) / EARNING_BYTES_PER_SECOND);
+}
+
+export interface BlobSearchOptions {
+  readonly maxBytes: number;
+  /** The open channels of the content. */
+  channels(): Iterable<BlobChannel>;
+  /** Returns the hash of the wanted blob that a peer offers, if any. */
+  offerOf(channel: BlobChannel): string | undefined;
+  /** Returns whether a peer looks for the blob too, and so may soon pass it on. */
+  isSeeking(channel: BlobChannel): boolean;
+  /** Returns whether connections are being opened. */
+  isMeeting(): boolean;
+  /** Returns an earlier version of the blob. It is called once, for the first peer that is asked. */
+  base(channel: BlobChannel): Promise<Uint8Array | undefined>;
+  /** Returns the port on which we listen; undefined refuses referrals. */
+  port(): number | undefined;
+  referred(peers: readonly PeerEndpoint[]): void;
+  /** Takes a blob that has the offered hash. Resolves to false if the search must continue. Never rejects. */
+  found(bytes: Uint8Array, hash: string, sender: BlobChannel): Promise<boolean>;
+  /** The peer is not asked again on this connection. */
+  failed(channel: BlobChannel): void;
+  now(): number;
+}
+
+interface Transfer {
+  readonly sinceMs: number;
+  receivedBytes: number;
+}
+
+/** Decides which peer to ask for a blob, and when to ask another one. No peer can hold it up by stalling or by lying. */
+export class BlobSearch {
+  /** Bytes of all answers so far, as they travelled. */
+  receivedBytes = 0;
+  readonly #options: BlobSearchOptions;
+  readonly #transfers = new Map<BlobChannel, Transfer>();
+  readonly #failed = new WeakSet<BlobChannel>();
+  readonly #failuresOfHost = new Map<string, number>();
+  /** When each peer referred us to others. */
+  readonly #referredMs = new WeakMap<BlobChannel, number>();
+  #base: Promise<{ readonly known: Promise<KnownBlocks> } | undefined> | undefined;
+  #timer: NodeJS.Timeout | undefined;
+  #isHandingOver = false;
+  #isClosed = false;
+
+  constructor(options: BlobSearchOptions) {
+    this.#options = options;
+  }
+
+  /** True if a connected peer offers the blob, and has not failed to send it. */
+  get hasSource(): boolean {
+    return this.#transfers.size > 0 || this.#unasked().length > 0;
+  }
+
+  /** Call this when the channels or their offers have changed. */
+  review(): void {
+    if (this.#isClosed || this.#isHandingOver) return;
+    const next = this.#mayAskAnother() ? this.#choose() : undefined;
+    if (next) {
+      if (this.#transfers.size >= MAX_TRANSFERS) this.#giveUp(this.#slowest());
+      void this.#transfer(next, this.#options.offerOf(next)!);
+    }
+    if (this.#timer || this.#unasked().length === 0) return;
+    this.#timer = setTimeout(() => {
+      this.#timer = undefined;
+      this.review();
+    }, REVIEW_MS);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#base = undefined;
+    clearTimeout(this.#timer);
+    for (const channel of this.#transfers.keys()) channel.cancel();
+    this.#transfers.clear();
+  }
+
+  #unasked(): BlobChannel[] {
+    const { channels, offerOf } = this.#options;
+    return [...channels()].filter((each) => offerOf(each) && !this.#failed.has(each) && !this.#transfers.has(each));
+  }
+
+  #mayAskAnother(): boolean {
+    const now = this.#options.now();
+    return this.#transfers
+      .values()
+      .every(({ sinceMs, receivedBytes }) => now - sinceMs >= OVERDUE_MS + earnedMs(receivedBytes));
+  }
+
+  #choose(): BlobChannel | undefined {
+    const { offerOf } = this.#options;
+    const failures = ({ remote }: BlobChannel) => this.#failuresOfHost.get(remote.host) ?? 0;
+    const unasked = this.#unasked().sort((a, b) => failures(a) - failures(b));
+    // Others may still have an older manifest of the same content.
+    const origin = unasked.find((each) => each.status?.isOrigin && failures(each) === failures(unasked[0]));
+    const fitting = unasked.filter((each) => !origin || offerOf(each) === offerOf(origin));
+    const ready = fitting.filter((each) => !this.#waitsForOthers(each));
+    return ready.find((each) => each !== origin && failures(each) === failures(ready[0])) ?? ready[0];
+  }
+
+  #waitsForOthers(channel: BlobChannel): boolean {
+    const sinceMs = this.#referredMs.get(channel);
+    if (sinceMs === undefined) return false;
+    const { now, channels, isSeeking, isMeeting } = this.#options;
+    const ms = now() - sinceMs;
+    return (ms < REFERRED_MEETING_MS && isMeeting()) || (ms < REFERRED_WAITING_MS && [...channels()].some(isSeeking));
+  }
+
+  #slowest(): BlobChannel {
+    return [...this.#transfers].sort(([, a], [, b]) => a.receivedBytes - b.receivedBytes)[0][0];
+  }
+
+  async #transfer(channel: BlobChannel, hash: string): Promise<void> {
+    const { maxBytes, now, port, referred } = this.#options;
+    const transfer = { sinceMs: now(), receivedBytes: 0 };
+    this.#transfers.set(channel, transfer);
+    const isRunning = () => this.#transfers.get(channel) === transfer;
+    const ask = async (question: BlobQuestion) => {
+      const answer = isRunning() ? await channel.ask(question) : ({ type: 'reject', peers: [] } as const);
+      const bytes = answer.type === 'data' ? answer.data.length : 0;
+      transfer.receivedBytes += bytes;
+      this.receivedBytes += bytes;
+      return answer;
+    };
+    // Without its earlier version, the blob only takes longer.
+    this.#base ??= this.#options.base(channel).then(
+      (base) => base && { known: knownBlocks(base) },
+      () => undefined,
+    );
+    const known = (await this.#base)?.known;
+    const wish = { hash, maxBytes, known, port: this.#referredMs.has(channel) ? undefined : port(), ask };
+    // However a peer fails, the next one is asked.
+    const result = await fetchBlob(wish).catch(() => undefined);
+    if (!isRunning()) return;
+    if (result instanceof Uint8Array) await this.#handOver(channel, result, hash);
+    else if (!result) this.#giveUp(channel);
+    else {
+      this.#transfers.delete(channel);
+      this.#referredMs.set(channel, now());
+      referred(result.filter((peer) => mayTellOf(peer, channel.remote.host)));
+    }
+    this.review();
+  }
+
+  async #handOver(channel: BlobChannel, bytes: Uint8Array, hash: string): Promise<void> {
+    for (const other of this.#transfers.keys()) {
+      if (other === channel) continue;
+      this.#transfers.delete(other);
+      other.cancel();
+    }
+    this.#isHandingOver = true;
+    const isTaken = await this.#options.found(bytes, hash, channel);
+    this.#isHandingOver = false;
+    if (isTaken) this.close();
+    else this.#giveUp(channel);
+  }
+
+  #giveUp(channel: BlobChannel): void {
+    const { host } = channel.remote;
+    this.#transfers.delete(channel);
+    this.#failed.add(channel);
+    if (this.#failuresOfHost.size >= MAX_FAILED_HOSTS) this.#failuresOfHost.clear();
+    this.#failuresOfHost.set(host, (this.#failuresOfHost.get(host) ?? 0) + 1);
+    channel.cancel();
+    this.#options.failed(channel);
+  }
+}

@@ -1,0 +1,154 @@
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+import {
+  type BlobAnswer,
+  type BlobQuestion,
+  MAX_REFERRED_PEERS,
+  PART_BYTES,
+} from '../../../bittorrent/blob-messages.ts';
+import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import type { RateLimiter } from '../exchange/rate-limiter.ts';
+import { type BlockTree, buildTree, TOP_BYTES } from './block-tree.ts';
+import { Referrals } from './referrals.ts';
+
+/** Blobs that are kept for further questions. The one that was used last stays even if it is larger. */
+export const SHELF_BYTES = 64 * 1024 * 1024;
+const SHELF_BLOBS = 256;
+/** An unused blob is dropped after this time, so that idle contents keep no manifest in memory. */
+const KEEP_MS = 15_000;
+/** Without an earlier version, a shorter blob is little beside the data, and nobody should wait for it. */
+const REFERRED_WHOLE_BYTES = 256 * 1024;
+/** Manifests go before data, but get only this far ahead of the upload rate. */
+const MAX_DEBT_MS = 1_000;
+const DEBT_CHECK_MS = 200;
+const SHORTEST_DEFLATED = 128;
+const REJECT: BlobAnswer = { type: 'reject', peers: [] };
+
+/** A blob that a content passes on. */
+export interface HeldBlob {
+  readonly hash: string;
+  /** True if askers may be referred to each other. */
+  readonly refers: boolean;
+  /** True if it counts against the upload rate. */
+  readonly isLimited: boolean;
+  /** Resolves to undefined if it is gone. */
+  load(): Promise<Uint8Array | undefined>;
+}
+
+interface Shelved {
+  readonly bytes: Uint8Array;
+  readonly referrals: Referrals;
+  readonly timer: NodeJS.Timeout;
+  tree: BlockTree | undefined;
+}
+
+/** Answers the questions about blobs for all contents of a peer, one in each turn of the event loop. */
+export class BlobShelf {
+  readonly #limiter: RateLimiter;
+  /** By hash, least recently used first. */
+  readonly #blobs = new Map<string, Shelved>();
+  /** Only one blob is loaded or cut at a time, which bounds the memory whatever peers ask. */
+  #preparing: Promise<unknown> = Promise.resolve();
+  #turn: Promise<void> = Promise.resolve();
+
+  constructor(uploadLimiter: RateLimiter) {
+    this.#limiter = uploadLimiter;
+  }
+
+  /** The memory of the blobs that are kept now. */
+  get bytes(): number {
+    return this.#blobs.values().reduce((sum, { bytes }) => sum + bytes.length, 0);
+  }
+
+  /**
+   * @param host of the asker
+   * @param isWanted returns false once the asker has left
+   * @throws as `blob.load`
+   */
+  async answer(blob: HeldBlob, question: BlobQuestion, host: string, isWanted: () => boolean): Promise<BlobAnswer> {
+    while (blob.isLimited && isWanted() && this.#limiter.waitMs(performance.now()) > MAX_DEBT_MS) {
+      await sleep(DEBT_CHECK_MS, undefined, { ref: false });
+    }
+    this.#turn = this.#turn.then(() => nextTurn());
+    await this.#turn;
+    const needsTree = question.type === 'open' ? question.wantsTree : question.level > 0;
+    const shelved = this.#take(blob.hash, needsTree) ?? (await this.#prepare(blob, needsTree, isWanted));
+    if (!shelved) return REJECT;
+    const peers = blob.refers ? referral(shelved, question, host) : [];
+    if (peers.length > 0) return { type: 'reject', peers };
+    const answer = answerFrom(needsTree ? shelved.tree! : [shelved.bytes], question);
+    if (blob.isLimited && answer.type === 'data') this.#limiter.take(performance.now(), answer.data.length);
+    return answer;
+  }
+
+  close(): void {
+    for (const hash of this.#blobs.keys()) this.#drop(hash);
+  }
+
+  #take(hash: string, needsTree: boolean): Shelved | undefined {
+    const shelved = this.#blobs.get(hash);
+    if (!shelved || (needsTree && !shelved.tree)) return undefined;
+    this.#blobs.delete(hash);
+    this.#blobs.set(hash, shelved);
+    shelved.timer.refresh();
+    return shelved;
+  }
+
+  #prepare(blob: HeldBlob, needsTree: boolean, isWanted: () => boolean): Promise<Shelved | undefined> {
+    const prepared = this.#preparing.then(async () => {
+      if (!isWanted()) return undefined;
+      const shelved = this.#take(blob.hash, false) ?? (await this.#load(blob));
+      if (shelved && needsTree) shelved.tree ??= await buildTree(shelved.bytes);
+      return shelved;
+    });
+    // The result must not stay in memory, and the caller gets the error.
+    this.#preparing = Promise.allSettled([prepared]).then(() => {});
+    return prepared;
+  }
+
+  async #load({ hash, load }: HeldBlob): Promise<Shelved | undefined> {
+    const bytes = await load();
+    if (!bytes) return undefined;
+    for (const oldest of this.#blobs.keys()) {
+      if (this.#blobs.size < SHELF_BLOBS && this.bytes + bytes.length <= SHELF_BYTES) break;
+      this.#drop(oldest);
+    }
+    const timer = setTimeout(() => this.#drop(hash), KEEP_MS).unref();
+    const shelved = { bytes, referrals: new Referrals(MAX_REFERRED_PEERS), timer, tree: undefined };
+    this.#blobs.set(hash, shelved);
+    return shelved;
+  }
+
+  #drop(hash: string): void {
+    clearTimeout(this.#blobs.get(hash)?.timer);
+    this.#blobs.delete(hash);
+  }
+}
+
+/** Returns the peers that the asker should turn to; none if it is served here. */
+function referral({ bytes, referrals }: Shelved, question: BlobQuestion, host: string): PeerEndpoint[] {
+  if (question.type !== 'open' || question.port === undefined) return [];
+  if (bytes.length <= (question.wantsTree ? TOP_BYTES : REFERRED_WHOLE_BYTES)) return [];
+  return referrals.refer(performance.now(), { host, port: question.port });
+}
+
+function answerFrom(tree: BlockTree, question: BlobQuestion): BlobAnswer {
+  if (question.type === 'open') {
+    const sizes = tree.map(({ length }) => length);
+    return packed(sizes, tree[tree.length - 1].subarray(0, PART_BYTES));
+  }
+  const level = tree.at(question.level);
+  if (!level || question.ranges.some(({ offset, length }) => offset + length > level.length)) return REJECT;
+  return packed(
+    [],
+    Buffer.concat(question.ranges.map(({ offset, length }) => level.subarray(offset, offset + length))),
+  );
+}
+
+function packed(sizes: readonly number[], bytes: Uint8Array): BlobAnswer {
+  const deflated =
+    bytes.length < SHORTEST_DEFLATED
+      ? bytes
+      : process.getBuiltinModule('node:zlib').deflateRawSync(bytes, { level: 3 });
+  const isDeflated = deflated.length < bytes.length;
+  return { type: 'data', sizes, isDeflated, data: isDeflated ? deflated : bytes };
+}

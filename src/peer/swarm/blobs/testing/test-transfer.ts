@@ -1,0 +1,36 @@
+import { hash } from 'node:crypto';
+import { type BlobAnswer, type BlobQuestion, encodeBlobMessage } from '../../../../bittorrent/blob-messages.ts';
+import { RateLimiter } from '../../exchange/rate-limiter.ts';
+import { BlobShelf, type HeldBlob } from '../blob-shelf.ts';
+import { knownBlocks } from '../block-tree.ts';
+import { fetchBlob } from '../fetch-blob.ts';
+
+export function newShelf(bytesPerSecond = Number.POSITIVE_INFINITY): BlobShelf {
+  return new BlobShelf(new RateLimiter(bytesPerSecond, performance.now()));
+}
+
+export function held(bytes: Uint8Array): HeldBlob {
+  return { hash: hash('sha256', bytes), refers: false, isLimited: true, load: async () => bytes };
+}
+
+/**
+ * Fetches a blob from a shelf of its own. Returns it with the bytes of all messages in both directions.
+ * @param change may replace each answer
+ */
+export async function transfer(
+  blob: Uint8Array,
+  base: Uint8Array | undefined,
+  change: (answer: BlobAnswer, question: BlobQuestion) => BlobAnswer = (answer) => answer,
+): Promise<{ readonly bytes: Buffer; readonly cost: number }> {
+  const shelf = newShelf();
+  const offered = held(blob);
+  let cost = 0;
+  const ask = async (question: BlobQuestion) => {
+    const answer = change(await shelf.answer(offered, question, '192.0.2.1', () => true), question);
+    for (const message of [question, answer]) cost += encodeBlobMessage({ ...message, id: 1 }).length;
+    return answer;
+  };
+  const known = base && knownBlocks(base);
+  const fetched = await fetchBlob({ hash: offered.hash, maxBytes: 2 * blob.length, known, port: undefined, ask });
+  return { bytes: Buffer.from(fetched as Uint8Array), cost };
+}

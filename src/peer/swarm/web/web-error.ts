@@ -1,0 +1,37 @@
+export type WebErrorCode =
+  /** The rules for addresses from strangers forbid the URL (`../../base/named-by-strangers.ts`). */
+  | 'NOT_ALLOWED'
+  /** The server cannot be reached, or is silent. */
+  | 'UNREACHABLE'
+  /** The server does not have the file, has one of another size, or redirects to a place that we do not follow. */
+  | 'NO_FILE'
+  /** The server failed to send the file, and may succeed later. */
+  | 'FAILED';
+
+/** A web server did not send what we asked for. The message is a clause, such as `it answers with HTTP status 404`. */
+export class WebError extends Error {
+  override readonly name = 'WebError';
+  readonly code: WebErrorCode;
+  /** When to ask again, if the server says so. */
+  readonly retryAfterMs: number | undefined;
+
+  constructor(code: WebErrorCode, message: string, options: ErrorOptions & { retryAfterMs?: number | undefined } = {}) {
+    super(message, options);
+    this.code = code;
+    this.retryAfterMs = options.retryAfterMs;
+  }
+}
+
+/** Returns the error for a reply that does not carry the file. */
+export function statusError(status: number, retryAfter?: string): WebError {
+  const message = `it answers with HTTP status ${status}`;
+  if (status < 500 && status !== 408 && status !== 429) return new WebError('NO_FILE', message);
+  const ms = /^\d+$/.test(retryAfter ?? '') ? Number(retryAfter) * 1_000 : Date.parse(retryAfter ?? '') - Date.now();
+  return new WebError('FAILED', message, { retryAfterMs: ms > 0 ? ms : undefined });
+}
+
+/** Returns a URL without its user name, password and query, which may be secret. */
+export function shownUrl(url: string | URL): string {
+  const { origin, pathname } = new URL(url);
+  return origin + pathname;
+}

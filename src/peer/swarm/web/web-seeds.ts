@@ -1,0 +1,205 @@
+import { webPaths, webSeedUrl } from '../../../bittorrent/bep19.ts';
+import { boundByDescriptors } from '../../../net/descriptor-limit.ts';
+import type { Judge } from '../../swarm/judge.ts';
+import type { PeerNumber } from '../picking/active-piece.ts';
+import type { Random } from '../picking/availability.ts';
+import type { JudgedPeer } from '../picking/trust.ts';
+import { shownUrl } from './web-error.ts';
+import { WebSeed, type WebSeedProblem } from './web-seed.ts';
+import { WebSession, type WebSessionOwner } from './web-session.ts';
+
+/** Web seeds that one download uses at the same time, and that all downloads of the process use. */
+export const MAX_IN_USE = 3;
+const MAX_IN_PROCESS = boundByDescriptors(32, 1 / 40);
+/** Different problems that the user is told of in one run of a download. */
+export const MAX_PROBLEMS_TOLD = 20;
+
+let inProcess = 0;
+
+export interface WebSeedsOptions {
+  readonly urls: readonly string[];
+  readonly judge: Judge;
+  readonly random: Random;
+  /** Returns a number that no source of the download has. */
+  readonly newNumber: () => PeerNumber;
+  /** Receives each problem once. */
+  readonly tell: (problem: WebSeedProblem) => void;
+}
+
+/** One web seed, for display. */
+export interface WebSeedStatus {
+  /** Without password and query. */
+  readonly url: string;
+  /** `resting`: it failed and will be tried again. `refused`: its address is not allowed. */
+  readonly state: 'idle' | 'active' | 'resting' | 'refused';
+  /** Bytes, and bytes per second. */
+  readonly downloaded: number;
+  readonly downSpeed: number;
+  readonly problem: string | null;
+}
+
+interface Entry {
+  readonly seed: WebSeed;
+  readonly number: PeerNumber;
+  readonly judged: JudgedPeer;
+  session: WebSession | undefined;
+  /** True if it had no piece that we need when we last looked. */
+  isExhausted: boolean;
+}
+
+/**
+ * Decides which web seeds of a download are in use (BEP 19). It has no timers: `tick` drives all waiting. A web seed that was never used
+ * costs only its URL.
+ */
+export class WebSeeds {
+  readonly #owner: WebSessionOwner;
+  readonly #options: WebSeedsOptions;
+  /** By URL. */
+  readonly #entries = new Map<string, Entry>();
+  /** By message. */
+  readonly #told = new Map<string, WebSeedProblem>();
+  /** The URL to try first. With many mirrors, not everybody should use the same ones. */
+  readonly #first: number;
+  /** The path of each file at a web seed, while the download runs. */
+  #paths: readonly string[] | undefined;
+  #inUse = 0;
+
+  constructor(owner: WebSessionOwner, options: WebSeedsOptions) {
+    this.#owner = owner;
+    this.#options = options;
+    const { urls, random } = options;
+    this.#first = urls.length > MAX_IN_USE ? Math.floor(random() * urls.length) : 0;
+  }
+
+  /** The number of web seeds that are in use. */
+  get inUse(): number {
+    return this.#inUse;
+  }
+
+  /** The number of web seeds that may be used, now or later. */
+  get allowed(): number {
+    return this.#options.urls.length - this.statuses().filter(({ state }) => state === 'refused').length;
+  }
+
+  /** What `tell` has received since the download was started or resumed. */
+  get problems(): WebSeedProblem[] {
+    return [...this.#told.values()];
+  }
+
+  /** Returns the web seeds that were tried. */
+  statuses(): WebSeedStatus[] {
+    const now = this.#owner.download.now();
+    return [...this.#entries.values()].map(({ seed, session }) => {
+      const restMs = seed.restsUntilMs - now;
+      const unused = restMs === Number.POSITIVE_INFINITY ? 'refused' : restMs > 0 ? 'resting' : 'idle';
+      return {
+        url: shownUrl(seed.url),
+        state: session ? 'active' : unused,
+        downloaded: seed.receivedBytes,
+        downSpeed: Math.round(session?.downMeter.bytesPerSecond(now) ?? 0),
+        problem: seed.problem?.message ?? null,
+      };
+    });
+  }
+
+  /** Call this every second while the content downloads. */
+  tick(nowMs: number): void {
+    for (const entry of this.#entries.values()) {
+      entry.session?.tick(nowMs);
+      if (!entry.seed.forgetIfDue(nowMs)) continue;
+      entry.isExhausted = false;
+      entry.session?.pieces.set(entry.seed.pieces());
+    }
+    this.#review(nowMs);
+  }
+
+  /** Records that we have a new piece. */
+  pieceAdded(piece: number): void {
+    for (const { session } of this.#entries.values()) session?.pieces.gotHere(piece);
+  }
+
+  /** Call this after the state changed, or the set of needed pieces. */
+  needsChanged(): void {
+    for (const entry of this.#entries.values()) {
+      entry.isExhausted = false;
+      entry.session?.pieces.recount();
+    }
+    this.#review(this.#owner.download.now());
+  }
+
+  /** Forgets all failures, because the user may have repaired their cause. */
+  retryAll(): void {
+    for (const entry of this.#entries.values()) entry.seed.reset();
+    this.#told.clear();
+  }
+
+  disconnectAll(): void {
+    for (const { session } of this.#entries.values()) session?.close();
+    this.#paths = undefined;
+  }
+
+  /** Closes the sessions that have nothing for us, and fills their places. */
+  #review(nowMs: number): void {
+    if (this.#owner.download.state !== 'downloading' || !this.#owner.acceptsPeers) {
+      this.disconnectAll();
+      return;
+    }
+    for (const entry of this.#entries.values()) this.#update(entry);
+    const { urls } = this.#options;
+    for (let i = 0; i < urls.length && this.#inUse < MAX_IN_USE && inProcess < MAX_IN_PROCESS; i++) {
+      const entry = this.#entryOf(urls[(this.#first + i) % urls.length]);
+      if (entry.session || entry.isExhausted || nowMs < entry.seed.restsUntilMs) continue;
+      this.#open(entry);
+      this.#update(entry);
+    }
+  }
+
+  #update(entry: Entry): void {
+    const { session } = entry;
+    if (!session) return;
+    entry.isExhausted = !session.pieces.isInteresting;
+    if (entry.isExhausted) session.close();
+    else this.#owner.planner.update(session);
+  }
+
+  #open(entry: Entry): void {
+    const { info } = this.#owner.download;
+    this.#inUse++;
+    inProcess++;
+    entry.session = new WebSession(this.#owner, {
+      ...entry,
+      urlOf: (file) => {
+        this.#paths ??= webPaths(info.infoBytes);
+        return webSeedUrl(entry.seed.url, this.#paths[file], info.isFolder);
+      },
+      closed: () => {
+        entry.session = undefined;
+        this.#inUse--;
+        inProcess--;
+      },
+    });
+  }
+
+  #entryOf(url: string): Entry {
+    const known = this.#entries.get(url);
+    if (known) return known;
+    const { download } = this.#owner;
+    const seed = new WebSeed(url, download.info, (problem) => this.#tell(problem));
+    const number = this.#options.newNumber();
+    const judged = this.#options.judge.enterWatched(number, (piece) => {
+      const lacking = seed.wrong(download.now(), piece);
+      entry.session?.lose(lacking);
+    });
+    const entry: Entry = { seed, number, judged, session: undefined, isExhausted: false };
+    this.#entries.set(url, entry);
+    return entry;
+  }
+
+  #tell(problem: WebSeedProblem): void {
+    if (this.#told.has(problem.message) || this.#told.size > MAX_PROBLEMS_TOLD) return;
+    const more = '. There are more problems with web seeds, which are not listed';
+    const told = this.#told.size < MAX_PROBLEMS_TOLD ? problem : { ...problem, message: problem.message + more };
+    this.#told.set(problem.message, told);
+    this.#options.tell(told);
+  }
+}

@@ -8,12 +8,12 @@ import { encodeInfo, planContent } from '../../bittorrent/metainfo-create.ts';
 import { POSIX_PATHS } from '../../bittorrent/torrent-paths.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { Bitfield } from '../base/bitfield.ts';
-import { PEER_FILE, PeerDatabase, type RenamedPaths } from '../store/database.ts';
+import { PEER_FILE, PeerDatabase } from '../store/database.ts';
 import { infoSavedAs } from '../store/known-info.ts';
 import { sha1 } from '../store/local-metainfo.ts';
 import { placeDownload } from '../store/place-content.ts';
 import { renamedFiles } from '../store/renamed-files.ts';
-import { pathsOfWindows, storableName, storablePaths } from './disk-names.ts';
+import { pathsOfWindows, type RenamedPaths, storableName, storablePaths } from './disk-names.ts';
 import type { NameTest } from './disk-rules.ts';
 
 const ignoresCase: NameTest = (_, names) => new Set(names.map((name) => name.toLowerCase())).size === names.length;

@@ -4,10 +4,12 @@ import type { ContentLayout } from '../../bittorrent/content-layout.ts';
 import { parseInfo, type TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { repairedName, repairedPaths } from '../../bittorrent/repaired-paths.ts';
 import { isStorable, PORTABLE_PATHS, POSIX_PATHS } from '../../bittorrent/torrent-paths.ts';
-import type { RenamedPaths } from '../store/database.ts';
 import { followsRules, type NameTest, rulesOfDisk } from './disk-rules.ts';
 import type { FilePath } from './file-layer.ts';
 import { isLikeWorkFolder, unlikeWorkFolder } from './tree/own-names.ts';
+
+/** The files of a content that its disk cannot store under their names: their paths inside the content's folder, by file index. */
+export type RenamedPaths = ReadonlyMap<number, readonly string[]>;
 
 // Gives other names to the files of a download that its disk cannot store, such as `Part 1: intro.txt` on exFAT. A file that is
 // already there keeps its name, so that a download resumes whichever release began it.

@@ -1,5 +1,6 @@
 import type { DatabaseSync, StatementSync } from 'node:sqlite';
 import { closeQuietly, openSqliteFile, type SqliteFormat, storageError } from '../../runtime/sqlite-file.ts';
+import type { RenamedPaths } from '../disk/disk-names.ts';
 import type { FollowedLinks } from '../disk/file-layer.ts';
 import type { NotCopiedGroup } from '../disk/tree/not-copied.ts';
 
@@ -112,9 +113,6 @@ export interface Content {
   readonly renamed?: RenamedPaths;
   readonly follows?: FollowedLinks | undefined;
 }
-
-/** The files of a content that its disk cannot store under their names: their paths inside the content's folder, by file index. */
-export type RenamedPaths = ReadonlyMap<number, readonly string[]>;
 
 /** Where a content's files come from, and their name. */
 export interface Saved {

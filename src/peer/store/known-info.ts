@@ -1,8 +1,9 @@
 import { KnownLists } from '../../bittorrent/file-list.ts';
 import { parseInfoHash } from '../../bittorrent/info-hash.ts';
 import { parseMetainfo, type TorrentInfo } from '../../bittorrent/metainfo.ts';
+import type { RenamedPaths } from '../disk/disk-names.ts';
 import { LOCAL_PATHS } from '../disk/local-paths.ts';
-import type { Content, RenamedPaths } from './database.ts';
+import type { Content } from './database.ts';
 
 /** Of this thread. */
 export const KNOWN_LISTS = new KnownLists();

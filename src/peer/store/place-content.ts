@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import type { RenamedPaths } from '../disk/disk-names.ts';
 import { outsideWorkFolders, pathsOfWindows, storableName, storablePaths } from '../disk/disk-names.ts';
 import { unlikeWorkFolder } from '../disk/tree/own-names.ts';
-import type { PeerDatabase, RenamedPaths } from './database.ts';
+import type { PeerDatabase } from './database.ts';
 import { chooseName, type NameOptions, visibleName } from './ownership/saved-name.ts';
 import { notLikePart } from './part-names.ts';
 

@@ -1,5 +1,5 @@
+import type { RenamedPaths } from '../../disk/disk-names.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
-import type { RenamedPaths } from '../../store/database.ts';
 import type { HandOver } from '../../store/stage/hand-over.ts';
 import type { LiveRecord } from '../../store/stage/records.ts';
 import type { StagedUpdateOptions } from '../../store/stage/staged-update.ts';

@@ -2,8 +2,8 @@ import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { boundByDescriptors } from '../../../net/descriptor-limit.ts';
 import { SilentConnections } from '../../../net/tcp/silent-connections.ts';
+import type { TlsDoors } from '../../base/encryption/tls-doors.ts';
 import { PeerTransportError } from '../../base/transport/peer-transport.ts';
-import type { Peer } from '../../control/peer.ts';
 import type { Offer } from '../offer-messages.ts';
 import { Channel, channelKey } from './channel.ts';
 import { Pairings, pairAsRecipient } from './short-code.ts';
@@ -15,7 +15,7 @@ const MAX_FOLLOWED = boundByDescriptors(1_000, 1 / 4);
 const SILENCE_MS = 10_000;
 
 export interface PrivateReceiverOptions extends VisitOptions {
-  readonly peer: VisitOptions['peer'] & Pick<Peer, 'doors' | 'port'>;
+  readonly peer: VisitOptions['peer'] & { readonly doors: TlsDoors; readonly port: number };
 }
 
 /** Follows the invitations that name this machine: opens a channel to each sender, and passes on the offers that arrive there. */

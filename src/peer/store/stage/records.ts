@@ -1,10 +1,11 @@
+import type { RenamedPaths } from '../../disk/disk-names.ts';
 import { awayDisk, mountsOf } from '../../disk/mount-points.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
 import { storedVersion } from '../../store/earlier-version.ts';
 import { knownInfo } from '../../store/known-info.ts';
 import { TOP_FOLDER } from '../../store/ownership/own-files.ts';
 import { EDITED } from '../../store/ownership/verified-files.ts';
-import type { PeerDatabase, RenamedPaths } from '../database.ts';
+import type { PeerDatabase } from '../database.ts';
 
 // What an update reads from `peer.db`, and what it writes there. These functions run on the writing thread.
 

@@ -5,6 +5,7 @@ import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import { wantedPieces } from '../../base/file-choice.ts';
 import { applyAttributes } from '../../disk/disk-attributes.ts';
+import type { RenamedPaths } from '../../disk/disk-names.ts';
 import { storablePaths } from '../../disk/disk-names.ts';
 import { type AttributeName, FileError } from '../../disk/file-layer.ts';
 import type { PunchHole } from '../../disk/holes.ts';
@@ -18,7 +19,6 @@ import { look, markOf, type SwitchCalls, syncEntries, tryLink, withOpen } from '
 import { copyEntry } from '../../disk/work-folders/move-entry.ts';
 import { parentOf } from '../../disk/work-folders/paths.ts';
 import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';
-import type { RenamedPaths } from '../database.ts';
 import { infoSavedAs, knownInfo } from '../known-info.ts';
 import { type FilePaths, filePathsOf } from './file-paths.ts';
 import { bytesOf, type HandOver, handOverOf, notKept, storedOf, textOf } from './hand-over.ts';

@@ -1,8 +1,9 @@
 import type { LogSettings } from '../../../runtime/logger.ts';
+import type { RenamedPaths } from '../../disk/disk-names.ts';
 import type { NotCopiedGroup } from '../../disk/tree/not-copied.ts';
 import type { NotCopied } from '../../disk/tree/tree.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
-import type { Content, RenamedPaths } from '../database.ts';
+import type { Content } from '../database.ts';
 import type { EarlierQuery } from '../earlier-blob.ts';
 import type { StoredVersion } from '../earlier-version.ts';
 import type { FileStates } from '../ownership/sealed-files.ts';
@@ -55,7 +56,7 @@ export interface WritingCalls {
   /** Returns the indexes of the files that `remove` would delete. */
   deletable(sha1: string): number[];
   remove(sha1: string, deletesFiles: boolean): void;
-  /** These four are for updates; see their functions in `records.ts`. */
+  /** These four are for updates; see their functions in `../stage/records.ts`. */
   recordAt(place: Place): PlacedRecord | undefined;
   isUnfinished(sha1: string): boolean;
   liveRecord(sha1: string): LiveRecord | undefined;

@@ -21,6 +21,42 @@ const forbid = (from, to) => ({
   to: { path: to.map(layer), pathNot: ADDRESS },
 });
 
+/** The layers of src/peer/, from the bottom up. Each imports only those before it. */
+const PEER_LAYERS = ['base', 'disk', 'store', 'swarm', 'discovery', 'content', 'paths', 'sending', 'control'];
+const peerFile = (path) => `^src/peer/${path}\\.ts$`;
+/** The files that may import a type from one file of a higher layer. Each needs a change of design to go. Add none. */
+const UPWARD_TYPES = [
+  // Contents and the swarms of keys share one port, so the Download Manager passes on the links that are for no content.
+  { from: ['content/download-manager'], to: 'paths/versions/version-network' },
+  // Following starts, pauses and resumes contents, and shares a path again. Only `Peer` can do that.
+  { from: ['paths/following/followed-folder', 'paths/following/followings'], to: 'control/peer' },
+  // An accepted offer starts a download with `Peer.get`. `Peer` also admits the other machine, and has the key of a sent content.
+  { from: ['sending/received-offers', 'sending/private/visit', 'sending/private/private-sender'], to: 'control/peer' },
+];
+const layersAbove = (name) => PEER_LAYERS.slice(PEER_LAYERS.indexOf(name) + 1).map((each) => layer(`peer/${each}`));
+const peerRules = [
+  ...PEER_LAYERS.slice(0, -1).map((name) => ({
+    name: `peer-${name}-imports-no-higher-layer`,
+    severity: 'error',
+    from: { path: layer(`peer/${name}`), pathNot: UPWARD_TYPES.flatMap(({ from }) => from.map(peerFile)) },
+    to: { path: layersAbove(name) },
+  })),
+  ...UPWARD_TYPES.flatMap(({ from, to }) =>
+    from.map((path) => ({
+      name: 'peer-exception-imports-nothing-else-from-above',
+      severity: 'error',
+      from: { path: peerFile(path) },
+      to: { path: layersAbove(path.split('/')[0]), pathNot: peerFile(to) },
+    })),
+  ),
+  {
+    name: 'peer-files-lie-in-a-layer',
+    severity: 'error',
+    from: {},
+    to: { path: layer('peer'), pathNot: PEER_LAYERS.map((name) => layer(`peer/${name}`)) },
+  },
+];
+
 module.exports = {
   forbidden: [
     { name: 'no-circles', severity: 'error', from: {}, to: { circular: true } },
@@ -56,11 +92,12 @@ module.exports = {
       to: { path: layer('peer'), pathNot: layer('peer/control') },
     },
     {
-      name: 'the-parts-of-a-peer-do-not-import-control',
+      name: 'only-control-assembles-a-peer',
       severity: 'error',
-      from: { path: layer('peer'), pathNot: layer('peer/control') },
-      to: { path: layer('peer/control'), pathNot: '^src/peer/control/peer\\.ts$' },
+      from: { path: '^src/', pathNot: layer('peer') },
+      to: { path: ['control/peer', 'control/restore-contents'].map(peerFile) },
     },
+    ...peerRules,
     {
       name: 'programs-do-not-import-pages',
       severity: 'error',

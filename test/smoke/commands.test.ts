@@ -146,7 +146,7 @@ test('each command does its job', async (t) => {
     async site() {
       assert.match(
         await ask('site', '--download-factor', '0', '--clients', '-qB,-TR'),
-        /download x0\n.*\n.* -qB, -TR\n/,
+        /download x0\n.*\n.*\n.* -qB, -TR\n/,
       );
     },
     async users() {

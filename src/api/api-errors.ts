@@ -84,6 +84,9 @@ function describe(error: FastifyError, request: FastifyRequest): { status: numbe
   if (error.code === 'FST_ERR_BAD_URL') {
     return { status: 400, code: 'BAD_REQUEST', message: `${shownPath(request)} has a bad percent-escape` };
   }
+  if (error.code === 'FST_ERR_CTP_INVALID_MEDIA_TYPE') {
+    return { status: 415, code: codeOf(415), message: 'send the body with the header Content-Type: application/json' };
+  }
   if (UNAVAILABLE.has(error.code)) return { status: 503, code: error.code, message: error.message };
   if (error.code === 'BAD_CURSOR') return { status: 400, code: 'BAD_REQUEST', message: `query: ${error.message}` };
   if (error.code === 'TOO_MANY_MATCHES') return { status: 400, code: error.code, message: error.message };

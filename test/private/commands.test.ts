@@ -67,6 +67,20 @@ test('an operator manages clients, totals and rules with `users` and `site`', as
     assert.deepEqual(user.clients, []);
   });
 
+  await t.test('a mistyped hash or client is not reported as a success', async () => {
+    const mistyped = 'ba'.repeat(20);
+    const { code, stderr } = await run('users', 'correct', 'ann', '--content', mistyped, '--totals', 'uploaded=5');
+    assert.equal(code, 1);
+    assert.match(stderr, /ann has no totals in/);
+    assert.partialDeepStrictEqual(await site.user(instance, 'ann'), { uploaded: 9 });
+    assert.match(await succeed('site', '--content', SHA1), RegExp(`Registered ${SHA1}`));
+    for (const other of ['0'.repeat(40), `${SHA1.slice(0, -1)}a`, mistyped]) {
+      assert.match(await succeed('site', '--remove-content', other), /was not on the allow-list/);
+    }
+    assert.match(await succeed('site', '--remove-content', SHA1), RegExp(`Removed ${SHA1}`));
+    assert.match(await succeed('site', '--denied-clients', 'Deluge,-XL'), /may match no client: Deluge\. /);
+  });
+
   await t.test('limits, denied clients, second hashes and reasons take effect', async () => {
     assert.match(await succeed('users', 'set', 'ann', '--max-downloads', '2'), /max downloads: 2/);
     assert.match(await succeed('site', '--denied-clients', '-TR4', '--max-downloads', '1'), /max downloads +1\n/);

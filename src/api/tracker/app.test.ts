@@ -203,6 +203,7 @@ test('refuses content types that pages of other sites can send without a preflig
     });
     assert.equal(reply.statusCode, 415, type);
     assert.equal(ErrorSchema.parse(reply.json()).error.code, 'UNSUPPORTED_MEDIA_TYPE');
+    assert.match(reply.body, /Content-Type: application\/json/);
   }
 });
 

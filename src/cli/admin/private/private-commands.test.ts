@@ -1,6 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { clientPrefixes, expiry, factor, namedTotals, ownMaxDownloads, ownPeersPerContent } from './private-values.ts';
+import {
+  clientPrefixes,
+  deniedClientPrefixes,
+  expiry,
+  factor,
+  namedTotals,
+  ownMaxDownloads,
+  ownPeersPerContent,
+} from './private-values.ts';
 
 test('values of options are exact or refused', () => {
   assert.deepEqual(['0', '.5', '100'].map(factor), [0, 0.5, 100]);
@@ -23,4 +31,5 @@ test('values of options are exact or refused', () => {
   }
   assert.deepEqual(['all', '-qB, -TR'].map(clientPrefixes), [[], ['-qB', '-TR']]);
   assert.throws(() => clientPrefixes('-qB,'), /beginnings of peer IDs/);
+  for (const wrong of ['all', 'None', '-XL,none']) assert.throws(() => deniedClientPrefixes(wrong), /or none\./);
 });

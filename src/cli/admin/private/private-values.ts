@@ -73,6 +73,10 @@ export function clientPrefixes(value: string): string[] {
 }
 
 export function deniedClientPrefixes(value: string): string[] {
+  // As prefixes these words match nobody, but `site` would print "denied clients  all".
+  if (value !== 'none' && /(?:^|,)\s*(?:all|none)\s*(?:,|$)/i.test(value)) {
+    throw new InvalidArgumentError(prefixAdvice('none'));
+  }
   return prefixesOr('none', value);
 }
 
@@ -97,9 +101,11 @@ function prefixesOr(empty: 'all' | 'none', value: string): string[] {
   if (value === empty) return [];
   const prefixes = value.split(',').map((prefix) => prefix.trim());
   if (prefixes.every((prefix) => ClientPrefixSchema.safeParse(prefix).success)) return prefixes;
-  throw new InvalidArgumentError(
-    `Give beginnings of peer IDs with commas between them, such as -qB,-TR4, or ${empty}.`,
-  );
+  throw new InvalidArgumentError(prefixAdvice(empty));
+}
+
+function prefixAdvice(empty: string): string {
+  return `Give beginnings of peer IDs with commas between them, such as -qB,-TR4, or ${empty}.`;
 }
 
 function parsed(schema: z.ZodType<string>, value: string, advice: string): string {

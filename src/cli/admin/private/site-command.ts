@@ -89,11 +89,12 @@ export function siteCommand() {
           secondHash: secondHash === 'none' ? null : secondHash,
         };
         await client.change('site/contents', { contents: [changed] });
+        if (!json) printLine(`Registered ${content}.`);
       } else if (removeContent !== undefined) {
-        await client.change('site/contents', { remove: [removeContent], reason });
-        await warnIfStillServed(client);
+        await remove(client, removeContent, reason, json);
       } else if (Object.values(change).some((value) => value !== undefined)) {
         await client.change('site', change);
+        warnOfUnusualPrefixes([...(options.clients ?? []), ...(options.deniedClients ?? [])]);
       }
       await show(client, json);
     });
@@ -126,9 +127,25 @@ async function readContents(client: SiteClient): Promise<SiteContent[]> {
   return (await Array.fromAsync(client.pages('site/contents', FactorsPageSchema))).flatMap(({ contents }) => contents);
 }
 
-async function warnIfStillServed(client: SiteClient): Promise<void> {
-  if ((await client.read('admission?list=allow&limit=1', AdmissionSchema)).mode === 'allow') return;
+async function remove(client: SiteClient, sha1: string, reason: string | undefined, json: boolean): Promise<void> {
+  // The list is sorted, so the page after the previous number begins with this hash if it is there.
+  const previous = BigInt(`0x${sha1}`) - 1n;
+  const after = previous < 0n ? '' : `&after=${previous.toString(16).padStart(sha1.length, '0')}`;
+  const { mode, sha1s } = await client.read(`admission?list=allow&limit=1${after}`, AdmissionSchema);
+  await client.change('site/contents', { remove: [sha1], reason });
+  if (sha1s[0] !== sha1) printError(`${sha1} was not on the allow-list. Check the hash.`);
+  else if (!json) printLine(`Removed ${sha1} from the allow-list.`);
+  if (mode === 'allow') return;
   printError(
     'Users may still announce this content. To serve only registered ones, run `swarmkeeper admission mode allow`.',
+  );
+}
+
+/** People write the name of a program, which is not how its peer IDs begin. */
+function warnOfUnusualPrefixes(prefixes: string[]): void {
+  const unusual = prefixes.filter((prefix) => !prefix.startsWith('-'));
+  if (unusual.length === 0) return;
+  printError(
+    `These may match no client: ${unusual.join(', ')}. Most peer IDs begin with a dash, such as -qB for qBittorrent and -TR for Transmission.`,
   );
 }

@@ -1,7 +1,7 @@
 // The actions of `users` that concern a user's contents and clients.
 
 import { type Client, ClientsSchema, type TotalsChange, UserDetailSchema } from '../../../api/private-schemas.ts';
-import type { CommandError } from '../../command-error.ts';
+import { CommandError } from '../../command-error.ts';
 import { printError, printJson, printLine } from '../../terminal/output.ts';
 import { mayPass } from '../repeated.ts';
 import type { SiteClient } from './site-client.ts';
@@ -40,10 +40,18 @@ export async function changeTotals(
   change: TotalsChange,
   json: boolean,
 ): Promise<void> {
-  await site.change('totals', { totals: [change] });
   const { user: id, sha1 } = change;
+  const readTotals = async () => (await readUser(site, id)).totals.filter((each) => each.sha1 === sha1);
+  // For a mistyped hash the API would add a row to the user's sums, and the wrong total would stay.
+  if (action === 'correct' && (await readTotals()).length === 0) {
+    throw new CommandError(
+      'NOT_FOUND',
+      `${id} has no totals in ${sha1}; give a hash that \`swarmkeeper users show ${id}\` prints`,
+    );
+  }
+  await site.change('totals', { totals: [change] });
   if (json) return printJson({ event: 'changed', action, id, sha1 });
-  const totals = (await readUser(site, id)).totals.filter((each) => each.sha1 === sha1);
+  const totals = await readTotals();
   // A second hash has no totals of its own.
   for (const line of totals.length > 0 ? totalsLines(totals) : [`Changed ${id} in ${sha1}.`]) printLine(line);
 }

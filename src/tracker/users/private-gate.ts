@@ -77,7 +77,7 @@ export class PrivateGate {
     const { state, sender, groups, counters, tablesAreBehind } = this.#options;
     const { users } = state;
     const report = this.#reportOf(user, announce, traffic, now);
-    if (!state.admission.admits(announce.infoHashWords, 0)) return this.#refuseContent(report.content);
+    if (!state.admission.admits(announce.infoHashWords, 0)) return this.#refuseContent(report);
     const isLevel3 = state.featureLevel < LEVELS.presentClients && !users.hasLevel4;
     const outranked = isLevel3 ? undefined : this.#chooseContent(report);
     if (isLevel3) lowerToLevel3(report, announce);
@@ -178,10 +178,19 @@ export class PrivateGate {
     return undefined;
   }
 
-  #refuseContent(infoHash: string): typeof REFUSED {
-    const { contents } = this.#options.state.users;
+  /** A client that is still present in a removed content leaves with this report, so that it keeps no place under the limits. */
+  #refuseContent(report: Report): typeof REFUSED {
+    const { state, groups, counters } = this.#options;
+    const { contents, clients } = state.users;
+    if (clients.has(report) && groups.hasRoom) {
+      report.event = EVENT_STOPPED;
+      writeReport(groups.writer, report);
+      counters[COUNTER.reportsLogged]++;
+      clients.expect(report);
+    }
+    const infoHash = report.content;
     this.refusal = refusals.unregistered(contents.get(contents.ownerOf(infoHash) ?? infoHash)?.removalReason);
-    this.#options.counters[COUNTER.refusedByAdmission]++;
+    counters[COUNTER.refusedByAdmission]++;
     return REFUSED;
   }
 

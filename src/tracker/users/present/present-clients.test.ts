@@ -272,6 +272,20 @@ describe('one user', () => {
   });
 });
 
+for (const event of ['stopped', '']) {
+  it(`a client of a removed content leaves with its next announce, and its last bytes count (event "${event}")`, async (t) => {
+    const { cluster, change, ask, announce, places, totals } = await site(t);
+    const contents = [A, B].map((hash) => ({ sha1: hexOfText(hash), uploadFactor: 1, downloadFactor: 1 }));
+    await change({ site: { maxDownloads: 1 }, contents });
+    for (const { state } of cluster.instances) state.admission.mode = ADMISSION_ALLOW;
+    await announce({ event: 'started' });
+    await change({ removeContents: [hexOfText(A)] });
+    for (const uploaded of [50, 90]) assert.match(await ask({ event, uploaded }), /unregistered torrent/);
+    await announce({ info_hash: B });
+    assert.deepEqual([await places(), await totals()], [['b 192.0.2.7 1'], ['61: 50']]);
+  });
+}
+
 it('the deny-list of clients wins over the allow-list', async (t) => {
   const { change, ask } = await site(t);
   await change({ site: { deniedClientPrefixes: ['-XY1'] } });

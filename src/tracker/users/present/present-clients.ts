@@ -66,6 +66,11 @@ export class PresentClients {
     return this.recordsOf(report.user) < MAX_CLIENTS_OF_USER || !this.#isNew(report);
   }
 
+  has(report: Report): boolean {
+    const record = this.#find(report.content, report);
+    return record !== 0 && this.#isPresent(record, report.time);
+  }
+
   /** Returns the content under which a user's client is known, if its peer ID names one torrent. */
   contentOf({ user, client, peerId }: Report): string | undefined {
     if (!namesOneTorrent(peerId)) return undefined;

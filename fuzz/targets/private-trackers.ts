@@ -91,7 +91,8 @@ export const privateRequests: Target = {
         },
       );
     }
-    await setImmediate();
+    do await setImmediate();
+    while (service.groups.writer.operations > 0);
     isServed ||= socket.sent.some(({ bytes }) => ['announce', 'scrape'].includes(parseReply(bytes, 4).action));
     // The options of a datagram may cut the passkey into pieces.
     const mayHaveKey = text.includes(KEY) || (target === undefined && text.split('\x02').length > 2);

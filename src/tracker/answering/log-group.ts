@@ -29,6 +29,7 @@ export class LogGroups {
   readonly #inFlight: number[] = [];
   #open: number;
   #willSend = false;
+  #hasNews = false;
   /** When each group was first ready to be proposed, in milliseconds of `performance.now`; 0 if it is not ready yet. */
   readonly #waitingSince = new Float64Array(GROUPS);
   /** When each group was last proposed; same clock. */
@@ -110,14 +111,24 @@ export class LogGroups {
     );
   }
 
-  /** Calls `send` after the requests that have arrived already, so that they share a batch. */
+  /**
+   * Calls `send` after the requests that have arrived already, so that they share a batch. A turn of the event loop reads only some of
+   * them, so this waits for a turn that brings none, but at most MAX_GATHERING_TURNS.
+   */
   sendSoon(): void {
+    this.#hasNews = true;
     if (this.#willSend) return;
     this.#willSend = true;
-    setImmediate(() => {
+    const afterTurn = (turns: number) => {
+      if (this.#hasNews && turns < MAX_GATHERING_TURNS) {
+        this.#hasNews = false;
+        setImmediate(afterTurn, turns + 1);
+        return;
+      }
       this.#willSend = false;
       this.send();
-    });
+    };
+    setImmediate(afterTurn, 1);
   }
 
   #settle(group: number, error: Error | undefined): void {
@@ -128,7 +139,7 @@ export class LogGroups {
     this.#inFlight.splice(this.#inFlight.indexOf(group), 1);
     this.#free.push(group);
     for (const listener of listeners) listener(error);
-    this.send();
+    if (!this.#willSend) this.send();
   }
 }
 
@@ -137,3 +148,4 @@ export const MAX_BATCHES_UNDER_WAY = 2;
 /** One more, which is being filled. */
 export const GROUPS = MAX_BATCHES_UNDER_WAY + 1;
 export const MAX_BATCH_BYTES = 256 << 10;
+const MAX_GATHERING_TURNS = 4;

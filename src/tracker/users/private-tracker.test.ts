@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { otherMember } from '../../../test/harness/memory-tracker.ts';
 import { EVENT_STARTED, encodeScrapeRequest } from '../../bittorrent/bep15.ts';
 import { encodeUrlData } from '../../bittorrent/bep41.ts';
@@ -124,6 +125,20 @@ describe('a private tracker', () => {
       ],
     });
     assert.deepEqual([users.ownerOf(ann.keyHash)?.id, users.ownerOf(bob.keyHash)?.id], ['bob', 'ann']);
+  });
+
+  it('gathers the announces of a few turns of the event loop in one batch, but not without end', async (t) => {
+    const { cluster } = await privateCluster(t);
+    const { groups } = cluster.instances[0].service;
+    const before = groups.proposed;
+    const proposed = [];
+    for (let turn = 0; turn < 5; turn++) {
+      groups.writer.admissionMode(0);
+      groups.sendSoon();
+      await nextTurn();
+      proposed.push(groups.proposed - before);
+    }
+    assert.deepEqual(proposed, [0, 0, 0, 1, 1]);
   });
 
   it('gives no user more than a part of a batch', async (t) => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { Random } from '../../../../sim/random.ts';
+import { COUNTER } from '../../counters.ts';
 import { ADMISSION_ALLOW } from '../../state/operations.ts';
 import { MAX_BASELINES } from '../counting/baseline.ts';
 import { hashPasskey } from '../passkeys.ts';
@@ -101,6 +102,7 @@ describe('a client', () => {
     await announce({});
     send({ event: 'stopped' });
     await cluster.pass();
+    assert.equal(cluster.instances[0].counters[COUNTER.reportsLogged], 2);
     cluster.elect(undefined);
     await cluster.pass(3_000);
     cluster.elect(cluster.instances[0]);

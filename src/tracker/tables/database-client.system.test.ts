@@ -11,7 +11,7 @@ import { LogStore } from '../../cluster/storage/log-store.ts';
 import { damagePage, smallDisk, temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { TrackerDatabase } from '../database.ts';
 import { BatchWriter, FLAG_COMPLETED, OP_ADMISSION_ADD, OP_ANNOUNCE } from '../state/operations.ts';
-import { encodeChange } from '../users/private-operations.ts';
+import { encodeChange, KIND_CHANGE } from '../users/private-operations.ts';
 import { NEW_SITE } from '../users/records.ts';
 import { ContentsReader } from './contents-reader.ts';
 import { DatabaseClient } from './database-client.ts';
@@ -83,7 +83,10 @@ describe('DatabaseClient', () => {
     const { tables, client } = await start(t, temporaryFolder());
     for (const isPrivate of [false, true, false]) {
       const site = { ...NEW_SITE, isPrivate };
-      const change = encodeChange({ site, removeUsers: [], users: [], contents: [], feedId: '0'.repeat(16) });
+      const change = encodeChange(
+        { site, removeUsers: [], users: [], contents: [], totals: [], feedId: '0'.repeat(16) },
+        KIND_CHANGE,
+      );
       const writer = new BatchWriter(4_096);
       writer.encoded(change, change.length);
       const index = await client.propose(writer.take(5_000));

@@ -56,7 +56,7 @@ Actions:
   remove-clients USER
                  remove ghosts: all present clients, or those that match --content and --peer-id
 
-Examples:
+Example:
   swarmkeeper users add alice --expires 2030-01-31
   swarmkeeper users set alice --content SHA1 --download-factor 0`;
 

@@ -124,7 +124,7 @@ static void check_response(struct http *http, struct connection *c) {
   char *body = strstr(c->response, "\r\n\r\n");
   body = body == NULL ? end : body + 4;
   if (http->options->wrong_keys) {
-    if (strstr(body, "passkey") == NULL) tally->bad_body++;
+    if (strstr(body, "invalid passkey") == NULL) tally->bad_body++;
     else tally->completed++;
     return;
   }

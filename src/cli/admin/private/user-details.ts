@@ -70,7 +70,7 @@ export async function removeClients(
   const removed = before.filter((client) => !present.has(keyOf(client))).length;
   if (json) return printJson({ event: 'changed', action: 'remove-clients', id, removed, present: present.size });
   printLine(
-    `Removed ${removed} ${removed === 1 ? 'client' : 'clients'} of ${id}, who has ${present.size} now. A running client returns with its next announce.`,
+    `Removed ${removed} ${removed === 1 ? 'client' : 'clients'} of ${id}. Still present: ${present.size}. A running client returns with its next announce.`,
   );
 }
 

@@ -28,8 +28,8 @@ export function credit(baselines: Baseline[], report: Report, gap?: Gap): Credit
   if (report.event === EVENT_STARTED) {
     followStart(baseline, report, outage);
   } else {
-    if (mayEndCopiedRun(baseline, report) && creditFormerRun(baseline, report, earned)) return earned;
-    if (mayBeOfFormerRun(baseline, report) && creditFormerRun(baseline, report, earned)) return earned;
+    const mayBeLate = mayEndCopiedRun(baseline, report) || mayBeOfFormerRun(baseline, report);
+    if (mayBeLate && creditFormerRun(baseline, report, earned)) return earned;
     followProgress(baseline, report, outage, known !== undefined && gap !== undefined && known.seenAt <= gap.from);
   }
   // The baseline may be that of a new run by now.

@@ -26,8 +26,6 @@ const PEER_LAYERS = ['base', 'disk', 'store', 'swarm', 'discovery', 'content', '
 const peerFile = (path) => `^src/peer/${path}\\.ts$`;
 /** The files that may import a type from one file of a higher layer. Each needs a change of design to go. Add none. */
 const UPWARD_TYPES = [
-  // Contents and the swarms of keys share one port, so the Download Manager passes on the links that are for no content.
-  { from: ['content/download-manager'], to: 'paths/versions/version-network' },
   // Following starts, pauses and resumes contents, and shares a path again. Only `Peer` can do that.
   { from: ['paths/following/followed-folder', 'paths/following/followings'], to: 'control/peer' },
   // An accepted offer starts a download with `Peer.get`. `Peer` also admits the other machine, and has the key of a sent content.

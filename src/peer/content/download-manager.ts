@@ -8,10 +8,10 @@ import { SentDoors } from '../base/encryption/sent-doors.ts';
 import { TlsDoors } from '../base/encryption/tls-doors.ts';
 import { unwantedFiles } from '../base/file-choice.ts';
 import { newPeerId } from '../base/new-peer-id.ts';
-import type { PeerLink, PeerListener, PeerTransport } from '../base/transport/peer-transport.ts';
+import type { PeerLink, PeerLinkEvents, PeerListener, PeerTransport } from '../base/transport/peer-transport.ts';
 import { TcpPeerTransport } from '../base/transport/tcp-peer-transport.ts';
-import { groupNotCopied, type NotCopiedGroup } from '../disk/tree/not-copied.ts';
-import type { VersionNetwork } from '../paths/versions/version-network.ts';
+import { groupNotCopied } from '../disk/tree/not-copied.ts';
+import type { NotCopied } from '../disk/tree/tree.ts';
 import type { Content } from '../store/database.ts';
 import { infoSavedAs } from '../store/known-info.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
@@ -64,6 +64,14 @@ export interface DownloadManagerOptions {
   readonly downloadRate?: number;
 }
 
+/** Swarms that use the same port as the contents, but have no content. */
+export interface OtherSwarms {
+  /** Returns what takes over an incoming link; undefined if the info-hash is unknown. */
+  accept(infoHash: Uint8Array, link: PeerLink): PeerLinkEvents | undefined;
+  /** Returns the info-hash of such a swarm, given its `hiddenInfoHash`. */
+  findInfoHash(hidden: Uint8Array): Uint8Array | undefined;
+}
+
 /** Limits in bytes per second; Infinity for no limit. */
 export interface TransferRates {
   readonly upload: number;
@@ -93,8 +101,6 @@ export class DownloadManager implements ContentHost {
   /** Encrypted connections for sent contents and their offers. */
   readonly doors: TlsDoors;
   readonly sentDoors: SentDoors<PeerContent>;
-  /** Takes the incoming links whose info-hash is no content's. */
-  versions: Pick<VersionNetwork, 'accept' | 'findInfoHash'> | undefined;
   readonly #options: DownloadManagerOptions;
   readonly #transport: PeerTransport;
   readonly #storage: Storage;
@@ -114,6 +120,7 @@ export class DownloadManager implements ContentHost {
   readonly #downloadLimiter: RateLimiter;
   readonly #timer: NodeJS.Timeout;
   readonly #stop = new AbortController();
+  #otherSwarms: OtherSwarms | undefined;
   #listener: PeerListener | undefined;
   #connecting = 0;
   #closed: Promise<void> | undefined;
@@ -130,16 +137,18 @@ export class DownloadManager implements ContentHost {
       mode: options.encryption ?? 'allow',
       findInfoHash: (hidden) => {
         const content = this.contents.getHidden(hidden);
-        if (!content) return this.versions?.findInfoHash(hidden);
+        if (!content) return this.#otherSwarms?.findInfoHash(hidden);
         const accepts = content.download?.connections.acceptsPeers || this.#searchOf(content);
         return accepts && !content.sent ? content.infoHash : undefined;
       },
     });
     this.#storage = options.storage ?? new Storage(options.dataFolder);
-    this.#storage.has = (sha1, piece) => this.download(sha1)?.have.has(piece) ?? false;
-    this.#storage.failed = (sha1, error) => this.download(sha1)?.filesFailed(error);
-    this.#storage.applied = (sha1, notCopied) => this.#applied(sha1, groupNotCopied(notCopied));
-    this.#storage.onManifest((sha1, hash) => this.download(sha1)?.manifest.replace(hash));
+    this.#storage.listen({
+      has: (sha1, piece) => this.download(sha1)?.have.has(piece) ?? false,
+      failed: (sha1, error) => this.download(sha1)?.filesFailed(error),
+      applied: (sha1, notCopied) => this.reportNotCopied(sha1, notCopied),
+      manifestSaved: (sha1, hash) => this.download(sha1)?.manifest.replace(hash),
+    });
     this.peerId = newPeerId();
     this.#uploadLimiter = new RateLimiter(options.uploadRate ?? Number.POSITIVE_INFINITY, performance.now());
     this.#downloadLimiter = new RateLimiter(options.downloadRate ?? Number.POSITIVE_INFINITY, performance.now());
@@ -148,7 +157,7 @@ export class DownloadManager implements ContentHost {
       const content = this.contents.get(formatInfoHash(infoHash));
       // A sent content needs one of its keys, and that key opens no other content.
       if (this.#proven.get(link) !== (content?.sent && content)) return undefined;
-      if (!content) return this.versions?.accept(infoHash, link);
+      if (!content) return this.#otherSwarms?.accept(infoHash, link);
       if (!this.#hasRoomFor(link)) return undefined;
       if (!content.download?.connections.acceptsPeers) return this.#searchOf(content)?.(link);
       this.contents.wake(content);
@@ -211,6 +220,11 @@ export class DownloadManager implements ContentHost {
   /** Accepts connections from peers. @throws {PeerTransportError} */
   async listen(host: string, port: number): Promise<void> {
     this.#listener = await this.#transport.listen(host, port, (link) => this.#incomingHandshakes.enter(link));
+  }
+
+  /** Passes on the incoming links whose info-hash is no content's. */
+  sharePort(swarms: OtherSwarms): void {
+    this.#otherSwarms = swarms;
   }
 
   /**
@@ -298,10 +312,11 @@ export class DownloadManager implements ContentHost {
     });
   }
 
-  #applied(sha1: string, notCopied: readonly NotCopiedGroup[]): void {
+  /** Shows and stores what the disk could not take of a content's manifest. */
+  reportNotCopied(sha1: string, notCopied: readonly NotCopied[]): void {
     const download = this.download(sha1);
     if (!download || (!download.notCopied && notCopied.length === 0)) return;
-    download.notCopied = notCopied.length > 0 ? notCopied : undefined;
+    download.notCopied = notCopied.length > 0 ? groupNotCopied(notCopied) : undefined;
     this.#storage.saveNotCopied(sha1, download.notCopied).catch((error) => download.filesFailed(error));
   }
 

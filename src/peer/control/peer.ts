@@ -192,7 +192,7 @@ export class Peer {
     const { peerId, transport } = manager;
     const member = { peerId, port: this.port, transport, identity: dataFolder, random: Math.random };
     this.versions = new VersionNetwork({ ...member, cluster: requester, neighbours });
-    manager.versions = this.versions;
+    manager.sharePort(this.versions);
     this.#publisher = places && new Publisher(places, this.versions, (warning) => this.#tell(warning));
   }
 

@@ -165,15 +165,13 @@ describe('An unfinished file', { concurrency: true }, () => {
     it(`is still uploaded, and not hashed again, after it is renamed between two calls, among ${others} others`, async (t) => {
       const more = Object.fromEntries(Array.from({ length: others }, (_, i) => [`d${i}`, 'x']));
       const copy = new TestCopy(t, { ...THREE, ...more });
-      let hashed = 0;
-      copy.storage.has = () => ++hashed > 0;
       await copy.begin();
       await copy.put();
       assert.deepEqual(await copy.read(), copy.tree.data);
       await waitFor('the end of the group', () => !copy.files().some(isOwnName));
       await sleep(LOOK_MS + 1);
       assert.deepEqual(await copy.read(), copy.tree.data);
-      assert.deepEqual([hashed, await copy.storage.finish(copy.sha1, true)], [0, []]);
+      assert.deepEqual([copy.questions, await copy.storage.finish(copy.sha1, true)], [0, []]);
     });
   }
 });

@@ -83,7 +83,17 @@ export type DownloadStorage = Pick<
 /** The bytes of a manifest that are copied in one step. */
 const COPIED_BYTES = 1024 * 1024;
 
-type ManifestListener = (sha1: string, hash: string) => void;
+/** What the storage tells those who use its contents, and asks them. */
+export interface StorageListener {
+  /** Returns whether a piece may be requested from this peer. */
+  has?(sha1: string, piece: number): boolean;
+  /** Shared files turned out to be wrong while no upload was reading them. */
+  failed?(sha1: string, error: StoreError): void;
+  /** `finish` has applied a manifest. @param notCopied what the disk could not take of it */
+  applied?(sha1: string, notCopied: readonly NotCopied[]): void;
+  /** `saveManifest` has succeeded, perhaps for the same manifest as before. */
+  manifestSaved?(sha1: string, hash: string): void;
+}
 
 type Found = Pick<OpenContent, 'have' | 'doubtful' | 'isSettled'>;
 
@@ -104,18 +114,11 @@ export class Storage {
   /** Contents with files that changed since they were sealed, by sha1. */
   readonly #changed = new Map<string, ChangedFiles>();
   readonly #idle = new IdleFiles((sha1) => this.#forgetFiles(sha1));
-  readonly #manifestListeners = new Set<ManifestListener>();
+  readonly #listeners = new Set<StorageListener>();
   /** Counts the changes that this peer has begun, or has learned of. */
   #ownChanges = 0;
   /** Time of the last write to any content. */
   #wroteMs = Number.NEGATIVE_INFINITY;
-
-  /** Returns whether a piece may be requested from this peer. */
-  has: (sha1: string, piece: number) => boolean = () => false;
-  /** Called if shared files turn out to be wrong while no upload is reading them. */
-  failed: (sha1: string, error: StoreError) => void = () => {};
-  /** Called when `finish` has applied a manifest, with what the disk could not take of it. */
-  applied: (sha1: string, notCopied: readonly NotCopied[]) => void = () => {};
 
   /**
    * @param dataFolder contains `peer.db`; both are created if they do not exist
@@ -129,6 +132,10 @@ export class Storage {
       toError: toStoreError,
     });
     this.#writing.start();
+  }
+
+  listen(listener: StorageListener): void {
+    this.#listeners.add(listener);
   }
 
   /** Starts the threads for incoming pieces ahead of time. May be called more than once. */
@@ -189,14 +196,8 @@ export class Storage {
   async saveManifest(sha1: string, bytes: Uint8Array): Promise<string> {
     const copy = bytes.length > COPIED_BYTES ? await inTurns(copyOf(bytes)) : undefined;
     const hash = await this.#writing.call('saveManifest', sha1, moving(copy, copy) ?? bytes);
-    for (const listener of this.#manifestListeners) listener(sha1, hash);
+    for (const listener of this.#listeners) listener.manifestSaved?.(sha1, hash);
     return hash;
-  }
-
-  /** Listens for each successful `saveManifest`, even of the same manifest. @returns a function that removes the listener */
-  onManifest(listener: ManifestListener): () => void {
-    this.#manifestListeners.add(listener);
-    return () => this.#manifestListeners.delete(listener);
   }
 
   /** Records which files the user does not want, by their indexes. Call `claim` before downloading more files than before. */
@@ -275,7 +276,7 @@ export class Storage {
       return changed;
     }
     this.#learn(sha1, news);
-    if (notCopied) this.applied(sha1, notCopied);
+    if (notCopied) for (const listener of this.#listeners) listener.applied?.(sha1, notCopied);
     if (news.states.size > 0) this.#wroteMs = performance.now();
     // Programs may change a file as soon as it is reported complete. Wait, so that their change gets a later time than our write.
     const waitMs = this.#wroteMs + CLOCK_TICK_MS - performance.now();
@@ -376,7 +377,7 @@ export class Storage {
     if (!files) {
       files = new ChangedFiles({
         layout: this.#layouts.get(sha1)!,
-        has: (piece) => this.has(sha1, piece),
+        has: (piece) => this.#listeners.values().some((listener) => listener.has?.(sha1, piece)),
         changed: async (places) => {
           // Close the open files first, because they may have been replaced.
           await this.#hashing.forgetFiles(sha1);
@@ -386,7 +387,9 @@ export class Storage {
         accept: (states) => this.#reading.seal(sha1, states),
         check: (piece) => this.#check(sha1, piece),
         verified: () => this.#writing.call('verified', sha1, this.#reading.sealed(sha1)),
-        failed: (error) => this.failed(sha1, error),
+        failed: (error) => {
+          for (const listener of this.#listeners) listener.failed?.(sha1, error);
+        },
         now: () => performance.now(),
         sleep: (ms, signal) => sleep(ms, undefined, { signal }),
       });

@@ -36,7 +36,7 @@ test('sharing stores the manifest, and sharing the same bytes again replaces it'
   );
 
   const heard: string[] = [];
-  storage.onManifest((sha1) => heard.push(sha1));
+  storage.listen({ manifestSaved: (sha1) => heard.push(sha1) });
   chmodSync(join(path, 'task'), 0o600);
   symlinkSync('task', join(path, 'link'));
   const { sha1, manifest } = await share();

@@ -15,7 +15,7 @@ test('a manifest is checked, replaced, kept across restarts, and removed with it
   let storage = new Storage(dataFolder);
   t.after(() => storage.close());
   const heard: string[][] = [];
-  storage.onManifest((...news) => heard.push(news));
+  storage.listen({ manifestSaved: (...news) => heard.push(news) });
   const opened = await storage.open({ ...content, manifest: manifest.bytes }, info.pieceCount);
   assert.equal(opened.manifestHash, manifestHash(manifest.bytes));
 

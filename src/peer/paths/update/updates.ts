@@ -367,7 +367,7 @@ export class Updates {
   #report(content: PeerContent, place: Place, handOver: HandOver, isFirst = false): void {
     if (!isFirst) content.update = statusAfter(place.folder, handOver, this.#places.untold.get(pathOfPlace(place)));
     this.#places.untold.delete(pathOfPlace(place));
-    this.#manager.storage.applied(content.sha1, handOver.notCopied);
+    this.#manager.reportNotCopied(content.sha1, handOver.notCopied);
   }
 
   async #placed(sha1: string): Promise<void> {

@@ -21,14 +21,15 @@ export class TestCopy {
   readonly storage = new Storage(this.dataFolder);
   /** What each `finish` that applied a manifest has reported. */
   readonly reports: (readonly NotCopied[])[] = [];
+  /** How often the storage asked for a piece, as it does before it hashes one again. */
+  questions = 0;
   #isOpen = false;
 
   constructor(t: TestContext, entries: Readonly<Record<string, TestEntry>>, folder = temporaryFolder()) {
     this.tree = testManifest(entries, { pieceLength: PIECE });
     this.sha1 = formatInfoHash(this.tree.info.infoHash);
     this.folder = folder;
-    this.storage.has = () => true;
-    this.storage.applied = (_, notCopied) => this.reports.push(notCopied);
+    this.storage.listen({ has: () => ++this.questions > 0, applied: (_, notCopied) => this.reports.push(notCopied) });
     t.after(() => this.storage.close());
   }
 

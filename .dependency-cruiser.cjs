@@ -28,8 +28,6 @@ const peerFile = (path) => `^src/peer/${path}\\.ts$`;
 const UPWARD_TYPES = [
   // Following starts, pauses and resumes contents, and shares a path again. Only `Peer` can do that.
   { from: ['paths/following/followed-folder', 'paths/following/followings'], to: 'control/peer' },
-  // An accepted offer starts a download with `Peer.get`. `Peer` also admits the other machine, and has the key of a sent content.
-  { from: ['sending/received-offers', 'sending/private/visit', 'sending/private/private-sender'], to: 'control/peer' },
 ];
 const layersAbove = (name) => PEER_LAYERS.slice(PEER_LAYERS.indexOf(name) + 1).map((each) => layer(`peer/${each}`));
 const peerRules = [

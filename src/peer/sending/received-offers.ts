@@ -4,7 +4,6 @@ import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
 import { requireAsOffered } from '../content/offered-as.ts';
 import type { PeerContent } from '../content/peer-content.ts';
-import type { Peer } from '../control/peer.ts';
 import type { Meeting } from './meeting.ts';
 import type { OfferPlace } from './offer-datagrams.ts';
 import { OfferError } from './offer-error.ts';
@@ -12,6 +11,7 @@ import { type Machine, OfferListener } from './offer-listener.ts';
 import { type Offer, offeredAs, type Report, TOKEN_BYTES } from './offer-messages.ts';
 import type { PrivateWay } from './private-way.ts';
 import { checkAgain, NOTHING, type Progress, progressOf, replacedBy } from './received-content.ts';
+import type { SendingPeer } from './sending-peer.ts';
 import { answersTo, isAddress } from './targets.ts';
 
 /** Offers without a key may come from anybody. This many wait for the user: enough for a room in which everybody sends a file. */
@@ -28,7 +28,7 @@ const LEAST_REPORT_GAP_MS = 300;
 const DIRECT_MS = 2_500;
 
 export interface ReceivedOffersOptions {
-  readonly peer: Pick<Peer, 'get' | 'content' | 'port'>;
+  readonly peer: Pick<SendingPeer, 'get' | 'content' | 'port'>;
   readonly place: OfferPlace;
   /** The key for sending. The peer accepts offers from others that have it without asking the user. */
   readonly key: MemberKey | null;

@@ -2,7 +2,6 @@ import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { boundByDescriptors } from '../../../net/descriptor-limit.ts';
 import { SilentConnections } from '../../../net/tcp/silent-connections.ts';
-import type { TlsDoors } from '../../base/encryption/tls-doors.ts';
 import { PeerTransportError } from '../../base/transport/peer-transport.ts';
 import type { Offer } from '../offer-messages.ts';
 import { Channel, channelKey } from './channel.ts';
@@ -14,13 +13,9 @@ const MAX_FOLLOWED = boundByDescriptors(1_000, 1 / 4);
 /** The sender repeats its offer every second. After a silence, its next invitation opens a new channel. */
 const SILENCE_MS = 10_000;
 
-export interface PrivateReceiverOptions extends VisitOptions {
-  readonly peer: VisitOptions['peer'] & { readonly doors: TlsDoors; readonly port: number };
-}
-
 /** Follows the invitations that name this machine: opens a channel to each sender, and passes on the offers that arrive there. */
 export class PrivateReceiver {
-  readonly #options: PrivateReceiverOptions;
+  readonly #options: VisitOptions;
   readonly #followed = new SilentConnections<AbortController>(
     { total: MAX_FOLLOWED, perSource: MAX_FOLLOWED },
     (stop) => stop.abort(),
@@ -30,7 +25,7 @@ export class PrivateReceiver {
   readonly #answered = new Set<string>();
   readonly #pairings = new Pairings();
 
-  constructor(options: PrivateReceiverOptions) {
+  constructor(options: VisitOptions) {
     this.#options = options;
   }
 

@@ -7,9 +7,9 @@ import { SilentConnections } from '../../../net/tcp/silent-connections.ts';
 import type { Access } from '../../base/encryption/sent-doors.ts';
 import type { TlsKey } from '../../base/encryption/tls-doors.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
-import type { Peer } from '../../control/peer.ts';
 import { decodeMessage, encodeMessage, type Offer, type Report } from '../offer-messages.ts';
 import type { PrivateCarrier } from '../private-way.ts';
+import type { SendingPeer } from '../sending-peer.ts';
 import { sentAs } from '../targets.ts';
 import { Channel, channelKey } from './channel.ts';
 import { MAX_PEERS_TOLD, NONCE_BYTES } from './channel-messages.ts';
@@ -32,7 +32,7 @@ export interface CodeQuestion {
 }
 
 export interface PrivateSenderOptions {
-  readonly peer: Pick<Peer, 'doors' | 'sentDoors' | 'admit' | 'signerOf'>;
+  readonly peer: SendingPeer;
   /** The key for sending. Without one, each channel has a short code. */
   readonly key: MemberKey | null;
   /** A complete content with `sent`. */

@@ -9,11 +9,11 @@ import type { TlsKey } from '../../base/encryption/tls-doors.ts';
 import { mayTellOf } from '../../base/named-by-strangers.ts';
 import { parseVersion, succession, type Version } from '../../base/versions/version.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
-import type { Peer } from '../../control/peer.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
 import { OfferError } from '../offer-error.ts';
 import { decodeMessage, encodeMessage, type Message, type Offer, offeredAs, type Report } from '../offer-messages.ts';
 import type { PrivateWay } from '../private-way.ts';
+import type { SendingPeer } from '../sending-peer.ts';
 import type { Channel } from './channel.ts';
 import { ChannelError, type Terms } from './channel-messages.ts';
 import { hasSignedChannel, keyOfPass, keyOfSecret, proofOfKey, provesKey } from './proofs.ts';
@@ -25,8 +25,8 @@ const MAX_SENDER_CHARACTERS = 50;
 const mirrors = new WeakMap<PeerContent, Place>();
 
 export interface VisitOptions {
-  readonly peer: Pick<Peer, 'sentDoors' | 'admit' | 'content' | 'contents' | 'updates'>;
-  readonly get: Peer['get'];
+  readonly peer: SendingPeer;
+  readonly get: SendingPeer['get'];
   /** The key for sending. Without one, each channel has a short code. */
   readonly key: MemberKey | null;
   /** The default download folder, an absolute path. */

@@ -1,0 +1,21 @@
+import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
+import type { SigningKey } from '../../runtime/ed25519.ts';
+import type { SentDoors } from '../base/encryption/sent-doors.ts';
+import type { TlsDoors } from '../base/encryption/tls-doors.ts';
+import type { GetOptions } from '../content/get-options.ts';
+import type { PeerContent } from '../content/peer-content.ts';
+import type { WantedContent } from '../content/wanted-content.ts';
+import type { Updates } from '../paths/update/updates.ts';
+
+/** The part of a peer that sends and receives contents. `Peer` implements and documents it. */
+export interface SendingPeer {
+  readonly port: number;
+  readonly contents: readonly PeerContent[];
+  readonly doors: TlsDoors;
+  readonly sentDoors: SentDoors<PeerContent>;
+  readonly updates: Pick<Updates, 'start' | 'cancel'>;
+  content(sha1: string): PeerContent | undefined;
+  get(wanted: WantedContent, options: GetOptions): Promise<PeerContent>;
+  admit(endpoint: PeerEndpoint): void;
+  signerOf(content: PeerContent): SigningKey | undefined;
+}

@@ -10,7 +10,7 @@
  *   load http     --port N      registered peers announce again over HTTP, one connection each
  *
  * Every phase prints one JSON object. Exit codes: 0 if all went well, 1 if an answer was wrong or missing, 2 for wrong usage.
- * load/population.h defines the peers; load/lane.h sends announces and checks replies.
+ * load/population.h defines the peers; load/sender.h sends announces and checks replies.
  */
 #include <arpa/inet.h>
 #include <getopt.h>
@@ -18,7 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "load/lane.h"
+#include "load/sender.h"
 #include "load/phases.h"
 
 enum {

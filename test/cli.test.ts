@@ -101,7 +101,7 @@ test('wrong usage exits with 2 and says what is wrong', async () => {
   ];
   // If all ran at the same time, a busy machine could need more than a minute for each of them.
   const waiting = cases.values();
-  const lane = async () => {
+  const worker = async () => {
     for (const [args, message] of waiting) {
       const { code, stdout, stderr } = await runSwarmkeeper(args.replace(/ |$/, ' --json ').trim().split(' '));
       assert.equal(code, 2, args);
@@ -112,7 +112,7 @@ test('wrong usage exits with 2 and says what is wrong', async () => {
       if (!args.startsWith('-')) assert.match(text, message, args);
     }
   };
-  await Promise.all(Array.from({ length: availableParallelism() }, lane));
+  await Promise.all(Array.from({ length: availableParallelism() }, worker));
 });
 
 test('without a command, the program prints its help and exits with 2', async () => {

@@ -9,7 +9,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { type Program, startProgram } from '../program.ts';
 import { announced } from '../transfer/events.ts';
 
-export interface Place {
+export interface PeerSettings {
   /** The peer's data folder. */
   readonly home: string;
   readonly trackerPort: number;
@@ -25,16 +25,16 @@ export interface RunningPeer {
 export interface ContentsSystem {
   readonly name: string;
   /** Starts a peer with the contents of its earlier runs. Resolves when it takes commands. */
-  start(place: Place, files?: readonly string[]): Promise<RunningPeer>;
+  start(place: PeerSettings, files?: readonly string[]): Promise<RunningPeer>;
   /** Starts one program that downloads all these contents. */
-  get?(place: Place, sha1s: readonly string[], folder: string): Promise<Program<{ done: Promise<void> }>>;
+  get?(place: PeerSettings, sha1s: readonly string[], folder: string): Promise<Program<{ done: Promise<void> }>>;
 }
 
 const BUSY = 429;
 const BUSY_WAIT_MS = 1_000;
 
 export function swarmkeeper(launcher: string): ContentsSystem {
-  const options = ({ home, trackerPort }: Place) => [
+  const options = ({ home, trackerPort }: PeerSettings) => [
     ...['--data', home, '--tracker', `127.0.0.1:${trackerPort}`],
     ...['--host', '127.0.0.1', '--interface', '127.0.0.1', '--json'],
   ];
@@ -65,7 +65,7 @@ export function swarmkeeper(launcher: string): ContentsSystem {
 }
 
 /** Debian's package of the bindings is made for this Python. */
-const python = ({ home, trackerPort }: Place) =>
+const python = ({ home, trackerPort }: PeerSettings) =>
   [
     '/usr/bin/python3',
     join(import.meta.dirname, 'libtorrent-peer.py'),

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { processSeconds } from '../cpu-use.ts';
 import { announcedPort, type Program, startProgram } from '../program.ts';
-import type { ContentsSystem, Place, RunningPeer } from './systems.ts';
+import type { ContentsSystem, PeerSettings, RunningPeer } from './systems.ts';
 
 const LAUNCHER = join(import.meta.dirname, '..', '..', 'bin', 'swarmkeeper');
 const SMALL_BYTES = 1_000;
@@ -98,7 +98,7 @@ async function withPeer<Result>(
   system: ContentsSystem,
   home: string,
   files: readonly string[],
-  use: (peer: RunningPeer, listed: (seeders: number) => Promise<void>, place: Place) => Promise<Result>,
+  use: (peer: RunningPeer, listed: (seeders: number) => Promise<void>, place: PeerSettings) => Promise<Result>,
 ): Promise<Result> {
   const where = ['--host', '127.0.0.1', '--port', '0', '--data', mkdtempSync(`${home}-tracker-`)];
   const command = [LAUNCHER, 'tracker', '--json', ...where, '--cluster', `bench-${process.pid}`] as const;
@@ -115,7 +115,7 @@ async function withPeer<Result>(
   }
 }
 
-async function untilListed({ trackerPort }: Place, seeders: number): Promise<void> {
+async function untilListed({ trackerPort }: PeerSettings, seeders: number): Promise<void> {
   for (;;) {
     const metrics = await (await fetch(`http://127.0.0.1:${trackerPort}/metrics`)).text();
     if (Number(/^swarmkeeper_seeders\S* (\d+)/m.exec(metrics)?.[1]) >= seeders) return;

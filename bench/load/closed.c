@@ -9,7 +9,7 @@
 #include <stdio.h>
 
 #include "cpu.h"
-#include "lane.h"
+#include "sender.h"
 #include "phases.h"
 #include "report.h"
 
@@ -18,7 +18,7 @@ enum {
   TIMEOUT_CHECK_NS = 10 * 1000 * 1000,
   STALLED_SECONDS = 15, /* arrivals give up when nothing was acknowledged for this long */
   MAX_SLICES = 4096,
-  FIRST_BURST = 4,      /* announces a lane starts with; then two for each reply until all slots are in use */
+  FIRST_BURST = 4,      /* announces a sender starts with; then two for each reply until all slots are in use */
 };
 
 /* Acknowledgements in each slice of a measurement, for what happens in the middle of one. */
@@ -33,8 +33,8 @@ struct slices {
 struct loop {
   struct announcer announcer;
   uint64_t positions;
-  uint64_t next_position[MAX_SOURCES]; /* arrivals: progress of each lane */
-  uint64_t random[MAX_SOURCES];        /* steady: one generator a lane */
+  uint64_t next_position[MAX_SOURCES]; /* arrivals: progress of each sender */
+  uint64_t random[MAX_SOURCES];        /* steady: one generator a sender */
   struct server_ticks server;          /* when the measurement began */
   uint64_t own_cpu_ns;                 /* the same */
   uint64_t idle_ns;                    /* spent with nothing to receive */
@@ -42,10 +42,10 @@ struct loop {
   struct slices slices;
 };
 
-static bool next_arrival(struct loop *loop, const struct lane *lane, struct peer *peer) {
-  uint64_t *position = &loop->next_position[lane->source];
+static bool next_arrival(struct loop *loop, const struct sender *sender, struct peer *peer) {
+  uint64_t *position = &loop->next_position[sender->source];
   while (*position < loop->positions) {
-    if (population_at(loop->announcer.population, lane->source, (*position)++, peer)) return true;
+    if (population_at(loop->announcer.population, sender->source, (*position)++, peer)) return true;
   }
   return false;
 }
@@ -54,25 +54,25 @@ static bool next_arrival(struct loop *loop, const struct lane *lane, struct peer
  * Start with a small burst and grow. Filling every slot at the same time would overflow a receive buffer of the kernel's default
  * size, and most slots would wait for their timeouts.
  */
-static void refill(struct loop *loop, struct lane *lane, uint32_t at_most, uint64_t now) {
+static void refill(struct loop *loop, struct sender *sender, uint32_t at_most, uint64_t now) {
   struct announcer *a = &loop->announcer;
-  for (; lane->free_count > 0 && at_most > 0; at_most--) {
+  for (; sender->free_count > 0 && at_most > 0; at_most--) {
     struct peer peer;
-    if (!a->arriving) peer = population_pick(a->population, lane->source, loop->positions, &loop->random[lane->source]);
-    else if (!next_arrival(loop, lane, &peer)) break;
-    lane_announce(a, lane, peer, now, now);
+    if (!a->arriving) peer = population_pick(a->population, sender->source, loop->positions, &loop->random[sender->source]);
+    else if (!next_arrival(loop, sender, &peer)) break;
+    sender_announce(a, sender, peer, now, now);
   }
-  lane_flush(a, lane);
+  sender_flush(a, sender);
 }
 
 static void sleep_until_readable(const struct announcer *a) {
   struct pollfd readable[MAX_SOURCES];
-  for (uint32_t i = 0; i < a->options->sources; i++) readable[i] = (struct pollfd){a->lanes[i].fd, POLLIN, 0};
+  for (uint32_t i = 0; i < a->options->sources; i++) readable[i] = (struct pollfd){a->senders[i].fd, POLLIN, 0};
   poll(readable, a->options->sources, POLL_MS);
 }
 
 /*
- * One pass over all lanes. Returns the time after it.
+ * One pass over all senders. Returns the time after it.
  *
  * A pass takes at least turn_us. Waiting a little lets replies gather into batches, which keeps this program cheap, and it is short
  * enough that the server never runs out of requests. It spins by default: waking a sleeping process would be charged to the server
@@ -83,8 +83,8 @@ static uint64_t turn(struct loop *loop, uint64_t now) {
   const struct options *options = a->options;
   int received = 0;
   for (uint32_t i = 0; i < options->sources; i++) {
-    int count = lane_receive(a, &a->lanes[i], NULL, NULL);
-    if (count > 0) refill(loop, &a->lanes[i], 2 * (uint32_t)count, now);
+    int count = sender_receive(a, &a->senders[i], NULL, NULL);
+    if (count > 0) refill(loop, &a->senders[i], 2 * (uint32_t)count, now);
     received += count;
   }
   uint64_t worked = now_nanoseconds(), after = worked;
@@ -97,7 +97,7 @@ static uint64_t turn(struct loop *loop, uint64_t now) {
   loop->idle_ns += after - (received == 0 ? now : worked);
   if (after > loop->next_timeout_check_ns) {
     loop->next_timeout_check_ns = after + TIMEOUT_CHECK_NS;
-    for (uint32_t i = 0; i < options->sources; i++) lane_check_timeouts(a, &a->lanes[i], after);
+    for (uint32_t i = 0; i < options->sources; i++) sender_check_timeouts(a, &a->senders[i], after);
   }
   return after;
 }
@@ -108,7 +108,7 @@ static uint64_t start(struct loop *loop, const struct options *options, const st
   loop->positions = population_positions(population);
   for (uint32_t i = 0; i < options->sources; i++) loop->random[i] = 0x5eed + i;
   uint64_t now = now_nanoseconds();
-  for (uint32_t i = 0; i < options->sources; i++) refill(loop, &a->lanes[i], FIRST_BURST, now);
+  for (uint32_t i = 0; i < options->sources; i++) refill(loop, &a->senders[i], FIRST_BURST, now);
   return now;
 }
 

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "cpu.h"
-#include "lane.h"
+#include "sender.h"
 #include "phases.h"
 #include "report.h"
 

@@ -20,7 +20,7 @@ struct options {
   double warmup_seconds;
   double rate; /* announces/s, phase "rate" */
   double timeout_ms;
-  uint64_t turn_ns; /* UDP closed loops: minimum duration of a pass over all lanes */
+  uint64_t turn_ns; /* UDP closed loops: minimum duration of a pass over all senders */
   uint64_t slice_ns;   /* steady: also count acknowledgements per slice of this length; 0: do not */
   uint32_t server_cpu; /* the server's core, whose load is reported */
   uint32_t server_pid; /* 0: unknown */

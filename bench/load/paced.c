@@ -6,12 +6,12 @@
  * up, the schedule is moved by the same time, so the server is neither blamed for it nor flooded afterwards.
  */
 #include "cpu.h"
-#include "lane.h"
+#include "sender.h"
 #include "phases.h"
 #include "report.h"
 
 enum {
-  SLOTS_PER_LANE = 4096,
+  SLOTS_PER_SENDER = 4096,
   DRAIN_NS = 1000 * 1000 * 1000, /* how long to wait for missing replies after the last announce */
   TIMEOUT_CHECK_NS = 10 * 1000 * 1000,
   OWN_PAUSE_NS = 1000 * 1000, /* a pass never waits, so a longer one means that other programs used the core */
@@ -71,24 +71,24 @@ static uint64_t due_ns(const struct schedule *s) {
   return s->began_ns + (uint64_t)((double)s->issued * s->interval_ns);
 }
 
-/* Sends all announces that are due, lane by lane. Without a free slot, an announce stays due. */
+/* Sends all announces that are due, sender by sender. Without a free slot, an announce stays due. */
 static void send_due(struct announcer *a, struct schedule *s, uint64_t positions, uint64_t *random, uint64_t now) {
   while (s->issued < s->wanted && due_ns(s) <= now) {
-    struct lane *lane = &a->lanes[s->issued % a->options->sources];
-    if (lane->free_count == 0) break;
-    struct peer peer = population_pick(a->population, lane->source, positions, random);
-    lane_announce(a, lane, peer, due_ns(s), now);
+    struct sender *sender = &a->senders[s->issued % a->options->sources];
+    if (sender->free_count == 0) break;
+    struct peer peer = population_pick(a->population, sender->source, positions, random);
+    sender_announce(a, sender, peer, due_ns(s), now);
     s->issued++;
   }
-  for (uint32_t i = 0; i < a->options->sources; i++) lane_flush(a, &a->lanes[i]);
+  for (uint32_t i = 0; i < a->options->sources; i++) sender_flush(a, &a->senders[i]);
 }
 
 /* Announces that were never answered, or never left, have waited at least until now. */
 static void record_unanswered(const struct announcer *a, struct schedule *s, struct histogram *h, uint64_t now) {
   for (uint32_t i = 0; i < a->options->sources; i++) {
-    const struct lane *lane = &a->lanes[i];
-    for (uint32_t j = 0; j < lane->slot_count; j++)
-      if (lane->slots[j].transaction != 0) record(h, now - lane->slots[j].due_ns);
+    const struct sender *sender = &a->senders[i];
+    for (uint32_t j = 0; j < sender->slot_count; j++)
+      if (sender->slots[j].transaction != 0) record(h, now - sender->slots[j].due_ns);
   }
   for (; s->issued < s->wanted; s->issued++) record(h, now > due_ns(s) ? now - due_ns(s) : 0);
 }
@@ -96,7 +96,7 @@ static void record_unanswered(const struct announcer *a, struct schedule *s, str
 int run_paced(const struct options *options, const struct population *population) {
   static struct announcer a = {.everyone_registered = true};
   static struct histogram histogram;
-  announcer_open(&a, options, population, SLOTS_PER_LANE);
+  announcer_open(&a, options, population, SLOTS_PER_SENDER);
   uint64_t positions = population_positions(population);
   uint64_t random = 0x5eed;
   struct schedule schedule = {.interval_ns = 1e9 / options->rate,
@@ -108,7 +108,7 @@ int run_paced(const struct options *options, const struct population *population
   uint64_t give_up = now + (uint64_t)(options->seconds * 1e9) + DRAIN_NS;
   while (a.tally.acknowledged < schedule.wanted && now < give_up) {
     send_due(&a, &schedule, positions, &random, now);
-    for (uint32_t i = 0; i < options->sources; i++) lane_receive(&a, &a.lanes[i], record_reply, &histogram);
+    for (uint32_t i = 0; i < options->sources; i++) sender_receive(&a, &a.senders[i], record_reply, &histogram);
     uint64_t before = now;
     now = now_nanoseconds();
     if (now - before > OWN_PAUSE_NS) {
@@ -117,7 +117,7 @@ int run_paced(const struct options *options, const struct population *population
     }
     if (now < next_check) continue;
     next_check = now + TIMEOUT_CHECK_NS;
-    for (uint32_t i = 0; i < options->sources; i++) lane_check_timeouts(&a, &a.lanes[i], now);
+    for (uint32_t i = 0; i < options->sources; i++) sender_check_timeouts(&a, &a.senders[i], now);
   }
   own_cpu_ns = own_cpu_nanoseconds() - own_cpu_ns;
   uint64_t unanswered = schedule.wanted - a.tally.acknowledged;

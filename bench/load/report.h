@@ -2,7 +2,7 @@
 #ifndef REPORT_H
 #define REPORT_H
 
-#include "lane.h"
+#include "sender.h"
 
 void report_begin(const char *phase);
 void report_number(const char *name, double value);

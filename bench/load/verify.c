@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "lane.h"
+#include "sender.h"
 #include "phases.h"
 #include "report.h"
 

@@ -59,7 +59,7 @@ struct size {
 };
 
 /* One socket sends for all sources of an IP version. */
-struct lane {
+struct sender {
   int fd, queued;
   struct sockaddr_in6 server;
   struct mmsghdr messages[BATCH];
@@ -72,7 +72,7 @@ static bool is_dual, is_echo;
 static struct peer *peers;
 static struct size *sizes;
 static struct source sources[SOURCES];
-static struct lane lanes[2];
+static struct sender senders[2];
 static enum phase phase;
 static double now, end;
 static uint32_t in_flight;
@@ -127,43 +127,43 @@ static uint32_t get32(const uint8_t *from) {
 
 static bool has_ipv6(uint32_t s) { return is_dual && s >= SOURCES_4; }
 
-static void open_lane(struct lane *lane, bool ipv6, uint16_t port) {
-  lane->fd = socket(ipv6 ? AF_INET6 : AF_INET, SOCK_DGRAM, 0);
-  if (lane->fd < 0) fail("clients: socket");
+static void open_sender(struct sender *sender, bool ipv6, uint16_t port) {
+  sender->fd = socket(ipv6 ? AF_INET6 : AF_INET, SOCK_DGRAM, 0);
+  if (sender->fd < 0) fail("clients: socket");
   int bytes = BUFFER_BYTES, on = 1;
-  if (setsockopt(lane->fd, SOL_SOCKET, SO_RCVBUFFORCE, &bytes, sizeof bytes) < 0) fail("clients: SO_RCVBUFFORCE");
-  setsockopt(lane->fd, IPPROTO_IP, IP_FREEBIND, &on, sizeof on);
+  if (setsockopt(sender->fd, SOL_SOCKET, SO_RCVBUFFORCE, &bytes, sizeof bytes) < 0) fail("clients: SO_RCVBUFFORCE");
+  setsockopt(sender->fd, IPPROTO_IP, IP_FREEBIND, &on, sizeof on);
   struct sockaddr_in server = {.sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-  lane->server = (struct sockaddr_in6){.sin6_family = AF_INET6, .sin6_port = htons(port), .sin6_addr = in6addr_loopback};
-  if (!ipv6) memcpy(&lane->server, &server, sizeof server);
+  sender->server = (struct sockaddr_in6){.sin6_family = AF_INET6, .sin6_port = htons(port), .sin6_addr = in6addr_loopback};
+  if (!ipv6) memcpy(&sender->server, &server, sizeof server);
   size_t info = ipv6 ? sizeof(struct in6_pktinfo) : sizeof(struct in_pktinfo);
   for (int i = 0; i < BATCH; i++) {
-    lane->messages[i].msg_hdr = (struct msghdr){.msg_name = &lane->server,
-                                                .msg_namelen = ipv6 ? sizeof lane->server : sizeof server,
-                                                .msg_iov = &lane->vectors[i],
+    sender->messages[i].msg_hdr = (struct msghdr){.msg_name = &sender->server,
+                                                .msg_namelen = ipv6 ? sizeof sender->server : sizeof server,
+                                                .msg_iov = &sender->vectors[i],
                                                 .msg_iovlen = 1,
-                                                .msg_control = lane->controls[i],
+                                                .msg_control = sender->controls[i],
                                                 .msg_controllen = CMSG_SPACE(info)};
-    *(struct cmsghdr *)lane->controls[i] = (struct cmsghdr){.cmsg_len = CMSG_LEN(info),
+    *(struct cmsghdr *)sender->controls[i] = (struct cmsghdr){.cmsg_len = CMSG_LEN(info),
                                                             .cmsg_level = ipv6 ? IPPROTO_IPV6 : IPPROTO_IP,
                                                             .cmsg_type = ipv6 ? IPV6_PKTINFO : IP_PKTINFO};
   }
 }
 
-static void flush(struct lane *lane) {
-  for (int sent = 0; sent < lane->queued;) {
-    int count = sendmmsg(lane->fd, lane->messages + sent, (unsigned)(lane->queued - sent), 0);
+static void flush(struct sender *sender) {
+  for (int sent = 0; sent < sender->queued;) {
+    int count = sendmmsg(sender->fd, sender->messages + sent, (unsigned)(sender->queued - sent), 0);
     if (count < 0) fail("clients: sendmmsg");
     sent += count;
   }
-  lane->queued = 0;
+  sender->queued = 0;
 }
 
 /* Sends the request of a source from its address: 198.18.x.y, or one in a /48 network of its own. */
 static void transmit(uint32_t s) {
-  struct lane *lane = &lanes[has_ipv6(s)];
-  int i = lane->queued++;
-  uint8_t *info = CMSG_DATA((struct cmsghdr *)lane->controls[i]);
+  struct sender *sender = &senders[has_ipv6(s)];
+  int i = sender->queued++;
+  uint8_t *info = CMSG_DATA((struct cmsghdr *)sender->controls[i]);
   if (has_ipv6(s)) {
     put32(info, 0x20010db8);
     put32(info + 4, s << 16);
@@ -171,9 +171,9 @@ static void transmit(uint32_t s) {
   } else {
     ((struct in_pktinfo *)info)->ipi_spec_dst.s_addr = htonl(0xC6120001 + s * 5);
   }
-  lane->vectors[i] = (struct iovec){sources[s].request, (size_t)sources[s].length};
+  sender->vectors[i] = (struct iovec){sources[s].request, (size_t)sources[s].length};
   sources[s].sent_at = now;
-  if (lane->queued == BATCH) flush(lane);
+  if (sender->queued == BATCH) flush(sender);
 }
 
 static void begin(uint32_t s, int action, int length) {
@@ -303,7 +303,7 @@ static void take(const uint8_t *reply, uint32_t length) {
   advance(s);
 }
 
-static int receive(struct lane *lane) {
+static int receive(struct sender *sender) {
   static uint8_t replies[BATCH][DATAGRAM_BYTES];
   static struct iovec vectors[BATCH];
   static struct mmsghdr messages[BATCH];
@@ -313,9 +313,9 @@ static int receive(struct lane *lane) {
       messages[i].msg_hdr = (struct msghdr){.msg_iov = &vectors[i], .msg_iovlen = 1};
     }
   }
-  int count = recvmmsg(lane->fd, messages, BATCH, MSG_DONTWAIT, NULL);
+  int count = recvmmsg(sender->fd, messages, BATCH, MSG_DONTWAIT, NULL);
   for (int i = 0; i < count; i++) take(replies[i], messages[i].msg_len);
-  flush(lane);
+  flush(sender);
   return count < 0 ? 0 : count;
 }
 
@@ -341,9 +341,9 @@ static void run(double duration) {
   for (uint32_t s = 0; s < SOURCES; s++) sources[s].step = 0;
   for (uint32_t s = 0; s < SOURCES; s++) advance(s);
   for (uint32_t round = 0; in_flight > 0 && now - heard_at < GIVE_UP_SECONDS; round++) {
-    /* While both lanes have replies waiting, this keeps IPv6 at a fifth of the requests. */
-    int count = receive(&lanes[0]);
-    if (is_dual && (round % 4 == 0 || count < BATCH)) count += receive(&lanes[1]);
+    /* While both senders have replies waiting, this keeps IPv6 at a fifth of the requests. */
+    int count = receive(&senders[0]);
+    if (is_dual && (round % 4 == 0 || count < BATCH)) count += receive(&senders[1]);
     now = seconds();
     if (count > 0) heard_at = now;
     if (count < BATCH / 4) {
@@ -389,7 +389,7 @@ int main(int argc, char **argv) {
   for (int i = 0; i < 2; i++) found[i] = calloc(contents, sizeof *sizes);
   if (!peers || !sizes || !found[0] || !found[1]) fail("clients: calloc");
   for (uint32_t s = 0; s < SOURCES; s++) sources[s] = (struct source){.gone = NOBODY, .connected_at = -CONNECTION_SECONDS};
-  for (int i = 0; i <= is_dual; i++) open_lane(&lanes[i], i, (uint16_t)atoi(argv[1]));
+  for (int i = 0; i <= is_dual; i++) open_sender(&senders[i], i, (uint16_t)atoi(argv[1]));
   char line[64];
   while (fgets(line, sizeof line, stdin) != NULL) {
     const char *duration = strchr(line, ' ');

@@ -5,7 +5,7 @@ import { encode } from '../../src/bittorrent/bencode.ts';
 
 const INTERVAL_S = 1800;
 
-export interface PeerPlace {
+export interface PeerAddress {
   readonly host: string;
   readonly port: number;
 }
@@ -17,8 +17,8 @@ export interface PeerPlace {
 export class BenchTracker {
   readonly url: string;
   readonly #close: () => Promise<unknown>;
-  #places: readonly PeerPlace[] = [];
-  readonly #there = new Set<PeerPlace>();
+  #addresses: readonly PeerAddress[] = [];
+  readonly #there = new Set<PeerAddress>();
   readonly #announced = new EventEmitter();
   /** Resolves when announces may be answered. */
   #opened: Promise<void> = Promise.resolve();
@@ -47,8 +47,8 @@ export class BenchTracker {
   }
 
   /** Forgets all announces and expects these peers from now on. */
-  expect(places: readonly PeerPlace[]): void {
-    this.#places = places;
+  expect(addresses: readonly PeerAddress[]): void {
+    this.#addresses = addresses;
     this.#there.clear();
   }
 
@@ -60,8 +60,8 @@ export class BenchTracker {
   }
 
   /** Resolves when this peer has announced. */
-  async knows(place: PeerPlace): Promise<void> {
-    while (!this.#there.has(place)) await once(this.#announced, 'announced');
+  async knows(address: PeerAddress): Promise<void> {
+    while (!this.#there.has(address)) await once(this.#announced, 'announced');
   }
 
   async close(): Promise<void> {
@@ -70,14 +70,14 @@ export class BenchTracker {
 
   #record(url: string): void {
     const port = portIn(url);
-    const asker = this.#places.find((place) => place.port === port);
+    const asker = this.#addresses.find((address) => address.port === port);
     if (asker && /[?&]event=stopped/.test(url)) this.#there.delete(asker);
     else if (asker) this.#there.add(asker);
     this.#announced.emit('announced');
   }
 
   #answer(url: string): Uint8Array {
-    const others = [...this.#there].filter((place) => place.port !== portIn(url));
+    const others = [...this.#there].filter((address) => address.port !== portIn(url));
     const peers = others.flatMap(({ host, port }) => [...host.split('.').map(Number), port >> 8, port & 255]);
     return encode({ interval: INTERVAL_S, peers: Uint8Array.from(peers) });
   }

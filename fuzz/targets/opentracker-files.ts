@@ -3,7 +3,7 @@ import { parseInfoHash } from '../../src/bittorrent/info-hash.ts';
 import { CommandError } from '../../src/cli/command-error.ts';
 import { parseOpentrackerConfig } from '../../src/cli/instance/opentracker/opentracker-config.ts';
 import { parseStateDump } from '../../src/cli/instance/opentracker/state-dump.ts';
-import { clientPlaces } from '../../src/cli/options/option-values.ts';
+import { listenAddresses } from '../../src/cli/options/option-values.ts';
 import { decodeUserText } from '../../src/runtime/user-text.ts';
 import { MAX_DOWNLOADS } from '../../src/tracker/state/download-counts.ts';
 import { anyHost, anyList, anyNumber, anyText, exactBytes } from '../odd-values.ts';
@@ -31,6 +31,6 @@ export const opentrackerFiles: Target = {
       assert.ok(Number.isInteger(downloads) && downloads >= 0 && downloads <= MAX_DOWNLOADS);
     }
     const { options } = parseOpentrackerConfig(text, 'opentracker.conf');
-    for (const place of options.get('listen')?.values ?? []) assert.equal(clientPlaces(place, undefined).length, 1);
+    for (const place of options.get('listen')?.values ?? []) assert.equal(listenAddresses(place, undefined).length, 1);
   },
 };

@@ -22,7 +22,7 @@ const PARSERS: readonly ((value: string) => unknown)[] = [
   values.logLevel,
   values.statsPath,
   values.webAddress,
-  (value) => values.clientPlaces(value, undefined),
+  (value) => values.listenAddresses(value, undefined),
   (value) => values.publicAddresses(value, undefined),
   (value) => values.hostAddresses(value, undefined),
   (value) => values.interfaceAddresses(value, undefined),

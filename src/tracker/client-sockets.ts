@@ -7,7 +7,7 @@ import type { TcpAcceptor } from '../net/tcp/tcp-acceptor.ts';
 import { openUdpSocket } from '../net/udp/open-udp-socket.ts';
 import { type Closable, type OpenFailure, SocketSet, SPARE_ADDRESSES } from '../net/udp/socket-set.ts';
 import { SocketError, type UdpSocket } from '../net/udp/udp-socket.ts';
-import { placeOfKey } from './client-place.ts';
+import { addressOfKey } from './listen-address.ts';
 import type { MulticastGroup } from './tracker.ts';
 
 /** Starts to answer on each kind of socket. The result is closed just before the socket. */
@@ -37,10 +37,10 @@ export class ClientSockets {
   readonly #group: MulticastGroup | undefined;
   readonly #frontEnds: FrontEnds;
   readonly #own: SocketSet<ServedUdp>;
-  /** Sockets for a single protocol at other places. The keys are those of `keyOfPlace`. */
+  /** Sockets for a single protocol at other addresses. The keys are those of `keyOfAddress`. */
   readonly #moreUdp = new SocketSet((key) => this.#openUdp(key), { most: MOST_MORE });
   readonly #moreTcp = new SocketSet((key) => this.#openTcp(key), { most: MOST_MORE });
-  /** The keys are those of `#sharedPlaces`. */
+  /** The keys are those of `#sharedBindings`. */
   readonly #shared = new SocketSet((key) => this.#openShared(key));
   #unsentByClosed = 0;
 
@@ -49,14 +49,14 @@ export class ClientSockets {
    * @throws {SocketError} if a socket cannot be opened
    */
   static async open(
-    { hosts, port, group, hasMorePlaces = false }: ClientSocketsOptions,
+    { hosts, port, group, hasMoreAddresses = false }: ClientSocketsOptions,
     frontEnds: FrontEnds,
   ): Promise<ClientSockets> {
     for (let attempt = 1; ; attempt++) {
-      const sockets = new ClientSockets(port, group, frontEnds, MOST_ADDRESSES - (hasMorePlaces ? MOST_MORE : 0));
+      const sockets = new ClientSockets(port, group, frontEnds, MOST_ADDRESSES - (hasMoreAddresses ? MOST_MORE : 0));
       try {
         for (const host of hosts) await sockets.#own.add(host);
-        for (const key of sockets.#sharedPlaces(hosts)) await sockets.#shared.add(key);
+        for (const key of sockets.#sharedBindings(hosts)) await sockets.#shared.add(key);
         return sockets;
       } catch (error) {
         sockets.close();
@@ -85,13 +85,13 @@ export class ClientSockets {
   /** Serves these addresses from now on. Calls must not overlap. @returns the addresses on which a socket could not be opened */
   async follow(hosts: readonly string[]): Promise<OpenFailure[]> {
     const own = await this.#own.follow(hosts);
-    const shared = await this.#shared.follow(this.#sharedPlaces(hosts));
-    return [...own, ...shared.map(({ key, code }) => ({ key: placeOf(key).host, code }))];
+    const shared = await this.#shared.follow(this.#sharedBindings(hosts));
+    return [...own, ...shared.map(({ key, code }) => ({ key: bindingOf(key).host, code }))];
   }
 
-  /** Does the same for the places beside the client port, given by `keyOfPlace`. */
+  /** Does the same for the addresses beside the client port, given by `keyOfAddress`. */
   async listenAt(keys: readonly string[]): Promise<OpenFailure[]> {
-    const { udp = [], tcp = [] } = Object.groupBy(keys, (key) => placeOfKey(key).protocol);
+    const { udp = [], tcp = [] } = Object.groupBy(keys, (key) => addressOfKey(key).protocol);
     return [...(await this.#moreUdp.follow(udp)), ...(await this.#moreTcp.follow(tcp))];
   }
 
@@ -117,12 +117,12 @@ export class ClientSockets {
   }
 
   async #openUdp(key: string): Promise<ServedUdp> {
-    const { host, port } = placeOfKey(key);
+    const { host, port } = addressOfKey(key);
     return this.#serve(await openUdpSocket({ host, port }));
   }
 
   async #openTcp(key: string): Promise<Closable> {
-    const { host, port } = placeOfKey(key);
+    const { host, port } = addressOfKey(key);
     const { openTcpAcceptor } = await import('../net/tcp/batched-tcp-acceptor.ts');
     const tcp = openTcpAcceptor({ host, port });
     const frontEnd = this.#frontEnds.tcp(tcp);
@@ -145,25 +145,25 @@ export class ClientSockets {
     };
   }
 
-  /** Returns a `SharedPlace`, as JSON, for each socket that the addresses need beside their own. */
-  #sharedPlaces(hosts: readonly string[]): string[] {
+  /** Returns a `SharedBinding`, as JSON, for each socket that the addresses need beside their own. */
+  #sharedBindings(hosts: readonly string[]): string[] {
     if (this.#group === undefined) return [];
     // One socket for each interface and broadcast address; otherwise each request would arrive once per address.
-    const places = new Map<string, SharedPlace>();
+    const bindings = new Map<string, SharedBinding>();
     const interfaces = networkInterfaces();
     // Groups are IPv4 only.
     for (const host of hosts.filter((each) => this.#own.get(each)?.udp.family === 4)) {
       const on = interfaceOf(host, interfaces);
-      if (!places.has(on)) places.set(on, { host, on });
+      if (!bindings.has(on)) bindings.set(on, { host, on });
       // Some switches and access points drop multicast after a while. Peers then try broadcast.
       const broadcast = bindsToGroups() ? broadcastOf(host, interfaces) : undefined;
-      if (broadcast !== undefined && !places.has(broadcast)) places.set(broadcast, { host, on, broadcast });
+      if (broadcast !== undefined && !bindings.has(broadcast)) bindings.set(broadcast, { host, on, broadcast });
     }
-    return [...places.values()].map((place) => JSON.stringify(place));
+    return [...bindings.values()].map((binding) => JSON.stringify(binding));
   }
 
   async #openShared(key: string): Promise<Closable> {
-    const { host, broadcast } = placeOf(key);
+    const { host, broadcast } = bindingOf(key);
     const { host: group, port } = this.#group!;
     const own = this.#own.get(host)!.udp;
     const socket = await openUdpSocket({ host, port, ...(broadcast === undefined ? { group } : { broadcast }) });
@@ -181,7 +181,7 @@ interface ClientSocketsOptions {
   readonly hosts: readonly string[];
   readonly port: number;
   readonly group: MulticastGroup | undefined;
-  readonly hasMorePlaces?: boolean;
+  readonly hasMoreAddresses?: boolean;
 }
 
 interface ServedUdp extends Closable {
@@ -189,7 +189,7 @@ interface ServedUdp extends Closable {
 }
 
 /** Where a socket receives requests to all instances. If any of this changes, the socket is replaced. */
-interface SharedPlace {
+interface SharedBinding {
   /** The address from which the replies leave. */
   readonly host: string;
   /** The name of its interface. */
@@ -198,8 +198,8 @@ interface SharedPlace {
   readonly broadcast?: string;
 }
 
-function placeOf(key: string): SharedPlace {
-  return JSON.parse(key) as SharedPlace;
+function bindingOf(key: string): SharedBinding {
+  return JSON.parse(key) as SharedBinding;
 }
 
 /**

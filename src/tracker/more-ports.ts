@@ -4,49 +4,49 @@ import { type OpenFailure, SocketSet, TOO_MANY } from '../net/udp/socket-set.ts'
 import { expandWildcards, FOLLOW_MS, isAbsent } from '../net/wildcard-hosts.ts';
 import type { Logger } from '../runtime/logger.ts';
 import { tryTcp, tryUdp } from './check-client-ports.ts';
-import { type ClientPlace, keyOfPlace, placeOfKey } from './client-place.ts';
 import { listenForClients, type TcpListener } from './front-ends/tcp-listener.ts';
+import { addressOfKey, keyOfAddress, type ListenAddress } from './listen-address.ts';
 import type { HandedConnection } from './tracker.ts';
 
 /** Where an instance serves clients. All hosts may be wildcards. */
-export interface AllPlaces {
+export interface ListenSettings {
   /** The addresses of the client port. */
   readonly hosts: readonly string[];
   readonly port: number;
-  readonly morePlaces?: readonly ClientPlace[] | undefined;
+  readonly moreAddresses?: readonly ListenAddress[] | undefined;
 }
 
-export interface MorePortsOptions extends AllPlaces {
-  /** Makes the serve thread listen at these places. Calls never overlap. */
+export interface MorePortsOptions extends ListenSettings {
+  /** Makes the serve thread listen at these addresses. Calls never overlap. */
   readonly listen: (keys: readonly string[]) => Promise<readonly OpenFailure[]>;
   /** Given if the serve thread cannot accept TCP connections on this system. */
   readonly proxies: TrustedProxies | undefined;
   readonly logger: Pick<Logger, 'warn'>;
 }
 
-/** An instance cannot listen at one of its additional places. */
+/** An instance cannot listen at one of its additional addresses. */
 export class ListenError extends Error {
   override readonly name = 'ListenError';
   /** The system's error code. */
   readonly code: string;
   constructor({ key, code }: OpenFailure) {
-    const { protocol, host, port } = placeOfKey(key);
+    const { protocol, host, port } = addressOfKey(key);
     super(`cannot listen on ${protocol}://${authority(host, port)}: ${REASONS[code] ?? code}`);
     this.code = code;
   }
 }
 
-/** Does for the additional places what `checkClientPorts` does for the client port. @throws {ListenError} */
-export async function checkMorePorts(places: AllPlaces): Promise<void> {
-  for (const key of keysOf(places)) {
-    const { protocol, host, port } = placeOfKey(key);
+/** Does for the additional addresses what `checkClientPorts` does for the client port. @throws {ListenError} */
+export async function checkMorePorts(addresses: ListenSettings): Promise<void> {
+  for (const key of keysOf(addresses)) {
+    const { protocol, host, port } = addressOfKey(key);
     await (protocol === 'udp' ? tryUdp : tryTcp)(host, port).catch(({ code = 'UNKNOWN' }: NodeJS.ErrnoException) => {
-      if (isProblem(places, { key, code })) throw new ListenError({ key, code });
+      if (isProblem(addresses, { key, code })) throw new ListenError({ key, code });
     });
   }
 }
 
-/** Keeps an instance listening at other places than its client port, also on addresses that the machine gets later. */
+/** Keeps an instance listening at other addresses than its client port, also on addresses that the machine gets later. */
 export class MorePorts {
   readonly #options: MorePortsOptions;
   readonly #servers = new SocketSet((key) => this.#openServer(key));
@@ -65,7 +65,7 @@ export class MorePorts {
       ports.close();
       throw problem;
     }
-    if (options.morePlaces?.some(({ host }) => isWildcard(host))) ports.#lookLater();
+    if (options.moreAddresses?.some(({ host }) => isWildcard(host))) ports.#lookLater();
     return ports;
   }
 
@@ -99,7 +99,7 @@ export class MorePorts {
     const { listen, proxies } = this.#options;
     const keys = keysOf(this.#options);
     if (keys.join() === this.#settled) return [];
-    const here = proxies === undefined ? [] : keys.filter((key) => placeOfKey(key).protocol === 'tcp');
+    const here = proxies === undefined ? [] : keys.filter((key) => addressOfKey(key).protocol === 'tcp');
     const there = keys.filter((key) => !here.includes(key));
     const failures = [...(await listen(there)), ...(await this.#servers.follow(here))];
     this.#settled = failures.length === 0 ? keys.join() : 'failed';
@@ -107,7 +107,7 @@ export class MorePorts {
   }
 
   async #openServer(key: string): Promise<TcpListener> {
-    const { host, port } = placeOfKey(key);
+    const { host, port } = addressOfKey(key);
     const server = await listenForClients([host], port, this.#options.proxies!);
     if (this.#onConnection) server.onConnection(this.#onConnection);
     return server;
@@ -115,16 +115,16 @@ export class MorePorts {
 }
 
 /** Returns a key for each socket that is needed now, beside those of the client port. */
-function keysOf({ hosts, port, morePlaces = [] }: AllPlaces): string[] {
-  if (morePlaces.length === 0) return [];
+function keysOf({ hosts, port, moreAddresses = [] }: ListenSettings): string[] {
+  if (moreAddresses.length === 0) return [];
   const own = expandWildcards(hosts);
-  const all = morePlaces.flatMap((place) => expandWildcards([place.host]).map((host) => ({ ...place, host })));
-  return [...new Set(all.filter((place) => place.port !== port || !own.includes(place.host)).map(keyOfPlace))];
+  const all = moreAddresses.flatMap((address) => expandWildcards([address.host]).map((host) => ({ ...address, host })));
+  return [...new Set(all.filter((address) => address.port !== port || !own.includes(address.host)).map(keyOfAddress))];
 }
 
 /** An address for which a wildcard stands may not be usable yet. */
-function isProblem({ morePlaces = [] }: AllPlaces, { key, code }: OpenFailure): boolean {
-  return !isAbsent(code) || morePlaces.some((place) => keyOfPlace(place) === key);
+function isProblem({ moreAddresses = [] }: ListenSettings, { key, code }: OpenFailure): boolean {
+  return !isAbsent(code) || moreAddresses.some((address) => keyOfAddress(address) === key);
 }
 
 const REASONS: Readonly<Record<string, string>> = {

@@ -12,7 +12,7 @@ export interface ServeOptions {
   readonly hosts: readonly string[];
   readonly port: number;
   /** Whether `listenAt` will be called. */
-  readonly hasMorePlaces?: boolean;
+  readonly hasMoreAddresses?: boolean;
   /** The group for multicast requests from peers. */
   readonly group: MulticastGroup | undefined;
   readonly intervalSeconds: number;
@@ -42,7 +42,7 @@ export interface ServeCalls {
   listening(): number;
   /** Listens on these addresses from now on. Answered with those on which it cannot. Calls must not overlap. */
   follow(hosts: readonly string[]): OpenFailure[];
-  /** Does the same for the places beside the client port, given by `keyOfPlace`. */
+  /** Does the same for the addresses beside the client port, given by `keyOfAddress`. */
   listenAt(keys: readonly string[]): OpenFailure[];
   /** Changes the limits per client address. Peers that are listed already stay. */
   limit(limits: SourceLimits): void;

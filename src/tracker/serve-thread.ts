@@ -10,7 +10,6 @@ import { freeBuffer } from '../runtime/free-buffer.ts';
 import { Logger } from '../runtime/logger.ts';
 import { EXPIRY_TURN_MS, Expiry } from './answering/expiry.ts';
 import { MasterDuties } from './answering/master-duties.ts';
-import { placeOfKey } from './client-place.ts';
 import { ClientService } from './client-service.ts';
 import { ClientSockets } from './client-sockets.ts';
 import {
@@ -26,6 +25,7 @@ import type { HttpClient } from './forwarding/forwarded-http.ts';
 import { GroupGate } from './front-ends/group-gate.ts';
 import { serveHttp } from './front-ends/http-fast-path.ts';
 import { verdictOf } from './front-ends/websocket/admission.ts';
+import { addressOfKey } from './listen-address.ts';
 import type { RemoteClient, ServeCalls, ServeNotice, ServeOptions } from './serve-messages.ts';
 import { AppliedIndex } from './state/applied-index.ts';
 import { ClusterClock } from './state/cluster-clock.ts';
@@ -155,7 +155,7 @@ async function main(options: ServeOptions): Promise<void> {
         return sockets.follow(hosts);
       },
       listenAt(keys) {
-        useAddresses({ more: keys.map((key) => placeOfKey(key).host) });
+        useAddresses({ more: keys.map((key) => addressOfKey(key).host) });
         return sockets.listenAt(keys);
       },
       limit: (limits) => void Object.assign(sourceLimits, limits),

@@ -54,7 +54,7 @@ export async function startTracker(options: TrackerOptions): Promise<Tracker> {
       const serving = {
         hosts,
         port: freePort,
-        hasMorePlaces: options.morePlaces !== undefined,
+        hasMoreAddresses: options.moreAddresses !== undefined,
         group,
         intervalSeconds,
         sourceLimits: { ...DEFAULT_SOURCE_LIMITS, ...options.sourceLimits },
@@ -76,7 +76,7 @@ export async function startTracker(options: TrackerOptions): Promise<Tracker> {
     const morePorts = await MorePorts.open({
       hosts: options.hosts,
       port: serve.port,
-      morePlaces: options.morePlaces,
+      moreAddresses: options.moreAddresses,
       listen: (keys) => serve.listenAt(keys),
       proxies: servers.length === 0 ? undefined : proxies,
       logger: new Logger(logging, 'serve'),

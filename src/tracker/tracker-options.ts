@@ -3,8 +3,8 @@ import type { MemberKey } from '../cluster/transport/member-key.ts';
 import type { MemberNetwork } from '../cluster/transport/open-transport.ts';
 import type { LogSettings } from '../runtime/logger.ts';
 import type { SourceLimits } from './answering/source-quota.ts';
-import type { ClientPlace } from './client-place.ts';
 import type { WebSocketSettings } from './front-ends/websocket/websocket-front-end.ts';
+import type { ListenAddress } from './listen-address.ts';
 import type { MulticastGroup } from './tracker.ts';
 
 export interface TrackerOptions {
@@ -17,7 +17,7 @@ export interface TrackerOptions {
   /** Port for clients; 0 selects a free one. */
   readonly port: number;
   /** Further addresses and ports for clients. Their hosts may be wildcards too. */
-  readonly morePlaces?: readonly ClientPlace[] | undefined;
+  readonly moreAddresses?: readonly ListenAddress[] | undefined;
   /** How the members reach each other. */
   readonly network: MemberNetwork;
   /** How many instances must be present to found a cluster if none is found: 1 to 7. */

@@ -98,7 +98,7 @@ export interface Scrape {
   readonly completed: number;
 }
 
-export interface Place {
+export interface ClientSettings {
   readonly host: string;
   readonly port: number;
   /** Folder for all files of the client. */
@@ -114,10 +114,10 @@ export class Client {
   readonly host: string;
   readonly port: number;
   readonly #program: ClientProgram;
-  readonly #place: Place;
+  readonly #place: ClientSettings;
   #running: RunningClient | undefined;
 
-  constructor(program: ClientProgram, place: Place) {
+  constructor(program: ClientProgram, place: ClientSettings) {
     this.name = program.name;
     this.host = place.host;
     this.port = place.port;

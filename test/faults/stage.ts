@@ -32,7 +32,7 @@ export interface StageOptions {
   /** Options for single instances, by name. */
   readonly members?: Readonly<Record<string, MemberOptions>>;
   /** Loopback by default. */
-  readonly place?: Place;
+  readonly place?: Topology;
   /** The program that the founding instances run, by default that of this checkout. See `StageMember.program`. */
   readonly program?: string;
   /** Long by default; see `RunOptions`. A master that is suspended or cut off is replaced only after this time. */
@@ -42,7 +42,7 @@ export interface StageOptions {
 }
 
 /** The network location of the instances and their clients. */
-export interface Place {
+export interface Topology {
   /** Local address of the clients. */
   readonly client: string;
   /** The address and port where an instance serves. Every instance has another port. */
@@ -51,7 +51,7 @@ export interface Place {
   on<T>(name: string, start: () => T): T;
 }
 
-const LOOPBACK: Place = {
+const LOOPBACK: Topology = {
   client: '127.0.0.1',
   target: () => ({ host: '127.0.0.1', port: freePorts(1)[0] }),
   on: (_, start) => start(),
@@ -114,7 +114,7 @@ export class Stage implements AsyncDisposable {
   readonly members = new Map<string, StageMember>();
   readonly load: ClusterLoad;
   readonly #options: StageOptions;
-  readonly #place: Place;
+  readonly #place: Topology;
   readonly #folder: string;
   #watch: AnswerWatch | undefined;
   #running: AsyncDisposable | undefined;
@@ -323,7 +323,7 @@ export class StageMember {
   readonly #args: readonly string[];
   readonly #env: NodeJS.ProcessEnv;
   readonly #network: TestNetwork;
-  readonly #place: Place;
+  readonly #place: Topology;
   readonly #electionTimeoutMs: number | undefined;
   /** The address and port where it serves. */
   readonly host: string;
@@ -337,7 +337,7 @@ export class StageMember {
     name: string,
     options: Required<MemberOptions> & {
       readonly network: TestNetwork;
-      readonly place: Place;
+      readonly place: Topology;
       readonly program: string;
       readonly electionTimeoutMs: number | undefined;
     },

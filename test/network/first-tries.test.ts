@@ -18,7 +18,7 @@ const SOME_ANSWERS = 100;
 
 const skip = missingForLan() || missingPrograms('nft', 'ss');
 
-interface Place {
+interface Scene {
   readonly stage: Stage;
   readonly lan: Lan;
   readonly master: StageMember;
@@ -94,7 +94,7 @@ test('clients get an answer to every request without retrying', { skip }, (t) =>
 );
 
 /** @param fault starts a fault, and may return before the fault ends */
-function whileAsking(whom: 'slaves' | 'everyone', fault: (place: Place) => Promise<void>): LanScene {
+function whileAsking(whom: 'slaves' | 'everyone', fault: (place: Scene) => Promise<void>): LanScene {
   return async (stage, lan) => {
     const master = await stage.master();
     const slaves = stage.alive.filter((member) => member !== master);

@@ -99,10 +99,10 @@ test('a path that cannot be used is named, with the reason and what to do', asyn
     problems.map((problem) => [command, problem] as const),
   );
   const waiting = cases.values();
-  const lane = async () => {
+  const worker = async () => {
     for (const [command, problem] of waiting) await assertExplained(command, problem);
   };
-  await Promise.all(Array.from({ length: availableParallelism() }, lane));
+  await Promise.all(Array.from({ length: availableParallelism() }, worker));
 });
 
 test('a backup or a key on a full disk names the file, and leaves nothing behind', async (t) => {

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Random } from '../../sim/random.ts';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
-import type { Place } from '../faults/stage.ts';
+import type { Topology } from '../faults/stage.ts';
 import { EtcdNodes } from '../harness/etcd-nodes.ts';
 import { missingPrograms } from '../harness/programs.ts';
 import { StallingProxy } from '../harness/stalling-proxy.ts';
@@ -14,7 +14,7 @@ export const NAMES = ['a', 'b', 'c'];
 
 /** Where three instances run, and how one of them is cut off from its log. Clients can always reach all of them. */
 export interface Surroundings {
-  readonly place?: Place;
+  readonly place?: Topology;
   argsOf(name: string): readonly string[];
   ipv6Of(name: string): string;
   cut(name: string, random: Random): Promise<void>;

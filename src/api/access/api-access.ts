@@ -21,7 +21,7 @@ export interface AccessSettings {
 }
 
 /** Where the API runs. */
-export interface AccessPlace {
+export interface ApiContext {
   /** Addresses on which the server listens. */
   readonly clientHosts: () => readonly string[];
   /** Accepted like the admin token, for programs and pages of the same user (`local-token.ts`). */
@@ -37,7 +37,7 @@ export class ApiAccess {
   readonly hosts: HostNames;
   readonly readers: ReadAccess;
 
-  constructor({ clientHosts, localToken, clientOf = senderOf, isPrivate }: AccessPlace, settings: AccessSettings) {
+  constructor({ clientHosts, localToken, clientOf = senderOf, isPrivate }: ApiContext, settings: AccessSettings) {
     this.tokens = new TokenCheck({ local: localToken }, addressBehind(clientOf));
     this.hosts = new HostNames(clientHosts);
     this.readers = new ReadAccess(this.tokens, clientOf, isPrivate);

@@ -10,7 +10,7 @@ import { readListFile } from './list-file.ts';
 import { PATIENCE_MS, repeated } from './repeated.ts';
 
 /** Changes in flight. Each waits for the disks of a majority. */
-const LANES = 4;
+const WORKERS = 4;
 /** How often the progress is printed. */
 const PROGRESS_MS = 1_000;
 
@@ -68,7 +68,7 @@ async function importList(
   let done = 0;
   let shownAt = performance.now();
   const changes = [...changesOf('POST', missing), ...changesOf('DELETE', surplus)].values();
-  const lane = async () => {
+  const worker = async () => {
     for (const { method, sha1s } of changes) {
       await change(access, `/api/v1/admission/${list}`, { method, body: { sha1s } });
       done += sha1s.length;
@@ -78,7 +78,7 @@ async function importList(
       else printLine(`${done} of ${total} changes are stored`);
     }
   };
-  await Promise.all(Array.from({ length: LANES }, lane));
+  await Promise.all(Array.from({ length: WORKERS }, worker));
   const listed = infoHashes.size - missing.length;
   if (json) {
     const counts = { added: missing.length, removed: surplus.length, listed, duplicates, badLines };

@@ -1,8 +1,8 @@
-import { type ClusterPlace, locateTracker } from '../../peer/control/locate-tracker.ts';
+import { type ClusterLookup, locateTracker } from '../../peer/control/locate-tracker.ts';
 import { CommandError } from '../command-error.ts';
 import type { TrackerAddress } from '../options/option-values.ts';
 
-export interface FindOptions extends ClusterPlace {
+export interface FindOptions extends ClusterLookup {
   readonly patienceMs?: number;
 }
 
@@ -11,9 +11,9 @@ export interface FindOptions extends ClusterPlace {
  * @throws {CommandError} NO_TRACKER if nothing answers in time
  * @throws {TrackerError} BAD_INTERFACE if no interface can be used
  */
-export async function findTracker({ patienceMs, ...place }: FindOptions): Promise<TrackerAddress> {
+export async function findTracker({ patienceMs, ...lookup }: FindOptions): Promise<TrackerAddress> {
   try {
-    return await locateTracker(place, patienceMs);
+    return await locateTracker(lookup, patienceMs);
   } catch (cause) {
     const { code, message } = cause as Error & { code?: string };
     if (code !== 'NO_TRACKER') throw cause;

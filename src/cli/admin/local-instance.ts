@@ -25,19 +25,19 @@ export interface LocalSearch {
  */
 export async function localInstance(search: LocalSearch): Promise<TrackerAddress | undefined> {
   const group = formatGroup(search.group);
-  const places = [...(await configuredPlaces(search)), ...notedInstances(group), ...usualPlaces(search)];
-  const matches = places.map((place) =>
-    askApi(place, '/api/v1/settings', SettingsSchema, { timeoutMs: ANSWER_MS }).then(
+  const addresses = [...(await configuredAddresses(search)), ...notedInstances(group), ...usualAddresses(search)];
+  const matches = addresses.map((address) =>
+    askApi(address, '/api/v1/settings', SettingsSchema, { timeoutMs: ANSWER_MS }).then(
       (settings) => settings.group === group && settings.cluster === (search.name ?? settings.cluster),
       () => false,
     ),
   );
-  for (const [i, place] of places.entries()) if (await matches[i]) return place;
+  for (const [i, address] of addresses.entries()) if (await matches[i]) return address;
   return undefined;
 }
 
 /** Returns where the instance of the configuration file listens. */
-async function configuredPlaces({ config }: LocalSearch): Promise<TrackerAddress[]> {
+async function configuredAddresses({ config }: LocalSearch): Promise<TrackerAddress[]> {
   const settings = await instanceSettings(config);
   if (settings === undefined) return [];
   const host = settings.get('host') ?? '127.0.0.1';
@@ -45,7 +45,7 @@ async function configuredPlaces({ config }: LocalSearch): Promise<TrackerAddress
 }
 
 /** By default an instance serves on the port of its group. This also finds the instances of other users, such as a service. */
-function usualPlaces({ group, interfaces }: LocalSearch): TrackerAddress[] {
+function usualAddresses({ group, interfaces }: LocalSearch): TrackerAddress[] {
   const addresses = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
   const hosts = interfaces ?? addresses.filter(({ scopeid }) => !scopeid).map(({ address }) => address);
   return hosts.map((host) => ({ host, port: group.port }));

@@ -9,7 +9,6 @@ import type { MulticastGroup } from '../../tracker/tracker.ts';
 import { ADMIN_TOKEN_VARIABLE, VIEWER_TOKEN_VARIABLE } from '../options/access-tokens.ts';
 import {
   brokerUrls,
-  clientPlaces,
   clusterName,
   compactSeconds,
   DEFAULT_GROUP,
@@ -25,6 +24,7 @@ import {
   intervalSeconds,
   keptLogMib,
   LOG_LEVELS,
+  listenAddresses,
   listeningAddresses,
   logLevel,
   memberAddresses,
@@ -219,7 +219,7 @@ export function singleInstanceCommand(name: string) {
     .option(
       '--listen <address:port>',
       'Also serve clients here, such as 0.0.0.0:80, or by one protocol, such as udp://[::]:1337 or tcp://127.0.0.1:8080; may be repeated. Needs no key',
-      clientPlaces,
+      listenAddresses,
     )
     .option(
       '--allow-list <file>',

@@ -80,7 +80,7 @@ export async function runInstance(
     name,
     hosts,
     port: options.port,
-    morePlaces: options.listen,
+    moreAddresses: options.listen,
     network,
     expect,
     group,
@@ -160,7 +160,7 @@ async function startApiOrClose(tracker: Tracker, options: ApiOptions): Promise<A
 }
 
 /** The addresses, ports and folder that an instance was given. */
-interface Places {
+interface InstanceSettings {
   readonly hosts: readonly string[];
   readonly port: number;
   readonly memberPort: number;
@@ -168,7 +168,7 @@ interface Places {
 }
 
 /** Adds to an error which option to change: the parts of an instance do not know the options. */
-function startError(error: NodeJS.ErrnoException, { hosts, port, memberPort, dataDir }: Places): Error {
+function startError(error: NodeJS.ErrnoException, { hosts, port, memberPort, dataDir }: InstanceSettings): Error {
   if (error.name === 'ListenError') return error;
   if (error.code === 'EACCES' && error.path === undefined && port > 0 && port < 1_024) {
     return new CommandError(

@@ -14,7 +14,7 @@ import { isMulticast } from '../../net/discovery/multicast-interface.ts';
 import { isNetwork } from '../../net/proxies/network-list.ts';
 import type { LogLevel } from '../../runtime/logger.ts';
 import { visibleText } from '../../runtime/visible-text.ts';
-import type { ClientPlace } from '../../tracker/client-place.ts';
+import type { ListenAddress } from '../../tracker/listen-address.ts';
 import type { MulticastGroup } from '../../tracker/tracker.ts';
 
 export const LOG_LEVELS: readonly LogLevel[] = ['silent', 'fatal', 'error', 'warn', 'info', 'debug', 'trace'];
@@ -127,8 +127,11 @@ export function hostAddresses(value: string, previous: readonly string[] | undef
   return previous?.includes(value) ? previous : [...(previous ?? []), value];
 }
 
-/** Collects places such as `udp://0.0.0.0:80` and `[::1]`. Without a protocol, the value stands for both. */
-export function clientPlaces(value: string, previous: readonly ClientPlace[] | undefined): readonly ClientPlace[] {
+/** Collects addresses such as `udp://0.0.0.0:80` and `[::1]`. Without a protocol, the value stands for both. */
+export function listenAddresses(
+  value: string,
+  previous: readonly ListenAddress[] | undefined,
+): readonly ListenAddress[] {
   const [, scheme, address] = /^(?:(udp|tcp|http):\/\/)?(.*)$/s.exec(value)!;
   const [, bracketed, plain, digits] = /^(?:\[(.*)\]|([^:]*))(?::(\d+))?$/.exec(address) ?? [];
   const ip = parseIp(bracketed ?? plain ?? address);

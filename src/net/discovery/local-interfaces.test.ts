@@ -14,8 +14,8 @@ const ALL = {
   eth0: [at('10.1.0.5/16'), at('fe80::5/64'), at('192.0.2.5/24')],
   wlan0: [at('10.2.0.5/16')],
 };
-const shown = (place: Parameters<typeof localInterfaces>[0], all = ALL) =>
-  localInterfaces(place, all).map(({ address }) => address);
+const shown = (choice: Parameters<typeof localInterfaces>[0], all = ALL) =>
+  localInterfaces(choice, all).map(({ address }) => address);
 
 test('uses all interfaces by default, but loopback only if there is no other', () => {
   assert.deepEqual(shown({}), ['10.1.0.5', 'fe80::5', '10.2.0.5']);

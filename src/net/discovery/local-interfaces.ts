@@ -6,7 +6,7 @@ import { familyOf, isWildcard, withoutZone } from '../address.ts';
 export const MAX_INTERFACES = 32;
 
 /** Which interfaces to use. */
-export interface LocalPlace {
+export interface InterfaceChoice {
   /** The address on which the peer accepts connections, which may be a wildcard; all if undefined. */
   readonly host?: string | undefined;
   /** Addresses of the interfaces to use; all if undefined. */
@@ -27,7 +27,7 @@ export interface LocalInterface {
  * or there is no other.
  */
 export function localInterfaces(
-  { host: given = '::', interfaces }: LocalPlace,
+  { host: given = '::', interfaces }: InterfaceChoice,
   all = networkInterfaces(),
 ): readonly LocalInterface[] {
   const host = isWildcard(given) ? undefined : given;

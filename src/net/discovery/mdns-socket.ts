@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import dns from 'dns-packet';
 import { familyOf, isWildcard, withoutZone } from '../address.ts';
 import { isSameName, readDnsMessage } from './dns-message.ts';
-import { type LocalInterface, type LocalPlace, localInterfaces } from './local-interfaces.ts';
+import { type InterfaceChoice, type LocalInterface, localInterfaces } from './local-interfaces.ts';
 import { encodeNotice, NOTICE_ID_BYTES, type Notice, parseNotice, SENDER_BYTES } from './mdns-notice.ts';
 import { type MulticastSocket, openMulticastSocket } from './multicast-socket.ts';
 import { MDNS_GROUP, MDNS_IPV6_GROUP } from './service-discovery.ts';
@@ -29,7 +29,7 @@ export interface Heard {
   answer(data: Uint8Array): void;
 }
 
-export interface MdnsSocketOptions extends LocalPlace {
+export interface MdnsSocketOptions extends InterfaceChoice {
   /** For example `_swarmkeeper._udp.local`. Only sockets with the same domain hear each other. */
   readonly domain: string;
   /** For tests: the links, and what opens their sockets. */

@@ -4,8 +4,8 @@ import { encodeMetainfo } from '../../bittorrent/metainfo-create.ts';
 import { addressKind, isOwnAddress } from '../../net/address-kind.ts';
 import { boundByDescriptors } from '../../net/descriptor-limit.ts';
 import { EncryptingTransport, type EncryptionMode } from '../base/encryption/encrypting-transport.ts';
-import { SentDoors } from '../base/encryption/sent-doors.ts';
-import { TlsDoors } from '../base/encryption/tls-doors.ts';
+import { PskTls } from '../base/encryption/psk-tls.ts';
+import { SentKeys } from '../base/encryption/sent-keys.ts';
 import { unwantedFiles } from '../base/file-choice.ts';
 import { newPeerId } from '../base/new-peer-id.ts';
 import type { PeerLink, PeerLinkEvents, PeerListener, PeerTransport } from '../base/transport/peer-transport.ts';
@@ -99,8 +99,8 @@ export class DownloadManager implements ContentHost {
     upMeter: new SpeedMeter(performance.now()),
   };
   /** Encrypted connections for sent contents and their offers. */
-  readonly doors: TlsDoors;
-  readonly sentDoors: SentDoors<PeerContent>;
+  readonly pskTls: PskTls;
+  readonly sentKeys: SentKeys<PeerContent>;
   readonly #options: DownloadManagerOptions;
   readonly #transport: PeerTransport;
   readonly #storage: Storage;
@@ -128,8 +128,8 @@ export class DownloadManager implements ContentHost {
   constructor(options: DownloadManagerOptions) {
     this.#options = options;
     const transport = options.transport ?? new TcpPeerTransport();
-    this.doors = new TlsDoors(transport);
-    this.sentDoors = new SentDoors(this.doors, (link, content) => {
+    this.pskTls = new PskTls(transport);
+    this.sentKeys = new SentKeys(this.pskTls, (link, content) => {
       this.#proven.set(link, content);
       this.#incomingHandshakes.enter(link);
     });
@@ -162,7 +162,7 @@ export class DownloadManager implements ContentHost {
       if (!content.download?.connections.acceptsPeers) return this.#searchOf(content)?.(link);
       this.contents.wake(content);
       return content.download.connections.open(link);
-    }, this.doors);
+    }, this.pskTls);
     this.#timer = setInterval(() => this.#tick(), TICK_MS);
   }
 
@@ -417,12 +417,12 @@ export class DownloadManager implements ContentHost {
 
   #delete(content: PeerContent): void {
     this.contents.delete(content);
-    this.sentDoors.close(content);
+    this.sentKeys.close(content);
   }
 
   #transportFor(content: PeerContent | undefined): Pick<PeerTransport, 'connect'> {
     if (!content?.sent) return this.#transport;
-    return { connect: (endpoint, options) => this.sentDoors.connect(content, endpoint, options) };
+    return { connect: (endpoint, options) => this.sentKeys.connect(content, endpoint, options) };
   }
 
   get #connections(): number {

@@ -12,7 +12,7 @@ import { DownloadManager } from './download-manager.ts';
 
 const KILLS = Number(process.env.KILLS ?? 40);
 /** Number of downloads to run at the same time. A single one would leave a processor idle while its process starts. */
-const LANES = 2;
+const WORKERS = 2;
 const PIECE = 256 * 1024;
 const UPLOAD_RATE = 60_000_000;
 /** The greatest age at which a peer is killed, in milliseconds. */
@@ -86,7 +86,7 @@ test(`a download completes although its peer is killed ${KILLS} times, and repea
 
   let killsLeft = KILLS;
   let kills = 0;
-  const lane = async () => {
+  const worker = async () => {
     const folder = temporaryFolder();
     const args = [folder, torrent, String(seeder.address?.port)];
     const assertComplete = () => {
@@ -130,6 +130,6 @@ test(`a download completes although its peer is killed ${KILLS} times, and repea
     assert.ok(await next(undefined), 'it was not killed, and did not complete');
     finish();
   };
-  await Promise.all(Array.from({ length: LANES }, lane));
+  await Promise.all(Array.from({ length: WORKERS }, worker));
   assert.ok(kills >= KILLS, `it was killed ${kills} times`);
 });

@@ -6,7 +6,7 @@ import { LazySet } from '../../runtime/lazy-collections.ts';
 import type { Bitfield } from '../base/bitfield.ts';
 import type { Version } from '../base/versions/version.ts';
 import type { AnnouncedContent, AnnouncingStatus, Progress } from '../discovery/announcement.ts';
-import { type AnnouncePlaces, ContentPresence } from '../discovery/content-presence.ts';
+import { type AnnounceTargets, ContentPresence } from '../discovery/content-presence.ts';
 import { refusalOf } from '../discovery/trackers/tracker-error.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import type { UpdateStatus } from '../store/stage/update-status.ts';
@@ -36,7 +36,7 @@ export type ContentEvent =
   | Extract<DownloadEvent, { readonly type: 'fault' | 'web seed' | 'manifest' | 'done' }>;
 
 /** What all contents of a peer use to find other peers, and to be found. */
-export interface PeerSources extends AnnouncePlaces {
+export interface PeerSources extends AnnounceTargets {
   readonly places?: PlaceKeys | undefined;
   /** Receives each warning of a tracker once. */
   readonly warned?: (content: PeerContent, message: string) => void;
@@ -227,7 +227,7 @@ export class PeerContent implements AnnouncedContent {
     return this.#metainfo?.info.isPrivate ?? this.#options.sent !== undefined;
   }
 
-  /** Defined if it was sent to chosen machines. It is then announced nowhere, and only links with a key of `SentDoors` may carry it. */
+  /** Defined if it was sent to chosen machines. It is then announced nowhere, and only links with a key of `SentKeys` may carry it. */
   get sent(): Sent | undefined {
     return this.#metainfo?.info.sent ?? this.#options.sent;
   }

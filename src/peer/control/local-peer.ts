@@ -6,7 +6,7 @@ import type { MemberKey } from '../../cluster/transport/member-key.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import { type WantedContent, wantedTorrent } from '../content/wanted-content.ts';
 import { nobodyHas } from '../discovery/directory.ts';
-import type { OfferPlace } from '../sending/offer-datagrams.ts';
+import type { LanSettings } from '../sending/offer-datagrams.ts';
 import type { CodeQuestion, PrivateSenderOptions } from '../sending/private/private-sender.ts';
 import { contentHandle, sharedContent, untilAborted } from './completion.ts';
 import { ContentEvents } from './content-events.ts';
@@ -45,7 +45,7 @@ export type { CodeQuestion, PeerNotice };
 
 export interface LocalPeerOptions extends FollowingOptions {
   /** Where offers to other machines travel. */
-  readonly place: OfferPlace;
+  readonly lan: LanSettings;
   /** The cluster's key. Machines that have the same accept each other's offers without asking. */
   readonly key: MemberKey | null;
   /** The folder of this peer's state. */

@@ -1,15 +1,15 @@
-import type { ClusterPlace } from '../discovery/cluster/cluster-lanes.ts';
+import type { ClusterLookup } from '../discovery/cluster/cluster-sockets.ts';
 import { PeerInfoRequester } from '../discovery/peer-info-requester.ts';
 import type { Address } from './peer-control.ts';
 
-export type { ClusterPlace };
+export type { ClusterLookup };
 
 /**
  * Finds the master as a peer does, without opening one.
  * @throws {TrackerError} NO_TRACKER if nothing answers in time; BAD_INTERFACE if no interface can be used
  */
-export async function locateTracker(place: ClusterPlace, patienceMs?: number): Promise<Address> {
-  const requester = await PeerInfoRequester.open(place);
+export async function locateTracker(lookup: ClusterLookup, patienceMs?: number): Promise<Address> {
+  const requester = await PeerInfoRequester.open(lookup);
   try {
     return await requester.locate(patienceMs);
   } finally {

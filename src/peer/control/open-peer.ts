@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
 import { Logger, type LogSettings, SILENT } from '../../runtime/logger.ts';
 import { ClusterFile } from '../discovery/cluster/cluster-file.ts';
-import type { ClusterPlace } from '../discovery/cluster/cluster-lanes.ts';
+import type { ClusterLookup } from '../discovery/cluster/cluster-sockets.ts';
 import { lockFolder } from '../disk/folder-lock.ts';
 import { Storage } from '../store/storage.ts';
 import type { LocalPeer } from './local-peer.ts';
@@ -27,7 +27,7 @@ export interface OpenPeerOptions
   readonly keeps: 'everything' | 'downloads' | 'nothing';
   /** The default download folder. */
   readonly downloads: string;
-  readonly cluster: Omit<ClusterPlace, 'memory' | 'lastCluster'>;
+  readonly cluster: Omit<ClusterLookup, 'memory' | 'lastCluster'>;
   /** The cluster's key, for offers between machines. */
   readonly key?: MemberKey | null | undefined;
   /** Other data folders, and files with keys, tokens or passwords. They are never shared or sent. */
@@ -100,9 +100,9 @@ async function assemble(options: OpenPeerOptions, { path: dataFolder, release }:
     ...(uploadRate === undefined ? {} : { uploadRate }),
     ...(downloadRate === undefined ? {} : { downloadRate }),
   });
-  const place = { group: cluster.group, interfaces: cluster.interfaces };
+  const lan = { group: cluster.group, interfaces: cluster.interfaces };
   return new LocalPeer(peer, {
-    place,
+    lan,
     key,
     dataFolder,
     userFolder: data,

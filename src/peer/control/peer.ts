@@ -5,8 +5,8 @@ import { isLoopback } from '../../net/address.ts';
 import { AddressWatch } from '../../net/address-watch.ts';
 import type { MdnsSocket } from '../../net/discovery/mdns-socket.ts';
 import type { SigningKey } from '../../runtime/ed25519.ts';
-import type { SentDoors } from '../base/encryption/sent-doors.ts';
-import type { TlsDoors } from '../base/encryption/tls-doors.ts';
+import type { PskTls } from '../base/encryption/psk-tls.ts';
+import type { SentKeys } from '../base/encryption/sent-keys.ts';
 import { openPeerTransport } from '../base/transport/open-peer-transport.ts';
 import type { PeerTransportError } from '../base/transport/peer-transport.ts';
 import type { TransportMode } from '../base/transport/transport-mode.ts';
@@ -18,8 +18,8 @@ import type { PeerContent, PeerSources } from '../content/peer-content.ts';
 import type { Remembered, RememberedContents } from '../content/remembered-contents.ts';
 import type { PlaceKeys } from '../content/signing/place-keys.ts';
 import { checkedName, findWanted, type WantedContent } from '../content/wanted-content.ts';
-import type { ClusterPlace } from '../discovery/cluster/cluster-lanes.ts';
 import type { LinkEvent } from '../discovery/cluster/cluster-link.ts';
+import type { ClusterLookup } from '../discovery/cluster/cluster-sockets.ts';
 import type { NameMatch } from '../discovery/cluster/find-content.ts';
 import { Directory, type LateNamesake } from '../discovery/directory.ts';
 import type { Blockage } from '../discovery/local/blockage.ts';
@@ -54,7 +54,7 @@ export type PeerEvent =
 
 export interface PeerOptions extends Omit<DownloadManagerOptions, 'transport' | 'keepsEdits'> {
   /** Where to find the cluster. */
-  readonly cluster: ClusterPlace;
+  readonly cluster: ClusterLookup;
   /** The address to listen on. Default: all addresses of the machine. */
   readonly host?: string | undefined;
   /** Default: 0, which picks a free port. */
@@ -204,12 +204,12 @@ export class Peer {
     return this.#manager.contents.get(sha1);
   }
 
-  get doors(): TlsDoors {
-    return this.#manager.doors;
+  get pskTls(): PskTls {
+    return this.#manager.pskTls;
   }
 
-  get sentDoors(): SentDoors<PeerContent> {
-    return this.#manager.sentDoors;
+  get sentKeys(): SentKeys<PeerContent> {
+    return this.#manager.sentKeys;
   }
 
   watch(): ContentWatch {

@@ -10,7 +10,7 @@ import { closedError, PeerError } from './peer-error.ts';
 
 const SEEN_FILE = 'machines.json';
 
-export interface SentOffersOptions extends Pick<ContentOffersOptions, 'place' | 'key'> {
+export interface SentOffersOptions extends Pick<ContentOffersOptions, 'lan' | 'key'> {
   /** The folder for the data of all peers of the user, where the machines that were seen are remembered. */
   readonly userFolder?: string | undefined;
 }
@@ -95,10 +95,10 @@ export class SentOffers {
       import('../sending/content-offers.ts'),
       import('../sending/meetings-of.ts'),
     ]);
-    const { place, key, userFolder } = this.#options;
+    const { lan, key, userFolder } = this.#options;
     const peer = this.#peer;
     return await ContentOffers.open({
-      place,
+      lan,
       key,
       port: peer.port,
       meetings: meetingsOf(peer),

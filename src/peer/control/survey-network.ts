@@ -1,4 +1,4 @@
-import type { ClusterPlace } from '../discovery/cluster/cluster-lanes.ts';
+import type { ClusterLookup } from '../discovery/cluster/cluster-sockets.ts';
 import { listNearby } from '../discovery/local/lists.ts';
 import { openMdns } from '../discovery/local/open-mdns.ts';
 import { besideCluster } from '../discovery/merged-list.ts';
@@ -12,9 +12,9 @@ const WIDE_SEARCH_MS = 2_000;
  * with the cluster's list as `besideCluster` does.
  * @throws {TrackerError} BAD_INTERFACE if no interface can be used
  */
-export async function surveyNetwork(place: ClusterPlace) {
-  const requester = await PeerInfoRequester.open(place);
-  const mdns = openMdns(place);
+export async function surveyNetwork(lookup: ClusterLookup) {
+  const requester = await PeerInfoRequester.open(lookup);
+  const mdns = openMdns(lookup);
   try {
     const wide = requester.answersNow(WIDE_SEARCH_MS).catch(() => false);
     const list = () => listNearby(mdns, {}, new AbortController().signal);
@@ -25,7 +25,7 @@ export async function surveyNetwork(place: ClusterPlace) {
       ({ found, incomplete } = await list());
     }
     const contents = found.all.sort((a, b) => (a.sha1 < b.sha1 ? -1 : 1));
-    const mayBeElsewhere = contents.length === 0 || (place.memory?.trackers.length ?? 0) > 0;
+    const mayBeElsewhere = contents.length === 0 || (lookup.memory?.trackers.length ?? 0) > 0;
     await (mayBeElsewhere ? wide : requester.answersNow());
     const warnings = incomplete.map(
       (machine) =>

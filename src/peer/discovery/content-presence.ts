@@ -13,7 +13,7 @@ const MAX_WARNINGS_TOLD = 5;
 const NEVER_RAISED = new AbortController().signal;
 
 /** Where all contents of a peer are announced. */
-export type AnnouncePlaces = Pick<Askable, 'cluster' | 'trackers' | 'neighbours'>;
+export type AnnounceTargets = Pick<Askable, 'cluster' | 'trackers' | 'neighbours'>;
 
 interface PresentContent extends AnnouncedContent {
   /** Its own trackers. */
@@ -26,7 +26,7 @@ interface PresentContent extends AnnouncedContent {
  */
 export class ContentPresence {
   readonly #content: PresentContent;
-  readonly #places: AnnouncePlaces;
+  readonly #targets: AnnounceTargets;
   readonly #warnings = new LazySet<string>();
   #announcing: Announcing | undefined;
   /** Settles once a tracker has replied or failed. */
@@ -35,9 +35,9 @@ export class ContentPresence {
   #hungerMs = FIRST_HUNGER_MS;
   #hungryAtMs = 0;
 
-  constructor(content: PresentContent, places: AnnouncePlaces) {
+  constructor(content: PresentContent, targets: AnnounceTargets) {
     this.#content = content;
-    this.#places = places;
+    this.#targets = targets;
   }
 
   /** Undefined while the content is not announced. */
@@ -56,12 +56,12 @@ export class ContentPresence {
   }
 
   /** Announces the content until `leave`. It must not be announced already. `events` gets each warning only once, over all stays. */
-  enter(ownTrackers: Omit<Askable, keyof AnnouncePlaces>, events: Required<AnnounceEvents>): void {
+  enter(ownTrackers: Omit<Askable, keyof AnnounceTargets>, events: Required<AnnounceEvents>): void {
     const answered = Promise.withResolvers<void>();
     this.#answered = answered.promise;
     this.#announcing = announceEverywhere(
       this.#content,
-      { ...this.#places, ...ownTrackers },
+      { ...this.#targets, ...ownTrackers },
       {
         ...events,
         peers: (peers, source) => {
@@ -103,7 +103,7 @@ export class ContentPresence {
   /** Waits for the first announce. If `stopped` overtook it, the tracker would list this peer until it expires. */
   async #takeLeave(announcing: Announcing, answered: Promise<void>): Promise<void> {
     // A cluster that has not answered since the start has had its time.
-    const spentMs = this.#content.tiers.length === 0 ? (this.#places.cluster?.aloneMs ?? 0) : 0;
+    const spentMs = this.#content.tiers.length === 0 ? (this.#targets.cluster?.aloneMs ?? 0) : 0;
     await withTimeout(Math.max(0, FIRST_ANSWER_MS - spentMs), NEVER_RAISED, answered);
     await announcing.stop();
   }

@@ -6,8 +6,8 @@ import type { AnnounceAnswer, AnnouncedContent, AnnounceEvents, Announcing } fro
 import { type AnnounceRound, Announcer } from './announcer.ts';
 import type { ContentsPage, ContentsQuery, InstanceFinder, ListedContent } from './cluster/cluster-api.ts';
 import { IDENTITY_TIMEOUT_MS } from './cluster/cluster-identity.ts';
-import type { ClusterPlace } from './cluster/cluster-lanes.ts';
 import { ClusterLink, type LinkEvent } from './cluster/cluster-link.ts';
+import type { ClusterLookup } from './cluster/cluster-sockets.ts';
 import { type FoundContent, findContent, type NameMatch } from './cluster/find-content.ts';
 import { type ObservedSwarm, type WatchedContent, watchSwarms } from './cluster/swarm-watch.ts';
 import { ContentReport } from './content-report.ts';
@@ -26,7 +26,7 @@ export const LONGEST_LONELY_MS = 30_000;
 const LEARN_EVERY_MS = 60_000;
 const LOOK_MS = 20;
 
-export interface RequesterOptions extends ClusterPlace {
+export interface RequesterOptions extends ClusterLookup {
   /** Returns a number from 0 to below 1. */
   readonly random?: () => number;
   /** Called when trackers stop answering for more than a few seconds, when one answers again, and with news about other clusters. */
@@ -49,7 +49,7 @@ export class PeerInfoRequester {
   /** Is called every few seconds. The swarms that it returns are counted together with the announced contents. */
   observed: () => readonly ObservedSwarm[] = () => [];
   readonly #link: ClusterLink;
-  readonly #place: ClusterPlace;
+  readonly #lookup: ClusterLookup;
   readonly #random: () => number;
   readonly #closing = new AbortController();
   readonly #announced = new Set<WatchedContent>();
@@ -69,7 +69,7 @@ export class PeerInfoRequester {
   }
 
   private constructor(options: RequesterOptions, link: ClusterLink) {
-    this.#place = options;
+    this.#lookup = options;
     this.#link = link;
     this.#random = options.random ?? Math.random;
     const { signal } = this.#closing;
@@ -212,7 +212,7 @@ export class PeerInfoRequester {
 
   /** `in group 239.255.77.69:6969, by broadcast or by multicast DNS, or at 10.0.0.1:6969, where one was before` */
   get #whereAsked(): string {
-    const { group, interfaces, instances, memory } = this.#place;
+    const { group, interfaces, instances, memory } = this.#lookup;
     const list = (all: readonly PeerEndpoint[]) => all.map((each) => formatEndpoint(each)).join(', ');
     if (instances) return `at ${list(instances)}`;
     const earlier = interfaces ? [] : (memory?.trackers ?? []);

@@ -37,7 +37,7 @@ test('a machine that receives nothing is noticed, also with the Map of Node 24',
   const newer = Object.getOwnPropertyDescriptor(Map.prototype, 'getOrInsert');
   Reflect.deleteProperty(Map.prototype, 'getOrInsert');
   t.after(() => newer && Object.defineProperty(Map.prototype, 'getOrInsert', newer));
-  const common = { place: { group: testNetwork().group, interfaces: [HOST] }, key: generateMemberKey() };
+  const common = { lan: { group: testNetwork().group, interfaces: [HOST] }, key: generateMemberKey() };
   const received = await ReceivedOffers.open({
     ...common,
     peer: { port: 2, content: () => undefined, get: () => new Promise(() => {}) },

@@ -3,11 +3,11 @@ import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
 import { isOwnAddress } from '../../net/address-kind.ts';
 import { type LocalInterface, localInterfaces } from '../../net/discovery/local-interfaces.ts';
-import { ClusterLanes } from '../discovery/cluster/cluster-lanes.ts';
+import { ClusterSockets } from '../discovery/cluster/cluster-sockets.ts';
 import { MAX_MACHINES } from '../discovery/machine-ids.ts';
 import { MACHINE_PORT, type Mailbox, openMailbox } from './mailbox.ts';
 import type { Meeting, Seeking } from './meeting.ts';
-import { type OfferPlace, OfferSeal, offerGroup } from './offer-datagrams.ts';
+import { type LanSettings, OfferSeal, offerGroup } from './offer-datagrams.ts';
 import { type Hello, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
 import { answersTo, isAddress, isSameAddress } from './targets.ts';
 
@@ -21,7 +21,7 @@ const FORGOTTEN_MS = 120_000;
 const MAX_MET = 1_000;
 
 export interface MachineSearchOptions {
-  readonly place: OfferPlace;
+  readonly lan: LanSettings;
   /** With a key, only machines that have it receive the offers, and they start without asking their users. */
   readonly key: MemberKey | null;
   /** This peer's port for other peers. */
@@ -52,7 +52,7 @@ export class MachineSearch {
   readonly #plain = new OfferSeal(null);
   readonly #run: Uint8Array = randomBytes(TOKEN_BYTES);
   readonly #group: PeerEndpoint;
-  readonly #lanes: ClusterLanes;
+  readonly #sockets: ClusterSockets;
   readonly #closing = new AbortController();
   /** By process. */
   readonly #found = new Map<string, FoundMachine>();
@@ -67,17 +67,17 @@ export class MachineSearch {
     this.#options = options;
     this.#events = events;
     this.#seal = new OfferSeal(options.key);
-    this.#group = offerGroup(options.place);
-    const { interfaces } = options.place;
-    this.#lanes = new ClusterLanes({ group: this.#group, interfaces }, (socket, datagram, from) => {
+    this.#group = offerGroup(options.lan);
+    const { interfaces } = options.lan;
+    this.#sockets = new ClusterSockets({ group: this.#group, interfaces }, (socket, datagram, from) => {
       this.#receive(datagram, from, (answer) => socket.send(answer, from));
     });
   }
 
   /** @throws the system's error if no UDP socket can be opened */
   async open(): Promise<void> {
-    const { place, meetings = [] } = this.#options;
-    const mailbox = await openMailbox(place, 0, (datagram, from) => {
+    const { lan, meetings = [] } = this.#options;
+    const mailbox = await openMailbox(lan, 0, (datagram, from) => {
       this.#receive(datagram, from, (answer) => mailbox.send(answer, from));
     });
     this.#mailbox = mailbox;
@@ -145,18 +145,18 @@ export class MachineSearch {
   close(): void {
     this.#closing.abort();
     for (const seeking of this.#seekings) seeking.close();
-    this.#lanes.close();
+    this.#sockets.close();
     this.#mailbox?.close();
   }
 
   async #refresh(): Promise<void> {
-    this.#links = localInterfaces(this.#options.place);
+    this.#links = localInterfaces(this.#options.lan);
     // Without IPv4 there is no group, and the other ways remain.
-    await this.#lanes.refresh(this.#closing.signal).catch(() => {});
+    await this.#sockets.refresh(this.#closing.signal).catch(() => {});
   }
 
   #toGroup(datagram: Uint8Array): void {
-    for (const { socket } of this.#lanes.all) socket.send(datagram, this.#group);
+    for (const { socket } of this.#sockets.all) socket.send(datagram, this.#group);
   }
 
   #call(): Uint8Array {

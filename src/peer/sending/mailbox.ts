@@ -2,7 +2,7 @@ import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { familyOf, unmapped } from '../../net/address.ts';
-import { isForThisMachine, type OfferPlace } from './offer-datagrams.ts';
+import { isForThisMachine, type LanSettings } from './offer-datagrams.ts';
 
 /** The UDP port at which a machine can be called by its address alone. */
 export const MACHINE_PORT = 7070;
@@ -18,16 +18,16 @@ export interface Mailbox {
 }
 
 /**
- * @param port the preferred one. A free one is used if it is taken, or if the place is only for this machine
+ * @param port the preferred one. A free one is used if it is taken, or if the peer is only for this machine
  * @throws the system's error if no UDP socket can be opened
  */
 export async function openMailbox(
-  place: OfferPlace,
+  lan: LanSettings,
   port: number,
   onDatagram: (datagram: Uint8Array, from: PeerEndpoint) => void,
 ): Promise<Mailbox> {
-  const socket = await (isForThisMachine(place)
-    ? bind(place.interfaces?.[0] ?? '127.0.0.1', 0)
+  const socket = await (isForThisMachine(lan)
+    ? bind(lan.interfaces?.[0] ?? '127.0.0.1', 0)
     : bindEverywhere(port).catch(() => bindEverywhere(0)));
   const isV6 = socket.address().family === 'IPv6';
   let [unsent, isClosed] = [0, false];

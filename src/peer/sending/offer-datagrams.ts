@@ -5,7 +5,7 @@ import { isLoopback } from '../../net/address.ts';
 import { decodeMessage, encodeMessage, type Message } from './offer-messages.ts';
 
 /** Where machines offer contents to each other. */
-export interface OfferPlace {
+export interface LanSettings {
   /** The multicast group of the tracker. Offers use the same address with another port. */
   readonly group: PeerEndpoint;
   /** Addresses of the interfaces to use; all by default. */
@@ -13,7 +13,7 @@ export interface OfferPlace {
 }
 
 /** Returns true if the user chose only loopback interfaces. Such a peer is there for others on the same machine. */
-export function isForThisMachine({ interfaces }: OfferPlace): boolean {
+export function isForThisMachine({ interfaces }: LanSettings): boolean {
   return interfaces?.every(isLoopback) ?? false;
 }
 
@@ -21,7 +21,7 @@ const PORT_DISTANCE = 2;
 const HIGHEST_PORT = 65_535;
 
 /** Returns the group for offers: 239.255.77.69:6971 by default. */
-export function offerGroup({ group: { host, port } }: OfferPlace): PeerEndpoint {
+export function offerGroup({ group: { host, port } }: LanSettings): PeerEndpoint {
   return { host, port: port + PORT_DISTANCE > HIGHEST_PORT ? port - PORT_DISTANCE : port + PORT_DISTANCE };
 }
 

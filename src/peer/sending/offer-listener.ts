@@ -8,7 +8,7 @@ import { type MulticastSocket, openMulticastSocket } from '../../net/discovery/m
 import { programVersion } from '../../runtime/program-version.ts';
 import { MACHINE_PORT, type Mailbox, openMailbox } from './mailbox.ts';
 import type { Meeting } from './meeting.ts';
-import { isForThisMachine, type OfferPlace, OfferSeal, offerGroup } from './offer-datagrams.ts';
+import { isForThisMachine, type LanSettings, OfferSeal, offerGroup } from './offer-datagrams.ts';
 import { type Call, type Hello, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
 import type { Named } from './targets.ts';
 
@@ -28,7 +28,7 @@ export interface Machine extends Named {
 }
 
 export interface OfferListenerOptions {
-  readonly place: OfferPlace;
+  readonly lan: LanSettings;
   readonly key: MemberKey | null;
   readonly machine: Machine;
   /** This peer's port for other peers. */
@@ -67,8 +67,8 @@ export class OfferListener {
   }
 
   async listen(): Promise<void> {
-    const { place, meetings } = this.#options;
-    const mailbox = await openMailbox(place, MACHINE_PORT, (datagram, from) => {
+    const { lan, meetings } = this.#options;
+    const mailbox = await openMailbox(lan, MACHINE_PORT, (datagram, from) => {
       if (this.#isNear(from.host)) this.#receive(datagram, from, true);
     });
     this.#mailbox = mailbox;
@@ -92,12 +92,12 @@ export class OfferListener {
 
   /** Joins the group on new interfaces. An interface that cannot be used now is tried again later. */
   async #refresh(): Promise<void> {
-    const { place } = this.#options;
-    const { host: group, port } = offerGroup(place);
+    const { lan } = this.#options;
+    const { host: group, port } = offerGroup(lan);
     const all = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
-    this.#links = localInterfaces(place);
-    this.#addresses = place.interfaces ?? all.filter(({ internal }) => !internal).map(({ address }) => address);
-    const hosts = place.interfaces ?? all.filter(({ family }) => family === 'IPv4').map(({ address }) => address);
+    this.#links = localInterfaces(lan);
+    this.#addresses = lan.interfaces ?? all.filter(({ internal }) => !internal).map(({ address }) => address);
+    const hosts = lan.interfaces ?? all.filter(({ family }) => family === 'IPv4').map(({ address }) => address);
     for (const [host, socket] of this.#groups) {
       if (hosts.includes(host)) continue;
       socket.close();
@@ -116,7 +116,7 @@ export class OfferListener {
   /** The mailbox listens on all addresses, but the internet may use it only through this peer's tracker. */
   #isNear(host: string): boolean {
     if (this.#introduced.has(host) || this.#links.some((link) => link.reaches(host))) return true;
-    return this.#options.place.interfaces === undefined && addressKind(host) !== 'public';
+    return this.#options.lan.interfaces === undefined && addressKind(host) !== 'public';
   }
 
   #receive(datagram: Uint8Array, from: PeerEndpoint, isDirect: boolean): void {
@@ -167,7 +167,7 @@ export class OfferListener {
    * others on the same machine, so it ignores only its own messages.
    */
   #isFromHere(port: number, host: string): boolean {
-    return isOwnAddress(host) && (!isForThisMachine(this.#options.place) || port === this.#options.port);
+    return isOwnAddress(host) && (!isForThisMachine(this.#options.lan) || port === this.#options.port);
   }
 }
 

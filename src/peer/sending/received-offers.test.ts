@@ -19,17 +19,17 @@ const SIZE = 1_000_000;
 
 /** Lets a machine receive offers of one file, and collects the states that it reports. */
 async function offerFile(t: TestContext, key: MemberKey | null) {
-  const place = { group: testNetwork().group, interfaces: [HOST] };
+  const lan = { group: testNetwork().group, interfaces: [HOST] };
   const folder = temporaryFolder();
   const openPeer = async (name: string) => {
-    const peer = await Peer.open({ dataFolder: join(folder, name), cluster: place, host: HOST });
+    const peer = await Peer.open({ dataFolder: join(folder, name), cluster: lan, host: HOST });
     t.after(() => peer.close());
     return peer;
   };
   const [sender, receiver] = await Promise.all(['sender', 'receiver'].map(openPeer));
   const downloads = join(folder, 'downloads');
   const machine = { name: 'pc-07', labels: [], folder };
-  const offers = await ReceivedOffers.open({ peer: receiver, place, key, machine, downloads });
+  const offers = await ReceivedOffers.open({ peer: receiver, lan, key, machine, downloads });
   t.after(() => offers.close());
 
   writeFileSync(join(folder, 'big.iso'), randomBytes(SIZE));
@@ -49,7 +49,7 @@ async function offerFile(t: TestContext, key: MemberKey | null) {
   socket.bind(0, HOST);
   await once(socket, 'listening');
   socket.setMulticastInterface(HOST);
-  const { host, port } = offerGroup(place);
+  const { host, port } = offerGroup(lan);
   const peers = [{ host: HOST, port: sender.port }];
   return { receiver, downloads, sha1, peers, states, send: () => socket.send(seal.seal(offer), port, host) };
 }

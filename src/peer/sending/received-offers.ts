@@ -5,7 +5,7 @@ import type { MemberKey } from '../../cluster/transport/member-key.ts';
 import { requireAsOffered } from '../content/offered-as.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { Meeting } from './meeting.ts';
-import type { OfferPlace } from './offer-datagrams.ts';
+import type { LanSettings } from './offer-datagrams.ts';
 import { OfferError } from './offer-error.ts';
 import { type Machine, OfferListener } from './offer-listener.ts';
 import { type Offer, offeredAs, type Report, TOKEN_BYTES } from './offer-messages.ts';
@@ -29,7 +29,7 @@ const DIRECT_MS = 2_500;
 
 export interface ReceivedOffersOptions {
   readonly peer: Pick<SendingPeer, 'get' | 'content' | 'port'>;
-  readonly place: OfferPlace;
+  readonly lan: LanSettings;
   /** The key for sending. The peer accepts offers from others that have it without asking the user. */
   readonly key: MemberKey | null;
   readonly machine: Machine;
@@ -110,9 +110,9 @@ export class ReceivedOffers {
 
   private constructor(options: ReceivedOffersOptions) {
     this.#options = options;
-    const { place, key, machine, peer, meetings = [] } = options;
+    const { lan, key, machine, peer, meetings = [] } = options;
     const onOffer = (offer: Offer, from: PeerEndpoint, isDirect: boolean) => this.#receive(offer, from, isDirect);
-    this.#listener = new OfferListener({ place, key, machine, port: peer.port, meetings, onOffer });
+    this.#listener = new OfferListener({ lan, key, machine, port: peer.port, meetings, onOffer });
   }
 
   /** The offers that wait for the user, oldest first. Of several that look the same, only the oldest is listed. */

@@ -1,7 +1,7 @@
 import { HANDSHAKE_BYTES, mayBeHandshake, readHandshake } from '../../bittorrent/peer-wire.ts';
 import { boundByDescriptors } from '../../net/descriptor-limit.ts';
 import { SilentConnections } from '../../net/tcp/silent-connections.ts';
-import { TLS_START, type TlsDoors } from '../base/encryption/tls-doors.ts';
+import { type PskTls, TLS_START } from '../base/encryption/psk-tls.ts';
 import type { PeerLink, PeerLinkEvents } from '../base/transport/peer-transport.ts';
 import { HANDSHAKE_MS } from './peer-session.ts';
 
@@ -13,16 +13,16 @@ export const MAX_INCOMING_HANDSHAKES_PER_SOURCE = Math.ceil(MAX_INCOMING_HANDSHA
 /** Holds incoming links until their handshake names the content, or proves a key of TLS. */
 export class IncomingHandshakes {
   readonly #find: (infoHash: Uint8Array, link: PeerLink) => PeerLinkEvents | undefined;
-  readonly #doors: TlsDoors | undefined;
+  readonly #pskTls: PskTls | undefined;
   readonly #waiting = new SilentConnections<PeerLink>(
     { total: MAX_INCOMING_HANDSHAKES, perSource: MAX_INCOMING_HANDSHAKES_PER_SOURCE },
     (link) => link.close(),
   );
 
   /** @param find returns the session that takes over the link; undefined closes the link */
-  constructor(find: (infoHash: Uint8Array, link: PeerLink) => PeerLinkEvents | undefined, doors?: TlsDoors) {
+  constructor(find: (infoHash: Uint8Array, link: PeerLink) => PeerLinkEvents | undefined, pskTls?: PskTls) {
     this.#find = find;
-    this.#doors = doors;
+    this.#pskTls = pskTls;
   }
 
   get size(): number {
@@ -49,7 +49,7 @@ export class IncomingHandshakes {
         all.set(bytes, held.length);
         held = all;
         if (held[0] === TLS_START[0] && !link.isEncrypted) {
-          session = this.#doors?.answer(link, leave);
+          session = this.#pskTls?.answer(link, leave);
           return session ? session.chunk(held) : this.#dismiss(link);
         }
         if (!mayBeHandshake(held, 0, Math.min(held.length, HANDSHAKE_BYTES))) return this.#dismiss(link);

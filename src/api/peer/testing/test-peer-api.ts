@@ -34,17 +34,17 @@ export class TestPeerApi {
     const { uploadRate, downloadRate, ...rest } = options;
     const dataFolder = join(folder, 'data');
     // Nothing answers at these addresses.
-    const place = { group: { host: '239.1.2.3', port: 9 }, interfaces: ['127.0.0.1'] };
+    const lan = { group: { host: '239.1.2.3', port: 9 }, interfaces: ['127.0.0.1'] };
     const peer = await Peer.open({
       dataFolder,
       host: '127.0.0.1',
       // Only a peer that was given an address connects. Otherwise chance would decide which side does.
       localDiscovery: false,
-      cluster: { ...place, instances: [{ host: '127.0.0.1', port: 9 }] },
+      cluster: { ...lan, instances: [{ host: '127.0.0.1', port: 9 }] },
       ...(uploadRate === undefined ? {} : { uploadRate }),
       ...(downloadRate === undefined ? {} : { downloadRate }),
     });
-    control = new LocalPeer(peer, { place, key: null, dataFolder, downloads: join(folder, 'downloads') });
+    control = new LocalPeer(peer, { lan, key: null, dataFolder, downloads: join(folder, 'downloads') });
     const service = await control.serve({ uploadFolder: join(folder, 'uploads'), ...rest });
     api = await startPeerApi(control, service, { port: 0, logger: new Logger(SILENT), ...rest });
     return new TestPeerApi(peer, control, api, folder);

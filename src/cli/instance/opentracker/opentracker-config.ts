@@ -6,9 +6,9 @@ import { InvalidArgumentError } from '@commander-js/extra-typings';
 import { authority } from '../../../net/address.ts';
 import { fileProblem } from '../../../runtime/file-problem.ts';
 import { readUserText } from '../../../runtime/user-text.ts';
-import type { ClientPlace } from '../../../tracker/client-place.ts';
+import type { ListenAddress } from '../../../tracker/listen-address.ts';
 import { badConfig, misreadValue } from '../../options/configuration-file.ts';
-import { clientPlaces } from '../../options/option-values.ts';
+import { listenAddresses } from '../../options/option-values.ts';
 
 export interface OpentrackerConfig {
   /** The values of options, by their names without dashes, and the first line that sets each. */
@@ -41,7 +41,7 @@ export function parseOpentrackerConfig(text: string, path: string): OpentrackerC
   const root = lines.findLast(({ key }) => key === ROOT)?.value;
   const options = new Map<string, { values: string[]; place: string }>();
   const unused: string[] = [];
-  const places: ClientPlace[] = [];
+  const addresses: ListenAddress[] = [];
   for (const line of lines) {
     const { key, value, place } = line;
     if (key === ROOT) continue;
@@ -58,8 +58,8 @@ export function parseOpentrackerConfig(text: string, path: string): OpentrackerC
     const [word] = value.split(/[\s#]/);
     const earlier = options.get(name) ?? { values: [], place };
     if (name === 'listen') {
-      const own = placesOf(line, word);
-      places.push(...own);
+      const own = addressesOf(line, word);
+      addresses.push(...own);
       earlier.values.push(...own.map(({ protocol, host, port }) => `${protocol}://${authority(host, port)}`));
     } else if (name === 'viewer' || name === 'trusted-proxy') earlier.values.push(word);
     else earlier.values = [name.endsWith('-list') ? listPath(value, root, path) : value];
@@ -70,7 +70,7 @@ export function parseOpentrackerConfig(text: string, path: string): OpentrackerC
     throw badConfig(both.place, 'there is a white-list too; keep only the list that your opentracker was built for');
   }
   const listen = options.get('listen');
-  if (listen !== undefined) options.set('port', { values: [String(mainPort(places))], place: listen.place });
+  if (listen !== undefined) options.set('port', { values: [String(mainPort(addresses))], place: listen.place });
   return { options, unused };
 }
 
@@ -116,10 +116,10 @@ function linesOf(text: string, path: string): Line[] {
   });
 }
 
-function placesOf({ key, place }: Line, address: string): readonly ClientPlace[] {
+function addressesOf({ key, place }: Line, address: string): readonly ListenAddress[] {
   const scheme = key === 'listen.tcp_udp' ? '' : `${key.slice('listen.'.length)}://`;
   try {
-    return clientPlaces(scheme + address, undefined);
+    return listenAddresses(scheme + address, undefined);
   } catch (cause) {
     if (!(cause instanceof InvalidArgumentError)) throw cause;
     throw badConfig(place, `${key} needs an IP address, with or without a port, such as 192.0.2.1:6969`, cause);
@@ -127,10 +127,10 @@ function placesOf({ key, place }: Line, address: string): readonly ClientPlace[]
 }
 
 /** The client port is opened for both protocols, so prefer one that opentracker had for both. Other programs seldom use UDP ports. */
-function mainPort(places: readonly ClientPlace[]): number {
-  const tcp = places.filter(({ protocol }) => protocol === 'tcp');
-  const hasUdp = ({ port }: ClientPlace) => places.some((each) => each.protocol === 'udp' && each.port === port);
-  return (tcp.find(hasUdp) ?? tcp[0] ?? places[0]).port;
+function mainPort(addresses: readonly ListenAddress[]): number {
+  const tcp = addresses.filter(({ protocol }) => protocol === 'tcp');
+  const hasUdp = ({ port }: ListenAddress) => addresses.some((each) => each.protocol === 'udp' && each.port === port);
+  return (tcp.find(hasUdp) ?? tcp[0] ?? addresses[0]).port;
 }
 
 /**

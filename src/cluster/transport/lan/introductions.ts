@@ -34,7 +34,7 @@ export interface IntroductionsHost {
 }
 
 /** An IP address and port where a member was, or should be. */
-interface Place {
+interface Contact {
   readonly host: string;
   readonly port: number;
   /** Named by the operator: never forgotten. */
@@ -56,7 +56,7 @@ interface Place {
 export class Introductions {
   readonly #host: IntroductionsHost;
   readonly #given: readonly MemberAddress[];
-  readonly #places = new Map<string, Place>();
+  readonly #contacts = new Map<string, Contact>();
   readonly #self: string;
   readonly #lookup: (name: string) => Promise<readonly string[]>;
   /** The time of the last tick. */
@@ -77,20 +77,20 @@ export class Introductions {
   /** Called every few milliseconds. */
   tick(now: number): void {
     this.#now = now;
-    if (this.#given.length === 0 && this.#places.size === 0) return;
+    if (this.#given.length === 0 && this.#contacts.size === 0) return;
     this.#complain();
-    let missing = this.#places.size === 0;
-    for (const [key, place] of this.#places) {
-      if (this.#isPresent(place)) {
-        place.pauseMs = GREET_MS;
-        place.presentAt = now;
+    let missing = this.#contacts.size === 0;
+    for (const [key, contact] of this.#contacts) {
+      if (this.#isPresent(contact)) {
+        contact.pauseMs = GREET_MS;
+        contact.presentAt = now;
         continue;
       }
-      if (!place.given && now - place.presentAt > REMEMBER_MS) this.#places.delete(key);
+      if (!contact.given && now - contact.presentAt > REMEMBER_MS) this.#contacts.delete(key);
       missing = true;
-      if (place.greeting || now < place.greetAt) continue;
-      place.greeting = true;
-      this.#host.greet(place.host, place.port, (card) => this.#greeted(place, card));
+      if (contact.greeting || now < contact.greetAt) continue;
+      contact.greeting = true;
+      this.#host.greet(contact.host, contact.port, (card) => this.#greeted(contact, card));
     }
     // A member that is missing may have another address by now.
     if (missing && !this.#resolving && now >= this.#resolveAt) void this.#resolve();
@@ -100,15 +100,15 @@ export class Introductions {
   get isWaitingToJoin(): boolean {
     if (!this.#given.some(({ isToJoin }) => isToJoin)) return false;
     if (this.#host.peers().some(({ cluster }) => cluster !== null)) return false;
-    return !this.#places.values().some((place) => place.isToJoin && this.#isPresent(place));
+    return !this.#contacts.values().some((contact) => contact.isToJoin && this.#isPresent(contact));
   }
 
   /** True while it waits to join, or nobody has been reached, unless all given addresses are this instance's own. */
   get isSearching(): boolean {
     if (this.isWaitingToJoin) return true;
     if (this.#given.length === 0 || this.#host.peers().length > 0) return false;
-    const places = [...this.#places.values()];
-    return places.length === 0 || places.some(({ who }) => who !== this.#self);
+    const contacts = [...this.#contacts.values()];
+    return contacts.length === 0 || contacts.some(({ who }) => who !== this.#self);
   }
 
   /** Remembers where a member is linked, in case it is lost and no longer finds this instance by itself. */
@@ -135,16 +135,16 @@ export class Introductions {
     }
   }
 
-  #greeted(place: Place, card: Card | undefined): void {
+  #greeted(contact: Contact, card: Card | undefined): void {
     if (this.#closed) return;
-    place.greeting = false;
-    place.who = card && incarnationKey(card.incarnation);
-    place.greetAt = this.#now + place.pauseMs;
-    place.pauseMs = Math.min(place.pauseMs * 2, MAX_GREET_MS);
-    if (card !== undefined && place.who !== this.#self) this.#host.introduced(card);
+    contact.greeting = false;
+    contact.who = card && incarnationKey(card.incarnation);
+    contact.greetAt = this.#now + contact.pauseMs;
+    contact.pauseMs = Math.min(contact.pauseMs * 2, MAX_GREET_MS);
+    if (card !== undefined && contact.who !== this.#self) this.#host.introduced(card);
   }
 
-  #isPresent({ host, port, who }: Place): boolean {
+  #isPresent({ host, port, who }: Contact): boolean {
     if (who === this.#self) return true;
     return this.#host
       .peers()
@@ -167,18 +167,18 @@ export class Introductions {
     const current = new Set(found.flat().map(keyOf));
     // Addresses that a name no longer has belong to members that moved.
     if (current.size > 0) {
-      for (const [key, place] of this.#places) if (place.given && !current.has(key)) this.#places.delete(key);
+      for (const [key, contact] of this.#contacts) if (contact.given && !current.has(key)) this.#contacts.delete(key);
     }
     for (const address of found.flat()) this.#add(address, true);
   }
 
   #add({ host, port, isToJoin = false }: MemberAddress, given: boolean): void {
     const key = keyOf({ host, port });
-    const known = this.#places.get(key);
+    const known = this.#contacts.get(key);
     if (known && isToJoin) known.isToJoin = true;
     if (known?.given || (known && !given)) return;
-    this.#places.delete(key);
-    this.#places.set(key, {
+    this.#contacts.delete(key);
+    this.#contacts.set(key, {
       host,
       port,
       given,
@@ -189,9 +189,9 @@ export class Introductions {
       pauseMs: GREET_MS,
       greeting: false,
     });
-    if (this.#places.size <= MAX_KNOWN_ADDRESSES) return;
-    const oldest = [...this.#places].find(([other, place]) => !place.given && other !== key) ?? [key];
-    this.#places.delete(oldest[0]);
+    if (this.#contacts.size <= MAX_KNOWN_ADDRESSES) return;
+    const oldest = [...this.#contacts].find(([other, contact]) => !contact.given && other !== key) ?? [key];
+    this.#contacts.delete(oldest[0]);
   }
 }
 

@@ -5,7 +5,7 @@ import type { MemberKey } from '../member-key.ts';
 import { TransportError } from '../member-transport.ts';
 import { addressesOf } from './introductions.ts';
 
-interface OwnPlace {
+interface OwnAddressOptions {
   readonly host: string;
   readonly advertise?: { readonly host: string };
   readonly key: MemberKey | null;
@@ -17,15 +17,15 @@ interface OwnPlace {
  * @throws {TransportError} NO_KEY if other machines can reach it and there is no key; EINVAL if the host is invalid; otherwise the code
  *   of the failed lookup
  */
-export async function ownAddress(place: OwnPlace, resolve = addressesOf): Promise<string> {
-  const { host, advertise, key } = place;
+export async function ownAddress(options: OwnAddressOptions, resolve = addressesOf): Promise<string> {
+  const { host, advertise, key } = options;
   if (isIP(host) === 0 || (isWildcard(host) && advertise === undefined)) {
     throw new TransportError(
       'EINVAL',
       `members cannot reach ${host}: give the address of one network interface, or the address to tell the others (--advertise)`,
     );
   }
-  const address = advertise === undefined ? host : await advertised(place, advertise.host, resolve);
+  const address = advertise === undefined ? host : await advertised(options, advertise.host, resolve);
   const open = [host, address].find((each) => !isLoopback(each));
   if (key === null && open !== undefined) {
     throw new TransportError(
@@ -53,7 +53,11 @@ export function followMulticastHost(host: string, own: string): () => string {
   };
 }
 
-async function advertised({ host, key, warn }: OwnPlace, name: string, resolve: typeof addressesOf): Promise<string> {
+async function advertised(
+  { host, key, warn }: OwnAddressOptions,
+  name: string,
+  resolve: typeof addressesOf,
+): Promise<string> {
   if (isIP(name) !== 0) return name;
   const addresses = await resolve(name).catch((cause: NodeJS.ErrnoException) => {
     const { code = 'UNKNOWN' } = cause;

@@ -3,7 +3,7 @@ import { KeyExchange, PUBLIC_KEY_BYTES, type RandomBytes } from './key-exchange.
 import { MseError } from './mse-error.ts';
 import { endOfPadding, hiddenInfoHash, makeCiphers, masked } from './mse-keys.ts';
 import { type Negotiation, Received } from './negotiation.ts';
-import { TLS_START } from './tls-doors.ts';
+import { TLS_START } from './psk-tls.ts';
 
 // The handshake of Message Stream Encryption, which hides that a connection is BitTorrent. It has no BEP; most clients document it
 // as MSE or PE. README.md has its messages.

@@ -2,7 +2,7 @@ import { realpath } from 'node:fs/promises';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { makeFolder } from '../../../runtime/make-folder.ts';
 import { meetingsOf } from '../../sending/meetings-of.ts';
-import type { OfferPlace } from '../../sending/offer-datagrams.ts';
+import type { LanSettings } from '../../sending/offer-datagrams.ts';
 import { PrivateReceiver } from '../../sending/private/private-receiver.ts';
 import { SigningSenders } from '../../sending/private/signing-senders.ts';
 import { ReceivedOffers, type UndecidedOffer } from '../../sending/received-offers.ts';
@@ -41,7 +41,7 @@ export interface ServiceParts {
   readonly peer: Peer;
   readonly hash: Hash;
   readonly get: Peer['get'];
-  readonly place: OfferPlace;
+  readonly lan: LanSettings;
   readonly key: MemberKey | null;
   readonly dataFolder: string;
   readonly downloads: string;
@@ -86,7 +86,7 @@ export class PeerService {
 
   /** @throws {ShareFolderError}; the system's error if a folder cannot be created */
   static async open(parts: ServiceParts, options: ServiceOptions): Promise<PeerService> {
-    const { peer, get, place, key, dataFolder, downloads } = parts;
+    const { peer, get, lan, key, dataFolder, downloads } = parts;
     const { machine, onOffer } = options;
     makeFolder(downloads);
     makeFolder(options.uploadFolder);
@@ -97,7 +97,7 @@ export class PeerService {
     service.#invitations = new PrivateReceiver({ peer, get, key, downloads, signingSenders, hear });
     service.#received = await ReceivedOffers.open({
       peer: { get, content: (sha1) => peer.content(sha1), port: peer.port },
-      place,
+      lan,
       key,
       machine: { ...machine, folder: dataFolder },
       meetings: meetingsOf(peer),

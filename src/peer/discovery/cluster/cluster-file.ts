@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { isClusterName } from '../../../cluster/cluster-name.ts';
 import { replaceFileSync } from '../../../runtime/replace-file.ts';
-import type { LastCluster } from './cluster-lanes.ts';
+import type { LastCluster } from './cluster-sockets.ts';
 
 /**
  * Remembers in a file which cluster is the peer's own, because a peer that resumes its contents must not announce them to whichever

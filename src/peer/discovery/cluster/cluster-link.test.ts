@@ -113,7 +113,7 @@ test('asks instances over both address families without waiting for a name that 
 });
 
 /** A group with several instances, one of which replies, and a link to it. */
-class Place implements AsyncDisposable {
+class Scene implements AsyncDisposable {
   readonly link: ClusterLink;
   readonly masters: TestUdpTracker[];
   answering: TestUdpTracker | undefined;
@@ -150,14 +150,14 @@ class Place implements AsyncDisposable {
   }
 }
 
-async function open(count = 1): Promise<Place> {
+async function open(count = 1): Promise<Scene> {
   const { group } = testNetwork();
   const socket = createSocket({ type: 'udp4', reuseAddr: true });
   socket.bind(group.port, group.host);
   await once(socket, 'listening');
   socket.addMembership(group.host, LOOPBACK);
   const masters = await Promise.all(Array.from({ length: count }, () => TestUdpTracker.open()));
-  return new Place(await ClusterLink.open({ group, interfaces: [LOOPBACK] }), masters, socket);
+  return new Scene(await ClusterLink.open({ group, interfaces: [LOOPBACK] }), masters, socket);
 }
 
 function fields(): AnnounceFields {

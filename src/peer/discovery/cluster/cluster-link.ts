@@ -16,8 +16,8 @@ import { CONNECTION_ID_MS } from '../trackers/udp-trackers.ts';
 import { type UdpAnswer, type UdpTransaction, UdpTransactions } from '../trackers/udp-transactions.ts';
 import { withTimeout } from '../trackers/with-timeout.ts';
 import { askIdentity } from './cluster-identity.ts';
-import { ClusterLanes, type ClusterPlace, staysHere, type TrackerMemory } from './cluster-lanes.ts';
 import { type Candidate, ClusterSearch } from './cluster-search.ts';
+import { type ClusterLookup, ClusterSockets, staysHere, type TrackerMemory } from './cluster-sockets.ts';
 import { type ClusterEvent, OwnCluster } from './own-cluster.ts';
 
 /** After this much silence, search for the master again. */
@@ -57,7 +57,7 @@ interface WaitingRequest {
  * silent. Requests wait while there is no master. They go only to a tracker that `OwnCluster` has accepted, never to the group.
  */
 export class ClusterLink {
-  readonly #lanes: ClusterLanes;
+  readonly #sockets: ClusterSockets;
   readonly #own: OwnCluster;
   readonly #finder: ClusterSearch;
   readonly #transactions = new UdpTransactions();
@@ -81,18 +81,18 @@ export class ClusterLink {
    * Opens the sockets for requests to the cluster. Does not wait for a reply.
    * @throws {TrackerError} BAD_INTERFACE or UNREACHABLE if no socket could be opened
    */
-  static async open(place: ClusterPlace, onEvent: (event: LinkEvent) => void = () => {}): Promise<ClusterLink> {
-    const link = new ClusterLink(place, onEvent);
-    await link.#lanes.refresh(link.#closing.signal);
+  static async open(lookup: ClusterLookup, onEvent: (event: LinkEvent) => void = () => {}): Promise<ClusterLink> {
+    const link = new ClusterLink(lookup, onEvent);
+    await link.#sockets.refresh(link.#closing.signal);
     return link;
   }
 
-  private constructor(place: ClusterPlace, onEvent: (event: LinkEvent) => void) {
-    this.#memory = place.memory;
+  private constructor(lookup: ClusterLookup, onEvent: (event: LinkEvent) => void) {
+    this.#memory = lookup.memory;
     this.#onEvent = onEvent;
-    this.#lanes = new ClusterLanes(place, (...received) => this.#transactions.receive(...received));
-    this.#own = new OwnCluster(place);
-    this.#finder = new ClusterSearch(this.#lanes, this.#transactions, this.#own);
+    this.#sockets = new ClusterSockets(lookup, (...received) => this.#transactions.receive(...received));
+    this.#own = new OwnCluster(lookup);
+    this.#finder = new ClusterSearch(this.#sockets, this.#transactions, this.#own);
   }
 
   /** Tells the user that this peer uses another cluster than its own, or why it ignores one; undefined if neither is so. */
@@ -122,12 +122,12 @@ export class ClusterLink {
 
   /** True if instances are asked by address, because the user named them or multicast does not work. */
   get isByAddress(): boolean {
-    return this.#lanes.isByAddress || (this.#master !== undefined && this.#master.lane.group === undefined);
+    return this.#sockets.isByAddress || (this.#master !== undefined && this.#master.via.group === undefined);
   }
 
   /** Adds instances to ask, if they are asked by address. */
   learn(instances: readonly PeerEndpoint[]): void {
-    this.#lanes.learn(instances);
+    this.#sockets.learn(instances);
   }
 
   /**
@@ -183,7 +183,7 @@ export class ClusterLink {
   close(): void {
     this.#closing.abort(new TrackerError('STOPPED', 'the connection to the cluster was closed'));
     clearTimeout(this.#outageTimer);
-    this.#lanes.close();
+    this.#sockets.close();
   }
 
   /** @param tries masters that may ignore the request before it fails */
@@ -221,7 +221,7 @@ export class ClusterLink {
       } else {
         for (let waitedMs = 0; waitedMs < SILENCE_MS; waitedMs += REPEAT_MS) {
           const announce = waiting.write(master.connectionId);
-          waiting.transaction.send(master.lane.socket, announce, master.endpoint);
+          waiting.transaction.send(master.via.socket, announce, master.endpoint);
           const found = await withTimeout(REPEAT_MS, signal, answer);
           if (found) return found;
         }
@@ -244,7 +244,7 @@ export class ClusterLink {
     const transaction = this.#transactions.begin('connect');
     try {
       for (let waitedMs = 0; waitedMs < SILENCE_MS; waitedMs += REPEAT_MS) {
-        transaction.send(master.lane.socket, encodeConnectRequest(transaction.id), master.endpoint);
+        transaction.send(master.via.socket, encodeConnectRequest(transaction.id), master.endpoint);
         const answer = await withTimeout(REPEAT_MS, signal, transaction.answer);
         const connection = answer && this.#finder.connectionOf(answer);
         if (!connection) continue;
@@ -286,7 +286,7 @@ export class ClusterLink {
 
   /** Sends all requests to this instance from now on. */
   #use(master: Candidate): void {
-    const { endpoint, lane, identity } = master;
+    const { endpoint, via, identity } = master;
     const silentMs = performance.now() - (this.#silentSinceMs ?? performance.now());
     this.#master = master;
     this.#hasFoundAny = true;
@@ -297,7 +297,7 @@ export class ClusterLink {
     const change = this.#own.use(master);
     if (this.#own.adoption === undefined) {
       this.#finder.ownConnection = master;
-      if (!staysHere(lane)) this.#memory?.add(endpoint, this.#lanes.isByAddress);
+      if (!staysHere(via)) this.#memory?.add(endpoint, this.#sockets.isByAddress);
       if (identity.name === undefined) this.#inBackground(this.#learnName(master));
       if (this.#own.prefersNetwork && isLoopback(endpoint.host)) this.#inBackground(this.#leaveLoopback(master));
     } else {

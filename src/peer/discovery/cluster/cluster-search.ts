@@ -9,7 +9,7 @@ import {
 } from '../trackers/udp-transactions.ts';
 import { pause, withTimeout } from '../trackers/with-timeout.ts';
 import { askIdentity, type ClusterIdentity } from './cluster-identity.ts';
-import { type ClusterLanes, type Lane, staysHere } from './cluster-lanes.ts';
+import { type ClusterSocket, type ClusterSockets, staysHere } from './cluster-sockets.ts';
 import type { OwnCluster, Responder } from './own-cluster.ts';
 
 /** First retry interval of a search. It doubles each time. It starts low because an election takes a fraction of a second. */
@@ -34,7 +34,7 @@ const MAX_CHECKS = 32;
 
 /** A tracker's reply to a connect request. */
 export interface Connection {
-  readonly lane: Lane;
+  readonly via: ClusterSocket;
   readonly endpoint: PeerEndpoint;
   readonly connectionId: bigint;
   readonly connectedAtMs: number;
@@ -60,15 +60,15 @@ type Ways = Record<'group' | 'elsewhere', UdpTransaction<'connect'>>;
 export class ClusterSearch {
   /** The latest connection to the peer's own cluster. */
   ownConnection: Connection | undefined;
-  readonly #lanes: ClusterLanes;
+  readonly #sockets: ClusterSockets;
   readonly #transactions: UdpTransactions;
   readonly #own: OwnCluster;
   #searches = 0;
   /** The trackers that have answered and are not refused so far. */
   readonly #promising = new Set<Connection>();
 
-  constructor(lanes: ClusterLanes, transactions: UdpTransactions, own: OwnCluster) {
-    this.#lanes = lanes;
+  constructor(sockets: ClusterSockets, transactions: UdpTransactions, own: OwnCluster) {
+    this.#sockets = sockets;
     this.#transactions = transactions;
     this.#own = own;
   }
@@ -105,7 +105,7 @@ export class ClusterSearch {
     };
     const ways: Ways = {
       group: this.#transactions.begin('connect', (answer) => heard(answer, true)),
-      elsewhere: this.#transactions.begin('connect', (answer) => heard(answer, this.#lanes.namesGroup(answer.from))),
+      elsewhere: this.#transactions.begin('connect', (answer) => heard(answer, this.#sockets.namesGroup(answer.from))),
     };
     this.#searches++;
     try {
@@ -117,7 +117,7 @@ export class ClusterSearch {
     } finally {
       ending.abort();
       this.#promising.clear();
-      if (--this.#searches === 0) this.#lanes.endSearch();
+      if (--this.#searches === 0) this.#sockets.endSearch();
       ways.group.end();
       ways.elsewhere.end();
     }
@@ -125,16 +125,16 @@ export class ClusterSearch {
 
   /** Returns undefined if the reply gives no usable connection. */
   connectionOf({ reply, from, socket }: UdpAnswer<'connect'>): Connection | undefined {
-    const lane = this.#lanes.laneOf(socket);
-    if (reply.action === 'error' || !lane) return undefined;
-    return { lane, endpoint: from, connectionId: reply.connectionId, connectedAtMs: performance.now() };
+    const via = this.#sockets.find(socket);
+    if (reply.action === 'error' || !via) return undefined;
+    return { via, endpoint: from, connectionId: reply.connectionId, connectedAtMs: performance.now() };
   }
 
   /** Learns which cluster a tracker belongs to. @throws {TrackerError} STOPPED */
   async identify(connection: Connection, signal: AbortSignal): Promise<ClusterIdentity> {
     const own = this.#own.identity;
     // The user named this tracker, so its cluster becomes the peer's own, whichever it is.
-    if (own === undefined && this.#lanes.isByAddress) return {};
+    if (own === undefined && this.#sockets.isByAddress) return {};
     if (own !== undefined && (await this.#acceptsOwnId(connection, signal))) return own;
     return await askIdentity(connection.endpoint, signal);
   }
@@ -143,14 +143,14 @@ export class ClusterSearch {
    * Only the instances of one cluster accept its connection IDs. This test works with every release and needs no HTTP, so a new
    * master is not flooded with connections. The scrape names no real content.
    */
-  async #acceptsOwnId({ lane, endpoint }: Connection, signal: AbortSignal): Promise<boolean> {
+  async #acceptsOwnId({ via, endpoint }: Connection, signal: AbortSignal): Promise<boolean> {
     const known = this.ownConnection;
-    if (known?.lane !== lane || performance.now() - known.connectedAtMs >= ACCEPTED_MS) return false;
+    if (known?.via !== via || performance.now() - known.connectedAtMs >= ACCEPTED_MS) return false;
     const transaction = this.#transactions.begin('scrape');
     try {
       const ids = { connectionId: known.connectionId, transactionId: transaction.id };
       const scrape = encodeScrapeRequest({ ...ids, infoHashes: [new Uint8Array(INFO_HASH_BYTES)] });
-      transaction.send(lane.socket, scrape, endpoint);
+      transaction.send(via.socket, scrape, endpoint);
       return (await withTimeout(PROOF_MS, signal, transaction.answer))?.reply.action === 'scrape';
     } finally {
       transaction.end();
@@ -163,37 +163,37 @@ export class ClusterSearch {
     let wideAtMs = performance.now() + widePauseMs;
     let rarelyFromMs = isFirst ? performance.now() + RARELY_AFTER_MS : Number.POSITIVE_INFINITY;
     for (let round = 1, everyMs = FIRST_SEARCH_MS; ; round++) {
-      const { news } = this.#lanes;
+      const { news } = this.#sockets;
       // Without a network, no socket can be opened. Keep trying until it is back.
-      await this.#lanes.refresh(signal).catch(() => {});
+      await this.#sockets.refresh(signal).catch(() => {});
       const startedAtMs = performance.now();
       const isRare = startedAtMs >= rarelyFromMs;
       const isWide = startedAtMs >= wideAtMs && !signal.aborted;
       if (isWide) {
-        await this.#lanes.widen(signal);
+        await this.#sockets.widen(signal);
         widePauseMs = Math.min(2 * widePauseMs, isRare ? RARE_WIDE_MS : LONGEST_WIDE_MS);
         wideAtMs = startedAtMs + widePauseMs;
-      } else if (isFirst && round === 2 && !this.#lanes.isByAddress && !signal.aborted) {
-        await this.#lanes.askByMdns();
+      } else if (isFirst && round === 2 && !this.#sockets.isByAddress && !signal.aborted) {
+        await this.#sockets.askByMdns();
       }
-      if (!signal.aborted) for (const lane of this.#lanes.all) this.#askOn(lane, ways, isWide);
+      if (!signal.aborted) for (const via of this.#sockets.all) this.#askOn(via, ways, isWide);
       const hasNews = await withTimeout(everyMs, signal, news);
       everyMs = hasNews ? FIRST_SEARCH_MS : Math.min(2 * everyMs, isRare ? RARE_SEARCH_MS : LONGEST_SEARCH_MS);
       if (hasNews) rarelyFromMs = Math.max(rarelyFromMs, startedAtMs + RARELY_AFTER_MS);
     }
   }
 
-  #askOn(lane: Lane, { group: inGroup, elsewhere }: Ways, isWide: boolean): void {
-    const { socket, group, broadcast } = lane;
+  #askOn(via: ClusterSocket, { group: inGroup, elsewhere }: Ways, isWide: boolean): void {
+    const { socket, group, broadcast } = via;
     const request = encodeConnectRequest(elsewhere.id);
     if (group) inGroup.sendToGroup(socket, encodeConnectRequest(inGroup.id), group);
-    else for (const to of this.#lanes.targetsOf(lane)) elsewhere.send(socket, request, to);
+    else for (const to of this.#sockets.targetsOf(via)) elsewhere.send(socket, request, to);
     if (isWide && broadcast) elsewhere.sendToGroup(socket, request, broadcast);
   }
 
-  #mayFindBetter({ lane, identity }: Candidate): boolean {
-    if (staysHere(lane) && !this.#lanes.all.every(staysHere)) return true;
-    return this.#own.identity === undefined ? !this.#lanes.isByAddress : !this.#own.isOwn(identity);
+  #mayFindBetter({ via, identity }: Candidate): boolean {
+    if (staysHere(via) && !this.#sockets.all.every(staysHere)) return true;
+    return this.#own.identity === undefined ? !this.#sockets.isByAddress : !this.#own.isOwn(identity);
   }
 
   /**
@@ -204,7 +204,7 @@ export class ClusterSearch {
     const [aId, bId] = [a.identity.id ?? '', b.identity.id ?? ''];
     return (
       Number(this.#own.isOwn(b.identity)) - Number(this.#own.isOwn(a.identity)) ||
-      Number(staysHere(a.lane)) - Number(staysHere(b.lane)) ||
+      Number(staysHere(a.via)) - Number(staysHere(b.via)) ||
       Number(aId > bId) - Number(aId < bId)
     );
   }

@@ -6,7 +6,7 @@ import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { TrackerFile } from '../trackers/tracker-memory.ts';
 import { ClusterFile } from './cluster-file.ts';
 import type { ClusterIdentity } from './cluster-identity.ts';
-import type { ClusterPlace } from './cluster-lanes.ts';
+import type { ClusterLookup } from './cluster-sockets.ts';
 import { NAMESAKE_AFTER_MS, OwnCluster, REPLACED_AFTER_MS, STRANGER_AFTER_MS } from './own-cluster.ts';
 
 const group = { host: '239.1.1.1', port: 1 };
@@ -24,13 +24,13 @@ function takenAfter(own: OwnCluster, identity: ClusterIdentity): number {
 }
 
 test('takes another cluster only after a while, and one of another name only if the user chose none', () => {
-  const places: [choice: Partial<ClusterPlace>, strangerAfterMs: number][] = [
+  const choices: [choice: Partial<ClusterLookup>, strangerAfterMs: number][] = [
     [{}, STRANGER_AFTER_MS],
     [{ isChosen: true }, NEVER],
     [{ name: 'ours' }, NEVER],
     [{ instances: [endpoint] }, NEVER],
   ];
-  for (const [choice, strangerAfterMs] of places) {
+  for (const [choice, strangerAfterMs] of choices) {
     const own = new OwnCluster({ group, ...choice });
     assert.equal(own.use(answerOf(OURS)), undefined);
     const olderRelease = { ...OURS, id: undefined };
@@ -59,7 +59,7 @@ test('a cluster of the same name replaces the own one after an hour; one of anot
 
 test('remembers its own cluster for the next start in the same group, until the user names another', () => {
   const path = join(temporaryFolder(), 'cluster.json');
-  const start = (choice: Partial<ClusterPlace> = {}) =>
+  const start = (choice: Partial<ClusterLookup> = {}) =>
     new OwnCluster({ group, lastCluster: new ClusterFile(path, group), ...choice });
   writeFileSync(path, 'damaged');
   const first = start();

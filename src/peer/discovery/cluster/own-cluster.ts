@@ -1,6 +1,6 @@
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { ClusterIdentity } from './cluster-identity.ts';
-import type { ClusterPlace } from './cluster-lanes.ts';
+import type { ClusterLookup } from './cluster-sockets.ts';
 
 /** After this much silence, a peer takes another cluster of the same name. A cluster that was restored from a backup is one. */
 export const NAMESAKE_AFTER_MS = 5_000;
@@ -30,13 +30,13 @@ export interface ClusterEvent {
 
 /** Knows which cluster is the peer's own: the one that the user named, or else the first that it used. Decides about all others. */
 export class OwnCluster {
-  readonly #place: ClusterPlace;
+  readonly #lookup: ClusterLookup;
   #own: ClusterIdentity | undefined;
   #adopted: { readonly identity: ClusterIdentity; readonly sinceMs: number; readonly message: string } | undefined;
 
-  constructor(place: ClusterPlace) {
-    this.#place = place;
-    const name = place.name ?? place.lastCluster?.name;
+  constructor(lookup: ClusterLookup) {
+    this.#lookup = lookup;
+    const name = lookup.name ?? lookup.lastCluster?.name;
     if (name !== undefined) this.#own = { name };
   }
 
@@ -55,13 +55,13 @@ export class OwnCluster {
 
   /** Whether to look for the network's cluster while only one on loopback answers. */
   get prefersNetwork(): boolean {
-    const { prefersNetwork = false, isChosen, instances, name } = this.#place;
+    const { prefersNetwork = false, isChosen, instances, name } = this.#lookup;
     return prefersNetwork && !isChosen && instances === undefined && name === undefined;
   }
 
   /** Returns whether a peer without a cluster would take this tracker. */
   mayMoveTo(responder: Responder): boolean {
-    return new OwnCluster({ ...this.#place, lastCluster: undefined }).objection(responder, 0) === undefined;
+    return new OwnCluster({ ...this.#lookup, lastCluster: undefined }).objection(responder, 0) === undefined;
   }
 
   /** Makes the cluster of this tracker the peer's own. Returns the news, unless it was so already. */
@@ -82,7 +82,7 @@ export class OwnCluster {
    * @param silentMs how long the peer has been without a tracker
    */
   objection({ endpoint, identity, isInGroup }: Responder, silentMs: number): string | undefined {
-    const { group, instances, isChosen = false, name } = this.#place;
+    const { group, instances, isChosen = false, name } = this.#lookup;
     const own = this.#own;
     if (identity === own) return undefined;
     const tracker = `the tracker at ${formatEndpoint(endpoint)}`;
@@ -131,7 +131,7 @@ export class OwnCluster {
   }
 
   #wasNamed({ host, port }: PeerEndpoint): boolean {
-    const remembered = this.#place.memory?.trackers ?? [];
+    const remembered = this.#lookup.memory?.trackers ?? [];
     return remembered.some((each) => each.isNamed === true && each.host === host && each.port === port);
   }
 
@@ -140,7 +140,7 @@ export class OwnCluster {
     this.#own ??= {};
     Object.assign(this.#own, identity, { id: identity.id ?? this.#own.id });
     this.#adopted = undefined;
-    if (identity.name !== undefined) this.#place.lastCluster?.remember(identity.name);
+    if (identity.name !== undefined) this.#lookup.lastCluster?.remember(identity.name);
   }
 }
 

@@ -7,7 +7,7 @@ import {
   parseLocalAnnounce,
 } from '../../../bittorrent/local-announce.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
-import { type LocalInterface, type LocalPlace, localInterfaces } from '../../../net/discovery/local-interfaces.ts';
+import { type InterfaceChoice, type LocalInterface, localInterfaces } from '../../../net/discovery/local-interfaces.ts';
 import { type MulticastSocket, openMulticastSocket } from '../../../net/discovery/multicast-socket.ts';
 import type { AnnouncedContent, AnnounceEvents, Announcing } from '../announcement.ts';
 import { NOBODY_TO_ASK } from '../composite-announcer.ts';
@@ -38,7 +38,7 @@ interface Local {
   dueAtMs: number;
 }
 
-export interface LocalDiscoveryOptions extends LocalPlace {
+export interface LocalDiscoveryOptions extends InterfaceChoice {
   /** For tests. */
   readonly groups?: readonly PeerEndpoint[];
 }

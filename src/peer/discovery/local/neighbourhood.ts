@@ -11,10 +11,10 @@ import { ListServer, type ListsOptions, listNearby, type NearbyList } from './li
 import { LocalDiscovery, type LocalDiscoveryOptions } from './local-discovery.ts';
 import { Meetings } from './meetings.ts';
 import { Names } from './names.ts';
-import { type NeighbourPlace, openMdns } from './open-mdns.ts';
+import { type MdnsSettings, openMdns } from './open-mdns.ts';
 import { type OwnContent, OwnContents } from './own-contents.ts';
 
-export interface NeighbourhoodOptions extends NeighbourPlace, ListsOptions, LocalDiscoveryOptions {
+export interface NeighbourhoodOptions extends MdnsSettings, ListsOptions, LocalDiscoveryOptions {
   readonly transport: PeerTransport;
   /** The name under which others see this peer's contents. Default: the host name. */
   readonly machine?: string;

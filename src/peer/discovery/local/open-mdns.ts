@@ -5,15 +5,15 @@ import { MdnsSocket, type MdnsSocketOptions } from '../../../net/discovery/mdns-
 
 const DOMAIN = '_swarmkeeper-peer._udp.local';
 
-export interface NeighbourPlace extends Omit<MdnsSocketOptions, 'domain'> {
+export interface MdnsSettings extends Omit<MdnsSocketOptions, 'domain'> {
   /** The cluster's multicast group. Peers with different groups do not hear each other, as they do not find each other's clusters. */
   readonly group: PeerEndpoint;
 }
 
 /** Opens the socket on which peers ask and answer each other. A running peer has one already: `Peer.mdns`. */
-export function openMdns(place: NeighbourPlace): MdnsSocket {
-  const group = groupText(place.group);
-  if (group === groupText(DEFAULT_GROUP)) return new MdnsSocket({ ...place, domain: DOMAIN });
+export function openMdns(settings: MdnsSettings): MdnsSocket {
+  const group = groupText(settings.group);
+  if (group === groupText(DEFAULT_GROUP)) return new MdnsSocket({ ...settings, domain: DOMAIN });
   const label = createHash('sha1').update(group).digest('hex').slice(0, 12);
-  return new MdnsSocket({ ...place, domain: `${label}.${DOMAIN}` });
+  return new MdnsSocket({ ...settings, domain: `${label}.${DOMAIN}` });
 }

@@ -15,18 +15,18 @@ export interface GetOptions {
   /** Time limit for the whole request, including redirects and slow replies. Default: HTTP_TIMEOUT_MS. */
   readonly timeoutMs?: number;
   /** The address of the URL's host, if known. Hosts that it redirects to are looked up in the same address family. */
-  readonly at?: Place | undefined;
+  readonly at?: HostAddress | undefined;
   /**
    * Returns the address to which a redirect leads. By default, all redirects are followed.
    * @throws {TrackerError} if the redirect must not be followed
    */
-  readonly follow?: ((to: URL, from: Place | undefined, signal: AbortSignal) => Promise<Place>) | undefined;
+  readonly follow?: ((to: URL, from: HostAddress | undefined, signal: AbortSignal) => Promise<HostAddress>) | undefined;
   /** Trusted CA certificates in PEM format, instead of the system's. */
   readonly ca?: string | undefined;
 }
 
 /** The address of a host. */
-export interface Place {
+export interface HostAddress {
   readonly family: AddressFamily;
   readonly address: string;
 }
@@ -45,14 +45,14 @@ export async function httpGet(url: string, options: GetOptions): Promise<HttpRep
   const timeout = AbortSignal.timeout(timeoutMs);
   const signal = AbortSignal.any([options.signal, timeout]);
   let at = new URL(url);
-  let place = options.at && { ...options.at, host: at.hostname };
+  let target = options.at && { ...options.at, host: at.hostname };
   try {
     for (let redirects = 0; ; redirects++) {
-      const reply = await getOnce(at, { ...options, signal, place });
+      const reply = await getOnce(at, { ...options, signal, target });
       if (reply.location === undefined) return { status: reply.status, body: await unpack(reply, options.maxBytes) };
       if (redirects === MAX_REDIRECTS) throw malformed(at, `redirects more than ${MAX_REDIRECTS} times`);
       at = redirected(at, reply.location);
-      if (options.follow) place = { ...(await options.follow(at, place, signal)), host: at.hostname };
+      if (options.follow) target = { ...(await options.follow(at, target, signal)), host: at.hostname };
     }
   } catch (error) {
     if (options.signal.aborted) throw stopped(options.signal);
@@ -76,8 +76,11 @@ interface RawReply extends HttpReply {
   readonly location: string | undefined;
 }
 
-/** @param options.place the address to connect to if it belongs to the URL's host; otherwise, only its family is used */
-function getOnce(url: URL, options: GetOptions & { place: (Place & { host: string }) | undefined }): Promise<RawReply> {
+/** @param options.target the address to connect to if it belongs to the URL's host; otherwise, only its family is used */
+function getOnce(
+  url: URL,
+  options: GetOptions & { target: (HostAddress & { host: string }) | undefined },
+): Promise<RawReply> {
   const { signal, maxBytes, ca } = options;
   // Importing node:http takes 20 ms because it also loads fetch; this does not. Load TLS only if it is needed.
   const { request } = process.getBuiltinModule(url.protocol === 'https:' ? 'node:https' : 'node:http');
@@ -86,7 +89,7 @@ function getOnce(url: URL, options: GetOptions & { place: (Place & { host: strin
   return new Promise((resolve, reject) => {
     const closed = () => reject(malformed(url, 'closed the connection without a reply'));
     // Do not use `fetch`: it refuses some port numbers and sends more headers than some trackers accept.
-    const asked = request(url, { headers, agent: false, signal, ...wayTo(url, options.place), ...tls }, (response) => {
+    const asked = request(url, { headers, agent: false, signal, ...wayTo(url, options.target), ...tls }, (response) => {
       asked.off('close', closed);
       const status = response.statusCode ?? 0;
       const { location } = response.headers;
@@ -115,10 +118,10 @@ function getOnce(url: URL, options: GetOptions & { place: (Place & { host: strin
 
 function wayTo(
   { hostname }: URL,
-  place: (Place & { host: string }) | undefined,
+  target: (HostAddress & { host: string }) | undefined,
 ): Pick<RequestOptions, 'family' | 'lookup'> {
-  if (place === undefined) return {};
-  const { family, address, host } = place;
+  if (target === undefined) return {};
+  const { family, address, host } = target;
   if (hostname !== host) return { family };
   return {
     family,

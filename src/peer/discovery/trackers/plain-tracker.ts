@@ -16,7 +16,7 @@ export interface TrackerWays {
   readonly refusal?: ((url: TrackerUrl, address: string) => string | undefined) | undefined;
 }
 
-interface Place {
+interface Contact {
   readonly account: TrackerAccount;
   /** Sends to the tracker's current address, which may change. */
   ask: AskTracker;
@@ -34,7 +34,7 @@ export class PlainTracker {
   readonly #report: ContentReport;
   readonly #ways: TrackerWays;
   readonly #onAnswer: (answer: AnnounceAnswer, address: string) => void;
-  readonly #places = new Map<AddressFamily, Place>();
+  readonly #contacts = new Map<AddressFamily, Contact>();
 
   /** @param onAnswer also gets the tracker address that replied */
   constructor(
@@ -51,36 +51,36 @@ export class PlainTracker {
 
   /** @throws {TrackerError} if no address replied; the most informative of the errors */
   async announce(patience: Patience, signal: AbortSignal): Promise<AnnounceAnswer> {
-    return await firstWord((await this.#locate(signal)).map((place) => this.#announceAt(place, patience, signal)));
+    return await firstWord((await this.#locate(signal)).map((contact) => this.#announceAt(contact, patience, signal)));
   }
 
   /** @throws {TrackerError} if the tracker may still list us */
   async stop(patience: Patience, leave: Leave): Promise<void> {
-    await Promise.all([...this.#places.values()].map(({ account }) => account.stop(patience, leave)));
+    await Promise.all([...this.#contacts.values()].map(({ account }) => account.stop(patience, leave)));
   }
 
-  #announceAt(place: Place, patience: Patience, signal: AbortSignal): Promise<AnnounceAnswer> {
+  #announceAt(contact: Contact, patience: Patience, signal: AbortSignal): Promise<AnnounceAnswer> {
     const { isCompleted } = this.#report.take();
-    const { underWay } = place;
+    const { underWay } = contact;
     // An announce that is still in flight already says everything, unless the download was completed since.
     if (underWay?.isCompleted === isCompleted) return underWay.answer;
     const before = underWay?.answer.catch(() => {}) ?? Promise.resolve();
     const answer = before
-      .then(() => place.account.announce(patience, signal))
+      .then(() => contact.account.announce(patience, signal))
       .then((received) => {
-        this.#onAnswer(received, place.address);
+        this.#onAnswer(received, contact.address);
         return received;
       })
       .finally(() => {
-        if (place.underWay?.answer === answer) place.underWay = undefined;
+        if (contact.underWay?.answer === answer) contact.underWay = undefined;
       });
-    place.underWay = { answer, isCompleted };
+    contact.underWay = { answer, isCompleted };
     return answer;
   }
 
-  async #locate(signal: AbortSignal): Promise<Place[]> {
+  async #locate(signal: AbortSignal): Promise<Contact[]> {
     return [...(await this.#addresses(signal))].map(([family, address]) => {
-      const there = this.#places.get(family);
+      const there = this.#contacts.get(family);
       if (there === undefined) return this.#add(family, address);
       if (there.address !== address) {
         there.address = address;
@@ -106,15 +106,15 @@ export class PlainTracker {
     return allowed;
   }
 
-  #add(family: AddressFamily, address: string): Place {
-    const place: Place = {
-      account: new TrackerAccount(this.#report, (...asked) => place.ask(...asked)),
+  #add(family: AddressFamily, address: string): Contact {
+    const contact: Contact = {
+      account: new TrackerAccount(this.#report, (...asked) => contact.ask(...asked)),
       ask: this.#ways.wayTo(this.url, family, address),
       address,
       underWay: undefined,
     };
-    this.#places.set(family, place);
-    return place;
+    this.#contacts.set(family, contact);
+    return contact;
   }
 }
 

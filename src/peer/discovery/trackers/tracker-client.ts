@@ -5,7 +5,7 @@ import { Announcer } from '../announcer.ts';
 import { CompositeAnnouncer } from '../composite-announcer.ts';
 import { ContentReport } from '../content-report.ts';
 import { ConcurrencyLimit } from './concurrency-limit.ts';
-import { type GetOptions, HTTP_TIMEOUT_MS, type Place } from './http-get.ts';
+import { type GetOptions, type HostAddress, HTTP_TIMEOUT_MS } from './http-get.ts';
 import { HttpTracker } from './http-tracker.ts';
 import { PlainTracker } from './plain-tracker.ts';
 import { TieredRound } from './tiered-round.ts';
@@ -171,7 +171,7 @@ export class TrackerClient {
   }
 
   /** Resolves the target of a redirect in the same address family. @throws {TrackerError} NOT_ALLOWED, UNREACHABLE, STOPPED */
-  async #follow(to: URL, from: Place, signal: AbortSignal): Promise<Place> {
+  async #follow(to: URL, from: HostAddress, signal: AbortSignal): Promise<HostAddress> {
     const host = to.hostname.replace(/^\[|\]$/g, '');
     const address = (await addressesOf(host, signal, this.#options.lookUp)).get(from.family);
     if (address === undefined) {

@@ -5,7 +5,7 @@ import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts
 import { makeFolder } from '../../../runtime/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
 import { replaceFileSync } from '../../../runtime/replace-file.ts';
-import type { RememberedTracker, TrackerMemory } from '../cluster/cluster-lanes.ts';
+import type { RememberedTracker, TrackerMemory } from '../cluster/cluster-sockets.ts';
 
 /** Trackers remembered for one group. The one that answered longest ago is forgotten first. */
 export const MAX_REMEMBERED = 8;

@@ -23,7 +23,7 @@ export interface PublisherWarning {
 }
 
 /** A path that was just hashed. */
-export interface Place {
+export interface HashedPath {
   readonly path: string;
   readonly audience: Audience;
 }
@@ -40,23 +40,28 @@ export class Publisher {
     this.#warn = warn;
   }
 
-  /** Returns the version of a place's present content. @param earlier what this peer shares from the same path */
-  async number(place: Place, sha1: string, manifest: string, earlier: readonly PublishedContent[]): Promise<Version> {
-    const signer = this.#signer(place);
+  /** Returns the version of a path's present content. @param earlier what this peer shares from the same path */
+  async number(
+    hashed: HashedPath,
+    sha1: string,
+    manifest: string,
+    earlier: readonly PublishedContent[],
+  ): Promise<Version> {
+    const signer = this.#signer(hashed);
     const key = Buffer.from(signer.publicKey).toString('hex');
     const [known] = earlier
       .flatMap(({ version }) => (version?.key === key ? version : []))
       .sort((a, b) => b.number - a.number);
-    return await this.#places.counter.next(signer, { sha1, manifest, isPrivate: place.audience !== 'public' }, known);
+    return await this.#places.counter.next(signer, { sha1, manifest, isPrivate: hashed.audience !== 'public' }, known);
   }
 
   /** Tells the followers of a version from `number`. */
-  publish(place: Place, version: Version, content: PublishedContent, renumberings = 0): void {
+  publish(hashed: HashedPath, version: Version, content: PublishedContent, renumberings = 0): void {
     // The peer may have the same data already, as a download or from another path.
-    if (content.sharedPath === place.path) content.expectVersion(version);
+    if (content.sharedPath === hashed.path) content.expectVersion(version);
     let isOutdone = false;
     const outdone = (by: Version) => {
-      if (!isOutdone) void this.#renumber(place, version, content, by, renumberings);
+      if (!isOutdone) void this.#renumber(hashed, version, content, by, renumberings);
       isOutdone = true;
     };
     this.#network.publish({ version, content, outdone, later: this.#later });
@@ -71,19 +76,25 @@ export class Publisher {
   readonly #later = (version: Version) => this.#places.counter.later(version);
 
   /** The counter was lost or restored from a backup, unless another peer of the user has simply shared the path since. */
-  async #renumber(place: Place, own: Version, content: PublishedContent, by: Version, count: number): Promise<void> {
+  async #renumber(
+    hashed: HashedPath,
+    own: Version,
+    content: PublishedContent,
+    by: Version,
+    count: number,
+  ): Promise<void> {
     const { counter } = this.#places;
     if (await counter.later(own)) return;
     if (count >= MAX_RENUMBERINGS) {
-      const message = `another machine publishes ${place.path} with the same key, and its followers have that one's version ${by.number}; if this machine is a copy of the other, delete its places.key and share again`;
+      const message = `another machine publishes ${hashed.path} with the same key, and its followers have that one's version ${by.number}; if this machine is a copy of the other, delete its places.key and share again`;
       return this.#warn({ type: 'outdone', sha1: own.sha1, message });
     }
     const { sha1, manifest, isPrivate } = own;
-    const version = await counter.next(this.#signer(place), { sha1, manifest, isPrivate }, by);
-    if (this.#network.isPublishing(own)) this.publish(place, version, content, count + 1);
+    const version = await counter.next(this.#signer(hashed), { sha1, manifest, isPrivate }, by);
+    if (this.#network.isPublishing(own)) this.publish(hashed, version, content, count + 1);
   }
 
-  #signer({ path, audience }: Place): SigningKey {
+  #signer({ path, audience }: HashedPath): SigningKey {
     return this.#places.keyOf(path, audience);
   }
 }

@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto';
 import { deriveKey, type MemberKey } from '../../../cluster/transport/member-key.ts';
-import { type TlsKey, tlsKey } from '../../base/encryption/tls-doors.ts';
+import { type TlsKey, tlsKey } from '../../base/encryption/psk-tls.ts';
 import type { TlsLink } from '../../base/encryption/tls-link.ts';
 import { ChannelError, type ChannelMessage, ChannelParser, encodeChannelMessage } from './channel-messages.ts';
 

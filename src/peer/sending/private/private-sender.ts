@@ -4,8 +4,8 @@ import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { boundByDescriptors } from '../../../net/descriptor-limit.ts';
 import { SilentConnections } from '../../../net/tcp/silent-connections.ts';
-import type { Access } from '../../base/encryption/sent-doors.ts';
-import type { TlsKey } from '../../base/encryption/tls-doors.ts';
+import type { TlsKey } from '../../base/encryption/psk-tls.ts';
+import type { Access } from '../../base/encryption/sent-keys.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
 import { decodeMessage, encodeMessage, type Offer, type Report } from '../offer-messages.ts';
 import type { PrivateCarrier } from '../private-way.ts';
@@ -83,7 +83,7 @@ export class PrivateSender implements PrivateCarrier {
   readonly #key: TlsKey;
   readonly #keyOfSecret: TlsKey;
   readonly #access: Access;
-  readonly #closeDoor: () => void;
+  readonly #stopListening: () => void;
   readonly #timer: NodeJS.Timeout;
   #offerFor: ((calledAs: string, host: string) => Offer) | undefined;
 
@@ -91,8 +91,8 @@ export class PrivateSender implements PrivateCarrier {
     this.#options = options;
     this.#key = keyOfPass(this.#pass, options.content.infoHash);
     this.#keyOfSecret = keyOfSecret(options.content.sent!.secret);
-    this.#access = options.peer.sentDoors.open(options.content, this.#key);
-    this.#closeDoor = options.peer.doors.open(channelKey(options.key, this.id), (link) => {
+    this.#access = options.peer.sentKeys.open(options.content, this.#key);
+    this.#stopListening = options.peer.pskTls.listen(channelKey(options.key, this.id), (link) => {
       const channel = new Channel(link, SILENCE_MS);
       this.#channels.enter(channel, channel.host);
       void channel.talk(() => this.#greet(channel)).finally(() => this.#channels.leave(channel));
@@ -112,7 +112,7 @@ export class PrivateSender implements PrivateCarrier {
   /** Recipients that were admitted continue, until the content is sent again. */
   close(): void {
     clearInterval(this.#timer);
-    this.#closeDoor();
+    this.#stopListening();
     this.#access.release();
     for (const channel of this.#channels.all) channel.close();
   }

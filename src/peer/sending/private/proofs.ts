@@ -2,12 +2,12 @@
 
 import { timingSafeEqual } from 'node:crypto';
 import { isSignedBy, type SigningKey } from '../../../runtime/ed25519.ts';
-import { type TlsKey, tlsKey } from '../../base/encryption/tls-doors.ts';
+import { type TlsKey, tlsKey } from '../../base/encryption/psk-tls.ts';
 import type { Channel } from './channel.ts';
 
 type Role = 'sender' | 'recipient';
 
-/** The key of one run of `send`. A sender chooses the pass, so the info-hash keeps it from taking the door of another content. */
+/** The key of one run of `send`. A sender chooses the pass, so the info-hash keeps it from taking the key of another content. */
 export function keyOfPass(pass: Uint8Array, infoHash: Uint8Array): TlsKey {
   return tlsKey(pass, 'sent pass', infoHash);
 }

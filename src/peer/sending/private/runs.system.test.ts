@@ -6,7 +6,7 @@ import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { describe, type TestContext, test } from 'node:test';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { generateMemberKey } from '../../../cluster/transport/member-key.ts';
-import type { TlsKey } from '../../base/encryption/tls-doors.ts';
+import type { TlsKey } from '../../base/encryption/psk-tls.ts';
 import { acceptNext, HOST, Machines, rowOf, type TestMachine } from '../testing/machines.ts';
 import { Channel, channelKey } from './channel.ts';
 import type { ChannelMessage } from './channel-messages.ts';
@@ -32,9 +32,9 @@ async function begunRun(t: TestContext) {
   await waitFor('a part', () => bytesAt(teacher) > 0 && bytesAt(stranger) > 0);
   pupil.peer.setRates({ upload: 1 });
   const content = stranger.peer.content(sha1)!;
-  const learned = [...stranger.peer.sentDoors.keysOf(content), keyOfSecret(content.sent!.secret)];
+  const learned = [...stranger.peer.sentKeys.keysOf(content), keyOfSecret(content.sent!.secret)];
   const opens = ({ peer }: TestMachine, key: TlsKey) =>
-    stranger.peer.doors.connect({ host: HOST, port: peer.port }, key).then(
+    stranger.peer.pskTls.connect({ host: HOST, port: peer.port }, key).then(
       (link) => link.close() ?? true,
       () => false,
     );
@@ -102,7 +102,7 @@ describe('A machine of an earlier run gets nothing more, and the others resume',
     await teacher.control.pause(sha1);
     await rowOf(await pupil.control.send(path, ['stranger']), 'stranger', 'done');
     await teacher.control.resume(sha1);
-    const keys = () => teacher.peer.sentDoors.keysOf(teacher.peer.content(sha1)!);
+    const keys = () => teacher.peer.sentKeys.keysOf(teacher.peer.content(sha1)!);
     const before = keys();
     await rowOf(await stranger.control.offer(sha1, ['teacher']), 'teacher', 'asked');
     assert.deepEqual(keys(), before);
@@ -119,7 +119,7 @@ test('a machine that is not admitted learns no key and no other recipient', asyn
   const sender = new PrivateSender({ peer: pupil.peer, key: null, content, to: ['all'], confirm });
   t.after(() => sender.close());
   const visit = async (takesPass: boolean, verdict?: boolean) => {
-    const link = await guests.peer.doors.connect({ host: HOST, port: pupil.peer.port }, channelKey(null, sender.id));
+    const link = await guests.peer.pskTls.connect({ host: HOST, port: pupil.peer.port }, channelKey(null, sender.id));
     const channel = new Channel(link, 600_000);
     t.after(() => channel.close());
     channel.send({ kind: 'hello', calledAs: 'all', port: 1, takesPass });

@@ -4,8 +4,8 @@ import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { withoutZone } from '../../../net/address.ts';
-import type { Access } from '../../base/encryption/sent-doors.ts';
-import type { TlsKey } from '../../base/encryption/tls-doors.ts';
+import type { TlsKey } from '../../base/encryption/psk-tls.ts';
+import type { Access } from '../../base/encryption/sent-keys.ts';
 import { mayTellOf } from '../../base/named-by-strangers.ts';
 import { parseVersion, succession, type Version } from '../../base/versions/version.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
@@ -194,7 +194,7 @@ export class Visit implements PrivateWay {
       terms
         ? provesKey(terms.proof, this.#channel, 'sender', key)
         : key.identity === keyOfSecret(content.sent!.secret).identity;
-    return this.#options.peer.sentDoors.keysOf(content).find(isSenders);
+    return this.#options.peer.sentKeys.keysOf(content).find(isSenders);
   }
 
   async #offered(offer: Message | undefined): Promise<void> {
@@ -207,7 +207,7 @@ export class Visit implements PrivateWay {
     const [content, version] = [this.#content, this.#ownVersion];
     // A new run shuts out the recipients of the last one, even before this machine is confirmed.
     if (isFirst && content && this.#hasSigned(content.version) && !this.#sharedKey(content)) {
-      this.#options.peer.sentDoors.expire(content);
+      this.#options.peer.sentKeys.expire(content);
     }
     // The same files may come with other modes or links.
     const isNewer = content?.version && version && succession(content.version, version) === 'newer';
@@ -244,7 +244,7 @@ export class Visit implements PrivateWay {
     const key = this.#terms ? this.#pass && keyOfPass(this.#pass, content.infoHash) : keyOfSecret(content.sent!.secret);
     if (!mayChoose || !key) return isShared;
     this.#access?.opened.release();
-    this.#access = { content, opened: this.#options.peer.sentDoors.open(content, key) };
+    this.#access = { content, opened: this.#options.peer.sentKeys.open(content, key) };
     return true;
   }
 

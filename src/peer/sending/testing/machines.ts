@@ -22,7 +22,7 @@ export interface TestMachine {
 
 /** Machines in this process that find each other on loopback. They are closed after the test. */
 export class Machines {
-  readonly place = { group: testNetwork().group, interfaces: [HOST] };
+  readonly lan = { group: testNetwork().group, interfaces: [HOST] };
   readonly #root = temporaryFolder();
   readonly #t: TestContext;
 
@@ -37,10 +37,10 @@ export class Machines {
   /** Opens a machine that downloads to the folder of its name. It resumes what an earlier one of that name has left. */
   async open(name: string, key: MemberKey | null = null): Promise<TestMachine> {
     const [dataFolder, downloads] = [this.path(`${name}-data`), this.path(name)];
-    const [{ place }, logger] = [this, new Logger(SILENT, 'peer')];
+    const [{ lan }, logger] = [this, new Logger(SILENT, 'peer')];
     const places = new PlaceKeys(join(dataFolder, PLACES_FILE), logger);
-    const peer = await Peer.open({ dataFolder, places, remembers: true, cluster: place, host: HOST });
-    const control = new LocalPeer(peer, { place, key, dataFolder, downloads, logger, following: undefined });
+    const peer = await Peer.open({ dataFolder, places, remembers: true, cluster: lan, host: HOST });
+    const control = new LocalPeer(peer, { lan, key, dataFolder, downloads, logger, following: undefined });
     this.#t.after(() => control.close());
     const service = await control.serve({ uploadFolder: join(dataFolder, 'up'), machine: { name, labels: [] } });
     return { peer, control, service };

@@ -24,7 +24,7 @@ const MIN_VISITS = 4_096;
 const NONE: readonly never[] = [];
 
 /** Where a client is in one swarm. */
-export interface Place {
+export interface SwarmAddress {
   readonly infoHash: string;
   /** Compact. */
   readonly address: string;
@@ -35,7 +35,7 @@ export interface Leaving {
   /** Undefined if the client stays present. */
   readonly client: ClientKey | undefined;
   /** To take out of the swarms. */
-  readonly places: readonly Place[];
+  readonly places: readonly SwarmAddress[];
 }
 
 /**
@@ -103,7 +103,7 @@ export class PresentClients {
     if (own !== 0 && records.length === 1 && !hasStopped && table.hasAddress(own, address)) return NONE;
 
     const leaving: Leaving[] = [];
-    const isReported = (place: Place) => place.infoHash === infoHash && place.address === address;
+    const isReported = (place: SwarmAddress) => place.infoHash === infoHash && place.address === address;
     for (const record of records) {
       const places = this.#placesOf(record).filter((place) => !isReported(place));
       if (record === own) {
@@ -314,7 +314,7 @@ export class PresentClients {
     return { user: this.#ids[table.userOf(record)], content: table.infoHashOf(record), client: table.clientOf(record) };
   }
 
-  #placesOf(record: number): Place[] {
+  #placesOf(record: number): SwarmAddress[] {
     const infoHash = this.#clients.infoHashOf(record);
     return this.#clients.addressesOf(record).map((address) => ({ infoHash, address }));
   }

@@ -3,7 +3,7 @@ import { createCipheriv } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { tlsKey } from '../../../base/encryption/tls-doors.ts';
+import { tlsKey } from '../../../base/encryption/psk-tls.ts';
 import type { AddOptions } from '../../../content/peer-content.ts';
 import { type Peer, peer, reached } from '../../../content/testing/test-managers.ts';
 import type { Download } from '../../../swarm/download.ts';
@@ -69,7 +69,7 @@ export async function publish(
   await reached(download, 'seeding');
   const admit = ({ manager }: Pick<Peer, 'manager'>) => {
     const { sent } = download.info;
-    if (sent) manager.sentDoors.open(manager.contents.get(download.sha1)!, tlsKey(sent.secret, 'test'));
+    if (sent) manager.sentKeys.open(manager.contents.get(download.sha1)!, tlsKey(sent.secret, 'test'));
   };
   admit(from);
   const begin: Published['begin'] = async ({ manager, folder }, more) => {

@@ -1,4 +1,4 @@
-#include "lane.h"
+#include "sender.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -98,47 +98,47 @@ static void prepare_packet(const struct announcer *a, uint8_t *packet) {
   store32(packet + AT_NUMWANT, a->options->numwant);
 }
 
-static void set_connection(struct lane *lane, uint64_t id) {
-  lane->connection_id = id;
-  for (int i = 0; i < BATCH; i++) memcpy(lane->batch[i] + AT_CONNECTION, &id, sizeof id);
+static void set_connection(struct sender *sender, uint64_t id) {
+  sender->connection_id = id;
+  for (int i = 0; i < BATCH; i++) memcpy(sender->batch[i] + AT_CONNECTION, &id, sizeof id);
 }
 
-static void lane_open(struct announcer *a, struct lane *lane, uint32_t source, uint32_t slots) {
-  lane->source = source;
-  lane->fd = open_source_socket(a->options, source);
-  lane->slot_count = lane->free_count = slots;
-  lane->slots = calloc(slots, sizeof *lane->slots);
-  lane->free_slots = calloc(slots, sizeof *lane->free_slots);
-  if (lane->slots == NULL || lane->free_slots == NULL) abort();
-  for (uint32_t i = 0; i < slots; i++) lane->free_slots[i] = slots - 1 - i;
+static void sender_open(struct announcer *a, struct sender *sender, uint32_t source, uint32_t slots) {
+  sender->source = source;
+  sender->fd = open_source_socket(a->options, source);
+  sender->slot_count = sender->free_count = slots;
+  sender->slots = calloc(slots, sizeof *sender->slots);
+  sender->free_slots = calloc(slots, sizeof *sender->free_slots);
+  if (sender->slots == NULL || sender->free_slots == NULL) abort();
+  for (uint32_t i = 0; i < slots; i++) sender->free_slots[i] = slots - 1 - i;
   for (int i = 0; i < BATCH; i++) {
-    prepare_packet(a, lane->batch[i]);
-    lane->out[i] = (struct iovec){lane->batch[i], ANNOUNCE_BYTES};
-    lane->outgoing[i].msg_hdr = (struct msghdr){.msg_iov = &lane->out[i], .msg_iovlen = 1};
-    lane->in[i] = (struct iovec){lane->reply[i], REPLY_BYTES};
-    lane->incoming[i].msg_hdr = (struct msghdr){.msg_iov = &lane->in[i], .msg_iovlen = 1};
+    prepare_packet(a, sender->batch[i]);
+    sender->out[i] = (struct iovec){sender->batch[i], ANNOUNCE_BYTES};
+    sender->outgoing[i].msg_hdr = (struct msghdr){.msg_iov = &sender->out[i], .msg_iovlen = 1};
+    sender->in[i] = (struct iovec){sender->reply[i], REPLY_BYTES};
+    sender->incoming[i].msg_hdr = (struct msghdr){.msg_iov = &sender->in[i], .msg_iovlen = 1};
   }
-  if (!a->options->echo) set_connection(lane, connect_to_tracker(lane->fd, CONNECT_SECONDS));
-  lane->connected_ns = now_nanoseconds();
+  if (!a->options->echo) set_connection(sender, connect_to_tracker(sender->fd, CONNECT_SECONDS));
+  sender->connected_ns = now_nanoseconds();
 }
 
 void announcer_open(struct announcer *a, const struct options *options, const struct population *population,
-                    uint32_t slots_per_lane) {
+                    uint32_t slots_per_sender) {
   a->options = options;
   a->population = population;
-  a->lanes = calloc(options->sources, sizeof *a->lanes);
+  a->senders = calloc(options->sources, sizeof *a->senders);
   a->registered_leechers = calloc(population->hashes, sizeof *a->registered_leechers);
-  if (a->lanes == NULL || a->registered_leechers == NULL) abort();
-  for (uint32_t i = 0; i < options->sources; i++) lane_open(a, &a->lanes[i], i, slots_per_lane);
+  if (a->senders == NULL || a->registered_leechers == NULL) abort();
+  for (uint32_t i = 0; i < options->sources; i++) sender_open(a, &a->senders[i], i, slots_per_sender);
 }
 
 void announcer_close(struct announcer *a) {
   for (uint32_t i = 0; i < a->options->sources; i++) {
-    close(a->lanes[i].fd);
-    free(a->lanes[i].slots);
-    free(a->lanes[i].free_slots);
+    close(a->senders[i].fd);
+    free(a->senders[i].slots);
+    free(a->senders[i].free_slots);
   }
-  free(a->lanes);
+  free(a->senders);
   free(a->registered_leechers);
 }
 
@@ -150,14 +150,14 @@ static bool others_registered(const struct announcer *a, struct peer peer) {
 }
 
 /* Slot in the low half, number of its uses in the high half, so that a late reply does not match the next announce. */
-static uint32_t next_transaction(struct lane *lane, uint32_t slot) {
-  lane->generation = (lane->generation + 1) & 0x7fff;
-  if (lane->generation == 0 || lane->generation == CONNECT_TRANSACTION >> 16) lane->generation++;
-  return lane->generation << 16 | slot;
+static uint32_t next_transaction(struct sender *sender, uint32_t slot) {
+  sender->generation = (sender->generation + 1) & 0x7fff;
+  if (sender->generation == 0 || sender->generation == CONNECT_TRANSACTION >> 16) sender->generation++;
+  return sender->generation << 16 | slot;
 }
 
-static void put_in_batch(struct announcer *a, struct lane *lane, const struct slot *slot) {
-  uint8_t *packet = lane->batch[lane->batched++];
+static void put_in_batch(struct announcer *a, struct sender *sender, const struct slot *slot) {
+  uint8_t *packet = sender->batch[sender->batched++];
   struct peer peer = slot->peer;
   store32(packet + AT_TRANSACTION, slot->transaction);
   memcpy(packet + AT_INFO_HASH, a->population->info_hash[peer.hash], INFO_HASH_BYTES);
@@ -167,22 +167,22 @@ static void put_in_batch(struct announcer *a, struct lane *lane, const struct sl
   store32(packet + AT_KEY, peer.hash ^ peer.rank << 16);
   uint16_t port = htons(peer_port(a->population, peer));
   memcpy(packet + AT_PORT, &port, sizeof port);
-  if (lane->batched == BATCH) lane_flush(a, lane);
+  if (sender->batched == BATCH) sender_flush(a, sender);
 }
 
-void lane_announce(struct announcer *a, struct lane *lane, struct peer peer, uint64_t due_ns, uint64_t now_ns) {
-  uint32_t index = lane->free_slots[--lane->free_count];
-  struct slot *slot = &lane->slots[index];
+void sender_announce(struct announcer *a, struct sender *sender, struct peer peer, uint64_t due_ns, uint64_t now_ns) {
+  uint32_t index = sender->free_slots[--sender->free_count];
+  struct slot *slot = &sender->slots[index];
   slot->peer = peer;
-  slot->transaction = next_transaction(lane, index);
+  slot->transaction = next_transaction(sender, index);
   slot->expect_peers = others_registered(a, peer);
   slot->due_ns = due_ns;
   slot->sent_ns = now_ns;
-  put_in_batch(a, lane, slot);
+  put_in_batch(a, sender, slot);
 }
 
-static void send_as_segments(struct lane *lane) {
-  struct iovec whole = {lane->batch, (size_t)lane->batched * ANNOUNCE_BYTES};
+static void send_as_segments(struct sender *sender) {
+  struct iovec whole = {sender->batch, (size_t)sender->batched * ANNOUNCE_BYTES};
   union {
     struct cmsghdr header;
     uint8_t bytes[CMSG_SPACE(sizeof(uint16_t))];
@@ -195,24 +195,24 @@ static void send_as_segments(struct lane *lane) {
   c->cmsg_len = CMSG_LEN(sizeof(uint16_t));
   uint16_t size = ANNOUNCE_BYTES;
   memcpy(CMSG_DATA(c), &size, sizeof size);
-  if (sendmsg(lane->fd, &message, 0) < 0 && errno != ECONNREFUSED) fail("send (try --no-segment)");
+  if (sendmsg(sender->fd, &message, 0) < 0 && errno != ECONNREFUSED) fail("send (try --no-segment)");
 }
 
-static void send_one_by_one(struct lane *lane) {
-  for (uint32_t sent = 0; sent < lane->batched;) {
-    int n = sendmmsg(lane->fd, lane->outgoing + sent, lane->batched - sent, 0);
+static void send_one_by_one(struct sender *sender) {
+  for (uint32_t sent = 0; sent < sender->batched;) {
+    int n = sendmmsg(sender->fd, sender->outgoing + sent, sender->batched - sent, 0);
     if (n < 0 && errno != ECONNREFUSED) fail("send");
     sent += n < 0 ? 1 : (uint32_t)n;
   }
 }
 
 /* A refused send means that the server is gone. Its announces time out like any that were lost. */
-void lane_flush(struct announcer *a, struct lane *lane) {
-  if (lane->batched == 0) return;
-  a->tally.sent += lane->batched;
-  if (a->options->segment) send_as_segments(lane);
-  else send_one_by_one(lane);
-  lane->batched = 0;
+void sender_flush(struct announcer *a, struct sender *sender) {
+  if (sender->batched == 0) return;
+  a->tally.sent += sender->batched;
+  if (a->options->segment) send_as_segments(sender);
+  else send_one_by_one(sender);
+  sender->batched = 0;
 }
 
 static void check_counts(struct announcer *a, const struct slot *slot, const uint8_t *reply) {
@@ -222,19 +222,19 @@ static void check_counts(struct announcer *a, const struct slot *slot, const uin
 }
 
 /* Returns the acknowledged slot, or NULL if the reply matches no announce in flight. */
-static struct slot *check_reply(struct announcer *a, struct lane *lane, const uint8_t *reply, uint32_t length) {
+static struct slot *check_reply(struct announcer *a, struct sender *sender, const uint8_t *reply, uint32_t length) {
   struct tally *tally = &a->tally;
   if (length < 8) return tally->malformed++, NULL;
   if (is_connect_reply(reply, length)) {
     uint64_t id;
     memcpy(&id, reply + 8, sizeof id);
-    return set_connection(lane, id), NULL;
+    return set_connection(sender, id), NULL;
   }
   uint32_t action = load32(reply);
   uint32_t transaction = load32(reply + 4);
   uint32_t index = transaction & 0xffff;
-  if (index >= lane->slot_count) return tally->malformed++, NULL;
-  struct slot *slot = &lane->slots[index];
+  if (index >= sender->slot_count) return tally->malformed++, NULL;
+  struct slot *slot = &sender->slots[index];
   if (slot->transaction != transaction) return tally->late++, NULL;
   if (action == ACTION_ERROR) {
     tally->refused++;
@@ -254,40 +254,40 @@ static struct slot *check_reply(struct announcer *a, struct lane *lane, const ui
   return slot;
 }
 
-int lane_receive(struct announcer *a, struct lane *lane, on_acknowledged *acknowledged, void *context) {
-  int count = recvmmsg(lane->fd, lane->incoming, BATCH, MSG_DONTWAIT, NULL);
+int sender_receive(struct announcer *a, struct sender *sender, on_acknowledged *acknowledged, void *context) {
+  int count = recvmmsg(sender->fd, sender->incoming, BATCH, MSG_DONTWAIT, NULL);
   if (count < 0) {
     if (errno != EAGAIN && errno != ECONNREFUSED && errno != EINTR) fail("receive");
     return 0;
   }
   uint64_t now = acknowledged != NULL ? now_nanoseconds() : 0;
   for (int i = 0; i < count; i++) {
-    struct slot *slot = check_reply(a, lane, lane->reply[i], lane->incoming[i].msg_len);
+    struct slot *slot = check_reply(a, sender, sender->reply[i], sender->incoming[i].msg_len);
     if (slot == NULL) continue;
     if (acknowledged != NULL) acknowledged(context, slot, now);
     slot->transaction = 0;
-    lane->free_slots[lane->free_count++] = (uint32_t)(slot - lane->slots);
+    sender->free_slots[sender->free_count++] = (uint32_t)(slot - sender->slots);
   }
   return count;
 }
 
-void lane_check_timeouts(struct announcer *a, struct lane *lane, uint64_t now_ns) {
+void sender_check_timeouts(struct announcer *a, struct sender *sender, uint64_t now_ns) {
   uint64_t timeout_ns = (uint64_t)(a->options->timeout_ms * 1e6);
   uint32_t retransmitted = 0;
-  for (uint32_t i = 0; i < lane->slot_count && retransmitted < BATCH; i++) {
-    uint32_t index = lane->next_check;
-    struct slot *slot = &lane->slots[index];
-    lane->next_check = index + 1 == lane->slot_count ? 0 : index + 1;
+  for (uint32_t i = 0; i < sender->slot_count && retransmitted < BATCH; i++) {
+    uint32_t index = sender->next_check;
+    struct slot *slot = &sender->slots[index];
+    sender->next_check = index + 1 == sender->slot_count ? 0 : index + 1;
     if (slot->transaction == 0 || now_ns < slot->sent_ns + timeout_ns) continue;
     retransmitted++;
-    slot->transaction = next_transaction(lane, index);
+    slot->transaction = next_transaction(sender, index);
     slot->sent_ns = now_ns;
     a->tally.retransmitted++;
-    put_in_batch(a, lane, slot);
+    put_in_batch(a, sender, slot);
   }
-  lane_flush(a, lane);
-  if (!a->options->echo && now_ns - lane->connected_ns > CONNECT_EVERY_SECONDS * 1000000000ull) {
-    lane->connected_ns = now_ns;
-    send_connect(lane->fd);
+  sender_flush(a, sender);
+  if (!a->options->echo && now_ns - sender->connected_ns > CONNECT_EVERY_SECONDS * 1000000000ull) {
+    sender->connected_ns = now_ns;
+    send_connect(sender->fd);
   }
 }

@@ -13,18 +13,18 @@ import { peerTransportConformance } from '../transport/peer-transport.conformanc
 import type { PeerLink, PeerTransport } from '../transport/peer-transport.ts';
 import { TcpPeerTransport } from '../transport/tcp-peer-transport.ts';
 import { EncryptingTransport } from './encrypting-transport.ts';
-import { TlsDoors, type TlsKey, tlsKey } from './tls-doors.ts';
+import { PskTls, type TlsKey, tlsKey } from './psk-tls.ts';
 
 const KEY = tlsKey(randomBytes(32), 'test');
 const HOST = '127.0.0.1';
 
 function withTls(inner: PeerTransport): PeerTransport {
-  const doors = new TlsDoors(inner);
+  const pskTls = new PskTls(inner);
   return {
-    connect: (endpoint, options) => doors.connect(endpoint, KEY, options),
+    connect: (endpoint, options) => pskTls.connect(endpoint, KEY, options),
     listen(host, port, onLink) {
-      doors.open(KEY, onLink);
-      const incoming = new IncomingHandshakes(() => undefined, doors);
+      pskTls.listen(KEY, onLink);
+      const incoming = new IncomingHandshakes(() => undefined, pskTls);
       return inner.listen(host, port, (link) => incoming.enter(link));
     },
   };
@@ -41,16 +41,16 @@ for (const mode of ['tcp', 'utp'] as const) {
 it('A connection that breaks together with its handshake is not opened', async () => {
   const network = new MemoryPeerNetwork();
   const far = network.transport('far');
-  const doors = new TlsDoors(far);
-  doors.open(KEY, (link) => link.close());
-  const incoming = new IncomingHandshakes(() => undefined, doors);
+  const pskTls = new PskTls(far);
+  pskTls.listen(KEY, (link) => link.close());
+  const incoming = new IncomingHandshakes(() => undefined, pskTls);
   const brokenRecord = Uint8Array.of(0x17, 0x03, 0x03, 0, 32, ...new Uint8Array(32));
   const listener = await far.listen('far', 0, (link) => {
     const write = link.write.bind(link);
     link.write = (parts, done) => write([Buffer.concat([...parts, brokenRecord])], done);
     incoming.enter(link);
   });
-  const opened = new TlsDoors(network.transport('near')).connect(listener, KEY);
+  const opened = new PskTls(network.transport('near')).connect(listener, KEY);
   await assert.rejects(
     opened.then((link) => link.exported(32, 'test', new Uint8Array(0))),
     { code: 'BROKEN' },
@@ -77,7 +77,7 @@ describe('A sent content', () => {
     const peers = [{ host: HOST, port: from.port }];
     const place = { infoHash: wanted.info.infoHash, folder: join(folder, 'files'), peers, sent };
     const received = await manager.enter(place, {}, 'paused');
-    manager.sentDoors.open(received, KEY);
+    manager.sentKeys.open(received, KEY);
     await received.resume();
     return received;
   }
@@ -86,7 +86,7 @@ describe('A sent content', () => {
     it(`arrives over ${mode} at a peer that has the key of its run`, async (t) => {
       const options = () => ({ transport: openPeerTransport(mode), encryption: 'require' as const });
       const { manager } = await seeder(t, content, options());
-      manager.sentDoors.open(manager.contents.get(content.sha1)!, KEY);
+      manager.sentKeys.open(manager.contents.get(content.sha1)!, KEY);
       const received = await receive(t, manager.address!, content, options());
       await waitFor('the metadata', () => received.download !== undefined);
       await reached(received.download!, 'seeding');
@@ -102,10 +102,10 @@ describe('A sent content', () => {
     const address = manager.address!;
     const tcp = new TcpPeerTransport();
     const mse = new EncryptingTransport(tcp, { mode: 'require', findInfoHash: () => undefined });
-    const withKey = (key: TlsKey) => new TlsDoors(tcp).connect(address, key);
+    const withKey = (key: TlsKey) => new PskTls(tcp).connect(address, key);
     const otherKey = tlsKey(randomBytes(32), 'test');
-    manager.sentDoors.open(manager.contents.get(content.sha1)!, KEY);
-    manager.sentDoors.open(manager.contents.get(other.sha1)!, otherKey);
+    manager.sentKeys.open(manager.contents.get(content.sha1)!, KEY);
+    manager.sentKeys.open(manager.contents.get(other.sha1)!, otherKey);
 
     assert.equal(await replyBytes(await tcp.connect(address)), 0);
     assert.equal(await replyBytes(await mse.connect(address, { infoHash })), 0);

@@ -44,20 +44,20 @@ const SETTINGS = {
   secureOptions: constants.SSL_OP_NO_TICKET,
 } as const;
 
-interface Door {
+interface Listener {
   readonly psk: Buffer;
   readonly onLink: (link: TlsLink) => void;
 }
 
 /**
- * TLS 1.3 with pre-shared keys over any transport, on the port that a peer has anyway. Each key that the peer accepts is a door, and
- * the links that prove it lead only to whoever opened that door. Every connection also has an ephemeral key exchange (psk_dhe_ke), so
+ * TLS 1.3 with pre-shared keys over any transport, on the port that a peer has anyway. Each key that the peer accepts has a listener, and
+ * the links that prove it go only to that listener. Every connection also has an ephemeral key exchange (psk_dhe_ke), so
  * even a holder of the key cannot read the connections of others.
  */
-export class TlsDoors {
+export class PskTls {
   readonly #transport: PeerTransport;
   /** By the identity of their keys. */
-  readonly #doors = new Map<string, Door>();
+  readonly #listeners = new Map<string, Listener>();
   #context: SecureContext | undefined;
 
   constructor(transport: PeerTransport) {
@@ -65,11 +65,11 @@ export class TlsDoors {
   }
 
   /** Accepts links that prove this key. @returns a function that ends this; existing links stay open */
-  open({ identity, psk }: TlsKey, onLink: (link: TlsLink) => void): () => void {
-    const door = { psk, onLink };
-    this.#doors.set(identity, door);
+  listen({ identity, psk }: TlsKey, onLink: (link: TlsLink) => void): () => void {
+    const listener = { psk, onLink };
+    this.#listeners.set(identity, listener);
     return () => {
-      if (this.#doors.get(identity) === door) this.#doors.delete(identity);
+      if (this.#listeners.get(identity) === listener) this.#listeners.delete(identity);
     };
   }
 
@@ -113,11 +113,11 @@ export class TlsDoors {
 
   /**
    * Answers the handshake on an incoming link that began with TLS_START. The caller limits how long that may take.
-   * @param onProven called before the link goes to its door
-   * @returns the receiver of the link's events, from its first byte on; undefined if no door is open
+   * @param onProven called before the link goes to its listener
+   * @returns the receiver of the link's events, from its first byte on; undefined if no key is accepted
    */
   answer(link: PeerLink, onProven: () => void): PeerLinkEvents | undefined {
-    if (this.#doors.size === 0) return undefined;
+    if (this.#listeners.size === 0) return undefined;
     const stream = new LinkStream(link);
     let identity = '';
     // A server of its own, because the callbacks of a shared one would not tell which link they are about.
@@ -125,16 +125,16 @@ export class TlsDoors {
       ...SETTINGS,
       pskCallback: (_socket, named) => {
         identity = named;
-        return this.#doors.get(named)?.psk ?? null;
+        return this.#listeners.get(named)?.psk ?? null;
       },
     });
     server.on('tlsClientError', (_error, socket) => socket.destroy());
     server.on('secureConnection', (socket) => {
       const secured = new TlsLink(stream, socket);
-      const door = this.#doors.get(identity);
-      if (!door) return secured.close();
+      const listener = this.#listeners.get(identity);
+      if (!listener) return secured.close();
       onProven();
-      door.onLink(secured);
+      listener.onLink(secured);
     });
     server.emit('connection', stream);
     return stream.events;

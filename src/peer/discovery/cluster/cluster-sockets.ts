@@ -18,7 +18,7 @@ const MDNS_PORT = 5353;
 export const MAX_INSTANCES = 64;
 
 /** Where to look for the cluster. */
-export interface ClusterPlace {
+export interface ClusterLookup {
   /** The IPv4 multicast group on which the cluster listens for peers. */
   readonly group: PeerEndpoint;
   /** Addresses of the interfaces to use. By default, all that the machine has at the time of each search. */
@@ -54,7 +54,7 @@ export interface RememberedTracker extends PeerEndpoint {
 }
 
 /** A socket, and where its requests go. */
-export interface Lane {
+export interface ClusterSocket {
   readonly socket: RequestSocket;
   /** Undefined if instances are asked by address. */
   readonly group: PeerEndpoint | undefined;
@@ -63,11 +63,11 @@ export interface Lane {
 }
 
 /** The sockets for requests to the cluster: one per interface for multicast, or one per address family for named instances. */
-export class ClusterLanes {
-  readonly #place: ClusterPlace;
+export class ClusterSockets {
+  readonly #lookup: ClusterLookup;
   readonly #onDatagram: (socket: RequestSocket, datagram: Uint8Array, from: PeerEndpoint) => void;
   /** Keyed by the address of the interface, or by the wildcard address. */
-  readonly #lanes = new Map<string, Lane>();
+  readonly #sockets = new Map<string, ClusterSocket>();
   readonly #instances = new Map<string, PeerEndpoint>();
   /** Instances that named the group by multicast DNS. */
   readonly #advertised = new Set<string>();
@@ -80,32 +80,32 @@ export class ClusterLanes {
   #closed = false;
 
   constructor(
-    place: ClusterPlace,
+    lookup: ClusterLookup,
     onDatagram: (socket: RequestSocket, datagram: Uint8Array, from: PeerEndpoint) => void,
   ) {
-    this.#place = place;
+    this.#lookup = lookup;
     this.#onDatagram = (socket, datagram, from) => {
       if (from.port === MDNS_PORT) this.#hearService(datagram, from.host);
       else onDatagram(socket, datagram, from);
     };
-    this.learn(place.instances ?? []);
+    this.learn(lookup.instances ?? []);
   }
 
-  get all(): readonly Lane[] {
-    return [...this.#lanes.values()];
+  get all(): readonly ClusterSocket[] {
+    return [...this.#sockets.values()];
   }
 
   get isByAddress(): boolean {
-    return this.#place.instances !== undefined;
+    return this.#lookup.instances !== undefined;
   }
 
-  /** Resolves when multicast DNS has named another instance, and a lane to it is open. */
+  /** Resolves when multicast DNS has named another instance, and a socket to it is open. */
   get news(): Promise<true> {
     return this.#news.promise;
   }
 
-  /** Returns the addresses of instances that the lane can reach, as of the last lookup. */
-  targetsOf({ socket }: Lane): PeerEndpoint[] {
+  /** Returns the addresses of instances that the socket can reach, as of the last lookup. */
+  targetsOf({ socket }: ClusterSocket): PeerEndpoint[] {
     return this.#targets.filter(({ host }) => familyOf(host) === socket.family);
   }
 
@@ -114,8 +114,8 @@ export class ClusterLanes {
     return this.#advertised.has(endpointKey(instance));
   }
 
-  laneOf(socket: RequestSocket): Lane | undefined {
-    return this.all.find((lane) => lane.socket === socket);
+  find(socket: RequestSocket): ClusterSocket | undefined {
+    return this.all.find((via) => via.socket === socket);
   }
 
   learn(instances: readonly PeerEndpoint[]): void {
@@ -125,12 +125,12 @@ export class ClusterLanes {
   }
 
   /**
-   * Opens lanes for new addresses and closes those whose address is gone.
-   * @throws {TrackerError} BAD_INTERFACE or UNREACHABLE if no lane is left; STOPPED
+   * Opens sockets for new addresses and closes those whose address is gone.
+   * @throws {TrackerError} BAD_INTERFACE or UNREACHABLE if no socket is left; STOPPED
    */
   async refresh(signal: AbortSignal): Promise<void> {
     const failures = await (this.isByAddress ? this.#lookUp(signal) : this.#listInterfaces());
-    if (this.#lanes.size > 0 || this.#closed) return;
+    if (this.#sockets.size > 0 || this.#closed) return;
     const [cause] = failures;
     if (cause instanceof TrackerError) throw cause;
     const why = cause?.message ?? 'it has no IPv4 address';
@@ -140,17 +140,17 @@ export class ClusterLanes {
   close(): void {
     this.#closed = true;
     this.endSearch();
-    for (const { socket } of this.#lanes.values()) socket.close();
-    this.#lanes.clear();
+    for (const { socket } of this.#sockets.values()) socket.close();
+    this.#sockets.clear();
   }
 
   /**
    * Looks for instances in other ways, after the group was silent: those that answered in earlier runs, unless the user chose the
-   * interfaces, and those that multicast DNS finds. Opens lanes to them.
+   * interfaces, and those that multicast DNS finds. Opens sockets to them.
    * @throws {TrackerError} STOPPED
    */
   async widen(signal: AbortSignal): Promise<void> {
-    const { interfaces, memory } = this.#place;
+    const { interfaces, memory } = this.#lookup;
     if (this.isByAddress) return;
     if (memory && !interfaces) this.learn(memory.trackers);
     this.#isWide = true;
@@ -181,7 +181,7 @@ export class ClusterLanes {
 
   async #listenToMdns(): Promise<MdnsSocket> {
     const { MdnsSocket } = await import('../../../net/discovery/mdns-socket.ts');
-    const mdns = new MdnsSocket({ interfaces: this.#place.interfaces, domain: `${TRACKER_SERVICE}.local` });
+    const mdns = new MdnsSocket({ interfaces: this.#lookup.interfaces, domain: `${TRACKER_SERVICE}.local` });
     mdns.onResponse((datagram, from, on) => this.#hearService(datagram, from, on.reaches));
     return mdns;
   }
@@ -189,8 +189,8 @@ export class ClusterLanes {
   /** @param mayName whether the sender may name this address instead of its own */
   #hearService(datagram: Uint8Array, from: string, mayName = (_address: string) => false): void {
     const isIpv6 = familyOf(from) === 6;
-    if (isIpv6 && !this.#isWide && this.all.some((lane) => lane.group && !staysHere(lane))) return;
-    const group = groupText(this.#place.group);
+    if (isIpv6 && !this.#isWide && this.all.some((via) => via.group && !staysHere(via))) return;
+    const group = groupText(this.#lookup.group);
     for (const { port, text, address } of this.#services?.parseServices(datagram, TRACKER_SERVICE) ?? []) {
       const host = isIpv6 ? address : from;
       if (!text.includes(group) || host === undefined || (isIpv6 && !mayName(host))) continue;
@@ -224,12 +224,12 @@ export class ClusterLanes {
   }
 
   async #listInterfaces(): Promise<readonly Error[]> {
-    const { interfaces, group } = this.#place;
+    const { interfaces, group } = this.#lookup;
     const hosts = (interfaces ?? ipv4Addresses()).slice(0, MAX_INTERFACES);
-    for (const [host, { socket, group: joined }] of this.#lanes) {
+    for (const [host, { socket, group: joined }] of this.#sockets) {
       if (joined === undefined || hosts.includes(host)) continue;
       socket.close();
-      this.#lanes.delete(host);
+      this.#sockets.delete(host);
     }
     const failures: Error[] = [];
     for (const host of hosts) {
@@ -243,7 +243,7 @@ export class ClusterLanes {
 
   /** @returns the errors if it failed */
   async #open(host: string, group: PeerEndpoint | undefined): Promise<readonly Error[]> {
-    if (this.#lanes.has(host)) return [];
+    if (this.#sockets.has(host)) return [];
     try {
       const socket = await openRequestSocket({
         host,
@@ -253,8 +253,8 @@ export class ClusterLanes {
       const everyone = broadcastOf(host);
       const broadcast = group && everyone !== undefined ? { host: everyone, port: group.port } : undefined;
       // Another call may have opened it meanwhile.
-      if (this.#closed || this.#lanes.has(host)) socket.close();
-      else this.#lanes.set(host, { socket, group, broadcast });
+      if (this.#closed || this.#sockets.has(host)) socket.close();
+      else this.#sockets.set(host, { socket, group, broadcast });
       return [];
     } catch (error) {
       return [error as Error];
@@ -262,7 +262,7 @@ export class ClusterLanes {
   }
 }
 
-export function staysHere({ socket }: Lane): boolean {
+export function staysHere({ socket }: ClusterSocket): boolean {
   return isLoopback(socket.host);
 }
 

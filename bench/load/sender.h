@@ -1,11 +1,11 @@
 /*
- * A lane: one UDP socket bound to one source address, with a fixed number of announces in flight.
+ * A sender: one UDP socket bound to one source address, with a fixed number of announces in flight.
  *
  * As much as possible is prepared: each slot of the outgoing batch holds a finished 98-byte announce, and only the fields that
  * identify the peer are rewritten. A batch leaves in one system call.
  */
-#ifndef LANE_H
-#define LANE_H
+#ifndef SENDER_H
+#define SENDER_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -46,7 +46,7 @@ struct slot {
   uint64_t sent_ns; /* when it last left: what a timeout is counted from */
 };
 
-struct lane {
+struct sender {
   int fd;
   uint32_t source;
   uint64_t connection_id; /* as it came, network order */
@@ -66,11 +66,11 @@ struct lane {
   struct mmsghdr incoming[BATCH];
 };
 
-/* Shared by all lanes of a phase. */
+/* Shared by all senders of a phase. */
 struct announcer {
   const struct options *options;
   const struct population *population;
-  struct lane *lanes; /* options->sources of them */
+  struct sender *senders; /* options->sources of them */
   struct tally tally;
   bool everyone_registered;      /* counts in replies are checked against the whole population */
   bool arriving;                 /* event "started", and `registered` is kept */
@@ -79,23 +79,23 @@ struct announcer {
 
 typedef void on_acknowledged(void *context, const struct slot *slot, uint64_t now_ns);
 
-/* Opens and connects the lanes. Exits with code 1 if the server does not answer. */
+/* Opens and connects the senders. Exits with code 1 if the server does not answer. */
 void announcer_open(struct announcer *a, const struct options *options, const struct population *population,
-                    uint32_t slots_per_lane);
+                    uint32_t slots_per_sender);
 void announcer_close(struct announcer *a);
 
 /* Adds an announce of `peer` to the batch, which is sent when it is full. Needs a free slot. */
-void lane_announce(struct announcer *a, struct lane *lane, struct peer peer, uint64_t due_ns, uint64_t now_ns);
-void lane_flush(struct announcer *a, struct lane *lane);
+void sender_announce(struct announcer *a, struct sender *sender, struct peer peer, uint64_t due_ns, uint64_t now_ns);
+void sender_flush(struct announcer *a, struct sender *sender);
 
 /* Receives one batch of replies without waiting. Returns the number of datagrams. */
-int lane_receive(struct announcer *a, struct lane *lane, on_acknowledged *acknowledged, void *context);
+int sender_receive(struct announcer *a, struct sender *sender, on_acknowledged *acknowledged, void *context);
 
 /*
  * Resends announces that timed out and renews an old connection ID. Sends at most one batch per call, since a server with a small
  * receive buffer would lose more.
  */
-void lane_check_timeouts(struct announcer *a, struct lane *lane, uint64_t now_ns);
+void sender_check_timeouts(struct announcer *a, struct sender *sender, uint64_t now_ns);
 
 /* A socket bound to 127.0.0.(source + 1) and connected to the server. */
 int open_source_socket(const struct options *options, uint32_t source);

@@ -1,6 +1,6 @@
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { type ConnectOptions, PeerTransportError } from '../transport/peer-transport.ts';
-import type { TlsDoors, TlsKey } from './tls-doors.ts';
+import type { PskTls, TlsKey } from './psk-tls.ts';
 import type { TlsLink } from './tls-link.ts';
 
 /** One run of `send`, as a way to a content. */
@@ -18,32 +18,32 @@ interface Run {
   isReleased: boolean;
 }
 
-interface Entrance {
+interface Keyring {
   /** Oldest first. A released one is the only one. */
   runs: Run[];
-  closeDoors: (() => void)[];
+  stopListeners: (() => void)[];
   /** With the identity of the key that each has proven. */
   readonly links: Map<TlsLink, string>;
 }
 
 /** Decides which keys lead to each sent content. A content has none at first. When a key ends, so do the links that proved it. */
-export class SentDoors<Content extends object> {
-  readonly #doors: TlsDoors;
+export class SentKeys<Content extends object> {
+  readonly #pskTls: PskTls;
   readonly #onLink: (link: TlsLink, content: Content) => void;
-  readonly #entrances = new WeakMap<Content, Entrance>();
+  readonly #keyrings = new WeakMap<Content, Keyring>();
 
   /** @param onLink receives the incoming links that have proven a key of a content */
-  constructor(doors: TlsDoors, onLink: (link: TlsLink, content: Content) => void) {
-    this.#doors = doors;
+  constructor(pskTls: PskTls, onLink: (link: TlsLink, content: Content) => void) {
+    this.#pskTls = pskTls;
     this.#onLink = onLink;
   }
 
   /** Accepts links with this key, and opens links with it. */
   open(content: Content, key: TlsKey): Access {
     const run: Run = { key, admitted: new Map(), isReleased: false };
-    const entrance: Entrance = this.#entrances.get(content) ?? { runs: [], closeDoors: [], links: new Map() };
-    this.#entrances.set(content, entrance);
-    entrance.runs.push(run);
+    const keyring: Keyring = this.#keyrings.get(content) ?? { runs: [], stopListeners: [], links: new Map() };
+    this.#keyrings.set(content, keyring);
+    keyring.runs.push(run);
     this.expire(content);
     return {
       admit: (host, other) => {
@@ -52,14 +52,14 @@ export class SentDoors<Content extends object> {
       },
       release: () => {
         run.isReleased = true;
-        if (entrance.runs.length > 1) this.expire(content);
+        if (keyring.runs.length > 1) this.expire(content);
       },
     };
   }
 
   /** Returns the keys that lead to a content from every address. */
   keysOf(content: Content): TlsKey[] {
-    return this.#entrances.get(content)?.runs.map(({ key }) => key) ?? [];
+    return this.#keyrings.get(content)?.runs.map(({ key }) => key) ?? [];
   }
 
   /** Ends the key that was released. */
@@ -70,44 +70,44 @@ export class SentDoors<Content extends object> {
   /** Ends all keys of a content. */
   close(content: Content): void {
     this.#keep(content, () => false);
-    this.#entrances.delete(content);
+    this.#keyrings.delete(content);
   }
 
-  /** Opens a link with the newest key. @throws {PeerTransportError} as `TlsDoors.connect` */
+  /** Opens a link with the newest key. @throws {PeerTransportError} as `PskTls.connect` */
   async connect(content: Content, endpoint: PeerEndpoint, options?: ConnectOptions): Promise<TlsLink> {
     const key = this.keysOf(content).at(-1);
-    const link = key && (await this.#doors.connect(endpoint, key, options));
+    const link = key && (await this.#pskTls.connect(endpoint, key, options));
     if (link && this.#enter(content, link, key)) return link;
     throw new PeerTransportError('BROKEN', 'this content is not being sent to this machine now');
   }
 
   #keep(content: Content, stays: (run: Run) => boolean): void {
-    const entrance = this.#entrances.get(content);
-    if (entrance) entrance.runs = entrance.runs.filter(stays);
+    const keyring = this.#keyrings.get(content);
+    if (keyring) keyring.runs = keyring.runs.filter(stays);
     this.#apply(content);
   }
 
-  /** Makes the doors and the links match the runs. */
+  /** Makes the listeners and the links match the runs. */
   #apply(content: Content): void {
-    const entrance = this.#entrances.get(content);
-    if (!entrance) return;
-    const { runs, links } = entrance;
-    for (const close of entrance.closeDoors) close();
-    entrance.closeDoors = runs
+    const keyring = this.#keyrings.get(content);
+    if (!keyring) return;
+    const { runs, links } = keyring;
+    for (const stop of keyring.stopListeners) stop();
+    keyring.stopListeners = runs
       .flatMap(({ key, admitted }) => [key, ...new Set(admitted.values())])
-      .map((key) => this.#doors.open(key, (link) => this.#enter(content, link, key) && this.#onLink(link, content)));
+      .map((key) => this.#pskTls.listen(key, (link) => this.#enter(content, link, key) && this.#onLink(link, content)));
     for (const [link, identity] of links) if (!allows(runs, link, identity)) link.close();
   }
 
   /** @returns false if the link is not allowed; it is closed then */
   #enter(content: Content, link: TlsLink, { identity }: TlsKey): boolean {
-    const entrance = this.#entrances.get(content);
-    if (!entrance || !allows(entrance.runs, link, identity)) {
+    const keyring = this.#keyrings.get(content);
+    if (!keyring || !allows(keyring.runs, link, identity)) {
       link.close();
       return false;
     }
-    entrance.links.set(link, identity);
-    link.onClose(() => entrance.links.delete(link));
+    keyring.links.set(link, identity);
+    link.onClose(() => keyring.links.delete(link));
     return true;
   }
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { entriesOf, readEntries, writeEntries } from '../../src/peer/paths/update/testing/random-trees.ts';
+import { entriesOf, readEntries, writeEntries } from '../../src/peer/store/stage/testing/random-trees.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { DIRECTIONS, mixedPeers } from './mixed-peers.ts';
 import { releasesFrom } from './releases.ts';

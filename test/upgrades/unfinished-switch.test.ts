@@ -5,17 +5,17 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { deleteTree } from '../../src/peer/disk/work-folders/hidden-tree.ts';
 import { workFoldersOf } from '../../src/peer/disk/work-folders/place.ts';
-import { LockedPlace } from '../../src/peer/paths/update/locked-place.ts';
-import { DiskSteps } from '../../src/peer/paths/update/testing/disk-steps.ts';
+import { LockedPlace } from '../../src/peer/store/stage/locked-place.ts';
+import { DiskSteps } from '../../src/peer/store/stage/testing/disk-steps.ts';
 import {
   assertReported,
   NEW,
   OLD,
   userWithConflicts,
   VERSIONS,
-} from '../../src/peer/paths/update/testing/interrupted-update.ts';
-import { readEntries } from '../../src/peer/paths/update/testing/random-trees.ts';
-import { TestPlace } from '../../src/peer/paths/update/testing/test-place.ts';
+} from '../../src/peer/store/stage/testing/interrupted-update.ts';
+import { readEntries } from '../../src/peer/store/stage/testing/random-trees.ts';
+import { TestPlace } from '../../src/peer/store/stage/testing/test-place.ts';
 import { enterPrivateNetwork } from '../clients/private-network.ts';
 import { programOf, RELEASES } from './releases.ts';
 

@@ -1,7 +1,6 @@
 import type { Sent } from '../../bittorrent/metainfo.ts';
 import type { FollowedLinks } from '../disk/file-layer.ts';
 import type { StateList } from '../store/ownership/state-list.ts';
-import type { DownloadStorage } from '../store/storage.ts';
 import type { KnownPeer } from '../swarm/candidates.ts';
 import type { DownloadChoices } from '../swarm/download-options.ts';
 import type { VersionOptions } from '../swarm/versions/content-version.ts';
@@ -31,8 +30,8 @@ export interface AddOptions {
   readonly saveAs?: string | undefined;
   /** The sha1 of an earlier version. Its file list and its manifest are the base for differences. */
   readonly replaces?: string | undefined;
-  /** For an update: returns the storage for this torrent; undefined for the usual one. */
-  readonly staging?: ((metainfo: Uint8Array) => Promise<DownloadStorage | undefined>) | undefined;
+  /** For an update: called when the torrent is known, before the store opens it. */
+  readonly beforeOpening?: ((metainfo: Uint8Array) => Promise<void>) | undefined;
 }
 
 /** What a `PeerContent` starts with. */

@@ -271,14 +271,14 @@ export class DownloadManager implements ContentHost {
     const { folder, saveAs, hashedStates, follows, areCopies = false, choices } = options;
     const content = { sha1, folder, metainfo: options.metainfo, saveAs, follows, isShared: hashedStates !== undefined };
     const asked = { isRequested: choices !== undefined, isSequential: choices?.sequential };
-    const staged = await options.staging?.(options.metainfo);
-    const storage = staged ?? this.#storage;
+    const storage = this.#storage;
+    await options.beforeOpening?.(options.metainfo);
     const opened = await storage.open({ ...content, ...asked, manifest: options.manifest }, info.pieceCount);
     const adopted = hashedStates && (await this.#storage.adopt(sha1, info.pieceCount, hashedStates, areCopies));
     const unwanted = choices?.wants && unwantedFiles(info, choices.wants);
     if (unwanted) await storage.choose(sha1, unwanted);
     // The user may have removed it meanwhile.
-    if (!this.contents.get(sha1) && !staged) await this.#storage.remove(sha1, false);
+    if (!this.contents.get(sha1) && !opened.isStaged) await this.#storage.remove(sha1, false);
     const { uploadSlots, keepsEdits } = this.#options;
     const listed = this.contents.get(sha1);
     const isNamed = listed && this.#withManifest.has(listed);
@@ -291,7 +291,8 @@ export class DownloadManager implements ContentHost {
       ...(unwanted && { unwanted }),
       choices,
       sessionVersion: listed?.versions,
-      earlier: opened.have.isFull && !staged ? undefined : this.#earlierVersions(options.replaces, opened.earlier),
+      earlier:
+        opened.have.isFull && !opened.isStaged ? undefined : this.#earlierVersions(options.replaces, opened.earlier),
       manifestSetting: {
         shelf: this.#shelf,
         evidence: isNamed ? 'named' : createdBy?.startsWith('Swarmkeeper') ? 'likely' : 'none',

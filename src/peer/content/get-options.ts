@@ -5,7 +5,7 @@ import type { VersionOptions } from '../swarm/versions/content-version.ts';
 import type { AddOptions, StartMode } from './peer-content.ts';
 
 /** The options of `Peer.get`. */
-export interface GetOptions extends Pick<VersionOptions, 'version' | 'publisher'>, Pick<AddOptions, 'staging'> {
+export interface GetOptions extends Pick<VersionOptions, 'version' | 'publisher'>, Pick<AddOptions, 'beforeOpening'> {
   /** The folder for its files. */
   readonly folder: string;
   /** Peers to connect to, in addition to those from trackers. */

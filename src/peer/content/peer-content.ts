@@ -127,7 +127,7 @@ export class PeerContent implements AnnouncedContent {
 
   /** Whether `Updates` has started it, and so resumes it after a restart. */
   get isStaged(): boolean {
-    return this.#options.staging !== undefined;
+    return this.#options.beforeOpening !== undefined;
   }
 
   /** Whether the user has yet to look at its files and decide. */
@@ -210,7 +210,7 @@ export class PeerContent implements AnnouncedContent {
       ...this.#options,
       metainfo: this.#torrent,
       hashedStates: undefined,
-      staging: undefined,
+      beforeOpening: undefined,
       manifest: undefined,
       publisher: this.versions.namedKey,
       version: this.versionDispute ? undefined : this.version,

@@ -286,7 +286,7 @@ export class Peer {
       sent,
       manifestHash,
       replaces,
-      staging,
+      beforeOpening,
       version,
       publisher,
     } = getOptions;
@@ -301,7 +301,7 @@ export class Peer {
       choices,
       manifestHash,
       replaces,
-      staging,
+      beforeOpening,
       version,
       publisher,
       ...(sent && { sent }),

@@ -7,7 +7,6 @@ import { moving } from '../../runtime/thread-messages.ts';
 import { workerUrl } from '../../runtime/worker-url.ts';
 import { Bitfield } from '../base/bitfield.ts';
 import type { FileRange } from '../base/transport/peer-transport.ts';
-import type { RenamedPaths } from '../disk/disk-names.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
 import type { Place } from '../disk/work-folders/place.ts';
 import type { Content } from './database.ts';
@@ -18,7 +17,10 @@ import { infoSavedAs } from './known-info.ts';
 import { readMetainfo } from './local-metainfo.ts';
 import { ChangedFiles } from './ownership/changed-files.ts';
 import type { StateList } from './ownership/state-list.ts';
-import type { LiveRecord, NewRecord, PlacedRecord } from './stage/records.ts';
+import type { LiveRecord, PlacedRecord } from './stage/records.ts';
+import { type Retire, Stage } from './stage/stage.ts';
+import type { StageCalls } from './stage/stage-thread.ts';
+import type { StagedContent } from './stage/staged-content.ts';
 import { HashingThreads } from './threads/hashing-threads.ts';
 import { Reading } from './threads/reading.ts';
 import {
@@ -26,6 +28,7 @@ import {
   type ContentToOpen,
   type FileNews,
   type FoundChunks,
+  type OpenContent,
   type OpenedContent,
   type PlacedContent,
   type StoreError,
@@ -36,49 +39,6 @@ import {
 
 /** The coarsest clock that file systems use for the time of a change (Linux before 6.13 with HZ=100). */
 const CLOCK_TICK_MS = 10;
-
-/** A content that was opened. */
-export interface OpenContent {
-  /** Name of its file or folder. */
-  readonly savedAs: string;
-  readonly renamed: RenamedPaths;
-  /** When it was added, Unix time in milliseconds; undefined if an earlier release added it. */
-  readonly added: number | undefined;
-  /** Indexes of the files that the user does not want. */
-  readonly unwanted: Bitfield;
-  /** Whether the user shares it from their own files. */
-  readonly isShared: boolean;
-  /** The hash of its stored manifest; undefined if it has none. */
-  readonly manifestHash: string | undefined;
-  readonly notCopied?: OpenedContent['notCopied'];
-  /** See `ContentVersion.stored`. */
-  readonly version?: Uint8Array | undefined;
-  /** See `earlierVersions`. */
-  readonly earlier: readonly string[];
-  /** Pieces that are present and verified, and pieces to hash. */
-  readonly have: Bitfield;
-  readonly doubtful: Bitfield;
-  /** See `FoundChunks`. */
-  readonly isSettled: boolean;
-}
-
-/** What a download needs of its storage. An update has one of its own (`StagedStorage`). */
-export type DownloadStorage = Pick<
-  Storage,
-  | 'open'
-  | 'choose'
-  | 'claim'
-  | 'put'
-  | 'check'
-  | 'doubtAll'
-  | 'finish'
-  | 'read'
-  | 'readCached'
-  | 'cachedRange'
-  | 'deletable'
-  | 'manifestBytes'
-  | 'saveManifest'
->;
 
 /** The bytes of a manifest that are copied in one step. */
 const COPIED_BYTES = 1024 * 1024;
@@ -103,6 +63,7 @@ const CHANGES: ReadonlySet<string> = new Set(['CHANGED', 'MISSING', 'TOO_SHORT']
 /**
  * The network thread's access to the chunks of all contents, on disk and in the database. One thread writes and syncs, others
  * hash, and one more does the reads that may wait for a disk. Data is passed in shared memory.
+ * A content that replaces another one is *staged* until it is complete; see `stage`.
  *
  * Every method throws `StoreError` with the code of the original error.
  */
@@ -110,6 +71,13 @@ export class Storage {
   readonly #writing: ThreadCalls<WritingCalls>;
   readonly #hashing: HashingThreads;
   readonly #reading: Reading;
+  readonly #staging = new ThreadCalls<StageCalls>(workerUrl('./stage/stage-thread', import.meta.url), {
+    toError: toStoreError,
+    isBusy: true,
+  });
+  readonly #stages = new Set<Stage>();
+  /** By sha1. */
+  readonly #staged = new Map<string, StagedContent>();
   readonly #layouts = new Map<string, ContentLayout>();
   /** Contents with files that changed since they were sealed, by sha1. */
   readonly #changed = new Map<string, ChangedFiles>();
@@ -150,6 +118,10 @@ export class Storage {
 
   /** Opens a content, and adds it if it is new. `pieceCount` must match its metainfo. */
   async open(wanted: ContentToOpen, pieceCount: number): Promise<OpenContent> {
+    return await (this.#stagedNow(wanted.sha1)?.open(wanted, pieceCount) ?? this.#open(wanted, pieceCount));
+  }
+
+  async #open(wanted: ContentToOpen, pieceCount: number): Promise<OpenContent> {
     const { states, news, parts, follows, ...opened } = await this.#writing.call('open', wanted);
     const { savedAs, renamed } = opened;
     const { sha1, folder, metainfo } = wanted;
@@ -180,7 +152,8 @@ export class Storage {
 
   /** Returns the stored manifest of a content, which need not be open; undefined if it has none. */
   async manifestBytes(sha1: string): Promise<Uint8Array | undefined> {
-    return await this.#writing.call('manifestBytes', sha1);
+    const staged = this.#stagedNow(sha1);
+    return staged ? staged.manifest : await this.#writing.call('manifestBytes', sha1);
   }
 
   /** Returns the torrent or the manifest of an earlier version of a content; see `earlierBlob`. */
@@ -194,6 +167,8 @@ export class Storage {
    * @throws {StoreError} with a `ManifestErrorCode` if it is refused; the former one then stays
    */
   async saveManifest(sha1: string, bytes: Uint8Array): Promise<string> {
+    const staged = this.#stagedNow(sha1);
+    if (staged && (await staged.isStaged())) return await staged.saveManifest(bytes);
     const copy = bytes.length > COPIED_BYTES ? await inTurns(copyOf(bytes)) : undefined;
     const hash = await this.#writing.call('saveManifest', sha1, moving(copy, copy) ?? bytes);
     for (const listener of this.#listeners) listener.manifestSaved?.(sha1, hash);
@@ -202,7 +177,9 @@ export class Storage {
 
   /** Records which files the user does not want, by their indexes. Call `claim` before downloading more files than before. */
   async choose(sha1: string, unwanted: Bitfield): Promise<void> {
-    await this.#writing.call('choose', sha1, unwanted.bytes.slice());
+    const staged = this.#stagedNow(sha1);
+    if (staged && (await staged.isStaged())) await staged.call('choose', unwanted.bytes);
+    else await this.#writing.call('choose', sha1, unwanted.bytes.slice());
   }
 
   /**
@@ -211,6 +188,12 @@ export class Storage {
    * @param keepsEdits whether files that the user has edited since they were downloaded are in the way too
    */
   async claim(sha1: string, overwrite: boolean, keepsEdits: boolean): Promise<ClaimedFiles> {
+    const staged = this.#stagedNow(sha1);
+    if (staged && (await staged.recover())) {
+      await staged.next.requireReady();
+      // Nothing is in the way of an update, because it keeps the user's files under other names.
+      return { lost: [], restored: [] };
+    }
     const { news, ...claimed } = await this.#writing.call('claim', sha1, overwrite, keepsEdits);
     this.#idle.used(sha1);
     this.#learn(sha1, news);
@@ -224,7 +207,9 @@ export class Storage {
    * @returns whether the hash matches
    */
   async put(sha1: string, piece: number, bytes: Uint8Array, hash: Uint8Array): Promise<boolean> {
+    const staged = this.#stagedNow(sha1);
     if (!(await this.#hashing.verify({ bytes, hash }))) return false;
+    if (staged && (await staged.isStaged())) return await staged.call('put', piece, bytes).then(() => true);
     this.#ownChanges++;
     const endWrite = this.#reading.beginWrite(sha1, this.#outerFiles(sha1, piece));
     try {
@@ -244,6 +229,8 @@ export class Storage {
 
   /** Hashes a chunk on the disk. @returns true if it is correct and its files are not too long */
   async check(sha1: string, piece: number): Promise<boolean> {
+    const staged = this.#stagedNow(sha1);
+    if (staged && (await staged.isStaged())) return await staged.check(piece);
     const isRight = await this.#check(sha1, piece);
     return await this.#writing.call('checked', sha1, piece, isRight);
   }
@@ -260,7 +247,9 @@ export class Storage {
 
   /** Marks all chunks as doubtful. The caller must stop sending them as soon as this resolves, and then check each one. */
   async doubtAll(sha1: string): Promise<void> {
-    this.#startAnew(sha1, await this.#writing.call('doubtAll', sha1));
+    const staged = this.#stagedNow(sha1);
+    if (staged && (await staged.recover())) await staged.call('doubtAll');
+    else this.#startAnew(sha1, await this.#writing.call('doubtAll', sha1));
   }
 
   /**
@@ -270,6 +259,8 @@ export class Storage {
    * @returns the chunks of such files, which are now doubtful and must not be sent; if there are none, the content is complete
    */
   async finish(sha1: string, looksForChanges: boolean): Promise<readonly number[]> {
+    const staged = this.#stagedNow(sha1);
+    if (staged) return await staged.finish();
     const { changed, news, notCopied } = await this.#writing.call('finish', sha1, looksForChanges);
     if (changed.length > 0) {
       this.#startAnew(sha1, news);
@@ -289,6 +280,7 @@ export class Storage {
    * @returns false if not; call `read` then
    */
   readCached(sha1: string, offset: number, into: Uint8Array): boolean {
+    if (this.#stagedNow(sha1)) return false;
     this.#idle.used(sha1);
     return !this.#isUnproven(sha1, offset, into.length) && this.#reading.readCached(sha1, offset, into);
   }
@@ -298,6 +290,7 @@ export class Storage {
    * @returns undefined if that is not possible; call `readCached` then
    */
   cachedRange(sha1: string, offset: number, length: number): FileRange | undefined {
+    if (this.#stagedNow(sha1)) return undefined;
     this.#idle.used(sha1);
     return this.#isUnproven(sha1, offset, length) ? undefined : this.#reading.cachedRange(sha1, offset, length);
   }
@@ -307,6 +300,8 @@ export class Storage {
    * first, and fails with CHANGED or MISSING only if they are wrong.
    */
   async read(sha1: string, offset: number, into: Uint8Array): Promise<void> {
+    const staged = this.#stagedNow(sha1);
+    if (staged && (await staged.isStaged())) return await staged.call('read', offset, into);
     for (let failures = 0; ; ) {
       await this.#changed.get(sha1)?.prove(offset, into.length);
       const ownChanges = this.#ownChanges;
@@ -323,6 +318,11 @@ export class Storage {
         if (++failures > 1) throw error;
       }
     }
+  }
+
+  #stagedNow(sha1: string): StagedContent | undefined {
+    const staged = this.#staged.get(sha1);
+    return staged?.isSwitched ? undefined : staged;
   }
 
   #check(sha1: string, piece: number): Promise<boolean> {
@@ -417,7 +417,7 @@ export class Storage {
 
   /** Returns the indexes of the files that this peer created and nobody changed since. */
   async deletable(sha1: string): Promise<number[]> {
-    return await this.#writing.call('deletable', sha1);
+    return (await this.#stagedNow(sha1)?.isStaged()) ? [] : await this.#writing.call('deletable', sha1);
   }
 
   /** Removes an open content from the database. @param deletesFiles deletes the files that `deletable` returns */
@@ -434,23 +434,44 @@ export class Storage {
     return await this.#writing.call('isUnfinished', sha1);
   }
 
-  async liveRecord(sha1: string): Promise<LiveRecord | undefined> {
+  async liveRecord(sha1: string): Promise<LiveRecord> {
     return await this.#writing.call('liveRecord', sha1);
   }
 
-  /** Replaces the contents at a place, none of which may be open, by one that an update has switched in. */
-  async install(place: Place, record: NewRecord): Promise<void> {
-    await this.#writing.call('install', place, record);
+  /** Refuses a place that no update could change. @param mounts must be mounted */
+  async requireUpdatable(place: Place, isAtomic: boolean, mounts: readonly string[]): Promise<void> {
+    await this.#staging.call('require', place, isAtomic, mounts);
+  }
+
+  /**
+   * Keeps other processes out of the work folder of a place, until the stage is released or the store closes.
+   * @param retire is called for each content whose rows a switch is about to replace
+   * @throws IN_USE, BAD_WORK_FOLDER
+   */
+  async stage(place: Place, retire: Retire): Promise<Stage> {
+    const stage: Stage = new Stage({
+      ...{ place, retire, thread: this.#staging, writing: this.#writing, staged: this.#staged },
+      mounts: await this.#staging.call('lock', place),
+      takeOver: async (wanted, pieceCount, { notCopied }) => {
+        const { have } = await this.#open(wanted, pieceCount);
+        for (const listener of this.#listeners) listener.applied?.(wanted.sha1, notCopied);
+        return have;
+      },
+      onReleased: () => this.#stages.delete(stage),
+    });
+    this.#stages.add(stage);
+    return stage;
   }
 
   /** Closes all contents cleanly and ends the threads. */
   async close(): Promise<void> {
+    await Promise.allSettled([...this.#stages].map((stage) => stage.release('nothing')));
     this.#idle.close();
     for (const sha1 of [...this.#changed.keys()]) this.#forgetChanges(sha1);
     try {
       await this.#writing.call('stop');
     } finally {
-      await Promise.all([this.#writing.end(), this.#reading.end(), this.#hashing.end()]);
+      await Promise.all([this.#writing.end(), this.#reading.end(), this.#hashing.end(), this.#staging.end()]);
     }
   }
 }

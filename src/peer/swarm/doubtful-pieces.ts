@@ -1,7 +1,7 @@
 import { pieceBytes } from '../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { Bitfield } from '../base/bitfield.ts';
-import type { DownloadStorage } from '../store/storage.ts';
+import type { Storage } from '../store/storage.ts';
 import { SpeedMeter } from './exchange/speed-meter.ts';
 
 /** Stored pieces that are hashed at the same time: two threads each work on a pair and have the next pair queued. */
@@ -10,7 +10,7 @@ export const CHECKS_UNDER_WAY = 8;
 interface StoredContent {
   readonly info: TorrentInfo;
   readonly sha1: string;
-  readonly storage: Pick<DownloadStorage, 'check'>;
+  readonly storage: Pick<Storage, 'check'>;
   readonly now: () => number;
 }
 

@@ -3,7 +3,7 @@ import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import type { Bitfield } from '../base/bitfield.ts';
 import type { NotCopiedGroup } from '../disk/tree/not-copied.ts';
 import type { EarlierVersions } from '../store/reuse/earlier-versions.ts';
-import type { DownloadStorage } from '../store/storage.ts';
+import type { Storage } from '../store/storage.ts';
 import type { ManifestSetting } from './blobs/manifest-exchange.ts';
 import type { ConnectionsOptions } from './connections.ts';
 import type { SessionVersion } from './versions/version-keeper.ts';
@@ -23,7 +23,7 @@ export interface DownloadChoices {
 /** What a `Download` starts with. The Download Manager gathers it, mostly from the storage. */
 export interface DownloadOptions extends ConnectionsOptions {
   readonly info: TorrentInfo;
-  readonly storage: DownloadStorage;
+  readonly storage: Storage;
   /** Name of its file or folder. */
   readonly savedAs: string;
   readonly choices?: DownloadChoices | undefined;

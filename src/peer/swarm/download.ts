@@ -6,7 +6,7 @@ import type { Bitfield } from '../base/bitfield.ts';
 import { wantedPieces } from '../base/file-choice.ts';
 import type { ManifestErrorCode } from '../base/manifest/manifest.ts';
 import type { NotCopiedGroup } from '../disk/tree/not-copied.ts';
-import type { DownloadStorage } from '../store/storage.ts';
+import type { Storage } from '../store/storage.ts';
 import type { StoreError } from '../store/threads/storage-messages.ts';
 import { ManifestExchange } from './blobs/manifest-exchange.ts';
 import { Connections } from './connections.ts';
@@ -79,7 +79,7 @@ export class Download implements DownloadStatus {
   readonly version: SessionVersion | undefined;
   readonly publisher = new PublisherCheck(this);
   readonly now: () => number;
-  readonly #storage: DownloadStorage;
+  readonly #storage: Storage;
   readonly #intake: PieceIntake;
   /** Complete pieces being written to disk. These promises never reject. */
   readonly #takes = new LazySet<Promise<void>>();

@@ -5,7 +5,7 @@ import { type TestContext, test } from 'node:test';
 import { PLACE_BYTES } from '../../../src/bittorrent/publication.ts';
 import { PLACES_FILE, PlaceKeys } from '../../../src/peer/content/signing/place-keys.ts';
 import { listEntries, makeEntries } from '../../../src/peer/disk/tree/testing/disk-tree.ts';
-import { entriesOf, readEntries, writeEntries } from '../../../src/peer/paths/update/testing/random-trees.ts';
+import { entriesOf, readEntries, writeEntries } from '../../../src/peer/store/stage/testing/random-trees.ts';
 import { currentPath, partPath } from '../../../src/peer/store/testing/part-path.ts';
 import { Logger, SILENT } from '../../../src/runtime/logger.ts';
 import { doneOf, Stage } from '../../peer/stage.ts';

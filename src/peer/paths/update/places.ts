@@ -1,24 +1,17 @@
 import { join } from 'node:path';
-import { ThreadCalls } from '../../../runtime/thread-calls.ts';
-import { workerUrl } from '../../../runtime/worker-url.ts';
 import type { DownloadManager } from '../../content/download-manager.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
 import { unmountedError } from '../../disk/mount-points.ts';
 import { sharedError, UpdateError } from '../../disk/switch/update-error.ts';
 import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';
-import type { HandOver } from '../../store/stage/hand-over.ts';
-import type { LiveRecord, PlacedRecord } from '../../store/stage/records.ts';
+import type { Dropped } from '../../store/stage/locked-place.ts';
+import type { PlacedRecord } from '../../store/stage/records.ts';
+import type { Stage } from '../../store/stage/stage.ts';
 import { statusAfter, type UpdateStatus } from '../../store/stage/update-status.ts';
-import { toStoreError } from '../../store/threads/storage-messages.ts';
 import { type Intent, UpdateIntents } from './update-intents.ts';
-import type { Dropped, UpdateThreadCalls } from './update-messages.ts';
 
 /** Keeps the three records of a place in agreement: its work folder, `peer.db`, and the list of contents. */
 export class Places {
-  readonly thread = new ThreadCalls<UpdateThreadCalls>(workerUrl('./update-thread', import.meta.url), {
-    toError: toStoreError,
-    isBusy: true,
-  });
   readonly intents: UpdateIntents;
   /** Switches of earlier runs that this one has finished, by the path of the place, until a download there has reported them. */
   readonly untold = new Map<string, UpdateStatus>();
@@ -39,49 +32,37 @@ export class Places {
    * Keeps other processes out, and finishes a switch that was interrupted.
    * @param intent is saved first, so that the next run finds the journal
    */
-  async lock(place: Place, intent: Intent): Promise<void> {
+  async lock(place: Place, intent: Intent): Promise<Stage> {
     await this.recordAt(place);
-    const mounts = await this.thread.call('lock', place);
+    const stage = await this.#manager.storage.stage(place, async (sha1, mayReturn) => {
+      const content = this.listedAt(place, sha1);
+      if (!content) return;
+      await this.retire(content, mayReturn);
+      this.#onRetired(sha1);
+    });
     try {
-      await this.intents.save({ ...intent, mounts });
-      const recovered = await this.thread.call('recover', place);
-      if (!recovered) return;
-      await this.install(place, recovered);
-      await this.thread.call('handedOver', place);
-      const path = pathOfPlace(place);
-      this.untold.set(path, statusAfter(place.folder, recovered, this.untold.get(path)));
+      await this.intents.save({ ...intent, mounts: stage.mounts });
+      const [path, recovered] = [pathOfPlace(place), await stage.recover()];
+      if (recovered) this.untold.set(path, statusAfter(place.folder, recovered, this.untold.get(path)));
+      return stage;
     } catch (error) {
-      await this.thread.call('unlock', place, 'nothing');
+      await stage.release('nothing');
       throw error;
     }
   }
 
-  async unlock(place: Place, drops: Dropped): Promise<void> {
-    const hasJournal = await this.thread.call('unlock', place, drops);
+  async unlock(place: Place, stage: Stage, drops: Dropped): Promise<void> {
+    const hasJournal = await stage.release(drops);
     await (hasJournal ? this.intents.save(place) : this.intents.delete(place));
   }
 
-  async whileLocked<Result>(place: Place, drops: Dropped, act: () => Promise<Result>): Promise<Result> {
-    await this.lock(place, place);
+  async whileLocked<Result>(place: Place, drops: Dropped, act: (stage: Stage) => Promise<Result>): Promise<Result> {
+    const stage = await this.lock(place, place);
     try {
-      return await act();
+      return await act(stage);
     } finally {
-      await this.unlock(place, drops);
+      await this.unlock(place, stage, drops);
     }
-  }
-
-  /**
-   * Replaces the old version in the list and in the database.
-   * @param staged the sha1 of the download that stays in the list
-   */
-  async install(place: Place, { from, record }: HandOver, staged?: string): Promise<void> {
-    for (const sha1 of new Set([from, record.sha1])) {
-      const content = sha1 === staged ? undefined : this.listedAt(place, sha1);
-      if (!content) continue;
-      await this.retire(content, sha1 === record.sha1);
-      this.#onRetired(sha1);
-    }
-    await this.#manager.storage.install(place, record);
   }
 
   /** @param mayReturn true if the same sha1 may be announced soon, which its farewell to the trackers must not overtake */
@@ -91,14 +72,10 @@ export class Places {
     await Promise.all([this.#manager.retire(content), mayReturn && farewell]);
   }
 
-  /** Returns the record of the version at a place, once this peer no longer writes there. */
-  async stopped(place: Place): Promise<LiveRecord> {
-    const { sha1 } = await this.earlierAt(place);
+  /** Keeps this peer from writing to a version at a place. */
+  stop(place: Place, sha1: string): void {
     const download = this.listedAt(place, sha1)?.download;
     if (download && download.state !== 'seeding') download.pause('an update replaces it', 'UPDATING');
-    const record = await this.#manager.storage.liveRecord(sha1);
-    if (!record) throw noEarlier(place);
-    return record;
   }
 
   /** @throws UNMOUNTED */
@@ -115,7 +92,7 @@ export class Places {
     const begun = (record ? [] : await this.intents.all()).find(
       (each) => join(each.folder, each.savedAs ?? '') === path,
     );
-    await this.thread.call('require', place, isAtomic, begun?.mounts ?? []);
+    await this.#manager.storage.requireUpdatable(place, isAtomic, begun?.mounts ?? []);
     return record;
   }
 

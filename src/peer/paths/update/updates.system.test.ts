@@ -15,7 +15,7 @@ import { describe, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { smallDisk } from '../../../runtime/testing/storage-faults.ts';
-import { readEntries } from './testing/random-trees.ts';
+import { readEntries } from '../../store/stage/testing/random-trees.ts';
 import { brief, testMachines } from './testing/test-machines.ts';
 
 const UPDATE = { update: true };

@@ -2,7 +2,6 @@ import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { formatInfoHash, parseInfoHash } from '../../../bittorrent/info-hash.ts';
 import { formatMagnet, parseMagnet } from '../../../bittorrent/magnet.ts';
-import { unwantedFiles } from '../../base/file-choice.ts';
 import { encodeVersion, uncheckedVersion } from '../../base/versions/version.ts';
 import type { DownloadManager } from '../../content/download-manager.ts';
 import type { GetOptions } from '../../content/get-options.ts';
@@ -13,16 +12,17 @@ import { hiddenName, type Place, pathOfPlace, workFoldersOf } from '../../disk/w
 import { readMetainfo } from '../../store/local-metainfo.ts';
 import { visibleName } from '../../store/ownership/saved-name.ts';
 import type { HandOver } from '../../store/stage/hand-over.ts';
+import type { Dropped } from '../../store/stage/locked-place.ts';
 import type { PlacedRecord } from '../../store/stage/records.ts';
+import type { Stage } from '../../store/stage/stage.ts';
+import type { NextVersion } from '../../store/stage/staged-content.ts';
 import type { UpdateStyle } from '../../store/stage/staged-update.ts';
 import { statusAfter, type UpdateStatus } from '../../store/stage/update-status.ts';
 import { toStoreError } from '../../store/threads/storage-messages.ts';
 import { Places } from './places.ts';
-import { StagedStorage } from './staged-storage.ts';
 import type { Intent } from './update-intents.ts';
-import type { Dropped } from './update-messages.ts';
 
-export type UpdateOptions = Omit<GetOptions, 'folder' | 'replaces' | 'staging'> & UpdateStyle;
+export type UpdateOptions = Omit<GetOptions, 'folder' | 'replaces' | 'beforeOpening'> & UpdateStyle;
 
 /** An update that has its place locked. */
 interface Job {
@@ -30,7 +30,7 @@ interface Job {
   readonly sha1: string;
   /** Undefined for the first version of `--atomic`. */
   readonly from: string | undefined;
-  readonly storage: StagedStorage;
+  readonly stage: Stage;
   /** The download of the same sha1 that has left the list for this one. */
   readonly repaired: PeerContent | undefined;
 }
@@ -97,8 +97,7 @@ export class Updates {
       if (!job) return await this.#enter(named, here);
       try {
         const metainfo = wanted.metainfo ?? (job.from === sha1 ? await this.#metainfoOf(sha1) : undefined);
-        const staging = async () => job.storage;
-        const all = { ...here, replaces: job.from, staging };
+        const all = { ...here, replaces: job.from, beforeOpening: async () => {} };
         return this.#describe(await this.#enter({ ...named, ...(metainfo && { metainfo }) }, all), job);
       } catch (error) {
         await this.#cancel(job, 'nothing');
@@ -113,22 +112,24 @@ export class Updates {
     const intent = { folder, ...whatOf(wanted, options) };
     this.#unplaced.set(sha1, intent);
     await this.#places.intents.save(intent);
-    const staging = async (metainfo: Uint8Array) => {
+    const beforeOpening = async (metainfo: Uint8Array) => {
       const place = { folder, savedAs: wanted.saveAs ?? visibleName(readMetainfo(metainfo).info.name) };
       const begin = () => this.#begin(place, { ...wanted, metainfo }, options, false);
       const job = options.isAtomic || (await this.at(place)) ? await this.#places.inTurn(place, begin) : undefined;
       await this.#placed(sha1);
       const content = this.#manager.contents.get(sha1);
       if (job && content) this.#describe(content, job);
-      else if (job) await this.cancel(place);
-      return job?.storage;
+      else if (job) {
+        await this.cancel(place);
+        throw toStoreError();
+      }
     };
     try {
       return await this.#enter(wanted, {
         ...options,
         folder,
         choices: { ...options.choices, keepsEdits: true },
-        staging,
+        beforeOpening,
       });
     } catch (error) {
       await this.#placed(sha1);
@@ -182,19 +183,17 @@ export class Updates {
       if (job) await this.#cancel(job, 'staged');
       await this.#places.earlierAt(place);
       if (!(await hasHiddenFolder(place))) throw none();
-      const handOver = await this.#places.whileLocked(place, 'staged', async () => {
-        const sha1 = await this.#places.thread.call('previous', place);
-        if (sha1 === undefined) throw none();
-        this.#places.requireNotElsewhere(place, sha1);
-        const reverted = await this.#places.thread.call('revert', place, await this.#places.stopped(place));
-        await this.#places.install(place, reverted);
-        await this.#places.thread.call('handedOver', place);
-        return reverted;
+      const handOver = await this.#places.whileLocked(place, 'staged', async (stage) => {
+        this.#places.requireNotElsewhere(place, await stage.previous());
+        const { sha1: from } = await this.#places.earlierAt(place);
+        this.#places.stop(place, from);
+        return await stage.revert(from);
       });
       const { sha1, metainfo } = handOver.record;
       const wanted = { infoHash: parseInfoHash(sha1), metainfo, saveAs: place.savedAs, trackers: [], peers: [] };
       const content = await this.#enter(wanted, { folder: place.folder, choices: { keepsEdits: true } });
       this.#report(content, place, handOver);
+      this.#manager.reportNotCopied(sha1, handOver.notCopied);
       if (handOver.lacking.length > 0) throw partlyRestored(path, handOver.lacking, content.update!);
       return content;
     });
@@ -242,8 +241,8 @@ export class Updates {
     const isLive = job === undefined || job.from === sha1;
     if (!place || !deletesFiles || !isLive || !(await hasHiddenFolder(place))) return;
     await this.#places.inTurn(place, async () => {
-      await this.#places.thread.call('lock', place);
-      await this.#places.thread.call('unlock', place, 'all');
+      const stage = await this.#manager.storage.stage(place, async () => {});
+      await stage.release('all');
     });
   }
 
@@ -252,12 +251,8 @@ export class Updates {
     this.#isClosed = true;
     this.#tell('');
     await this.#places.settled();
-    await Promise.all(this.#jobs.values().map(({ storage }) => storage.end()));
+    await Promise.all(this.#jobs.values().map(({ stage }) => stage.end()));
     await this.#places.settled();
-    await Promise.allSettled(
-      this.#jobs.values().map(({ place }) => this.#places.thread.call('unlock', place, 'nothing')),
-    );
-    await this.#places.thread.end();
   }
 
   /**
@@ -274,33 +269,31 @@ export class Updates {
     if (isNew) this.#places.requireNotElsewhere(place, sha1, recorded?.sha1);
     const running = this.#jobs.get(pathOfPlace(place));
     if (running) await this.#cancel(running, 'nothing', true);
-    await this.#places.lock(place, { ...place, ...whatOf(wanted, options) });
+    const stage = await this.#places.lock(place, { ...place, ...whatOf(wanted, options) });
     try {
       const from = (await earlier())?.sha1;
       if (from === sha1 && !isAtomic && (await this.#isUnfinished(place, sha1)))
-        return void (await this.#places.unlock(place, 'staged'));
+        return void (await this.#places.unlock(place, stage, 'staged'));
       const repaired = from === sha1 && isNew ? this.#manager.contents.get(sha1) : undefined;
       if (repaired) await this.#places.retire(repaired, true);
-      const job = { place, sha1, from, repaired, storage: this.#storageFor(place, from, sha1, options) };
+      stage.begin(this.#nextVersion(place, from, sha1, options));
+      const job = { place, sha1, from, repaired, stage };
       this.#jobs.set(pathOfPlace(place), job);
       return job;
     } catch (error) {
-      await this.#places.unlock(place, 'nothing');
+      await this.#places.unlock(place, stage, 'nothing');
       throw error;
     }
   }
 
-  #storageFor(place: Place, from: string | undefined, sha1: string, options: UpdateOptions): StagedStorage {
+  #nextVersion(place: Place, from: string | undefined, sha1: string, options: UpdateOptions): NextVersion {
     const { choices, version, publisher, isAtomic, keepsReplaced } = options;
-    const { storage: store, contents } = this.#manager;
-    return new StagedStorage({
-      place,
-      store,
-      thread: this.#places.thread,
-      style: { isAtomic, keepsReplaced },
-      old: () => (from === undefined ? undefined : this.#places.stopped(place)),
+    const { contents } = this.#manager;
+    return {
+      ...{ sha1, from, isAtomic, keepsReplaced },
+      onOpen: () => from === undefined || this.#places.stop(place, from),
       requireReady: () => this.#places.updatable(place, isAtomic),
-      unwanted: (metainfo) => choices?.wants && unwantedFiles(readMetainfo(metainfo).info, choices.wants),
+      wants: choices?.wants,
       version: () => contents.get(sha1)?.versions.known.stored,
       lacksManifest: () => {
         const manifest = contents.get(sha1)?.download?.manifest;
@@ -311,25 +304,24 @@ export class Updates {
           (from !== sha1 || manifest.hash !== undefined)
         );
       },
-      install: (handOver) => this.#places.install(place, handOver, sha1),
       onSwitched: (handOver) => {
         const job = this.#jobs.get(pathOfPlace(place))!;
         this.#report(contents.get(sha1)!, place, handOver, from === undefined);
         // A work folder that cannot be tidied up does no harm.
         this.#places.inTurn(place, () => this.#end(job, 'staged')).catch(() => {});
       },
-    });
+    };
   }
 
   /** @param isSuperseded if so, the next update needs no content in the list */
   async #cancel(job: Job, drops: Dropped, isSuperseded = false): Promise<void> {
-    const { sha1, place, storage, repaired } = job;
-    await storage.end();
-    const content = storage.isSwitched ? undefined : this.#manager.contents.get(sha1);
+    const { sha1, place, stage, repaired } = job;
+    const isSwitched = await stage.end();
+    const content = isSwitched ? undefined : this.#manager.contents.get(sha1);
     if (content && isSuperseded) this.#superseded.add(content);
     if (content) await this.#places.retire(content, !isSuperseded || repaired !== undefined);
     await this.#end(job, drops);
-    if (repaired && !storage.isSwitched && !isSuperseded && !this.#isClosed) {
+    if (repaired && !isSwitched && !isSuperseded && !this.#isClosed) {
       const { infoHash, metainfo } = repaired.wanted;
       const wanted = { infoHash, metainfo: metainfo!, trackers: [], peers: [] };
       await this.#enter(wanted, { folder: place.folder, choices: { keepsEdits: true } });
@@ -340,7 +332,7 @@ export class Updates {
   async #end(job: Job, drops: Dropped): Promise<void> {
     if (this.#jobs.get(pathOfPlace(job.place)) !== job) return;
     this.#jobs.delete(pathOfPlace(job.place));
-    await this.#places.unlock(job.place, drops);
+    await this.#places.unlock(job.place, job.stage, drops);
   }
 
   /** A download that merely lacks pieces resumes. One with edits needs an update, which keeps them. */
@@ -367,7 +359,6 @@ export class Updates {
   #report(content: PeerContent, place: Place, handOver: HandOver, isFirst = false): void {
     if (!isFirst) content.update = statusAfter(place.folder, handOver, this.#places.untold.get(pathOfPlace(place)));
     this.#places.untold.delete(pathOfPlace(place));
-    this.#manager.reportNotCopied(content.sha1, handOver.notCopied);
   }
 
   async #placed(sha1: string): Promise<void> {

@@ -1,11 +1,12 @@
 import type { RenamedPaths } from '../../disk/disk-names.ts';
 import { awayDisk, mountsOf } from '../../disk/mount-points.ts';
+import { UpdateError } from '../../disk/switch/update-error.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
-import { storedVersion } from '../../store/earlier-version.ts';
-import { knownInfo } from '../../store/known-info.ts';
-import { TOP_FOLDER } from '../../store/ownership/own-files.ts';
-import { EDITED } from '../../store/ownership/verified-files.ts';
 import type { PeerDatabase } from '../database.ts';
+import { storedVersion } from '../earlier-version.ts';
+import { knownInfo } from '../known-info.ts';
+import { TOP_FOLDER } from '../ownership/own-files.ts';
+import { EDITED } from '../ownership/verified-files.ts';
 
 // What an update reads from `peer.db`, and what it writes there. These functions run on the writing thread.
 
@@ -62,10 +63,10 @@ export function recordAt(database: PeerDatabase, { folder, savedAs }: Place): Pl
   return last && { ...last, away: awayDisk(database.mounts(last.sha1, folder) ?? [], folder, files) };
 }
 
-/** Returns undefined if the content was removed. */
-export function liveRecord(database: PeerDatabase, sha1: string): LiveRecord | undefined {
+/** @throws {UpdateError} NO_EARLIER */
+export function liveRecord(database: PeerDatabase, sha1: string): LiveRecord {
   const metainfo = database.metainfo(sha1);
-  if (!metainfo) return undefined;
+  if (!metainfo) throw new UpdateError('NO_EARLIER', `the version ${sha1} was removed before it could be updated`);
   const doubtful = new Set(database.tail(sha1));
   const [stamps, made]: (string | undefined)[][] = [[], []];
   for (const [place, { changed }] of database.knownFiles(sha1).stamps) stamps[place] = changed;

@@ -48,7 +48,7 @@ export interface StagedUpdateOptions {
   /** Undefined for the first version of `--atomic`. */
   readonly old: LiveRecord | undefined;
   /** Without `renamed`, the paths are chosen for this disk. Without `unwanted`, the user's choice of files carries over. */
-  readonly next: Omit<VersionRecord, 'renamed'> & UpdateStyle & { readonly renamed?: RenamedPaths };
+  readonly next: Omit<VersionRecord, 'renamed'> & UpdateStyle & { readonly renamed?: RenamedPaths | undefined };
 }
 
 /** One update of one place, from the first look at the live folder to the switch. All of it waits for the disk. */

@@ -6,8 +6,8 @@ import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { type TestEntry, type TestTree, testManifest } from '../../base/manifest/testing/test-manifest.ts';
 import type { NotCopied } from '../../disk/tree/tree.ts';
 import { hashOfPiece } from '../piece-hash.ts';
-import { type OpenContent, Storage } from '../storage.ts';
-import type { ContentToOpen } from '../threads/storage-messages.ts';
+import { Storage } from '../storage.ts';
+import type { ContentToOpen, OpenContent } from '../threads/storage-messages.ts';
 import { partPath } from './part-path.ts';
 
 export const PIECE = 64 * 1024;

@@ -1,4 +1,5 @@
 import type { LogSettings } from '../../../runtime/logger.ts';
+import type { Bitfield } from '../../base/bitfield.ts';
 import type { RenamedPaths } from '../../disk/disk-names.ts';
 import type { NotCopiedGroup } from '../../disk/tree/not-copied.ts';
 import type { NotCopied } from '../../disk/tree/tree.ts';
@@ -59,7 +60,7 @@ export interface WritingCalls {
   /** These four are for updates; see their functions in `../stage/records.ts`. */
   recordAt(place: Place): PlacedRecord | undefined;
   isUnfinished(sha1: string): boolean;
-  liveRecord(sha1: string): LiveRecord | undefined;
+  liveRecord(sha1: string): LiveRecord;
   install(place: Place, record: NewRecord): void;
   /** Closes all contents and the database. */
   stop(): void;
@@ -173,6 +174,22 @@ export interface OpenedContent extends FoundChunks {
   readonly version?: Uint8Array | undefined;
   /** See `earlierVersions`. Empty if nothing is missing. */
   readonly earlier: readonly string[];
+}
+
+/** A content that `Storage` has opened. */
+export interface OpenContent
+  extends Pick<
+    OpenedContent,
+    'savedAs' | 'renamed' | 'added' | 'isShared' | 'manifestHash' | 'version' | 'earlier' | 'isSettled'
+  > {
+  readonly notCopied?: OpenedContent['notCopied'];
+  /** True if it replaces another content, and is not in place yet. */
+  readonly isStaged?: boolean;
+  /** Indexes of the files that the user does not want. */
+  readonly unwanted: Bitfield;
+  /** Pieces that are present and verified, and pieces to hash. */
+  readonly have: Bitfield;
+  readonly doubtful: Bitfield;
 }
 
 export interface FinishedContent {

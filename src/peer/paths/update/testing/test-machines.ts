@@ -5,7 +5,7 @@ import { testNetwork } from '../../../../../test/harness/test-network.ts';
 import { temporaryFolder } from '../../../../runtime/testing/storage-faults.ts';
 import type { LocalGetOptions, LocalPeer } from '../../../control/local-peer.ts';
 import { type OpenPeerOptions, openPeer } from '../../../control/open-peer.ts';
-import { entriesOf, readEntries, writeEntries } from './random-trees.ts';
+import { entriesOf, readEntries, writeEntries } from '../../../store/stage/testing/random-trees.ts';
 
 /** Keeps the message of a failed comparison short. */
 export function brief(text: string): string {

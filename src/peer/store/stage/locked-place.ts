@@ -1,18 +1,28 @@
-import { hash } from 'node:crypto';
 import { Bitfield } from '../../base/bitfield.ts';
 import { manifestHash } from '../../base/manifest/manifest-hash.ts';
+import type { RenamedPaths } from '../../disk/disk-names.ts';
 import { FileError } from '../../disk/file-layer.ts';
 import { FolderInUseError, LOCK_FILE, lockFolder } from '../../disk/folder-lock.ts';
 import { UpdateError } from '../../disk/switch/update-error.ts';
 import { WorkFolder } from '../../disk/switch/work-folder.ts';
 import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';
-import { hashOfPiece } from '../../store/piece-hash.ts';
-import { type HandOver, handOverOf, recordOf } from '../../store/stage/hand-over.ts';
-import type { LiveRecord } from '../../store/stage/records.ts';
-import { StagedUpdate, type StagedUpdateOptions, type UpdateCalls } from '../../store/stage/staged-update.ts';
-import type { Dropped, OpenedUpdate } from './update-messages.ts';
+import { type HandOver, handOverOf, recordOf } from './hand-over.ts';
+import type { LiveRecord } from './records.ts';
+import { StagedUpdate, type StagedUpdateOptions, type UpdateCalls } from './staged-update.ts';
 
-/** A place that only this process updates, and the update that is under way there. `UpdateThreadCalls` describes the methods. */
+/** What is deleted from a work folder: the staged files, or the previous version too. */
+export type Dropped = 'nothing' | 'staged' | 'all';
+
+/** Bit fields are in wire format. */
+interface OpenedUpdate {
+  readonly renamed: RenamedPaths;
+  readonly fileCount: number;
+  readonly unwanted: Uint8Array;
+  readonly have: Uint8Array;
+  readonly doubtful: Uint8Array;
+}
+
+/** A place that only this process updates, and the update that is under way there. It is the side of a `Stage` that waits for the disk. */
 export class LockedPlace {
   readonly #place: Place;
   readonly #calls: UpdateCalls;
@@ -53,11 +63,13 @@ export class LockedPlace {
     return this.#staged.files.check(piece);
   }
 
-  put(piece: number, bytes: Uint8Array): boolean {
-    const { next, files } = this.#staged;
-    if (!hash('sha1', bytes, 'buffer').equals(hashOfPiece(next.info, piece))) return false;
-    files.put(piece, bytes);
-    return true;
+  checkAll(pieces: readonly number[]): boolean[] {
+    return pieces.map((piece) => this.check(piece));
+  }
+
+  /** Takes a verified piece. */
+  put(piece: number, bytes: Uint8Array): void {
+    this.#staged.files.put(piece, bytes);
   }
 
   read(offset: number, into: Uint8Array): void {
@@ -89,8 +101,13 @@ export class LockedPlace {
     return finished;
   }
 
-  async previous(): Promise<string | undefined> {
-    return (await this.#work.previous())?.sha1;
+  async previous(): Promise<string> {
+    const previous = await this.#work.previous();
+    if (previous) return previous.sha1;
+    throw new UpdateError(
+      'NO_PREVIOUS',
+      `${pathOfPlace(this.#place)} has no previous version; only an update keeps one`,
+    );
   }
 
   async revert(old: LiveRecord): Promise<HandOver & { readonly lacking: string[] }> {
@@ -100,6 +117,7 @@ export class LockedPlace {
     return await update.revert(previous);
   }
 
+  /** Call this once the database has what was handed over. */
   handedOver(): void {
     this.#work.close();
     this.#update = undefined;

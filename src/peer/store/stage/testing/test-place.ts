@@ -5,10 +5,10 @@ import { Bitfield } from '../../../base/bitfield.ts';
 import { type TestEntry, type TestTree, testManifest } from '../../../base/manifest/testing/test-manifest.ts';
 import type { KeptFile } from '../../../disk/work-folders/kept-files.ts';
 import type { Place } from '../../../disk/work-folders/place.ts';
-import type { HandOver } from '../../../store/stage/hand-over.ts';
-import type { LiveRecord } from '../../../store/stage/records.ts';
-import type { UpdateCalls, UpdateStyle } from '../../../store/stage/staged-update.ts';
+import type { HandOver } from '../hand-over.ts';
 import { LockedPlace } from '../locked-place.ts';
+import type { LiveRecord } from '../records.ts';
+import type { UpdateCalls, UpdateStyle } from '../staged-update.ts';
 import { type Entries, FOLDER } from './random-trees.ts';
 
 export const PIECE_LENGTH = 16_384;

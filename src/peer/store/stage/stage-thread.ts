@@ -6,11 +6,19 @@ import { isMountPoint, mountAround, unmountedError } from '../../disk/mount-poin
 import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';
 import { VersionFolders } from '../../disk/work-folders/version-folders.ts';
 import { requireRenamable } from '../../disk/work-folders/work-disks.ts';
-import type { UpdateCalls } from '../../store/stage/staged-update.ts';
-import { LockedPlace } from './locked-place.ts';
-import type { UpdateThreadCalls } from './update-messages.ts';
+import { type Dropped, LockedPlace } from './locked-place.ts';
+import type { UpdateCalls } from './staged-update.ts';
 
 // The thread that stages new versions and switches them in. It starts with the first update.
+
+export interface StageCalls {
+  require(place: Place, isAtomic: boolean, mounts: readonly string[]): void;
+  /** @returns the mount point around the place, if any */
+  lock(place: Place): string[];
+  /** Calls a method of a locked place. */
+  at(place: Place, name: keyof LockedPlace, values: readonly unknown[]): unknown;
+  unlock(place: Place, drops: Dropped): boolean;
+}
 
 const calls: UpdateCalls = (await loadNative(() => import('../../disk/linux-file-calls.ts'))) ?? {};
 const locked = new Map<string, LockedPlace>();
@@ -27,18 +35,13 @@ function explained<Values extends unknown[], Result>(act: (place: Place, ...valu
   };
 }
 
-/** The same for a method of a locked place. */
-function at<Values extends unknown[], Result>(act: (locked: LockedPlace, ...values: Values) => Result) {
-  return explained((place, ...values: Values) => {
-    const there = locked.get(pathOfPlace(place));
-    if (!there) throw Object.assign(new Error(`the update of ${pathOfPlace(place)} has ended`), { code: 'NOT_OPEN' });
-    return act(there, ...values);
-  });
+function lockedAt(place: Place): LockedPlace {
+  const there = locked.get(pathOfPlace(place));
+  if (!there) throw Object.assign(new Error(`the update of ${pathOfPlace(place)} has ended`), { code: 'NOT_OPEN' });
+  return there;
 }
 
-const unlock = at((place, drops: Parameters<LockedPlace['unlock']>[0]) => place.unlock(drops));
-
-answerCalls<UpdateThreadCalls>({
+answerCalls<StageCalls>({
   require: explained((place, isAtomic: boolean, mounts: readonly string[]) => {
     for (const mount of mounts) if (!isMountPoint(mount)) throw unmountedError(mount, pathOfPlace(place));
     const versions = new VersionFolders(place);
@@ -50,17 +53,13 @@ answerCalls<UpdateThreadCalls>({
     locked.set(pathOfPlace(place), new LockedPlace(place, calls));
     return mounts;
   }),
-  recover: at((place) => place.recover()),
-  open: at((place, ...values: Parameters<LockedPlace['open']>) => place.open(...values)),
-  check: at((place, pieces: readonly number[]) => pieces.map((piece) => place.check(piece))),
-  put: at((place, piece: number, bytes: Uint8Array) => place.put(piece, bytes)),
-  read: at((place, offset: number, into: Uint8Array) => place.read(offset, into)),
-  choose: at((place, unwanted: Uint8Array) => place.choose(unwanted)),
-  saveManifest: at((place, bytes: Uint8Array) => place.saveManifest(bytes)),
-  doubtAll: at((place) => place.doubtAll()),
-  finish: at((place, version: Uint8Array | undefined) => place.finish(version)),
-  previous: at((place) => place.previous()),
-  revert: at((place, ...values: Parameters<LockedPlace['revert']>) => place.revert(...values)),
-  handedOver: at((place) => place.handedOver()),
-  unlock: (place, drops) => unlock(place, drops).finally(() => locked.delete(pathOfPlace(place))),
+  at: explained((place, name: keyof LockedPlace, values: readonly unknown[]) => {
+    const there = lockedAt(place);
+    return Reflect.apply(there[name], there, values);
+  }),
+  unlock: explained((place, drops: Dropped) =>
+    lockedAt(place)
+      .unlock(drops)
+      .finally(() => locked.delete(pathOfPlace(place))),
+  ),
 });

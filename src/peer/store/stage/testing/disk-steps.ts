@@ -2,7 +2,7 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import type { TestContext } from 'node:test';
 import { loadNative } from '../../../../net/platform.ts';
-import type { UpdateCalls } from '../../../store/stage/staged-update.ts';
+import type { UpdateCalls } from '../staged-update.ts';
 
 const native = await loadNative(() => import('../../../disk/linux-file-calls.ts'));
 

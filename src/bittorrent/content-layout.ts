@@ -1,5 +1,5 @@
 // The layout of a torrent (BEP 3): its files are concatenated, and the result is split into pieces of equal length. Pad files
-// (BEP 47) are zeros between the files, so that each file starts at a piece boundary. They are never written to disk.
+// (BEP 47) are zeros between the files, which give a file a certain position in its first piece. They are never written to disk.
 
 /** Longer pieces are refused, because each piece is verified in memory. */
 export const MAX_PIECE_LENGTH = 512 * 1024 * 1024;
@@ -55,6 +55,48 @@ export class ContentLayoutError extends Error {
 /** Returns the length of a piece in bytes. The piece must exist. */
 export function pieceBytes(layout: ContentLayout, piece: number): number {
   return Math.min(layout.pieceLength, layout.size - piece * layout.pieceLength);
+}
+
+const NO_PADS: readonly ContentFile[] = [];
+const padsByFiles = new WeakMap<readonly ContentFile[], readonly ContentFile[]>();
+
+/** Returns the pad files of a torrent, in order. */
+export function padsOf({ files }: Pick<ContentLayout, 'files'>): readonly ContentFile[] {
+  if (files.length < 2) return files[0]?.kind === 'pad' ? files : NO_PADS;
+  let pads = padsByFiles.get(files);
+  if (!pads) {
+    pads = files.filter(({ kind }) => kind === 'pad');
+    padsByFiles.set(files, pads);
+  }
+  return pads;
+}
+
+/** Returns the size that users see: that of the files without the pad files. */
+export function contentBytes(layout: ContentLayout): number {
+  return padsOf(layout).reduce((bytes, pad) => bytes - pad.length, layout.size);
+}
+
+/** Returns the bytes in a set of `count` pieces, without pad files. */
+export function bytesIn(layout: ContentLayout, count: number, has: (piece: number) => boolean): number {
+  const { pieceLength, pieceCount, size } = layout;
+  let bytes = count * pieceLength;
+  if (pieceCount > 0 && has(pieceCount - 1)) bytes -= pieceCount * pieceLength - size;
+  for (const { offset, length } of padsOf(layout)) {
+    for (let piece = Math.floor(offset / pieceLength); piece * pieceLength < offset + length; piece++) {
+      const start = piece * pieceLength;
+      if (has(piece)) bytes -= Math.min(offset + length, start + pieceLength) - Math.max(offset, start);
+    }
+  }
+  return bytes;
+}
+
+/** Returns the parts of a piece that lie in pad files. `begin` is a position in the piece. */
+export function padsIn(layout: ContentLayout, piece: number): { begin: number; length: number }[] {
+  const [pads, start] = [padsOf(layout), piece * layout.pieceLength];
+  return fileSpans(pads, start, start + layout.pieceLength).map(({ file, offset, length }) => ({
+    begin: pads[file].offset + offset - start,
+    length,
+  }));
 }
 
 /** Returns the pieces that contain bytes of a file, in order. @param place index in `files` */

@@ -17,11 +17,13 @@ export interface SourceFile {
   /** Bytes. */
   readonly length: number;
   readonly executable?: boolean;
+  /** See `padFile`. */
+  readonly isPad?: boolean;
 }
 
 export interface PlanOptions {
   /** `choosePieceLength` by default. */
-  readonly pieceLength?: number;
+  readonly pieceLength?: number | undefined;
   /** Start each file at a new piece (BEP 47), so that the same file has the same pieces in different torrents. */
   readonly padFiles?: boolean;
   readonly paths?: PathRules;
@@ -39,32 +41,34 @@ export function choosePieceLength(size: number): number {
   return length;
 }
 
+/** Returns a pad file with the name that libtorrent gives it. Two of one length share a name, but they are never written. */
+export function padFile(length: number): SourceFile {
+  return { path: ['.pad', String(length)], length, isPad: true };
+}
+
 /**
  * Lays out the files of a new torrent in the given order.
  * @param files a single file without a path, or the files of the folder `name`
  * @throws {ContentLayoutError} {@link TorrentPathError} if a torrent cannot contain these files
  */
-export function planContent(name: string, files: Iterable<SourceFile>, options: PlanOptions = {}): ContentLayout {
-  const listed = Array.from(files, ({ path, length, executable = false }): Unplaced => {
-    return { path: path.toSpliced(0, 0, name), length, kind: 'file', executable };
+export function planContent(name: string, files: readonly SourceFile[], options: PlanOptions = {}): ContentLayout {
+  const isFolder = files.length !== 1 || files[0].path.length > 0;
+  const pieceLength = options.pieceLength ?? choosePieceLength(files.reduce((sum, file) => sum + file.length, 0));
+  const padded = options.padFiles ? withPadFiles(files, pieceLength) : files;
+  const listed = padded.map(({ path, length, executable = false, isPad }): Omit<ContentFile, 'offset'> => {
+    return { path: path.toSpliced(0, 0, name), length, kind: isPad ? 'pad' : 'file', executable };
   });
-  const isFolder = listed.length !== 1 || listed[0].path.length > 1;
-  const pieceLength = options.pieceLength ?? choosePieceLength(listed.reduce((sum, file) => sum + file.length, 0));
-  const padded = options.padFiles ? withPadFiles(name, listed, pieceLength) : listed;
-  const layout = layOut(name, isFolder, padded, pieceLength);
+  const layout = layOut(name, isFolder, listed, pieceLength);
   checkPaths(pathsOnDisk(layout), options.paths ?? PORTABLE_PATHS);
   return layout;
 }
 
-type Unplaced = Omit<ContentFile, 'offset'>;
-
-function withPadFiles(name: string, files: readonly Unplaced[], pieceLength: number): Unplaced[] {
-  const padded: Unplaced[] = [];
+function withPadFiles(files: readonly SourceFile[], pieceLength: number): SourceFile[] {
+  const padded: SourceFile[] = [];
   let size = 0;
   for (const file of files) {
     const gap = file.length > 0 ? (pieceLength - (size % pieceLength)) % pieceLength : 0;
-    // The same names as in libtorrent. Two pad files of one length share a name, but they are never written.
-    if (gap > 0) padded.push({ path: [name, '.pad', String(gap)], length: gap, kind: 'pad', executable: false });
+    if (gap > 0) padded.push(padFile(gap));
     padded.push(file);
     size += gap + file.length;
   }

@@ -3,6 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { waitFor } from '../../../test/harness/wait-for.ts';
+import { contentBytes } from '../../bittorrent/content-layout.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { MemoryPeerNetwork } from '../base/transport/memory-peer-transport.ts';
 import { type TestContent, testContent } from '../store/testing/test-content.ts';
@@ -45,7 +46,7 @@ describe('The download manager', { concurrency: 4 }, () => {
       const { manager, folder } = await peer(t);
       const download = await manager.add({ metainfo: content.metainfo, folder, peers: [source.manager.address!] });
       await reached(download, 'seeding');
-      assert.equal(download.bytesDone, content.info.size);
+      assert.equal(download.bytesDone, contentBytes(content.info));
       assertFiles(folder, content);
     });
   }

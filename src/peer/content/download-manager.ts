@@ -199,6 +199,11 @@ export class DownloadManager implements ContentHost {
     return this.#storage.contents();
   }
 
+  /** @throws {StoreError} */
+  loadManifest(sha1: string): Promise<Uint8Array | undefined> {
+    return this.#storage.manifestBytes(sha1);
+  }
+
   /** Replaces the manifest of an open content. @throws {StoreError} */
   async saveManifest(sha1: string, bytes: Uint8Array): Promise<void> {
     await this.#storage.saveManifest(sha1, bytes);

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { contentBytes } from '../../bittorrent/content-layout.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { Magnet, PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { Metainfo, Sent } from '../../bittorrent/metainfo.ts';
@@ -218,9 +219,9 @@ export class PeerContent implements AnnouncedContent {
     };
   }
 
-  /** Bytes. */
+  /** Bytes, without pad files. */
   get size(): number | undefined {
-    return this.#metainfo?.info.size ?? this.#options.size;
+    return this.#metainfo ? contentBytes(this.#metainfo.info) : this.#options.size;
   }
 
   get isPrivate(): boolean {

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { sep } from 'node:path';
+import { contentBytes } from '../../bittorrent/content-layout.ts';
 import { INFO_HASH_DIGITS, parseInfoHash } from '../../bittorrent/info-hash.ts';
 import { type Magnet, type MagnetError, type PeerEndpoint, parseMagnet } from '../../bittorrent/magnet.ts';
 import { MAX_METAINFO_BYTES } from '../../bittorrent/metainfo.ts';
@@ -160,8 +161,8 @@ async function fromFile(path: string): Promise<WantedContent> {
 export function wantedTorrent(metainfo: Uint8Array, called: string): WantedContent {
   try {
     const { info, trackers } = readMetainfo(metainfo);
-    const { infoHash, name, size } = info;
-    return { infoHash, metainfo, name, size, trackers: trackers.flat(), peers: [] };
+    const { infoHash, name } = info;
+    return { infoHash, metainfo, name, size: contentBytes(info), trackers: trackers.flat(), peers: [] };
   } catch (cause) {
     throw notATorrent(called, (cause as Error).message, cause);
   }

@@ -53,7 +53,7 @@ export function contentStatus(content: PeerContent, following: FollowingStatus |
     ...(content.sentBy === undefined ? {} : { sentBy: content.sentBy }),
     added: content.addedMs ?? null,
     bytesDone: download?.bytesDone ?? 0,
-    bytesLeft: download?.picker.bytesLeft ?? null,
+    bytesLeft: download?.picker.fileBytesLeft ?? null,
     downloaded: download?.connections.downMeter.total ?? 0,
     ...(download?.notCopied ? { notCopied: [...download.notCopied] } : {}),
     ...(content.isManifestMissing ? { isManifestMissing: true } : {}),
@@ -104,7 +104,7 @@ export function activityOf({ state, download }: PeerContent): Activity {
   const links = [...connections.sessions.values()].map(({ link }) => link);
   return {
     done: isChecked ? checkMeter.total : bytesDone,
-    total: isChecked ? bytesToCheck : bytesDone + picker.bytesLeft,
+    total: isChecked ? bytesToCheck : bytesDone + picker.fileBytesLeft,
     downSpeed: (isChecked ? checkMeter : connections.downMeter).bytesPerSecond(now),
     upSpeed: connections.upMeter.bytesPerSecond(now),
     reuseSpeed: download.filler.meter.bytesPerSecond(now),

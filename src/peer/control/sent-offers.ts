@@ -39,13 +39,15 @@ export class SentOffers {
     to: readonly string[],
     choices: Pick<PrivateSenderOptions, 'confirm' | 'mirror'> = {},
   ): Promise<void> {
-    const { infoHash, sha1, name = sha1, size = 0, download, isPrivate, sent } = content;
+    const { infoHash, sha1, name = sha1, download, isPrivate, sent } = content;
     if (!download?.have.isFull) throw new PeerError('NOT_COMPLETE', 'only a complete content can be sent');
     if (isPrivate && !sent) throw new PeerError('PRIVATE', 'peers of a private torrent meet only at its trackers');
     const { PrivateSender } = await import('../sending/private/private-sender.ts');
     const offers = await this.#opened();
     const { key } = this.#options;
     const carrier = sent && new PrivateSender({ peer: this.#peer, key, content, to, ...choices });
+    // Receivers compare it with the torrent, so it includes pad files.
+    const { size } = download.info;
     this.#sent.set(sha1, { to, recipients: offers.offer({ infoHash, name, size }, to, carrier) });
   }
 

@@ -1,7 +1,11 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { contentBytes } from '../../bittorrent/content-layout.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
+import { inTurns } from '../../runtime/steps.ts';
+import { haveSameChunks } from '../base/manifest/compare-manifests.ts';
+import { readManifest } from '../base/manifest/parse-manifest.ts';
 import type { Version } from '../base/versions/version.ts';
 import type { PeerContentOptions } from '../content/content-options.ts';
 import type { DownloadManager } from '../content/download-manager.ts';
@@ -18,7 +22,7 @@ import {
 import { readMetainfo } from '../store/local-metainfo.ts';
 import type { Publisher } from './versions/publisher.ts';
 
-export interface ShareOptions extends Omit<MakeTorrentOptions, 'sent'> {
+export interface ShareOptions extends Omit<MakeTorrentOptions, 'sent' | 'isWatched'> {
   /** The name of this machine, to make it a sent content (`PeerContent.sent`). Needs `PeerOptions.places`. */
   readonly sentBy?: string | undefined;
   /** See `AddOptions.areCopies`. */
@@ -39,7 +43,7 @@ export interface SharedPath extends Pick<MadeTorrent, 'leftOut'> {
 
 /** The parts of a `Peer` that sharing needs. */
 interface SharingPeer {
-  readonly manager: Pick<DownloadManager, 'contents' | 'saveManifest'>;
+  readonly manager: Pick<DownloadManager, 'contents' | 'loadManifest' | 'saveManifest'>;
   readonly publisher: Publisher | undefined;
   readonly places: PlaceKeys | undefined;
   readonly hashes: HashMemory | undefined;
@@ -56,7 +60,9 @@ export async function sharePath(path: string, options: ShareOptions, peer: Shari
   const { manager, publisher } = peer;
   const { sentBy } = options;
   const sent = sentBy === undefined ? undefined : (info: Uint8Array) => peer.places!.sent(sentBy, info);
-  const torrent = await makeTorrent(path, { ...options, sent, memory: peer.hashes });
+  // Only a watcher brings a scan of its own.
+  const isWatched = options.source !== undefined;
+  const torrent = await makeTorrent(path, { ...options, sent, isWatched, memory: peer.hashes });
   const { metainfo, manifest, folder, states, skipped, leftOut } = torrent;
   const { info } = readMetainfo(metainfo);
   const { infoHash } = info;
@@ -92,18 +98,31 @@ export async function sharePath(path: string, options: ShareOptions, peer: Shari
   // A download keeps the manifest of its publisher.
   if (!isNew && content.download?.isShared) await manager.saveManifest(content.sha1, manifest);
   if (version) publisher?.publish(place, version, content);
-  // The same data may be shared twice, for example as a private torrent too.
-  const replaced = manager.contents
-    .sharedFrom(content.sharedPath ?? '')
-    .filter((other) => other !== content && (hasKeyOf(other, version) || !hasSameFiles(other.download!.info, info)))
-    .map(({ sha1 }) => sha1);
+  const replaced: string[] = [];
+  for (const other of manager.contents.sharedFrom(content.sharedPath ?? '').filter((each) => each !== content)) {
+    // The same data may be shared twice, for example as a private torrent too.
+    if (hasKeyOf(other, version) || !(await hasSameFiles(other, info, manifest, manager))) replaced.push(other.sha1);
+  }
   for (const sha1 of replaced) await peer.remove(sha1);
   return { content, metainfo, skipped, leftOut, replaced, version };
 }
 
-/** Returns whether two torrents have the same bytes in the same files. A new name of a file need not change any piece. */
-function hasSameFiles(one: TorrentInfo, other: TorrentInfo): boolean {
-  return Buffer.compare(one.pieceHashes, other.pieceHashes) === 0 && isDeepStrictEqual(one.files, other.files);
+/** Returns whether a content has the same bytes in the same files as a torrent. A new name of a file need not change any piece. */
+async function hasSameFiles(
+  content: PeerContent,
+  info: TorrentInfo,
+  manifest: Uint8Array,
+  manager: SharingPeer['manager'],
+) {
+  const theirs = content.download?.info;
+  if (!theirs || contentBytes(theirs) !== contentBytes(info)) return false;
+  if (isDeepStrictEqual(theirs.files, info.files) && theirs.pieceLength === info.pieceLength) {
+    return Buffer.compare(theirs.pieceHashes, info.pieceHashes) === 0;
+  }
+  // A version of a watched folder may have the same files in other pieces.
+  const stored = await manager.loadManifest(content.sha1);
+  if (!stored) return false;
+  return haveSameChunks(await inTurns(readManifest(stored, theirs)), await inTurns(readManifest(manifest, info)));
 }
 
 function hasKeyOf(content: PeerContent, version: Version | undefined): boolean {

@@ -301,7 +301,7 @@ export class ReceivedOffers {
     const { infoHash, name, size } = offer;
     const wanted = { infoHash, name, size, offered: offeredAs(offer), trackers: [], peers: [sender] };
     const get = async () => {
-      if (before?.download) requireAsOffered(wanted.offered, { name: before.name!, size: before.size! });
+      if (before?.download) requireAsOffered(wanted.offered, { name: before.name!, size: before.download.info.size });
       return await (way ? way.get(offer, folder) : peer.get(wanted, { folder: folder ?? downloads }));
     };
     const content = await get().catch((error: Error) => {

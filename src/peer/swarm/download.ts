@@ -1,4 +1,4 @@
-import { type ContentFile, pieceBytes } from '../../bittorrent/content-layout.ts';
+import { bytesIn, type ContentFile, contentBytes } from '../../bittorrent/content-layout.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
@@ -185,12 +185,9 @@ export class Download implements DownloadStatus {
     return this.#isSequential || this.picker.urgent.size > 0;
   }
 
-  /** Bytes that are present and verified. */
+  /** Bytes that are present and verified, without pad files. */
   get bytesDone(): number {
-    const { info, have } = this;
-    const last = info.pieceCount - 1;
-    if (last < 0 || !have.has(last)) return have.count * info.pieceLength;
-    return (have.count - 1) * info.pieceLength + pieceBytes(info, last);
+    return bytesIn(this.info, this.have.count, (piece) => this.have.has(piece));
   }
 
   /** Bytes hashed since the state became `checking`, and the speed. */
@@ -207,7 +204,7 @@ export class Download implements DownloadStatus {
   progress(): { uploaded: number; downloaded: number; left: number } {
     const { upMeter, downMeter } = this.connections;
     // Trackers name no seeders to a peer that lacks nothing, but we may still need their manifest.
-    const left = Math.max(this.info.size - this.bytesDone, Number(this.#state === 'downloading'));
+    const left = Math.max(contentBytes(this.info) - this.bytesDone, Number(this.#state === 'downloading'));
     return { uploaded: upMeter.total, downloaded: downMeter.total, left };
   }
 

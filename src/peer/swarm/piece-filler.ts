@@ -1,3 +1,4 @@
+import { padsIn } from '../../bittorrent/content-layout.ts';
 import { LazyMap, LazySet } from '../../runtime/lazy-collections.ts';
 import { inTurns, TURN_MS } from '../../runtime/steps.ts';
 import type { NeededBytes } from '../base/needed-bytes.ts';
@@ -155,7 +156,9 @@ export class PieceFiller implements LocalBytes {
 
   /** Takes the result of hashing a piece that was filled. @param localBytes bytes that no peer sent */
   judged(recipe: Recipe, isRight: boolean, localBytes: number): void {
-    if (isRight) this.meter.add(this.#owner.download.now(), localBytes);
+    const { download } = this.#owner;
+    const padBytes = padsIn(download.info, recipe.attempt.piece).reduce((sum, { length }) => sum + length, 0);
+    if (isRight) this.meter.add(download.now(), Math.max(0, localBytes - padBytes));
     else this.#recipes?.failed(recipe);
   }
 

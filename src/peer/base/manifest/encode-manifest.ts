@@ -17,8 +17,8 @@ import {
 import { FieldWriter } from './manifest-bytes.ts';
 
 export interface ManifestParts {
-  /** By file index; undefined for pad files. */
-  readonly files: readonly (Attributes | undefined)[];
+  /** By file index. Pad files need none. */
+  readonly files: readonly (Partial<Attributes> | undefined)[];
   /** All folders in any order, with the content's own; none for a single file. */
   readonly folders: readonly ManifestFolder[];
   /** In any order. */
@@ -44,7 +44,7 @@ export function encodeManifest(info: ManifestInfo, parts: ManifestParts): Uint8A
   const { first, lengths, hashes } = parts.chunks;
   for (let place = 0; place < info.files.length; place++) {
     if (info.files[place].kind !== 'file') continue;
-    const { mode, mtimeUs } = parts.files[place]!;
+    const { mode, mtimeUs } = parts.files[place] as Attributes;
     out.uint16(mode & MODE_BITS);
     out.time(mtimeUs);
     out.count(counts[place]);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { planContent } from '../../../bittorrent/metainfo-create.ts';
 import { infoSavedAs } from '../../store/known-info.ts';
-import { compareManifests } from './compare-manifests.ts';
+import { haveSameChunks } from './compare-manifests.ts';
 import { encodeManifest, type ManifestParts } from './encode-manifest.ts';
 import { chunkAt, MAX_CHUNKS, MAX_TREE_BYTES, MAX_TREE_ENTRIES, ZEROS } from './manifest.ts';
 import { FieldWriter } from './manifest-bytes.ts';
@@ -68,7 +68,7 @@ describe('A manifest', () => {
   it('is read with the names that its files have on this disk', () => {
     const info = infoSavedAs(sample.info, 'tree (2)', new Map([[0, ['other', 'name']]]));
     const renamed = parseManifest(sample.manifest.bytes, info);
-    assert.deepEqual(compareManifests(renamed, sample.manifest).changed, []);
+    assert.ok(haveSameChunks(renamed, sample.manifest));
   });
 
   it('is refused if it is cut off, extended, newer, or for another torrent', () => {
@@ -167,24 +167,21 @@ describe('A manifest', () => {
         [0o600, 0o600],
       ],
     );
-    assert.deepEqual(compareManifests(manifest, manifest).changed, [0]);
+    assert.ok(!haveSameChunks(manifest, manifest));
     assert.throws(() => parseWith({ folders: Array(MAX_TREE_ENTRIES).fill(folder('')) }), { code: 'TOO_LARGE' });
   });
 
-  it('tells which files differ from those of another', () => {
-    const older = testManifest({ edited: 'one', empty: '', gone: 'x', same: 'x', touched: 'x' });
-    const newer = testManifest({
-      added: 'x',
-      edited: 'two',
-      empty: '',
-      same: 'x',
-      touched: { bytes: 'x', mode: 0o600 },
-    });
-    assert.deepEqual(compareManifests(older.manifest, newer.manifest), {
-      earlier: Int32Array.of(-1, 0, 1, 3, 4),
-      changed: [0, 1],
-      touched: [4],
-      removed: [2],
-    });
+  it('tells whether another has the same files', () => {
+    const files = { empty: '', note: 'one' };
+    const isSame = (other: Parameters<typeof testManifest>[0]) =>
+      haveSameChunks(testManifest(files).manifest, testManifest(other).manifest);
+    assert.ok(isSame({ note: { bytes: 'one', mode: 0o600 }, empty: '' }));
+    for (const other of [
+      { ...files, note: 'two' },
+      { ...files, added: '' },
+      { note: 'one' },
+      { note: 'one', void: '' },
+    ])
+      assert.ok(!isSame(other));
   });
 });

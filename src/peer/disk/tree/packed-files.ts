@@ -35,7 +35,7 @@ export class FilePacker {
 }
 
 /** Returns the files in their order. Each call parses them again. */
-export function* filesIn({ batches }: PackedFiles): Generator<FoundFile, undefined> {
+export function* filesIn({ batches }: Pick<PackedFiles, 'batches'>): Generator<FoundFile, undefined> {
   for (const batch of batches) {
     for (const [path, length, executable, mode, mtimeUs, changed, inode, isSettled] of JSON.parse(batch) as FileRow[]) {
       yield { path, length, executable, mode, mtimeUs, state: { bytes: length, changed, inode }, isSettled };

@@ -137,14 +137,14 @@ function bytesRead(): number {
   return Number(/rchar: (\d+)/.exec(readFileSync('/proc/self/io', 'utf8'))![1]);
 }
 
-test('pad files get no chunks, nor does a file that every client takes for one', async () => {
+test('a file that every client takes for a pad file gets no chunks', async () => {
   const path = temporaryFolder();
   writeFileSync(join(path, '_____padding_file_0'), new Uint8Array(20));
   for (const name of ['a', 'b']) writeFileSync(join(path, name), name);
-  const { info, manifest } = await made(path, { padFiles: true });
+  const { info, manifest } = await made(path);
   assert.deepEqual(
     info.files.map((_, place) => chunksAt(manifest.chunks, place)),
-    [[], [], chunksOf(Buffer.from('a')), [], chunksOf(Buffer.from('b'))],
+    [[], chunksOf(Buffer.from('a')), chunksOf(Buffer.from('b'))],
   );
 });
 

@@ -5,16 +5,16 @@
 // of a file do not depend on its position in the torrent, or on the number of threads.
 
 import { availableParallelism } from 'node:os';
-import { type ContentLayout, fileAt } from '../../../bittorrent/content-layout.ts';
+import { fileAt } from '../../../bittorrent/content-layout.ts';
 import { PIECE_HASH_BYTES } from '../../../bittorrent/metainfo.ts';
 import type { ThreadCalls } from '../../../runtime/thread-calls.ts';
 import { ChunkList } from '../../base/manifest/chunk-list.ts';
 import type { ChunkColumns } from '../../base/manifest/manifest.ts';
 import { SourceError } from '../../disk/tree/source.ts';
 import { LONG_LIST } from '../collect-garbage.ts';
-import type { Recalled } from './hash-memory.ts';
 import type { Batch, HashedPlace, Hashing } from './hashing-calls.ts';
 import { withHashingThread } from './spare-threads.ts';
+import type { TorrentPlan } from './torrent-plan.ts';
 
 /** Bytes that a thread hashes per request. */
 const BATCH_BYTES = 16 * 1024 * 1024;
@@ -30,28 +30,27 @@ export interface HashingOptions {
 type Thread = Pick<ThreadCalls<Hashing>, 'call'>;
 
 /**
- * Fills in the piece hashes that `recalled` lacks.
+ * Fills in the piece hashes that `plan` lacks.
  * @returns the chunks of all files
  * @throws {SourceError} ABORTED {@link StoreError}
  */
 export async function hashContent(
-  layout: ContentLayout,
+  plan: TorrentPlan,
   place: HashedPlace,
-  recalled: Recalled,
   { onProgress, signal }: HashingOptions,
 ): Promise<ChunkColumns> {
+  const { layout, known, hashes } = plan;
   const { pieceCount, pieceLength, size } = layout;
-  const { known, hashes } = recalled;
   const knownCount = known.reduce((sum, each) => sum + each, 0);
   const perBatch = Math.max(1, Math.floor(BATCH_BYTES / pieceLength));
-  const joined = new JoinedChunks(layout, place, recalled);
+  const joined = new JoinedChunks(plan, place);
   let next = known.indexOf(0);
   let done = knownCount * pieceLength;
   /** Settles when all batches that have begun are joined. */
   let turn: Promise<unknown> = Promise.resolve();
   const hashBatch = async (thread: Thread, first: number, end: number, before: Promise<unknown>) => {
     const firstFile = fileAt(layout.files, first * pieceLength);
-    const batch = batchOf(layout, recalled, firstFile, first * pieceLength, Math.min(size, end * pieceLength));
+    const batch = batchOf(plan, firstFile, first * pieceLength, Math.min(size, end * pieceLength));
     const hashed = await thread.call('hash', place, batch);
     hashes.set(hashed.hashes, first * PIECE_HASH_BYTES);
     await before;
@@ -89,7 +88,7 @@ export async function hashContent(
 }
 
 /** @param from a position in the torrent, inside the file with the index `firstFile` */
-function batchOf({ files }: ContentLayout, { earlier }: Recalled, firstFile: number, from: number, to: number): Batch {
+function batchOf({ layout: { files }, sameAs }: TorrentPlan, firstFile: number, from: number, to: number): Batch {
   const paths: string[] = [];
   const lengths: number[] = [];
   const needsChunks: boolean[] = [];
@@ -97,27 +96,25 @@ function batchOf({ files }: ContentLayout, { earlier }: Recalled, firstFile: num
     const { kind, path, length } = files[place];
     paths.push(kind === 'file' ? path.join('/') : '');
     lengths.push(length);
-    needsChunks.push(kind === 'file' && earlier[place] < 0);
+    needsChunks.push(kind === 'file' && sameAs[place] < 0);
   }
   return { start: from - files[firstFile].offset, bytes: to - from, paths, lengths, needsChunks };
 }
 
 /** The chunks of all files, from the batches and from memory. */
 class JoinedChunks {
-  readonly #layout: ContentLayout;
+  readonly #plan: TorrentPlan;
   readonly #place: HashedPlace;
-  readonly #recalled: Recalled;
   readonly #list: ChunkList;
   /** The last file that has its remembered chunks, or some from a batch. */
   #file = -1;
   /** Where its last chunk from a batch ends. */
   #end = 0;
 
-  constructor(layout: ContentLayout, place: HashedPlace, recalled: Recalled) {
-    this.#layout = layout;
+  constructor(plan: TorrentPlan, place: HashedPlace) {
+    this.#plan = plan;
     this.#place = place;
-    this.#recalled = recalled;
-    this.#list = new ChunkList(layout.files.length);
+    this.#list = new ChunkList(plan.entries.length);
   }
 
   /** Takes the batches in order. */
@@ -131,7 +128,7 @@ class JoinedChunks {
   }
 
   finish(): ChunkColumns {
-    this.#moveTo(this.#layout.files.length - 1);
+    this.#moveTo(this.#plan.entries.length - 1);
     return this.#list.finish();
   }
 
@@ -156,10 +153,10 @@ class JoinedChunks {
   }
 
   #moveTo(file: number): void {
-    const { earlier, chunks } = this.#recalled;
+    const { sameAs, earlier } = this.#plan;
     while (this.#file < file) {
       this.#end = 0;
-      if (earlier[++this.#file] >= 0) this.#list.copy(this.#file, chunks, earlier[this.#file]);
+      if (sameAs[++this.#file] >= 0) this.#list.copy(this.#file, earlier!.chunks, sameAs[this.#file]);
     }
   }
 }

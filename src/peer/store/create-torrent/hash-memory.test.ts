@@ -1,13 +1,18 @@
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
+import { hash, randomBytes } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Logger, SILENT } from '../../../runtime/logger.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
+import { chunksOf } from '../../base/manifest/chunker.ts';
+import { parseManifest } from '../../base/manifest/parse-manifest.ts';
+import { readMetainfo } from '../local-metainfo.ts';
 import { HashMemory, KEPT_MS } from './hash-memory.ts';
 import { type MakeTorrentOptions, makeTorrent } from './make-torrent.ts';
+import { findSource } from './source-files.ts';
+import { planTorrent } from './torrent-plan.ts';
 
 const PIECE = 1 << 18;
 const OLD = new Date('2020-01-01');
@@ -26,14 +31,18 @@ function stage(t: TestContext) {
   /** Creates the torrent as a new process would, and returns it with the pieces that were remembered and the files that were not. */
   const share = async (options: MakeTorrentOptions = {}) => {
     const memory = new HashMemory(records, new Logger(SILENT, 'test'));
-    const recall = t.mock.method(memory, 'recall');
     let reads = false;
     const onProgress = () => {
       reads = true;
     };
-    const { metainfo, manifest } = await makeTorrent(path, { pieceLength: PIECE, onProgress, ...options, memory });
-    const { known, earlier } = (await recall.mock.calls[0].result)!;
-    const cut = [...earlier.keys()].filter((place) => earlier[place] < 0);
+    const choices = { pieceLength: PIECE, onProgress, ...options, memory };
+    const earlier = await memory.recall(path, options.isWatched ?? false);
+    const { known, sameAs } = planTorrent(await findSource(path), earlier, {
+      ...choices,
+      keepsPieces: options.isWatched,
+    });
+    const { metainfo, manifest } = await makeTorrent(path, choices);
+    const cut = [...sameAs.keys()].filter((index) => sameAs[index] < 0);
     // The clock of the file system must move before the next change.
     await pause(20);
     return { metainfo, manifest, known: known.join(''), cut, reads };
@@ -69,6 +78,48 @@ test('after a change, only the pieces and files that it may affect are read, and
   }
 });
 
+test('later versions of a watched folder read only the pieces of what has changed, and a restart changes nothing', async (t) => {
+  const { path, write, share, fresh } = stage(t);
+  const watched = { isWatched: true, pieceLength: PIECE / 8 };
+  write('a-note', 100);
+  write('b-note', 200);
+  write('c', 4 * PIECE);
+  await share();
+  write('b-note', 300);
+  assert.deepEqual((await share(watched)).metainfo, (await fresh(watched)).metainfo);
+  const changes: [change: () => void, entries: string, unknownPieces: number][] = [
+    [() => write('a-note', 150), 'a .pad/100 b b-note c a-note', 2],
+    [() => write('a-note', 50), 'a .pad/100 b b-note c a-note', 1],
+    [() => write('0', 10), 'a .pad/100 b b-note c a-note 0', 1],
+    [() => renameSync(join(path, 'b-note'), join(path, 'z')), 'a .pad/100 b z c a-note 0', 1],
+    [() => write('a-note', 60), 'a .pad/100 b z c 0 a-note', 1],
+    [() => rmSync(join(path, 'b')), 'a .pad/100 z c 0 a-note', 1],
+    [() => rmSync(join(path, 'a')), '.pad/100 z c 0 a-note', 0],
+  ];
+  for (const [change, entries, unknownPieces] of changes) {
+    change();
+    const { metainfo, manifest, known } = await share(watched);
+    const { info } = readMetainfo(metainfo);
+    const names = info.files.map((file) => file.path.slice(1).join('/'));
+    assert.deepEqual([names.join(' '), known.replaceAll('1', '').length], [entries, unknownPieces]);
+    const data = info.files.map(({ kind, length }, i) =>
+      kind === 'pad' ? Buffer.alloc(length) : readFileSync(join(path, names[i])),
+    );
+    const whole = Buffer.concat(data);
+    const pieces = Array.from(known, (_, i) =>
+      hash('sha1', whole.subarray(i * info.pieceLength, (i + 1) * info.pieceLength)),
+    );
+    assert.equal(Buffer.from(info.pieceHashes).toString('hex'), pieces.join(''), entries);
+    const chunks = data.flatMap((bytes, i) =>
+      info.files[i].kind === 'pad' ? [] : chunksOf(bytes).map((each) => each.hash),
+    );
+    assert.deepEqual([...parseManifest(manifest, info).chunks.hashes], chunks, entries);
+    assert.deepEqual((await share()).metainfo, (await fresh()).metainfo, entries);
+    const again = await share(watched);
+    assert.deepEqual([again.metainfo, again.manifest, again.reads], [metainfo, manifest, false], entries);
+  }
+});
+
 test('a file is not remembered if another change could still get the same time', async (t) => {
   const { path, now, share } = stage(t);
   now.mock.mockImplementation(() => Math.floor(statSync(join(path, 'a')).ctimeMs) + 1);
@@ -81,7 +132,9 @@ test('a damaged record is ignored, and a folder that cannot be written does no h
   const { records, share } = stage(t);
   const first = await share();
   const record = join(records, readdirSync(records)[0]);
-  writeFileSync(record, readFileSync(record, 'utf8').replace(/"hashes":"..../, '"hashes":"AAAA'));
+  const bytes = readFileSync(record);
+  bytes[bytes.indexOf(readMetainfo(first.metainfo).info.pieceHashes)] ^= 1;
+  writeFileSync(record, bytes);
   assert.deepEqual(await share(), { ...first, known: '0000000', reads: true });
   rmSync(records, { recursive: true });
   writeFileSync(records, '');
@@ -91,7 +144,7 @@ test('a damaged record is ignored, and a folder that cannot be written does no h
 test('records that are not used any more are deleted, and nothing else', async (t) => {
   const { records, share } = stage(t);
   mkdirSync(records);
-  const [unused, newer] = ['v2', 'v3'].map((ending) => `${'a'.repeat(40)}.${ending}`);
+  const [unused, newer] = ['v2', 'v4'].map((ending) => `${'a'.repeat(40)}.${ending}`);
   for (const name of [unused, newer, 'notes.v2']) {
     writeFileSync(join(records, name), '');
     utimesSync(join(records, name), OLD, new Date(Date.now() - KEPT_MS - 1_000));

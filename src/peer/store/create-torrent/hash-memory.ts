@@ -1,78 +1,44 @@
-// Remembers the piece hashes and chunks of shared files and folders, so that sharing them again reads only what has changed or moved.
-// As for a restarted peer, a file counts as unchanged while its state is the one that was recorded before it was
-// hashed (`FileState`).
+// Remembers the last torrent of each shared path, so that sharing it again reads only what has changed or moved. As for a restarted
+// peer, a file counts as unchanged while its state is the one that was recorded before it was hashed (`FileState`).
 
 import { hash } from 'node:crypto';
 import { readdir, readFile, rm, stat, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ContentLayout } from '../../../bittorrent/content-layout.ts';
-import { PIECE_HASH_BYTES } from '../../../bittorrent/metainfo.ts';
+import { deserialize, serialize } from 'node:v8';
+import { padFile, type SourceFile } from '../../../bittorrent/metainfo-create.ts';
 import type { Logger } from '../../../runtime/logger.ts';
 import { makeFolder } from '../../../runtime/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
 import { replaceFile } from '../../../runtime/replace-file.ts';
-import { ChunkList } from '../../base/manifest/chunk-list.ts';
-import type { ChunkColumns } from '../../base/manifest/manifest.ts';
-import { type StateList, stateIn } from '../ownership/state-list.ts';
+import { filesOf, type Hashed, isSmall, unpack } from './torrent-plan.ts';
 
 /** The folder in the folder of the user's peers. All of them use it. */
 export const HASHES_FOLDER = 'hashes';
-/** Ends the name of each record. Another format gets another ending, so releases never touch each other's records. */
-const ENDING = '.v2';
-/** A content below both limits is hashed faster than its record is written. */
-const LEAST_BYTES = 1 << 20;
-const LEAST_FILES = 100;
+/** Another format gets another ending, so a release never reads the records of another. */
+const ENDING = '.v3';
+const RECORD_NAME = /^[0-9a-f]{40}(\.watched)?\.v[23]$/;
 /** A record that was not used for this long is deleted. */
 export const KEPT_MS = 180 * 24 * 60 * 60 * 1_000;
-const CHECKSUM_DIGITS = 40;
-/** As one text, the fingerprints of a large folder would take several times their size in memory. */
-const FILES_PER_LINE = 1_000;
+/** The last torrent of a watched path stays in memory for this long. */
+const HELD_MS = 60 * 60 * 1_000;
+const CHECKSUM_BYTES = 20;
 
-/** The files of a content, as they were found. */
-export interface Listed {
-  readonly layout: ContentLayout;
-  readonly states: StateList;
-  /** Indexes of the files whose next change might not show in their state. */
-  readonly unsettled: ReadonlySet<number>;
-  readonly chunkScale: number;
+/** On disk, it follows its SHA-1. */
+interface HashRecord extends Omit<Hashed, 'batches' | 'entries'> {
+  readonly batches: readonly string[];
+  /** For each entry, the index of its file in the scan; for a pad file, its negative length. */
+  readonly order: Int32Array;
 }
 
-/** What is known of a content without reading it. No piece of a file without chunks is known. */
-export interface Recalled {
-  /** For each piece, 1 if its hash is known. */
-  readonly known: Uint8Array;
-  /** Has room for the hashes of all pieces. */
-  readonly hashes: Uint8Array;
-  /** For each file, its index in `chunks`, or -1 if its chunks are not known. */
-  readonly earlier: Int32Array;
-  readonly chunks: ChunkColumns;
-}
-
-/** On disk, a SHA-1 precedes lines of JSON: this record, then the `fingerprint` of each file, in lists of FILES_PER_LINE. */
-interface HashRecord {
-  readonly size: number;
-  readonly pieceLength: number;
-  readonly chunkScale: number;
-  readonly offsets: readonly number[];
-  /** In base64. */
-  readonly hashes: string;
-  /** `ChunkColumns` in base64, in the byte order of this machine. */
-  readonly chunks: Readonly<Record<keyof ChunkColumns, string>>;
-}
-
-export function nothingRecalled({ pieceCount, files }: ContentLayout): Recalled {
-  return {
-    known: new Uint8Array(pieceCount),
-    hashes: new Uint8Array(pieceCount * PIECE_HASH_BYTES),
-    earlier: new Int32Array(files.length).fill(-1),
-    chunks: new ChunkList(0).finish(),
-  };
-}
-
-/** One record for each shared path. A record that is missing, damaged or unwritable only costs the time to hash again. */
+/**
+ * One record for each shared path, and a second one if it is watched: other shares of the path must not change the order of its versions.
+ * A record that is missing, damaged or unwritable costs the time to hash again, and a watcher may publish the same files once more.
+ */
 export class HashMemory {
   readonly #folder: string;
   readonly #logger: Logger;
+  /** By the file of the record. */
+  readonly #held = new Map<string, { readonly hashed: Hashed; readonly timer: NodeJS.Timeout }>();
   /** The last write. One follows the other, because two shares may have the same path. */
   #writing: Promise<void> | undefined;
 
@@ -82,54 +48,31 @@ export class HashMemory {
   }
 
   /** @param path absolute */
-  async recall(path: string, content: Listed): Promise<Recalled> {
-    const { layout } = content;
-    const { files, pieceLength } = layout;
-    const recalled = nothingRecalled(layout);
-    const record = isWorthIt(layout) ? await this.#read(path) : undefined;
-    if (record?.chunkScale !== content.chunkScale) return recalled;
-    const { known, hashes, earlier } = recalled;
-    hashes.set(Buffer.from(record.hashes, 'base64').subarray(0, hashes.length));
-    if (record.pieceLength === pieceLength) known.fill(1);
-    for (const [place, { offset, length }] of files.entries()) {
-      const file = fingerprint(content, place);
-      earlier[place] = (file === null ? undefined : record.places.get(file)) ?? -1;
-      if (length === 0 || (earlier[place] >= 0 && record.offsets[earlier[place]] === offset)) continue;
-      known.fill(0, Math.floor(offset / pieceLength), Math.ceil((offset + length) / pieceLength));
-    }
-    // The last piece may have lost a file at its end.
-    if (record.size !== layout.size) known[layout.pieceCount - 1] = 0;
-    const chunks = {
-      first: new Uint32Array(fromBase64(record.chunks.first)),
-      lengths: new Float64Array(fromBase64(record.chunks.lengths)),
-      hashes: new BigUint64Array(fromBase64(record.chunks.hashes)),
-    };
-    return { ...recalled, chunks };
+  async recall(path: string, isWatched: boolean): Promise<Hashed | undefined> {
+    const file = this.#fileOf(path, isWatched);
+    return this.#held.get(file)?.hashed ?? (await read(file).catch(() => undefined));
   }
 
-  /** Replaces the record of a path. Never rejects. */
-  async remember(path: string, content: Listed, hashes: Uint8Array, chunks: ChunkColumns): Promise<void> {
-    const { size, pieceLength, files } = content.layout;
-    if (!isWorthIt(content.layout)) return;
-    const head = JSON.stringify({
-      size,
-      pieceLength,
-      chunkScale: content.chunkScale,
-      offsets: files.map(({ offset }) => offset),
-      hashes: toBase64(hashes),
-      chunks: { first: toBase64(chunks.first), lengths: toBase64(chunks.lengths), hashes: toBase64(chunks.hashes) },
-    } satisfies HashRecord);
-    const parts = [Buffer.alloc(CHECKSUM_DIGITS), Buffer.from(head)];
-    for (let first = 0; first < files.length; first += FILES_PER_LINE) {
-      const line = files.slice(first, first + FILES_PER_LINE).map((_, i) => fingerprint(content, first + i));
-      parts.push(Buffer.from(`\n${JSON.stringify(line)}`));
+  /** Replaces the record of a path. Never rejects. @param earlier what `recall` has returned */
+  async remember(path: string, isWatched: boolean, hashed: Hashed, earlier: Hashed | undefined): Promise<void> {
+    const { entries, pieceLength } = hashed;
+    if (!isWatched && isSmall(entries)) return;
+    const file = this.#fileOf(path, isWatched);
+    if (isWatched) {
+      clearTimeout(this.#held.get(file)?.timer);
+      this.#held.set(file, { hashed, timer: setTimeout(() => this.#held.delete(file), HELD_MS).unref() });
     }
-    const bytes = Buffer.concat(parts);
-    bytes.write(hash('sha1', bytes.subarray(CHECKSUM_DIGITS)));
+    if (
+      earlier &&
+      entries.length === earlier.entries.length &&
+      entries.every((each, i) => each === earlier.entries[i])
+    ) {
+      if (pieceLength === earlier.pieceLength) return;
+    }
     this.#writing = (this.#writing ?? this.#forgetUnused()).then(async () => {
       try {
         makeFolder(this.#folder, PRIVATE_FOLDER);
-        await replaceFile(this.#fileOf(path), bytes, { isSynced: false, hasOtherWriters: true });
+        await replaceFile(file, recordOf(hashed), { isSynced: false, hasOtherWriters: true });
       } catch (error) {
         this.#logger.warn(`${path} will be hashed again the next time: ${(error as Error).message}`);
       }
@@ -137,23 +80,9 @@ export class HashMemory {
     await this.#writing;
   }
 
-  /** @returns also the index of each file, by its fingerprint */
-  async #read(path: string): Promise<(HashRecord & { readonly places: Map<string | null, number> }) | undefined> {
-    const file = this.#fileOf(path);
-    const text = await readFile(file, 'utf8').catch(() => '');
-    const json = text.slice(CHECKSUM_DIGITS);
-    if (hash('sha1', json) !== text.slice(0, CHECKSUM_DIGITS)) return undefined;
-    await utimes(file, new Date(), new Date()).catch(() => {});
-    const [head, ...lines] = json.split('\n');
-    const places = new Map<string | null, number>();
-    let place = 0;
-    for (const line of lines) for (const file of JSON.parse(line)) places.set(file, place++);
-    return { ...JSON.parse(head), places };
-  }
-
   async #forgetUnused(): Promise<void> {
     for (const name of await readdir(this.#folder).catch(() => [])) {
-      if (!/^[0-9a-f]{40}\./.test(name) || !name.endsWith(ENDING)) continue;
+      if (!RECORD_NAME.test(name)) continue;
       const file = join(this.#folder, name);
       // Another peer may delete it at the same time.
       await stat(file)
@@ -162,27 +91,27 @@ export class HashMemory {
     }
   }
 
-  #fileOf(path: string): string {
-    return join(this.#folder, hash('sha1', path) + ENDING);
+  #fileOf(path: string, isWatched: boolean): string {
+    return join(this.#folder, `${hash('sha1', path)}${isWatched ? '.watched' : ''}${ENDING}`);
   }
 }
 
-function isWorthIt({ size, files }: ContentLayout): boolean {
-  return size >= LEAST_BYTES || files.length >= LEAST_FILES;
+function recordOf({ batches, entries, pieceLength, chunkScale, hashes, chunks }: Hashed): Uint8Array {
+  const indexes = new Map<SourceFile, number>();
+  for (const file of filesOf(batches)) indexes.set(file, indexes.size);
+  const order = Int32Array.from(entries, (entry) => indexes.get(entry) ?? -entry.length);
+  const record: HashRecord = { batches: [...batches.keys()], order, pieceLength, chunkScale, hashes, chunks };
+  const bytes = serialize(record);
+  return Buffer.concat([hash('sha1', bytes, 'buffer'), bytes]);
 }
 
-/** Returns a text for a file that is the same only for the same bytes; null if that cannot be known. */
-function fingerprint({ layout, states, unsettled }: Listed, place: number): string | null {
-  const { path, offset, length, kind } = layout.files[place];
-  if (kind !== 'file') return `pad ${offset} ${length}`;
-  const state = unsettled.has(place) ? undefined : stateIn(states, place);
-  return state ? `${length} ${state.inode} ${state.changed} /${path.join('/')}` : null;
-}
-
-function toBase64({ buffer, byteOffset, byteLength }: ArrayBufferView): string {
-  return Buffer.from(buffer, byteOffset, byteLength).toString('base64');
-}
-
-function fromBase64(text: string): ArrayBuffer {
-  return new Uint8Array(Buffer.from(text, 'base64')).buffer;
+async function read(file: string): Promise<Hashed | undefined> {
+  const whole = await readFile(file);
+  const bytes = whole.subarray(CHECKSUM_BYTES);
+  if (!hash('sha1', bytes, 'buffer').equals(whole.subarray(0, CHECKSUM_BYTES))) return undefined;
+  await utimes(file, new Date(), new Date()).catch(() => {});
+  const { order, ...record } = deserialize(bytes) as HashRecord;
+  const batches = unpack(record.batches);
+  const files = filesOf(batches);
+  return { ...record, batches, entries: Array.from(order, (index) => (index < 0 ? padFile(-index) : files[index])) };
 }

@@ -30,33 +30,30 @@ const refusal = (code: string) => (error: unknown) => error instanceof SourceErr
 
 describe('A torrent created from files', () => {
   it('matches each file, and leaves out links', async (t) => {
-    for (const padFiles of [false, true]) {
-      const path = folderOf();
-      const progress: number[] = [];
-      const made = await makeTorrent(path, {
-        pieceLength: 32 * KIB,
-        padFiles,
-        trackers: [['udp://a:1']],
-        comment: 'hello',
-        onProgress: (done, total) => progress.push(done / total),
-      });
-      const { info, trackers, comment } = readMetainfo(made.metainfo);
-      const files = info.files.filter(({ kind }) => kind === 'file');
-      assert.deepEqual(
-        files.map((file) => [file.path.join('/'), file.length, file.executable]),
-        [
-          ['shared/a', 40_000, true],
-          ['shared/b/deep/file', 100_000, false],
-          ['shared/empty', 0, false],
-        ],
-      );
-      assert.deepEqual([trackers, comment, progress.at(-1)], [[['udp://a:1']], 'hello', 1]);
-      const manager = new DownloadManager({ dataFolder: temporaryFolder() });
-      t.after(() => manager.close());
-      const download = await manager.add(made);
-      await download.settled();
-      assert.equal(download.state, 'seeding');
-    }
+    const path = folderOf();
+    const progress: number[] = [];
+    const made = await makeTorrent(path, {
+      pieceLength: 32 * KIB,
+      trackers: [['udp://a:1']],
+      comment: 'hello',
+      onProgress: (done, total) => progress.push(done / total),
+    });
+    const { info, trackers, comment } = readMetainfo(made.metainfo);
+    const files = info.files.filter(({ kind }) => kind === 'file');
+    assert.deepEqual(
+      files.map((file) => [file.path.join('/'), file.length, file.executable]),
+      [
+        ['shared/a', 40_000, true],
+        ['shared/b/deep/file', 100_000, false],
+        ['shared/empty', 0, false],
+      ],
+    );
+    assert.deepEqual([trackers, comment, progress.at(-1)], [[['udp://a:1']], 'hello', 1]);
+    const manager = new DownloadManager({ dataFolder: temporaryFolder() });
+    t.after(() => manager.close());
+    const download = await manager.add(made);
+    await download.settled();
+    assert.equal(download.state, 'seeding');
   });
 
   it('leaves out files and folders with names that a torrent cannot contain, and says which', async () => {

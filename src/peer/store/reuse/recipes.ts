@@ -1,4 +1,4 @@
-import { type ContentLayout, fileSpans, pieceBytes } from '../../../bittorrent/content-layout.ts';
+import { type ContentLayout, fileSpans, padsIn, padsOf, pieceBytes } from '../../../bittorrent/content-layout.ts';
 import { endsStep, type Steps } from '../../../runtime/steps.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import { chunkAt, type ManifestChunks, ZEROS } from '../../base/manifest/manifest.ts';
@@ -80,6 +80,7 @@ export class Recipes {
   /** @param chunks undefined if the content has no manifest */
   static *from(layout: ContentLayout, have: Bitfield, chunks: ManifestChunks = NO_CHUNKS): Steps<Recipes> {
     const recipes = new Recipes(layout, have, chunks);
+    recipes.#hasLocalChunks = chunks !== NO_CHUNKS && padsOf(layout).length > 0;
     yield* recipes.#findEqual();
     for (const piece of recipes.#hasLocalChunks ? have : []) {
       recipes.begin(recipes.#fromChunks({ piece, isActive: false }));
@@ -182,7 +183,7 @@ export class Recipes {
     const { offsets, lengths, hashes } = this.#chunks;
     const start = attempt.piece * this.#layout.pieceLength;
     const end = start + pieceBytes(this.#layout, attempt.piece);
-    const parts: Part[] = [];
+    const parts = padsIn(this.#layout, attempt.piece).map((pad): Part => ({ kind: 'zeros', ...pad }));
     const firsts: Stretch[] = [];
     /** The latest stretch of each repeated chunk in this piece. */
     const near = new Map<number, Stretch>();
@@ -206,6 +207,7 @@ export class Recipes {
         near.set(chunk, wanted);
       }
     }
+    parts.sort((one, other) => one.begin - other.begin);
     return this.#recipe(attempt, this.#spoiled.has(attempt.piece) ? [] : parts, firsts, false);
   }
 

@@ -1,4 +1,4 @@
-import { type ContentLayout, pieceBytes } from '../../../bittorrent/content-layout.ts';
+import { bytesIn, type ContentLayout, pieceBytes } from '../../../bittorrent/content-layout.ts';
 import { BLOCK_BYTES, type Block } from '../../../bittorrent/peer-wire.ts';
 import { LazyMap } from '../../../runtime/lazy-collections.ts';
 import { Bitfield, type PieceSet } from '../../base/bitfield.ts';
@@ -122,6 +122,11 @@ export class PiecePicker {
     const last = pieceCount - 1;
     if (last < 0 || !this.needs(last)) return pieces * pieceLength;
     return (pieces - 1) * pieceLength + pieceBytes(this.#layout, last);
+  }
+
+  /** The same without pad files, for the user. It takes longer. */
+  get fileBytesLeft(): number {
+    return bytesIn(this.#layout, this.availability.openCount + this.#active.size, (piece) => this.needs(piece));
   }
 
   /** Changes whether a piece is wanted. An active piece stays active. */

@@ -1,0 +1,51 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import type { SourceFile } from './metainfo-create.ts';
+import { BYTES_PER_PAD_BYTE, isPieceLengthFit, nextEntries } from './next-layout.ts';
+
+const PIECE = 64;
+const total = (entries: readonly SourceFile[]) => entries.reduce((sum, { length }) => sum + length, 0);
+
+function next(earlier: readonly SourceFile[], files: readonly SourceFile[]): SourceFile[] {
+  return nextEntries(
+    earlier,
+    files,
+    Int32Array.from(files, (file) => earlier.indexOf(file)),
+    PIECE,
+  );
+}
+
+test('in any history, large files keep their pieces, padding stays small, and the same files keep their order', () => {
+  const length = fc.oneof(fc.nat(20), fc.nat(3 * PIECE), fc.nat(30 * PIECE));
+  const change = fc.tuple(fc.nat(25), fc.option(length));
+  const history = fc.array(fc.array(change, { maxLength: 4 }), { maxLength: 100, size: 'max' });
+  const check = fc.property(history, (versions) => {
+    const folder = new Map<number, SourceFile>();
+    let earlier: SourceFile[] = [];
+    for (const changes of versions) {
+      for (const [name, length] of changes) {
+        if (length === null) folder.delete(name);
+        else folder.set(name, { path: [`${name}`], length });
+      }
+      const files = [...folder.values()];
+      const entries = next(earlier, files);
+      const pads = entries.filter(({ isPad }) => isPad);
+      assert.ok(entries.length === files.length + pads.length && files.every((file) => entries.includes(file)));
+      assert.ok(total(pads) <= total(files) / BYTES_PER_PAD_BYTE && pads.length <= total(files) / PIECE);
+      for (const file of files.filter((each) => each.length >= BYTES_PER_PAD_BYTE * PIECE && earlier.includes(each))) {
+        const [before, after] = [earlier, entries].map((list) => total(list.slice(0, list.indexOf(file))));
+        assert.equal(after % PIECE, before % PIECE);
+      }
+      assert.deepEqual(next(entries, structuredClone(files)), entries);
+      earlier = entries;
+    }
+  });
+  fc.assert(check, { numRuns: 50 });
+});
+
+test('the piece length stays until the size has grown or shrunk several times over', () => {
+  const MIB = 1 << 20;
+  const fits = [150, 200, 1_024, 6_000, 7_000].map((size) => isPieceLengthFit(MIB, size * MIB));
+  assert.deepEqual(fits, [false, true, true, true, false]);
+});

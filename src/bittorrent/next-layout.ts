@@ -1,0 +1,72 @@
+// Lays out the next version of a folder so that most of its pieces stay the same. Files that keep their length keep their position within
+// the pieces. Any other file leaves a gap, which a pad file fills (BEP 47), and goes to the end of the list. So a file that is saved again
+// and again soon lies at the end, where its length matters to no other file.
+
+import { choosePieceLength, padFile, type SourceFile } from './metainfo-create.ts';
+
+/**
+ * A gap is filled only before files that together are this many times as long, and at least as long as a piece. Shorter ones move up, and
+ * are hashed again. So pad files never add more than an eighth to the size, nor outnumber the pieces.
+ */
+export const BYTES_PER_PAD_BYTE = 8;
+/** Another piece length changes all pieces, so the present one stays until the best one is more than this many times as long or short. */
+const PIECE_LENGTH_TOLERANCE = 4;
+
+/** Returns whether the next version, which has this many bytes, should keep a piece length. */
+export function isPieceLengthFit(pieceLength: number, size: number): boolean {
+  const ratio = choosePieceLength(size) / pieceLength;
+  return Math.max(ratio, 1 / ratio) <= PIECE_LENGTH_TOLERANCE;
+}
+
+/**
+ * Returns the entries of the next version: `files`, and pad files. If the paths and lengths are those of `earlier`, so is their order.
+ * @param earlier the entries of the present version, in the order of its torrent
+ * @param indexes for each of `files`, the index of the same object in `earlier`, or -1
+ */
+export function nextEntries(
+  earlier: readonly SourceFile[],
+  files: readonly SourceFile[],
+  indexes: Int32Array,
+  pieceLength: number,
+): SourceFile[] {
+  const { kept, added } = succeed(earlier, files, indexes);
+  const entries: SourceFile[] = [];
+  /** How far the next entry would lie before its earlier position. */
+  let shift = 0;
+  for (let index = 0; index < earlier.length; ) {
+    while (index < earlier.length && !kept[index]) shift += earlier[index++].length;
+    let [end, bytes] = [index, 0];
+    while (kept[end]) bytes += earlier[end++].length;
+    const gap = shift % pieceLength;
+    if (gap > 0 && bytes >= Math.max(pieceLength, BYTES_PER_PAD_BYTE * gap)) {
+      const before = earlier[index - 1];
+      entries.push(before.isPad && before.length === gap ? before : padFile(gap));
+      shift = 0;
+    }
+    while (index < end) entries.push(kept[index++]!);
+  }
+  return entries.concat(added);
+}
+
+/** Gives each file the entry that had its path and length. Failing that, any free one of its length will do: it may have been renamed. */
+function succeed(earlier: readonly SourceFile[], files: readonly SourceFile[], indexes: Int32Array) {
+  const kept = new Array<SourceFile | undefined>(earlier.length).fill(undefined);
+  let added: SourceFile[] = [];
+  for (let at = 0; at < files.length; at++) {
+    if (indexes[at] < 0) added.push(files[at]);
+    else kept[indexes[at]] = files[at];
+  }
+  const keys = [({ length, path }: SourceFile) => `${length} ${path.join('/')}`, ({ length }: SourceFile) => length];
+  for (const keyOf of keys) {
+    const free: number[] = [];
+    for (let index = earlier.length - 1; index >= 0; index--)
+      if (!kept[index] && !earlier[index].isPad) free.push(index);
+    const freeByKey = Map.groupBy(free, (index) => keyOf(earlier[index]));
+    added = added.filter((file) => {
+      const index = freeByKey.get(keyOf(file))?.pop();
+      if (index !== undefined) kept[index] = file;
+      return index === undefined;
+    });
+  }
+  return { kept, added };
+}

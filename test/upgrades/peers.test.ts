@@ -14,8 +14,17 @@ function start(stage: Stage, program: string, data: string, command: string, ...
   return new SwarmkeeperProcess([command, ...stage.args, '--data', stage.path(data), ...args], { program });
 }
 
+const entriesOf = (table: string, columns: string) =>
+  `(SELECT sha1, first + key AS place, ${columns} FROM ${table}, json_each(entries) WHERE value NOT NULL ORDER BY 1, 2)`;
+/** Where today's database has the columns of these tables of 0.3.0. */
+const MOVED = {
+  CONTENT: 'CONTENT JOIN TORRENT USING (sha1) ORDER BY sha1',
+  FILE: entriesOf('FILE', "CAST(value AS INTEGER) AS bytes, substr(value, instr(value, ' ') + 1) AS changed"),
+  MADE: entriesOf('MADE', 'value AS identity'),
+};
+
 /** Returns a function that reads all rows of a database, from the tables and columns that it has now. */
-function readerOf(file: string): () => Record<string, unknown[]> {
+function readerOf(file: string): (moved?: Record<string, string>) => Record<string, unknown[]> {
   const all = (sql: string) => {
     const database = new DatabaseSync(file);
     try {
@@ -26,7 +35,10 @@ function readerOf(file: string): () => Record<string, unknown[]> {
   };
   const tables = all(`SELECT t.name, group_concat(c.name) AS columns
     FROM sqlite_schema t, pragma_table_info(t.name) c WHERE t.type = 'table' GROUP BY t.name`);
-  return () => Object.fromEntries(tables.map(({ name, columns }) => [name, all(`SELECT ${columns} FROM ${name}`)]));
+  return (moved = {}) =>
+    Object.fromEntries(
+      tables.map(({ name, columns }) => [name, all(`SELECT ${columns} FROM ${moved[String(name)] ?? name}`)]),
+    );
 }
 
 for (const release of RELEASES) {
@@ -87,7 +99,7 @@ for (const release of RELEASES) {
     const before = read();
     assert.equal(before.CONTENT.length, 2);
     PeerDatabase.open(file).close();
-    assert.deepEqual(read(), before);
+    assert.deepEqual(read(MOVED), before);
 
     await using resumed = start(stage, SWARMKEEPER, 'getter', 'get', ...args);
     const { fetched } = doneOf(await resumed.ended());

@@ -273,13 +273,13 @@ export class DownloadManager implements ContentHost {
   async openDownload(options: AddOptions, candidates: Candidates): Promise<Download> {
     const { info, webSeeds, createdBy } = readMetainfo(options.metainfo);
     const sha1 = formatInfoHash(info.infoHash);
-    const { folder, saveAs, hashedStates, follows, areCopies = false, choices } = options;
-    const content = { sha1, folder, metainfo: options.metainfo, saveAs, follows, isShared: hashedStates !== undefined };
+    const { folder, saveAs, hashedStates, follows, areCopies, choices } = options;
+    const hashed = hashedStates && { states: hashedStates, areCopies };
+    const content = { sha1, folder, metainfo: options.metainfo, saveAs, follows, hashed };
     const asked = { isRequested: choices !== undefined, isSequential: choices?.sequential };
     const storage = this.#storage;
     await options.beforeOpening?.(options.metainfo);
     const opened = await storage.open({ ...content, ...asked, manifest: options.manifest }, info.pieceCount);
-    const adopted = hashedStates && (await this.#storage.adopt(sha1, info.pieceCount, hashedStates, areCopies));
     const unwanted = choices?.wants && unwantedFiles(info, choices.wants);
     if (unwanted) await storage.choose(sha1, unwanted);
     // The user may have removed it meanwhile.
@@ -292,7 +292,6 @@ export class DownloadManager implements ContentHost {
       info: infoSavedAs(info, opened.savedAs, opened.renamed),
       storage,
       ...opened,
-      ...adopted,
       ...(unwanted && { unwanted }),
       choices,
       sessionVersion: listed?.versions,

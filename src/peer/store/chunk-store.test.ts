@@ -8,6 +8,7 @@ import { FileError } from '../disk/file-layer.ts';
 import { LostChunksError } from './chunk-rows.ts';
 import { ChunkStore } from './chunk-store.ts';
 import { PEER_FILE, PeerDatabase } from './database.ts';
+import { listStates } from './ownership/state-list.ts';
 import { hashOfPiece } from './piece-hash.ts';
 import { PowerCutError, PowerCutFiles } from './testing/storage-faults.ts';
 import { type TestContent, testContent } from './testing/test-content.ts';
@@ -345,7 +346,11 @@ describe('The chunk store', () => {
     const place = setting(t, content);
     for (const [at, { path }] of content.info.files.entries()) place.files.place(path, content.file(at));
     const store = place.open();
-    store.adopt(Uint8Array.of(1, 0));
+    const hashed = listStates(2, (index) => ({
+      ...place.files.stat(content.info.files[index].path)!,
+      ...(index === 1 && { changed: 'earlier' }),
+    }));
+    store.adopt(hashed);
     assert.deepEqual(
       [[...store.have], [...store.doubtful], rows(place)],
       [
@@ -356,7 +361,7 @@ describe('The chunk store', () => {
     );
     const other = setting(t);
     const empty = other.open();
-    empty.adopt(new Uint8Array(other.content.info.files.length).fill(1));
+    empty.adopt(hashed);
     assert.deepEqual([empty.have.count, rows(other)], [0, []]);
   });
 

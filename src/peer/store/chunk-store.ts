@@ -3,7 +3,7 @@ import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { Bitfield } from '../base/bitfield.ts';
 import { wantedPieces } from '../base/file-choice.ts';
-import type { FileLayer } from '../disk/file-layer.ts';
+import { type FileLayer, isSameState } from '../disk/file-layer.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
 import { ChunkRows } from './chunk-rows.ts';
 import { ChunkWriter, type StoreParts } from './chunk-writer.ts';
@@ -24,7 +24,7 @@ import { FinalNames } from './ownership/final-names.ts';
 import { OwnFiles } from './ownership/own-files.ts';
 import type { FolderOwner } from './ownership/owner.ts';
 import type { FileStates } from './ownership/sealed-files.ts';
-import type { StateList } from './ownership/state-list.ts';
+import { type StateList, stateIn } from './ownership/state-list.ts';
 import { VerifiedFiles } from './ownership/verified-files.ts';
 import { PartNames } from './part-names.ts';
 import type { SourceAttributes } from './source-attributes.ts';
@@ -41,6 +41,11 @@ export interface ChunkStoreOptions {
   readonly purpose?: Purpose | undefined;
   /** Gives wanted files their final names from the start, so that other programs can read them while they arrive. */
   readonly isSequential?: boolean | undefined;
+  /**
+   * The states of whole, durable and verified files that were seen a moment ago, and that FILE has already. Opening does not look at
+   * these files. If one has changed since, its first use shows that, as for any later edit.
+   */
+  readonly carried?: StateList | undefined;
   /** Default: GROUP_BYTES. */
   readonly groupBytes?: number;
 }
@@ -94,7 +99,7 @@ export class ChunkStore {
     const unwanted = database.unwanted(this.#sha1);
     this.#unwanted = unwanted ? Bitfield.fromWire(unwanted, info.files.length) : new Bitfield(info.files.length);
     const names = new PartNames(info.files, this.#sha1);
-    const verified = new VerifiedFiles(info.files, files, names);
+    const verified = new VerifiedFiles(info.files, files, names, options.carried);
     const rows: ChunkRows = new ChunkRows(database, info, () => {
       // Save first what the former states have shown about the owners of the files.
       own.save();
@@ -135,8 +140,8 @@ export class ChunkStore {
 
   /** True if all chunks are durable, and there is no edit to judge, no part to rename and no empty file to create. */
   get isSettled(): boolean {
-    const { info, rows, edits } = this.#parts;
-    const hasEmptyFiles = info.files.some(({ kind, length }) => kind === 'file' && length === 0);
+    const { info, rows, own, edits } = this.#parts;
+    const hasEmptyFiles = own.mayCreate && info.files.some(({ kind, length }) => kind === 'file' && length === 0);
     return this.have.isFull && rows.saved.isFull && edits.isEmpty && !hasEmptyFiles && this.names.parts.length === 0;
   }
 
@@ -246,22 +251,33 @@ export class ChunkStore {
 
   /**
    * Trusts files that were hashed a moment ago to create the torrent. Files changed since then stay doubtful.
-   * @param unchanged for each file, 1 if its recorded state is the one from before it was hashed
+   * @param hashed their states before they were hashed
    * @param areCopies true if this peer created the files, from an upload
    * @throws {FileError} {@link LostChunksError}
    */
-  adopt(unchanged: Uint8Array, areCopies = false): void {
+  adopt(hashed: StateList, areCopies = false): void {
     const { info, rows, own, verified } = this.#parts;
     if (areCopies) own.areCopies();
-    const changed = new Set(
-      verified.places.filter((place) => unchanged[place] !== 1).flatMap((place) => piecesOf(info, place)),
-    );
+    const unchanged: number[] = [];
+    const changed = new Set<number>();
+    for (const index of verified.places) {
+      if (verified.isCarried(index)) continue;
+      const state = stateIn(hashed, index);
+      if (state && isSameState(state, verified.stateOf(index))) unchanged.push(index);
+      else for (const piece of piecesOf(info, index)) changed.add(piece);
+    }
     for (const piece of [...this.doubtful]) {
       if (changed.has(piece)) continue;
       this.doubtful.remove(piece);
       rows.join(piece);
     }
-    endGroup(this.#parts, this.#writer, false);
+    endGroup(this.#parts, this.#writer, unchanged);
+  }
+
+  /** Returns those states of the next version's files that it may carry over: this version has verified and synced the files so. */
+  carry(states: StateList): StateList | undefined {
+    const { rows, verified, edits } = this.#parts;
+    return this.have.isFull && rows.saved.isFull && edits.isEmpty ? verified.confirm(states) : undefined;
   }
 
   /** Reads bytes of the content. Pad files read as zeros. @throws {FileError} */
@@ -370,9 +386,14 @@ export class ChunkStore {
   /** Finds the files, and decides which chunks to trust. @param isSource true if the torrent was just made from the files */
   #begin(isSource: boolean): void {
     const { info, rows, own, verified, edits, finalNames } = this.#parts;
-    const known = this.#database.knownFiles(this.#sha1);
+    const indexes: number[] = [];
+    for (const index of verified.places) {
+      if (verified.isCarried(index)) this.#writer.foundWhole(index);
+      else indexes.push(index);
+    }
+    const known = this.#database.knownFiles(this.#sha1, indexes.length < verified.places.length ? indexes : undefined);
     rows.begin(known.isClean, () => {
-      for (const place of own.isAbsent() ? [] : verified.places) {
+      for (const place of own.isAbsent() ? [] : indexes) {
         // Renaming changes the state, so a part cannot have been saved with the state of the file that has its final name.
         const stamp = known.stamps.get(place);
         const state = stamp || isSource ? verified.note(place) : undefined;
@@ -381,7 +402,7 @@ export class ChunkStore {
         }
         if (verified.stateOf(place)?.bytes === info.files[place].length) this.#writer.foundWhole(place);
       }
-      return edits.compare(known);
+      return edits.compare(indexes, known);
     });
   }
 }

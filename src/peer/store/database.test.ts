@@ -48,8 +48,8 @@ describe('The database of a peer', () => {
     const database = PeerDatabase.open(join(temporaryFolder(), PEER_FILE));
     database.saveContent(content(DIGITS));
     database.change(DIGITS, { addChunks: [0, 1], addTail: [1] });
-    const broken = new Map([[0, { bytes: 1, changed: null as unknown as string }]]);
-    assert.throws(() => database.change(DIGITS, { removeChunks: [0], addChunks: [2], files: broken }), StorageError);
+    const broken = [{}] as unknown as number[];
+    assert.throws(() => database.change(DIGITS, { removeChunks: [0], addChunks: [2], addTail: broken }), StorageError);
     assert.deepEqual(database.chunks(DIGITS), [0, 1]);
     database.change(DIGITS, { removeChunks: [0, 7], addChunks: [1, 2], removeTail: [1], addTail: [2] });
     assert.deepEqual([database.chunks(DIGITS), database.tail(DIGITS)], [[1, 2], [2]]);
@@ -70,6 +70,22 @@ describe('The database of a peer', () => {
     database.change(DIGITS, { files: new Map([[3, { bytes: 5, changed: '2' }]]), clean: false });
     stamps.set(3, { bytes: 5, changed: '2' });
     assert.deepEqual(database.knownFiles(DIGITS), { isClean: false, stamps });
+    database.close();
+  });
+
+  it('changes and removes the entries of single files, whichever rows they share', () => {
+    const database = PeerDatabase.open(join(temporaryFolder(), PEER_FILE));
+    const made = new Map([-1, 0, 2, 63, 64, 1_000].map((index) => [index, `"${index}"\n`]));
+    database.change(DIGITS, { made });
+    assert.deepEqual(database.madeFiles(DIGITS), made);
+    database.change(DIGITS, {
+      made: new Map([
+        [63, undefined],
+        [1, ''],
+      ]),
+    });
+    made.set(1, '').delete(63);
+    assert.deepEqual(database.madeFiles(DIGITS), made);
     database.close();
   });
 

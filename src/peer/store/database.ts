@@ -8,9 +8,11 @@ export const PEER_FILE = 'peer.db';
 
 /** How long to wait while another process writes to the database. */
 const BUSY_MS = 5_000;
-const ROWS_TOGETHER = 32;
+/** The files that one row of FILE or MADE is for. Such a row fits into a page of SQLite. The migration has this number too. */
+const FILES_PER_ROW = 64;
 
-type SqlValue = string | number | Uint8Array;
+type SqlValue = string | number | Uint8Array | null;
+type FileTable = 'FILE' | 'MADE';
 
 /**
  * The peer's database, `peer.db`. Each write is on the disk when its method returns (synchronous = FULL).
@@ -26,12 +28,15 @@ type SqlValue = string | number | Uint8Array;
  *   `NotCopiedGroup`; NULL if the copy lacks nothing. `version` is
  *   `ContentVersion.stored`; NULL if the content has no version. `mounts` is a JSON list of the mount points that a download depends on;
  *   NULL if they are not known.
- * - FILE: the state of each file when its rows of CHUNK became true, by its index in the torrent. If the file has another state
+ * - TORRENT: the torrent file of each content. In CONTENT, each change of another column would write it again.
+ * - FILE and MADE have a text for each file, by its index in the torrent. Each version of a folder needs all of them, so a row has a
+ *   JSON list of 64, from the index `first` on.
+ * - FILE: the length and the time of each file when its rows of CHUNK became true. If the file has another state
  *   now, another program changed it. `edited ` before the time marks such a file until its chunks are hashed again, because its new
  *   state may be saved earlier.
  * - SAVED: the name of the content's file or folder, and whether the content was shared from the user's own files. Release 0.1.0
  *   recorded neither. `follows` is `FollowedLinks`, and NULL if the content is read through no link. A download has it with `--atomic`.
- * - MADE: the files that this peer created, by their index in the torrent. All others belong to the user. Words before an identity
+ * - MADE: the identities of the files that this peer created. All others belong to the user. Words before an identity
  *   mark files that it may only complete (`MadeRecord`).
  * - APPLIED: how much of which manifest the files of a download have got (`Applied`).
  * - MANIFEST: the current manifest of a content, if it has one, and its `manifestHash`. It agrees with the content's torrent.
@@ -98,8 +103,29 @@ const PEER_FORMAT: SqliteFormat = {
     `ALTER TABLE SAVED ADD COLUMN follows TEXT;
     ALTER TABLE CONTENT ADD COLUMN lacks TEXT;`,
     'ALTER TABLE CONTENT ADD COLUMN mounts TEXT;',
+    `CREATE TABLE TORRENT (sha1 TEXT STRING(40) PRIMARY KEY NOT NULL, metainfo BLOB NOT NULL);
+    INSERT INTO TORRENT SELECT sha1, metainfo FROM CONTENT;
+    ALTER TABLE CONTENT DROP COLUMN metainfo;
+    ${joinRows('FILE', "bytes || ' ' || changed")}
+    ${joinRows('MADE', 'identity')}`,
   ],
 };
+
+/** Returns the migration of a table that had a row for each file. @param entry an expression of its former columns */
+function joinRows(table: FileTable, entry: string): string {
+  return `ALTER TABLE ${table} RENAME TO FORMER;
+    CREATE TABLE ${table} (
+      sha1 TEXT STRING(40) NOT NULL,
+      first INTEGER NOT NULL,
+      entries TEXT NOT NULL,
+      PRIMARY KEY (sha1, first)
+    );
+    INSERT INTO ${table} SELECT sha1, first, (
+      WITH RECURSIVE files(n) AS (SELECT first UNION ALL SELECT n + 1 FROM files WHERE n < last)
+      SELECT json_group_array((SELECT ${entry} FROM FORMER WHERE sha1 = joined.sha1 AND place = n) ORDER BY n) FROM files
+    ) FROM (SELECT sha1, place & -64 AS first, max(place) AS last FROM FORMER GROUP BY sha1, first) AS joined;
+    DROP TABLE FORMER;`;
+}
 
 export interface Content {
   /** The info-hash, 40 lowercase hexadecimal digits. */
@@ -152,7 +178,7 @@ export interface ContentChange {
   /** Files that this peer created, as in `madeFiles`. An undefined identity removes the entry. */
   readonly made?: Iterable<readonly [place: number, identity: string | undefined]>;
   /** The states in which files were verified, by file index. */
-  readonly files?: ReadonlyMap<number, FileStamp>;
+  readonly files?: Iterable<readonly [index: number, stamp: FileStamp]>;
   /** Indexes of files whose states no longer count. */
   readonly removeFiles?: Iterable<number>;
   /** True on a clean stop; false before the first write after it. */
@@ -179,198 +205,148 @@ export class PeerDatabase {
   }
 
   contents(): Content[] {
-    return this.#guard(() =>
-      this.#all('SELECT sha1, folder, metainfo, name FROM CONTENT LEFT JOIN SAVED USING (sha1) ORDER BY sha1').map(
-        (row) => ({
-          sha1: String(row.sha1),
-          folder: String(row.folder),
-          metainfo: row.metainfo as Uint8Array,
-          ...(row.name === null ? {} : { savedAs: String(row.name) }),
-        }),
-      ),
-    );
+    const sql = `SELECT sha1, folder, metainfo, name FROM CONTENT JOIN TORRENT USING (sha1) LEFT JOIN SAVED USING (sha1)
+      ORDER BY sha1`;
+    const rows = this.#all<Content & { name: string | null }>(sql);
+    return rows.map(({ name, ...content }) => (name === null ? content : { ...content, savedAs: name }));
   }
 
   /** Returns the torrent file of a content; undefined if there is no such content. */
   metainfo(sha1: string): Uint8Array | undefined {
-    return this.#guard(() => {
-      const [row] = this.#all('SELECT metainfo FROM CONTENT WHERE sha1 = ?', sha1);
-      return row?.metainfo as Uint8Array | undefined;
-    });
+    return this.#value('SELECT metainfo FROM TORRENT WHERE sha1 = ?', sha1);
   }
 
   hasContent(sha1: string): boolean {
-    return this.#guard(() => this.#all('SELECT 1 FROM CONTENT WHERE sha1 = ?', sha1).length > 0);
+    return this.#value('SELECT 1 FROM CONTENT WHERE sha1 = ?', sha1) !== undefined;
   }
 
   /** Returns undefined if the content is new, or if only release 0.1.0 has opened it. */
   saved(sha1: string): Saved | undefined {
-    return this.#guard(() => {
-      const [row] = this.#all('SELECT name, shared, follows FROM SAVED WHERE sha1 = ?', sha1);
-      const follows = row?.follows as FollowedLinks | null | undefined;
-      return row && { name: String(row.name), isShared: row.shared === 1, ...(follows && { follows }) };
-    });
+    const sql = 'SELECT name, shared, follows FROM SAVED WHERE sha1 = ?';
+    const [row] = this.#all<{ name: string; shared: number; follows: FollowedLinks | null }>(sql, sha1);
+    return row && { name: row.name, isShared: row.shared === 1, ...(row.follows && { follows: row.follows }) };
   }
 
   /** Returns the contents saved in a folder, with their names. */
   savedIn(folder: string): { readonly sha1: string; readonly name: string }[] {
-    return this.#guard(() =>
-      this.#all('SELECT sha1, name FROM CONTENT JOIN SAVED USING (sha1) WHERE folder = ?', folder).map((row) => ({
-        sha1: String(row.sha1),
-        name: String(row.name),
-      })),
-    );
+    return this.#all('SELECT sha1, name FROM CONTENT JOIN SAVED USING (sha1) WHERE folder = ?', folder);
   }
 
   /** Returns the sha1s of the contents that have exactly this name in a folder. */
   savedAs(folder: string, name: string): string[] {
     const sql = 'SELECT sha1 FROM SAVED JOIN CONTENT USING (sha1) WHERE name = ? AND folder = ?';
-    return this.#guard(() => this.#all(sql, name, folder).map((row) => String(row.sha1)));
+    return this.#all<{ sha1: string }>(sql, name, folder).map(({ sha1 }) => sha1);
   }
 
   /** Returns when the content was added, as a Unix time in milliseconds; undefined if not known. */
   added(sha1: string): number | undefined {
-    return this.#guard(() => {
-      const [row] = this.#all('SELECT added FROM CONTENT WHERE sha1 = ?', sha1);
-      return row && row.added !== null ? Number(row.added) : undefined;
-    });
+    return this.#value('SELECT added FROM CONTENT WHERE sha1 = ?', sha1);
   }
 
   /** Returns the files that the user does not want, as a bit field in wire format; undefined if the user wants all. */
   unwanted(sha1: string): Uint8Array | undefined {
-    return this.#guard(() => {
-      const [row] = this.#all('SELECT unwanted FROM CONTENT WHERE sha1 = ?', sha1);
-      return (row?.unwanted as Uint8Array | null | undefined) ?? undefined;
-    });
+    return this.#value('SELECT unwanted FROM CONTENT WHERE sha1 = ?', sha1);
   }
 
   /** Returns the download folder, and the paths that were chosen for its disk, if any were; undefined if the content is new. */
   renamed(sha1: string): { readonly folder: string; readonly paths: RenamedPaths | undefined } | undefined {
-    return this.#guard(() => {
-      const [row] = this.#all('SELECT folder, renamed FROM CONTENT WHERE sha1 = ?', sha1);
-      if (!row) return undefined;
-      const paths: RenamedPaths | undefined =
-        row.renamed === null ? undefined : new Map(JSON.parse(String(row.renamed)));
-      return { folder: String(row.folder), paths };
-    });
+    const folder = this.#value<string>('SELECT folder FROM CONTENT WHERE sha1 = ?', sha1);
+    const pairs = this.#json<[number, string[]][]>('SELECT renamed FROM CONTENT WHERE sha1 = ?', sha1);
+    return folder === undefined ? undefined : { folder, paths: pairs && new Map(pairs) };
   }
 
   /** Returns the bytes of a content's manifest; undefined if it has none. */
   manifest(sha1: string): Uint8Array | undefined {
-    return this.#guard(() => {
-      const [row] = this.#all('SELECT manifest FROM MANIFEST WHERE sha1 = ?', sha1);
-      return row?.manifest as Uint8Array | undefined;
-    });
+    return this.#value('SELECT manifest FROM MANIFEST WHERE sha1 = ?', sha1);
   }
 
   manifestHash(sha1: string): string | undefined {
-    return this.#guard(() => {
-      const [row] = this.#all('SELECT hash FROM MANIFEST WHERE sha1 = ?', sha1);
-      return row?.hash as string | undefined;
-    });
+    return this.#value('SELECT hash FROM MANIFEST WHERE sha1 = ?', sha1);
   }
 
   /** Replaces the manifest of a content. */
   saveManifest(sha1: string, hash: string, manifest: Uint8Array): void {
-    this.#guard(() => this.#run('INSERT OR REPLACE INTO MANIFEST VALUES (?, ?, ?)', sha1, hash, manifest));
+    this.#run('INSERT OR REPLACE INTO MANIFEST VALUES (?, ?, ?)', sha1, hash, manifest);
   }
 
   /** Returns `ContentVersion.stored`; undefined if the content has no version, or is unknown. */
   version(sha1: string): Uint8Array | undefined {
-    return this.#guard(() => {
-      const [row] = this.#all('SELECT version FROM CONTENT WHERE sha1 = ?', sha1);
-      return (row?.version as Uint8Array | null | undefined) ?? undefined;
-    });
+    return this.#value('SELECT version FROM CONTENT WHERE sha1 = ?', sha1);
   }
 
   /** Does nothing for an unknown content. */
   saveVersion(sha1: string, stored: Uint8Array | undefined): void {
-    this.#guard(() => this.#run("UPDATE CONTENT SET version = nullif(?, '') WHERE sha1 = ?", stored ?? '', sha1));
+    this.#run('UPDATE CONTENT SET version = ? WHERE sha1 = ?', stored ?? null, sha1);
   }
 
   /** Returns undefined if no manifest was applied to the content yet. */
   applied(sha1: string): Applied | undefined {
-    return this.#guard(() => {
-      const [row] = this.#all('SELECT hash, done FROM APPLIED WHERE sha1 = ?', sha1);
-      return row && { hash: String(row.hash), isDone: row.done === 1 };
-    });
+    const [row] = this.#all<{ hash: string; done: number }>('SELECT hash, done FROM APPLIED WHERE sha1 = ?', sha1);
+    return row && { hash: row.hash, isDone: row.done === 1 };
   }
 
   saveApplied(sha1: string, { hash, isDone }: Applied): void {
-    this.#guard(() => this.#run('INSERT OR REPLACE INTO APPLIED VALUES (?, ?, ?)', sha1, hash, isDone ? 1 : 0));
+    this.#run('INSERT OR REPLACE INTO APPLIED VALUES (?, ?, ?)', sha1, hash, Number(isDone));
   }
 
   notCopied(sha1: string): NotCopiedGroup[] | undefined {
-    return this.#guard(() => {
-      const [row] = this.#all('SELECT lacks FROM CONTENT WHERE sha1 = ?', sha1);
-      return row?.lacks ? JSON.parse(String(row.lacks)) : undefined;
-    });
+    return this.#json('SELECT lacks FROM CONTENT WHERE sha1 = ?', sha1);
   }
 
   saveNotCopied(sha1: string, notCopied: readonly NotCopiedGroup[] | undefined): void {
-    const lacks = notCopied ? JSON.stringify(notCopied) : '';
-    this.#guard(() => this.#run("UPDATE CONTENT SET lacks = nullif(?, '') WHERE sha1 = ?", lacks, sha1));
+    this.#run('UPDATE CONTENT SET lacks = ? WHERE sha1 = ?', notCopied ? JSON.stringify(notCopied) : null, sha1);
   }
 
   /** Returns undefined if they are not known, or are those of another download folder. */
   mounts(sha1: string, folder: string): string[] | undefined {
-    return this.#guard(() => {
-      const [row] = this.#all('SELECT mounts FROM CONTENT WHERE sha1 = ? AND folder = ?', sha1, folder);
-      return row?.mounts ? JSON.parse(String(row.mounts)) : undefined;
-    });
+    return this.#json('SELECT mounts FROM CONTENT WHERE sha1 = ? AND folder = ?', sha1, folder);
   }
 
   saveMounts(sha1: string, mounts: readonly string[]): void {
-    this.#guard(() => this.#run('UPDATE CONTENT SET mounts = ? WHERE sha1 = ?', JSON.stringify(mounts), sha1));
+    this.#run('UPDATE CONTENT SET mounts = ? WHERE sha1 = ?', JSON.stringify(mounts), sha1);
   }
 
   saveUnwanted(sha1: string, unwanted: Uint8Array): void {
-    this.#guard(() => this.#run('UPDATE CONTENT SET unwanted = ? WHERE sha1 = ?', unwanted, sha1));
+    this.#run('UPDATE CONTENT SET unwanted = ? WHERE sha1 = ?', unwanted, sha1);
   }
 
   /** Adds a content without chunks, or changes the folder of an existing one. */
   saveContent({ sha1, folder, metainfo, renamed }: Omit<Content, 'savedAs'>, saved?: Saved): void {
     const paths = renamed && JSON.stringify([...renamed]);
     if (saved && paths) {
-      const same = `SELECT 1 FROM CONTENT JOIN SAVED USING (sha1)
+      const same = `SELECT 1 FROM CONTENT JOIN SAVED USING (sha1) JOIN TORRENT USING (sha1)
         WHERE sha1 = ? AND folder = ? AND metainfo = ? AND renamed = ? AND name = ? AND shared = ?
           AND ifnull(follows, '') = ?`;
       const values = [sha1, folder, metainfo, paths, saved.name, saved.isShared ? 1 : 0, saved.follows ?? ''];
       // At a start, hardly any content has changed, and none of them should wait for the disk.
-      if (this.#guard(() => this.#all(same, ...values).length > 0)) return;
+      if (this.#value(same, ...values)) return;
     }
     this.#transaction(() => {
-      this.#run(
-        `INSERT INTO CONTENT (sha1, folder, metainfo, clean, added) VALUES (?, ?, ?, 0, ?)
-         ON CONFLICT (sha1) DO UPDATE SET folder = excluded.folder, metainfo = excluded.metainfo`,
-        sha1,
-        folder,
-        metainfo,
-        Date.now(),
-      );
+      const add = `INSERT INTO CONTENT (sha1, folder, clean, added) VALUES (?, ?, 0, ?)
+        ON CONFLICT (sha1) DO UPDATE SET folder = excluded.folder`;
+      this.#run(add, sha1, folder, Date.now());
+      this.#run('INSERT OR REPLACE INTO TORRENT VALUES (?, ?)', sha1, metainfo);
       if (paths) this.#run('UPDATE CONTENT SET renamed = ? WHERE sha1 = ?', paths, sha1);
       if (!saved) return;
       // Files that this peer created under the former name do not exist under the new one.
       const hasOtherName = 'EXISTS (SELECT 1 FROM SAVED WHERE sha1 = MADE.sha1 AND name <> ?)';
       this.#run(`DELETE FROM MADE WHERE sha1 = ? AND ${hasOtherName}`, sha1, saved.name);
-      const values = [sha1, saved.name, saved.isShared ? 1 : 0, saved.follows ?? ''];
-      this.#run("INSERT OR REPLACE INTO SAVED VALUES (?, ?, ?, nullif(?, ''))", ...values);
+      const values = [sha1, saved.name, Number(saved.isShared), saved.follows ?? null];
+      this.#run('INSERT OR REPLACE INTO SAVED VALUES (?, ?, ?, ?)', ...values);
     });
   }
 
   /** Deletes all rows of a content. */
   removeContent(sha1: string): void {
     this.#transaction(() => {
-      for (const table of ['CHUNK', 'TAIL', 'FILE', 'SAVED', 'MADE', 'MANIFEST', 'APPLIED', 'CONTENT'])
+      for (const table of ['CHUNK', 'TAIL', 'FILE', 'SAVED', 'MADE', 'MANIFEST', 'APPLIED', 'TORRENT', 'CONTENT'])
         this.#run(`DELETE FROM ${table} WHERE sha1 = ?`, sha1);
     });
   }
 
   /** Returns the identities of the files that this peer created, by their index in the torrent; '' if not known yet. */
   madeFiles(sha1: string): Map<number, string> {
-    return this.#guard(() => {
-      return new Map(this.#rowsOf<[number, string]>('MADE', 'place, identity', sha1));
-    });
+    return this.#readEntries('MADE', sha1, undefined, (identity) => identity);
   }
 
   /**
@@ -393,22 +369,21 @@ export class PeerDatabase {
 
   /** Returns the offsets of the chunks on disk, in ascending order. */
   chunks(sha1: string): number[] {
-    return this.#offsets('SELECT offset FROM CHUNK WHERE sha1 = ? ORDER BY offset', sha1);
+    return this.#numbers('SELECT offset AS n FROM CHUNK WHERE sha1 = ? ORDER BY offset', sha1);
   }
 
   /** Returns the offsets of the chunks that must be hashed before they are trusted, in ascending order. */
   tail(sha1: string): number[] {
-    return this.#offsets('SELECT offset FROM TAIL WHERE sha1 = ? ORDER BY offset', sha1);
+    return this.#numbers('SELECT offset AS n FROM TAIL WHERE sha1 = ? ORDER BY offset', sha1);
   }
 
-  knownFiles(sha1: string): KnownFiles {
-    return this.#guard(() => {
-      const isClean = this.#all('SELECT 1 FROM CONTENT WHERE sha1 = ? AND clean = 1', sha1).length > 0;
-      const stamps = new Map<number, FileStamp>();
-      const rows = this.#rowsOf<[number, number, string]>('FILE', 'place, bytes, changed', sha1);
-      for (const [place, bytes, changed] of rows) stamps.set(place, { bytes, changed });
-      return { isClean, stamps };
+  /** @param indexes of the files whose stamps are needed. Default: all */
+  knownFiles(sha1: string, indexes?: readonly number[]): KnownFiles {
+    const stamps = this.#readEntries('FILE', sha1, indexes, (entry) => {
+      const space = entry.indexOf(' ');
+      return { bytes: Number(entry.slice(0, space)), changed: entry.slice(space + 1) };
     });
+    return { isClean: this.#value('SELECT clean FROM CONTENT WHERE sha1 = ?', sha1) === 1, stamps };
   }
 
   /** Applies the changes in one durable transaction. @throws {StorageError} if it failed and changed nothing */
@@ -416,24 +391,19 @@ export class PeerDatabase {
     const each = (sql: string, offsets: Iterable<number> = []) => {
       for (const offset of offsets) this.#run(sql, sha1, offset);
     };
+    function* fileEntries() {
+      for (const index of change.removeFiles ?? []) yield [index, undefined] as const;
+      for (const [index, { bytes, changed }] of change.files ?? []) yield [index, `${bytes} ${changed}`] as const;
+    }
     this.#transaction(() => {
       each('DELETE FROM CHUNK WHERE sha1 = ? AND offset = ?', change.removeChunks);
       each('INSERT OR IGNORE INTO CHUNK VALUES (?, ?)', change.addChunks);
       each('DELETE FROM TAIL WHERE sha1 = ? AND offset = ?', change.removeTail);
       each('INSERT OR IGNORE INTO TAIL VALUES (?, ?)', change.addTail);
-      const made: SqlValue[] = [];
-      for (const [place, identity] of change.made ?? []) {
-        if (identity === undefined) this.#run('DELETE FROM MADE WHERE sha1 = ? AND place = ?', sha1, place);
-        else made.push(place, identity);
-      }
-      this.#replaceRows('MADE', sha1, 2, made);
-      each('DELETE FROM FILE WHERE sha1 = ? AND place = ?', change.removeFiles);
-      const files: SqlValue[] = [];
-      for (const [place, { bytes, changed }] of change.files ?? []) files.push(place, bytes, changed);
-      this.#replaceRows('FILE', sha1, 3, files);
-      if (change.clean !== undefined) {
-        this.#run('UPDATE CONTENT SET clean = ? WHERE sha1 = ?', change.clean ? 1 : 0, sha1);
-      }
+      this.#writeEntries('MADE', sha1, change.made ?? []);
+      this.#writeEntries('FILE', sha1, fileEntries());
+      if (change.clean !== undefined)
+        this.#run('UPDATE CONTENT SET clean = ? WHERE sha1 = ?', Number(change.clean), sha1);
     });
   }
 
@@ -442,29 +412,44 @@ export class PeerDatabase {
     if (this.#db.isOpen) closeQuietly(this.#db);
   }
 
-  /** Writes many rows with each statement, which halves their cost. @param values `columns` of them for each row, after its sha1 */
-  #replaceRows(table: string, sha1: string, columns: number, values: readonly SqlValue[]): void {
-    const row = `(:sha1${', ?'.repeat(columns)})`;
-    let at = 0;
-    for (const rows of [ROWS_TOGETHER, 1]) {
-      const step = rows * columns;
-      if (at + step > values.length) continue;
-      const statement = this.#prepare(`INSERT OR REPLACE INTO ${table} VALUES ${new Array(rows).fill(row).join(', ')}`);
-      for (; at + step <= values.length; at += step) statement.run({ sha1 }, ...values.slice(at, at + step));
+  /** Reads the rows that have these files, or all. */
+  #readEntries<Value>(
+    table: FileTable,
+    sha1: string,
+    indexes: readonly number[] | undefined,
+    parse: (entry: string) => Value,
+  ): Map<number, Value> {
+    const values = new Map<number, Value>();
+    const firsts =
+      indexes?.map(firstOfRow) ?? this.#numbers(`SELECT first AS n FROM ${table} WHERE sha1 = ? ORDER BY first`, sha1);
+    for (let index of new Set(firsts)) {
+      for (const entry of this.#entries(table, sha1, index)) {
+        if (entry !== null) values.set(index, parse(entry));
+        index++;
+      }
     }
+    return values;
   }
 
-  /** Reads the rows of a content as one text, which costs a fraction of an object for each. */
-  #rowsOf<Row>(table: string, columns: string, sha1: string): Row[] {
-    const [{ text }] = this.#all(
-      `SELECT json_group_array(json_array(${columns})) AS text FROM ${table} WHERE sha1 = ?`,
-      sha1,
-    );
-    return JSON.parse(String(text));
+  /** @param changes by file index. Undefined removes an entry */
+  #writeEntries(table: FileTable, sha1: string, changes: Iterable<readonly [number, string | undefined]>): void {
+    const rows = new Map<number, (string | null)[]>();
+    for (const [index, entry] of changes) {
+      const first = firstOfRow(index);
+      const row = rows.get(first) ?? this.#entries(table, sha1, first);
+      row[index - first] = entry ?? null;
+      rows.set(first, row);
+    }
+    const save = `INSERT INTO ${table} VALUES (?, ?, ?) ON CONFLICT DO UPDATE SET entries = excluded.entries`;
+    for (const [first, row] of rows) this.#run(save, sha1, first, JSON.stringify(row));
   }
 
-  #offsets(sql: string, sha1: string): number[] {
-    return this.#guard(() => this.#all(sql, sha1).map(({ offset }) => Number(offset)));
+  #entries(table: FileTable, sha1: string, first: number): (string | null)[] {
+    return this.#json(`SELECT entries FROM ${table} WHERE sha1 = ? AND first = ?`, sha1, first) ?? [];
+  }
+
+  #numbers(sql: string, sha1: string): number[] {
+    return this.#all<{ n: number }>(sql, sha1).map(({ n }) => n);
   }
 
   #transaction(act: () => void): void {
@@ -480,12 +465,22 @@ export class PeerDatabase {
     });
   }
 
-  #all(sql: string, ...values: SqlValue[]) {
-    return this.#prepare(sql).all(...values);
+  #all<Row = Record<string, unknown>>(sql: string, ...values: SqlValue[]): Row[] {
+    return this.#guard(() => this.#prepare(sql).all(...values) as Row[]);
+  }
+
+  /** Returns the first column of the first row; undefined if there is no row, or for NULL. */
+  #value<Value>(sql: string, ...values: SqlValue[]): Value | undefined {
+    return (Object.values(this.#all(sql, ...values)[0] ?? {})[0] ?? undefined) as Value | undefined;
+  }
+
+  #json<Value>(sql: string, ...values: SqlValue[]): Value | undefined {
+    const text = this.#value<string>(sql, ...values);
+    return text === undefined ? undefined : this.#guard(() => JSON.parse(text));
   }
 
   #run(sql: string, ...values: SqlValue[]): void {
-    this.#prepare(sql).run(...values);
+    this.#guard(() => this.#prepare(sql).run(...values));
   }
 
   #prepare(sql: string): StatementSync {
@@ -504,4 +499,8 @@ export class PeerDatabase {
       throw storageError(this.path, PEER_FORMAT.what, error);
     }
   }
+}
+
+function firstOfRow(index: number): number {
+  return Math.floor(index / FILES_PER_ROW) * FILES_PER_ROW;
 }

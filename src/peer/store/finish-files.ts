@@ -13,23 +13,24 @@ export function isComplete({ info, rows }: StoreParts, place: number): boolean {
 
 /**
  * Ends the open group: syncs its files, writes its rows, and renames the files that are complete.
- * @param mayBeWritten false if the group has only chunks that were in their files when the states of those were recorded
+ * @param adopted the files to sync, if the group has only chunks that were in their files when the states of those were recorded
  * @throws {LostChunksError} if that fails; the store then no longer counts the chunks of the group
  */
-export function endGroup(store: StoreParts, writer: ChunkWriter, mayBeWritten = true): void {
+export function endGroup(store: StoreParts, writer: ChunkWriter, adopted?: readonly number[]): void {
   const { info, files, names, rows, own, verified, edits, attributes } = store;
   const group = rows.takeGroup();
   if (group.length === 0) return;
   // In the order of the torrent, neighbours share their folder and their page of the database.
-  const dirty = filesOf(writer, group);
+  const dirty = adopted ?? filesOf(writer, group);
+  const written = adopted ? [] : dirty;
   const isSound = (piece: number) => rows.have.has(piece) && !rows.isSuspect(piece) && !writer.isEarly(piece);
   const finished: number[] = [];
   try {
-    const complete = new Set(mayBeWritten ? dirty.filter((place) => piecesOf(info, place).every(isSound)) : []);
+    const complete = new Set(written.filter((place) => piecesOf(info, place).every(isSound)));
     for (const place of complete) attributes.complete(place);
     own.save();
     files.sync(dirty.map((place) => names.path(place)));
-    for (const place of mayBeWritten ? dirty : []) {
+    for (const place of written) {
       const isDue = complete.has(place) && names.isPart(place) && writer.isWhole(place) && !edits.isFromThisRun(place);
       if (isDue && !verified.wasChanged(place)) finished.push(place);
       // Writing to a deleted file and syncing it still succeeds while it is open.

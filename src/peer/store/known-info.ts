@@ -8,12 +8,17 @@ import type { Content } from './database.ts';
 /** Of this thread. */
 export const KNOWN_LISTS = new KnownLists();
 
+/** One thread often needs the same torrent several times in a row. */
+let last: { readonly sha1: string; readonly info: WeakRef<TorrentInfo> } | undefined;
+
 /**
  * Parses the torrent of a content whose sha1 another thread has computed already. Loading `node:crypto` would add 5 to 8 ms to
  * the start of a thread, and most threads do not need it. The torrent's bytes must not change after the call.
  */
 export function knownInfo({ sha1, metainfo, savedAs, renamed }: Omit<Content, 'folder'>): TorrentInfo {
-  const { info } = parseMetainfo(metainfo, () => parseInfoHash(sha1), LOCAL_PATHS, KNOWN_LISTS);
+  const known = last?.sha1 === sha1 ? last.info.deref() : undefined;
+  const info = known ?? parseMetainfo(metainfo, () => parseInfoHash(sha1), LOCAL_PATHS, KNOWN_LISTS).info;
+  last = { sha1, info: new WeakRef(info) };
   return infoSavedAs(info, savedAs, renamed);
 }
 

@@ -16,7 +16,6 @@ import { IdleFiles } from './idle-files.ts';
 import { infoSavedAs } from './known-info.ts';
 import { readMetainfo } from './local-metainfo.ts';
 import { ChangedFiles } from './ownership/changed-files.ts';
-import type { StateList } from './ownership/state-list.ts';
 import type { LiveRecord, PlacedRecord } from './stage/records.ts';
 import { type Retire, Stage } from './stage/stage.ts';
 import type { StageCalls } from './stage/stage-thread.ts';
@@ -128,7 +127,7 @@ export class Storage {
     const content: PlacedContent = { sha1, folder, metainfo, savedAs, renamed, follows, parts };
     const bitfields = bitfieldsOf(opened, pieceCount);
     this.#hashing.open(content);
-    if (!bitfields.have.isFull && !wanted.isShared) this.expectPieces();
+    if (!bitfields.have.isFull && !wanted.hashed) this.expectPieces();
     this.#reading.open(content, bitfields.have.count > 0 || bitfields.doubtful.count > 0, states);
     const layout = infoSavedAs(readMetainfo(content.metainfo).info, savedAs, renamed);
     this.#layouts.set(content.sha1, layout);
@@ -233,16 +232,6 @@ export class Storage {
     if (staged && (await staged.isStaged())) return await staged.check(piece);
     const isRight = await this.#check(sha1, piece);
     return await this.#writing.call('checked', sha1, piece, isRight);
-  }
-
-  /**
-   * Trusts the existing files, because the torrent was just created from them. Files changed since then stay doubtful.
-   * @param states of the files, recorded before they were hashed
-   * @param areCopies true if this peer created the files, from an upload
-   */
-  async adopt(sha1: string, pieceCount: number, states: StateList, areCopies: boolean): Promise<Found> {
-    const adopted = await this.#writing.call('adopt', sha1, this.#reading.sealedAs(sha1, states), areCopies);
-    return bitfieldsOf(adopted, pieceCount);
   }
 
   /** Marks all chunks as doubtful. The caller must stop sending them as soon as this resolves, and then check each one. */
@@ -452,8 +441,8 @@ export class Storage {
     const stage: Stage = new Stage({
       ...{ place, retire, thread: this.#staging, writing: this.#writing, staged: this.#staged },
       mounts: await this.#staging.call('lock', place),
-      takeOver: async (wanted, pieceCount, { notCopied }) => {
-        const { have } = await this.#open(wanted, pieceCount);
+      takeOver: async (wanted, pieceCount, { notCopied, carried }) => {
+        const { have } = await this.#open({ ...wanted, carried }, pieceCount);
         for (const listener of this.#listeners) listener.applied?.(wanted.sha1, notCopied);
         return have;
       },

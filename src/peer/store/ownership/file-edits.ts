@@ -52,12 +52,12 @@ export class FileEdits {
     return this.#edited.has(place) && (this.#spoiled.has(place) || this.#store.own.hasForeignData(place));
   }
 
-  /** Compares the recorded states, which must be the current ones, with those that the last run saved. */
-  compare({ isClean, stamps }: KnownFiles): DoubtedChunks {
+  /** Compares the recorded states of files, which must be the current ones, with those that the last run saved. */
+  compare(indexes: readonly number[], { isClean, stamps }: KnownFiles): DoubtedChunks {
     const { info, rows, own, verified } = this.#store;
     const [torn, changed] = [new Bitfield(info.pieceCount), new Bitfield(info.pieceCount)];
     const [absent, strange] = [new Bitfield(info.pieceCount), new Bitfield(info.pieceCount)];
-    for (const place of verified.places) {
+    for (const place of indexes) {
       const { length } = info.files[place];
       const state = verified.stateOf(place);
       const pieces = piecesOf(info, place);

@@ -41,8 +41,7 @@ export class OwnFiles {
   readonly #names: PartNames;
   readonly #evidence: FileEvidence;
   readonly #isEdited: (place: number) => boolean;
-  /** By file index. */
-  readonly #made = new LazyMap<number, MadeRecord>();
+  #records: LazyMap<number, MadeRecord> | undefined;
   /** Indexes of files with a number as identity that changed after their chunks were hashed, so that these prove nothing. */
   readonly #stale = new LazySet<number>();
   /** True once a file was found to have a time of birth. */
@@ -74,7 +73,15 @@ export class OwnFiles {
     this.#isEdited = isEdited;
     this.isShared = database.saved(this.#sha1)?.isShared ?? false;
     this.#mayCreate = !this.isShared;
-    for (const [place, text] of database.madeFiles(this.#sha1)) this.#made.set(place, parseRecord(text));
+  }
+
+  /** By file index. They are read at their first use, which most versions of a followed folder never have. */
+  get #made(): LazyMap<number, MadeRecord> {
+    if (this.#records) return this.#records;
+    const texts = this.#database.madeFiles(this.#sha1);
+    this.#records = new LazyMap();
+    for (const [index, text] of texts) this.#records.set(index, parseRecord(text));
+    return this.#records;
   }
 
   /** False for a shared content. If its files are missing, their disk may not be mounted. */

@@ -20,7 +20,7 @@ export function listStates(count: number, stateOf: (place: number) => FileState 
   const entries: string[] = [];
   for (let place = 0, end = 0; place < count; place++) {
     const state = stateOf(place);
-    const entry = state ? `${state.bytes} ${state.inode} ${state.changed}` : state === undefined ? MISSING : '';
+    const entry = entryOf(state);
     end += entry.length;
     ends[place] = end;
     if (entries.push(entry) === JOINED_TOGETHER) parts.push(entries.splice(0).join(''));
@@ -29,12 +29,46 @@ export function listStates(count: number, stateOf: (place: number) => FileState 
 }
 
 /** Returns what `stateOf` has returned for a file. */
-export function stateIn({ text, ends }: StateList, place: number): FileState | undefined | null {
-  const entry = place < ends.length ? text.slice(place === 0 ? 0 : ends[place - 1], ends[place]) : '';
+export function stateIn(list: StateList, index: number): FileState | undefined | null {
+  const entry = entryIn(list, index);
   if (entry === '') return null;
   if (entry === MISSING) return undefined;
   const inodeAt = entry.indexOf(' ') + 1;
   const changedAt = entry.indexOf(' ', inodeAt) + 1;
   const bytes = Number(entry.slice(0, inodeAt - 1));
   return { bytes, changed: entry.slice(changedAt), inode: entry.slice(inodeAt, changedAt - 1) };
+}
+
+/** Returns the existing files of the list. */
+export function* statesIn(list: StateList): Generator<[index: number, state: FileState]> {
+  for (let index = 0; index < list.ends.length; index++) {
+    const state = stateIn(list, index);
+    if (state) yield [index, state];
+  }
+}
+
+/** Returns a list with only some of the files. */
+export function filterStates(list: StateList, isKept: (index: number) => boolean): StateList {
+  const ends = new Uint32Array(list.ends.length);
+  const parts: string[] = [];
+  let [keptFrom, dropped] = [0, 0];
+  for (let index = 0, start = 0; index < ends.length; start = list.ends[index++]) {
+    const end = list.ends[index];
+    if (end > start && !isKept(index)) {
+      parts.push(list.text.slice(keptFrom, start));
+      keptFrom = end;
+      dropped += end - start;
+    }
+    ends[index] = end - dropped;
+  }
+  return { text: parts.join('') + list.text.slice(keptFrom), ends };
+}
+
+/** Returns the text of a file in the list; '' if it is not in there. Equal states have equal texts. */
+export function entryIn({ text, ends }: StateList, index: number): string {
+  return index < ends.length ? text.slice(index === 0 ? 0 : ends[index - 1], ends[index]) : '';
+}
+
+export function entryOf(state: FileState | undefined | null): string {
+  return state ? `${state.bytes} ${state.inode} ${state.changed}` : state === undefined ? MISSING : '';
 }

@@ -4,7 +4,7 @@ import { type FileLayer, type FileState, isSameState } from '../../disk/file-lay
 import type { FileStamp } from '../database.ts';
 import type { PartNames } from '../part-names.ts';
 import type { FileStates } from './sealed-files.ts';
-import { listStates, type StateList } from './state-list.ts';
+import { entryIn, entryOf, filterStates, listStates, type StateList, stateIn } from './state-list.ts';
 
 /** Precedes the time of an edited file in the database. */
 export const EDITED = 'edited ';
@@ -18,6 +18,8 @@ export class VerifiedFiles {
   readonly places: readonly number[];
   readonly #names: PartNames;
   readonly #layer: Pick<FileLayer, 'stat'>;
+  /** See `ChunkStoreOptions`. */
+  readonly #carried: StateList | undefined;
   /** By file index; undefined if there was no file, and null before the first look. */
   readonly #states: (FileState | undefined | null)[];
   /** Indexes of files whose state is not in the database yet. */
@@ -27,7 +29,8 @@ export class VerifiedFiles {
   /** Indexes of files that another program changed, until the store has decided whether they belong to the user now. */
   readonly #edited = new LazySet<number>();
 
-  constructor(all: readonly ContentFile[], layer: Pick<FileLayer, 'stat'>, names: PartNames) {
+  constructor(all: readonly ContentFile[], layer: Pick<FileLayer, 'stat'>, names: PartNames, carried?: StateList) {
+    this.#carried = carried;
     this.#names = names;
     this.#states = all.map(() => null);
     this.#layer = layer;
@@ -36,7 +39,27 @@ export class VerifiedFiles {
 
   /** Returns the latest recorded state. */
   stateOf(place: number): FileState | undefined {
-    return this.#states[place] ?? undefined;
+    return this.#recorded(place) ?? undefined;
+  }
+
+  /** Returns whether a file came with its state, and was not looked at when the content was opened. */
+  isCarried(index: number): boolean {
+    return this.#carried !== undefined && entryIn(this.#carried, index) !== '';
+  }
+
+  /** Returns those of these states that are the recorded ones. */
+  confirm(states: StateList): StateList {
+    return filterStates(states, (index) => {
+      const state = this.#states[index];
+      return (
+        entryIn(states, index) === (state === null && this.#carried ? entryIn(this.#carried, index) : entryOf(state))
+      );
+    });
+  }
+
+  #recorded(index: number): FileState | undefined | null {
+    const state = this.#states[index];
+    return state === null && this.#carried ? stateIn(this.#carried, index) : state;
   }
 
   /** Returns the states that were recorded since the last call, and those of the files at `places`. */
@@ -48,8 +71,9 @@ export class VerifiedFiles {
     return states;
   }
 
-  /** Does the same as `takeNew`, for when most files have a new state. */
+  /** Returns the states of most files after the content was opened. `takeNew` has the others. */
   takeList(): StateList {
+    if (this.#carried) return this.#carried;
     const list = listStates(this.#states.length, (place) => (this.#untold.has(place) ? this.stateOf(place) : null));
     this.#untold.clear();
     return list;
@@ -69,7 +93,7 @@ export class VerifiedFiles {
   }
 
   #set(place: number, state: FileState | undefined): void {
-    if (this.#states[place] !== null && isSameState(this.stateOf(place), state)) return;
+    if (this.#recorded(place) !== null && isSameState(this.stateOf(place), state)) return;
     this.#states[place] = state;
     this.#untold.add(place);
     this.#unsaved.add(place);

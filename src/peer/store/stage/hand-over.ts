@@ -9,6 +9,7 @@ import type { KeptFile } from '../../disk/work-folders/kept-files.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
 import { filledAs, formatRecord } from '../ownership/made-record.ts';
 import type { FolderOwner } from '../ownership/owner.ts';
+import { listStates, type StateList } from '../ownership/state-list.ts';
 import { LiveFiles } from './live-files.ts';
 import { LocalVersion } from './local-version.ts';
 import type { NewRecord, VersionRecord } from './records.ts';
@@ -19,6 +20,8 @@ export interface HandOver {
   /** The sha1 of the version that it has replaced. */
   readonly from: string;
   readonly record: NewRecord;
+  /** See `ChunkStoreOptions`. It has only files that are as published, in the states of `record.stamps`. */
+  readonly carried: StateList | undefined;
   readonly kept: readonly KeptFile[];
   /** The visible folder that has the retired files, if there is one. */
   readonly replaced: { readonly folder: string; readonly files: number } | undefined;
@@ -56,8 +59,14 @@ export function handOverOf(place: Place, { journal, folder, kept, refused }: Swi
   const top = live.seen(place.savedAs);
   const { sha1, metainfo, renamed, manifestBytes: manifest } = next;
   const { files, pieceCount, pieceLength } = next.info;
+  const have = Bitfield.fromWire(bytesOf(stored.have)!, pieceCount);
+  const isWhole = (index: number) => seen[index]?.bytes === files[index].length && files[index].length > 0;
   return {
     from,
+    carried:
+      verified && have.isFull && partial.size === 0
+        ? listStates(files.length, (index) => (isWhole(index) ? seen[index] : null))
+        : undefined,
     kept,
     replaced:
       keptIn === undefined ? undefined : { folder: join(place.folder, keptIn), files: retiredBy(change).length },
@@ -67,7 +76,7 @@ export function handOverOf(place: Place, { journal, folder, kept, refused }: Swi
       ...{ sha1, metainfo, renamed, manifest, unwanted: next.unwanted.bytes },
       manifestHash: manifest && manifestHash(manifest),
       version: bytesOf(stored.version),
-      chunks: [...Bitfield.fromWire(bytesOf(stored.have)!, pieceCount)].map((piece) => piece * pieceLength),
+      chunks: [...have].map((piece) => piece * pieceLength),
       lengths: Float64Array.from(files, ({ length }) => length),
       stamps: seen.map((each) => (each?.bytes ? each.changed : undefined)),
       made: seen.map((each, at) => (foreign.has(at) ? undefined : each?.identity)),

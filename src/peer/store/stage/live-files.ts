@@ -10,6 +10,7 @@ export interface Seen {
   readonly mtimeUs: number;
   /** `FileState.changed`: no program can write to a file and keep it. */
   readonly changed: string;
+  readonly inode: string;
   readonly identity: string;
   readonly mark: string;
   /** The number of its names. */
@@ -95,9 +96,9 @@ export function readAll(fd: number, offset: number, into: Uint8Array): boolean {
 }
 
 function seenOf(path: string, stats: BigIntStats): Seen {
-  const { bytes, changed } = stateOf(stats);
+  const { bytes, changed, inode } = stateOf(stats);
   const { mode, mtimeUs } = attributesOf(stats);
   const kind = stats.isFile() ? 'file' : stats.isDirectory() ? 'folder' : 'other';
   const { identity, links } = identityOf(stats);
-  return { kind, bytes, mode, mtimeUs, changed, identity, links, mark: markOf(path, stats) };
+  return { kind, bytes, mode, mtimeUs, changed, inode, identity, links, mark: markOf(path, stats) };
 }

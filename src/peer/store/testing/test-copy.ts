@@ -5,12 +5,16 @@ import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { type TestEntry, type TestTree, testManifest } from '../../base/manifest/testing/test-manifest.ts';
 import type { NotCopied } from '../../disk/tree/tree.ts';
+import { listStates } from '../ownership/state-list.ts';
 import { hashOfPiece } from '../piece-hash.ts';
 import { Storage } from '../storage.ts';
 import type { ContentToOpen, OpenContent } from '../threads/storage-messages.ts';
 import { partPath } from './part-path.ts';
 
 export const PIECE = 64 * 1024;
+
+/** With `isShared`, the files are the user's, and all of them are hashed. */
+type OpenOptions = Partial<ContentToOpen> & { readonly isShared?: boolean };
 
 /** A download into a real folder through `Storage` and its threads, without a network. */
 export class TestCopy {
@@ -55,10 +59,14 @@ export class TestCopy {
   }
 
   /** Opens the content, after a clean stop if it is open, and hashes its doubtful pieces. */
-  async open(options: Partial<ContentToOpen> = {}): Promise<OpenContent> {
+  async open({ isShared, ...options }: OpenOptions = {}): Promise<OpenContent> {
     const { sha1, folder, storage, tree } = this;
     await this.close();
-    const opened = await storage.open({ sha1, folder, metainfo: tree.metainfo, ...options }, tree.info.pieceCount);
+    const hashed = isShared ? { states: listStates(0, () => null) } : undefined;
+    const opened = await storage.open(
+      { sha1, folder, metainfo: tree.metainfo, hashed, ...options },
+      tree.info.pieceCount,
+    );
     this.#isOpen = true;
     for (const piece of opened.doubtful) if (await storage.check(sha1, piece)) opened.have.add(piece);
     return opened;
@@ -70,7 +78,7 @@ export class TestCopy {
   }
 
   /** Opens the content, and checks that it can be downloaded. */
-  async begin(options: Partial<ContentToOpen> = {}, overwrite = false): Promise<OpenContent> {
+  async begin(options: OpenOptions = {}, overwrite = false): Promise<OpenContent> {
     const opened = await this.open(options);
     await this.storage.claim(this.sha1, overwrite, false);
     return opened;

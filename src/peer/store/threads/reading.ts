@@ -5,7 +5,7 @@ import { type LogSettings, SILENT } from '../../../runtime/logger.ts';
 import { ThreadCalls } from '../../../runtime/thread-calls.ts';
 import { workerUrl } from '../../../runtime/worker-url.ts';
 import type { FileRange } from '../../base/transport/peer-transport.ts';
-import { type FileState, isSameState } from '../../disk/file-layer.ts';
+import type { FileState } from '../../disk/file-layer.ts';
 import { CachedFiles, MAX_CACHED_FILES } from '../cached-files.ts';
 import { infoSavedAs } from '../known-info.ts';
 import { readMetainfo } from '../local-metainfo.ts';
@@ -127,15 +127,6 @@ export class Reading {
     };
     count(1);
     return () => count(-1);
-  }
-
-  /** Returns for each file 1 if it is sealed in the given state. */
-  sealedAs(sha1: string, states: StateList): Uint8Array {
-    const readable = this.#contents.get(sha1);
-    return Uint8Array.from(states.ends, (_, place) => {
-      const state = stateIn(states, place);
-      return Number(!!readable && !!state && isSameState(state, stateOf(readable, place) ?? undefined));
-    });
   }
 
   /** Returns the states in which its files may be read, except for files that are being written. */

@@ -42,8 +42,6 @@ export interface WritingCalls {
   claim(sha1: string, overwrite: boolean, keepsEdits: boolean): ClaimedFiles & { readonly news: FileNews };
   /** Records which files the user does not want, as a bit field of file indexes. */
   choose(sha1: string, unwanted: Uint8Array): void;
-  /** See `ChunkStore.adopt`. */
-  adopt(sha1: string, unchanged: Uint8Array, areCopies: boolean): FoundChunks;
   finish(sha1: string, looksForChanges: boolean): FinishedContent;
   /** Takes note that changed files were hashed again and are correct in these states. */
   verified(sha1: string, states: FileStates): void;
@@ -118,8 +116,10 @@ export type Purpose = 'share' | 'get' | 'resume';
 export interface ContentToOpen extends Omit<Content, 'savedAs' | 'renamed'> {
   /** The user's name for its file or folder. Default: its former name or, for a new content, the torrent's. */
   readonly saveAs?: string | undefined;
-  /** True if the user shares it from their own files. */
-  readonly isShared?: boolean | undefined;
+  /** Defined if the user shares it, and its torrent was just made from their files. See `ChunkStore.adopt`. */
+  readonly hashed?: { readonly states: StateList; readonly areCopies?: boolean | undefined } | undefined;
+  /** For a version whose rows were just installed. See `ChunkStoreOptions`. */
+  readonly carried?: StateList | undefined;
   /** True if the user has asked for it now. Only then are files created for a content that was shared before. */
   readonly isRequested?: boolean | undefined;
   /** See `ChunkStoreOptions`. */

@@ -22,13 +22,13 @@ import { earlierBlob } from '../earlier-blob.ts';
 import { earlierVersions, storedVersion } from '../earlier-version.ts';
 import { infoSavedAs, knownInfo } from '../known-info.ts';
 import { noteFormerFiles } from '../ownership/former-files.ts';
+import { statesIn } from '../ownership/state-list.ts';
 import { placeDownload, placedAs, placedAsBefore } from '../place-content.ts';
 import { installRecord, isUnfinished, liveRecord, recordAt } from '../stage/records.ts';
 import { inOrderOfContent } from './content-turns.ts';
 import {
   type ContentToOpen,
   type FinishedContent,
-  type FoundChunks,
   notOpen,
   type OpenedContent,
   type WritingCalls,
@@ -65,22 +65,17 @@ const { dataFolder, logging } = workerData as WritingThreadOptions;
 const logger = new Logger(logging, 'writing');
 const database = PeerDatabase.open(join(dataFolder, PEER_FILE));
 const open = new Map<string, OpenContent>();
-/** The number of open contents in each place. */
-const places = new Map<string, number>();
+/** The stores of the open contents in each place, the oldest first. */
+const places = new Map<string, readonly ChunkStore[]>();
 
 /** Returns the same text for all names that some file system takes for the same. */
 function placeOf(folder: string, name: string): string {
   return `${folder}/${foldCase(name)}`;
 }
 
-function countPlace(place: string, step: 1 | -1): void {
-  const count = (places.get(place) ?? 0) + step;
-  if (count > 0) places.set(place, count);
-  else places.delete(place);
-}
-
 function openContent(wanted: ContentToOpen): OpenedContent {
-  const { sha1, folder, metainfo, saveAs, isShared = false, isRequested = false, isSequential, manifest } = wanted;
+  const { sha1, folder, metainfo, saveAs, hashed, isRequested = false, isSequential, manifest } = wanted;
+  const isShared = hashed !== undefined;
   const torrent = knownInfo({ sha1, metainfo });
   const saved = database.saved(sha1);
   const isOfFirstRelease = !saved && database.hasContent(sha1);
@@ -117,7 +112,16 @@ function openContent(wanted: ContentToOpen): OpenedContent {
   const requireDisks = diskGuard(mounts ?? [], join(folder, name));
   if (manifest) database.withoutSyncs(() => atOnce(saveManifest(sha1, info, manifest)));
   const purpose = isShared ? 'share' : isRequested ? 'get' : 'resume';
-  const store = ChunkStore.open({ database, files, info, purpose, isSequential });
+  const place = placeOf(folder, name);
+  const others = places.get(place) ?? [];
+  const carried = hashed && !former ? others.at(-1)?.carry(hashed.states) : wanted.carried;
+  if (hashed && carried) database.withoutSyncs(() => database.change(sha1, { files: statesIn(carried) }));
+  const store = ChunkStore.open({ database, files, info, purpose, isSequential, carried });
+  try {
+    if (hashed) store.adopt(hashed.states, hashed.areCopies);
+  } finally {
+    files.close();
+  }
   const applied =
     isOfUser || isAtomic ? undefined : new AppliedManifest({ database, store, info, folder: files.folder });
   const notCopied = isOfUser ? undefined : database.notCopied(sha1);
@@ -125,8 +129,7 @@ function openContent(wanted: ContentToOpen): OpenedContent {
   const earlier = store.have.isFull
     ? []
     : earlierVersions({ info: torrent, sha1, savedAs: name, wanted: firstChoice, folder, database });
-  const place = placeOf(folder, name);
-  countPlace(place, 1);
+  places.set(place, [...others, store]);
   open.set(sha1, {
     store,
     info,
@@ -159,8 +162,9 @@ function openContent(wanted: ContentToOpen): OpenedContent {
     states: store.takeStates(),
     news: store.takeNews(),
     parts: store.names.shared,
-    ...bitfieldsOf(store),
-    ...(applied?.isDone === false && { isSettled: false }),
+    have: have.bytes.slice(),
+    doubtful: doubtful.bytes.slice(),
+    isSettled: store.isSettled && applied?.isDone !== false,
   };
 }
 
@@ -177,10 +181,6 @@ function* saveManifest(sha1: string, info: TorrentInfo, bytes: Uint8Array, appli
 /** @param bytes a new copy from the database */
 function moved(bytes: Uint8Array | undefined): Uint8Array | undefined {
   return moving(bytes, bytes);
-}
-
-function bitfieldsOf({ have, doubtful, isSettled }: ChunkStore): FoundChunks {
-  return { have: have.bytes.slice(), doubtful: doubtful.bytes.slice(), isSettled };
 }
 
 /** Schedules the end of the open group. */
@@ -211,7 +211,9 @@ function closeContent(sha1: string, last = (store: ChunkStore) => store.close())
   const content = contentOf(sha1);
   clearTimeout(content.groupTimer);
   open.delete(sha1);
-  countPlace(content.place, -1);
+  const others = places.get(content.place)!.filter((store) => store !== content.store);
+  if (others.length > 0) places.set(content.place, others);
+  else places.delete(content.place);
   try {
     last(content.store);
   } finally {
@@ -243,23 +245,13 @@ function change<Result>(sha1: string, act: (store: ChunkStore) => Result): Resul
   }
 }
 
-/** Makes a change after which the content may stay idle, and so leaves no file open. */
-function changeOnce<Result>(sha1: string, act: (store: ChunkStore) => Result): Result {
-  const content = contentOf(sha1);
-  try {
-    return change(sha1, act);
-  } finally {
-    if (content.store.groupBytes === 0) content.files.close();
-  }
-}
-
 /** `change` for one that needs the manifest, which an idle content has freed. */
 function withManifest<Result>(sha1: string, act: (store: ChunkStore) => Result): Result | Promise<Result> {
   const { applied } = contentOf(sha1);
   return applied?.isLoaded === false ? inTurns(applied.load()).then(() => change(sha1, act)) : change(sha1, act);
 }
 
-/** `changeOnce` for a change that may take long because of a large manifest. Other contents are served meanwhile. */
+/** `change` for one that may take long because of a large manifest. Other contents are served meanwhile. It leaves no file open. */
 async function changeInTurns<Result>(sha1: string, steps: (content: OpenContent) => Steps<Result>): Promise<Result> {
   const content = contentOf(sha1);
   try {
@@ -347,11 +339,6 @@ const answers: Answers<WritingCalls> = {
     change(sha1, (store) => {
       if (Buffer.compare(unwanted, store.unwanted.bytes) !== 0) contentOf(sha1).applied?.reopen();
       store.choose(Bitfield.fromWire(unwanted, store.unwanted.size));
-    }),
-  adopt: (sha1, unchanged, areCopies) =>
-    changeOnce(sha1, (store) => {
-      store.adopt(unchanged, areCopies);
-      return bitfieldsOf(store);
     }),
   finish: (sha1, looksForChanges) => changeInTurns(sha1, (content) => finish(content, looksForChanges)),
   news: (sha1) => contentOf(sha1).store.takeNews(),

@@ -1,0 +1,49 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { formatInfoHash } from '../../bittorrent/info-hash.ts';
+import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { makeTorrent } from './create-torrent/make-torrent.ts';
+import { readMetainfo } from './local-metainfo.ts';
+import { Storage } from './storage.ts';
+
+const PIECE = 16_384;
+
+/** Shares the files a, b and c of one piece each, and saves `a` anew. `meanwhile` is saved between the hashing and the opening. */
+async function secondVersion(t: TestContext, meanwhile: string) {
+  const [storage, top] = [new Storage(temporaryFolder()), join(temporaryFolder(), 'top')];
+  t.after(() => storage.close());
+  storage.listen({ has: () => true });
+  const save = (name: string) => writeFileSync(join(top, name), randomBytes(PIECE));
+  const share = async (beforeOpening = () => {}) => {
+    const { metainfo, folder, states } = await makeTorrent(top, { pieceLength: PIECE });
+    const content = { sha1: formatInfoHash(readMetainfo(metainfo).info.infoHash), folder, metainfo };
+    beforeOpening();
+    return { content, ...(await storage.open({ ...content, hashed: { states } }, 3)) };
+  };
+  mkdirSync(top);
+  for (const name of ['a', 'b', 'c']) save(name);
+  await share();
+  save('a');
+  return { storage, ...(await share(() => save(meanwhile))) };
+}
+
+describe('The next version of a shared folder', () => {
+  it('looks at the files that were hashed for it', async (t) => {
+    const { have, doubtful } = await secondVersion(t, 'a');
+    assert.deepEqual([[...have], [...doubtful]], [[1, 2], [0]]);
+  });
+
+  it('does not look at the others, and still sends no edit of them, not even after a restart', async (t) => {
+    const { storage, content, have } = await secondVersion(t, 'b');
+    assert.ok(have.isFull);
+    const into = new Uint8Array(new SharedArrayBuffer(PIECE));
+    await storage.read(content.sha1, 2 * PIECE, into);
+    assert.equal(storage.readCached(content.sha1, PIECE, into), false);
+    await assert.rejects(storage.read(content.sha1, PIECE, into), { code: 'CHANGED' });
+    await storage.closeContent(content.sha1);
+    assert.deepEqual([...(await storage.open(content, 3)).doubtful], [1]);
+  });
+});

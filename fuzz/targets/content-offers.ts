@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { decodeMessage, encodeMessage, MAX_TEXT_BYTES } from '../../src/peer/sending/offer-messages.ts';
+import { MAX_TEXT_BYTES } from '../../src/peer/sending/message-fields.ts';
+import { decodeMessage, encodeMessage } from '../../src/peer/sending/offer-messages.ts';
 import { anyList, anyNumber, anyText, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
@@ -38,8 +39,8 @@ export const contentOffers: Target = {
     }
     const state = random.pick(['asked', 'done', 'paused'] as const);
     const progress = { state, bytesDone: anyNumber(random), bytesPerSecond: 0, reason: random.pick([undefined, name]) };
-    const replaced = { folder: name, files: anyNumber(random) };
-    const newer = random.chance(0.5) && { instance: run, port: 1, alsoCalled: texts(), replaced };
+    const replaced = { replacedIn: name, replacedFiles: anyNumber(random) };
+    const newer = random.chance(0.5) && { instance: run, port: 1, alsoCalled: texts(), ...replaced };
     return encodeMessage({
       kind: 'report',
       infoHash,

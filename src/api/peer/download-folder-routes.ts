@@ -1,6 +1,5 @@
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import type { AllowedFolders } from '../../peer/control/service/allowed-folders.ts';
-import { listDownloadFolder } from '../../peer/control/service/download-folder.ts';
 import { ErrorSchema } from '../schemas.ts';
 import { DownloadFolderQuerySchema, DownloadFolderSchema } from './file-schemas.ts';
 
@@ -16,7 +15,7 @@ export function downloadFolderRoutes(allowed: AllowedFolders): FastifyPluginAsyn
         querystring: DownloadFolderQuerySchema,
         response: { 200: DownloadFolderSchema, 400: ErrorSchema, 403: ErrorSchema },
       },
-      handler: async ({ query: { path } }) => await listDownloadFolder(allowed, path),
+      handler: async ({ query: { path } }) => await allowed.list(path),
     });
   };
 }

@@ -40,7 +40,8 @@ test('a machine that receives nothing is noticed, also with the Map of Node 24',
   const common = { lan: { group: testNetwork().group, interfaces: [HOST] }, key: generateMemberKey() };
   const received = await ReceivedOffers.open({
     ...common,
-    peer: { port: 2, content: () => undefined, get: () => new Promise(() => {}) },
+    peer: { port: 2, content: () => undefined },
+    get: () => new Promise(() => {}),
     machine: { name: 'pc-7', labels: [], folder: 'data' },
     downloads: temporaryFolder(),
   });

@@ -6,8 +6,9 @@ import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { deriveKey } from '../../cluster/transport/member-key.ts';
 import { type ListedMachine, MachineRoll } from './machine-roll.ts';
 import { type FoundMachine, MachineSearch, type MachineSearchOptions } from './machine-search.ts';
-import { ENTRY_BYTES, MAX_TARGETS_BYTES, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
-import type { PrivateCarrier } from './private-way.ts';
+import { ENTRY_BYTES } from './message-fields.ts';
+import { MAX_TARGETS_BYTES, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
+import type { PrivateSender } from './private/private-sender.ts';
 import { Recipients } from './recipients.ts';
 import { SeenMachines } from './seen-machines.ts';
 import { isAddress, sentAs } from './targets.ts';
@@ -43,7 +44,7 @@ interface Offered {
   readonly to: readonly string[];
   readonly run: Uint8Array;
   readonly recipients: Recipients;
-  readonly carrier: PrivateCarrier | undefined;
+  readonly carrier: PrivateSender | undefined;
   /** Since when each machine has received nothing, by id. */
   readonly stalledAtMs: Map<string, number>;
 }
@@ -104,7 +105,7 @@ export class ContentOffers {
    * @param to names of machines, labels, addresses, or `all`
    * @param carrier for a private content
    */
-  offer(content: OfferedContent, to: readonly string[], carrier?: PrivateCarrier): Recipients {
+  offer(content: OfferedContent, to: readonly string[], carrier?: PrivateSender): Recipients {
     const sha1 = formatInfoHash(content.infoHash);
     if (this.#offered.get(sha1)?.carrier !== carrier) this.withdraw(sha1);
     const recipients = new Recipients(to, { ids: this.#roll.ids, known: () => this.#roll.known });

@@ -6,7 +6,6 @@ import { waitFor } from '../../../test/harness/wait-for.ts';
 import { generateMemberKey, type MemberKey } from '../../cluster/transport/member-key.ts';
 import { ContentOffers, type OfferedContent } from './content-offers.ts';
 import { PrivateSender } from './private/private-sender.ts';
-import type { PrivateCarrier } from './private-way.ts';
 import type { Recipient } from './recipients.ts';
 import { acceptNext, Machines } from './testing/machines.ts';
 
@@ -20,7 +19,7 @@ async function liar(t: TestContext, key: MemberKey | null) {
     writeFileSync(machines.path(name), randomBytes(1_000));
     return machines.path(name);
   };
-  const offer = (said: OfferedContent, carrier?: PrivateCarrier) => {
+  const offer = (said: OfferedContent, carrier?: PrivateSender) => {
     const recipients = offers.offer(said, ['teacher'], carrier);
     return (state: Recipient['state']) =>
       waitFor(state, () => recipients.at(performance.now()).find((each) => each.state === state));

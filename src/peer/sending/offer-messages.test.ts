@@ -5,15 +5,9 @@ import fc from 'fast-check';
 import { encode } from '../../bittorrent/bencode.ts';
 import { MAX_DATAGRAM_BYTES } from '../../cluster/transport/datagram-seal.ts';
 import { generateMemberKey } from '../../cluster/transport/member-key.ts';
+import { MAX_TEXT_BYTES } from './message-fields.ts';
 import { OfferSeal } from './offer-datagrams.ts';
-import {
-  decodeMessage,
-  encodeMessage,
-  MAX_TARGETS_BYTES,
-  MAX_TEXT_BYTES,
-  type Offer,
-  type Report,
-} from './offer-messages.ts';
+import { decodeMessage, encodeMessage, MAX_TARGETS_BYTES, type Offer, type Report } from './offer-messages.ts';
 
 const offer: Offer = {
   kind: 'offer',
@@ -24,7 +18,6 @@ const offer: Offer = {
   from: 'teacher',
   to: ['lab-a', 'pc-07'],
   run: Uint8Array.from(randomBytes(8)),
-  echo: undefined,
 };
 const report: Report = {
   kind: 'report',
@@ -41,7 +34,7 @@ const report: Report = {
 };
 
 test('offers and reports survive encoding', () => {
-  for (const message of [offer, { ...offer, echo: report.challenge }, report, { ...report, reason: undefined }]) {
+  for (const message of [offer, { ...offer, echo: report.challenge }, { ...offer, isInvitation: true }, report]) {
     assert.deepEqual(decodeMessage(encodeMessage(message)), message);
   }
 });

@@ -2,9 +2,10 @@
 
 import { stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { forEachAtOnce } from '../../runtime/for-each-at-once.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { Download } from '../swarm/download.ts';
-import type { Replaced, Report } from './offer-messages.ts';
+import type { Report } from './offer-messages.ts';
 
 export type Progress = Pick<Report, 'state' | 'bytesDone' | 'bytesPerSecond' | 'reason'>;
 
@@ -28,9 +29,9 @@ export function progressOf(content: PeerContent): Progress {
   return { state: content.state === 'paused' ? 'paused' : 'downloading', bytesDone, bytesPerSecond, reason };
 }
 
-export function replacedBy(content: PeerContent | undefined): Replaced | undefined {
+export function replacedBy(content: PeerContent | undefined): Pick<Report, 'replacedIn' | 'replacedFiles'> {
   const replaced = content?.update?.replaced;
-  return replaced && { folder: basename(replaced.folder), files: replaced.files };
+  return replaced ? { replacedIn: basename(replaced.folder), replacedFiles: replaced.files } : {};
 }
 
 /** `needs consent`: only a download can make it complete, and it was left as it is. */
@@ -84,14 +85,10 @@ function hashed(download: Download): Promise<void> {
 async function survey({ download, folder }: PeerContent) {
   const found: { missing?: string; longer?: string } = {};
   const files = download?.info.files.filter(({ kind }, place) => kind === 'file' && !download.unwanted.has(place));
-  const next = (files ?? []).values();
-  const look = async () => {
-    for (const { path, length } of next) {
-      const there = await stat(join(folder, ...path)).catch(() => undefined);
-      if (there === undefined) found.missing ??= path.join('/');
-      else if (there.size > length) found.longer ??= path.join('/');
-    }
-  };
-  await Promise.all(Array.from({ length: Math.min(FILES_AT_ONCE, files?.length ?? 0) }, look));
+  await forEachAtOnce(files ?? [], FILES_AT_ONCE, async ({ path, length }) => {
+    const there = await stat(join(folder, ...path)).catch(() => undefined);
+    if (there === undefined) found.missing ??= path.join('/');
+    else if (there.size > length) found.longer ??= path.join('/');
+  });
   return found;
 }

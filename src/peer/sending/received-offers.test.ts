@@ -29,7 +29,14 @@ async function offerFile(t: TestContext, key: MemberKey | null) {
   const [sender, receiver] = await Promise.all(['sender', 'receiver'].map(openPeer));
   const downloads = join(folder, 'downloads');
   const machine = { name: 'pc-07', labels: [], folder };
-  const offers = await ReceivedOffers.open({ peer: receiver, lan, key, machine, downloads });
+  const offers = await ReceivedOffers.open({
+    peer: receiver,
+    get: receiver.get.bind(receiver),
+    lan,
+    key,
+    machine,
+    downloads,
+  });
   t.after(() => offers.close());
 
   writeFileSync(join(folder, 'big.iso'), randomBytes(SIZE));

@@ -1,15 +1,14 @@
 import { randomBytes } from 'node:crypto';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
-import type { MemberKey } from '../../cluster/transport/member-key.ts';
 import { requireAsOffered } from '../content/offered-as.ts';
 import type { PeerContent } from '../content/peer-content.ts';
-import type { Meeting } from './meeting.ts';
-import type { LanSettings } from './offer-datagrams.ts';
 import { OfferError } from './offer-error.ts';
-import { type Machine, OfferListener } from './offer-listener.ts';
+import { OfferListener, type OfferListenerOptions } from './offer-listener.ts';
 import { type Offer, offeredAs, type Report, TOKEN_BYTES } from './offer-messages.ts';
-import type { PrivateWay } from './private-way.ts';
+import { PrivateReceiver } from './private/private-receiver.ts';
+import { SigningSenders } from './private/signing-senders.ts';
+import type { Visit } from './private/visit.ts';
 import { checkAgain, NOTHING, type Progress, progressOf, replacedBy } from './received-content.ts';
 import type { SendingPeer } from './sending-peer.ts';
 import { answersTo, isAddress } from './targets.ts';
@@ -27,20 +26,14 @@ const LEAST_REPORT_GAP_MS = 300;
 /** For this long after a direct offer, reports take the same path, which is known to pass the sender's firewall. */
 const DIRECT_MS = 2_500;
 
-export interface ReceivedOffersOptions {
-  readonly peer: Pick<SendingPeer, 'get' | 'content' | 'port'>;
-  readonly lan: LanSettings;
-  /** The key for sending. The peer accepts offers from others that have it without asking the user. */
-  readonly key: MemberKey | null;
-  readonly machine: Machine;
-  /** Where senders find this machine, besides the multicast group. */
-  readonly meetings?: readonly Meeting[] | undefined;
+export interface ReceivedOffersOptions extends Omit<OfferListenerOptions, 'port' | 'onOffer' | 'meetings'> {
+  readonly meetings?: OfferListenerOptions['meetings'] | undefined;
+  readonly peer: SendingPeer;
+  readonly get: SendingPeer['get'];
   /** Where to save accepted contents, an absolute path. */
   readonly downloads: string;
   /** Called when an offer begins to wait for the user. */
   readonly onOffer?: ((offer: UndecidedOffer) => void) | undefined;
-  /** Called for each repetition of an invitation that includes this machine. The offer itself then comes through `hear`. */
-  readonly onInvitation?: ((invitation: Offer, host: string, calledAs: string) => void) | undefined;
 }
 
 /** An offer that the user has not decided about. */
@@ -71,8 +64,9 @@ interface Received {
   /** The targets that include this machine. */
   readonly names: Set<string>;
   host: string;
-  way: PrivateWay | undefined;
-  /** Where to send the reports if there is no `way`. */
+  /** The channel of a private content, which carries its offers and reports. */
+  visit: Visit | undefined;
+  /** Where to send the reports if there is no `visit`. */
   replyTo: PeerEndpoint | undefined;
   decision: 'none' | 'accepted' | 'declined';
   /**
@@ -100,6 +94,7 @@ interface Received {
 export class ReceivedOffers {
   readonly #options: ReceivedOffersOptions;
   readonly #listener: OfferListener;
+  readonly #invitations: PrivateReceiver;
   readonly #offers = new Map<string, Received>();
 
   static async open(options: ReceivedOffersOptions): Promise<ReceivedOffers> {
@@ -110,9 +105,15 @@ export class ReceivedOffers {
 
   private constructor(options: ReceivedOffersOptions) {
     this.#options = options;
-    const { lan, key, machine, peer, meetings = [] } = options;
-    const onOffer = (offer: Offer, from: PeerEndpoint, isDirect: boolean) => this.#receive(offer, from, isDirect);
-    this.#listener = new OfferListener({ lan, key, machine, port: peer.port, meetings, onOffer });
+    const { machine, peer, meetings = [] } = options;
+    this.#listener = new OfferListener({
+      ...options,
+      meetings,
+      port: peer.port,
+      onOffer: (...offer) => this.#receive(...offer),
+    });
+    const signingSenders = new SigningSenders(machine.folder);
+    this.#invitations = new PrivateReceiver({ ...options, signingSenders, hear: (...offer) => this.#hear(...offer) });
   }
 
   /** The offers that wait for the user, oldest first. Of several that look the same, only the oldest is listed. */
@@ -147,19 +148,20 @@ export class ReceivedOffers {
     return meant.length > 0;
   }
 
-  /** Takes the offer of a private content, which came through an encrypted connection. */
-  hear(offer: Offer, host: string, way: PrivateWay): void {
-    const received = this.#find(offer, host, this.#namesIn(offer, true), way);
-    if (received === undefined) return;
-    received.way = way;
-    received.host = host;
-    this.#consider(received, true);
-    this.#report(received);
-  }
-
   /** Can be called twice. */
   close(): void {
     this.#listener.close();
+    this.#invitations.close();
+  }
+
+  /** Takes the offer of a private content, which came through an encrypted connection. */
+  #hear(offer: Offer, host: string, visit: Visit): void {
+    const received = this.#find(offer, host, this.#namesIn(offer, true), visit);
+    if (received === undefined) return;
+    received.visit = visit;
+    received.host = host;
+    this.#consider(received, true);
+    this.#report(received);
   }
 
   #receive(offer: Offer, from: PeerEndpoint, isDirect: boolean): void {
@@ -185,11 +187,9 @@ export class ReceivedOffers {
   }
 
   #invited(invitation: Offer, from: PeerEndpoint, names: readonly string[]): void {
-    const { onInvitation } = this.#options;
-    if (!onInvitation) return;
     const report = this.#reportOf(invitation, new Uint8Array(TOKEN_BYTES), names, { ...NOTHING, state: 'asked' });
     this.#listener.send(report, from);
-    onInvitation(invitation, from.host, names[0]);
+    this.#invitations.invited(invitation, from.host, names[0]);
   }
 
   /** Returns the targets that include this machine. A sender names an address only to the machine that has it. */
@@ -198,28 +198,28 @@ export class ReceivedOffers {
   }
 
   /** Returns the offered content, if the peer has it and the sender may know that. A sha1 alone reveals no private content. */
-  #contentOf({ sha1, way }: Received): PeerContent | undefined {
+  #contentOf({ sha1, visit }: Received): PeerContent | undefined {
     const content = this.#options.peer.content(sha1);
-    return (way ? way.isKnown : !content?.isPrivate) ? content : undefined;
+    return (visit ? visit.isKnown : !content?.isPrivate) ? content : undefined;
   }
 
   /** Returns whether accepting would reveal a private content, or announce one that is offered privately. */
   #isHidden(received: Received): boolean {
-    const { sha1, way } = received;
+    const { sha1, visit } = received;
     const content = this.#options.peer.content(sha1);
-    if (content) return content.isPrivate && !way?.isKnown;
-    return !way && this.#offers.values().some((each) => each.sha1 === sha1 && each.way?.isOver === false);
+    if (content) return content.isPrivate && !visit?.isKnown;
+    return !visit && this.#offers.values().some((each) => each.sha1 === sha1 && each.visit?.isOver === false);
   }
 
-  #find(offer: Offer, host: string, names: readonly string[], way: PrivateWay | undefined): Received | undefined {
+  #find(offer: Offer, host: string, names: readonly string[], visit: Visit | undefined): Received | undefined {
     if (names.length === 0) return undefined;
     const sha1 = formatInfoHash(offer.infoHash);
-    const key = `${sha1} ${Buffer.from(offer.run).toString('hex')} ${way ? `private ${way.code}` : ''}`;
+    const key = `${sha1} ${Buffer.from(offer.run).toString('hex')} ${visit ? `private ${visit.code}` : ''}`;
     let received = this.#offers.get(key);
     if (received === undefined) {
       if (!makeRoom(this.#offers, performance.now(), (gone) => gone.watched?.end?.())) return undefined;
       const [id, challenge] = [randomBytes(TOKEN_BYTES).toString('hex'), randomBytes(TOKEN_BYTES)];
-      received = { ...UNHEARD, id, sha1, offer, host, way, challenge, names: new Set() };
+      received = { ...UNHEARD, id, sha1, offer, host, visit, challenge, names: new Set() };
       this.#offers.set(key, received);
     }
     for (const name of names) if (received.names.size < MAX_NAMES) received.names.add(name);
@@ -237,7 +237,7 @@ export class ReceivedOffers {
       return;
     }
     const content = this.#contentOf(received);
-    if (received.question === 'compare' && !received.way?.awaitsConfirmation) received.decision = 'accepted';
+    if (received.question === 'compare' && !received.visit?.awaitsConfirmation) received.decision = 'accepted';
     else if (received.question !== undefined) {
       if (isNews) this.#ask(received, received.question);
     } else if (content === undefined || content.isPreview) this.#ask(received, 'get');
@@ -250,9 +250,9 @@ export class ReceivedOffers {
   }
 
   #waits(received: Received): boolean {
-    const { decision, question, heardAtMs, way } = received;
+    const { decision, question, heardAtMs, visit } = received;
     if (decision !== 'none' || question === undefined || performance.now() - heardAtMs >= EXPIRED_MS) return false;
-    return way ? !way.isOver : question === 'complete' || this.#contentOf(received) === undefined;
+    return visit ? !visit.isOver : question === 'complete' || this.#contentOf(received) === undefined;
   }
 
   /** Returns the offers that a decision is meant for: the one that the user has seen, and those that look the same. @throws {OfferError} */
@@ -273,13 +273,13 @@ export class ReceivedOffers {
     received.isBusy = true;
     const checked = await checkAgain(content, false).catch(({ message }: Error) => ({ failure: message }));
     received.isBusy = false;
-    const way = content.state === 'seeding' ? undefined : received.way;
-    if (checked === 'needs consent' || way?.isTrusted === false) this.#ask(received, 'complete');
-    else if (way?.awaitsConfirmation && checked === 'checked') this.#ask(received, 'compare');
+    const visit = content.state === 'seeding' ? undefined : received.visit;
+    if (checked === 'needs consent' || visit?.isTrusted === false) this.#ask(received, 'complete');
+    else if (visit?.awaitsConfirmation && checked === 'checked') this.#ask(received, 'compare');
     else {
       received.decision = 'accepted';
       received.failure = checked === 'checked' ? undefined : checked.failure;
-      if (!way && content.state !== 'seeding') content.addPeers([{ host: received.host, port: received.offer.port }]);
+      if (!visit && content.state !== 'seeding') content.addPeers([{ host: received.host, port: received.offer.port }]);
     }
     this.#report(received);
   }
@@ -287,7 +287,7 @@ export class ReceivedOffers {
   /** Resolves once the content is in the peer's list. One that was there already is checked afterwards. */
   async #take(received: Received, folder: string | undefined): Promise<PeerContent> {
     const { peer, downloads } = this.#options;
-    const { sha1, offer, host, way } = received;
+    const { sha1, offer, host, visit } = received;
     const end = (failure: string | undefined) => {
       received.failure = failure;
       received.isBusy = false;
@@ -302,7 +302,7 @@ export class ReceivedOffers {
     const wanted = { infoHash, name, size, offered: offeredAs(offer), trackers: [], peers: [sender] };
     const get = async () => {
       if (before?.download) requireAsOffered(wanted.offered, { name: before.name!, size: before.download.info.size });
-      return await (way ? way.get(offer, folder) : peer.get(wanted, { folder: folder ?? downloads }));
+      return await (visit ? visit.get(offer, folder) : this.#options.get(wanted, { folder: folder ?? downloads }));
     };
     const content = await get().catch((error: Error) => {
       end(error.message);
@@ -313,7 +313,7 @@ export class ReceivedOffers {
       checkAgain(content, true).then(
         (checked) => {
           // A content that was complete may have dropped the sender meanwhile.
-          if (!way && content.state !== 'seeding') content.addPeers([{ ...sender, isNamed: true }]);
+          if (!visit && content.state !== 'seeding') content.addPeers([{ ...sender, isNamed: true }]);
           end(typeof checked === 'string' ? undefined : checked.failure);
         },
         (error: Error) => end(error.message),
@@ -331,7 +331,7 @@ export class ReceivedOffers {
   }
 
   #report(received: Received): void {
-    const { offer, challenge, names, way, replyTo, watched } = received;
+    const { offer, challenge, names, visit, replyTo, watched } = received;
     const content = this.#contentOf(received);
     // Changes are reported immediately. The next offer may take a second.
     if (watched?.content !== content) {
@@ -342,12 +342,12 @@ export class ReceivedOffers {
       received.watched = { content, end };
     }
     // The user has fetched it in another way, for example after a look at its files.
-    if (received.decision === 'none' && received.question === 'get' && !way && content?.isPreview === false) {
+    if (received.decision === 'none' && received.question === 'get' && !visit && content?.isPreview === false) {
       received.decision = 'accepted';
     }
     const report = this.#reportOf(offer, challenge, [...names], progressFor(received, content));
     received.hasUpdated ||= content?.update?.state === 'updating';
-    if (way) way.report({ ...report, replaced: received.hasUpdated ? replacedBy(content) : undefined });
+    if (visit) visit.report({ ...report, ...(received.hasUpdated && replacedBy(content)) });
     else if (replyTo) this.#listener.send(report, replyTo);
   }
 
@@ -401,11 +401,15 @@ function progressFor({ decision, isBusy, failure }: Received, content: PeerConte
 }
 
 function looksSame(one: Received, other: Received): boolean {
-  const looks = ({ sha1, offer, way }: Received) => [sha1, offer.name, offer.size, way?.code];
+  const looks = ({ sha1, offer, visit }: Received) => [sha1, offer.name, offer.size, visit?.code];
   return looks(one).every((value, i) => value === looks(other)[i]);
 }
 
-function shown({ id, sha1, offer: { name, size, from, isMirror }, host, way }: Received): UndecidedOffer {
-  const sent = way && { isPrivate: true as const, ...(way.code && { code: way.code }), ...(isMirror && { isMirror }) };
+function shown({ id, sha1, offer: { name, size, from, isMirror }, host, visit }: Received): UndecidedOffer {
+  const sent = visit && {
+    isPrivate: true as const,
+    ...(visit.code && { code: visit.code }),
+    ...(isMirror && { isMirror }),
+  };
   return { id, sha1, name, size, from, host, ...sent };
 }

@@ -1,5 +1,5 @@
 import { MachineIds } from '../discovery/machine-ids.ts';
-import { ALL_MACHINES, type Replaced, type Report, type ReportState } from './offer-messages.ts';
+import { ALL_MACHINES, type Report, type ReportState } from './offer-messages.ts';
 import { answersTo, isAddress, isSameAddress, type Named, sentAs } from './targets.ts';
 
 /** A machine that was offered a content. */
@@ -18,7 +18,7 @@ export interface Recipient {
   readonly reason: string | undefined;
   /** For both users to compare, if the content is private and there is no key. */
   readonly code?: string;
-  readonly replaced?: Replaced;
+  readonly replaced?: { readonly folder: string; readonly files: number };
 }
 
 /** A machine that is known from elsewhere than its reports. */
@@ -77,7 +77,8 @@ export class Recipients {
     if (id === undefined || (!before && this.#answered.size >= MAX_RECIPIENTS)) return undefined;
     const isUnchecked = !instance && state === 'done' && (!before || before.reason === UNCHECKED);
     const reason = isUnchecked ? UNCHECKED : report.reason;
-    const sent = { ...(code && { code }), ...(report.replaced && { replaced: report.replaced }) };
+    const { replacedIn: folder, replacedFiles: files } = report;
+    const sent = { ...(code && { code }), ...(folder && files ? { replaced: { folder, files } } : {}) };
     const recipient = { id, name, host, state, bytesDone, bytesPerSecond, reason, ...sent };
     this.#answered.set(id, { recipient, atMs: nowMs });
     for (const target of this.#unanswered) {

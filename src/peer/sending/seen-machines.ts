@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { makeFolder } from '../../runtime/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../runtime/private-files.ts';
 import { replaceFileSync } from '../../runtime/replace-file.ts';
-import { MAX_TEXT_BYTES } from './offer-messages.ts';
+import { MAX_TEXT_BYTES } from './message-fields.ts';
 import { answersTo, isSameAddress, type Named, sentAs } from './targets.ts';
 
 /** A machine that has not answered for this long is no longer missed. Eight days cover a weekly lesson. */

@@ -1,6 +1,7 @@
 import { lstat, realpath } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join, relative, sep } from 'node:path';
 import { PeerError } from '../peer-error.ts';
+import { byName, freeBytes, visibleEntries } from './folder-contents.ts';
 
 export interface AllowedFoldersOptions {
   /** The folders that downloads may go to, with those inside them. */
@@ -36,11 +37,13 @@ export class AllowedFolders {
     throw this.#outsideDownloads();
   }
 
-  /** Checks that a folder is inside a download folder, and returns it with links resolved. @throws {PeerError} as `toWrite` */
-  async toList(folder: string): Promise<string> {
-    const found = await this.#inDownloads(folder);
-    if (found === undefined) throw this.#outsideDownloads();
-    return found;
+  /** Lists the folders inside a download folder or one inside it, and the free space there. @throws {PeerError} as `toWrite` */
+  async list(folder: string): Promise<{ path: string; folders: string[]; freeBytes: number | null }> {
+    const path = await this.#inDownloads(folder);
+    if (path === undefined) throw this.#outsideDownloads();
+    // It need not exist yet.
+    const { found } = await visibleEntries(path, (each) => each.isDirectory()).catch(() => ({ found: [] }));
+    return { path, folders: found.sort(byName), freeBytes: await freeBytes(path) };
   }
 
   async #inDownloads(folder: string): Promise<string | undefined> {

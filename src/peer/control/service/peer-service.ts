@@ -1,23 +1,24 @@
 import { realpath } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { formatEndpoint } from '../../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { makeFolder } from '../../../runtime/make-folder.ts';
 import { meetingsOf } from '../../sending/meetings-of.ts';
 import type { LanSettings } from '../../sending/offer-datagrams.ts';
-import { PrivateReceiver } from '../../sending/private/private-receiver.ts';
-import { SigningSenders } from '../../sending/private/signing-senders.ts';
 import { ReceivedOffers, type UndecidedOffer } from '../../sending/received-offers.ts';
 import type { Peer } from '../peer.ts';
 import { PeerError } from '../peer-error.ts';
 import { AllowedFolders, requireAbsolute } from './allowed-folders.ts';
-import { DiskWatch } from './disk-watch.ts';
+import { freeBytes } from './folder-contents.ts';
 import { type Reach, reachOf, type Surroundings } from './reach.ts';
 import { ShareFolder } from './share-folder.ts';
 import { type Hash, Shares } from './shares.ts';
-import { TrackerWatch } from './tracker-watch.ts';
 import { TransferHistory } from './transfer-history.ts';
 import { UploadFolder } from './upload-folder.ts';
 
 export type { UndecidedOffer };
+
+const LOOK_EVERY_MS = 5_000;
 
 export interface ServiceOptions {
   /** Folders that downloads may go to, besides the default one. */
@@ -78,32 +79,24 @@ export class PeerService {
   readonly #shareFolder: ShareFolder | undefined;
   readonly #browsed: ShareFolder | undefined;
   readonly #uploads: UploadFolder;
-  readonly #tracker: TrackerWatch;
-  readonly #disk: DiskWatch;
+  readonly #closing = new AbortController();
   readonly #surroundings: Surroundings;
   #received: ReceivedOffers | undefined;
-  #invitations: PrivateReceiver | undefined;
+  #freeBytes: number | null = null;
 
   /** @throws {ShareFolderError}; the system's error if a folder cannot be created */
   static async open(parts: ServiceParts, options: ServiceOptions): Promise<PeerService> {
-    const { peer, get, lan, key, dataFolder, downloads } = parts;
+    const { peer, dataFolder, downloads } = parts;
     const { machine, onOffer } = options;
     makeFolder(downloads);
     makeFolder(options.uploadFolder);
     const service = new PeerService(parts, options);
     if (machine === undefined) return service;
-    const hear: ReceivedOffers['hear'] = (...offer) => service.#received?.hear(...offer);
-    const signingSenders = new SigningSenders(dataFolder);
-    service.#invitations = new PrivateReceiver({ peer, get, key, downloads, signingSenders, hear });
     service.#received = await ReceivedOffers.open({
-      peer: { get, content: (sha1) => peer.content(sha1), port: peer.port },
-      lan,
-      key,
+      ...parts,
       machine: { ...machine, folder: dataFolder },
       meetings: meetingsOf(peer),
-      downloads,
       onOffer,
-      onInvitation: (...invitation) => service.#invitations?.invited(...invitation),
     }).catch(async (error) => {
       await service.close();
       throw error;
@@ -122,22 +115,27 @@ export class PeerService {
     this.folders = new AllowedFolders({ downloads: this.#downloads, uploads: this.#uploads.path, share });
     this.shares = new Shares(hash, this.#uploads);
     this.history = new TransferHistory(peer);
-    this.#tracker = new TrackerWatch(peer.requester);
     this.#surroundings = options.surroundings ?? {};
-    this.#disk = new DiskWatch(downloads);
+    // The pages show whether there is a cluster even before the peer shares anything.
+    void this.#repeat(async () => peer.requester.tracker ?? (await peer.requester.locate()));
+    // This may take long on a network disk, so requests never wait for it.
+    void this.#repeat(async () => {
+      this.#freeBytes = await freeBytes(downloads);
+    });
   }
 
   get status(): ServiceStatus {
     const { port, requester, rates } = this.#peer;
+    const tracker = requester.tracker ? formatEndpoint(requester.tracker) : null;
     const limit = (rate: number) => (Number.isFinite(rate) ? rate : null);
     return {
       port,
-      tracker: this.#tracker.tracker,
+      tracker,
       clusterNotice: requester.notice ?? null,
-      reach: reachOf(this.#surroundings, this.#tracker.tracker),
+      reach: reachOf(this.#surroundings, tracker),
       downloads: this.#downloads[0],
       downloadFolders: [...this.#downloads],
-      freeBytes: this.#disk.freeBytes,
+      freeBytes: this.#freeBytes,
       shareFolder: this.#shareFolder?.path ?? null,
       browseFolder: this.#browsed?.path ?? null,
       uploads: this.#uploads.path,
@@ -202,11 +200,15 @@ export class PeerService {
   /** Cancels shares and uploads. May be called more than once. */
   async close(): Promise<void> {
     this.#received?.close();
-    this.#invitations?.close();
-    this.#tracker.close();
-    this.#disk.close();
+    this.#closing.abort();
     this.history.close();
     await this.shares.close();
+  }
+
+  /** Calls `look` again and again until the service is closed, also after a failure. */
+  async #repeat(look: () => Promise<unknown>): Promise<void> {
+    const { signal } = this.#closing;
+    while (!signal.aborted) await Promise.allSettled([look(), sleep(LOOK_EVERY_MS, undefined, { signal })]);
   }
 }
 

@@ -1,10 +1,11 @@
-import { type Dirent, realpathSync, statSync } from 'node:fs';
-import { lstat, opendir, realpath } from 'node:fs/promises';
+import { realpathSync, statSync } from 'node:fs';
+import { lstat, realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import { systemReason } from '../../../runtime/file-problem.ts';
-import { MAX_ENTRIES } from '../limits.ts';
+import { forEachAtOnce } from '../../../runtime/for-each-at-once.ts';
 import { PeerError } from '../peer-error.ts';
 import { isWithin } from './allowed-folders.ts';
+import { byName, visibleEntries } from './folder-contents.ts';
 
 export interface FolderListing {
   readonly path: string;
@@ -71,48 +72,23 @@ export class ShareFolder {
   /** Lists the files and folders of an entry. @throws {PeerError} NOT_FOUND if it is not a readable folder */
   async list(entry: string): Promise<FolderListing> {
     const folder = await this.resolve(entry);
-    const found: Dirent[] = [];
-    let isComplete = true;
-    try {
-      for await (const each of await opendir(folder)) {
-        if (each.name.startsWith('.') || !(each.isFile() || each.isDirectory())) continue;
-        if (found.length === MAX_ENTRIES) {
-          isComplete = false;
-          break;
-        }
-        found.push(each);
-      }
-    } catch {
-      throw notFound(entry);
-    }
-    return { path: entry, entries: (await this.#entries(folder, found)).sort(byKindAndName), isComplete };
-  }
-
-  async #entries(folder: string, found: readonly Dirent[]): Promise<Entry[]> {
+    const { found, isComplete } = await visibleEntries(folder, (each) => each.isFile() || each.isDirectory()).catch(
+      () => {
+        throw notFound(entry);
+      },
+    );
     const entries: Entry[] = [];
-    let next = 0;
-    const look = async () => {
-      while (next < found.length) {
-        const { name } = found[next++];
-        // Skip entries that were just deleted, or whose names are not valid UTF-8.
-        const stats = await lstat(join(folder, name)).catch(() => undefined);
-        if (!stats?.isFile() && !stats?.isDirectory()) continue;
-        const isFile = stats.isFile();
-        entries.push({
-          name,
-          kind: isFile ? 'file' : 'folder',
-          size: isFile ? stats.size : null,
-          modified: Math.round(stats.mtimeMs),
-        });
-      }
-    };
-    await Promise.all(Array.from({ length: LOOKING }, look));
-    return entries;
+    await forEachAtOnce(found, LOOKING, async (name) => {
+      // Skip entries that were just deleted, or whose names are not valid UTF-8.
+      const stats = await lstat(join(folder, name)).catch(() => undefined);
+      if (!stats) return;
+      const modified = Math.round(stats.mtimeMs);
+      if (stats.isFile()) entries.push({ name, kind: 'file', size: stats.size, modified });
+      else if (stats.isDirectory()) entries.push({ name, kind: 'folder', size: null, modified });
+    });
+    return { path: entry, entries: entries.sort(byKindAndName), isComplete };
   }
 }
-
-/** Orders names as people expect: `part 2` before `part 10`. */
-export const byName = new Intl.Collator('en', { numeric: true }).compare;
 
 function byKindAndName(a: Entry, b: Entry): number {
   if (a.kind !== b.kind) return a.kind === 'folder' ? -1 : 1;

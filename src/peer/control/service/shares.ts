@@ -1,4 +1,5 @@
 import type { Readable } from 'node:stream';
+import { ConcurrencyLimit } from '../../discovery/trackers/concurrency-limit.ts';
 import type { PrivateSenderOptions } from '../../sending/private/private-sender.ts';
 import { groupLeftOut, type LeftOutGroup } from '../left-out.ts';
 import type { LeftOut, SharedContent, ShareOptions } from '../peer-control.ts';
@@ -6,13 +7,13 @@ import { PeerError } from '../peer-error.ts';
 import type { UploadFolder } from './upload-folder.ts';
 
 /** Maximum number of shares that are hashed at the same time. Each uses all processors. */
-export const MAX_HASHING = 2;
+const MAX_HASHING = 2;
 /** Maximum number of uploads that are received at the same time. */
-export const MAX_RECEIVING = 4;
+const MAX_RECEIVING = 4;
 /** Maximum number of unfinished shares. */
-export const MAX_UNDER_WAY = 1_000;
+const MAX_UNDER_WAY = 1_000;
 /** Number of finished shares that stay in the list. */
-export const MAX_KEPT = 100;
+const MAX_KEPT = 100;
 /** Maximum number of well-known secrets that a share names. */
 const MAX_SECRETS = 1_000;
 
@@ -63,12 +64,9 @@ export class Shares {
   /** The last MAX_UNDER_WAY shares that have ended, so that their clients learn the result even if the list has dropped them. */
   readonly #ended = new Map<number, Job>();
   readonly #running = new Set<Promise<void>>();
-  /** Callbacks that wake waiting shares, the longest waiting first. */
-  readonly #waiting: (() => void)[] = [];
-  #hashing = 0;
+  readonly #hashing = new ConcurrencyLimit(MAX_HASHING);
   #receiving = 0;
   #nextId = 1;
-  #closed = false;
   /** Ends uploads of folders. */
   readonly #stop = new AbortController();
 
@@ -93,7 +91,7 @@ export class Shares {
   /** Starts sharing a file or folder. @throws {PeerError} TOO_MANY */
   begin(path: string, choices: TorrentChoices = {}): ShareView {
     const job = this.#open(path, null, choices);
-    this.#run(job, () => this.#hash(job));
+    this.#run(job);
     return job.view;
   }
 
@@ -119,7 +117,7 @@ export class Shares {
       this.#receiving--;
     }
     view.state = 'waiting';
-    this.#run(job, () => this.#hash(job));
+    this.#run(job);
     return view;
   }
 
@@ -153,10 +151,8 @@ export class Shares {
 
   /** Cancels all shares that are not finished. */
   async close(): Promise<void> {
-    this.#closed = true;
     this.#stop.abort();
     for (const { stop } of this.#jobs.values()) stop.abort();
-    for (const wake of this.#waiting.splice(0)) wake();
     await Promise.all(this.#running);
   }
 
@@ -166,8 +162,8 @@ export class Shares {
   }
 
   #open(path: string, size: number | null, choices: TorrentChoices): Job {
-    const underWay = this.all.filter(({ state }) => state !== 'done' && state !== 'failed').length;
-    if (underWay >= MAX_UNDER_WAY || this.#closed) {
+    const underWay = this.all.filter((view) => !isOver(view)).length;
+    if (underWay >= MAX_UNDER_WAY || this.#stop.signal.aborted) {
       throw new PeerError('TOO_MANY', `${MAX_UNDER_WAY} shares are already in progress; wait until some are finished`);
     }
     const isArriving = size !== null;
@@ -186,12 +182,13 @@ export class Shares {
     };
     const job = { view, stop: new AbortController(), choices };
     this.#jobs.set(view.id, job);
-    this.#forgetOldest();
+    for (const { id } of this.all.filter(isOver).slice(0, -MAX_KEPT)) this.#jobs.delete(id);
     return job;
   }
 
-  #run(job: Job, work: () => Promise<void>): void {
-    const running = work()
+  #run(job: Job): void {
+    const running = this.#hashing
+      .run(job.stop.signal, () => this.#hash(job))
       .catch((error) => fail(job.view, error))
       .finally(() => {
         this.#running.delete(running);
@@ -203,41 +200,27 @@ export class Shares {
 
   async #hash(job: Job): Promise<void> {
     const { view, stop, choices } = job;
-    if (this.#hashing >= MAX_HASHING) await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    else this.#hashing++;
-    try {
-      stop.signal.throwIfAborted();
-      view.state = 'hashing';
-      job.hashed = await this.#hashFiles(view.path, {
-        ...choices,
-        signal: stop.signal,
-        onSecrets: (paths) => {
-          view.secrets = paths.slice(0, MAX_SECRETS);
-        },
-        onProgress: (done, total) => {
-          view.bytesHashed = done;
-          view.size = total;
-        },
-      });
-      view.sha1 = job.hashed.sha1;
-      view.skipped = job.hashed.skipped.length;
-      view.leftOut = groupLeftOut(job.hashed.leftOut);
-      view.state = 'done';
-    } finally {
-      // Pass the slot to the share that has waited longest.
-      const next = this.#waiting.shift();
-      if (next) next();
-      else this.#hashing--;
-    }
+    view.state = 'hashing';
+    job.hashed = await this.#hashFiles(view.path, {
+      ...choices,
+      signal: stop.signal,
+      onSecrets: (paths) => {
+        view.secrets = paths.slice(0, MAX_SECRETS);
+      },
+      onProgress: (done, total) => {
+        view.bytesHashed = done;
+        view.size = total;
+      },
+    });
+    view.sha1 = job.hashed.sha1;
+    view.skipped = job.hashed.skipped.length;
+    view.leftOut = groupLeftOut(job.hashed.leftOut);
+    view.state = 'done';
   }
+}
 
-  #forgetOldest(): void {
-    let ended = 0;
-    for (const { view } of [...this.#jobs.values()].reverse()) {
-      if (view.state !== 'done' && view.state !== 'failed') continue;
-      if (++ended > MAX_KEPT) this.#jobs.delete(view.id);
-    }
-  }
+function isOver({ state }: ShareView): boolean {
+  return state === 'done' || state === 'failed';
 }
 
 function noShare(id: number): PeerError {

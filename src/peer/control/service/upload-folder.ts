@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, rmdirSync, rmSync } from 'node:fs';
-import { type FileHandle, mkdir, open, rm, statfs } from 'node:fs/promises';
+import { mkdir, open, rm, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { checkPath, TorrentPathError } from '../../../bittorrent/torrent-paths.ts';
@@ -99,7 +99,7 @@ export class UploadFolder {
       try {
         for await (const bytes of body as AsyncIterable<Uint8Array>) {
           if (bytes.length > left) throw incomplete(name, size);
-          await writeAll(file, bytes);
+          await file.writeFile(bytes);
           left -= bytes.length;
           this.#expected -= bytes.length;
           progress(size - left);
@@ -151,10 +151,6 @@ export class UploadFolder {
       `there are already ${MAX_SAME_NAME} files with the name ${JSON.stringify(name)}; rename the file and upload it again`,
     );
   }
-}
-
-async function writeAll(file: FileHandle, bytes: Uint8Array): Promise<void> {
-  for (let at = 0; at < bytes.length; ) at += (await file.write(bytes, at)).bytesWritten;
 }
 
 /** @throws {PeerError} BAD_NAME */

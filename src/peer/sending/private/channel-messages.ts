@@ -1,38 +1,8 @@
-import { type BencodeDictionary, BencodeError, decodeDictionary, encode } from '../../../bittorrent/bencode.ts';
+import { encode } from '../../../bittorrent/bencode.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { SENT_SECRET_BYTES } from '../../../bittorrent/metainfo.ts';
 import { formatIp, parseIp, withoutZone } from '../../../net/address.ts';
-
-/** What sender and recipient tell each other inside TLS. README.md has their order. */
-export type ChannelMessage =
-  /**
-   * @property calledAs the entry of the invitation's `to` that includes this machine
-   * @property takesPass false for release 0.3.0
-   */
-  | { readonly kind: 'hello'; readonly calledAs: string; readonly port: number; readonly takesPass: boolean }
-  | Terms
-  | { readonly kind: 'commitment' | 'nonce' | 'proof' | 'secret' | 'pass'; readonly bytes: Uint8Array }
-  /** @property bytes an `Offer` or `Report` as in a datagram */
-  | { readonly kind: 'offer' | 'report'; readonly bytes: Uint8Array }
-  /** @property bytes the signed version of the content, see `encodeVersion` */
-  | { readonly kind: 'version'; readonly bytes: Uint8Array }
-  /** @property proof that the recipient has this run's pass from an earlier channel */
-  | { readonly kind: 'accept'; readonly proof?: Uint8Array }
-  | { readonly kind: 'joined' | 'refused' }
-  | { readonly kind: 'peers'; readonly peers: readonly PeerEndpoint[] }
-  /** A message of a later release. */
-  | { readonly kind: 'unknown' };
-
-/** What a sender says about itself and its run, before the first offer. Release 0.3.0 does not send it. */
-export interface Terms {
-  readonly kind: 'terms';
-  /** That the sender has the run's pass. A recipient that has it too recognizes the run. */
-  readonly proof: Uint8Array;
-  /** True if the sender's user confirms each code. */
-  readonly confirms: boolean;
-  /** From `signChannel`; missing if the sender only passes the content on. */
-  readonly signature?: Uint8Array;
-}
+import * as field from '../message-fields.ts';
 
 /** The length of a commitment, a nonce, a proof and a pass. */
 export const NONCE_BYTES = SENT_SECRET_BYTES;
@@ -41,6 +11,56 @@ const MAX_MESSAGE_BYTES = 4_096;
 const LENGTH_BYTES = 2;
 const PORT_BYTES = 2;
 
+const NONCE = field.bytes(NONCE_BYTES);
+const ENDPOINT: field.Field<PeerEndpoint> = {
+  write: ({ host, port }) => Uint8Array.of(...(parseIp(withoutZone(host)) ?? []), port >> 8, port),
+  read(found) {
+    if (!(found instanceof Uint8Array)) return undefined;
+    const host = formatIp(found.subarray(0, -PORT_BYTES));
+    return host === undefined ? undefined : { host, port: (found.at(-2)! << 8) | found.at(-1)! };
+  },
+};
+
+/** What sender and recipient tell each other inside TLS. README.md has their order. */
+const MESSAGES = {
+  hello: {
+    /** The entry of the invitation's `to` that includes this machine. */
+    calledAs: field.text(),
+    port: field.integer('port', 1, 65_535),
+    /** Missing for release 0.3.0. */
+    takesPass: field.flag(),
+  },
+  /** What a sender says about itself and its run, before the first offer. Release 0.3.0 does not send it. */
+  terms: {
+    /** That the sender has the run's pass. A recipient that has it too recognizes the run. */
+    proof: NONCE,
+    /** True if the sender's user confirms each code. */
+    confirms: field.flag(),
+    /** From `signChannel`; missing if the sender only passes the content on. */
+    signature: field.optional(field.bytes()),
+  },
+  commitment: { bytes: NONCE },
+  nonce: { bytes: NONCE },
+  proof: { bytes: NONCE },
+  secret: { bytes: NONCE },
+  pass: { bytes: NONCE },
+  /** An `Offer` and a `Report` as in a datagram. */
+  offer: { bytes: field.bytes() },
+  report: { bytes: field.bytes() },
+  /** The signed version of the content, see `encodeVersion`. */
+  version: { bytes: field.bytes() },
+  /** With a proof if the recipient has this run's pass from an earlier channel. */
+  accept: { proof: field.optional(NONCE) },
+  joined: {},
+  refused: {},
+  peers: { peers: field.list(ENDPOINT, (peers) => peers.slice(0, MAX_PEERS_TOLD)) },
+  /** A message of a later release. */
+  unknown: {},
+};
+
+export type ChannelMessage = field.MessageOf<typeof MESSAGES>;
+export type Terms = field.MessageOf<typeof MESSAGES, 'terms'>;
+
 export class ChannelError extends Error {
   override readonly name = 'ChannelError';
   readonly code = 'BAD_CHANNEL';
@@ -48,7 +68,7 @@ export class ChannelError extends Error {
 
 /** Encodes a message as its length in two bytes and a bencoded dictionary. */
 export function encodeChannelMessage(message: ChannelMessage): Uint8Array {
-  const body = encode(fieldsOf(message));
+  const body = encode({ kind: message.kind, ...field.writeFields(MESSAGES[message.kind], message) });
   return Buffer.concat([Uint8Array.of(body.length >> 8, body.length), body]);
 }
 
@@ -64,79 +84,19 @@ export class ChannelParser {
       const length = this.#held.readUInt16BE(0);
       if (length > MAX_MESSAGE_BYTES) throw new ChannelError(`a message of ${length} bytes is too long`);
       if (this.#held.length < LENGTH_BYTES + length) break;
-      messages.push(messageOf(dictionaryOf(this.#held.subarray(LENGTH_BYTES, LENGTH_BYTES + length))));
+      messages.push(messageOf(this.#held.subarray(LENGTH_BYTES, LENGTH_BYTES + length)));
       this.#held = this.#held.subarray(LENGTH_BYTES + length);
     }
     return messages;
   }
 }
 
-function fieldsOf(message: ChannelMessage) {
-  if (message.kind === 'peers') return { ...message, peers: message.peers.map(compact) };
-  if (message.kind === 'hello') return { ...message, takesPass: Number(message.takesPass) };
-  if (message.kind === 'terms') return { ...message, confirms: Number(message.confirms) };
-  return { ...message };
-}
-
-function dictionaryOf(bytes: Uint8Array): BencodeDictionary {
-  try {
-    return decodeDictionary(bytes, { maxDepth: 3, maxValues: 200 });
-  } catch (cause) {
-    if (cause instanceof BencodeError) throw new ChannelError('a message is not a dictionary', { cause });
-    throw cause;
-  }
-}
-
-function messageOf(fields: BencodeDictionary): ChannelMessage {
-  const kind = Buffer.from(bytesOf(fields.get('kind'))).toString();
-  switch (kind) {
-    case 'hello': {
-      const port = fields.get('port');
-      if (typeof port !== 'number' || port < 1 || port > 65_535) throw new ChannelError('a greeting has no port');
-      const calledAs = Buffer.from(bytesOf(fields.get('calledAs'))).toString();
-      return { kind, calledAs, port, takesPass: fields.get('takesPass') === 1 };
-    }
-    case 'terms': {
-      const signed = fields.has('signature') && { signature: bytesOf(fields.get('signature')) };
-      const proof = bytesOf(fields.get('proof'), NONCE_BYTES);
-      return { kind, proof, confirms: fields.get('confirms') === 1, ...signed };
-    }
-    case 'commitment':
-    case 'nonce':
-    case 'proof':
-    case 'secret':
-    case 'pass':
-      return { kind, bytes: bytesOf(fields.get('bytes'), NONCE_BYTES) };
-    case 'offer':
-    case 'report':
-    case 'version':
-      return { kind, bytes: bytesOf(fields.get('bytes')) };
-    case 'accept':
-      return { kind, ...(fields.has('proof') && { proof: bytesOf(fields.get('proof'), NONCE_BYTES) }) };
-    case 'joined':
-    case 'refused':
-      return { kind };
-    case 'peers': {
-      const peers = fields.get('peers');
-      if (!Array.isArray(peers) || peers.length > MAX_PEERS_TOLD) throw new ChannelError('a list of peers is invalid');
-      return { kind, peers: peers.map((each) => endpointOf(bytesOf(each))) };
-    }
-    default:
-      return { kind: 'unknown' };
-  }
-}
-
-function bytesOf(value: unknown, length?: number): Uint8Array {
-  if (value instanceof Uint8Array && value.length === (length ?? value.length)) return Uint8Array.from(value);
-  throw new ChannelError('a field is missing, or has the wrong length');
-}
-
-function compact({ host, port }: PeerEndpoint): Uint8Array {
-  return Uint8Array.of(...(parseIp(withoutZone(host)) ?? []), port >> 8, port);
-}
-
-function endpointOf(bytes: Uint8Array): PeerEndpoint {
-  const host = formatIp(bytes.subarray(0, -PORT_BYTES));
-  if (host === undefined) throw new ChannelError('a peer has no address');
-  return { host, port: (bytes.at(-2)! << 8) | bytes.at(-1)! };
+function messageOf(bytes: Uint8Array): ChannelMessage {
+  const dictionary = field.dictionaryOf(bytes);
+  const kind = field.text().read(dictionary?.get('kind'));
+  if (!dictionary || kind === undefined) throw new ChannelError('a message is not a dictionary with a kind');
+  if (!Object.hasOwn(MESSAGES, kind)) return { kind: 'unknown' };
+  const values = field.readFields(MESSAGES[kind as ChannelMessage['kind']], dictionary);
+  if (!values) throw new ChannelError(`a field of ${kind} is missing or invalid`);
+  return { kind, ...values } as ChannelMessage;
 }

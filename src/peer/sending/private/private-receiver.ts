@@ -3,9 +3,10 @@ import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts
 import { boundByDescriptors } from '../../../net/descriptor-limit.ts';
 import { SilentConnections } from '../../../net/tcp/silent-connections.ts';
 import { PeerTransportError } from '../../base/transport/peer-transport.ts';
+import { Allowance } from '../../discovery/local/allowance.ts';
 import type { Offer } from '../offer-messages.ts';
 import { Channel, channelKey } from './channel.ts';
-import { Pairings, pairAsRecipient } from './short-code.ts';
+import { PAIRINGS, pairAsRecipient } from './short-code.ts';
 import { Visit, type VisitOptions } from './visit.ts';
 
 /** Invitations that are followed at the same time. One more ends the oldest of the address that has the most. */
@@ -23,7 +24,7 @@ export class PrivateReceiver {
   /** An invitation may come from several addresses. Each is tried, by invitation and address, and the first that answers stays. */
   readonly #tried = new Set<string>();
   readonly #answered = new Set<string>();
-  readonly #pairings = new Pairings();
+  readonly #pairings = new Allowance(PAIRINGS);
 
   constructor(options: VisitOptions) {
     this.#options = options;
@@ -60,7 +61,7 @@ export class PrivateReceiver {
     const channel = new Channel(link, SILENCE_MS);
     signal.addEventListener('abort', () => channel.close());
     await channel.talk(async () => {
-      if (key === null && !this.#pairings.take(performance.now())) return;
+      if (key === null && !this.#pairings.take()) return;
       channel.send({ kind: 'hello', calledAs, port: peer.port, takesPass: true });
       const code = key === null ? await pairAsRecipient(channel) : undefined;
       await new Visit(channel, sender, code, this.#options).listen();

@@ -7,14 +7,14 @@ import { SilentConnections } from '../../../net/tcp/silent-connections.ts';
 import type { TlsKey } from '../../base/encryption/psk-tls.ts';
 import type { Access } from '../../base/encryption/sent-keys.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
+import { Allowance } from '../../discovery/local/allowance.ts';
 import { decodeMessage, encodeMessage, type Offer, type Report } from '../offer-messages.ts';
-import type { PrivateCarrier } from '../private-way.ts';
 import type { SendingPeer } from '../sending-peer.ts';
 import { sentAs } from '../targets.ts';
 import { Channel, channelKey } from './channel.ts';
 import { MAX_PEERS_TOLD, NONCE_BYTES } from './channel-messages.ts';
 import { keyOfPass, keyOfSecret, proofOfKey, provesKey, signChannel } from './proofs.ts';
-import { Pairings, pairAsSender } from './short-code.ts';
+import { PAIRINGS, pairAsSender } from './short-code.ts';
 
 /** Channels for one content. One more closes the oldest of the address that has the most. */
 const MAX_CHANNELS = boundByDescriptors(1_000, 1 / 4);
@@ -68,16 +68,18 @@ interface Guest {
  * One run of `send`: carries the offer of a sent content to the machines that follow its invitation, and their reports back. Those
  * that are admitted get the run's pass and each other's addresses.
  */
-export class PrivateSender implements PrivateCarrier {
+export class PrivateSender {
+  /** Stands for the content in invitations. */
   readonly id: Uint8Array = randomBytes(INFO_HASH_BYTES);
-  onReport: PrivateCarrier['onReport'];
+  /** `ContentOffers` sets this. @param code for both users to compare, if there is no key */
+  onReport?: (report: Report, host: string, code: string | undefined, reply: (offer: Offer) => void) => void;
   readonly #options: PrivateSenderOptions;
   readonly #channels = new SilentConnections<Channel>({ total: MAX_CHANNELS, perSource: MAX_CHANNELS }, (channel) =>
     channel.close(),
   );
   /** In the order of their arrival. */
   readonly #guests = new Set<Guest>();
-  readonly #pairings = new Pairings();
+  readonly #pairings = new Allowance(PAIRINGS);
   /** New for each run, so that nothing that a machine has learned in an earlier one gets it a byte. */
   readonly #pass = randomBytes(NONCE_BYTES);
   readonly #key: TlsKey;
@@ -100,10 +102,12 @@ export class PrivateSender implements PrivateCarrier {
     this.#timer = setInterval(() => this.#introduceAll(), INTRODUCE_MS);
   }
 
+  /** Call this each time that a machine answers the invitation. */
   invited(peer: PeerEndpoint): void {
     this.#options.peer.admit(peer);
   }
 
+  /** Sends the offer to each connected machine. */
   ask(offerFor: (calledAs: string, host: string) => Offer): void {
     this.#offerFor = offerFor;
     for (const guest of this.#guests) this.#offerTo(guest);
@@ -123,9 +127,9 @@ export class PrivateSender implements PrivateCarrier {
 
   async #greet(channel: Channel): Promise<void> {
     const { peer, key, to, content, confirm } = this.#options;
-    const { calledAs, port, takesPass } = await channel.expect('hello');
+    const { calledAs, port, takesPass = false } = await channel.expect('hello');
     if (!to.some((target) => sentAs(target) === calledAs)) return;
-    if (key === null && !this.#pairings.take(performance.now())) return;
+    if (key === null && !this.#pairings.take()) return;
     const code = key === null ? await pairAsSender(channel) : undefined;
     const confirms = confirm !== undefined && code !== undefined;
     const about = { channel, calledAs, code, endpoint: { host: channel.host, port }, takesPass };
@@ -226,8 +230,7 @@ export class PrivateSender implements PrivateCarrier {
   }
 
   #offerTo({ channel, calledAs }: Guest, offer = this.#offerFor?.(calledAs, channel.host)): void {
-    const mirrored = this.#isMirror && { isMirror: true as const };
-    if (offer) channel.send({ kind: 'offer', bytes: encodeMessage({ ...offer, ...mirrored }) });
+    if (offer) channel.send({ kind: 'offer', bytes: encodeMessage({ ...offer, isMirror: this.#isMirror }) });
   }
 
   #introduceNew(guest: Guest): void {

@@ -5,9 +5,10 @@ import { generateMemberKey, type MemberKey } from '../../../cluster/transport/me
 import { PskTls } from '../../base/encryption/psk-tls.ts';
 import type { TlsLink } from '../../base/encryption/tls-link.ts';
 import { MemoryPeerNetwork } from '../../base/transport/memory-peer-transport.ts';
+import { Allowance } from '../../discovery/local/allowance.ts';
 import { IncomingHandshakes } from '../../swarm/incoming-handshakes.ts';
 import { Channel, channelKey } from './channel.ts';
-import { NEXT_PAIRING_MS, PAIRINGS_AT_ONCE, Pairings, pairAsRecipient, pairAsSender } from './short-code.ts';
+import { PAIRINGS, pairAsRecipient, pairAsSender } from './short-code.ts';
 import { folderOfSender } from './visit.ts';
 
 const INVITATION = randomBytes(20);
@@ -69,10 +70,14 @@ describe('The short code', () => {
     await refused;
   });
 
-  it('can be tried only a limited number of times', () => {
-    const pairings = new Pairings();
-    const granted = (nowMs: number) => Array.from({ length: 1_000 }, () => pairings.take(nowMs)).filter(Boolean).length;
-    assert.deepEqual([0, 3 * NEXT_PAIRING_MS, 1e9].map(granted), [PAIRINGS_AT_ONCE, 3, PAIRINGS_AT_ONCE]);
+  it('can be tried only a limited number of times', (t) => {
+    const clock = t.mock.method(performance, 'now', () => 0);
+    const pairings = new Allowance(PAIRINGS);
+    const granted = (nowMs: number) => {
+      clock.mock.mockImplementation(() => nowMs);
+      return Array.from({ length: 1_000 }, () => pairings.take()).filter(Boolean).length;
+    };
+    assert.deepEqual([0, 15_000, 1e9].map(granted), [100, 3, 100]);
   });
 });
 

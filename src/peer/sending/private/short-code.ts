@@ -3,16 +3,15 @@
 // A machine in the middle has a TLS connection to each side, and the code depends on the connection. If the code depended on nothing
 // else, that machine could try keys until both codes are equal. So the code also depends on a random nonce from each side. The sender
 // commits to its nonce before it sees the recipient's, and reveals it afterwards. Nobody can steer the code, and each try needs a new
-// connection, which `Pairings` limits.
+// connection, which `PAIRINGS` limits.
 
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { Channel } from './channel.ts';
 import { ChannelError, NONCE_BYTES } from './channel-messages.ts';
 
 const DIGITS = 8;
-/** Enough for a room full of machines. */
-export const PAIRINGS_AT_ONCE = 100;
-export const NEXT_PAIRING_MS = 5_000;
+/** Limits how many codes a stranger can try. The burst is enough for a room full of machines. */
+export const PAIRINGS = { burst: 100, perSecond: 0.2 };
 
 /** The sender's side. @returns the code, such as `1234 5678` @throws {ChannelError} */
 export async function pairAsSender(channel: Channel): Promise<string> {
@@ -31,21 +30,6 @@ export async function pairAsRecipient(channel: Channel): Promise<string> {
   const { bytes: theirs } = await channel.expect('nonce');
   if (!timingSafeEqual(promised, channel.proofOf(theirs))) throw new ChannelError('the sender changed its nonce');
   return codeOf(channel, theirs, ours);
-}
-
-/** Limits how many codes a stranger can try. */
-export class Pairings {
-  #left = PAIRINGS_AT_ONCE;
-  #atMs = Number.NEGATIVE_INFINITY;
-
-  /** Counts one pairing. @returns false if there have been too many */
-  take(nowMs: number): boolean {
-    this.#left = Math.min(PAIRINGS_AT_ONCE, this.#left + (nowMs - this.#atMs) / NEXT_PAIRING_MS);
-    this.#atMs = nowMs;
-    if (this.#left < 1) return false;
-    this.#left--;
-    return true;
-  }
 }
 
 function codeOf(channel: Channel, senders: Uint8Array, recipients: Uint8Array): string {

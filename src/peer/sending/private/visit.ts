@@ -12,7 +12,6 @@ import type { PeerContent } from '../../content/peer-content.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
 import { OfferError } from '../offer-error.ts';
 import { decodeMessage, encodeMessage, type Message, type Offer, offeredAs, type Report } from '../offer-messages.ts';
-import type { PrivateWay } from '../private-way.ts';
 import type { SendingPeer } from '../sending-peer.ts';
 import type { Channel } from './channel.ts';
 import { ChannelError, type Terms } from './channel-messages.ts';
@@ -33,12 +32,14 @@ export interface VisitOptions {
   readonly downloads: string;
   readonly signingSenders: SigningSenders;
   /** Receives each offer that arrives in a channel. */
-  readonly hear: (offer: Offer, host: string, way: PrivateWay) => void;
+  readonly hear: (offer: Offer, host: string, visit: Visit) => void;
 }
 
-/** The recipient's end of one channel. It is about one content. */
-export class Visit implements PrivateWay {
+/** The recipient's end of one channel. It is about one content. With a key, the sender has proven that it has the key. */
+export class Visit {
+  /** For both users to compare, if there is no key. */
   readonly code: string | undefined;
+  /** True once the channel has ended, or the sender's user has refused the code. */
   isOver = false;
   readonly #channel: Channel;
   readonly #sender: PeerEndpoint;
@@ -70,15 +71,18 @@ export class Visit implements PrivateWay {
     this.#isAccepted = options.key !== null;
   }
 
+  /** True if the peer has the content already, and the sender has proven that it knows its secret. */
   get isKnown(): boolean {
     return this.#content !== undefined;
   }
 
+  /** True if it is known, and this is its original sender or a run that has admitted the peer before. Its user need not be asked. */
   get isTrusted(): boolean {
     const content = this.#content;
     return content !== undefined && (this.#hasSigned(content.version) || this.#sharedKey(content) !== undefined);
   }
 
+  /** True while the sender's user must still confirm the code. */
   get awaitsConfirmation(): boolean {
     const content = this.#content;
     return this.#terms?.confirms === true && !this.#pass && !(content && this.#sharedKey(content));
@@ -110,7 +114,7 @@ export class Visit implements PrivateWay {
     if (report.state !== 'declined') this.#join();
   }
 
-  /** @throws {OfferError} if the sender has refused or is gone; as `Peer.get` */
+  /** Starts the download, or lets a known content use this sender. @throws {OfferError} if it has refused or is gone; as `Peer.get` */
   async get(offer: Offer, folder: string | undefined): Promise<PeerContent> {
     const { infoHash, name, size, from } = offer;
     const { peer, get, downloads } = this.#options;

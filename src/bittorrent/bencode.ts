@@ -217,6 +217,20 @@ export function encode(value: BencodeInput): Uint8Array {
   return output.finish();
 }
 
+/** Writes a long encoding of a known shape, without building the value first. */
+export interface Encoder {
+  /** Appends a byte string as it is. */
+  raw(text: string): void;
+  /** @throws as `encode` */
+  value(value: BencodeInput): void;
+}
+
+export function encodeBy(writeAll: (encoder: Encoder) => void): Uint8Array {
+  const output = new Output();
+  writeAll({ raw: (text) => output.byteString(text), value: (value) => write(output, value, 0) });
+  return output.finish();
+}
+
 const END = 0x65; // e
 const INTEGER = 0x69; // i
 const LIST = 0x6c; // l
@@ -386,7 +400,10 @@ class Output {
   /** Appends a byte string. */
   byteString(text: string): void {
     this.#reserve(text.length);
-    for (let i = 0; i < text.length; i++) this.#bytes[this.length++] = text.charCodeAt(i);
+    const bytes = this.#bytes;
+    const at = this.length;
+    for (let i = 0; i < text.length; i++) bytes[at + i] = text.charCodeAt(i);
+    this.length += text.length;
   }
 
   bytes(bytes: Uint8Array): void {

@@ -1,6 +1,8 @@
 // The layout of a torrent (BEP 3): its files are concatenated, and the result is split into pieces of equal length. Pad files
 // (BEP 47) are zeros between the files, which give a file a certain position in its first piece. They are never written to disk.
 
+import { checkPaths, type PathRules } from './torrent-paths.ts';
+
 /** Longer pieces are refused, because each piece is verified in memory. */
 export const MAX_PIECE_LENGTH = 512 * 1024 * 1024;
 export const MAX_FILES = 200_000;
@@ -109,13 +111,13 @@ export function piecesOf({ files, pieceLength }: ContentLayout, place: number): 
 }
 
 /**
- * Computes the layout of a torrent from its files.
+ * Computes the layout of a torrent from its files. A file of another layout stays the same object if its offset is the same.
  * @throws {ContentLayoutError}
  */
 export function layOut(
   name: string,
   isFolder: boolean,
-  files: readonly Omit<ContentFile, 'offset'>[],
+  files: readonly (Omit<ContentFile, 'offset'> | ContentFile)[],
   pieceLength: number,
 ): ContentLayout {
   if (!Number.isSafeInteger(pieceLength) || pieceLength < 1 || pieceLength > MAX_PIECE_LENGTH) {
@@ -135,7 +137,7 @@ export function layOut(
     if (!Number.isSafeInteger(length) || length < 0 || !Number.isSafeInteger(size)) {
       throw new ContentLayoutError('INVALID_LENGTH', `the file at byte ${offset} has an invalid length, ${length}`);
     }
-    return { path, length, offset, kind, executable };
+    return 'offset' in file && file.offset === offset ? file : { path, length, offset, kind, executable };
   });
   const pieceCount = Math.ceil(size / pieceLength);
   if (pieceCount > MAX_PIECES) {
@@ -151,6 +153,15 @@ export function layOut(
 export function pathsOnDisk(layout: ContentLayout): (readonly string[])[] {
   const paths = layout.files.filter((file) => file.kind === 'file').map((file) => file.path);
   return paths.length > 0 ? paths : [[layout.name]];
+}
+
+/**
+ * Checks the paths of a torrent's files.
+ * @param newPaths if given, all other paths were in one torrent that has passed this check, so they are compared only with these
+ * @throws {TorrentPathError}
+ */
+export function checkLayout(layout: ContentLayout, rules: PathRules, newPaths?: ReadonlySet<readonly string[]>): void {
+  if (newPaths?.size !== 0) checkPaths(pathsOnDisk(layout), rules, newPaths);
 }
 
 /** Returns the index of the file that contains the byte at `offset`; `files.length` if the offset is beyond the last file. */

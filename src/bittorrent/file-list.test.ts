@@ -48,9 +48,37 @@ it('the next version shares the paths of the last, whichever file has another le
   }
 });
 
+it('the next version shares the other files, wherever one leaves a pad file, is renamed, deleted or added', () => {
+  const pad = { length: 100, path: ['.pad', '100'], attr: 'p' };
+  const added = { length: 100, path: ['added'] };
+  const versions = [0, 1, 500, FILES.length - 1].flatMap((index) => [
+    [...FILES.with(index, pad), { ...FILES[index], length: 1 }],
+    FILES.with(index, added),
+    FILES.toSpliced(index, 1),
+    FILES.toSpliced(index, 0, added),
+  ]);
+  for (const next of [...versions, FILES.toSpliced(100, 300)]) {
+    const known = new KnownLists();
+    const earlier = parseMetainfo(torrent(FILES), noHash, POSIX_PATHS, known).info.files;
+    const paths = new Set(earlier.map(({ path }) => path));
+    const { files } = parseMetainfo(torrent(next), noHash, POSIX_PATHS, known).info;
+    assert.ok(files.filter(({ path }) => !paths.has(path)).length <= 2);
+  }
+});
+
 it('earlier versions never change what a torrent means, or why it is refused', () => {
   const place = fc.oneof(fc.constantFrom(0, 1, 3, -1), fc.nat(FILES.length - 10));
-  const path = fc.constantFrom(['new'], ['..', 'x'], ['part-0'], ['part-0', 'file-1'], ['PART-0', 'x'], ['NUL'], []);
+  const path = fc.constantFrom(
+    ['new'],
+    ['..', 'x'],
+    ['part-0'],
+    ['part-0', 'file-1'],
+    ['part-9', 'file-999'],
+    ['part-0', 'file-1', 'x'],
+    ['PART-0', 'x'],
+    ['NUL'],
+    [],
+  );
   const edit = fc.oneof(
     { weight: 3, arbitrary: fc.record({ length: fc.constantFrom(0, 7, 101, 100_000) }) },
     fc.record({ attr: fc.constantFrom('x', 'p', 'l', undefined) }),
@@ -81,7 +109,7 @@ it('earlier versions never change what a torrent means, or why it is refused', (
         assert.equal(outcome(damaged, rules, known), outcome(damaged, rules));
       }
     }),
-    { numRuns: 30 },
+    { numRuns: 60 },
   );
 });
 

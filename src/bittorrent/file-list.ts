@@ -9,6 +9,12 @@ import type { PathRules } from './torrent-paths.ts';
 /** Shorter lists are read in a millisecond. */
 export const LEAST_KNOWN_FILES = 1_000;
 const MAX_KNOWN_LISTS = 4;
+/** A list counts as a version of another if they have a file in common among this many at their beginnings. */
+const FIRST_FILES = 16;
+/** The search for changed entries in the earlier list may pass over all of it this many times. After that, it looks only a little ahead. */
+const SEARCHES = 8;
+const LITTLE_AHEAD = 4;
+const COMPARED_TOGETHER = 128;
 
 /** A list whose paths are valid without repairs. */
 interface KnownList {
@@ -31,11 +37,13 @@ export class KnownLists {
     this.#lists = [new WeakRef(list), ...this.#lists].slice(0, MAX_KNOWN_LISTS);
   }
 
-  /** Returns the newest list that begins with this file. */
-  find(first: FolderFile, rules: PathRules): KnownList | undefined {
+  /** Returns the newest list that has this file near its beginning. */
+  find(file: FolderFile, rules: PathRules): KnownList | undefined {
     return this.#lists
       .map((list) => list.deref())
-      .find((list) => list?.rules === rules && isSameEntry(first, list.files[0]));
+      .find(
+        (list) => list?.rules === rules && list.files.slice(0, FIRST_FILES).some((each) => isSameEntry(file, each)),
+      );
   }
 }
 
@@ -60,13 +68,14 @@ export class FileList implements ListItems {
   readonly #files: Omit<ContentFile, 'offset'>[] = [];
   /** Those of `#files` whose paths still lack the torrent's name. */
   readonly #nameless: FolderFile[] = [];
-  readonly #starts: number[] = [];
-  readonly #lengths: number[] = [];
+  /** By file index, with room to spare. */
+  #starts = new Uint32Array(FIRST_FILES);
+  #lengths = new Uint32Array(FIRST_FILES);
   #earlier: KnownList | undefined;
-  /** True while each file so far has the path and the kind of the one with its index in `#earlier`. */
-  #isAlike = false;
-  /** Up to this offset, the bytes equal those of `#earlier`, counted from the entry that is read next. */
-  #sameUntil = 0;
+  /** The index in `#earlier` of the entry that is expected next. It only grows, so no entry is taken twice. */
+  #next = 0;
+  /** How many entries of `#earlier` the searches have looked at. */
+  #searched = 0;
 
   constructor(bytes: Uint8Array, options: FileListOptions) {
     this.path = options.path;
@@ -80,17 +89,18 @@ export class FileList implements ListItems {
     return this.#earlier !== undefined;
   }
 
-  /** True if it has exactly the paths of an earlier list, so that they need no check. */
-  get hasKnownPaths(): boolean {
-    return this.#isAlike && this.#files.length === this.#earlier?.files.length;
+  /** After `named`: the paths that the earlier list lacks; undefined without such a list. The others are valid among themselves. */
+  get newPaths(): Set<readonly string[]> | undefined {
+    return this.#earlier && new Set(this.#nameless.filter(({ kind }) => kind === 'file').map(({ path }) => path));
   }
 
   read(at: number): number | undefined {
-    const end = this.#isAlike ? this.#reuse(at, this.#earlier!) : at;
+    const end = this.#earlier ? this.#reuse(at, this.#earlier) : at;
     if (end > at) return end;
     const file = this.#plain.read(at);
-    this.#starts.push(at);
-    this.#lengths.push(file ? this.#plain.end - at : 0);
+    this.#reserve(1);
+    this.#starts[this.#files.length] = at;
+    this.#lengths[this.#files.length] = file ? this.#plain.end - at : 0;
     if (file) this.#add(file);
     return file && this.#plain.end;
   }
@@ -110,55 +120,77 @@ export class FileList implements ListItems {
   keep(files: readonly ContentFile[]): void {
     if (this.#files.length < LEAST_KNOWN_FILES) return;
     const { known, rules } = this.#options;
-    const [starts, lengths] = [new Uint32Array(this.#starts), new Uint32Array(this.#lengths)];
-    known?.add({ bytes: this.#bytes, rules, files, starts, lengths });
+    known?.add({ bytes: this.#bytes, rules, files, starts: this.#starts, lengths: this.#lengths });
   }
 
   #add(file: FolderFile): void {
     const { known, rules, mayReuse, tooMany } = this.#options;
-    const place = this.#files.length;
-    if (place >= MAX_FILES) throw tooMany();
-    if (place === 0 && mayReuse) {
-      this.#earlier = known?.find(file, rules);
-      this.#isAlike = this.#earlier !== undefined;
-    }
-    const earlier = this.#earlier?.files[place];
-    this.#isAlike &&= earlier !== undefined && isSameEntry(file, earlier);
-    if (this.#isAlike) this.#files.push({ ...file, path: earlier!.path });
-    else {
-      this.#files.push(file);
-      this.#nameless.push(file);
-    }
+    const index = this.#files.length;
+    if (index >= MAX_FILES) throw tooMany();
+    if (index < FIRST_FILES && mayReuse && file.kind === 'file') this.#earlier ??= known?.find(file, rules);
+    const earlier = this.#earlier && this.#seek(file, this.#earlier);
+    this.#files.push(earlier ? { ...file, path: earlier.path } : file);
+    if (!earlier) this.#nameless.push(file);
+  }
+
+  /** Looks ahead for an entry with the same path and kind, and continues after it. */
+  #seek(file: FolderFile, { files }: KnownList): ContentFile | undefined {
+    // Pad files far apart may have the same name.
+    const isNear = file.kind !== 'file' || this.#searched > SEARCHES * files.length;
+    const end = isNear ? Math.min(files.length, this.#next + LITTLE_AHEAD) : files.length;
+    let index = this.#next;
+    while (index < end && !isSameEntry(file, files[index])) index++;
+    this.#searched += index - this.#next;
+    if (index === end) return undefined;
+    this.#next = index + 1;
+    return files[index];
   }
 
   /** Takes the entries from `at` on that have the same bytes as in the earlier list. @returns the offset after them */
   #reuse(at: number, { bytes, files, starts, lengths }: KnownList): number {
-    let place = this.#files.length;
-    if (place === files.length) return at;
-    if (at >= this.#sameUntil) this.#sameUntil = at + commonBytes(this.#bytes, at, bytes, starts[place]);
+    const first = this.#next;
+    if (first === files.length || lengths[first] === 0) return at;
+    let next = first;
+    while (next < files.length && lengths[next] > 0 && next - first < COMPARED_TOGETHER) next++;
+    const common = commonBytes(this.#bytes, at, bytes.subarray(starts[first], starts[next - 1] + lengths[next - 1]));
+    while (next > first && starts[next - 1] + lengths[next - 1] - starts[first] > common) next--;
+    if (this.#files.length + next - first > MAX_FILES) throw this.#options.tooMany();
+    this.#reserve(next - first);
     let end = at;
-    for (; place < files.length && lengths[place] > 0 && end + lengths[place] <= this.#sameUntil; place++) {
-      this.#files.push(files[place]);
-      this.#starts.push(end);
-      this.#lengths.push(lengths[place]);
-      end += lengths[place];
+    for (; this.#next < next; end += lengths[this.#next++]) {
+      this.#starts[this.#files.length] = end;
+      this.#lengths[this.#files.length] = lengths[this.#next];
+      this.#files.push(files[this.#next]);
     }
     return end;
+  }
+
+  #reserve(count: number): void {
+    const needed = this.#files.length + count;
+    if (needed <= this.#starts.length) return;
+    const room = Math.max(2 * needed, this.#earlier?.starts.length ?? 0);
+    [this.#starts, this.#lengths] = [this.#starts, this.#lengths].map((full) => {
+      const larger = new Uint32Array(room);
+      larger.set(full);
+      return larger;
+    });
   }
 }
 
 function isSameEntry({ path, kind }: FolderFile, named: ContentFile): boolean {
-  return (
-    kind === named.kind &&
-    path.length + 1 === named.path.length &&
-    path.every((name, depth) => name === named.path[depth + 1])
-  );
+  if (kind !== named.kind || path.length + 1 !== named.path.length) return false;
+  // Neighbours differ in their last names.
+  for (let depth = path.length; depth > 0; depth--) if (path[depth - 1] !== named.path[depth]) return false;
+  return true;
 }
 
-/** Returns how many bytes are equal from these offsets on. */
-function commonBytes(one: Uint8Array, at: number, other: Uint8Array, otherAt: number): number {
-  const most = Math.min(one.length - at, other.length - otherAt);
+/** Returns how many bytes from `at` on equal those of `other`. */
+function commonBytes(one: Uint8Array, at: number, other: Uint8Array): number {
+  const most = Math.min(one.length - at, other.length);
+  const ours = new DataView(one.buffer, one.byteOffset + at, most);
+  const theirs = new DataView(other.buffer, other.byteOffset, most);
   let count = 0;
-  while (count < most && one[at + count] === other[otherAt + count]) count++;
+  while (count + 4 <= most && ours.getInt32(count, true) === theirs.getInt32(count, true)) count += 4;
+  while (count < most && one[at + count] === other[count]) count++;
   return count;
 }

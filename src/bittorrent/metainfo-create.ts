@@ -1,10 +1,10 @@
 // Creates torrent files in three steps: `planContent` lays out the files, the caller hashes the pieces of that layout, and
 // `encodeInfo` writes the info dictionary. Parsing the result gives the same layout.
 
-import { type BencodeInput, encode } from './bencode.ts';
-import { type ContentFile, type ContentLayout, layOut, pathsOnDisk } from './content-layout.ts';
+import { type BencodeInput, encode, encodeBy } from './bencode.ts';
+import { type ContentFile, type ContentLayout, checkLayout, layOut } from './content-layout.ts';
 import { MetainfoError, PIECE_HASH_BYTES, SENT_KEY, type Sent } from './metainfo.ts';
-import { checkPaths, type PathRules, PORTABLE_PATHS } from './torrent-paths.ts';
+import { type PathRules, PORTABLE_PATHS } from './torrent-paths.ts';
 
 /** The piece length is the smallest power of two that gives no more pieces than this. */
 export const WANTED_PIECES = 1536;
@@ -27,6 +27,8 @@ export interface PlanOptions {
   /** Start each file at a new piece (BEP 47), so that the same file has the same pieces in different torrents. */
   readonly padFiles?: boolean;
   readonly paths?: PathRules;
+  /** Returns the entry that a file has in one earlier torrent of this name, with the same rules, if it has not changed. That saves time. */
+  readonly known?: ((index: number) => ContentFile | undefined) | undefined;
 }
 
 export interface InfoOptions {
@@ -55,11 +57,17 @@ export function planContent(name: string, files: readonly SourceFile[], options:
   const isFolder = files.length !== 1 || files[0].path.length > 0;
   const pieceLength = options.pieceLength ?? choosePieceLength(files.reduce((sum, file) => sum + file.length, 0));
   const padded = options.padFiles ? withPadFiles(files, pieceLength) : files;
-  const listed = padded.map(({ path, length, executable = false, isPad }): Omit<ContentFile, 'offset'> => {
-    return { path: path.toSpliced(0, 0, name), length, kind: isPad ? 'pad' : 'file', executable };
+  const newPaths = new Set<readonly string[]>();
+  const listed = padded.map(({ path, length, executable = false, isPad }, index): Omit<ContentFile, 'offset'> => {
+    const kind = isPad ? 'pad' : 'file';
+    const known = options.known?.(index);
+    if (known?.kind === kind) return known;
+    const named = path.toSpliced(0, 0, name);
+    if (options.known && !isPad) newPaths.add(named);
+    return { path: named, length, kind, executable };
   });
   const layout = layOut(name, isFolder, listed, pieceLength);
-  checkPaths(pathsOnDisk(layout), options.paths ?? PORTABLE_PATHS);
+  checkLayout(layout, options.paths ?? PORTABLE_PATHS, options.known && newPaths);
   return layout;
 }
 
@@ -90,7 +98,7 @@ export function infoEncoder(layout: ContentLayout): (pieceHashes: Uint8Array, op
   const rest = { name: layout.name, 'piece length': layout.pieceLength };
   const head = layout.isFolder
     ? joined([FILES_START, ...fileEntries(layout.files), LIST_END, encode(rest).subarray(1, -1)])
-    : encode({ ...fileFields(layout.files[0]), ...rest }).subarray(0, -1);
+    : encode({ attr: layout.files[0].executable ? 'x' : undefined, length: layout.size, ...rest }).subarray(0, -1);
   return (pieceHashes, { isPrivate, sent } = {}) => {
     if (pieceHashes.length !== layout.pieceCount * PIECE_HASH_BYTES) {
       throw new MetainfoError(
@@ -134,12 +142,34 @@ export function encodeMetainfo(infoBytes: Uint8Array, fields: MetainfoFields = {
   return joined([head, INFO_KEY, infoBytes, tail]);
 }
 
-/** Encodes a few files at a time, because the fields of all would take several times the memory of the result. */
-function* fileEntries(files: readonly ContentFile[]): Generator<Uint8Array> {
-  for (let first = 0; first < files.length; first += ENCODED_TOGETHER) {
-    const some = files.slice(first, first + ENCODED_TOGETHER);
-    yield encode(some.map((file) => fileFields(file, file.path.slice(1)))).subarray(1, -1);
+/** By the first file of a group. The next version of a torrent has mostly the same objects in the same groups (`PlanOptions.known`). */
+const encodedGroups = new WeakMap<
+  ContentFile,
+  { readonly files: readonly ContentFile[]; readonly bytes: Uint8Array }
+>();
+
+function* fileEntries(all: readonly ContentFile[]): Generator<Uint8Array> {
+  for (let first = 0; first < all.length; first += ENCODED_TOGETHER) {
+    const files = all.slice(first, first + ENCODED_TOGETHER);
+    const known = encodedGroups.get(files[0]);
+    const isSame = known?.files.length === files.length && known.files.every((file, index) => file === files[index]);
+    const bytes = isSame ? known.bytes : encodeFiles(files);
+    encodedGroups.set(files[0], { files, bytes });
+    yield bytes;
   }
+}
+
+function encodeFiles(files: readonly ContentFile[]): Uint8Array {
+  return encodeBy(({ raw, value }) => {
+    for (const { kind, executable, length, path } of files) {
+      if (kind === 'pad' || executable) raw(`d4:attr1:${kind === 'pad' ? 'p' : 'x'}6:lengthi`);
+      else raw('d6:lengthi');
+      raw(String(length));
+      raw('e4:pathl');
+      for (let depth = 1; depth < path.length; depth++) value(path[depth]);
+      raw('ee');
+    }
+  });
 }
 
 function joined(parts: readonly Uint8Array[]): Uint8Array {
@@ -152,12 +182,7 @@ function joined(parts: readonly Uint8Array[]): Uint8Array {
   return out;
 }
 
-function fileFields(file: ContentFile, path?: readonly string[]): { [key: string]: BencodeInput | undefined } {
-  const attr = (file.kind === 'pad' ? 'p' : '') + (file.executable ? 'x' : '');
-  return { attr: attr === '' ? undefined : attr, length: file.length, path };
-}
-
-const ENCODED_TOGETHER = 500;
+const ENCODED_TOGETHER = 250;
 const FILES_START = new TextEncoder().encode('d5:filesl');
 const LIST_END = new TextEncoder().encode('e');
 const INFO_KEY = new TextEncoder().encode('4:info');

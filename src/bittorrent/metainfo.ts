@@ -15,12 +15,12 @@ import {
   decodePrefix,
 } from './bencode.ts';
 import { readWebSeeds } from './bep19.ts';
-import { type ContentFile, type ContentLayout, layOut, MAX_FILES, pathsOnDisk } from './content-layout.ts';
+import { type ContentFile, type ContentLayout, checkLayout, layOut, MAX_FILES, pathsOnDisk } from './content-layout.ts';
 import { FileList, type FileListOptions, type KnownLists } from './file-list.ts';
 import { INFO_HASH_BYTES, VERSIONS_SUPPORTED } from './info-hash.ts';
 import { type FolderFile, kindByName } from './plain-file-entries.ts';
 import { repairedName, repairedPaths } from './repaired-paths.ts';
-import { checkPaths, type PathRules, PORTABLE_PATHS, TorrentPathError } from './torrent-paths.ts';
+import { type PathRules, PORTABLE_PATHS, TorrentPathError } from './torrent-paths.ts';
 
 export const PIECE_HASH_BYTES = 20;
 export const MAX_METAINFO_BYTES = 16 * 1024 * 1024;
@@ -178,7 +178,7 @@ function readInfo(
   const isPrivate = typeof secrecy === 'number' && secrecy !== 0;
   const sent = readSent(info.get(SENT_KEY));
   const isSent = sent && { isPrivate: true, sent };
-  const valid = isFolder && inFolder.hasKnownPaths ? layout : withValidPaths(layout, paths);
+  const valid = withValidPaths(layout, paths, isFolder ? inFolder.newPaths : undefined);
   if (isFolder && valid === layout) inFolder.keep(layout.files);
   return { ...valid, infoHash, infoBytes, pieceHashes, isPrivate, ...isSent };
 }
@@ -191,9 +191,13 @@ function readSent(value: BencodeValue | undefined): Sent | undefined {
 }
 
 /** Repairs the paths if necessary. @throws {TorrentPathError} if that is impossible */
-function withValidPaths(layout: ContentLayout, rules: PathRules): ContentLayout {
+function withValidPaths(
+  layout: ContentLayout,
+  rules: PathRules,
+  newPaths?: ReadonlySet<readonly string[]>,
+): ContentLayout {
   try {
-    checkPaths(pathsOnDisk(layout), rules);
+    checkLayout(layout, rules, newPaths);
     return layout;
   } catch (error) {
     if (!(error instanceof TorrentPathError)) throw error;
@@ -206,7 +210,7 @@ function withValidPaths(layout: ContentLayout, rules: PathRules): ContentLayout 
       : { ...file, path, torrentPath: file.path };
   });
   const repaired = { ...layout, name: repairedName(layout.name, rules), files };
-  checkPaths(pathsOnDisk(repaired), rules);
+  checkLayout(repaired, rules);
   return repaired;
 }
 

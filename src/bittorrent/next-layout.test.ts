@@ -2,19 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import type { SourceFile } from './metainfo-create.ts';
-import { BYTES_PER_PAD_BYTE, isPieceLengthFit, nextEntries } from './next-layout.ts';
+import { BYTES_PER_PAD_BYTE, indexesIn, isPieceLengthFit, nextEntries } from './next-layout.ts';
 
 const PIECE = 64;
 const total = (entries: readonly SourceFile[]) => entries.reduce((sum, { length }) => sum + length, 0);
-
-function next(earlier: readonly SourceFile[], files: readonly SourceFile[]): SourceFile[] {
-  return nextEntries(
-    earlier,
-    files,
-    Int32Array.from(files, (file) => earlier.indexOf(file)),
-    PIECE,
-  );
-}
 
 test('in any history, large files keep their pieces, padding stays small, and the same files keep their order', () => {
   const length = fc.oneof(fc.nat(20), fc.nat(3 * PIECE), fc.nat(30 * PIECE));
@@ -29,7 +20,7 @@ test('in any history, large files keep their pieces, padding stays small, and th
         else folder.set(name, { path: [`${name}`], length });
       }
       const files = [...folder.values()];
-      const entries = next(earlier, files);
+      const entries = nextEntries(earlier, files, PIECE);
       const pads = entries.filter(({ isPad }) => isPad);
       assert.ok(entries.length === files.length + pads.length && files.every((file) => entries.includes(file)));
       assert.ok(total(pads) <= total(files) / BYTES_PER_PAD_BYTE && pads.length <= total(files) / PIECE);
@@ -37,11 +28,20 @@ test('in any history, large files keep their pieces, padding stays small, and th
         const [before, after] = [earlier, entries].map((list) => total(list.slice(0, list.indexOf(file))));
         assert.equal(after % PIECE, before % PIECE);
       }
-      assert.deepEqual(next(entries, structuredClone(files)), entries);
+      assert.deepEqual(nextEntries(entries, structuredClone(files), PIECE), entries);
       earlier = entries;
     }
   });
   fc.assert(check, { numRuns: 50 });
+});
+
+test('files are found in a list of any order', () => {
+  const list = Array.from({ length: 500 }, (_, length) => ({ path: ['file'], length }));
+  const files = [...list.slice(400), { ...list[0] }, ...list.slice(0, 400).reverse(), { ...list[1] }];
+  assert.deepEqual(
+    [...indexesIn(list, files)],
+    files.map((file) => list.indexOf(file)),
+  );
 });
 
 test('the piece length stays until the size has grown or shrunk several times over', () => {

@@ -11,6 +11,8 @@ import { choosePieceLength, padFile, type SourceFile } from './metainfo-create.t
 export const BYTES_PER_PAD_BYTE = 8;
 /** Another piece length changes all pieces, so the present one stays until the best one is more than this many times as long or short. */
 const PIECE_LENGTH_TOLERANCE = 4;
+/** Searching a list this often costs about as much as building a map of it. */
+const MAX_SEARCHES = 200;
 
 /** Returns whether the next version, which has this many bytes, should keep a piece length. */
 export function isPieceLengthFit(pieceLength: number, size: number): boolean {
@@ -21,15 +23,14 @@ export function isPieceLengthFit(pieceLength: number, size: number): boolean {
 /**
  * Returns the entries of the next version: `files`, and pad files. If the paths and lengths are those of `earlier`, so is their order.
  * @param earlier the entries of the present version, in the order of its torrent
- * @param indexes for each of `files`, the index of the same object in `earlier`, or -1
+ * @param files it saves time if those that have not changed are the same objects as in `earlier`
  */
 export function nextEntries(
   earlier: readonly SourceFile[],
   files: readonly SourceFile[],
-  indexes: Int32Array,
   pieceLength: number,
 ): SourceFile[] {
-  const { kept, added } = succeed(earlier, files, indexes);
+  const { kept, added } = succeed(earlier, files);
   const entries: SourceFile[] = [];
   /** How far the next entry would lie before its earlier position. */
   let shift = 0;
@@ -48,8 +49,26 @@ export function nextEntries(
   return entries.concat(added);
 }
 
+/** Returns for each of `files` the index of the same object in `list`, or -1. It is fast if they have almost the same order. */
+export function indexesIn(list: readonly SourceFile[], files: readonly SourceFile[]): Int32Array {
+  const indexes = new Int32Array(files.length);
+  let searches = 0;
+  let byFile: Map<SourceFile, number> | undefined;
+  const search = (file: SourceFile) => {
+    if (++searches <= MAX_SEARCHES) return list.indexOf(file);
+    byFile ??= new Map(list.map((each, index) => [each, index]));
+    return byFile.get(file) ?? -1;
+  };
+  for (let at = 0, next = 0; at < files.length; at++) {
+    indexes[at] = list[next] === files[at] ? next : search(files[at]);
+    if (indexes[at] >= 0) next = indexes[at] + 1;
+  }
+  return indexes;
+}
+
 /** Gives each file the entry that had its path and length. Failing that, any free one of its length will do: it may have been renamed. */
-function succeed(earlier: readonly SourceFile[], files: readonly SourceFile[], indexes: Int32Array) {
+function succeed(earlier: readonly SourceFile[], files: readonly SourceFile[]) {
+  const indexes = indexesIn(earlier, files);
   const kept = new Array<SourceFile | undefined>(earlier.length).fill(undefined);
   let added: SourceFile[] = [];
   for (let at = 0; at < files.length; at++) {

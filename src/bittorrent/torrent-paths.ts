@@ -68,44 +68,59 @@ export function isStorable(name: string, rules: PathRules): boolean {
 
 /**
  * Checks the paths of all files of a torrent. Also refuses duplicates, and a path that is both a file and a folder.
+ * @param newPaths some of `paths`. If given, the others are known to be valid among themselves
  * @throws {TorrentPathError}
  */
-export function checkPaths(paths: Iterable<readonly string[]>, rules: PathRules = PORTABLE_PATHS): void {
+export function checkPaths(
+  paths: Iterable<readonly string[]>,
+  rules: PathRules = PORTABLE_PATHS,
+  newPaths?: ReadonlySet<readonly string[]>,
+): void {
   const root: Folder = new Map();
-  for (const path of paths) {
-    if (path.length === 0) throw new TorrentPathError('EMPTY_PATH', 'a file of the torrent has no name');
-    let folder = root;
-    let bytes = path.length - 1;
-    for (let depth = 0; depth < path.length; depth++) {
-      const name = path[depth];
-      const isFile = depth === path.length - 1;
-      const key = rules.caseSensitive ? name : foldCase(name);
-      const there = folder.get(key);
-      if (there === undefined) {
-        const nameBytes = checkName(name, rules);
-        const entry: Entry = isFile ? name : { name, bytes: nameBytes, inside: new Map() };
-        bytes += nameBytes;
-        folder.set(key, entry);
-        if (typeof entry !== 'string') folder = entry.inside;
-        continue;
-      }
-      const isFileThere = typeof there === 'string';
-      const nameThere = isFileThere ? there : there.name;
-      if (nameThere !== name) {
-        checkName(name, rules);
-        throw new TorrentPathError('CASE_CLASH', `${show(path)} differs from ${quote(nameThere)} in case only`);
-      }
-      if (isFile && isFileThere) {
-        throw new TorrentPathError('DUPLICATE_PATH', `${show(path)} is in the torrent twice`);
-      }
-      if (isFile || isFileThere) {
-        throw new TorrentPathError('FILE_AND_FOLDER', `${show(path.slice(0, depth + 1))} is both a file and a folder`);
-      }
-      bytes += there.bytes;
-      folder = there.inside;
+  for (const path of newPaths ?? paths) enter(root, path, rules);
+  if (newPaths) for (const path of paths) enter(root, path, rules, newPaths);
+}
+
+/** Adds a path to a tree. With `entered`, the paths in the tree, it only looks for a clash with them. */
+function enter(
+  root: Folder,
+  path: readonly string[],
+  rules: PathRules,
+  entered?: ReadonlySet<readonly string[]>,
+): void {
+  if (path.length === 0) throw new TorrentPathError('EMPTY_PATH', 'a file of the torrent has no name');
+  let folder = root;
+  let bytes = path.length - 1;
+  for (let depth = 0; depth < path.length; depth++) {
+    const name = path[depth];
+    const isFile = depth === path.length - 1;
+    const key = rules.caseSensitive ? name : foldCase(name);
+    const there = folder.get(key);
+    if (entered && (there === undefined || (isFile && entered.has(path)))) return;
+    if (there === undefined) {
+      const nameBytes = checkName(name, rules);
+      const entry: Entry = isFile ? name : { name, bytes: nameBytes, inside: new Map() };
+      bytes += nameBytes;
+      folder.set(key, entry);
+      if (typeof entry !== 'string') folder = entry.inside;
+      continue;
     }
-    checkLength(path.length, bytes);
+    const isFileThere = typeof there === 'string';
+    const nameThere = isFileThere ? there : there.name;
+    if (nameThere !== name) {
+      checkName(name, rules);
+      throw new TorrentPathError('CASE_CLASH', `${show(path)} differs from ${quote(nameThere)} in case only`);
+    }
+    if (isFile && isFileThere) {
+      throw new TorrentPathError('DUPLICATE_PATH', `${show(path)} is in the torrent twice`);
+    }
+    if (isFile || isFileThere) {
+      throw new TorrentPathError('FILE_AND_FOLDER', `${show(path.slice(0, depth + 1))} is both a file and a folder`);
+    }
+    bytes += there.bytes;
+    folder = there.inside;
   }
+  checkLength(path.length, bytes);
 }
 
 function checkLength(names: number, bytes: number): void {

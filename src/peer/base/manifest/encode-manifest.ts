@@ -38,8 +38,8 @@ export function encodeManifest(info: ManifestInfo, parts: ManifestParts): Uint8A
   out.count(MANIFEST_VERSION);
   out.bytes(info.infoHash);
   out.count(parts.chunkScale);
-  const counts = countsWithinLimit(info, parts.chunks.first);
-  out.count(counts.reduce((sum, count) => sum + count, 0));
+  const { counts, total } = countsWithinLimit(info, parts.chunks.first);
+  out.count(total);
   writeTree(out, parts);
   const { first, lengths, hashes } = parts.chunks;
   for (let place = 0; place < info.files.length; place++) {
@@ -94,15 +94,20 @@ function comparePaths(one: readonly string[], other: readonly string[]): number 
   return one.length - other.length;
 }
 
-/** Returns the number of chunks to write for each file. */
-function countsWithinLimit({ files }: ManifestInfo, first: Uint32Array): Uint32Array {
-  const counts = first.subarray(1).map((end, place) => (files[place].kind === 'file' ? end - first[place] : 0));
-  let total = counts.reduce((sum, count) => sum + count, 0);
-  if (total <= MAX_CHUNKS) return counts;
-  for (const place of [...counts.keys()].sort((one, other) => counts[other] - counts[one])) {
-    total -= counts[place];
-    counts[place] = 0;
-    if (total <= MAX_CHUNKS) break;
+/** Returns the number of chunks to write for each file, and their sum. */
+function countsWithinLimit({ files }: ManifestInfo, first: Uint32Array) {
+  const counts = new Uint32Array(files.length);
+  let total = 0;
+  for (let index = 0; index < files.length; index++) {
+    if (files[index].kind === 'file') counts[index] = first[index + 1] - first[index];
+    total += counts[index];
   }
-  return counts;
+  const largestLast =
+    total > MAX_CHUNKS ? [...counts.keys()].sort((one, other) => counts[other] - counts[one]).reverse() : [];
+  while (total > MAX_CHUNKS) {
+    const index = largestLast.pop()!;
+    total -= counts[index];
+    counts[index] = 0;
+  }
+  return { counts, total };
 }

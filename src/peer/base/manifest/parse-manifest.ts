@@ -131,8 +131,9 @@ function* readTree(fields: FieldReader, info: ManifestInfo): Steps<Pick<Manifest
     if (!staysInside(path, target, root)) throw badPath(path, 'is a link that may lead outside the folder');
     yield;
   }
-  for (const [place, file] of info.files.entries()) {
-    if (endsStep(place)) yield;
+  for (let index = 0; index < info.files.length; index++) {
+    if (endsStep(index)) yield;
+    const file = info.files[index];
     if (file.kind !== 'file') continue;
     const path = file.torrentPath ?? file.path;
     const entries = folderOf(root, path);

@@ -120,6 +120,25 @@ test('later versions of a watched folder read only the pieces of what has change
   }
 });
 
+test('a watcher that saves the same files again writes no record, and still restarts with the same version', async (t) => {
+  const { path, records, write, share } = stage(t);
+  const memory = new HashMemory(records, new Logger(SILENT, 'test'));
+  const publish = async (name: string, length?: number) => {
+    write(name, length);
+    await pause(20);
+    const { metainfo } = await makeTorrent(path, { isWatched: true, pieceLength: PIECE / 8, memory });
+    return { metainfo, record: readFileSync(join(records, readdirSync(records)[0])) };
+  };
+  await publish('0-note', 10);
+  const moved = await publish('0-note', 20);
+  await publish('b');
+  const last = await publish('0-note', 30);
+  assert.deepEqual(last.record, moved.record);
+  assert.deepEqual((await share({ isWatched: true })).metainfo, last.metainfo);
+  rmSync(records, { recursive: true });
+  assert.deepEqual((await share({ isWatched: true })).metainfo, (await share()).metainfo);
+});
+
 test('a file is not remembered if another change could still get the same time', async (t) => {
   const { path, now, share } = stage(t);
   now.mock.mockImplementation(() => Math.floor(statSync(join(path, 'a')).ctimeMs) + 1);

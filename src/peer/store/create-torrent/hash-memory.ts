@@ -4,8 +4,10 @@
 import { hash } from 'node:crypto';
 import { readdir, readFile, rm, stat, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { deserialize, serialize } from 'node:v8';
-import { padFile, type SourceFile } from '../../../bittorrent/metainfo-create.ts';
+import { padFile } from '../../../bittorrent/metainfo-create.ts';
+import { indexesIn } from '../../../bittorrent/next-layout.ts';
 import type { Logger } from '../../../runtime/logger.ts';
 import { makeFolder } from '../../../runtime/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
@@ -21,10 +23,12 @@ const RECORD_NAME = /^[0-9a-f]{40}(\.watched)?\.v[23]$/;
 export const KEPT_MS = 180 * 24 * 60 * 60 * 1_000;
 /** The last torrent of a watched path stays in memory for this long. */
 const HELD_MS = 60 * 60 * 1_000;
+/** The files that a watcher has hashed without writing its record have at most this many bytes. */
+const MAX_UNSAVED_BYTES = 16 << 20;
 const CHECKSUM_BYTES = 20;
 
 /** On disk, it follows its SHA-1. */
-interface HashRecord extends Omit<Hashed, 'batches' | 'entries'> {
+interface HashRecord extends Omit<Hashed, 'batches' | 'entries' | 'files'> {
   readonly batches: readonly string[];
   /** For each entry, the index of its file in the scan; for a pad file, its negative length. */
   readonly order: Int32Array;
@@ -38,7 +42,10 @@ export class HashMemory {
   readonly #folder: string;
   readonly #logger: Logger;
   /** By the file of the record. */
-  readonly #held = new Map<string, { readonly hashed: Hashed; readonly timer: NodeJS.Timeout }>();
+  readonly #held = new Map<
+    string,
+    { readonly hashed: Hashed; readonly unsavedBytes: number; readonly timer: NodeJS.Timeout }
+  >();
   /** The last write. One follows the other, because two shares may have the same path. */
   #writing: Promise<void> | undefined;
 
@@ -55,20 +62,17 @@ export class HashMemory {
 
   /** Replaces the record of a path. Never rejects. @param earlier what `recall` has returned */
   async remember(path: string, isWatched: boolean, hashed: Hashed, earlier: Hashed | undefined): Promise<void> {
-    const { entries, pieceLength } = hashed;
-    if (!isWatched && isSmall(entries)) return;
+    if (!isWatched && isSmall(hashed.entries)) return;
     const file = this.#fileOf(path, isWatched);
+    const held = this.#held.get(file);
+    const unsavedBytes = (held?.unsavedBytes ?? 0) + changedBytes(hashed, earlier);
+    const isDue = unsavedBytes > (held ? MAX_UNSAVED_BYTES : 0);
+    clearTimeout(held?.timer);
     if (isWatched) {
-      clearTimeout(this.#held.get(file)?.timer);
-      this.#held.set(file, { hashed, timer: setTimeout(() => this.#held.delete(file), HELD_MS).unref() });
+      const timer = setTimeout(() => this.#held.delete(file), HELD_MS).unref();
+      this.#held.set(file, { hashed, unsavedBytes: isDue ? 0 : unsavedBytes, timer });
     }
-    if (
-      earlier &&
-      entries.length === earlier.entries.length &&
-      entries.every((each, i) => each === earlier.entries[i])
-    ) {
-      if (pieceLength === earlier.pieceLength) return;
-    }
+    if (!isDue) return;
     this.#writing = (this.#writing ?? this.#forgetUnused()).then(async () => {
       try {
         makeFolder(this.#folder, PRIVATE_FOLDER);
@@ -96,10 +100,19 @@ export class HashMemory {
   }
 }
 
+/** Returns the bytes of the files that have changed; Infinity unless the earlier record still leads to the same order of the files. */
+function changedBytes({ entries, pieceLength }: Hashed, earlier: Hashed | undefined): number {
+  if (earlier?.pieceLength !== pieceLength || earlier.entries.length !== entries.length) return Infinity;
+  return entries.reduce((bytes, entry, index) => {
+    const before = earlier.entries[index];
+    if (entry === before) return bytes;
+    const isInPlace = entry.length === before.length || index === entries.length - 1;
+    return isInPlace && isDeepStrictEqual(entry.path, before.path) ? bytes + entry.length : Infinity;
+  }, 0);
+}
+
 function recordOf({ batches, entries, pieceLength, chunkScale, hashes, chunks }: Hashed): Uint8Array {
-  const indexes = new Map<SourceFile, number>();
-  for (const file of filesOf(batches)) indexes.set(file, indexes.size);
-  const order = Int32Array.from(entries, (entry) => indexes.get(entry) ?? -entry.length);
+  const order = indexesIn(filesOf(batches), entries).map((index, at) => (index < 0 ? -entries[at].length : index));
   const record: HashRecord = { batches: [...batches.keys()], order, pieceLength, chunkScale, hashes, chunks };
   const bytes = serialize(record);
   return Buffer.concat([hash('sha1', bytes, 'buffer'), bytes]);

@@ -93,9 +93,10 @@ async function make(path: string, options: MakeTorrentOptions, mayPad = true): P
     throw CHANGES.has(cause.code) ? changedMeanwhile(path, cause) : cause;
   });
   if (known.includes(0) && !(await isStillAsFound(source, options))) throw changedMeanwhile(path);
-  const hashed = { batches, entries, pieceLength: layout.pieceLength, chunkScale, hashes, chunks };
-  await memory?.remember(whole, isWatched, hashed, own);
   const metainfo = encode();
+  const { files } = readMetainfo(metainfo).info;
+  const hashed = { batches, entries, files, pieceLength: layout.pieceLength, chunkScale, hashes, chunks };
+  await memory?.remember(whole, isWatched, hashed, own);
   const manifest = manifestOf(path, metainfo, { files: entries, folders, links, chunkScale, chunks });
   const states = listStates(entries.length, (index) => entries[index].state);
   return { metainfo, manifest, manifestHash: manifestHash(manifest), folder, states, skipped, leftOut, follows };

@@ -4,7 +4,7 @@
 import { type ContentLayout, contentBytes, MAX_FILES } from '../../../bittorrent/content-layout.ts';
 import { PIECE_HASH_BYTES } from '../../../bittorrent/metainfo.ts';
 import { planContent, type SourceFile } from '../../../bittorrent/metainfo-create.ts';
-import { isPieceLengthFit, nextEntries } from '../../../bittorrent/next-layout.ts';
+import { indexesIn, isPieceLengthFit, nextEntries } from '../../../bittorrent/next-layout.ts';
 import { type ChunkColumns, chunkScaleFor } from '../../base/manifest/manifest.ts';
 import { LOCAL_PATHS } from '../../disk/local-paths.ts';
 import { filesIn } from '../../disk/tree/packed-files.ts';
@@ -19,6 +19,8 @@ export interface Hashed {
   readonly batches: ReadonlyMap<string, readonly FoundFile[]>;
   /** Those files and the pad files, in the order of the torrent. */
   readonly entries: readonly (SourceFile & Partial<FoundFile>)[];
+  /** The entries as its torrent has them, if they are at hand. */
+  readonly files?: ContentLayout['files'];
   readonly pieceLength: number;
   readonly chunkScale: number;
   readonly hashes: Uint8Array;
@@ -26,7 +28,7 @@ export interface Hashed {
 }
 
 /** A torrent before it is hashed. `hashes` has room for all pieces. No piece of a file without chunks is known. */
-export interface TorrentPlan extends Omit<Hashed, 'chunks' | 'pieceLength'> {
+export interface TorrentPlan extends Omit<Hashed, 'chunks' | 'files' | 'pieceLength'> {
   readonly layout: ContentLayout;
   /** For each piece, 1 if its hash is known. */
   readonly known: Uint8Array;
@@ -46,20 +48,17 @@ export interface PlanChoices {
 export function planTorrent(source: Source, earlier: Hashed | undefined, choices: PlanChoices): TorrentPlan {
   const batches = unpack(source.files.batches, earlier?.batches);
   const files = filesOf(batches);
-  const indexes = new Map<SourceFile, number>();
-  for (const entry of earlier?.entries ?? []) indexes.set(entry, indexes.size);
-  const indexesOf = (some: readonly SourceFile[]) =>
-    new Int32Array(some.length).map((_, i) => indexes.get(some[i]) ?? -1);
   const isWorthIt = choices.keepsPieces && source.folders.length > 0 && !isSmall(files);
   const mayKeep = isWorthIt && earlier && isPieceLengthFit(earlier.pieceLength, sizeOf(files));
-  const next = mayKeep && nextEntries(earlier.entries, files, indexesOf(files), earlier.pieceLength);
+  const next = mayKeep && nextEntries(earlier.entries, files, earlier.pieceLength);
   const isKept = next && next.length <= MAX_FILES;
   const entries = isKept ? next : files;
   const pieceLength = isKept ? earlier.pieceLength : choices.pieceLength;
-  const layout = planContent(source.name, entries, { paths: LOCAL_PATHS, pieceLength });
+  const sameAs = indexesIn(earlier?.entries ?? [], entries);
+  const known = earlier?.files && ((index: number) => (sameAs[index] < 0 ? undefined : earlier.files![sameAs[index]]));
+  const layout = planContent(source.name, entries, { paths: LOCAL_PATHS, pieceLength, known });
   const chunkScale = chunkScaleFor(contentBytes(layout));
-  if (chunkScale !== earlier?.chunkScale) indexes.clear();
-  const sameAs = indexesOf(entries);
+  if (chunkScale !== earlier?.chunkScale) sameAs.fill(-1);
   const pieces = knownPieces(layout, sameAs, earlier);
   return { batches, entries, layout, chunkScale, sameAs, earlier, ...pieces };
 }

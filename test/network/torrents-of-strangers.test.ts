@@ -7,6 +7,7 @@ import { encode } from '../../src/bittorrent/bencode.ts';
 import { writeCompactPeer } from '../../src/bittorrent/compact-peers.ts';
 import type { PeerEndpoint } from '../../src/bittorrent/magnet.ts';
 import { parseIp } from '../../src/net/address.ts';
+import { announceTo } from '../../src/peer/discovery/testing/announce-to.ts';
 import { TestContent } from '../../src/peer/discovery/testing/test-content.ts';
 import { TrackerClient } from '../../src/peer/discovery/trackers/tracker-client.ts';
 import { WebClient } from '../../src/peer/swarm/web/web-client.ts';
@@ -53,7 +54,7 @@ async function open(t: TestContext): Promise<Lan> {
 async function announce(url: string): Promise<TestContent> {
   const client = new TrackerClient();
   const content = new TestContent(6881);
-  client.announce(content, [[url]], content);
+  announceTo(client, content, [[url]], content);
   await waitFor('an answer or a failure', () => content.answers.length + content.failures.length > 0);
   await client.close();
   return content;

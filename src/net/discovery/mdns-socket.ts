@@ -1,5 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import dns from 'dns-packet';
+import { Quota } from '../../runtime/quota.ts';
+import { RecentMap } from '../../runtime/recent-map.ts';
 import { familyOf, isWildcard, withoutZone } from '../address.ts';
 import { isSameName, readDnsMessage } from './dns-message.ts';
 import { type InterfaceChoice, type LocalInterface, localInterfaces } from './local-interfaces.ts';
@@ -9,8 +11,7 @@ import { MDNS_GROUP, MDNS_IPV6_GROUP } from './service-discovery.ts';
 
 const GROUPS = { IPv4: MDNS_GROUP.host, IPv6: MDNS_IPV6_GROUP } as const;
 /** Datagrams that are read per second, of one address and of all; the rest are ignored. */
-export const MAX_HEARD_OF_HOST = 200;
-const MAX_HEARD = 2_000;
+const HEARD = { total: 2_000, perSource: 200, periodMs: 1_000 };
 /** Messages whose copies from other links are recognized. */
 const MAX_SEEN = 1_000;
 /** When to ask for the address of a `.local` name, in milliseconds from the start, and when to give up. */
@@ -58,12 +59,9 @@ export class MdnsSocket {
   readonly #sender = randomBytes(SENDER_BYTES);
   readonly #listeners = new Map<string, Set<(heard: Heard) => void>>();
   readonly #responseListeners = new Set<ResponseListener>();
-  /** The IDs of the last messages, oldest first. */
-  readonly #seen = new Set<string>();
-  /** Datagrams by address since `#heardSinceMs`. */
-  readonly #heard = new Map<string, number>();
-  #heardInAll = 0;
-  #heardSinceMs = 0;
+  /** The IDs of the last messages. */
+  readonly #seen = new RecentMap<string, true>(MAX_SEEN);
+  readonly #heard = new Quota(HEARD);
   #links: Link[] = [];
   #opening: Promise<void>;
   #sent = 0;
@@ -195,7 +193,7 @@ export class MdnsSocket {
 
   #hear(datagram: Uint8Array, from: string, link: Link): void {
     // The system passes datagrams of all interfaces to each socket of the group. Only the interface's own counts.
-    if (!link.on.reaches(from) || !this.#mayRead(from)) return;
+    if (!link.on.reaches(from) || !this.#heard.take(from)) return;
     const message = readDnsMessage(datagram);
     if (!message) return;
     if (message.type === 'response') for (const listener of this.#responseListeners) listener(datagram, from, link.on);
@@ -212,24 +210,9 @@ export class MdnsSocket {
     for (const listener of listeners) listener({ kind, data, host, sender: sender.toString('hex'), answer });
   }
 
-  #mayRead(host: string): boolean {
-    const now = performance.now();
-    if (now - this.#heardSinceMs >= 1_000) {
-      this.#heardSinceMs = now;
-      this.#heardInAll = 0;
-      this.#heard.clear();
-    }
-    const count = this.#heard.get(host) ?? 0;
-    if (count >= MAX_HEARD_OF_HOST || this.#heardInAll >= MAX_HEARD) return false;
-    this.#heard.set(host, count + 1);
-    this.#heardInAll++;
-    return true;
-  }
-
   #isNew(id: string): boolean {
     if (this.#seen.has(id)) return false;
-    this.#seen.add(id);
-    if (this.#seen.size > MAX_SEEN) this.#seen.delete(this.#seen.values().next().value!);
+    this.#seen.set(id, true);
     return true;
   }
 }

@@ -6,6 +6,7 @@ import { test } from 'node:test';
 import { waitFor } from '../../../test/harness/wait-for.ts';
 import { encode } from '../../bittorrent/bencode.ts';
 import { peersOfLink } from '../discovery/peers-of-link.ts';
+import { announceTo } from '../discovery/testing/announce-to.ts';
 import { TestContent } from '../discovery/testing/test-content.ts';
 import { TestUdpTracker } from '../discovery/trackers/testing/test-udp-tracker.ts';
 import { type AnnounceOptions, TrackerClient } from '../discovery/trackers/tracker-client.ts';
@@ -121,7 +122,7 @@ async function announce(url: string, options: AnnounceOptions = {}): Promise<Tes
   const lookUp = async () => [{ address: '127.0.0.1', family: 4 }];
   const client = new TrackerClient({ lookUp });
   const content = new TestContent(6881);
-  client.announce(content, [[url]], content, options);
+  announceTo(client, content, [[url]], content, options);
   await waitFor('an answer or a refusal', () => content.answers.length + content.failures.length > 0);
   await client.close();
   return content;

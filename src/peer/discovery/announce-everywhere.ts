@@ -1,6 +1,7 @@
 import type { AnnouncedContent, AnnounceEvents, Announcing, AnnouncingStatus } from './announcement.ts';
-import { CompositeAnnouncer } from './composite-announcer.ts';
+import { ContentReport } from './content-report.ts';
 import type { AnnounceOptions, TrackerClient } from './trackers/tracker-client.ts';
+import { TrackerError } from './trackers/tracker-error.ts';
 
 interface Announces {
   announce(content: AnnouncedContent, events: AnnounceEvents): Announcing;
@@ -17,51 +18,84 @@ export interface Askable extends AnnounceOptions {
   readonly tiers?: readonly (readonly string[])[];
 }
 
+const NOBODY_TO_ASK: AnnouncingStatus = {
+  state: 'stopped',
+  nextInMs: Number.POSITIVE_INFINITY,
+  seeders: undefined,
+  leechers: undefined,
+  warning: undefined,
+  failure: new TrackerError('NO_TRACKER', 'the content names no tracker'),
+};
+
 /**
  * Announces a content to the cluster, to the trackers that came with it, and in the local network; a private one only to its
- * trackers (BEP 27). A magnet link's content may turn out to be private when its metadata arrives. `changed` then stops announcing
- * it elsewhere.
+ * trackers (BEP 27). A magnet link's content may turn out to be private when its metadata arrives. `changed` then leaves everywhere,
+ * and starts again with one of its trackers at a time.
  */
-export function announceEverywhere(content: AnnouncedContent, askable: Askable, events: AnnounceEvents): Announcing {
-  const { cluster, neighbours, trackers, tiers = [], everyTier, areTyped } = askable;
-  const parts: Announcing[] = [];
-  if (trackers && tiers.length > 0) {
-    const options = { ...(everyTier !== undefined && { everyTier }), ...(areTyped !== undefined && { areTyped }) };
-    parts.push(trackers.announce(content, tiers, events, options));
-  }
-  for (const each of [cluster, neighbours]) {
-    if (each && !content.isPrivate) parts.push(new UnlessPrivate(content, each.announce(content, events)));
-  }
-  return new CompositeAnnouncer(parts);
-}
-
-class UnlessPrivate implements Announcing {
+export class AnnouncingEverywhere implements Announcing {
   readonly #content: AnnouncedContent;
-  readonly #announcing: Announcing;
+  readonly #events: AnnounceEvents;
+  /** Undefined if it has no trackers of its own. */
+  readonly #askTrackers: (() => readonly Announcing[]) | undefined;
+  readonly #elsewhere: readonly Announcing[];
+  #atTrackers: readonly Announcing[];
+  #wasPrivate: boolean;
+  #isStopped = false;
 
-  constructor(content: AnnouncedContent, announcing: Announcing) {
+  constructor(content: AnnouncedContent, askable: Askable, events: AnnounceEvents) {
+    const { cluster, neighbours, trackers, tiers = [] } = askable;
     this.#content = content;
-    this.#announcing = announcing;
+    this.#events = events;
+    this.#wasPrivate = content.isPrivate ?? false;
+    if (trackers && tiers.length > 0) {
+      const report = new ContentReport(content);
+      this.#askTrackers = () => trackers.announce(report, tiers, events, askable);
+    }
+    this.#atTrackers = this.#askTrackers?.() ?? [];
+    const ways = content.isPrivate ? [] : [cluster, neighbours];
+    this.#elsewhere = ways.flatMap((way) => way?.announce(content, events) ?? []);
   }
 
+  /** The status of the trackers that are doing best, with the warning of any. */
   get status(): AnnouncingStatus {
-    return this.#announcing.status;
+    const all = [...this.#atTrackers, ...this.#elsewhere].flatMap(({ status }) => status ?? []);
+    const living = all.filter(({ state }) => state !== 'stopped');
+    const best = living.find(({ failure }) => failure === undefined) ?? living[0] ?? all[0] ?? NOBODY_TO_ASK;
+    return { ...best, warning: living.find(({ warning }) => warning)?.warning };
   }
 
   changed(): void {
-    if (this.#content.isPrivate) void this.#announcing.stop();
-    else this.#announcing.changed();
+    if (this.#content.isPrivate && !this.#wasPrivate) this.#becomePrivate();
+    else for (const each of this.#allowed) each.changed();
   }
 
   morePeers(): void {
-    if (!this.#content.isPrivate) this.#announcing.morePeers();
+    for (const each of this.#allowed) each.morePeers();
   }
 
   meetLeechers(connected: number): boolean {
-    return !this.#content.isPrivate && this.#announcing.meetLeechers(connected);
+    return this.#allowed.map((each) => each.meetLeechers?.(connected)).includes(true);
   }
 
-  stop(withinMs?: number): Promise<boolean> {
-    return this.#announcing.stop(withinMs);
+  async stop(withinMs?: number): Promise<boolean> {
+    this.#isStopped = true;
+    const told = await Promise.all([...this.#atTrackers, ...this.#elsewhere].map((each) => each.stop(withinMs)));
+    return !told.includes(false);
+  }
+
+  get #allowed(): readonly Announcing[] {
+    return this.#content.isPrivate ? this.#atTrackers : [...this.#atTrackers, ...this.#elsewhere];
+  }
+
+  #becomePrivate(): void {
+    this.#wasPrivate = true;
+    for (const each of this.#elsewhere) void each.stop();
+    const askTrackers = this.#askTrackers;
+    if (!askTrackers) return;
+    // The new announce must not overtake `stopped`.
+    void Promise.all(this.#atTrackers.map((each) => each.stop())).then(() => {
+      if (!this.#isStopped) this.#atTrackers = askTrackers();
+    });
+    this.#events.switched?.();
   }
 }

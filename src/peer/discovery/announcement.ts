@@ -61,7 +61,7 @@ export interface AnnounceEvents {
   warned?(warning: string): void;
 }
 
-/** A content that is being announced. */
+/** A content that is being announced in one way. Every way of finding peers has these methods; only trackers have the optional ones. */
 export interface Announcing {
   /** Call this if trackers must know of a change immediately, such as a completed download. */
   changed(): void;
@@ -72,8 +72,8 @@ export interface Announcing {
    * reach it. Call this every second. Requests that find nobody new become less and less frequent.
    * @returns whether the swarm has more. If not, no call is needed until the next reply or `counted`
    */
-  meetLeechers(connected: number): boolean;
-  readonly status: AnnouncingStatus;
+  meetLeechers?(connected: number): boolean;
+  readonly status?: AnnouncingStatus;
   /**
    * Sends `stopped` to all trackers that know of this peer. Finishes within this time, whatever they do. Can be called twice.
    * @returns true if all of them acknowledged it
@@ -97,8 +97,6 @@ export interface AnnouncingStatus {
   readonly nextInMs: number;
   readonly seeders: number | undefined;
   readonly leechers: number | undefined;
-  /** This peer's address as the tracker sees it, if the tracker reports it (BEP 24). */
-  readonly externalHost: string | undefined;
   /** A message from the tracker to the user. */
   readonly warning: string | undefined;
   /** Why the last announce failed; undefined if it succeeded. */

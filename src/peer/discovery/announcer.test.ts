@@ -160,7 +160,9 @@ test('waits longer after each failure, or as long as the tracker says', async ()
     LONGEST_RETRY_MS,
   ]);
   const failures: TrackerError[] = [];
-  await using a = announcer(() => new TrackerError('NO_ANSWER', 'silent'), { failed: (error) => failures.push(error) });
+  await using a = announcer(() => new TrackerError('NO_ANSWER', 'silent'), {
+    events: { failed: (error) => failures.push(error) },
+  });
   await waits(a);
   const { nextInMs, failure } = a.running.status;
   assert.ok(nextInMs <= FIRST_RETRY_MS && nextInMs > 0);

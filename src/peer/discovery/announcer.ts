@@ -2,6 +2,7 @@ import { DEFAULT_INTERVAL_SECONDS, MAX_INTERVAL_SECONDS } from '../../bittorrent
 import { setAlarm } from '../../runtime/alarms.ts';
 import {
   type AnnounceAnswer,
+  type AnnounceEvents,
   type Announcing,
   type AnnouncingStatus,
   type Leave,
@@ -40,11 +41,9 @@ export interface AnnouncerOptions {
   readonly longestLonelyMs?: number;
   /** Returns true while peers are wanted. */
   readonly isIncomplete: () => boolean;
-  readonly failed?: (error: TrackerError) => void;
+  readonly events?: Pick<AnnounceEvents, 'failed' | 'counted' | 'warned'>;
   /** Called when `stop` has done its work. */
   readonly stopped?: () => void;
-  readonly counted?: () => void;
-  readonly warned?: (warning: string) => void;
 }
 
 /** Announces one content repeatedly until it is stopped, at the interval that the tracker requests. */
@@ -81,7 +80,6 @@ export class Announcer implements Announcing {
       nextInMs: this.#state === 'waiting' ? Math.max(0, this.#nextAtMs - performance.now()) : 0,
       seeders: this.#answer?.seeders,
       leechers: this.#answer?.leechers,
-      externalHost: this.#answer?.externalHost,
       warning: this.#answer?.warning,
       failure: this.#failure,
     };
@@ -117,7 +115,7 @@ export class Announcer implements Announcing {
     if (seeders === before.seeders && leechers === before.leechers) return;
     this.#answer = { ...before, seeders, leechers };
     if (leechers !== before.leechers) this.#meeting = undefined;
-    this.#options.counted?.();
+    this.#options.events?.counted?.();
     const isLeecher = this.#options.isIncomplete();
     const ofOurKind = (of: typeof now) => (of.seeders ?? 0) + (isLeecher ? (of.leechers ?? 0) : 0);
     if (ofOurKind(before) > 0 && ofOurKind(now) === 0) this.changed();
@@ -143,10 +141,10 @@ export class Announcer implements Announcing {
 
   /** @returns the time to wait before the next announce, in milliseconds */
   async #ask(signal: AbortSignal): Promise<number> {
-    const { random, failed, warned } = this.#options;
+    const { random, events } = this.#options;
     try {
       const answer = await this.#round.announce(signal);
-      if (answer.warning && answer.warning !== this.#answer?.warning) warned?.(answer.warning);
+      if (answer.warning && answer.warning !== this.#answer?.warning) events?.warned?.(answer.warning);
       this.#answer = answer;
       this.#answeredAtMs = performance.now();
       this.#failure = undefined;
@@ -156,7 +154,7 @@ export class Announcer implements Announcing {
       if (signal.aborted) return 0;
       if (!(error instanceof TrackerError)) throw error;
       this.#failure = error;
-      failed?.(error);
+      events?.failed?.(error);
       const { retryAfterMs } = error;
       if (retryAfterMs !== undefined) return retryAfterMs;
       return retryMs(this.#failures++) * (1 + JITTER * random());

@@ -1,5 +1,5 @@
 import { LazySet } from '../../runtime/lazy-collections.ts';
-import { type Askable, announceEverywhere } from './announce-everywhere.ts';
+import { AnnouncingEverywhere, type Askable } from './announce-everywhere.ts';
 import type { AnnouncedContent, AnnounceEvents, Announcing } from './announcement.ts';
 import { withTimeout } from './trackers/with-timeout.ts';
 
@@ -28,7 +28,7 @@ export class ContentPresence {
   readonly #content: PresentContent;
   readonly #targets: AnnounceTargets;
   readonly #warnings = new LazySet<string>();
-  #announcing: Announcing | undefined;
+  #announcing: AnnouncingEverywhere | undefined;
   /** Settles once a tracker has replied or failed. */
   #answered: Promise<void> = Promise.resolve();
   #farewell: Promise<unknown> = Promise.resolve();
@@ -41,7 +41,7 @@ export class ContentPresence {
   }
 
   /** Undefined while the content is not announced. */
-  get announcing(): Announcing | undefined {
+  get announcing(): AnnouncingEverywhere | undefined {
     return this.#announcing;
   }
 
@@ -59,7 +59,7 @@ export class ContentPresence {
   enter(ownTrackers: Omit<Askable, keyof AnnounceTargets>, events: Required<AnnounceEvents>): void {
     const answered = Promise.withResolvers<void>();
     this.#answered = answered.promise;
-    this.#announcing = announceEverywhere(
+    this.#announcing = new AnnouncingEverywhere(
       this.#content,
       { ...this.#targets, ...ownTrackers },
       {

@@ -76,7 +76,7 @@ export class Directory {
    */
   async find(name: string, match: NameMatch = 'start'): Promise<NamedFind> {
     const neighbours = this.#neighbours;
-    if (!neighbours) return await this.#cluster.find(name, match);
+    if (!neighbours) return findContent(await this.#cluster.named(name), name, match);
     // Its failure matters only if the network has no answer either.
     const listed = this.#cluster.named(name).catch((error: Error) => error);
     const { signal } = this.#closing;
@@ -178,7 +178,7 @@ async function choose(name: string, match: NameMatch, listed: Listed, search: Na
     throw (listed as TrackerError).code === 'NO_TRACKER' ? nobodyHas(JSON.stringify(name), listed) : listed;
   }
   const all = together(listed instanceof Error ? [] : listed, search);
-  const found = await findContent([all], name, match);
+  const found = findContent(all, name, match);
   if (!search.hasMore || found.name?.normalize() === name.normalize()) return found;
   const problem = `many contents start with ${JSON.stringify(name)}; give more of the name, or the sha1 of one`;
   throw new AmbiguousNameError(problem, all.slice(0, MAX_CANDIDATES), all.length);

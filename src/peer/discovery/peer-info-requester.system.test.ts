@@ -11,7 +11,7 @@ import { waitFor } from '../../../test/harness/wait-for.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import { PAGE } from './cluster/cluster-api.ts';
 import { ClusterLink } from './cluster/cluster-link.ts';
-import { AmbiguousNameError } from './cluster/find-content.ts';
+import { AmbiguousNameError, type FoundContent, findContent } from './cluster/find-content.ts';
 import { PeerInfoRequester, type RequesterOptions } from './peer-info-requester.ts';
 import { COMPLETE, TestContent } from './testing/test-content.ts';
 import { TrackerError } from './trackers/tracker-error.ts';
@@ -95,20 +95,19 @@ describe('a requester in a cluster of three', { concurrency: 1 }, () => {
     for (const content of contents) a.requester.announce(content, content);
     await waitFor('all answers', () => contents.every(({ answers }) => answers.length > 0));
     const sha1 = (i: number) => formatInfoHash(contents[i].infoHash);
-    assert.equal((await a.requester.find(names[0])).sha1, sha1(0));
-    assert.equal((await a.requester.find(`${unique} film.mkv.`)).sha1, sha1(1));
-    assert.equal((await a.requester.find(`${unique} Mu\u0301`)).sha1, sha1(2));
-    assert.equal((await a.requester.find('x'.repeat(255))).size, 3);
-    await assert.rejects(a.requester.find(`${unique} film`), (error: unknown) => {
+    assert.equal((await a.find(names[0])).sha1, sha1(0));
+    assert.equal((await a.find(`${unique} film.mkv.`)).sha1, sha1(1));
+    assert.equal((await a.find(`${unique} Mu\u0301`)).sha1, sha1(2));
+    assert.equal((await a.find('x'.repeat(255))).size, 3);
+    await assert.rejects(a.find(`${unique} film`), (error: unknown) => {
       assert.ok(error instanceof AmbiguousNameError);
       assert.deepEqual(new Set(error.candidates.map((each) => each.sha1)), new Set([sha1(0), sha1(1)]));
       assert.match(error.message, /2 contents start with/);
       return true;
     });
-    await assert.rejects(a.requester.find(`${unique} book`), { code: 'NO_SUCH_CONTENT' });
+    await assert.rejects(a.find(`${unique} book`), { code: 'NO_SUCH_CONTENT' });
 
-    const listed: string[] = [];
-    for await (const page of a.requester.contents()) listed.push(...page.map((each) => each.sha1));
+    const listed = (await a.requester.search({ limit: PAGE })).contents.map((each) => each.sha1);
     assert.deepEqual(listed, listed.toSorted());
     for (let i = 0; i < names.length; i++) assert.ok(listed.includes(sha1(i)));
   });
@@ -127,14 +126,16 @@ describe('a requester in a cluster of three', { concurrency: 1 }, () => {
     );
     const pages: number[] = [];
     const listed = new Set<string>();
-    for await (const page of a.requester.contents()) {
+    for (let after: string | null | undefined; after !== null; ) {
+      const { contents: page, next } = await a.requester.search({ limit: PAGE, after });
+      after = next;
       pages.push(page.length);
       for (const { sha1 } of page) listed.add(sha1);
     }
     assert.ok(pages.length > 1, `pages of ${pages}`);
     for (const { infoHash } of contents) assert.ok(listed.has(formatInfoHash(infoHash)));
-    assert.equal((await a.requester.find('many 1')).sha1, formatInfoHash(contents[1].infoHash));
-    await assert.rejects(a.requester.find('many'), { code: 'AMBIGUOUS_NAME', message: /give more of the name/ });
+    assert.equal((await a.find('many 1')).sha1, formatInfoHash(contents[1].infoHash));
+    await assert.rejects(a.find('many'), { code: 'AMBIGUOUS_NAME', message: /give more of the name/ });
   });
 
   test('ignores replies from strangers and replies without a request', async () => {
@@ -226,7 +227,7 @@ describe('a requester whose master fails', () => {
     a.requester.announce(content, content);
     await waitFor('the answer', () => content.answers.length > 0);
     await (await cluster.master()).stop('SIGKILL');
-    const found = await a.requester.find('still there');
+    const found = await a.find('still there');
     assert.equal(found.sha1, formatInfoHash(content.infoHash));
   });
 
@@ -347,6 +348,7 @@ describe('a requester over time', () => {
 
 interface Opened extends AsyncDisposable {
   readonly requester: PeerInfoRequester;
+  find(name: string): Promise<FoundContent>;
 }
 
 /** Opens a requester on loopback, in the network of the cluster or instance. */
@@ -355,5 +357,6 @@ async function open(
   more: Partial<RequesterOptions> = {},
 ): Promise<Opened> {
   const requester = await PeerInfoRequester.open({ group, interfaces: [LOOPBACK], ...more });
-  return { requester, [Symbol.asyncDispose]: () => requester.close(500) };
+  const find = async (name: string) => findContent(await requester.named(name), name);
+  return { requester, find, [Symbol.asyncDispose]: () => requester.close(500) };
 }

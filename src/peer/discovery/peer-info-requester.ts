@@ -1,6 +1,7 @@
 import { MAX_SCRAPE_HASHES, type ScrapeEntry } from '../../bittorrent/bep15.ts';
 import { type ContentQuery, MAX_CONTENT_NAME_BYTES } from '../../bittorrent/content-query.ts';
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
+import { shortened } from '../../bittorrent/repaired-paths.ts';
 import { clusterMayTellOf } from '../base/named-by-strangers.ts';
 import type { AnnounceAnswer, AnnouncedContent, AnnounceEvents, Announcing } from './announcement.ts';
 import { type AnnounceRound, Announcer } from './announcer.ts';
@@ -8,7 +9,6 @@ import type { ContentsPage, ContentsQuery, InstanceFinder, ListedContent } from 
 import { IDENTITY_TIMEOUT_MS } from './cluster/cluster-identity.ts';
 import { ClusterLink, type LinkEvent } from './cluster/cluster-link.ts';
 import type { ClusterLookup } from './cluster/cluster-sockets.ts';
-import { type FoundContent, findContent, type NameMatch } from './cluster/find-content.ts';
 import { type ObservedSwarm, type WatchedContent, watchSwarms } from './cluster/swarm-watch.ts';
 import { ContentReport } from './content-report.ts';
 import { TrackerAccount } from './trackers/tracker-account.ts';
@@ -27,8 +27,6 @@ const LEARN_EVERY_MS = 60_000;
 const LOOK_MS = 20;
 
 export interface RequesterOptions extends ClusterLookup {
-  /** Returns a number from 0 to below 1. */
-  readonly random?: () => number;
   /** Called when trackers stop answering for more than a few seconds, when one answers again, and with news about other clusters. */
   readonly onEvent?: (event: LinkEvent) => void;
 }
@@ -40,7 +38,7 @@ export interface RequesterOptions extends ClusterLookup {
  * ```ts
  * const requester = await PeerInfoRequester.open({ group: { host: '239.255.77.69', port: 6969 } });
  * const announcing = requester.announce(content, { peers: (peers) => ... });
- * const { sha1 } = await requester.find('big.iso');
+ * const listed = await requester.named('big.iso');
  * await announcing.stop();
  * await requester.close();
  * ```
@@ -50,10 +48,10 @@ export class PeerInfoRequester {
   observed: () => readonly ObservedSwarm[] = () => [];
   readonly #link: ClusterLink;
   readonly #lookup: ClusterLookup;
-  readonly #random: () => number;
   readonly #closing = new AbortController();
   readonly #announced = new Set<WatchedContent>();
   readonly #finder: InstanceFinder = {
+    signal: this.#closing.signal,
     locate: () => this.locate(),
     forget: (instance) => this.#link.forget(instance),
   };
@@ -71,7 +69,6 @@ export class PeerInfoRequester {
   private constructor(options: RequesterOptions, link: ClusterLink) {
     this.#lookup = options;
     this.#link = link;
-    this.#random = options.random ?? Math.random;
     const { signal } = this.#closing;
     watchSwarms(link, this.#announced, signal, () => this.observed()).catch((error) => {
       if (!signal.aborted) throw error;
@@ -138,14 +135,12 @@ export class PeerInfoRequester {
       throw new TrackerError('PRIVATE', 'a private torrent may be announced only to its own trackers (BEP 27)');
     }
     const announcer = new Announcer(this.#round(content, events), {
-      random: this.#random,
+      random: Math.random,
       gapMs: LEAST_GAP_MS,
       lonelyMs: LONELY_MS,
       longestLonelyMs: LONGEST_LONELY_MS,
       isIncomplete: () => content.progress().left !== 0,
-      ...(events.failed && { failed: (error) => events.failed?.(error) }),
-      warned: (warning) => events.warned?.(warning),
-      counted: () => events.counted?.(),
+      events,
       stopped: () => this.#announced.delete(watched),
     });
     const watched = { infoHash: content.infoHash, announcer };
@@ -158,40 +153,16 @@ export class PeerInfoRequester {
     return (await this.#link.scrape([infoHash], signal))[0];
   }
 
-  /**
-   * Lists all contents page by page, ordered by sha1. If the instance fails meanwhile, another one takes over.
-   * @throws {TrackerError} NO_TRACKER, UNREACHABLE, NO_ANSWER, MALFORMED_REPLY, STOPPED
-   */
-  async *contents(): AsyncGenerator<readonly ListedContent[]> {
-    const { listContents } = await clusterApi();
-    yield* listContents(this.#finder, this.#closing.signal);
-  }
-
-  /** Returns one page of the contents that match a search, in the requested order. @throws {TrackerError} as `contents` */
+  /** Returns one page of the contents that match a search, in the requested order. @throws {TrackerError} as `findContents` */
   async search(query: ContentsQuery): Promise<ContentsPage> {
-    const { findContents } = await clusterApi();
-    return await findContents(this.#finder, query, this.#closing.signal);
+    return await (await clusterApi()).findContents(this.#finder, query);
   }
 
-  /**
-   * Returns the content of that name or, if there is none, the only one whose name starts with it.
-   * @throws {AmbiguousNameError} {@link TrackerError} NO_SUCH_CONTENT; as `contents`
-   */
-  async find(name: string, match?: NameMatch): Promise<FoundContent> {
-    const { listNamed } = await clusterApi();
-    return await findContent(listNamed(this.#finder, name, this.#closing.signal), name, match);
-  }
-
-  /** Returns the contents of that name or, if there are none, those whose names start with it. @throws as `find` */
+  /** Returns the contents of that name or, if there are none, those whose names start with it. @throws {TrackerError} as `listNamed` */
   async named(name: string): Promise<ListedContent[]> {
     // Without a cluster, the rest is never loaded.
     await this.locate();
-    const { listNamed } = await clusterApi();
-    const [wanted, found] = [name.normalize(), [] as ListedContent[]];
-    for await (const page of listNamed(this.#finder, name, this.#closing.signal)) {
-      found.push(...page.filter((each) => each.name?.normalize().startsWith(wanted)));
-    }
-    return found;
+    return await (await clusterApi()).listNamed(this.#finder, name);
   }
 
   /** Returns how many peers each content has in the cluster. @throws {TrackerError} as `ClusterLink.scrape` */
@@ -255,10 +226,7 @@ export class PeerInfoRequester {
     const now = performance.now();
     if (!this.#link.isByAddress || now - this.#learnedAtMs < LEARN_EVERY_MS) return;
     this.#learnedAtMs = now;
-    const learn = async () => {
-      const { listInstances } = await clusterApi();
-      this.#link.learn(await listInstances(this.#finder, this.#closing.signal));
-    };
+    const learn = async () => this.#link.learn(await (await clusterApi()).listInstances(this.#finder));
     // If this fails, the next announce tries again. The given address stays known.
     learn().catch(() => {});
   }
@@ -272,9 +240,7 @@ const UNLIMITED = { firstMs: Number.POSITIVE_INFINITY, attempts: Number.POSITIVE
 
 /** Returns what the cluster may know. The name is shortened to what its list can hold. */
 function description({ name, size, publication }: AnnouncedContent): ContentQuery {
-  const room = new Uint8Array(MAX_CONTENT_NAME_BYTES);
-  const { written } = new TextEncoder().encodeInto(name ?? '', room);
-  const shown = new TextDecoder('utf-8', { ignoreBOM: true }).decode(room.subarray(0, written));
+  const shown = shortened(name?.toWellFormed() ?? '', MAX_CONTENT_NAME_BYTES);
   return {
     ...(shown === '' ? {} : { name: shown }),
     ...(size !== undefined && { size }),

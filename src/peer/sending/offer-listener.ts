@@ -6,6 +6,8 @@ import { addressKind, isOwnAddress } from '../../net/address-kind.ts';
 import { type LocalInterface, localInterfaces } from '../../net/discovery/local-interfaces.ts';
 import { type MulticastSocket, openMulticastSocket } from '../../net/discovery/multicast-socket.ts';
 import { programVersion } from '../../runtime/program-version.ts';
+import { Quota } from '../../runtime/quota.ts';
+import { RecentMap } from '../../runtime/recent-map.ts';
 import { MACHINE_PORT, type Mailbox, openMailbox } from './mailbox.ts';
 import type { Meeting } from './meeting.ts';
 import { isForThisMachine, type LanSettings, OfferSeal, offerGroup } from './offer-datagrams.ts';
@@ -15,7 +17,7 @@ import type { Named } from './targets.ts';
 /** How often to look for new network interfaces. */
 const REFRESH_MS = 10_000;
 /** Calls and introductions that are answered per second. Their sources can be forged, and a hello is longer than a call. */
-export const MAX_ANSWERS = 200;
+const ANSWERS = { total: 200, periodMs: 1_000 };
 /** Seekers and their hosts that are remembered. */
 const MAX_SEEKERS = 1_000;
 /** A seeker calls every five seconds. */
@@ -47,15 +49,15 @@ export class OfferListener {
   readonly #plain = new OfferSeal(null);
   readonly #version = programVersion();
   readonly #groups = new Map<string, MulticastSocket>();
-  /** When each mailbox last called, oldest first. */
-  readonly #calledAtMs = new Map<string, number>();
-  /** The hosts that a meeting has named, oldest first. */
-  readonly #introduced = new Set<string>();
+  /** When each mailbox last called. */
+  readonly #calledAtMs = new RecentMap<string, number>(MAX_SEEKERS);
+  /** The hosts that a meeting has named. */
+  readonly #introduced = new RecentMap<string, true>(MAX_SEEKERS);
+  readonly #answers = new Quota(ANSWERS);
   #links: readonly LocalInterface[] = [];
   #addresses: readonly string[] = [];
   #mailbox: Mailbox | undefined;
   #ends: (() => void)[] = [];
-  #answers = { count: 0, sinceMs: 0 };
   #closed = false;
 
   constructor(options: OfferListenerOptions) {
@@ -132,34 +134,26 @@ export class OfferListener {
   }
 
   #meet(seeker: PeerEndpoint): boolean {
-    this.#introduced.delete(seeker.host);
-    forgetOldest(this.#introduced.add(seeker.host));
+    this.#introduced.set(seeker.host, true);
     const calledAtMs = this.#calledAtMs.get(formatEndpoint(seeker)) ?? Number.NEGATIVE_INFINITY;
     return performance.now() - calledAtMs >= IN_TOUCH_MS && this.#knock(seeker);
   }
 
   #knock(seeker: PeerEndpoint): boolean {
-    if (!this.#mayAnswer()) return false;
+    if (!this.#answers.take()) return false;
     this.#mailbox?.send(this.#plain.seal({ kind: 'knock' }), seeker);
     return true;
   }
 
   #answer({ run }: Call, seeker: PeerEndpoint): void {
-    if (!this.#mayAnswer()) return;
-    this.#calledAtMs.delete(formatEndpoint(seeker));
-    forgetOldest(this.#calledAtMs.set(formatEndpoint(seeker), performance.now()));
+    if (!this.#answers.take()) return;
+    this.#calledAtMs.set(formatEndpoint(seeker), performance.now());
     const { key, machine } = this.#options;
     const about = { labels: machine.labels, addresses: this.#addresses, version: this.#version, hasKey: key !== null };
     const hello: Hello = { kind: 'hello', run, ...this.identity, ...about };
     // The sealed one shows a seeker with the same key that it is the same.
     if (key !== null) this.#mailbox?.send(this.#seal.seal(hello), seeker);
     this.#mailbox?.send(this.#plain.seal(hello), seeker);
-  }
-
-  #mayAnswer(): boolean {
-    const now = performance.now();
-    if (now - this.#answers.sinceMs >= 1_000) this.#answers = { count: 0, sinceMs: now };
-    return ++this.#answers.count <= MAX_ANSWERS;
   }
 
   /**
@@ -169,8 +163,4 @@ export class OfferListener {
   #isFromHere(port: number, host: string): boolean {
     return isOwnAddress(host) && (!isForThisMachine(this.#options.lan) || port === this.#options.port);
   }
-}
-
-function forgetOldest(entries: Set<string> | Map<string, number>): void {
-  if (entries.size > MAX_SEEKERS) entries.delete(entries.keys().next().value as string);
 }

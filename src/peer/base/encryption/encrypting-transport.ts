@@ -1,7 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { sourceNetwork } from '../../../net/source-network.ts';
+import { Quota } from '../../../runtime/quota.ts';
+import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { ConnectOptions, PeerLink, PeerListener, PeerTransport } from '../transport/peer-transport.ts';
-import { ExchangeLimit } from './exchange-limit.ts';
 import { initiate, respond } from './mse-handshake.ts';
 import { NegotiatedLink, type Opening } from './negotiated-link.ts';
 
@@ -15,6 +17,11 @@ type Beginning = 'plain' | 'encrypted';
 
 /** Peers for which we remember how connections must begin. */
 const MAX_REMEMBERED = 1_000;
+/**
+ * Key exchanges with peers that connect to us. Each takes about half a millisecond of the main thread, and strangers need not do the same
+ * work. A peer that is refused tries again. A source is an IPv4 address or IPv6 /64, and many peers may be behind one router.
+ */
+const EXCHANGES = { total: 500, perSource: 125, periodMs: 5_000 };
 
 export interface EncryptingTransportOptions {
   readonly mode: EncryptionMode;
@@ -26,9 +33,9 @@ export interface EncryptingTransportOptions {
 export class EncryptingTransport implements PeerTransport {
   readonly #inner: PeerTransport;
   readonly #options: EncryptingTransportOptions;
-  readonly #exchanges = new ExchangeLimit(() => performance.now());
-  /** By endpoint, least recently added first. */
-  readonly #beginnings = new Map<string, Beginning>();
+  readonly #exchanges = new Quota(EXCHANGES);
+  /** By endpoint. */
+  readonly #beginnings = new RecentMap<string, Beginning>(MAX_REMEMBERED);
 
   constructor(inner: PeerTransport, options: EncryptingTransportOptions) {
     this.#inner = inner;
@@ -51,15 +58,15 @@ export class EncryptingTransport implements PeerTransport {
     if (known === 'encrypted') {
       const opening = await encrypted();
       // A peer that selects plaintext has probably refused for another reason, such as a check of its files.
-      const agreed = (isEncrypted: boolean) => isEncrypted && this.#remember(name, 'encrypted');
+      const agreed = (isEncrypted: boolean) => isEncrypted && this.#beginnings.set(name, 'encrypted');
       return new NegotiatedLink({ ...opening, agreed });
     }
     const link = await this.#inner.connect(endpoint, options);
-    const replied = () => this.#remember(name, 'plain');
+    const replied = () => this.#beginnings.set(name, 'plain');
     // A peer that is connected to us already refuses without a word too, and a key exchange would not change that.
     if (known === 'plain') return new NegotiatedLink({ link, replied });
     const again = () => {
-      this.#remember(name, 'encrypted');
+      this.#beginnings.set(name, 'encrypted');
       return encrypted();
     };
     return new NegotiatedLink({ link, replied, again });
@@ -71,17 +78,10 @@ export class EncryptingTransport implements PeerTransport {
       const options = {
         requiresRc4: mode === 'require',
         findInfoHash,
-        mayExchangeKeys: () => this.#exchanges.take(link.remote.host),
+        mayExchangeKeys: () => this.#exchanges.take(sourceNetwork(link.remote.host)),
         random: randomBytes,
       };
       onLink(new NegotiatedLink({ link, negotiate: () => respond(options) }));
     });
-  }
-
-  #remember(name: string, beginning: Beginning): void {
-    this.#beginnings.set(name, beginning);
-    if (this.#beginnings.size <= MAX_REMEMBERED) return;
-    const [oldest] = this.#beginnings.keys();
-    this.#beginnings.delete(oldest);
   }
 }

@@ -1,5 +1,6 @@
 import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { RecentMap } from '../../../runtime/recent-map.ts';
 import { isNearby } from './nearby.ts';
 import {
   type ConnectOptions,
@@ -25,8 +26,8 @@ const PORT_TRIES = 10;
  */
 export class EitherPeerTransport implements PeerTransport {
   readonly #transports: Readonly<Record<TransportName, PeerTransport>>;
-  readonly #worked = new Map<string, TransportName>();
-  readonly #admitted = new Set<string>();
+  readonly #worked = new RecentMap<string, TransportName>(MAX_REMEMBERED);
+  readonly #admitted = new RecentMap<string, true>(MAX_REMEMBERED);
 
   constructor(transports: Readonly<Record<TransportName, PeerTransport>>) {
     this.#transports = transports;
@@ -41,7 +42,7 @@ export class EitherPeerTransport implements PeerTransport {
       const link = await this.#transports[transport].connect(endpoint, { ...options, signal });
       // Both may succeed at the same time.
       if (winner.signal.aborted) link.close();
-      else this.#remember(name, transport);
+      else this.#worked.set(name, transport);
       winner.abort();
       return link;
     };
@@ -65,8 +66,7 @@ export class EitherPeerTransport implements PeerTransport {
 
   admit(endpoint: PeerEndpoint): void {
     this.#transports.utp.admit?.(endpoint);
-    this.#admitted.add(formatEndpoint(endpoint));
-    if (this.#admitted.size > MAX_REMEMBERED) this.#admitted.delete(this.#admitted.values().next().value!);
+    this.#admitted.set(formatEndpoint(endpoint), true);
   }
 
   onAdmitted(listener: (by: PeerEndpoint) => void): void {
@@ -91,11 +91,5 @@ export class EitherPeerTransport implements PeerTransport {
         if (!isTaken || wanted !== 0 || tries === PORT_TRIES) throw error;
       }
     }
-  }
-
-  #remember(name: string, transport: TransportName): void {
-    this.#worked.delete(name);
-    this.#worked.set(name, transport);
-    if (this.#worked.size > MAX_REMEMBERED) this.#worked.delete(this.#worked.keys().next().value!);
   }
 }

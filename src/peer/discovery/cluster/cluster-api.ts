@@ -17,6 +17,8 @@ export const MAX_FAILURES = 5;
 
 /** Finds instances to ask. */
 export interface InstanceFinder {
+  /** Ends all requests. */
+  readonly signal: AbortSignal;
   /** @throws {TrackerError} NO_TRACKER, STOPPED */
   locate(): Promise<PeerEndpoint>;
   /** Reports that an instance did not reply. */
@@ -44,45 +46,24 @@ export interface ListedContent {
 }
 
 /**
- * Lists all contents that the cluster knows, in pages, ordered by sha1. There is always a first page. If an instance dies between
- * pages, another one continues.
- * @throws {TrackerError} NO_TRACKER, UNREACHABLE, NO_ANSWER, MALFORMED_REPLY, STOPPED
+ * Returns at least the contents with this name or, if there are none, those whose names start with it. Releases 0.1.0 and 0.2.0 list
+ * all contents. Their `search` is no substitute, because it may be too old to know the newest version of a content. If an instance dies
+ * between pages, another one continues.
+ * @throws {TrackerError} like `findContents`; AMBIGUOUS_NAME if very many names start with it
  */
-export function listContents(finder: InstanceFinder, signal: AbortSignal): AsyncGenerator<readonly ListedContent[]> {
-  return pages(finder, '', signal);
-}
-
-/**
- * Lists at least the contents with this name or, if there are none, those whose names start with it. Releases 0.1.0 and 0.2.0 list
- * all contents. Their `search` is no substitute, because it may be too old to know the newest version of a content.
- * @throws {TrackerError} like `listContents`; AMBIGUOUS_NAME if very many names start with it
- */
-export async function* listNamed(
-  finder: InstanceFinder,
-  typed: string,
-  signal: AbortSignal,
-): AsyncGenerator<readonly ListedContent[]> {
-  const name = typed.length > MAX_CONTENT_NAME_BYTES ? typed.normalize() : typed;
-  if (name === '' || name.length > MAX_CONTENT_NAME_BYTES) return;
-  yield* pages(finder, `&${new URLSearchParams({ name })}`, signal);
-}
-
-async function* pages(
-  finder: InstanceFinder,
-  only: string,
-  signal: AbortSignal,
-): AsyncGenerator<readonly ListedContent[]> {
-  for (let after = ''; ; ) {
-    const path = `/api/v1/contents?limit=${PAGE}${only}${after === '' ? '' : `&after=${after}`}`;
-    const { contents, next } = await ask(finder, path, PAGE_SCHEMA, signal);
-    yield contents;
-    if (next === null) return;
+export async function listNamed(finder: InstanceFinder, typed: string): Promise<ListedContent[]> {
+  const [wanted, found] = [typed.normalize(), [] as ListedContent[]];
+  const name = typed.length > MAX_CONTENT_NAME_BYTES ? wanted : typed;
+  if (name === '' || name.length > MAX_CONTENT_NAME_BYTES) return found;
+  for (let after: string | undefined; ; ) {
+    const { contents, next } = await ask(finder, pathOf({ limit: PAGE, name, after }), PAGE_SCHEMA);
+    found.push(...contents.filter((each) => each.name?.normalize().startsWith(wanted)));
+    if (next === null) return found;
     // Without this check, a wrong reply could make us request the same page forever.
-    if (next <= after)
-      throw new TrackerError(
-        'MALFORMED_REPLY',
-        'the next page of the list of contents does not continue after the last one',
-      );
+    if (next <= (after ?? '')) {
+      const problem = 'the next page of the list of contents does not continue after the last one';
+      throw new TrackerError('MALFORMED_REPLY', problem);
+    }
     after = next;
   }
 }
@@ -107,39 +88,37 @@ export interface ContentsPage {
   readonly total: number | null;
 }
 
-/** Returns one page of matching contents from any instance that replies. @throws {TrackerError} like `listContents` */
-export async function findContents(
-  finder: InstanceFinder,
-  { limit, ...parts }: ContentsQuery,
-  signal: AbortSignal,
-): Promise<ContentsPage> {
+/**
+ * Returns one page of matching contents from any instance that replies.
+ * @throws {TrackerError} NO_TRACKER, UNREACHABLE, NO_ANSWER, MALFORMED_REPLY, STOPPED
+ */
+export function findContents(finder: InstanceFinder, query: ContentsQuery): Promise<ContentsPage> {
+  return ask(finder, pathOf(query), FOUND_SCHEMA);
+}
+
+function pathOf({ limit, ...parts }: ContentsQuery): string {
   const query = new URLSearchParams({ limit: String(limit) });
   for (const [name, value] of Object.entries(parts)) if (value !== undefined) query.set(name, value);
-  return await ask(finder, `/api/v1/contents?${query}`, FOUND_SCHEMA, signal);
+  return `/api/v1/contents?${query}`;
 }
 
 /** Returns the addresses of the cluster's instances. @throws {TrackerError} */
-export async function listInstances(finder: InstanceFinder, signal: AbortSignal): Promise<PeerEndpoint[]> {
-  const { members } = await ask(finder, '/api/v1/cluster', CLUSTER_SCHEMA, signal);
+export async function listInstances(finder: InstanceFinder): Promise<PeerEndpoint[]> {
+  const { members } = await ask(finder, '/api/v1/cluster', CLUSTER_SCHEMA);
   return members
     .filter(({ address, clientPort }) => isIP(address) !== 0 && clientPort !== 0)
     .map(({ address, clientPort }) => ({ host: address, port: clientPort }));
 }
 
 /** Asks one instance after another until one replies. */
-async function ask<Schema extends z.ZodType>(
-  finder: InstanceFinder,
-  path: string,
-  schema: Schema,
-  signal: AbortSignal,
-): Promise<z.output<Schema>> {
+async function ask<Answer>(finder: InstanceFinder, path: string, schema: z.ZodType<Answer>): Promise<Answer> {
   for (let failures = 0; ; failures++) {
     const endpoint = await finder.locate();
     const at = authority(endpoint.host, endpoint.port);
     let reply: Awaited<ReturnType<typeof httpGet>>;
     try {
       const limits = { maxBytes: MAX_ANSWER_BYTES, timeoutMs: API_TIMEOUT_MS, follow: refuseRedirect };
-      reply = await httpGet(`http://${at}${path}`, { ...limits, signal });
+      reply = await httpGet(`http://${at}${path}`, { ...limits, signal: finder.signal });
     } catch (error) {
       const { code } = error as TrackerError;
       finder.forget(endpoint);

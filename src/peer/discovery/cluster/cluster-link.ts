@@ -44,13 +44,10 @@ export type LinkEvent = OutageEvent | ClusterEvent;
 
 type Action = 'announce' | 'scrape';
 type ReplyTo<A extends Action> = Extract<TrackerReply, { readonly action: A }>;
+/** Encodes a request. */
+type Write = (ids: { readonly connectionId: bigint; readonly transactionId: number }) => Uint8Array;
 
-/** A request that waits for a reply. */
-interface WaitingRequest {
-  readonly transaction: UdpTransaction<Action>;
-  /** Encodes it with the given connection ID. */
-  write(connectionId: bigint): Uint8Array;
-}
+const REPEATS = { waitMs: REPEAT_MS, copies: SILENCE_MS / REPEAT_MS };
 
 /**
  * The connection to the cluster. Finds the master by multicast, keeps using it, and searches for the new master if it falls
@@ -90,7 +87,7 @@ export class ClusterLink {
   private constructor(lookup: ClusterLookup, onEvent: (event: LinkEvent) => void) {
     this.#memory = lookup.memory;
     this.#onEvent = onEvent;
-    this.#sockets = new ClusterSockets(lookup, (...received) => this.#transactions.receive(...received));
+    this.#sockets = new ClusterSockets(lookup, this.#transactions.receive);
     this.#own = new OwnCluster(lookup);
     this.#finder = new ClusterSearch(this.#sockets, this.#transactions, this.#own);
   }
@@ -156,14 +153,9 @@ export class ClusterLink {
     fields: AnnounceFields,
     signal: AbortSignal,
   ): Promise<{ readonly answer: AnnounceAnswer; readonly from: PeerEndpoint }> {
-    const urlData = formatContentQuery(fields.content ?? {});
-    const request = { ...udpFields(fields), ...(urlData === '' ? {} : { urlData }) };
-    const { reply, from } = await this.#request(
-      'announce',
-      (ids) => encodeAnnounceRequest({ ...request, ...ids }),
-      Number.POSITIVE_INFINITY,
-      signal,
-    );
+    const request = udpFields(fields, formatContentQuery(fields.content ?? {}));
+    const write: Write = (ids) => encodeAnnounceRequest({ ...request, ...ids });
+    const { reply, from } = await this.#request('announce', write, Number.POSITIVE_INFINITY, signal);
     return { answer: udpAnswer(reply as ReplyTo<'announce'>), from };
   }
 
@@ -174,7 +166,7 @@ export class ClusterLink {
    * @throws {TrackerError} REFUSED, STOPPED; NO_ANSWER if the tracker ignores such requests
    */
   async scrape(infoHashes: readonly Uint8Array[], signal: AbortSignal): Promise<readonly ScrapeEntry[]> {
-    const write = (ids: RequestIds) => encodeScrapeRequest({ infoHashes, ...ids });
+    const write: Write = (ids) => encodeScrapeRequest({ infoHashes, ...ids });
     const { reply } = await this.#request('scrape', write, SCRAPE_TRIES, signal);
     return (reply as ReplyTo<'scrape'>).entries;
   }
@@ -187,29 +179,19 @@ export class ClusterLink {
   }
 
   /** @param tries masters that may ignore the request before it fails */
-  async #request(
-    action: Action,
-    write: (ids: RequestIds) => Uint8Array,
-    tries: number,
-    signal: AbortSignal,
-  ): Promise<{ readonly reply: ReplyTo<Action>; readonly from: PeerEndpoint }> {
+  #request(action: Action, write: Write, tries: number, signal: AbortSignal): Promise<UdpAnswer<Action>> {
     const either = AbortSignal.any([signal, this.#closing.signal]);
-    return await this.#limit.run(either, async () => {
+    return this.#limit.run(either, async () => {
       const transaction = this.#transactions.begin(action);
-      const transactionId = transaction.id;
-      const waiting = { transaction, write: (connectionId: bigint) => write({ connectionId, transactionId }) };
-      try {
-        const { reply, from } = await this.#untilAnswered(waiting, tries, either);
-        if (reply.action === 'error') throw new TrackerError('REFUSED', `the tracker refused: ${reply.message}`);
-        return { reply, from };
-      } finally {
-        transaction.end();
-      }
+      const answered = this.#untilAnswered(transaction, write, tries, either);
+      const answer = await answered.finally(() => this.#transactions.end(transaction));
+      if (answer.reply.action !== 'error') return answer;
+      throw new TrackerError('REFUSED', `the tracker refused: ${answer.reply.message}`);
     });
   }
 
-  async #untilAnswered(waiting: WaitingRequest, tries: number, signal: AbortSignal): Promise<UdpAnswer<Action>> {
-    const { answer } = waiting.transaction;
+  async #untilAnswered(transaction: UdpTransaction<Action>, write: Write, tries: number, signal: AbortSignal) {
+    const { id: transactionId, answer } = transaction;
     for (let silent = 0; silent < tries; ) {
       if (signal.aborted) throw stopped(signal);
       const master = this.#master;
@@ -219,12 +201,10 @@ export class ClusterLink {
       } else if (performance.now() - master.connectedAtMs >= CONNECTION_ID_MS) {
         await withTimeout(Number.POSITIVE_INFINITY, signal, this.#renew(master));
       } else {
-        for (let waitedMs = 0; waitedMs < SILENCE_MS; waitedMs += REPEAT_MS) {
-          const announce = waiting.write(master.connectionId);
-          waiting.transaction.send(master.via.socket, announce, master.endpoint);
-          const found = await withTimeout(REPEAT_MS, signal, answer);
-          if (found) return found;
-        }
+        const { via, endpoint, connectionId } = master;
+        const asking = { socket: via.socket, endpoint, signal, ...REPEATS };
+        const found = await transaction.ask(write({ connectionId, transactionId }), asking);
+        if (found) return found;
         this.#lost(master);
         silent++;
       }
@@ -241,21 +221,14 @@ export class ClusterLink {
   }
 
   async #connect(master: Candidate, signal: AbortSignal): Promise<void> {
-    const transaction = this.#transactions.begin('connect');
-    try {
-      for (let waitedMs = 0; waitedMs < SILENCE_MS; waitedMs += REPEAT_MS) {
-        transaction.send(master.via.socket, encodeConnectRequest(transaction.id), master.endpoint);
-        const answer = await withTimeout(REPEAT_MS, signal, transaction.answer);
-        const connection = answer && this.#finder.connectionOf(answer);
-        if (!connection) continue;
-        const renewed = { ...master, ...connection, identity: await this.#finder.identify(connection, signal) };
-        if (this.#master === master && this.#own.objection(renewed, 0) === undefined) this.#use(renewed);
-        break;
-      }
-      this.#lost(master);
-    } finally {
-      transaction.end();
+    const asking = { socket: master.via.socket, endpoint: master.endpoint, signal, ...REPEATS };
+    const answer = await this.#transactions.ask('connect', encodeConnectRequest, asking);
+    const connection = answer && this.#finder.connectionOf(answer);
+    if (connection) {
+      const renewed = { ...master, ...connection, identity: await this.#finder.identify(connection, signal) };
+      if (this.#master === master && this.#own.objection(renewed, 0) === undefined) this.#use(renewed);
     }
+    this.#lost(master);
   }
 
   /** Searches until an instance is found. */
@@ -351,9 +324,4 @@ export class ClusterLink {
     clearTimeout(this.#outageTimer);
     this.#outageTimer = setTimeout(tell, OUTAGE_MS);
   }
-}
-
-interface RequestIds {
-  readonly connectionId: bigint;
-  readonly transactionId: number;
 }

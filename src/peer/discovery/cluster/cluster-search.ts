@@ -118,8 +118,7 @@ export class ClusterSearch {
       ending.abort();
       this.#promising.clear();
       if (--this.#searches === 0) this.#sockets.endSearch();
-      ways.group.end();
-      ways.elsewhere.end();
+      for (const way of Object.values(ways)) this.#transactions.end(way);
     }
   }
 
@@ -146,15 +145,10 @@ export class ClusterSearch {
   async #acceptsOwnId({ via, endpoint }: Connection, signal: AbortSignal): Promise<boolean> {
     const known = this.ownConnection;
     if (known?.via !== via || performance.now() - known.connectedAtMs >= ACCEPTED_MS) return false;
-    const transaction = this.#transactions.begin('scrape');
-    try {
-      const ids = { connectionId: known.connectionId, transactionId: transaction.id };
-      const scrape = encodeScrapeRequest({ ...ids, infoHashes: [new Uint8Array(INFO_HASH_BYTES)] });
-      transaction.send(via.socket, scrape, endpoint);
-      return (await withTimeout(PROOF_MS, signal, transaction.answer))?.reply.action === 'scrape';
-    } finally {
-      transaction.end();
-    }
+    const scrape = { connectionId: known.connectionId, infoHashes: [new Uint8Array(INFO_HASH_BYTES)] };
+    const encode = (transactionId: number) => encodeScrapeRequest({ ...scrape, transactionId });
+    const asking = { socket: via.socket, endpoint, signal, waitMs: PROOF_MS };
+    return (await this.#transactions.ask('scrape', encode, asking))?.reply.action === 'scrape';
   }
 
   /** @throws {TrackerError} STOPPED */

@@ -35,29 +35,22 @@ export interface FoundContent extends ListedContent {
 /**
  * Finds the content with this name. If there is none, finds the only content whose name starts with it. If several have the name but
  * only one has seeders, that one is meant. The list leaves out older versions of a content, so the others come from other people.
- * @param pages the list of contents, in pages
- * @throws {AmbiguousNameError} {@link TrackerError} NO_SUCH_CONTENT; also any error from reading the pages
+ * @throws {AmbiguousNameError} {@link TrackerError} NO_SUCH_CONTENT
  */
-export async function findContent(
-  pages: AsyncIterable<readonly ListedContent[]> | Iterable<readonly ListedContent[]>,
+export function findContent(
+  contents: readonly ListedContent[],
   name: string,
   match: NameMatch = 'start',
-): Promise<FoundContent> {
+): FoundContent {
   // Unicode has several forms of the same name, and some systems store a different form than they are given.
   const wanted = name.normalize();
-  const [exact, beginning] = [new Matches(), new Matches()];
-  for await (const page of pages) {
-    for (const content of page) {
-      const has = content.name?.normalize();
-      if (has === wanted) exact.add(content);
-      else if (match === 'start' && wanted !== '' && has?.startsWith(wanted)) beginning.add(content);
-    }
-  }
-  const found = exact.total > 0 ? exact : beginning;
-  const only = found.total === 1 ? found.first[0] : exact.onlySeeded;
-  if (only) return { ...only, namesakes: found.total - 1 };
+  const exact = contents.filter((each) => each.name?.normalize() === wanted);
+  const takesStart = exact.length === 0 && match === 'start' && wanted !== '';
+  const found = takesStart ? contents.filter((each) => each.name?.normalize().startsWith(wanted)) : exact;
+  const meant = found.length === 1 ? found : exact.filter(({ seeders }) => seeders > 0);
+  if (meant.length === 1) return { ...meant[0], namesakes: found.length - 1 };
   const shown = JSON.stringify(name);
-  if (found.total === 0) {
+  if (found.length === 0) {
     const noFile = name.toLowerCase().endsWith('.torrent') ? `there is no torrent file ${shown}, and ` : '';
     const rule = match === 'start' ? ' or starts with it' : ', and --update and --follow need the whole name';
     throw new TrackerError(
@@ -66,28 +59,8 @@ export async function findContent(
     );
   }
   const what = found === exact ? `are named ${shown}` : `start with ${shown}`;
-  throw new AmbiguousNameError(`${found.total} contents ${what}; give the sha1 of one`, found.first, found.total);
-}
-
-/** Counts all matches but keeps only the most promising. */
-class Matches {
-  readonly first: ListedContent[] = [];
-  total = 0;
-  readonly #seeded: ListedContent[] = [];
-
-  /** The only match with seeders; undefined if there is none, or if there are several. */
-  get onlySeeded(): ListedContent | undefined {
-    return this.#seeded.length === 1 ? this.#seeded[0] : undefined;
-  }
-
-  add(content: ListedContent): void {
-    this.total++;
-    this.first.push(content);
-    this.first.sort(bySeedersThenDate);
-    if (this.first.length > MAX_CANDIDATES) this.first.pop();
-    // Two are enough to know that there is no only one.
-    if (content.seeders > 0 && this.#seeded.length < 2) this.#seeded.push(content);
-  }
+  const first = found.toSorted(bySeedersThenDate).slice(0, MAX_CANDIDATES);
+  throw new AmbiguousNameError(`${found.length} contents ${what}; give the sha1 of one`, first, found.length);
 }
 
 function bySeedersThenDate(a: ListedContent, b: ListedContent): number {

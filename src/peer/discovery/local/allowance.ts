@@ -11,12 +11,17 @@ export class Allowance {
     this.#left = burst;
   }
 
-  /** Milliseconds until `take` succeeds. */
-  get waitMs(): number {
+  /** How many may be sent now, with a fraction. */
+  get left(): number {
     const now = performance.now();
     this.#left = Math.min(this.#burst, this.#left + ((now - this.#countedAtMs) * this.#perSecond) / 1_000);
     this.#countedAtMs = now;
-    return Math.max(0, Math.ceil(((1 - this.#left) * 1_000) / this.#perSecond));
+    return this.#left;
+  }
+
+  /** Milliseconds until `take` succeeds. */
+  get waitMs(): number {
+    return Math.max(0, Math.ceil(((1 - this.left) * 1_000) / this.#perSecond));
   }
 
   /** Returns whether one more may be sent now, and counts it. */

@@ -4,6 +4,7 @@ import { isVersionSwarm } from '../../../bittorrent/version-swarm.ts';
 import { isLoopback } from '../../../net/address.ts';
 import { isOwnAddress } from '../../../net/address-kind.ts';
 import type { Heard, MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
+import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { ConnectOptions, PeerLink, PeerListener, PeerTransport } from '../../base/transport/peer-transport.ts';
 import { Allowance } from './allowance.ts';
 import { type Blockage, blockageOf, type CheckedEnd } from './blockage.ts';
@@ -48,16 +49,16 @@ export class FirewallCheck implements PeerTransport {
   /** The peers that are being checked, or will be. */
   readonly #watched = new Map<string, Watch>();
   /** When a datagram of each peer arrived last. */
-  readonly #heardAtMs = new Map<string, number>();
+  readonly #heardAtMs = new RecentMap<string, number>(MAX_REMEMBERED);
   /** Peers that the user was told of, and has not been connected to since. */
-  readonly #reported = new Map<string, string>();
+  readonly #reported = new RecentMap<string, string>(MAX_REMEMBERED);
   readonly #reports = new Allowance(REPORTS);
   readonly #messages = new Allowance(MESSAGES);
   #isClosed = false;
 
   constructor(options: FirewallCheckOptions) {
     this.#options = options;
-    options.transport.onAdmitted?.((by) => remember(this.#heardAtMs, formatEndpoint(by), performance.now()));
+    options.transport.onAdmitted?.((by) => this.#heardAtMs.set(formatEndpoint(by), performance.now()));
     options.mdns.on(TOPIC, (heard) => this.#hear(heard));
   }
 
@@ -154,13 +155,7 @@ export class FirewallCheck implements PeerTransport {
     const there = said && { machine, port: endpoint.port, hasUtp, hasHeard };
     const blockage = blockageOf(own.sha1, endpoint, this.#here(endpoint, own), there);
     if (!blockage || this.#reported.has(key) || !this.#reports.take()) return;
-    remember(this.#reported, key, endpoint.host);
+    this.#reported.set(key, endpoint.host);
     this.#options.report(blockage);
   }
-}
-
-function remember<Value>(map: Map<string, Value>, key: string, value: Value): void {
-  map.delete(key);
-  map.set(key, value);
-  if (map.size > MAX_REMEMBERED) map.delete(map.keys().next().value!);
 }

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { type AddressFamily, familyOf, isWildcard } from '../../../net/address.ts';
 import type { Heard, MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
+import { Quota } from '../../../runtime/quota.ts';
 import { openRequestSocket, type RequestSocket, type RequestSocketOptions } from '../trackers/request-socket.ts';
 import { pause, withTimeout } from '../trackers/with-timeout.ts';
 import { Allowance } from './allowance.ts';
@@ -26,8 +27,7 @@ export const LISTEN_MS = [100, 400];
 const PAGE_MS = [100, 200, 400, 800, 1_500];
 /** A slow or hostile peer cannot delay the list for longer. */
 const LONGEST_LIST_MS = 10_000;
-const MAX_LISTED_PEERS = 1_000;
-const MAX_LISTED_PEERS_OF_HOST = 50;
+const LISTED_PEERS = { total: 1_000, perSource: 50 };
 export const LIST_ANSWERS = { burst: 20, perSecond: 2 };
 const PAGES = { burst: 4_000, perSecond: 2_000 };
 
@@ -121,17 +121,15 @@ export async function listNearby(mdns: MdnsSocket, options: ListsOptions, signal
   };
 
   /** By sender. */
-  const lists = new Map<string, { readonly host: string; readonly fetched: Promise<unknown> }>();
+  const lists = new Map<string, Promise<unknown>>();
+  const quota = new Quota(LISTED_PEERS);
   const [ipv4, ipv6] = await Promise.all([sockets.towards('0.0.0.0'), sockets.towards('::'), mdns.ready]);
   const stopListening = mdns.on(TOPIC, ({ kind, data, host, sender }) => {
     const first = kind === 'answer' && !lists.has(sender) ? parseNeighbourMessage(data) : undefined;
-    const ofHost = lists
-      .values()
-      .filter((each) => each.host === host)
-      .toArray();
-    if (!first || lists.size >= MAX_LISTED_PEERS || ofHost.length >= MAX_LISTED_PEERS_OF_HOST) return;
+    if (!first || !quota.take(host)) return;
     // It fails only if the signal aborts, which is reported below.
-    lists.set(sender, { host, fetched: fetchList(host, first).catch(() => {}) });
+    const fetched = fetchList(host, first).catch(() => {});
+    lists.set(sender, fetched);
   });
   try {
     for (const ms of LISTEN_MS) {
@@ -140,7 +138,7 @@ export async function listNearby(mdns: MdnsSocket, options: ListsOptions, signal
       await pause(ms, signal);
     }
     stopListening();
-    await Promise.all(lists.values().map(({ fetched }) => fetched));
+    await Promise.all(lists.values());
     await pause(0, signal);
     return { found, incomplete };
   } finally {

@@ -6,7 +6,7 @@ import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import { encodeLocalAnnounce, type LocalAnnounce, parseLocalAnnounce } from '../../../bittorrent/local-announce.ts';
 import { type MulticastSocket, openMulticastSocket } from '../../../net/discovery/multicast-socket.ts';
 import { TestContent } from '../testing/test-content.ts';
-import { LocalDiscovery, MAX_BURST, MAX_PEERS } from './local-discovery.ts';
+import { DATAGRAMS, LocalDiscovery, MAX_PEERS } from './local-discovery.ts';
 
 const LOOPBACK = '127.0.0.1';
 
@@ -40,9 +40,9 @@ test('peers with the same content find each other, whoever starts first', async 
   using there = await place();
   const first = new TestContent(7001);
   const second = new TestContent(7002, { infoHash: first.infoHash });
-  there.open().announce(first, first);
+  there.open().add(first, first);
   await waitFor('the first announce', () => there.heard.length === 1);
-  there.open().announce(second, second);
+  there.open().add(second, second);
   await waitFor('the first to hear of the second', () => first.ports.has(7002));
   assert.deepEqual(first.answers, [{ peers: [{ host: LOOPBACK, port: 7002 }], source: { kind: 'local' } }]);
   // The second hears of the first when that connects, or with its next announce.
@@ -54,14 +54,14 @@ test('a private content is neither announced nor looked for, even if that turns 
   const discovery = there.open();
   const secret = new TestContent(7003, { isPrivate: true });
   const open = new TestContent(7004);
-  discovery.announce(secret, secret);
-  discovery.announce(open, open);
+  discovery.add(secret, secret);
+  discovery.add(open, open);
   await waitFor('an announce', () => there.heard.length > 0);
   open.isPrivate = true;
   const infoHashes = [secret, open].map(({ infoHash }) => formatInfoHash(infoHash));
   there.say({ port: 1, infoHashes, cookie: undefined });
   const last = new TestContent(7005);
-  discovery.announce(last, last);
+  discovery.add(last, last);
   there.say({ port: 2, infoHashes: [formatInfoHash(last.infoHash)], cookie: undefined });
   await waitFor('the last to hear', () => last.ports.has(2));
   assert.deepEqual([secret.answers, open.answers], [[], []]);
@@ -73,16 +73,16 @@ test('many contents share a few datagrams', async () => {
   using there = await place();
   const discovery = there.open();
   const contents = Array.from({ length: 100 }, () => new TestContent(7006));
-  for (const content of contents) discovery.announce(content, content);
+  for (const content of contents) discovery.add(content, content);
   const announced = () => new Set(there.heard.flatMap(({ infoHashes }) => infoHashes)).size;
   await waitFor('all of them to be announced', () => announced() >= 100);
-  assert.ok(there.heard.length <= MAX_BURST, `${there.heard.length} datagrams`);
+  assert.ok(there.heard.length <= DATAGRAMS.burst, `${there.heard.length} datagrams`);
 });
 
 test('a stranger can name only a limited number of peers', async () => {
   using there = await place();
   const content = new TestContent(7007);
-  there.open().announce(content, content);
+  there.open().add(content, content);
   await waitFor('the announce', () => there.heard.length === 1);
   const infoHashes = [formatInfoHash(content.infoHash)];
   let port = 10_000;

@@ -9,8 +9,9 @@ import {
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { type InterfaceChoice, type LocalInterface, localInterfaces } from '../../../net/discovery/local-interfaces.ts';
 import { type MulticastSocket, openMulticastSocket } from '../../../net/discovery/multicast-socket.ts';
-import type { AnnouncedContent, AnnounceEvents, Announcing } from '../announcement.ts';
-import { NOBODY_TO_ASK } from '../composite-announcer.ts';
+import { Quota } from '../../../runtime/quota.ts';
+import type { AnnouncedContent, AnnounceEvents } from '../announcement.ts';
+import { Allowance } from './allowance.ts';
 
 /** The groups of BEP 14. */
 export const IPV4_GROUP: PeerEndpoint = { host: '239.192.152.143', port: 6771 };
@@ -20,14 +21,12 @@ export const IPV6_GROUP: PeerEndpoint = { host: 'ff15::efc0:988f', port: 6771 };
 export const EVERY_MS = 5 * 60_000;
 /** The second announce follows sooner, because the first may have been lost. */
 export const SECOND_MS = 60_000;
-/** BEP 14 allows one datagram a minute on average. */
-export const DATAGRAM_EVERY_MS = 60_000;
-/** After a pause, this many may follow each other, so that new contents need not wait. */
-export const MAX_BURST = 5;
+/** BEP 14 allows one datagram a minute on average. After a pause, several may follow each other, so that new contents need not wait. */
+export const DATAGRAMS = { burst: 5, perSecond: 1 / 60 };
 /** Addresses accepted for one content within `EVERY_MS`. Anyone in the network can announce any number. */
 export const MAX_PEERS = 100;
 /** Announces read per second; the rest are ignored. */
-export const MAX_HEARD_PER_SECOND = 200;
+const HEARD = { total: 200, periodMs: 1_000 };
 const TICK_MS = 1_000;
 
 interface Local {
@@ -52,37 +51,29 @@ export class LocalDiscovery {
   readonly #cookie = randomBytes(8).toString('hex');
   /** By sha1. */
   readonly #contents = new Map<string, Local>();
+  readonly #allowance = new Allowance(DATAGRAMS);
+  readonly #heard = new Quota(HEARD);
   readonly #timer: NodeJS.Timeout;
   #sockets: { readonly socket: MulticastSocket; readonly group: PeerEndpoint }[] = [];
   #opening: Promise<void>;
-  #allowance = MAX_BURST;
-  #allowedAtMs = performance.now();
-  #heard = 0;
   #closed = false;
 
   constructor(options: LocalDiscoveryOptions) {
     this.#options = options;
     this.#opening = this.#open();
-    this.#timer = setInterval(() => this.#tick(), TICK_MS);
-    this.#timer.unref();
+    this.#timer = setInterval(() => this.#send(), TICK_MS).unref();
   }
 
-  /** Announces the content until `stop`, unless it is private (BEP 27). */
-  announce(content: AnnouncedContent, events: AnnounceEvents): Announcing {
+  /** Announces the content until `remove`, unless it is private (BEP 27). */
+  add(content: AnnouncedContent, events: AnnounceEvents): void {
     const sha1 = formatInfoHash(content.infoHash);
     const local: Local = { content, events, peers: new Set(), sent: 0, dueAtMs: 0 };
     this.#contents.set(sha1, local);
     void this.#opening.then(() => this.#send());
-    return {
-      status: NOBODY_TO_ASK,
-      changed: () => {},
-      morePeers: () => {},
-      meetLeechers: () => false,
-      stop: async () => {
-        if (this.#contents.get(sha1) === local) this.#contents.delete(sha1);
-        return true;
-      },
-    };
+  }
+
+  remove(sha1: string): void {
+    this.#contents.delete(sha1);
   }
 
   /** Call this when the machine has new addresses. Announces everything there. */
@@ -125,25 +116,17 @@ export class LocalDiscovery {
     this.#sockets = [];
   }
 
-  #tick(): void {
-    this.#heard = 0;
-    this.#send();
-  }
-
   /** Sends what is due, as far as the limit allows. */
   #send(): void {
     const now = performance.now();
-    this.#allowance = Math.min(MAX_BURST, this.#allowance + (now - this.#allowedAtMs) / DATAGRAM_EVERY_MS);
-    this.#allowedAtMs = now;
     // With many contents the allowance is always used up, so they are looked through only once for each datagram.
-    if (this.#sockets.length === 0 || this.#allowance < 1) return;
+    if (this.#sockets.length === 0 || this.#allowance.left < 1) return;
     const due = [...this.#contents.values()]
       .filter(({ content, dueAtMs }) => dueAtMs <= now && !content.isPrivate && content.port !== 0)
       .sort((a, b) => a.dueAtMs - b.dueAtMs);
     // Some clients read only the first info-hash, so put several into one datagram only if there are too many.
-    const perDatagram = due.length <= this.#allowance ? 1 : MAX_ANNOUNCED_HASHES;
-    for (let at = 0; at < due.length && this.#allowance >= 1; at += perDatagram) {
-      this.#allowance--;
+    const perDatagram = due.length <= this.#allowance.left ? 1 : MAX_ANNOUNCED_HASHES;
+    for (let at = 0; at < due.length && this.#allowance.take(); at += perDatagram) {
       this.#announce(due.slice(at, at + perDatagram), now);
     }
   }
@@ -160,7 +143,7 @@ export class LocalDiscovery {
 
   #hear(datagram: Uint8Array, host: string, on: LocalInterface): void {
     // The system passes datagrams of all interfaces to each socket of the group. Only the interface's own counts.
-    if (!on.reaches(host) || this.#heard++ >= MAX_HEARD_PER_SECOND) return;
+    if (!on.reaches(host) || !this.#heard.take()) return;
     let announce: LocalAnnounce;
     try {
       announce = parseLocalAnnounce(datagram);

@@ -1,4 +1,5 @@
 import type { Heard, MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
+import { Quota } from '../../../runtime/quota.ts';
 import type { NameMatch } from '../cluster/find-content.ts';
 import { Allowance } from './allowance.ts';
 import { NearbyContents } from './nearby-contents.ts';
@@ -10,8 +11,7 @@ const TOPIC = 'name';
 export const ASK_AT_MS = [0, 100, 600, 1_500, 3_000, 4_500];
 export const NAME_ANSWERS = { burst: 100, perSecond: 40 };
 /** Peers whose answers count in one search. Anybody can pose as any number of them, so one address gets only a part. */
-const MAX_ANSWERING = 2_000;
-const MAX_ANSWERING_OF_HOST = 50;
+const ANSWERING = { total: 2_000, perSource: 50 };
 
 /** A search for a name that is under way. */
 export interface NameSearch {
@@ -47,27 +47,18 @@ export class Names {
       match === 'start' ? comparable(each.name).startsWith(name) : comparable(each.name) === name;
     const found = new NearbyContents();
     found.add({ machine: this.#machine, host: undefined }, [...this.#own.named(name)].filter(counts));
-    /** Their addresses, by sender. */
-    const answered = new Map<string, string>();
+    const [answered, quota] = [new Set<string>(), new Quota(ANSWERING)];
     const stopListening = this.#mdns.on(TOPIC, ({ kind, data, host, sender }) => {
       const answer = kind === 'answer' && !answered.has(sender) ? parseNeighbourMessage(data) : undefined;
-      if (answer?.name !== name || answered.size >= MAX_ANSWERING) return;
-      if (
-        answered
-          .values()
-          .filter((each) => each === host)
-          .toArray().length >= MAX_ANSWERING_OF_HOST
-      )
-        return;
-      answered.set(sender, host);
+      if (answer?.name !== name || !quota.take(host)) return;
+      answered.add(sender);
       const { machine = host, contents = [], hasMore = false } = answer;
       const matches = contents.filter(counts);
       found.add({ machine, host }, matches);
       search.hasMore ||= hasMore;
       if (matches.length > 0) onAnswer();
     });
-    const ask = () =>
-      this.#mdns.ask(TOPIC, encodeNeighbourMessage({ name, known: [...answered.keys()].slice(0, MAX_KNOWN) }));
+    const ask = () => this.#mdns.ask(TOPIC, encodeNeighbourMessage({ name, known: [...answered].slice(0, MAX_KNOWN) }));
     let timers: NodeJS.Timeout[] | undefined = [];
     const quiet = () => {
       for (const timer of timers ?? []) clearTimeout(timer);

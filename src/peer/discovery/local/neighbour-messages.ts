@@ -6,6 +6,7 @@ import {
   encode,
 } from '../../../bittorrent/bencode.ts';
 import { MAX_CONTENT_NAME_BYTES } from '../../../bittorrent/content-query.ts';
+import { within } from '../../../bittorrent/extension-protocol.ts';
 import { formatInfoHash, INFO_HASH_BYTES, parseInfoHash } from '../../../bittorrent/info-hash.ts';
 import { MAX_NOTICE_BYTES, SENDER_BYTES } from '../../../net/discovery/mdns-notice.ts';
 
@@ -104,8 +105,8 @@ export function parseNeighbourMessage(bytes: Uint8Array): NeighbourMessage | und
   const rows = fields.get('c');
   return {
     machine: textOf(fields.get('m'), MAX_MACHINE_BYTES),
-    port: numberOf(fields.get('p'), 1, 65_535),
-    port6: numberOf(fields.get('q'), 1, 65_535),
+    port: within(fields.get('p'), 1, 65_535),
+    port6: within(fields.get('q'), 1, 65_535),
     name: textOf(fields.get('n'), MAX_CONTENT_NAME_BYTES),
     known: hexOf(fields.get('k'), SENDER_BYTES),
     contents: Array.isArray(rows) ? rows.flatMap((row) => contentOf(row) ?? []) : undefined,
@@ -114,7 +115,7 @@ export function parseNeighbourMessage(bytes: Uint8Array): NeighbourMessage | und
     after: textOf(fields.get('a'), 2 * INFO_HASH_BYTES),
     token: textOf(fields.get('t'), 32),
     at: textOf(fields.get('i'), 100),
-    to: numberOf(fields.get('o'), 1, 65_535),
+    to: within(fields.get('o'), 1, 65_535),
     ...Object.fromEntries(Object.entries(FLAGS).map(([flag, key]) => [flag, fields.get(key) === 1])),
   };
 }
@@ -146,9 +147,9 @@ function rowOf({ sha1, name, size, isComplete, sharedAt, version }: NamedContent
 function contentOf(row: BencodeValue): NamedContent | undefined {
   if (!Array.isArray(row)) return undefined;
   const [hash, text, bytes, complete, time, signed] = row;
-  const [name, size] = [textOf(text, MAX_CONTENT_NAME_BYTES), numberOf(bytes, 0, Number.MAX_SAFE_INTEGER)];
+  const [name, size] = [textOf(text, MAX_CONTENT_NAME_BYTES), within(bytes, 0, Number.MAX_SAFE_INTEGER)];
   if (!(hash instanceof Uint8Array) || hash.length !== INFO_HASH_BYTES || !name || size === undefined) return undefined;
-  const sharedAt = numberOf(time, 0, LATEST_MS) ?? null;
+  const sharedAt = within(time, 0, LATEST_MS) ?? null;
   const version = signed instanceof Uint8Array && signed.length <= MAX_VERSION_BYTES && new Uint8Array(signed);
   return { sha1: formatInfoHash(hash), name, size, isComplete: complete === 1, sharedAt, ...(version && { version }) };
 }
@@ -163,10 +164,6 @@ function textOf(value: BencodeValue | undefined, maxBytes: number): string | und
     // Replacement characters could make it longer than its limit.
     return undefined;
   }
-}
-
-function numberOf(value: BencodeValue | undefined, least: number, most: number): number | undefined {
-  return typeof value === 'number' && value >= least && value <= most ? value : undefined;
 }
 
 function hexOf(value: BencodeValue | undefined, bytes: number): string[] | undefined {

@@ -4,7 +4,6 @@ import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
 import type { PeerTransport } from '../../base/transport/peer-transport.ts';
 import type { AnnouncedContent, AnnounceEvents, Announcing } from '../announcement.ts';
-import { NOBODY_TO_ASK } from '../composite-announcer.ts';
 import type { Blockage } from './blockage.ts';
 import { FirewallCheck } from './firewall-check.ts';
 import { ListServer, type ListsOptions, listNearby, type NearbyList } from './lists.ts';
@@ -12,7 +11,7 @@ import { LocalDiscovery, type LocalDiscoveryOptions } from './local-discovery.ts
 import { Meetings } from './meetings.ts';
 import { Names } from './names.ts';
 import { type MdnsSettings, openMdns } from './open-mdns.ts';
-import { type OwnContent, OwnContents } from './own-contents.ts';
+import { learnName, type OwnContent, OwnContents } from './own-contents.ts';
 
 export interface NeighbourhoodOptions extends MdnsSettings, ListsOptions, LocalDiscoveryOptions {
   readonly transport: PeerTransport;
@@ -53,13 +52,14 @@ export class Neighbourhood {
   /** Answers for the content, and looks for its other peers, until `stop`. The content must not be private. */
   announce(content: AnnouncedContent, events: AnnounceEvents): Announcing {
     const own = this.#own.add(formatInfoHash(content.infoHash), content, events);
-    return new NearbyAnnouncing(own, this.#own, this.#meetings, this.#otherClients.announce(content, events));
+    this.#otherClients.add(content, events);
+    return new NearbyAnnouncing(own, this.#meetings, this.#remove);
   }
 
   /** Like `announce`, for a swarm without a content, which is of no use to other clients. */
   meet(swarm: AnnouncedContent, events: AnnounceEvents): Announcing {
     const own = this.#own.add(formatInfoHash(swarm.infoHash), swarm, events);
-    return new NearbyAnnouncing(own, this.#own, this.#meetings, undefined);
+    return new NearbyAnnouncing(own, this.#meetings, this.#remove);
   }
 
   /** See `Meetings.onUnknown`. There is one listener at a time. */
@@ -92,29 +92,28 @@ export class Neighbourhood {
   close(): void {
     for (const part of [this.#meetings, this.#lists, this.#check, this.mdns, this.#otherClients]) part.close();
   }
+
+  readonly #remove = (own: OwnContent) => {
+    if (this.#own.delete(own)) this.#otherClients.remove(own.sha1);
+    this.#meetings.end(own);
+  };
 }
 
 /** A class, because a peer may have ten thousand of these. */
 class NearbyAnnouncing implements Announcing {
   readonly #own: OwnContent;
-  readonly #all: OwnContents;
   readonly #meetings: Meetings;
-  readonly #toOtherClients: Announcing | undefined;
+  readonly #remove: (own: OwnContent) => void;
 
-  constructor(own: OwnContent, all: OwnContents, meetings: Meetings, toOtherClients: Announcing | undefined) {
+  constructor(own: OwnContent, meetings: Meetings, remove: (own: OwnContent) => void) {
     this.#own = own;
-    this.#all = all;
     this.#meetings = meetings;
-    this.#toOtherClients = toOtherClients;
+    this.#remove = remove;
     meetings.begin(own);
   }
 
-  get status() {
-    return NOBODY_TO_ASK;
-  }
-
   changed(): void {
-    this.#all.changed(this.#own);
+    learnName(this.#own);
     this.#meetings.begin(this.#own);
   }
 
@@ -122,13 +121,8 @@ class NearbyAnnouncing implements Announcing {
     this.#meetings.repeat(this.#own);
   }
 
-  meetLeechers(): boolean {
-    return false;
-  }
-
-  stop(): Promise<boolean> {
-    this.#all.delete(this.#own);
-    this.#meetings.end(this.#own);
-    return this.#toOtherClients?.stop() ?? Promise.resolve(true);
+  async stop(): Promise<boolean> {
+    this.#remove(this.#own);
+    return true;
   }
 }

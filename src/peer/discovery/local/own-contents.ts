@@ -26,19 +26,14 @@ export class OwnContents {
     const own = { sha1, content, events, name: undefined };
     this.#bySha1.set(sha1, own);
     this.#sorted = undefined;
-    this.changed(own);
+    learnName(own);
     return own;
   }
 
-  changed(own: OwnContent): void {
-    const { content } = own;
-    if (content.isPrivate || content.progress().left === undefined) return;
-    own.name ??= content.name && comparable(content.name);
-  }
-
-  delete(own: OwnContent): void {
-    if (this.#bySha1.get(own.sha1) === own) this.#bySha1.delete(own.sha1);
+  /** @returns false if it was deleted already, or another with its sha1 has replaced it */
+  delete(own: OwnContent): boolean {
     this.#sorted = undefined;
+    return this.#bySha1.get(own.sha1) === own && this.#bySha1.delete(own.sha1);
   }
 
   /** Returns the contents of this name or, if there are none, those whose names start with it. */
@@ -69,10 +64,15 @@ export class OwnContents {
   }
 }
 
+export function learnName(own: OwnContent): void {
+  const { content } = own;
+  if (content.isPrivate || content.progress().left === undefined) return;
+  own.name ??= content.name && comparable(content.name);
+}
+
 /** Unicode has several forms of the same name. */
 export function comparable(name: string): string {
-  const normal = name.normalize();
-  return Buffer.byteLength(normal) > MAX_CONTENT_NAME_BYTES ? shortened(normal, MAX_CONTENT_NAME_BYTES) : normal;
+  return shortened(name.normalize(), MAX_CONTENT_NAME_BYTES);
 }
 
 function described({ sha1, content }: OwnContent): NamedContent {

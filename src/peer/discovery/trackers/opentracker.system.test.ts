@@ -9,6 +9,7 @@ import { temporaryFolder } from '../../../../test/harness/start-swarmkeeper.ts';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import { percentEncode } from '../../../bittorrent/percent-encoding.ts';
+import { announceTo } from '../testing/announce-to.ts';
 import { COMPLETE, TestContent } from '../testing/test-content.ts';
 import { TrackerClient } from './tracker-client.ts';
 
@@ -22,9 +23,9 @@ describe('against opentracker', { skip: missingPrograms('opentracker') }, () => 
         await using tracker = await startOpentracker([seeder.infoHash]);
         await using client = open();
         const tiers = [[`${protocol}://${host}:${tracker.port}/announce`]];
-        client.announce(seeder, tiers, seeder);
+        announceTo(client, seeder, tiers, seeder);
         await waitFor('the reply to the seeder', () => seeder.answers.length > 0);
-        const announcing = client.announce(leecher, tiers, leecher);
+        const announcing = announceTo(client, leecher, tiers, leecher);
         await waitFor('the leecher to hear of the seeder', () => leecher.ports.has(101));
         assert.deepEqual(leecher.answers[0].source, { kind: 'tracker', url: tiers[0][0] });
         assert.equal(announcing.status.seeders, 1);
@@ -32,7 +33,7 @@ describe('against opentracker', { skip: missingPrograms('opentracker') }, () => 
         announcing.changed();
         await waitFor('another answer', () => announcing.status.seeders === 2);
         assert.equal(await announcing.stop(20_000), true);
-        client.announce(later, tiers, later);
+        announceTo(client, later, tiers, later);
         await waitFor('the last leecher to find the seeder', () => later.ports.has(101));
         assert.equal(later.ports.has(102), false);
       });
@@ -44,7 +45,7 @@ describe('against opentracker', { skip: missingPrograms('opentracker') }, () => 
     for (const protocol of ['udp', 'http']) {
       await using client = open();
       const content = new TestContent(104);
-      client.announce(content, [[`${protocol}://127.0.0.1:${tracker.port}/announce`]], content);
+      announceTo(client, content, [[`${protocol}://127.0.0.1:${tracker.port}/announce`]], content);
       await waitFor('the refusal', () => content.failures.length > 0);
       assert.equal(content.failures[0].code, 'REFUSED', protocol);
     }

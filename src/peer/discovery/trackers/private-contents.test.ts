@@ -6,6 +6,7 @@ import { encodeMetainfo } from '../../../bittorrent/metainfo-create.ts';
 import { testContent } from '../../store/testing/test-content.ts';
 import { hello, scene, until } from '../../swarm/testing/test-download.ts';
 import { TestPeer } from '../../swarm/testing/test-peer.ts';
+import { announceTo } from '../testing/announce-to.ts';
 import { TestContent } from '../testing/test-content.ts';
 import { TestUdpTracker } from './testing/test-udp-tracker.ts';
 import { TrackerClient } from './tracker-client.ts';
@@ -24,7 +25,8 @@ async function twoTrackers(t: TestContext, isPrivate: boolean) {
   const content = new TestContent(400, { isPrivate });
   const said: (number | 'switched')[] = [];
   const announce = (everyTier = false) =>
-    client.announce(
+    announceTo(
+      client,
       content,
       trackers.map(({ url }) => [url]),
       { peers: ([{ port }]) => said.push(port), switched: () => said.push('switched') },

@@ -7,8 +7,9 @@ import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { encode } from '../../../bittorrent/bencode.ts';
 import { EVENT_COMPLETED, EVENT_STARTED, EVENT_STOPPED } from '../../../bittorrent/bep15.ts';
 import { parseMetainfo } from '../../../bittorrent/metainfo.ts';
-import { announceEverywhere } from '../announce-everywhere.ts';
-import type { Announcing, AnnouncingStatus } from '../announcement.ts';
+import { AnnouncingEverywhere } from '../announce-everywhere.ts';
+import type { Announcing } from '../announcement.ts';
+import { announceTo } from '../testing/announce-to.ts';
 import { COMPLETE, TestContent } from '../testing/test-content.ts';
 import { TestUdpTracker } from './testing/test-udp-tracker.ts';
 import { TrackerClient, type TrackerClientOptions } from './tracker-client.ts';
@@ -31,7 +32,7 @@ describe('against a swarmkeeper instance', () => {
       await using client = open({ lookUp });
       const tiers = [[`${protocol}://tracker.test:${tracker.clientPort}/announce`]];
       const seeder = new TestContent(201, { current: COMPLETE });
-      const announcing = client.announce(seeder, tiers, seeder);
+      const announcing = announceTo(client, seeder, tiers, seeder);
       const known = async () => {
         const { peers = [] } = (await new TrackerApi(tracker).content(seeder.infoHash)) ?? {};
         return peers.map(({ host, port }) => `${port} at ${host}`).toSorted();
@@ -39,7 +40,7 @@ describe('against a swarmkeeper instance', () => {
       await waitFor('both answers', () => seeder.answers.length === 2);
       assert.deepEqual(await known(), ['201 at 127.0.0.1', '201 at ::1']);
       const leecher = new TestContent(202, { infoHash: seeder.infoHash });
-      client.announce(leecher, tiers, leecher);
+      announceTo(client, leecher, tiers, leecher);
       await waitFor('both answers', () => leecher.answers.length === 2);
       const heard = leecher.answers.flatMap(({ peers }) => peers.filter(({ port }) => port === 201));
       // Each HTTP reply has both families.
@@ -60,9 +61,9 @@ describe('against a swarmkeeper instance', () => {
     const { infoHash, isPrivate } = metainfo.info;
     const seeder = new TestContent(203, { infoHash, isPrivate, current: COMPLETE });
     const leecher = new TestContent(204, { infoHash, isPrivate });
-    client.announce(seeder, metainfo.trackers, seeder);
+    announceTo(client, seeder, metainfo.trackers, seeder);
     await waitFor('the reply to the seeder', () => seeder.answers.length > 0);
-    client.announce(leecher, [[`http://[::1]:${tracker.clientPort}/announce`]], leecher);
+    announceTo(client, leecher, [[`http://[::1]:${tracker.clientPort}/announce`]], leecher);
     await waitFor('the leecher to hear of it', () => leecher.answers.length > 0);
     assert.deepEqual(leecher.answers[0].peers, [{ host: '::1', port: 203 }]);
   });
@@ -77,7 +78,7 @@ describe('tiers (BEP 12)', () => {
     await using client = open();
     const content = new TestContent(301);
     const tiers = [[dead.url, alive.url], [second.url], [third.url]];
-    client.announce(content, tiers, content);
+    announceTo(client, content, tiers, content);
     await waitFor('three announces', () => alive.announces.length >= 3);
     // After its failure, it comes after the tracker that replies.
     assert.equal(dead.heard.length, 2);
@@ -97,7 +98,7 @@ describe('tiers (BEP 12)', () => {
     trackers.all[1].manner = ({ kind }) => (kind === 'connect' ? 'reply' : { error: 'no' });
     await using client = open({ udpPatience: { firstMs: 50, attempts: 2 } });
     const content = new TestContent(302);
-    const announcing = client.announce(content, [[trackers.all[0].url], [trackers.all[1].url]], content);
+    const announcing = announceTo(client, content, [[trackers.all[0].url], [trackers.all[1].url]], content);
     await waitFor('the failure', () => content.failures.length === 1);
     assert.equal(content.failures[0].code, 'NO_TRACKER');
     assert.match(content.failures[0].message, /none of 2 trackers answered; one of them: .*no/);
@@ -116,7 +117,7 @@ describe('tiers (BEP 12)', () => {
     await using client = open(PATIENT);
     const content = new TestContent(303);
     const tiers = trackers.all.map(({ url }) => [url]);
-    const announcing = client.announce(content, [...tiers, ['wss://x.invalid'], tiers[0]], content, {
+    const announcing = announceTo(client, content, [...tiers, ['wss://x.invalid'], tiers[0]], content, {
       everyTier: true,
     });
     await waitFor('all to be asked', () => content.answers.length === 3);
@@ -132,7 +133,7 @@ describe('tiers (BEP 12)', () => {
     await using client = open();
     const contents = Array.from({ length: 300 }, (_, i) => new TestContent(1_000 + i));
     const tiers = trackers.all.map(({ url }) => [url]);
-    for (const content of contents) client.announce(content, tiers, content, { everyTier: true });
+    for (const content of contents) announceTo(client, content, tiers, content, { everyTier: true });
     await waitFor('all answers', () => contents.every(({ answers }) => answers.length === 2));
     await client.close(STOP_WITHIN_MS);
     for (const { announces, heard } of trackers.all) {
@@ -148,7 +149,7 @@ describe('tiers (BEP 12)', () => {
     await using client = open(PATIENT);
     const content = new TestContent(304);
     const tiers = trackers.all.map(({ url }) => [url]);
-    const announcing = client.announce(content, tiers, content, { everyTier: true });
+    const announcing = announceTo(client, content, tiers, content, { everyTier: true });
     await waitFor('both answers', () => content.answers.length === 2);
     dying.manner = () => 'silence';
     assert.equal(await announcing.stop(700), false);
@@ -162,7 +163,7 @@ describe('tiers (BEP 12)', () => {
     tracker.manner = ({ event }) => (event === EVENT_COMPLETED ? 'silence' : 'reply');
     await using client = open(PATIENT);
     const content = new TestContent(306);
-    const announcing = client.announce(content, [[tracker.url]], content);
+    const announcing = announceTo(client, content, [[tracker.url]], content);
     await waitFor('the answer', () => content.answers.length > 0);
     content.current = COMPLETE;
     await announcing.stop(1_500);
@@ -174,7 +175,7 @@ describe('tiers (BEP 12)', () => {
   test('reports a content without trackers', async () => {
     await using client = open();
     const content = new TestContent(305);
-    const announcing = client.announce(content, [[], ['not a tracker']], content);
+    const announcing = announceTo(client, content, [[], ['not a tracker']], content);
     assert.equal(announcing.status.failure?.code, 'NO_TRACKER');
     assert.equal(await announcing.stop(), true);
   });
@@ -188,8 +189,8 @@ describe('a content announced everywhere', () => {
     const askable = { cluster, trackers: client, tiers: [[trackers.all[0].url]] };
     const open1 = new TestContent(401);
     const secret = new TestContent(402, { isPrivate: true });
-    announceEverywhere(open1, askable, open1);
-    announceEverywhere(secret, askable, secret);
+    new AnnouncingEverywhere(open1, askable, open1);
+    new AnnouncingEverywhere(secret, askable, secret);
     await waitFor('both answers', () => open1.answers.length > 0 && secret.answers.length > 0);
     assert.deepEqual(cluster.said, ['announce 401']);
   });
@@ -197,25 +198,15 @@ describe('a content announced everywhere', () => {
   test('leaves the cluster if it turns out to be private', () => {
     const cluster = new FakeCluster();
     const content = new TestContent(403);
-    const announcing = announceEverywhere(content, { cluster }, content);
+    const announcing = new AnnouncingEverywhere(content, { cluster }, content);
     announcing.changed();
     content.isPrivate = true;
     announcing.changed();
     announcing.morePeers();
     announcing.changed();
-    assert.deepEqual(cluster.said, ['announce 403', 'changed', 'stop', 'stop']);
+    assert.deepEqual(cluster.said, ['announce 403', 'changed', 'stop']);
   });
 });
-
-const IDLE: AnnouncingStatus = {
-  state: 'waiting',
-  nextInMs: 1,
-  seeders: undefined,
-  leechers: undefined,
-  externalHost: undefined,
-  warning: undefined,
-  failure: undefined,
-};
 
 class FakeCluster {
   readonly said: string[] = [];
@@ -223,7 +214,6 @@ class FakeCluster {
   announce({ port }: TestContent): Announcing {
     this.said.push(`announce ${port}`);
     return {
-      status: IDLE,
       changed: () => this.said.push('changed'),
       morePeers: () => this.said.push('morePeers'),
       meetLeechers: () => this.said.push('meetLeechers') > 0,

@@ -2,10 +2,9 @@ import type { AddressFamily } from '../../../net/address.ts';
 import { mayTellOf, refusalToAsk, type TrackerRequest } from '../../base/named-by-strangers.ts';
 import type { AnnouncedContent, AnnounceEvents, Announcing, AskTracker, Patience } from '../announcement.ts';
 import { Announcer } from '../announcer.ts';
-import { CompositeAnnouncer } from '../composite-announcer.ts';
-import { ContentReport } from '../content-report.ts';
+import type { ContentReport } from '../content-report.ts';
 import { ConcurrencyLimit } from './concurrency-limit.ts';
-import { type GetOptions, type HostAddress, HTTP_TIMEOUT_MS } from './http-get.ts';
+import type { GetOptions, HostAddress } from './http-get.ts';
 import { HttpTracker } from './http-tracker.ts';
 import { PlainTracker } from './plain-tracker.ts';
 import { TieredRound } from './tiered-round.ts';
@@ -13,7 +12,6 @@ import { addressesOf, type LookUp, parseTrackerUrl, type TrackerUrl } from './tr
 import { TrackerError } from './tracker-error.ts';
 import { TrackerTiers } from './tracker-tiers.ts';
 import { FIRST_ATTEMPT_MS, MAX_DOUBLINGS, UdpTrackers } from './udp-trackers.ts';
-import { UntilPrivate } from './until-private.ts';
 
 /** Attempts at a UDP tracker if the content has others: 45 seconds in total. */
 export const ATTEMPTS_AMONG_OTHERS = 2;
@@ -29,10 +27,6 @@ export const LEAST_GAP_MS = 60_000;
 export interface TrackerClientOptions {
   /** Default (BEP 15): 15 seconds, doubled up to 8 times. */
   readonly udpPatience?: Patience;
-  /** Time limit for a whole HTTP announce. */
-  readonly httpTimeoutMs?: number;
-  /** Trusted CA certificates in PEM format, instead of the system's. */
-  readonly ca?: string;
   /** Resolves host names. Default: the system's resolver. */
   readonly lookUp?: LookUp;
   /** Returns a number from 0 to below 1. */
@@ -50,23 +44,13 @@ export interface AnnounceOptions {
 
 /** What the trackers of one content share. */
 interface Asked {
-  readonly content: AnnouncedContent;
   readonly report: ContentReport;
   readonly events: AnnounceEvents;
   readonly areTyped: boolean;
   readonly isPrivate: boolean;
 }
 
-/**
- * Announces all contents of a process to the trackers of their torrent files and magnet links.
- *
- * ```ts
- * const trackers = new TrackerClient();
- * const announcing = trackers.announce(content, metainfo.trackers, { peers: (peers) => ... });
- * await announcing.stop();
- * await trackers.close();
- * ```
- */
+/** Announces all contents of a process to the trackers of their torrent files and magnet links. */
 export class TrackerClient {
   readonly #options: TrackerClientOptions;
   readonly #udp = new UdpTrackers();
@@ -82,32 +66,23 @@ export class TrackerClient {
   /**
    * Starts announcing the content. Skips invalid addresses.
    * @param tiers tracker URLs in tiers (BEP 12)
+   * @returns one announcer, or one for each tier; none without a valid address
    */
   announce(
-    content: AnnouncedContent,
+    report: ContentReport,
     tiers: readonly (readonly string[])[],
     events: AnnounceEvents,
     { everyTier = false, areTyped = false }: AnnounceOptions = {},
-  ): Announcing {
-    const report = new ContentReport(content);
+  ): Announcing[] {
+    const { isPrivate = false } = report.content;
     const urls = distinctUrls(tiers);
-    const start = (isPrivate: boolean): Announcing => {
-      const known = this.#lastTrackers.get(content);
-      // A private content continues with the tracker that it used last.
-      const first = isPrivate ? urls.flat().filter(({ href }) => href === known) : [];
-      const ordered = [first, ...urls.map((tier) => tier.filter((url) => !first.includes(url)))];
-      const parts = everyTier && !isPrivate ? urls.map((tier) => [tier]) : [ordered];
-      const asked = { content, report, events, areTyped, isPrivate };
-      return new CompositeAnnouncer(
-        parts.filter((part) => part.flat().length > 0).map((part) => this.#announcer(part, asked)),
-      );
-    };
-    const announcing: Announcing = new CompositeAnnouncer(
-      [content.isPrivate ? start(true) : new UntilPrivate(content, start, events)],
-      () => this.#announcing.delete(announcing),
-    );
-    this.#announcing.add(announcing);
-    return announcing;
+    const known = this.#lastTrackers.get(report.content);
+    // A private content continues with the tracker that it used last.
+    const first = isPrivate ? urls.flat().filter(({ href }) => href === known) : [];
+    const ordered = [first, ...urls.map((tier) => tier.filter((url) => !first.includes(url)))];
+    const parts = everyTier && !isPrivate ? urls.map((tier) => [tier]) : [ordered];
+    const asked = { report, events, areTyped, isPrivate };
+    return urls.length === 0 ? [] : parts.map((part) => this.#announcer(part, asked));
   }
 
   /** Sends `stopped` to all trackers, within this time. */
@@ -117,7 +92,7 @@ export class TrackerClient {
   }
 
   #announcer(urls: readonly TrackerUrl[][], asked: Asked): Announcer {
-    const { content, events, isPrivate } = asked;
+    const { report, events, isPrivate } = asked;
     const tiers = urls.map((tier) => tier.map((url) => this.#tracker(url, asked, (each) => round.accepts(each))));
     const { udpPatience, random = Math.random } = this.#options;
     const patience = udpPatience ?? { firstMs: FIRST_ATTEMPT_MS, attempts: MAX_DOUBLINGS + 1 };
@@ -129,17 +104,19 @@ export class TrackerClient {
       isPrivate,
       hurry: { firstMs: Math.min(FIRST_STOP_ATTEMPT_MS, patience.firstMs), attempts: patience.attempts },
     });
-    return new Announcer(round, {
+    const announcer: Announcer = new Announcer(round, {
       random,
       gapMs: LEAST_GAP_MS,
-      isIncomplete: () => content.progress().left !== 0,
-      ...(events.failed && { failed: (error) => events.failed?.(error) }),
-      warned: (warning) => events.warned?.(warning),
+      isIncomplete: () => report.content.progress().left !== 0,
+      events,
+      stopped: () => this.#announcing.delete(announcer),
     });
+    this.#announcing.add(announcer);
+    return announcer;
   }
 
   #tracker(url: TrackerUrl, asked: Asked, accepts: (tracker: PlainTracker) => boolean): PlainTracker {
-    const { content, report, events, areTyped, isPrivate } = asked;
+    const { report, events, areTyped, isPrivate } = asked;
     const tracker: PlainTracker = new PlainTracker(
       url,
       report,
@@ -150,8 +127,8 @@ export class TrackerClient {
       },
       ({ peers }, address) => {
         if (!accepts(tracker)) return;
-        if (isPrivate && (this.#lastTrackers.get(content) ?? url.href) !== url.href) events.switched?.();
-        this.#lastTrackers.set(content, url.href);
+        if (isPrivate && (this.#lastTrackers.get(report.content) ?? url.href) !== url.href) events.switched?.();
+        this.#lastTrackers.set(report.content, url.href);
         const allowed = peers.filter((peer) => mayTellOf(peer, address));
         events.peers(allowed, { kind: 'tracker', url: url.href });
       },
@@ -164,9 +141,8 @@ export class TrackerClient {
       const to = { endpoint: { host: address, port: url.port }, family, path: url.path };
       return (fields, patience, signal) => this.#udp.announce(to, fields, patience, signal);
     }
-    const { httpTimeoutMs = HTTP_TIMEOUT_MS, ca } = this.#options;
     const follow: GetOptions['follow'] = (to, from, signal) => this.#follow(to, from ?? { family, address }, signal);
-    const tracker = new HttpTracker(url.href, { family, address }, { timeoutMs: httpTimeoutMs, ca, follow });
+    const tracker = new HttpTracker(url.href, { family, address }, { follow });
     return (fields, _patience, signal) => this.#http.run(signal, () => tracker.announce(fields, signal));
   }
 

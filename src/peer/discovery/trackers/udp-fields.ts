@@ -10,8 +10,11 @@ import type { AnnounceAnswer, AnnounceFields } from '../announcement.ts';
 
 const EVENTS = { started: EVENT_STARTED, completed: EVENT_COMPLETED, stopped: EVENT_STOPPED };
 
-/** Returns the fields of a UDP announce (BEP 15) that do not depend on the connection. */
-export function udpFields(fields: AnnounceFields): Omit<AnnounceRequest, 'connectionId' | 'transactionId'> {
+/** Returns the fields of a UDP announce (BEP 15) that do not depend on the connection. @param urlData see BEP 41; '' sends none */
+export function udpFields(
+  fields: AnnounceFields,
+  urlData: string,
+): Omit<AnnounceRequest, 'connectionId' | 'transactionId'> {
   const { infoHash, peerId, port, key, numWant, event } = fields;
   return {
     infoHash,
@@ -23,6 +26,7 @@ export function udpFields(fields: AnnounceFields): Omit<AnnounceRequest, 'connec
     event: event === undefined ? EVENT_NONE : EVENTS[event],
     ...(key === undefined ? {} : { key }),
     ...(numWant === undefined ? {} : { numWant }),
+    ...(urlData === '' ? {} : { urlData }),
   };
 }
 

@@ -1,6 +1,7 @@
 import { encodeAnnounceRequest, encodeConnectRequest } from '../../../bittorrent/bep15.ts';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { AddressFamily } from '../../../net/address.ts';
+import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { AnnounceAnswer, AnnounceFields, Patience } from '../announcement.ts';
 import { ConcurrencyLimit } from './concurrency-limit.ts';
 import { openRequestSocket, type RequestSocket } from './request-socket.ts';
@@ -41,8 +42,7 @@ interface KnownTracker {
 export class UdpTrackers {
   readonly #transactions = new UdpTransactions();
   readonly #sockets = new Map<AddressFamily, Promise<RequestSocket>>();
-  /** Least recently used first. */
-  readonly #trackers = new Map<string, KnownTracker>();
+  readonly #trackers = new RecentMap<string, KnownTracker>(MAX_KNOWN_TRACKERS);
   readonly #closing = new AbortController();
 
   /**
@@ -78,11 +78,11 @@ export class UdpTrackers {
     { firstMs, attempts }: Patience,
     signal: AbortSignal,
   ): Promise<AnnounceAnswer> {
+    const timeoutMs = (doublings: number) => firstMs * 2 ** Math.max(0, Math.min(doublings, MAX_DOUBLINGS));
     let doublings = 0;
     let renewed = false;
     for (let attempt = 0; attempt < attempts; ) {
-      const waitMs = firstMs * 2 ** Math.min(doublings, MAX_DOUBLINGS);
-      const waitedMs = firstMs * 2 ** Math.max(0, Math.min(doublings, MAX_DOUBLINGS) - 1);
+      const [waitedMs, waitMs] = [timeoutMs(Math.min(doublings, MAX_DOUBLINGS) - 1), timeoutMs(doublings)];
       const known = freshId(tracker);
       const connectionId = known ?? (await this.#connect(socket, tracker, waitedMs, waitMs, signal));
       if (connectionId === undefined) {
@@ -92,13 +92,10 @@ export class UdpTrackers {
       }
       // The tracker is alive, so start again with the shortest timeout.
       if (known === undefined) doublings = 0;
-      const answer = await this.#ask(
-        socket,
-        tracker,
-        { ...udpFields(fields), connectionId, ...(path === '' ? {} : { urlData: path }) },
-        firstMs * 2 ** Math.min(doublings, MAX_DOUBLINGS),
-        signal,
-      );
+      const request = { ...udpFields(fields, path), connectionId };
+      const encode = (transactionId: number) => encodeAnnounceRequest({ ...request, transactionId });
+      const asking = { socket, endpoint: tracker.endpoint, signal, waitMs: timeoutMs(doublings), mustBeSent: true };
+      const answer = (await this.#transactions.ask('announce', encode, asking))?.reply;
       if (answer === undefined) {
         attempt++;
         doublings++;
@@ -114,26 +111,6 @@ export class UdpTrackers {
     }
     const name = formatEndpoint(tracker.endpoint);
     throw new TrackerError('NO_ANSWER', `the tracker at udp://${name} did not answer ${attempts} requests`);
-  }
-
-  async #ask(
-    socket: RequestSocket,
-    tracker: KnownTracker,
-    request: Omit<Parameters<typeof encodeAnnounceRequest>[0], 'transactionId'>,
-    waitMs: number,
-    signal: AbortSignal,
-  ) {
-    const transaction = this.#transactions.begin('announce');
-    try {
-      transaction.sendOrFail(
-        socket,
-        encodeAnnounceRequest({ ...request, transactionId: transaction.id }),
-        tracker.endpoint,
-      );
-      return (await withTimeout(waitMs, signal, transaction.answer))?.reply;
-    } finally {
-      transaction.end();
-    }
   }
 
   /**
@@ -156,12 +133,14 @@ export class UdpTrackers {
     const { transaction } = connecting;
     connecting.waiting++;
     // Timers may fire slightly early.
-    if (performance.now() - connecting.sentAtMs >= waitedMs * 0.9) {
-      transaction.sendOrFail(socket, encodeConnectRequest(transaction.id), tracker.endpoint);
-      connecting.sentAtMs = performance.now();
-    }
+    const isDue = performance.now() - connecting.sentAtMs >= waitedMs * 0.9;
+    if (isDue) connecting.sentAtMs = performance.now();
+    const asking = { socket, endpoint: tracker.endpoint, signal, waitMs, mustBeSent: true };
+    const answer = isDue
+      ? transaction.ask(encodeConnectRequest(transaction.id), asking)
+      : withTimeout(waitMs, signal, transaction.answer);
     try {
-      const reply = (await withTimeout(waitMs, signal, transaction.answer))?.reply;
+      const reply = (await answer)?.reply;
       if (reply?.action === 'error') {
         throw new TrackerError('REFUSED', `the tracker refused: ${reply.message}`);
       }
@@ -171,7 +150,7 @@ export class UdpTrackers {
       return reply.connectionId;
     } finally {
       if (--connecting.waiting === 0) {
-        transaction.end();
+        this.#transactions.end(transaction);
         tracker.connecting = undefined;
       }
     }
@@ -182,7 +161,7 @@ export class UdpTrackers {
     if (there) return there;
     const opening = openRequestSocket({
       host: family === 4 ? '0.0.0.0' : '::',
-      onDatagram: (socket, datagram, from) => this.#transactions.receive(socket, datagram, from),
+      onDatagram: this.#transactions.receive,
     }).catch((cause: Error) => {
       // Try again next time: file descriptors or an address of that family may be available then.
       this.#sockets.delete(family);
@@ -201,11 +180,7 @@ export class UdpTrackers {
       connectedAtMs: 0,
       connecting: undefined,
     };
-    this.#trackers.delete(key);
     this.#trackers.set(key, tracker);
-    if (this.#trackers.size > MAX_KNOWN_TRACKERS) {
-      this.#trackers.delete(this.#trackers.keys().next().value as string);
-    }
     return tracker;
   }
 }

@@ -10,6 +10,7 @@ import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts
 import { formatIpv4, formatIpv6, IPV4_BYTES, parseIp } from '../../../net/address.ts';
 import type { RequestSocket } from './request-socket.ts';
 import { TrackerError } from './tracker-error.ts';
+import { withTimeout } from './with-timeout.ts';
 
 type Action = 'connect' | 'announce' | 'scrape';
 type ReplyOf<A extends Action> = Extract<TrackerReply, { action: A | 'error' }>;
@@ -21,83 +22,105 @@ export interface UdpAnswer<A extends Action> {
   readonly socket: RequestSocket;
 }
 
-/** One request (BEP 15), which may be sent several times and to several addresses. Always call `end`. */
-export interface UdpTransaction<A extends Action> {
+/** How to ask one tracker. */
+export interface Asking {
+  readonly socket: RequestSocket;
+  readonly endpoint: PeerEndpoint;
+  readonly signal: AbortSignal;
+  /** How long to wait after each copy of the request. */
+  readonly waitMs: number;
+  /** Default: 1. */
+  readonly copies?: number;
+  /** Fails with UNREACHABLE if the system cannot send there. By default, that counts as a lost datagram. */
+  readonly mustBeSent?: boolean;
+}
+
+/** One request (BEP 15), which may be sent several times and to several addresses. */
+export class UdpTransaction<A extends Action> {
   readonly id: number;
-  /**
-   * The first reply to any copy of the request.
-   * @throws {TrackerError} UNREACHABLE, only after `sendOrFail`
-   */
-  readonly answer: Promise<UdpAnswer<A>>;
+  readonly #action: A;
+  readonly #onAnswer: ((answer: UdpAnswer<A>) => void) | undefined;
+  readonly #first = Promise.withResolvers<UdpAnswer<A>>();
+  readonly #sentTo = new Set<string>();
+  #anyoneMayAnswer = false;
+
+  constructor(id: number, action: A, onAnswer?: (answer: UdpAnswer<A>) => void) {
+    this.id = id;
+    this.#action = action;
+    this.#onAnswer = onAnswer;
+    // Avoid an unhandled rejection if the caller is not waiting yet.
+    this.answer.catch(() => {});
+  }
+
+  /** The first reply to any copy of the request. */
+  get answer(): Promise<UdpAnswer<A>> {
+    return this.#first.promise;
+  }
+
+  /** Repeats the request until there is a reply. @returns undefined if none came @throws {TrackerError} STOPPED, UNREACHABLE */
+  async ask(datagram: Uint8Array, asking: Asking): Promise<UdpAnswer<A> | undefined> {
+    const { socket, endpoint, signal, waitMs, copies = 1, mustBeSent = false } = asking;
+    const fail = (code: string) =>
+      this.#first.reject(
+        new TrackerError('UNREACHABLE', `nothing can be sent to ${formatEndpoint(endpoint)}: ${code}`),
+      );
+    for (let sent = 0; sent < copies; sent++) {
+      this.send(socket, datagram, endpoint, mustBeSent ? fail : undefined);
+      const answer = await withTimeout(waitMs, signal, this.answer);
+      if (answer) return answer;
+    }
+    return undefined;
+  }
+
   /** Sends the request. Only the addressee may reply. */
-  send(socket: RequestSocket, datagram: Uint8Array, to: PeerEndpoint): void;
-  /** Like `send`, but `answer` rejects immediately if the system cannot send there. */
-  sendOrFail(socket: RequestSocket, datagram: Uint8Array, to: PeerEndpoint): void;
+  send(socket: RequestSocket, datagram: Uint8Array, to: PeerEndpoint, failed?: (code: string) => void): void {
+    this.#sentTo.add(endpointKey(to));
+    socket.send(datagram, to, failed);
+  }
+
   /** Sends the request to a multicast group. Any member may reply. */
-  sendToGroup(socket: RequestSocket, datagram: Uint8Array, group: PeerEndpoint): void;
-  /** Stops waiting for a reply. */
-  end(): void;
+  sendToGroup(socket: RequestSocket, datagram: Uint8Array, group: PeerEndpoint): void {
+    this.#anyoneMayAnswer = true;
+    socket.send(datagram, group);
+  }
+
+  /** Ignores any reply that does not match completely, because anyone can send datagrams. */
+  receive(reply: TrackerReply, from: PeerEndpoint, socket: RequestSocket): void {
+    if (reply.action !== this.#action && reply.action !== 'error') return;
+    if (!this.#anyoneMayAnswer && !this.#sentTo.has(endpointKey(from))) return;
+    const answer = { reply: reply as ReplyOf<A>, from, socket };
+    this.#first.resolve(answer);
+    this.#onAnswer?.(answer);
+  }
 }
 
-interface Pending {
-  readonly action: Action;
-  readonly sentTo: Set<string>;
-  anyoneMayAnswer: boolean;
-  resolve(answer: UdpAnswer<Action>): void;
-}
-
-/** Matches replies to requests. Ignores any reply that does not match completely, because anyone can send datagrams. */
+/** Passes replies to their requests. */
 export class UdpTransactions {
-  readonly #pending = new Map<number, Pending>();
+  readonly #pending = new Map<number, Pick<UdpTransaction<Action>, 'receive'>>();
 
-  /** @param onAnswer is called for every reply, until `end` */
+  /** Always call `end`. @param onAnswer is called for every reply until then */
   begin<A extends Action>(action: A, onAnswer?: (answer: UdpAnswer<A>) => void): UdpTransaction<A> {
     let id = randomInt(2 ** 32);
     while (this.#pending.has(id)) id = randomInt(2 ** 32);
-    const { promise, resolve, reject } = Promise.withResolvers<UdpAnswer<A>>();
-    // Avoid an unhandled rejection if the caller is not waiting yet.
-    promise.catch(() => {});
-    const pending: Pending = {
-      action,
-      sentTo: new Set(),
-      anyoneMayAnswer: false,
-      resolve: (received) => {
-        // The reply's action was already checked.
-        const answer = received as unknown as UdpAnswer<A>;
-        resolve(answer);
-        onAnswer?.(answer);
-      },
-    };
-    this.#pending.set(id, pending);
-    return {
-      id,
-      answer: promise,
-      send: (socket, datagram, to) => {
-        pending.sentTo.add(endpointKey(to));
-        socket.send(datagram, to);
-      },
-      sendOrFail: (socket, datagram, to) => {
-        pending.sentTo.add(endpointKey(to));
-        socket.send(datagram, to, (code) =>
-          reject(new TrackerError('UNREACHABLE', `nothing can be sent to ${formatEndpoint(to)}: ${code}`)),
-        );
-      },
-      sendToGroup: (socket, datagram, group) => {
-        pending.anyoneMayAnswer = true;
-        socket.send(datagram, group);
-      },
-      end: () => this.#pending.delete(id),
-    };
+    const transaction = new UdpTransaction(id, action, onAnswer);
+    this.#pending.set(id, transaction);
+    return transaction;
   }
 
-  receive(socket: RequestSocket, datagram: Uint8Array, from: PeerEndpoint): void {
-    const reply = readReply(datagram, socket);
-    if (!reply) return;
-    const pending = this.#pending.get(reply.transactionId);
-    if (!pending || (reply.action !== pending.action && reply.action !== 'error')) return;
-    if (!pending.anyoneMayAnswer && !pending.sentTo.has(endpointKey(from))) return;
-    pending.resolve({ reply: reply as ReplyOf<Action>, from, socket });
+  end({ id }: { readonly id: number }): void {
+    this.#pending.delete(id);
   }
+
+  /** A whole transaction with one tracker. @param encode gets its ID @throws as `UdpTransaction.ask` */
+  ask<A extends Action>(action: A, encode: (id: number) => Uint8Array, asking: Asking) {
+    const transaction = this.begin(action);
+    return transaction.ask(encode(transaction.id), asking).finally(() => this.end(transaction));
+  }
+
+  readonly receive = (socket: RequestSocket, datagram: Uint8Array, from: PeerEndpoint): void => {
+    const reply = readReply(datagram, socket);
+    if (reply) this.#pending.get(reply.transactionId)?.receive(reply, from, socket);
+  };
 }
 
 function readReply(datagram: Uint8Array, { family }: RequestSocket): TrackerReply | undefined {

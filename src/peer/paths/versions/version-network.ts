@@ -5,6 +5,7 @@ import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { versionSwarmOf } from '../../../bittorrent/version-swarm.ts';
 import { boundByDescriptors } from '../../../net/descriptor-limit.ts';
 import { SilentConnections } from '../../../net/tcp/silent-connections.ts';
+import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { PeerLink, PeerLinkEvents } from '../../base/transport/peer-transport.ts';
 import { succession, type Version } from '../../base/versions/version.ts';
 import type { KnownPeer } from '../../swarm/candidates.ts';
@@ -93,7 +94,7 @@ export class VersionNetwork {
   /** These three are by `versionSwarmOf`. */
   readonly #joined = new Map<string, Joined>();
   readonly #kept = new Map<string, number>();
-  readonly #lists = new Map<string, { readonly key: string; readonly list: MachineList }>();
+  readonly #lists = new RecentMap<string, { readonly key: string; readonly list: MachineList }>(MAX_JOINED_FOR_OTHERS);
   readonly #listeners = new Set<(key: string) => void>();
   readonly #run = randomBytes(ID_BYTES).toString('hex');
   readonly #closing = new AbortController();
@@ -302,9 +303,7 @@ export class VersionNetwork {
       search: () => joined.search.more(),
       reported: (reports) => {
         const entry = this.#lists.get(id) ?? { key: known.key, list: new MachineList() };
-        this.#lists.delete(id);
         this.#lists.set(id, entry);
-        if (this.#lists.size > MAX_JOINED_FOR_OTHERS) this.#lists.delete(this.#lists.keys().next().value!);
         for (const report of reports) entry.list.hear(report, performance.now());
         for (const listener of this.#listeners) listener(known.key);
       },

@@ -5,7 +5,7 @@ import { describe, it } from 'node:test';
 import { waitFor } from '../../../test/harness/wait-for.ts';
 import { contentBytes } from '../../bittorrent/content-layout.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
-import { MemoryPeerNetwork } from '../base/transport/memory-peer-transport.ts';
+import { MemoryPeerNetwork } from '../base/transport/testing/memory-peer-transport.ts';
 import { type TestContent, testContent } from '../store/testing/test-content.ts';
 import { CHECKS_UNDER_WAY } from '../swarm/doubtful-pieces.ts';
 import {

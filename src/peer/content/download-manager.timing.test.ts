@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { MemoryPeerNetwork } from '../base/transport/memory-peer-transport.ts';
+import { MemoryPeerNetwork } from '../base/transport/testing/memory-peer-transport.ts';
 import { testContent } from '../store/testing/test-content.ts';
 import { assertFiles, KIB, peer, reached, seeder } from './testing/test-managers.ts';
 

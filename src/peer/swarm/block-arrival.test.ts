@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { BLOCK_BYTES, type Block } from '../../bittorrent/peer-wire.ts';
 import { Bitfield } from '../base/bitfield.ts';
-import { MemoryPeerNetwork } from '../base/transport/memory-peer-transport.ts';
+import { MemoryPeerNetwork } from '../base/transport/testing/memory-peer-transport.ts';
 import { testContent } from '../store/testing/test-content.ts';
 import { BlockArrival } from './block-arrival.ts';
 import { BlockRequests } from './block-requests.ts';

@@ -4,7 +4,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { waitFor } from '../../../test/harness/wait-for.ts';
 import { encodeMetadataMessage, METADATA_PIECE_BYTES } from '../../bittorrent/metadata-exchange.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
-import { MemoryPeerNetwork } from '../base/transport/memory-peer-transport.ts';
+import { MemoryPeerNetwork } from '../base/transport/testing/memory-peer-transport.ts';
 import { DownloadManager } from '../content/download-manager.ts';
 import { type TestContent, testContent } from '../store/testing/test-content.ts';
 import { Candidates } from './candidates.ts';

@@ -23,7 +23,7 @@ import {
   REQUEST,
 } from '../../bittorrent/peer-wire.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
-import { MemoryPeerNetwork } from '../base/transport/memory-peer-transport.ts';
+import { MemoryPeerNetwork } from '../base/transport/testing/memory-peer-transport.ts';
 import { DownloadManager, type DownloadManagerOptions } from '../content/download-manager.ts';
 import { testContent } from '../store/testing/test-content.ts';
 import { MAX_QUEUED_REQUESTS } from './exchange/upload-queue.ts';

@@ -7,11 +7,11 @@ import { encodeHandshake } from '../../../bittorrent/peer-wire.ts';
 import { assertFiles, KIB, peer, reached, seeder } from '../../content/testing/test-managers.ts';
 import { testContent } from '../../store/testing/test-content.ts';
 import { IncomingHandshakes } from '../../swarm/incoming-handshakes.ts';
-import { MemoryPeerNetwork } from '../transport/memory-peer-transport.ts';
 import { openPeerTransport } from '../transport/open-peer-transport.ts';
 import { peerTransportConformance } from '../transport/peer-transport.conformance.ts';
 import type { PeerLink, PeerTransport } from '../transport/peer-transport.ts';
 import { TcpPeerTransport } from '../transport/tcp-peer-transport.ts';
+import { MemoryPeerNetwork } from '../transport/testing/memory-peer-transport.ts';
 import { EncryptingTransport } from './encrypting-transport.ts';
 import { PskTls, type TlsKey, tlsKey } from './psk-tls.ts';
 

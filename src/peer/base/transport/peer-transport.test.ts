@@ -3,11 +3,11 @@ import { describe, it } from 'node:test';
 import { freePorts } from '../../../../test/harness/free-ports.ts';
 import { hasBatchedCalls } from '../../../net/platform.ts';
 import { EitherPeerTransport } from './either-peer-transport.ts';
-import { MemoryPeerNetwork } from './memory-peer-transport.ts';
 import { openPeerTransport } from './open-peer-transport.ts';
 import { peerTransportConformance } from './peer-transport.conformance.ts';
 import { type PeerLink, type PeerTransport, PeerTransportError } from './peer-transport.ts';
 import { TcpPeerTransport } from './tcp-peer-transport.ts';
+import { MemoryPeerNetwork } from './testing/memory-peer-transport.ts';
 import { UtpPeerTransport } from './utp-peer-transport.ts';
 
 for (const host of ['127.0.0.1', '::1']) {

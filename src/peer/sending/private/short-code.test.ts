@@ -4,7 +4,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { generateMemberKey, type MemberKey } from '../../../cluster/transport/member-key.ts';
 import { PskTls } from '../../base/encryption/psk-tls.ts';
 import type { TlsLink } from '../../base/encryption/tls-link.ts';
-import { MemoryPeerNetwork } from '../../base/transport/memory-peer-transport.ts';
+import { MemoryPeerNetwork } from '../../base/transport/testing/memory-peer-transport.ts';
 import { Allowance } from '../../discovery/local/allowance.ts';
 import { IncomingHandshakes } from '../../swarm/incoming-handshakes.ts';
 import { Channel, channelKey } from './channel.ts';

@@ -5,7 +5,7 @@ import type { TestContext } from 'node:test';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
 import type { Block } from '../../../bittorrent/peer-wire.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
-import { MemoryPeerNetwork } from '../../base/transport/memory-peer-transport.ts';
+import { MemoryPeerNetwork } from '../../base/transport/testing/memory-peer-transport.ts';
 import { DownloadManager } from '../../content/download-manager.ts';
 import { type TestContent, testContent } from '../../store/testing/test-content.ts';
 import type { Download, DownloadChoices, DownloadEvent } from '../download.ts';

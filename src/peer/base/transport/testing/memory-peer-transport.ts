@@ -1,4 +1,4 @@
-import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { formatEndpoint, type PeerEndpoint } from '../../../../bittorrent/magnet.ts';
 import {
   type ConnectOptions,
   type PeerLink,
@@ -7,7 +7,7 @@ import {
   type PeerTransport,
   PeerTransportError,
   WANTED_UNSENT_BYTES,
-} from './peer-transport.ts';
+} from '../peer-transport.ts';
 
 const FIRST_FREE_PORT = 49_152;
 const LAST_PORT = 65_535;

@@ -29,6 +29,8 @@ export interface FirewallCheckOptions {
   readonly own: OwnContents;
   readonly machine: string;
   readonly report: (blockage: Blockage) => void;
+  /** Is told the other address of each connection, in either direction. */
+  readonly linked: (host: string) => void;
 }
 
 interface Watch {
@@ -86,6 +88,7 @@ export class FirewallCheck implements PeerTransport {
     // An incoming link does not tell the port that its peer listens on.
     for (const [key, { host }] of this.#watched) if (host === link.remote.host) this.#unwatch(key);
     for (const [key, host] of this.#reported) if (host === link.remote.host) this.#reported.delete(key);
+    this.#options.linked(link.remote.host);
     return link;
   }
 

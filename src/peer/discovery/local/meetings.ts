@@ -1,5 +1,6 @@
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { Heard, MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
+import { RecentMap } from '../../../runtime/recent-map.ts';
 import { Allowance } from './allowance.ts';
 import { encodeNeighbourMessage, MAX_HASHES, parseNeighbourMessage } from './neighbour-messages.ts';
 import type { OwnContent, OwnContents } from './own-contents.ts';
@@ -17,8 +18,15 @@ export const MAX_MET = 100;
 export const MAX_MET_OF_HOST = 20;
 export const FORGET_MS = 5 * 60_000;
 
-/** The peers that were heard for a content, by their endpoints. */
-type Met = Map<string, PeerEndpoint & { isAnswered: boolean }>;
+/** Addresses whose connections are counted. */
+const MAX_LINKED_HOSTS = 1_000;
+
+/** A peer that was heard for a content. */
+interface Met extends PeerEndpoint {
+  isAnswered: boolean;
+  /** How many ports of its address have given way to later ones, up to this one. Never more than the connections with that address. */
+  readonly replaced: number;
+}
 
 /**
  * Lets the peers of a content in one network find each other. A peer names its port and the sha1s that it has or wants. Those that have
@@ -36,8 +44,10 @@ export class Meetings {
   readonly #complete = new Set<OwnContent>();
   readonly #slowQuestions = new Allowance(SLOW_QUESTIONS);
   readonly #answers = new Allowance(ANSWERS);
-  /** Idle contents have no entry. */
-  readonly #met = new Map<OwnContent, Met>();
+  /** By endpoint, oldest first. Idle contents have no entry. */
+  readonly #met = new Map<OwnContent, Map<string, Met>>();
+  /** The number of connections with each address. It is forgotten together with `#met`. */
+  readonly #links = new RecentMap<string, number>(MAX_LINKED_HOSTS);
   #metSinceMs = performance.now();
   readonly #timers = new Set<NodeJS.Timeout>();
   #isGathering = false;
@@ -68,6 +78,11 @@ export class Meetings {
     this.#send();
   }
 
+  /** Call this for each connection with another peer, in either direction. */
+  linked(host: string): void {
+    this.#links.set(host, (this.#links.get(host) ?? 0) + 1);
+  }
+
   end(own: OwnContent): void {
     for (const each of [this.#urgent, this.#hungry, this.#complete, this.#met]) each.delete(own);
   }
@@ -91,10 +106,7 @@ export class Meetings {
     const some = [...this.#urgent.entries().take(MAX_HASHES)];
     if (some.length === 0) return false;
     for (const [own] of some) this.#urgent.delete(own);
-    this.#ask(
-      some.map(([own]) => own),
-      false,
-    );
+    this.#ask(some.map(([own]) => own));
     for (const [count, alike] of Map.groupBy(some, ([, count]) => count)) {
       if (count >= REPEAT_AFTER_MS.length) continue;
       this.#after(REPEAT_AFTER_MS[count], () => {
@@ -130,7 +142,7 @@ export class Meetings {
     return true;
   }
 
-  #ask(some: readonly OwnContent[], isRepeat: boolean): void {
+  #ask(some: readonly OwnContent[], isRepeat = false): void {
     const current = some.filter((own) => this.#isCurrent(own));
     if (current.length > 0) this.#mdns.ask(TOPIC, messageOf(current, isRepeat));
   }
@@ -154,34 +166,34 @@ export class Meetings {
     const unanswered = meetings.filter(({ met }) => isQuestion && !(isRepeat && met.isAnswered));
     if (unanswered.length > 0 && this.#answers.take()) {
       for (const { met } of unanswered) met.isAnswered = true;
-      answer(
-        messageOf(
-          unanswered.map(({ own }) => own),
-          false,
-        ),
-      );
+      answer(messageOf(unanswered.map(({ own }) => own)));
     }
     const peer = { ...endpoint, isWaiting: isQuestion && !isRepeat };
     for (const { own } of meetings) own.events.peers([peer], { kind: 'local' });
   }
 
-  /** Returns undefined if the content has met too many. */
-  #meet(own: OwnContent, endpoint: PeerEndpoint) {
-    const [met, key, { host }] = [this.#met.get(own) ?? (new Map() as Met), formatEndpoint(endpoint), endpoint];
-    if (!met.has(key) && met.size < MAX_MET) {
-      const ofHost = met
-        .values()
-        .filter((each) => each.host === host)
-        .toArray();
-      if (ofHost.length < MAX_MET_OF_HOST) this.#met.set(own, met.set(key, { ...endpoint, isAnswered: false }));
+  /**
+   * Returns undefined if the content has met too many. A peer may have a new port after each restart, so every connection with an address
+   * lets one new port replace its oldest. Questions alone, whose source can be forged, gain nothing.
+   */
+  #meet(own: OwnContent, { host, port }: PeerEndpoint): Met | undefined {
+    const [all, key] = [this.#met.get(own) ?? new Map<string, Met>(), formatEndpoint({ host, port })];
+    if (all.has(key)) return all.get(key);
+    const ofHost = [...all.values().filter((each) => each.host === host)];
+    let replaced = ofHost.at(-1)?.replaced ?? 0;
+    if (all.size >= MAX_MET || ofHost.length >= MAX_MET_OF_HOST) {
+      if (ofHost.length === 0 || ++replaced > (this.#links.get(host) ?? 0)) return undefined;
+      all.delete(formatEndpoint(ofHost[0]));
     }
-    return met.get(key);
+    this.#met.set(own, all.set(key, { host, port, isAnswered: false, replaced }));
+    return all.get(key);
   }
 
   #forgetOld(): void {
     if (performance.now() - this.#metSinceMs <= FORGET_MS) return;
     this.#metSinceMs = performance.now();
     this.#met.clear();
+    this.#links.clear();
   }
 
   #isCurrent(own: OwnContent): boolean {
@@ -201,7 +213,7 @@ function isComplete({ content }: OwnContent): boolean {
   return content.progress().left === 0;
 }
 
-function messageOf(some: readonly OwnContent[], isRepeat: boolean): Uint8Array {
+function messageOf(some: readonly OwnContent[], isRepeat = false): Uint8Array {
   const { has, wants } = Object.groupBy(some, (own) => (isComplete(own) ? 'has' : 'wants'));
   const sha1sOf = (all?: readonly OwnContent[]) => all?.map(({ sha1 }) => sha1);
   return encodeNeighbourMessage({ port: some[0].content.port, has: sha1sOf(has), wants: sha1sOf(wants), isRepeat });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { blockageOf } from './blockage.ts';
-import { MAX_MET_OF_HOST, SLOW_QUESTIONS } from './meetings.ts';
+import { MAX_MET, MAX_MET_OF_HOST, SLOW_QUESTIONS } from './meetings.ts';
 import { encodeNeighbourMessage } from './neighbour-messages.ts';
 import { sha1Of, TestNetwork } from './testing/test-network.ts';
 
@@ -84,6 +84,38 @@ test('one address can make a peer contact only a few of its ports', async (t) =>
   await network.pass(0);
   assert.deepEqual([peers.size, sharer.admitted.length], [MAX_MET_OF_HOST, MAX_MET_OF_HOST]);
 });
+
+for (const [others, connects] of [
+  [0, 'follower'],
+  [0, 'publisher'],
+  [MAX_MET - 1, 'follower'],
+] as const) {
+  test(`a peer is met after any number of restarts on new ports, beside ${others} others, if the ${connects} connects`, async (t) => {
+    const network = new TestNetwork(t);
+    const machines = { publisher: network.machine(), follower: network.machine() };
+    const { publisher, follower } = machines;
+    const { peers } = follower.add('lesson', WANTED);
+    const start = async (from: typeof publisher, port: number) => {
+      from.neighbours.mdns.ask('sha1', encodeNeighbourMessage({ port, has: [sha1Of('lesson')] }));
+      await network.pass(50);
+    };
+    const [callee, host] = connects === 'follower' ? [publisher, '192.0.2.1'] : [follower, '192.0.2.2'];
+    const listener = await callee.neighbours.transport.listen(host, 1, (link) => link.close());
+    t.after(() => listener.close());
+    for (const other of times(others, () => network.machine())) await start(other, 1);
+    const restarts = 3 * MAX_MET_OF_HOST;
+    for (let port = 1; port <= restarts; port++) {
+      await start(publisher, port);
+      assert.ok(peers.has(`192.0.2.1:${port}`), `start ${port}`);
+      (await machines[connects].neighbours.transport.connect(listener)).close();
+      await network.pass(0);
+    }
+    // Without connections, the bound holds.
+    peers.clear();
+    for (let port = 1_000; port < 1_100; port++) await start(publisher, port);
+    assert.ok(peers.size <= MAX_MET_OF_HOST, `${peers.size} ports`);
+  });
+}
 
 test('a long list arrives through firewalls despite losses, and a peer that falls silent is named', async (t) => {
   const network = new TestNetwork(t);

@@ -40,7 +40,9 @@ export class Neighbourhood {
     this.names = new Names(mdns, own, machine);
     this.#meetings = new Meetings(mdns, own, (endpoint) => this.admit(endpoint));
     this.#lists = new ListServer(mdns, own, machine, options);
-    this.#check = new FirewallCheck({ transport: options.transport, mdns, own, machine, report: options.onBlockage });
+    const linked = (host: string) => this.#meetings.linked(host);
+    const { transport, onBlockage: report } = options;
+    this.#check = new FirewallCheck({ transport, mdns, own, machine, report, linked });
     this.#otherClients = new LocalDiscovery(options);
   }
 

@@ -5,7 +5,7 @@ import { parseInfoHash } from '../../../../bittorrent/info-hash.ts';
 import { formatEndpoint, type PeerEndpoint } from '../../../../bittorrent/magnet.ts';
 import { DEFAULT_GROUP } from '../../../../bittorrent/tracker-service.ts';
 import type { MulticastSocketOptions } from '../../../../net/discovery/multicast-socket.ts';
-import { TcpPeerTransport } from '../../../base/transport/tcp-peer-transport.ts';
+import { MemoryPeerNetwork } from '../../../base/transport/testing/memory-peer-transport.ts';
 import type { AnnouncedContent } from '../../announcement.ts';
 import type { RequestSocket, RequestSocketOptions } from '../../trackers/request-socket.ts';
 import { Neighbourhood } from '../neighbourhood.ts';
@@ -30,6 +30,7 @@ export class TestNetwork {
   readonly #members = new Set<MulticastSocketOptions>();
   readonly #sockets = new Map<string, (datagram: Uint8Array, from: PeerEndpoint) => void>();
   readonly #sentTo = new Set<string>();
+  readonly #links = new MemoryPeerNetwork();
   #machines = 0;
   #ports = 40_000;
 
@@ -76,7 +77,7 @@ export class TestNetwork {
       groups: [],
       network: { interfaces: () => [on], open: async (options) => this.#join(host, options) },
       openSocket: async (options) => this.#open(options),
-      transport: Object.assign(new TcpPeerTransport(), {
+      transport: Object.assign(this.#links.transport(host), {
         admit: (to: PeerEndpoint) => admitted.push(formatEndpoint(to)),
       }),
       onBlockage: () => {},

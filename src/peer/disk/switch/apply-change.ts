@@ -91,7 +91,7 @@ export class TreeChange {
       kept.makeFolder(tree, parentOf(path), undefined, this.#reserved);
       if (!isSameEntry(fresh, tree.look(path))) {
         // An interrupted run may have left a second name of the new file, or of the old one.
-        const left = this.#retired(path).look(slotOf(arrival));
+        const left = this.#retired(arrival).look(slotOf(arrival));
         if (isSameEntry(left, fresh) || isSameEntry(left, tree.look(path))) unlinkSync(this.#slot(arrival));
         this.#judgeRetired(arrival);
         this.#replace(staged, arrival);
@@ -138,26 +138,26 @@ export class TreeChange {
   #judgeRetired(displaced: Displaced): void {
     const { tree, kept } = this.#options;
     const { path, mark, why } = displaced;
-    const retired = this.#retired(path);
+    const retired = this.#retired(displaced);
     const [from, there] = [retired.at(slotOf(displaced)), retired.look(slotOf(displaced))];
     if (there && markOf(from, there) !== mark) kept.keep(tree, { from, path, why, reserved: this.#reserved });
   }
 
   /** Returns the place for what is retired from a path. */
   #slot(displaced: Displaced): string {
-    const [retired, path] = [this.#retired(displaced.path), slotOf(displaced)];
+    const [retired, path] = [this.#retired(displaced), slotOf(displaced)];
     retired.makeFolder(parentOf(path));
     return retired.at(path);
   }
 
-  #retired(path: string): RealTree {
-    return new RealTree(join(this.#options.disks.folderFor(path), 'retired', 'files'));
+  #retired({ path, becomes }: Displaced): RealTree {
+    return new RealTree(join(this.#options.disks.folderFor(path), becomes ? 'staged' : 'retired/files'));
   }
 }
 
 /** Entries of the old version keep their paths. Only release 0.3.0 moved those of the user too, for a moment. */
-function slotOf({ path, mark }: Displaced): string {
-  return mark === undefined ? `.swarmkeeper-${hash('sha1', path)}` : path;
+function slotOf({ path, mark, becomes }: Displaced): string {
+  return becomes ?? (mark === undefined ? `.swarmkeeper-${hash('sha1', path)}` : path);
 }
 
 /** The last step: sets modes and times. @returns the paths for which that was refused */

@@ -11,6 +11,8 @@ export interface Displaced {
   readonly mark?: string | undefined;
   /** Why it is kept if it has no such mark. */
   readonly why: KeptFile['why'];
+  /** Only for a leaving file that is renamed: it is not retired, but becomes the staged file with this name. */
+  readonly becomes?: string | undefined;
 }
 
 export interface Arrival extends Displaced {
@@ -50,5 +52,7 @@ export function changedPaths({ leaving, goneFolders, newFolders, arriving }: Cha
 
 /** Returns the entries of the old version that a change takes out. */
 export function retiredBy({ leaving, arriving }: Change): Marks {
-  return [...leaving, ...arriving].flatMap(({ path, mark }) => (mark === undefined ? [] : [[path, mark] as const]));
+  return [...leaving, ...arriving].flatMap(({ path, mark, becomes }) =>
+    mark === undefined || becomes ? [] : [[path, mark] as const],
+  );
 }

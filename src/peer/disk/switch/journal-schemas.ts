@@ -24,6 +24,7 @@ const STORED_VERSION = z.object({
 
 export const PREVIOUS_VERSION = STORED_VERSION.extend({
   retired: z.array(z.tuple([path, z.string()])),
+  moved: z.array(z.tuple([path, path])).optional(),
   at: path.optional(),
   lacking: z.array(path),
 });
@@ -37,7 +38,7 @@ export const JOURNAL = z.object({
     have: bytes,
   }),
   change: z.object({
-    leaving: z.array(displaced),
+    leaving: z.array(displaced.extend({ becomes: name.optional() })),
     goneFolders: z.array(path),
     newFolders: z.array(path),
     arriving: z.array(displaced.extend({ staged: name })),

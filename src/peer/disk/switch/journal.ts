@@ -30,7 +30,9 @@ export interface StoredVersion {
 export interface PreviousVersion extends StoredVersion {
   /** The files and links that were taken out. */
   readonly retired: Marks;
-  /** The path of the folder that has them, unless the work folders do. It stands for the content's own. */
+  /** The files that were renamed, and so are still in the live folder. */
+  readonly moved?: readonly (readonly [path: string, now: string])[] | undefined;
+  /** The path of the folder that has the retired ones, unless the work folders do. It stands for the content's own. */
   readonly at?: string | undefined;
   /** The paths of files that the user had edited or deleted, and that the update replaced. */
   readonly lacking: readonly string[];

@@ -26,6 +26,9 @@ import { type Journal, type PreviousVersion, readJournal, readPrevious, writeRec
 const PHASES = ['begun', 'removed', 'added'] as const;
 type Phase = (typeof PHASES)[number];
 
+/** The record of a previous version whose files were deleted to make room. */
+const GIVEN_UP = 'given-up.json';
+
 /** With these errors, an entry was not as it had just been seen. */
 const SURPRISES: ReadonlySet<string> = new Set(['ENOENT', 'EEXIST', 'ENOTDIR', 'EISDIR', 'ENOTEMPTY']);
 /** The user may have changed it. Or the kernel still finds it under another spelling, which it does for a second with FUSE. */
@@ -42,7 +45,7 @@ export interface Switched {
 }
 
 /**
- * The work folder of one place, and the switch from one version to the next. ../../paths/update/README.md describes the steps. If a method throws,
+ * The work folder of one place, and the switch from one version to the next. ../../store/stage/README.md describes the steps. If a method throws,
  * or the process dies in it, `recover` finishes the switch. The caller must keep other processes out.
  */
 export class WorkFolder {
@@ -67,10 +70,27 @@ export class WorkFolder {
     return this.#phase() !== undefined;
   }
 
+  get hasGivenUpPrevious(): boolean {
+    return look(join(this.path, 'previous', GIVEN_UP)) !== undefined;
+  }
+
   /** Returns undefined if there is none. @throws {UpdateError} BAD_WORK_FOLDER */
-  async previous(): Promise<PreviousVersion | undefined> {
-    const path = join(this.path, 'previous', 'version.json');
+  async previous(name = 'version.json'): Promise<PreviousVersion | undefined> {
+    const path = join(this.path, 'previous', name);
     return look(path) && (await readPrevious(path));
+  }
+
+  /** Deletes the files of the previous version, unless they are the user's now. What the user has written there returns. */
+  async makeRoom(): Promise<void> {
+    const [previous, marks] = [await this.previous(), await this.#previousMarks()];
+    const isAtomic = this.versions.shown !== undefined;
+    // The version folder that a journal names is not shown yet.
+    const mustStay = isAtomic ? this.hasJournal : previous?.at !== undefined;
+    if (mustStay || marks.length === 0) return;
+    const record = join(this.path, 'previous', 'version.json');
+    if (look(record)) renameSync(record, join(dirname(record), GIVEN_UP));
+    if (isAtomic) this.versions.dropOthers(this.#kept, () => false);
+    else for (const work of this.disks.all) this.#dissolveFiles(join(work, 'previous'), marks);
   }
 
   /** Returns the tree that has the file with this path, if the last update has retired it. */
@@ -142,7 +162,7 @@ export class WorkFolder {
 
   /** Deletes the previous version, and all versions of `--atomic`. What the user has written there returns. */
   async dropVersions(): Promise<void> {
-    const marks = (await this.previous())?.retired ?? [];
+    const marks = await this.#previousMarks();
     for (const work of this.disks.all) this.#dissolve(join(work, 'previous'), marks);
     this.versions.remove(this.#kept);
     this.close();
@@ -181,7 +201,7 @@ export class WorkFolder {
   async #finish(journal: Journal): Promise<Switched> {
     const { change, isRepair, keptIn, shown } = journal;
     if (shown !== undefined) this.versions.show(shown, this.#kept);
-    const marks = isRepair ? retiredBy(change) : ((await this.previous())?.retired ?? []);
+    const marks = isRepair ? retiredBy(change) : await this.#previousMarks();
     // The main one comes last, because it has the marks of all.
     for (const work of this.disks.all.filter((each) => look(join(each, 'retired')))) {
       if (keptIn !== undefined) this.#reveal(join(work, 'retired', 'files', this.#place.savedAs), keptIn);
@@ -209,8 +229,17 @@ export class WorkFolder {
     syncEntries([live.at(path), live.at(parentOf(path))], this.#calls);
   }
 
-  /** Deletes retired files. Those that the user has changed, through a program that had them open, return. */
+  async #previousMarks(): Promise<Marks> {
+    return (await this.previous(this.hasGivenUpPrevious ? GIVEN_UP : undefined))?.retired ?? [];
+  }
+
   #dissolve(folder: string, marks: Marks): void {
+    this.#dissolveFiles(folder, marks);
+    deleteTree(folder);
+  }
+
+  /** Deletes retired files. Those that the user has changed, through a program that had them open, return. */
+  #dissolveFiles(folder: string, marks: Marks): void {
     const live = this.#live();
     dissolveTree(join(folder, 'files'), knownEntries(marks), ({ from, path, why, stats }) => {
       if (stats.isDirectory()) return;
@@ -218,7 +247,6 @@ export class WorkFolder {
       this.#kept.makeFolder(live, parentOf(path), PRIVATE_FOLDER);
       this.#kept.keep(live, { from, path, why });
     });
-    deleteTree(folder);
   }
 
   #deleteJournal(): void {

@@ -71,7 +71,8 @@ for (const style of [{ isAtomic: true }, { keepsReplaced: true }]) {
       assert.deepEqual(readEntries(place.top), NEW);
       const visible = readdirSync(place.place.folder).filter((name) => name !== 'lesson' && !name.startsWith('.'));
       const filesIn = (name: string) => [...readEntries(join(place.place.folder, name))];
-      const replaced = [...OLD].filter(([path, text]) => text !== FOLDER && NEW.get(path) !== text);
+      const published = new Set(NEW.values());
+      const replaced = [...OLD].filter(([, text]) => text !== FOLDER && !published.has(text));
       const kept = new Map(visible.flatMap(filesIn).filter(([, text]) => text !== FOLDER));
       assert.deepEqual(kept, new Map(style.keepsReplaced ? replaced : []));
       await place.revert();

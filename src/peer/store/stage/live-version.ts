@@ -83,7 +83,7 @@ export class LiveVersion extends LocalVersion {
   /** Returns whether a piece of the next version is a verified one of this version, in the same untouched files. */
   vouchesFor(next: LocalVersion, staged: StagedFiles, piece: number): boolean {
     const spans = spansOf(next.info, piece);
-    const first = this.placeOf(next.paths[spans[0].file]);
+    const first = this.placeOf(staged.originOf(spans[0].file));
     if (first === undefined) return false;
     const own = (this.info.files[first].offset + spans[0].offset) / this.info.pieceLength;
     if (!Number.isInteger(own) || own >= this.info.pieceCount || !this.#have.has(own)) return false;
@@ -97,7 +97,7 @@ export class LiveVersion extends LocalVersion {
         if (next.info.files[file].kind !== 'file') return this.info.files[other.file].kind !== 'file';
         const seen = staged.borrowed(file);
         return (
-          this.paths[other.file] === next.paths[file] && seen !== undefined && this.#isAsVerified(other.file, seen)
+          this.paths[other.file] === staged.originOf(file) && seen !== undefined && this.#isAsVerified(other.file, seen)
         );
       })
     );

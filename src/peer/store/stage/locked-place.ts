@@ -5,10 +5,13 @@ import { FileError } from '../../disk/file-layer.ts';
 import { FolderInUseError, LOCK_FILE, lockFolder } from '../../disk/folder-lock.ts';
 import { UpdateError } from '../../disk/switch/update-error.ts';
 import { WorkFolder } from '../../disk/switch/work-folder.ts';
+import { codeOf } from '../../disk/work-folders/entries.ts';
 import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';
 import { type HandOver, handOverOf, recordOf } from './hand-over.ts';
 import type { LiveRecord } from './records.ts';
 import { StagedUpdate, type StagedUpdateOptions, type UpdateCalls } from './staged-update.ts';
+
+const FULL: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT']);
 
 /** What is deleted from a work folder: the staged files, or the previous version too. */
 export type Dropped = 'nothing' | 'staged' | 'all';
@@ -47,7 +50,7 @@ export class LockedPlace {
   }
 
   async recover(): Promise<HandOver | undefined> {
-    const switched = await this.#work.recover();
+    const switched = await this.#withRoom(() => this.#work.recover());
     this.#isSwitching = switched !== undefined;
     return switched && handOverOf(this.#place, switched);
   }
@@ -68,8 +71,9 @@ export class LockedPlace {
   }
 
   /** Takes a verified piece. */
-  put(piece: number, bytes: Uint8Array): void {
-    this.#staged.files.put(piece, bytes);
+  put(piece: number, bytes: Uint8Array): Promise<void> {
+    const update = this.#staged;
+    return this.#withRoom(() => (update === this.#update ? this.#staged.files.put(piece, bytes) : undefined));
   }
 
   read(offset: number, into: Uint8Array): void {
@@ -85,7 +89,7 @@ export class LockedPlace {
   }
 
   saveManifest(bytes: Uint8Array): string {
-    this.#staged.next.setManifest(bytes);
+    this.#staged.setManifest(bytes);
     return manifestHash(bytes);
   }
 
@@ -96,7 +100,11 @@ export class LockedPlace {
   async finish(version: Uint8Array | undefined): Promise<HandOver | { readonly lost: number[] }> {
     const update = this.#staged;
     this.#isSwitching = true;
-    const finished = await update.finish(version);
+    let attempts = 0;
+    const finished = await this.#withRoom(async () => {
+      const switched = attempts++ > 0 ? await this.#work.recover() : undefined;
+      return switched ? handOverOf(this.#place, switched) : await update.finish(version);
+    });
     this.#isSwitching = !('lost' in finished);
     return finished;
   }
@@ -104,14 +112,16 @@ export class LockedPlace {
   async previous(): Promise<string> {
     const previous = await this.#work.previous();
     if (previous) return previous.sha1;
-    throw new UpdateError(
-      'NO_PREVIOUS',
-      `${pathOfPlace(this.#place)} has no previous version; only an update keeps one`,
-    );
+    const why = this.#work.hasGivenUpPrevious
+      ? 'it was deleted to make room for an update on a full disk'
+      : 'only an update keeps one';
+    throw new UpdateError('NO_PREVIOUS', `${pathOfPlace(this.#place)} has no previous version; ${why}`);
   }
 
   async revert(old: LiveRecord): Promise<HandOver & { readonly lacking: string[] }> {
     const previous = (await this.#work.previous())!;
+    this.#requireNoSwitch();
+    this.#work.dropStaged();
     const update = this.#begin(old, recordOf(previous));
     this.#isSwitching = true;
     return await update.revert(previous);
@@ -136,6 +146,17 @@ export class LockedPlace {
     }
     for (const folder of work.disks.all) work.disks.removeIfEmpty(folder, [LOCK_FILE]);
     return false;
+  }
+
+  /** On a full disk, the previous version gives way. */
+  async #withRoom<Result>(act: () => Result | Promise<Result>): Promise<Result> {
+    try {
+      return await act();
+    } catch (error) {
+      if (!FULL.has(codeOf(error)) && !FULL.has(codeOf((error as Error).cause ?? {}))) throw error;
+      await this.#work.makeRoom();
+      return await act();
+    }
   }
 
   #begin(old: LiveRecord | undefined, next: StagedUpdateOptions['next']): StagedUpdate {

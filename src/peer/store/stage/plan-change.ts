@@ -39,6 +39,8 @@ export class ChangePlan {
   readonly #umask = currentUmask();
   readonly #oldFolders: ReadonlyMap<string, ManifestFolder>;
   readonly #oldLinks: ReadonlyMap<string, ManifestLink>;
+  /** The files that the switch renames, by their old paths. */
+  #moving = new Map<string, Displaced>();
 
   constructor(options: PlanOptions) {
     this.#options = options;
@@ -48,6 +50,7 @@ export class ChangePlan {
   /** @param whereabouts by file index */
   change(whereabouts: readonly Whereabouts[], { folders: wanted, links }: StagedTree): Change {
     const { live, old, next } = this.#options;
+    this.#moving = this.#moves(whereabouts);
     const arriving: Arrival[] = [];
     const files: TouchedFile[] = [];
     /** The files and links of the next version. */
@@ -57,11 +60,12 @@ export class ChangePlan {
       const path = whereabouts[place] === 'partial' ? next.partPath(place) : next.paths[place];
       claimed.add(path);
       if (whereabouts[place] === 'live') files.push(...this.#retouched(place));
-      else arriving.push({ ...this.#displaced(path), staged: this.#options.files.nameOf(place) });
+      if (whereabouts[place] === 'live' && this.#options.files.originOf(place) === path) continue;
+      arriving.push({ ...this.#displaced(path), staged: this.#options.files.nameOf(place) });
     }
     for (const [path, staged] of links) if (staged !== undefined) arriving.push({ ...this.#displaced(path), staged });
     const needed = withParents([...wanted.keys(), ...new Set(claimed.values().map(parentOf))]);
-    const leaving = this.#leaving(claimed);
+    const leaving = [...this.#moving.values(), ...this.#leaving(claimed)];
     // Without a manifest, nothing says that a folder or link is gone, unless it loses its files.
     const emptied = withParents(next.manifest ? this.#oldFolders.keys() : []);
     for (const path of withParents(leaving.map((each) => parentOf(each.path)))) emptied.add(path);
@@ -85,20 +89,23 @@ export class ChangePlan {
     stagedPath: (path: string, name: string) => string,
   ): WholeVersion {
     const { live, next, files } = this.#options;
+    const whereIs = (index: number) =>
+      whereabouts[index] === 'live' ? live.at(files.originOf(index)) : files.pathOf(index);
     const entries = [
-      ...next.places.map(
-        (place) => [next.paths[place], whereabouts[place] === 'live' ? undefined : files.nameOf(place)] as const,
-      ),
-      ...tree.links,
-    ].map(([path, staged]) => [path, staged === undefined ? live.at(path) : stagedPath(path, staged)] as const);
+      ...next.places.map((index) => [next.paths[index], whereIs(index)] as const),
+      ...[...tree.links].map(([path, name]) => [path, name ? stagedPath(path, name) : live.at(path)] as const),
+    ];
     const paths = parentsFirst(withParents([...tree.folders.keys(), ...entries.map(([path]) => parentOf(path))]));
     return { entries, folders: paths.map((path) => newFolder(path, tree.folders.get(path))) };
   }
 
   /** Returns whether a file that has the right bytes must be replaced anyway: a new mode or time would reach its other names. */
   needsCopy(place: number): boolean {
-    const { live, old, next, isAtomic } = this.#options;
-    const [seen, oldPlace] = [live.seen(next.paths[place])!, old.placeOf(next.paths[place])];
+    const { live, old, next, files, isAtomic } = this.#options;
+    const origin = files.originOf(place);
+    const [seen, oldPlace] = [live.seen(origin)!, old.placeOf(origin)];
+    // A part has neither its final mode nor a place in the previous version.
+    if (oldPlace === undefined && origin !== next.paths[place]) return true;
     // Versions share only the publisher's files.
     if (isAtomic && (oldPlace === undefined || !isPublishers(old.ownerOf(oldPlace, seen)))) return true;
     return (isAtomic || seen.links > 1) && this.#retouched(place).length > 0;
@@ -117,16 +124,27 @@ export class ChangePlan {
 
   /** Returns whether this peer wrote a file of the next version that is at its path already. */
   isMade(place: number): boolean {
-    const { old, next } = this.#options;
-    const oldPlace = old.placeOf(next.paths[place]);
+    const { old, files } = this.#options;
+    const oldPlace = old.placeOf(files.originOf(place));
     return oldPlace !== undefined && old.hasMade(oldPlace);
+  }
+
+  #moves(whereabouts: readonly Whereabouts[]): Map<string, Displaced> {
+    const { live, next, files } = this.#options;
+    const moves = new Map<string, Displaced>();
+    for (const index of next.places) {
+      const path = files.originOf(index);
+      if (whereabouts[index] !== 'live' || path === next.paths[index]) continue;
+      moves.set(path, { path, mark: live.seen(path)!.mark, why: 'edited', becomes: files.nameOf(index) });
+    }
+    return moves;
   }
 
   #displaced(path: string): Displaced {
     const { live, old } = this.#options;
     const [seen, place, link] = [live.seen(path), old.placeOf(path), this.#oldLinks.get(path)];
     if (link) return { path, mark: linkMark(link.target), why: 'edited' };
-    if (place === undefined || !seen) return { path, why: 'added' };
+    if (place === undefined || !seen || this.#moving.has(path)) return { path, why: 'added' };
     const owner = old.ownerOf(place, seen);
     return { path, ...(isPublishers(owner) && { mark: seen.mark }), why: owner === 'user' ? 'added' : 'edited' };
   }
@@ -155,17 +173,17 @@ export class ChangePlan {
 
   /** Only what the publisher has changed is set, so that a mode that the user has chosen stays. */
   #retouched(place: number): TouchedFile[] {
-    const { live, old, next } = this.#options;
-    const path = next.paths[place];
+    const { live, old, next, files } = this.#options;
+    const [path, origin] = [next.paths[place], files.originOf(place)];
     if (!this.isMade(place)) return [];
-    const oldPlace = old.placeOf(path)!;
+    const oldPlace = old.placeOf(origin)!;
     const [before, after] = [old.record.isApplied ? old.manifest : undefined, next.manifest];
     const hasOtherMode = after
       ? before?.modes[oldPlace] !== after.modes[place]
       : old.info.files[oldPlace].executable !== next.info.files[place].executable;
     const hasOtherTime = after !== undefined && before?.mtimesUs[oldPlace] !== after.mtimesUs[place];
     if (!hasOtherMode && !hasOtherTime) return [];
-    const [seen, wanted] = [live.seen(path)!, this.attributesOf(place)];
+    const [seen, wanted] = [live.seen(origin)!, this.attributesOf(place)];
     const mode = hasOtherMode && seen.mode !== wanted.mode ? wanted.mode : undefined;
     const mtimeUs = hasOtherTime && seen.mtimeUs !== wanted.mtimeUs ? wanted.mtimeUs : undefined;
     return mode === undefined && mtimeUs === undefined ? [] : [{ path, mark: seen.mark, mode, mtimeUs }];
@@ -194,7 +212,7 @@ export class ChangePlan {
   }
 }
 
-function isPublishers(owner: Owner): boolean {
+export function isPublishers(owner: Owner): boolean {
   return owner === 'peer' || owner === 'copy';
 }
 

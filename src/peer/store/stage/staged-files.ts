@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
-import { chmodSync, closeSync, ftruncateSync, openSync, readdirSync, rmSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { chmodSync, closeSync, ftruncateSync, openSync, readdirSync, renameSync, rmSync, truncateSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { fileSpans, piecesOf } from '../../../bittorrent/content-layout.ts';
 import { PRIVATE_FILE } from '../../../runtime/private-files.ts';
 import { Bitfield } from '../../base/bitfield.ts';
@@ -12,11 +12,11 @@ import type { LocalVersion } from './local-version.ts';
 import { inSteps, isPieceRight, spansOf } from './piece-check.ts';
 
 export interface StagedFilesOptions {
-  readonly version: Pick<LocalVersion, 'info' | 'paths'>;
+  readonly version: Pick<LocalVersion, 'info' | 'paths' | 'places' | 'placeOf'>;
   readonly live: LiveFiles;
   readonly disks: WorkDisks;
-  /** Returns whether a file of the live folder may stand for the one with this index. */
-  readonly mayBorrow: (place: number) => boolean;
+  /** Returns whether the file at a path of the live folder may stand for the one with this index. */
+  readonly mayBorrow: (index: number, origin: string) => boolean;
   /** Returns whether a path is one at which only the user can have put a file. */
   readonly isAdded: (path: string) => boolean;
   readonly punchHole: PunchHole | undefined;
@@ -25,7 +25,7 @@ export interface StagedFilesOptions {
 /**
  * The files of the next version while it is downloaded. A file of the live folder that has the right path and length is *borrowed*:
  * it is read where it is, and never written to. Only when a verified piece differs from it does the file get a *staged* copy. So
- * the torrent alone decides which files are unchanged, and these take no space twice.
+ * the torrent alone decides which files are unchanged, and these take no space twice. A renamed file is borrowed from its old path.
  *
  * Nothing is recorded. After an interruption, the staged files are hashed again.
  */
@@ -35,34 +35,40 @@ export class StagedFiles {
   readonly #options: StagedFilesOptions;
   /** By file index. */
   readonly #sources: (Seen | 'staged' | undefined)[];
+  /** Where files are borrowed that have another path, by their index, and the reverse. */
+  readonly #origins = new Map<number, string>();
+  readonly #borrowers = new Map<string, number>();
   /** Pieces that left `have` because the user changed a borrowed file, until `takeLost`. */
   readonly #lost = new Set<number>();
 
-  /** Keeps the staged files of an earlier attempt that have a path and length of this version, and deletes the others. */
   constructor(options: StagedFilesOptions) {
-    const { version, disks } = options;
-    const { files, pieceCount } = version.info;
+    const { files, pieceCount } = options.version.info;
     this.#options = options;
     this.have = new Bitfield(pieceCount);
-    const folders = disks.all.map((work) => join(work, 'staged')).filter((folder) => look(folder));
-    const left = new Set(folders.flatMap((folder) => readdirSync(folder).map((name) => join(folder, name))));
-    const names = new Set(left.values().map((path) => basename(path)));
-    this.#sources = files.map(({ kind, length }, place) => {
-      if (kind !== 'file') return undefined;
-      const stats = left.size > 0 && names.has(this.nameOf(place)) ? look(this.pathOf(place)) : undefined;
-      if (!stats?.isFile() || stats.nlink > 1 || Number(stats.size) !== length) return this.#borrow(place);
-      left.delete(this.pathOf(place));
-      // An attempt that was undone has given it its final mode.
-      if (!(Number(stats.mode) & 0o200)) chmodSync(this.pathOf(place), PRIVATE_FILE);
-      return 'staged';
-    });
-    for (const path of left) rmSync(path);
+    this.#sources = files.map(({ kind }, index) => (kind === 'file' ? this.#borrow(index) : undefined));
+    this.#takeOverStaged();
   }
 
   /** Returns the name of a file among the staged ones. */
   nameOf(place: number): string {
-    const { paths, info } = this.#options.version;
-    return hash('sha1', `${info.files[place].length} ${paths[place]}`);
+    return hash('sha1', this.#options.version.paths[place]);
+  }
+
+  /** Returns the path of the live folder at which a file is borrowed, if it is. */
+  originOf(index: number): string {
+    return this.#origins.get(index) ?? this.#options.version.paths[index];
+  }
+
+  /** Borrows a file from another path if that is allowed, and it has no staged copy. Whatever borrowed from there loses its pieces. */
+  borrowFrom(index: number, origin: string): void {
+    const { version, mayBorrow } = this.#options;
+    if (this.isStaged(index) || this.originOf(index) === origin || !mayBorrow(index, origin)) return;
+    const former = this.#borrowers.get(origin) ?? version.placeOf(origin);
+    if (this.#borrowers.get(this.originOf(index)) === index) this.#borrowers.delete(this.originOf(index));
+    this.#origins.set(index, origin);
+    this.#borrowers.set(origin, index);
+    this.#changed(index);
+    if (former !== undefined && this.borrowed(former) && this.originOf(former) === origin) this.#changed(former);
   }
 
   pathOf(place: number): string {
@@ -82,7 +88,8 @@ export class StagedFiles {
   /** Returns whether a piece may be right already. One in a file that the user added is fetched, or peers could test guesses about it. */
   mayHave(piece: number): boolean {
     const { version, isAdded } = this.#options;
-    const isUsable = (file: number) => this.isStaged(file) || (this.borrowed(file) && !isAdded(version.paths[file]));
+    const isUsable = (file: number) =>
+      this.isStaged(file) || (this.borrowed(file) && (this.#origins.has(file) || !isAdded(version.paths[file])));
     return spansOf(version.info, piece).every(({ file }) => version.info.files[file].kind !== 'file' || isUsable(file));
   }
 
@@ -167,11 +174,36 @@ export class StagedFiles {
     for (const [place, source] of this.#sources.entries()) {
       if (source === 'staged') {
         if (Number(look(this.pathOf(place))?.size) !== version.info.files[place].length) this.#changed(place);
-      } else if (source && !isUnchanged(source, live.seen(version.paths[place]))) this.#changed(place);
+      } else if (source && !isUnchanged(source, live.seen(this.originOf(place)))) this.#changed(place);
     }
     const lost = [...this.#lost];
     this.#lost.clear();
     return lost;
+  }
+
+  /** Keeps what earlier attempts have staged, also for another version: under the same path, or else with the same length. */
+  #takeOverStaged(): void {
+    const { version, disks } = this.#options;
+    const folders = disks.all.map((work) => join(work, 'staged')).filter((folder) => look(folder));
+    const left = new Set(folders.flatMap((folder) => readdirSync(folder).map((name) => join(folder, name))));
+    if (left.size === 0) return;
+    const take = (index: number, path: string | undefined) => {
+      const stats = path !== undefined && left.has(path) ? look(path) : undefined;
+      if (!stats?.isFile() || stats.nlink > 1) return;
+      left.delete(path!);
+      // An attempt that was undone has given it its final mode.
+      if (!(Number(stats.mode) & 0o200)) chmodSync(path!, PRIVATE_FILE);
+      truncateSync(path!, version.info.files[index].length);
+      renameSync(path!, this.pathOf(index));
+      this.#sources[index] = 'staged';
+    };
+    const names = new Set(left.values().map((path) => basename(path)));
+    for (const index of version.places) if (names.has(this.nameOf(index))) take(index, this.pathOf(index));
+    const alike = Map.groupBy(left, (path) => `${look(path)?.size} ${dirname(path)}`);
+    for (const index of version.places.filter((each) => left.size > 0 && !this.#sources[each])) {
+      take(index, alike.get(`${version.info.files[index].length} ${dirname(this.pathOf(index))}`)?.pop());
+    }
+    for (const path of left) rmSync(path);
   }
 
   #got(piece: number): void {
@@ -181,25 +213,27 @@ export class StagedFiles {
 
   #borrow(place: number): Seen | undefined {
     const { live, version, mayBorrow } = this.#options;
-    const seen = mayBorrow(place) ? live.seen(version.paths[place]) : undefined;
+    const origin = this.originOf(place);
+    const isFree = (this.#borrowers.get(origin) ?? place) === place;
+    const seen = isFree && mayBorrow(place, origin) ? live.seen(origin) : undefined;
     return seen?.kind === 'file' && seen.bytes === version.info.files[place].length ? seen : undefined;
   }
 
   #changed(place: number): void {
     const { live, version } = this.#options;
     for (const piece of piecesOf(version.info, place)) if (this.have.remove(piece)) this.#lost.add(piece);
-    live.lookAgain(version.paths[place]);
+    live.lookAgain(this.originOf(place));
     this.#sources[place] = this.#borrow(place);
   }
 
   #readFile(place: number, offset: number, into: Uint8Array, mustBeAsSeen = true): boolean {
-    const { live, version } = this.#options;
+    const { live } = this.#options;
     const source = this.#sources[place];
     if (source === undefined) return false;
     const isRead =
       source === 'staged'
         ? look(this.pathOf(place)) !== undefined && withOpen(this.pathOf(place), (fd) => readAll(fd, offset, into))
-        : live.read(version.paths[place], mustBeAsSeen ? source : undefined, offset, into);
+        : live.read(this.originOf(place), mustBeAsSeen ? source : undefined, offset, into);
     if (!isRead) this.#changed(place);
     return isRead;
   }

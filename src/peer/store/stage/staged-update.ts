@@ -20,12 +20,14 @@ import { copyEntry } from '../../disk/work-folders/move-entry.ts';
 import { parentOf } from '../../disk/work-folders/paths.ts';
 import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';
 import { infoSavedAs, knownInfo } from '../known-info.ts';
+import { audienceOf } from '../reuse/earlier-messages.ts';
 import { type FilePaths, filePathsOf } from './file-paths.ts';
+import { findMoves } from './find-moves.ts';
 import { bytesOf, type HandOver, handOverOf, notKept, storedOf, textOf } from './hand-over.ts';
 import { LiveFiles } from './live-files.ts';
 import { LiveVersion } from './live-version.ts';
 import { LocalVersion } from './local-version.ts';
-import { ChangePlan, type Whereabouts } from './plan-change.ts';
+import { ChangePlan, isPublishers, type Whereabouts } from './plan-change.ts';
 import type { LiveRecord, VersionRecord } from './records.ts';
 import { StagedFiles } from './staged-files.ts';
 import { stageTree } from './staged-links.ts';
@@ -75,22 +77,27 @@ export class StagedUpdate {
     if (!next.unwanted) this.#carryChoiceOver();
     this.#requireUpdatable();
     const isAdded = (path: string) => this.#old.isAdded(path);
-    const mayBorrow = (at: number) => {
-      const oldPlace = this.next.unwanted.has(at) ? this.#old.placeOf(this.next.paths[at]) : undefined;
-      return !this.next.unwanted.has(at) || (oldPlace !== undefined && this.#old.hasMade(oldPlace));
-    };
+    const mayBorrow = (index: number, origin: string) => this.#mayBorrow(index, origin);
     const [{ disks }, { punchHole }] = [work, calls];
     this.files = new StagedFiles({ version: this.next, live: this.#live, disks, mayBorrow, isAdded, punchHole });
   }
 
   /** Trusts the pieces that the old version has proven. @returns the other pieces that may be right already */
   survey(): Bitfield {
+    this.#borrowParts();
+    this.#borrowMoved();
     const doubtful = new Bitfield(this.next.info.pieceCount);
     for (let piece = 0; piece < doubtful.size; piece++) {
       if (this.#old.vouchesFor(this.next, this.files, piece)) this.files.have.add(piece);
       else if (this.files.mayHave(piece)) doubtful.add(piece);
     }
     return doubtful;
+  }
+
+  /** @throws {ManifestError} */
+  setManifest(bytes: Uint8Array): void {
+    this.next.setManifest(bytes);
+    this.#borrowMoved();
   }
 
   /**
@@ -122,17 +129,21 @@ export class StagedUpdate {
   async revert(previous: PreviousVersion): Promise<HandOver & { readonly lacking: string[] }> {
     const { info, paths, unwanted } = this.next;
     const [retired, wasLacking, plan] = [new Map(previous.retired), new Set(previous.lacking), this.#plan()];
+    const moved = new Map(previous.moved);
+    for (const [path, now] of moved) this.files.borrowFrom(this.next.placeOf(path)!, now);
     const stageRetired = (place: number, path: string) => this.#stageRetired(place, previous, path, retired.get(path)!);
     const whereabouts = info.files.map(({ kind, length }, place): Whereabouts => {
       const [path, part] = [paths[place], kind === 'file' && unwanted.has(place) ? this.next.partPath(place) : ''];
       if (kind !== 'file' || wasLacking.has(path)) return undefined;
       if (retired.has(part)) return stageRetired(place, part) ? 'partial' : undefined;
       if (retired.has(path)) return stageRetired(place, path) ? 'staged' : undefined;
-      const [seen, oldPlace] = [this.#live.seen(path), this.#old.placeOf(path)];
+      const origin = this.files.originOf(place);
+      if (moved.has(path) && origin === path) return undefined;
+      const [seen, oldPlace] = [this.#live.seen(origin), this.#old.placeOf(origin)];
       if (seen?.kind !== 'file' || seen.bytes !== length) return undefined;
       if (oldPlace !== undefined && this.#old.ownerOf(oldPlace, seen) === 'edited') return undefined;
       if (!plan.needsCopy(place)) return 'live';
-      this.files.adopt(place, (to) => copyEntry(this.#live.at(path), look(this.#live.at(path))!, to));
+      this.files.adopt(place, (to) => copyEntry(this.#live.at(origin), look(this.#live.at(origin))!, to));
       return 'staged';
     });
     const missing = [...this.next.places].filter((place) => whereabouts[place] === undefined);
@@ -144,6 +155,33 @@ export class StagedUpdate {
       throw new UpdateError('NO_PREVIOUS', message);
     }
     return { ...(await this.#switch(plan, whereabouts, bytesOf(previous.version), false)), lacking };
+  }
+
+  /** What an unfinished download has fetched of a file counts for the next version. */
+  #borrowParts(): void {
+    const [old, next] = [this.#old, this.next];
+    for (const index of old.isComplete ? [] : next.places) {
+      const oldIndex = old.placeOf(next.paths[index]);
+      const part = oldIndex === undefined || this.files.borrowed(index) ? undefined : old.partPath(oldIndex);
+      if (part !== undefined && this.#live.seen(part)) this.files.borrowFrom(index, part);
+    }
+  }
+
+  #borrowMoved(): void {
+    // The peers of the next version learn which of its bytes we have.
+    if (![audienceOf(this.next.info), 'public'].includes(audienceOf(this.#old.info))) return;
+    for (const [index, origin] of findMoves(this.#old, this.next)) this.files.borrowFrom(index, origin);
+  }
+
+  #mayBorrow(index: number, origin: string): boolean {
+    const [old, live, path] = [this.#old, this.#live, this.next.paths[index]];
+    const [oldIndex, isWanted] = [old.placeOf(origin), !this.next.unwanted.has(index)];
+    if (origin === path) return isWanted || (oldIndex !== undefined && old.hasMade(oldIndex));
+    if (!isWanted || oldIndex === undefined) return isWanted;
+    // Only the publisher's file is renamed, within its disk, and not over one of the user, which may be just as good.
+    const [seen, { disks }] = [live.seen(origin), this.#options.work];
+    if (!seen || (live.seen(path)?.kind === 'file' && old.isAdded(path))) return false;
+    return disks.folderFor(origin) === disks.folderFor(path) && isPublishers(old.ownerOf(oldIndex, seen));
   }
 
   #plan(): ChangePlan {
@@ -181,7 +219,7 @@ export class StagedUpdate {
     const arriving = planned.arriving.map(({ path, staged: name }) => disks.stagedPath(path, name));
     syncEntries([...arriving, ...new Set(arriving.map((path) => dirname(path)))], calls);
     const marks = whereabouts.map((where, at) => {
-      if (where === 'live') return live.seen(next.paths[at])!.mark;
+      if (where === 'live') return live.seen(files.originOf(at))!.mark;
       return where ? markOf(files.pathOf(at), look(files.pathOf(at))!) : null;
     });
     const hasSameManifest = Buffer.compare(next.manifestBytes ?? NOTHING, old.manifestBytes ?? NOTHING) === 0;
@@ -203,11 +241,17 @@ export class StagedUpdate {
       },
     };
     const lacking = [...planned.leaving, ...planned.arriving].filter(({ mark }) => mark === undefined);
+    const moved = new Map(
+      placesThat((where) => where === 'live')
+        .map((at) => [files.originOf(at), next.paths[at]] as const)
+        .filter(([from, to]) => from !== to),
+    );
     const switched = await work.switchTo(journal, {
       ...storedOf(old, old.record.version, folderOwner),
       retired,
+      moved: this.#isAtomic ? [] : [...moved],
       at: former === undefined ? keptIn : versions.targetOf(former),
-      lacking: lacking.map(({ path }) => path).filter((path) => old.placeOf(path) !== undefined),
+      lacking: lacking.map(({ path }) => path).filter((path) => old.placeOf(path) !== undefined && !moved.has(path)),
     });
     const handOver = handOverOf(place, switched, isProven ? { next, live } : undefined);
     const unkept = [...notKept(refused.mode, 'mode'), ...notKept(refused.time, 'time')];

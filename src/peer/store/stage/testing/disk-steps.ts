@@ -46,6 +46,8 @@ export class Injected extends Error {
 /** Makes each change of the real disk a step that a test can interrupt. Syncs do nothing, since no power fails here. */
 export class DiskSteps {
   kind: DiskKind = DISK_KINDS[0];
+  /** While this returns false, files can be created and renamed, but take no bytes. */
+  hasRoomForBytes = () => true;
   #armed: { left: number; readonly mishap: Mishap } | undefined;
   /** A call of Node that uses others is one step, and the user's calls are none. */
   #isInside = false;
@@ -58,6 +60,7 @@ export class DiskSteps {
       calls[name] = (...values) =>
         this.#step(needsSpace, () => {
           if (name === 'linkSync' && this.kind === 'plain') throw new Injected('EPERM');
+          if (name === 'writeSync' && !this.hasRoomForBytes()) throw new Injected('ENOSPC');
           return real[name](...values);
         });
     }

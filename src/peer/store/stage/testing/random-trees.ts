@@ -60,6 +60,10 @@ export function changedEntries(before: Entries, random: Random, number: number):
       () => put(entries, randomPath(random), FOLDER),
       () => put(entries, randomPath(random), `-> ${random.pick(NAMES)}`),
       () => remove(entries, old),
+      () => {
+        remove(entries, old);
+        put(entries, randomPath(random), oldText);
+      },
     ])();
   }
   put(entries, random.pick(['number', 'a/number']), `number ${number}`);

@@ -29,10 +29,11 @@ export class TestPlace {
   /** The pieces that the last update has hashed on the disk, and those that it has fetched. */
   work = { hashed: 0, fetched: 0 };
   style: UpdateStyle = {};
+  /** What the database would have. */
+  record: LiveRecord;
   /** That of an earlier release may take its place. */
   Locked = LockedPlace;
   readonly #calls: () => UpdateCalls;
-  #record: LiveRecord;
 
   /** It begins with a version of which nothing is on the disk. */
   constructor(calls: () => UpdateCalls, savedAs = 'lesson') {
@@ -42,14 +43,14 @@ export class TestPlace {
     const { metainfo, info } = testManifest({ nothing: 'x' }, { name: 'lesson' });
     const unknown = { manifest: undefined, manifestHash: undefined, version: undefined, unwanted: undefined };
     const files = { chunks: [], stamps: [], made: [], madeFolder: undefined, isApplied: false };
-    this.#record = { sha1: formatInfoHash(info.infoHash), metainfo, renamed: new Map(), ...unknown, ...files };
+    this.record = { sha1: formatInfoHash(info.infoHash), metainfo, renamed: new Map(), ...unknown, ...files };
   }
 
   /** @param manifest null for none */
   update({ info, metainfo, data, ...tree }: TestTree, manifest: Uint8Array | null = tree.manifest.bytes) {
     return this.#locked(async (locked) => {
       const next = { sha1: formatInfoHash(info.infoHash), metainfo, manifest: undefined, unwanted: undefined };
-      const opened = locked.open(this.#record, { ...next, ...this.style });
+      const opened = locked.open(this.record, { ...next, ...this.style });
       if (manifest) locked.saveManifest(manifest);
       const [have, doubtful] = [opened.have, opened.doubtful].map((bits) => Bitfield.fromWire(bits, info.pieceCount));
       this.work = { hashed: doubtful.count, fetched: 0 };
@@ -57,7 +58,7 @@ export class TestPlace {
         for (const piece of pieces) {
           if (doubtful.has(piece) && locked.check(piece)) continue;
           this.work.fetched++;
-          locked.put(piece, data.subarray(piece * info.pieceLength, (piece + 1) * info.pieceLength));
+          await locked.put(piece, data.subarray(piece * info.pieceLength, (piece + 1) * info.pieceLength));
         }
         const finished = await locked.finish(undefined);
         if (!('lost' in finished)) return this.#take(locked, finished);
@@ -66,8 +67,25 @@ export class TestPlace {
     });
   }
 
+  /** Fetches a version, which is overtaken before its switch. */
+  stage({ info, metainfo, data }: TestTree): Promise<void> {
+    return this.#locked(async (locked) => {
+      locked.open(this.record, {
+        sha1: formatInfoHash(info.infoHash),
+        metainfo,
+        manifest: undefined,
+        unwanted: undefined,
+      });
+      for (const piece of Bitfield.full(info.pieceCount))
+        await locked.put(piece, data.subarray(piece * info.pieceLength, (piece + 1) * info.pieceLength));
+    });
+  }
+
   revert() {
-    return this.#locked(async (locked) => this.#take(locked, await locked.revert(this.#record)));
+    return this.#locked(async (locked) => {
+      await locked.previous();
+      return this.#take(locked, await locked.revert(this.record));
+    });
   }
 
   /** What a peer does when it starts. */
@@ -91,7 +109,7 @@ export class TestPlace {
 
   #take<Result extends HandOver>(locked: LockedPlace, handOver: Result): Result {
     const { record, kept } = handOver;
-    this.#record = record.isProven ? record : { ...record, chunks: [] };
+    this.record = record.isProven ? record : { ...record, chunks: [] };
     this.kept.push(...kept);
     locked.handedOver();
     return handOver;

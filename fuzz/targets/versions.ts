@@ -27,8 +27,9 @@ export const versions: Target = {
     const id = () => Buffer.from(exactBytes(random, 8)).toString('hex');
     const route = random.pick([undefined, { publisher: id(), hops: random.integer(0, MAX_HOPS) }]);
     const rival = random.pick([undefined, version()]);
+    const signs = { isPublisher: random.chance(0.5), beats: random.chance(0.5), below: anyList(random, 4, id) };
     return encodeSwarmMessage({
-      state: { port: random.integer(0, 65_535), version: version(), rival, route, isPublisher: random.chance(0.5) },
+      state: { port: random.integer(0, 65_535), version: version(), rival, route, ...signs },
       reports: anyList(random, 4, () => ({
         machine: id(),
         run: id(),

@@ -17,6 +17,20 @@ test('lists the followers that are behind first, and counts the others', () => {
   assert.deepEqual(followerLines('lesson', [], 3, 10), ['no machine follows lesson yet']);
 });
 
+test('says who is away, edited or behind, before those that are up to date', () => {
+  const followers = [
+    follower('a', 3),
+    follower('b', 3, { state: 'away' }),
+    follower('c', 3, { problem: 'EDITED' }),
+    follower('d', 3, { state: 'failed', problem: 'EDITED' }),
+    follower('e', 2),
+  ];
+  const lines = followerLines('lesson', followers, 3, 10);
+  const states = lines.slice(1, -1).map((line) => line.split(/ {2,}/).at(-1));
+  assert.deepEqual(states, ['behind', 'away', 'edited', 'edited', 'up to date']);
+  assert.equal(lines.at(-1), '4 of 5 followers have version 3 of lesson; 1 away; 2 edited');
+});
+
 test('never takes more rows than there are', () => {
   for (const rows of [1, 2, 3, 4, 5]) assert.ok(followerLines('lesson', FOLLOWERS, 3, rows).length <= rows);
   assert.equal(followerLines('lesson', FOLLOWERS, 3, 4)[2], 'and 2 more');

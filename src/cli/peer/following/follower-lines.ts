@@ -1,7 +1,9 @@
 import type { FollowerStatus } from '../../../peer/control/peer-control.ts';
 import { type Column, tableLines } from '../../terminal/table.ts';
 
-/** Formats the followers of a content as a table that ends with a count. Those that are behind come first. @param rows maximum */
+const UP_TO_DATE = 'up to date';
+
+/** Formats the followers of a content as a table that ends with a count. Those that are up to date come last. @param rows maximum */
 export function followerLines(
   name: string,
   followers: readonly FollowerStatus[],
@@ -14,7 +16,8 @@ export function followerLines(
     { title: 'VERSION', align: 'right', cell: ({ version }) => String(version ?? '-') },
     { title: 'STATE', align: 'left', cell: (each) => stateText(each, newest) },
   ];
-  const sorted = followers.toSorted((a, b) => (a.version ?? 0) - (b.version ?? 0) || a.name.localeCompare(b.name));
+  const rank = (each: FollowerStatus) => (each.version ?? 0) + Number(stateText(each, newest) === UP_TO_DATE);
+  const sorted = followers.toSorted((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name));
   const room = rows - 2;
   const shown = sorted.length <= room ? sorted : sorted.slice(0, Math.max(0, room - 1));
   const rest = sorted.length - shown.length;
@@ -26,12 +29,16 @@ export function followerCount(name: string, followers: readonly FollowerStatus[]
   if (followers.length === 0) return `no machine follows ${name} yet`;
   const count = followers.filter(({ version }) => version === newest).length;
   const all = `${followers.length} ${followers.length === 1 ? 'follower' : 'followers'}`;
-  return `${count} of ${all} ${count === 1 ? 'has' : 'have'} version ${newest} of ${name}`;
+  const away = followers.filter(({ state }) => state === 'away').length;
+  const edited = followers.filter(({ problem }) => problem === 'EDITED').length;
+  const notes = `${away > 0 ? `; ${away} away` : ''}${edited > 0 ? `; ${edited} edited` : ''}`;
+  return `${count} of ${all} ${count === 1 ? 'has' : 'have'} version ${newest} of ${name}${notes}`;
 }
 
 function stateText({ state, version, problem }: FollowerStatus, newest: number | null): string {
-  if (state === 'failed')
-    return `has a problem${problem === null ? '' : `: ${problem.toLowerCase().replaceAll('_', ' ')}`}`;
-  if (state === 'current') return version === newest ? 'up to date' : 'updating';
-  return state;
+  if (state !== 'current' && state !== 'failed') return state;
+  // A follower of release 0.3.0 reports an edit as a failure.
+  if (problem === 'EDITED') return version === newest ? 'edited' : 'behind, edited';
+  if (state === 'current') return version === newest ? UP_TO_DATE : 'behind';
+  return `has a problem${problem === null ? '' : `: ${problem.toLowerCase().replaceAll('_', ' ')}`}`;
 }

@@ -1,5 +1,6 @@
 // One member's part in the swarm of a key. Versions flood the swarm: a member tells its neighbours whatever is newer than what it knew.
 // Reports go the other way, along the shortest route to the publisher, which each member works out from those of its neighbours.
+// Along that route, each member also names the followers that it is in touch with, so the publisher soon knows who is away.
 
 import { randomBytes } from 'node:crypto';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
@@ -14,6 +15,7 @@ import type { MemberLink } from './member-link.ts';
 import { ENOUGH_NEIGHBOURS, Members, type SwarmHost, WANTED_NEIGHBOURS } from './members.ts';
 import {
   ID_BYTES,
+  MAX_BELOW,
   MAX_HOPS,
   MAX_REPORTS_IN_MESSAGE,
   type MachineReport,
@@ -27,7 +29,7 @@ export const PUBLISHER_NEIGHBOURS = 4;
 const CROWDED_HOPS = 8;
 /** Changes of the route, and reports, are gathered for this time. Versions never wait. */
 export const GATHER_MS = 100;
-/** A follower repeats its report, so that the publisher sees that it is there. */
+/** A follower repeats its report, because a member of release 0.3.0 on its route gives no other sign of it. */
 export const REPORT_EVERY_MS = 60_000;
 /** Without a route, a member looks for further members after this time. The wait doubles each time. */
 export const FIRST_SEARCH_MS = 1_000;
@@ -91,6 +93,12 @@ export class KeySwarm {
       .flatMap(({ endpoint }) => endpoint ?? []);
   }
 
+  /** The `run` of each follower whose reports pass this member now, and its own. */
+  get reached(): Set<string> {
+    const others = this.members.greeted.flatMap((member) => (member !== this.#parent && member.state!.below) || []);
+    return new Set(this.#ownReport ? [this.#ownReport.run, ...others] : others);
+  }
+
   setPublisher(isPublisher: boolean): void {
     if (isPublisher === (this.#publisherId !== undefined)) return;
     this.#publisherId = isPublisher ? randomBytes(ID_BYTES).toString('hex') : undefined;
@@ -109,7 +117,7 @@ export class KeySwarm {
 
   /** Tells the publisher about this member's folder, now and whenever that is needed again. */
   report(report: MachineReport): void {
-    this.#ownReport = report;
+    this.#ownReport = { ...report, isTracked: true };
     this.#sendOwnReport();
   }
 
@@ -246,6 +254,8 @@ export class KeySwarm {
       rival: this.rival && encodeVersion(this.rival),
       route: this.#route && isCrowded ? { ...this.#route, hops: CROWDED_HOPS } : this.#route,
       isPublisher,
+      beats: this.#route !== undefined,
+      below: member === this.#parent ? [...this.reached].slice(0, MAX_BELOW).sort() : undefined,
     });
   }
 }

@@ -5,6 +5,8 @@ import type { MachineReport, MachineState } from './swarm-messages.ts';
 
 /** If there are more, the one that was silent for longest leaves the list. */
 export const MAX_LISTED_MACHINES = 1_000;
+/** A follower whose route has changed is missing for a moment. */
+const MISSING_MS = 1_500;
 
 /** A follower as it describes itself. Anybody can claim any of this. */
 export interface MachineVersion {
@@ -19,18 +21,18 @@ export interface MachineVersion {
   readonly problem?: string;
   /** Unix time in milliseconds, by this machine's clock. */
   readonly lastSeenMs: number;
-  /** False once it has left, or has been silent for a few minutes. */
+  /** False once it has left, or no member is in touch with it. */
   readonly isPresent: boolean;
 }
 
-interface Entry extends Pick<MachineReport, 'run' | 'serial'> {
+interface Entry extends Pick<MachineReport, 'run' | 'serial' | 'isTracked'> {
   machine: MachineVersion;
-  readonly heardMs: number;
+  heardMs: number;
 }
 
 /** Which machine has which version of one place, as its publisher hears it. */
 export class MachineList {
-  /** The one that was heard last comes last. */
+  /** The one that reported last comes last. */
   readonly #byId = new Map<string, Entry>();
   #ids = new MachineIds();
 
@@ -48,7 +50,7 @@ export class MachineList {
 
   /** @param nowMs a time of `performance.now()` */
   hear(report: MachineReport, nowMs: number): void {
-    const { run, serial, name, host = '', number, state, problem } = report;
+    const { run, serial, isTracked, name, host = '', number, state, problem } = report;
     const id = this.#idOf(report);
     const before = this.#byId.get(id);
     if (before?.run === run && before.serial > serial) return;
@@ -58,19 +60,22 @@ export class MachineList {
       machine: { ...machine, ...(problem && { problem: visibleText(problem) }), isPresent: state !== 'left' },
       run,
       serial,
+      isTracked,
       heardMs: nowMs,
     });
     if (this.#byId.size > MAX_LISTED_MACHINES) this.#byId.delete(this.#byId.keys().next().value!);
   }
 
-  /** Marks silent machines as absent. @returns whether there were any */
-  expire(nowMs: number): boolean {
+  /** Decides which machines are present. @param reached see `KeySwarm.reached` @returns whether that has changed */
+  expire(nowMs: number, reached: ReadonlySet<string> | undefined): boolean {
     let hasChanged = false;
     for (const entry of this.#byId.values()) {
-      if (nowMs - entry.heardMs < SILENCE_MS) break;
-      if (!entry.machine.isPresent) continue;
-      entry.machine = { ...entry.machine, isPresent: false };
-      hasChanged = true;
+      const { machine } = entry;
+      const isReached = reached?.has(entry.run) === true;
+      if (isReached) entry.heardMs = nowMs;
+      const isPresent = machine.state !== 'left' && nowMs - entry.heardMs < (entry.isTracked ? MISSING_MS : SILENCE_MS);
+      hasChanged ||= isPresent !== machine.isPresent;
+      entry.machine = { ...machine, isPresent, ...(isReached && { lastSeenMs: Date.now() }) };
     }
     return hasChanged;
   }

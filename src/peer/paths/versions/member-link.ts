@@ -11,10 +11,13 @@ import {
   type SwarmMessage,
 } from './swarm-messages.ts';
 
-/** A link on which nothing was sent for this time gets four bytes. */
+/** An idle link gets four bytes this often. */
 export const KEEP_ALIVE_MS = 60_000;
 /** A member that is silent for this time is gone. */
 export const SILENCE_MS = 150_000;
+/** The same two times between members that both promise `beats`. */
+const BEAT_MS = 2_500;
+const MISSED_BEATS_MS = 6_000;
 /** The time for its handshake and its first state. */
 const GREETING_MS = 10_000;
 /** A member that sends more, or reads so little, is disconnected. Each message may cost two checks of a signature. */
@@ -41,6 +44,8 @@ export class MemberLink implements PeerLinkEvents {
   state: MemberState | undefined;
   /** True if the link was closed from the other side, or broke. */
   hasHungUp = false;
+  /** True if we closed it because the member had stopped sending. */
+  fellSilent = false;
   readonly #owner: MemberLinkOwner;
   readonly #messages = new Allowance(MESSAGES);
   readonly #reports = new Allowance(REPORTS);
@@ -49,7 +54,9 @@ export class MemberLink implements PeerLinkEvents {
   /** The last state that was sent, encoded. */
   #told: Uint8Array | undefined;
   #sentMs = performance.now();
-  #endsAtMs = performance.now() + GREETING_MS;
+  #heardMs = performance.now();
+  /** Whether our last state promised beats. */
+  #beats = false;
   #isClosed = false;
 
   /** Sends our handshake. The caller passes the link's events to this. */
@@ -72,6 +79,9 @@ export class MemberLink implements PeerLinkEvents {
     const bytes = encodeSwarmMessage({ state });
     if (this.#told && Buffer.compare(bytes, this.#told) === 0) return;
     this.#told = bytes;
+    // The member owes beats only from now on.
+    if (state.beats && !this.#beats) this.#heardMs = performance.now();
+    this.#beats = state.beats === true;
     this.#send(bytes);
   }
 
@@ -80,8 +90,12 @@ export class MemberLink implements PeerLinkEvents {
   }
 
   tick(nowMs: number): void {
-    if (nowMs >= this.#endsAtMs) this.close();
-    else if (nowMs - this.#sentMs >= KEEP_ALIVE_MS) this.#send(new Uint8Array(0));
+    const isBeating = this.#beats && this.state?.beats;
+    this.fellSilent = nowMs - this.#heardMs >= (isBeating ? MISSED_BEATS_MS : this.state ? SILENCE_MS : GREETING_MS);
+    // All links beat in the same tick, so that an idle machine wakes its network seldom.
+    const everyMs = isBeating ? BEAT_MS : KEEP_ALIVE_MS;
+    if (this.fellSilent) this.close();
+    else if (Math.floor(nowMs / everyMs) > Math.floor(this.#sentMs / everyMs)) this.#send(new Uint8Array(0));
   }
 
   chunk(bytes: Uint8Array): void {
@@ -130,7 +144,7 @@ export class MemberLink implements PeerLinkEvents {
       this.close();
       return;
     }
-    this.#endsAtMs = performance.now() + SILENCE_MS;
+    this.#heardMs = performance.now();
     this.#owner.heard(this, { state: message.state, reports: message.reports?.filter(() => this.#reports.take()) });
   }
 

@@ -13,6 +13,8 @@ export const ENOUGH_NEIGHBOURS = 2 * WANTED_NEIGHBOURS;
 const MAX_CONNECTING = 16;
 /** Many addresses belong to members that are off, or behind a firewall. */
 const CONNECT_MS = 4_000;
+/** A member whose neighbours all fell silent may have lost its own cable. It tries them again this often, for this long. */
+const CUT_OFF = { everyMs: 3_000, forMs: 60 * 60 * 1_000 };
 
 /** What the swarms of all keys of a peer have in common. */
 export interface SwarmHost {
@@ -48,6 +50,9 @@ export class Members implements MemberLinkOwner {
   readonly #dialled = new Map<MemberLink, PeerEndpoint>();
   readonly #closing = new AbortController();
   #connecting = 0;
+  /** The last neighbours that fell silent. */
+  #silent: { readonly peer: KnownPeer; readonly sinceMs: number }[] = [];
+  #retryAtMs = 0;
 
   constructor(infoHash: Uint8Array, host: SwarmHost, events: MembersEvents) {
     this.infoHash = infoHash;
@@ -108,6 +113,9 @@ export class Members implements MemberLinkOwner {
   tick(nowMs: number): void {
     for (const member of this.all) member.tick(nowMs);
     this.connect(WANTED_NEIGHBOURS - this.count);
+    if (this.count > 0 || nowMs < this.#retryAtMs) return;
+    this.#retryAtMs = nowMs + CUT_OFF.everyMs;
+    this.add(this.#silent.filter(({ sinceMs }) => nowMs - sinceMs < CUT_OFF.forMs).map(({ peer }) => peer));
   }
 
   /** After a sleep or a move, connections are dead without a sign of it. New ones find that out sooner than waiting does. */
@@ -140,6 +148,10 @@ export class Members implements MemberLinkOwner {
     if (endpoint && member.state) this.#candidates.ended(performance.now(), endpoint, true);
     // A member that has hung up may be restarting, so try it again sooner than one that we could spare.
     if (endpoint && (!member.state || member.hasHungUp)) this.#candidates.ended(performance.now(), endpoint, false);
+    if (member.fellSilent && member.state && member.endpoint) {
+      const silent = { peer: { ...member.endpoint, isWaiting: true }, sinceMs: performance.now() };
+      this.#silent = [...this.#silent, silent].slice(-ENOUGH_NEIGHBOURS);
+    }
     this.#dialled.delete(member);
     this.#host.incoming.leave(member);
     this.all.delete(member);

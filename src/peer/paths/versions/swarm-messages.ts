@@ -22,6 +22,8 @@ export const MAX_PROBLEM_BYTES = 300;
 /** A longer way to the publisher counts as none. That ends the loops which remain when it leaves. */
 export const MAX_HOPS = 24;
 export const ID_BYTES = 8;
+/** Of `MemberState.below`. They take half of a message. */
+export const MAX_BELOW = 2_000;
 
 const STATES = ['current', 'updating', 'paused', 'failed', 'left'] as const;
 export type MachineState = (typeof STATES)[number];
@@ -44,6 +46,10 @@ export interface MemberState {
   readonly route?: Route | undefined;
   /** True if it says that it is the publisher. */
   readonly isPublisher: boolean;
+  /** Promises a message every few seconds to neighbours that promise the same. Release 0.3.0 never does. */
+  readonly beats?: boolean | undefined;
+  /** Only for the neighbour at which its route begins: the `run` of each follower that reports through it, and its own. */
+  readonly below?: readonly string[] | undefined;
 }
 
 /** What a follower says about its folder. Members pass it on towards the publisher. */
@@ -64,6 +70,8 @@ export interface MachineReport {
   readonly problem?: string | undefined;
   /** How many members have passed it on. */
   readonly hops: number;
+  /** True if every member on its way names its `run` in `below`. Those of release 0.3.0 do not, and they drop this field. */
+  readonly isTracked?: boolean | undefined;
 }
 
 export interface SwarmMessage {
@@ -82,8 +90,10 @@ export function encodeSwarmMessage({ state, reports }: SwarmMessage): Uint8Array
       r: state.route && Buffer.from(state.route.publisher, 'hex'),
       h: state.route?.hops,
       i: state.isPublisher ? 1 : undefined,
+      k: state.beats ? 1 : undefined,
+      b: state.below && Buffer.from(state.below.join(''), 'hex'),
     },
-    m: reports?.map(({ machine, run, serial, name, host, number, state, problem, hops }) => ({
+    m: reports?.map(({ machine, run, serial, name, host, number, state, problem, hops, isTracked }) => ({
       m: Buffer.from(machine, 'hex'),
       r: Buffer.from(run, 'hex'),
       i: serial,
@@ -93,6 +103,7 @@ export function encodeSwarmMessage({ state, reports }: SwarmMessage): Uint8Array
       s: STATES.indexOf(state),
       p: problem && shortened(problem, MAX_PROBLEM_BYTES),
       h: hops,
+      t: isTracked ? 1 : undefined,
     })),
   });
 }
@@ -123,6 +134,8 @@ function stateOf(fields: BencodeValue | undefined): MemberState | undefined {
     rival: bytesOf(fields.get('c'), VERSION_BYTES),
     route: publisher === undefined || hops === undefined ? undefined : { publisher, hops },
     isPublisher: fields.get('i') === 1,
+    beats: fields.get('k') === 1,
+    below: idsOf(fields.get('b')),
   };
 }
 
@@ -136,7 +149,7 @@ function reportOf(fields: BencodeValue): MachineReport | undefined {
   const address = fields.get('a');
   const host = address instanceof Uint8Array ? formatIp(address) : undefined;
   const problem = textOf(fields.get('p'), MAX_PROBLEM_BYTES) || undefined;
-  return { machine, run, serial, name, host, number, state, problem, hops };
+  return { machine, run, serial, name, host, number, state, problem, hops, isTracked: fields.get('t') === 1 };
 }
 
 /** Returns a copy, because the link reuses its memory. */
@@ -146,6 +159,11 @@ function bytesOf(value: BencodeValue | undefined, length: number): Buffer | unde
 
 function idOf(value: BencodeValue | undefined): string | undefined {
   return bytesOf(value, ID_BYTES)?.toString('hex');
+}
+
+function idsOf(value: BencodeValue | undefined): string[] | undefined {
+  if (!(value instanceof Uint8Array) || value.length > MAX_BELOW * ID_BYTES) return undefined;
+  return Buffer.from(value).toString('hex').match(/.{16}/g) ?? undefined;
 }
 
 function textOf(value: BencodeValue | undefined, maxBytes: number): string | undefined {

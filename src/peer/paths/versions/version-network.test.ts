@@ -14,6 +14,7 @@ import { NEWEST_WITHIN_MS, SETTLE_MS } from './version-network.ts';
 
 const FIRST = testVersion(1);
 const { key } = FIRST;
+const TRUE_WITHIN_MS = 10_000;
 
 /** Each follower meets the publisher first, and then those that came before it. */
 async function classroom(t: TestContext, count: number, isFirewalled = false) {
@@ -86,7 +87,8 @@ test('idle followers send little, with a publisher and without one', async (t) =
     await swarm.pass(5 * 60_000, 1_000);
     return (sent() - before) / 5 / followers.length;
   };
-  assert.ok((await bytesPerMinute()) < 400);
+  // Four bytes to each neighbour every few seconds, and a report.
+  assert.ok((await bytesPerMinute()) < 900);
   assert.equal(listOf(publisher).filter((line) => line.endsWith('1 current')).length, 10);
   await publisher.stop();
   await swarm.pass(2 * LONGEST_SEARCH_MS, 1_000);
@@ -135,8 +137,8 @@ test('the publisher sees problems, leaves, restarts and silence', async (t) => {
   publisher.versions.onMachines((changed) => changes.push(changed));
   followers[0].following.report({ number: 1, state: 'failed', problem: 'the disk is full\u001b[2J' });
   followers[1].following.close();
-  followers[2].traffic.isFrozen = true;
-  await swarm.pass(SILENCE_MS + 2_000, 1_000);
+  followers[2].traffic.isUnplugged = true;
+  await swarm.pass(TRUE_WITHIN_MS);
   assert.deepEqual(listOf(publisher), ['pc-2 1 failed', 'pc-3 1 left, absent', 'pc-4 1 current, absent']);
   assert.equal(publisher.versions.machines(key)[0].problem, 'the disk is full\ufffd[2J');
   assert.deepEqual(new Set(changes), new Set([key]));
@@ -144,6 +146,39 @@ test('the publisher sees problems, leaves, restarts and silence', async (t) => {
   (await swarm.machine({ number: 3 })).follow(FIRST, [publisher]);
   await swarm.pass(1_000);
   assert.deepEqual(listOf(publisher), ['pc-2 1 failed', 'pc-3 1 current', 'pc-4 1 current, absent']);
+});
+
+test('the publisher soon knows who is away and who is back, also of followers that report through others', async (t) => {
+  const { swarm, publisher, followers } = await classroom(t, 30);
+  const away = () => publisher.versions.machines(key).flatMap(({ name, isPresent }) => (isPresent ? [] : [name]));
+  const everAway = new Set<string>();
+  publisher.versions.onMachines(() => {
+    for (const name of away()) everAway.add(name);
+  });
+  await swarm.pass(2 * SILENCE_MS, 500);
+  assert.deepEqual([...everAway], []);
+  // The first ones pass on the reports of the others.
+  const [killed, ...unplugged] = [followers[0], followers[1], followers[2], followers[17], followers[29]];
+  await killed.stop();
+  for (const { traffic } of unplugged) traffic.isUnplugged = true;
+  await swarm.pass(TRUE_WITHIN_MS);
+  assert.deepEqual(away(), ['pc-2', 'pc-3', 'pc-4', 'pc-19', 'pc-31']);
+  await swarm.pass(2 * SILENCE_MS, 500);
+  for (const { traffic } of unplugged) traffic.isUnplugged = false;
+  await swarm.pass(TRUE_WITHIN_MS);
+  assert.deepEqual(away(), ['pc-2']);
+});
+
+test('a member that promises no beats, as in release 0.3.0, is not expected to send any', async (t) => {
+  const { swarm, publisher, followers } = await classroom(t, 1);
+  const { member, say } = await stranger(swarm, followers[0]);
+  await say(encodeVersion(FIRST));
+  const id = '0'.repeat(16);
+  member.send({ reports: [{ machine: id, run: id, serial: 1, name: 'old', number: 1, state: 'current', hops: 0 }] });
+  await swarm.pass(SILENCE_MS - 2_000, 500);
+  assert.deepEqual([member.hasHungUp, listOf(publisher)[0]], [false, 'old 1 current']);
+  await swarm.pass(4_000, 500);
+  assert.equal(listOf(publisher)[0], 'old 1 current, absent');
 });
 
 test('a replayed, forged or foreign version changes nothing', async (t) => {

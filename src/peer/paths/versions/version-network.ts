@@ -347,8 +347,9 @@ export class VersionNetwork {
       if (nowMs - joined.usedMs >= (isPublished ? ALONE_MS : LINGER_MS)) this.#leave(id);
       else swarm.tick(nowMs);
     }
-    for (const { key, list } of this.#lists.values()) {
-      if (list.expire(nowMs)) for (const listener of this.#listeners) listener(key);
+    for (const [id, { key, list }] of this.#lists) {
+      if (!list.expire(nowMs, this.#joined.get(id)?.swarm.reached)) continue;
+      for (const listener of this.#listeners) listener(key);
     }
     if (this.#joined.size > 0 || this.#lists.values().some(({ list }) => list.hasPresent)) return;
     clearInterval(this.#timer);

@@ -78,7 +78,8 @@ function State({ follower, newest }: { follower: FollowerView; newest: number | 
           seen <RelativeTime at={lastSeen} />
         </span>
       ) : (
-        problem !== null && <span class="cell-sub">{problem.toLowerCase().replaceAll('_', ' ')}</span>
+        problem !== null &&
+        label !== 'Edited' && <span class="cell-sub">{problem.toLowerCase().replaceAll('_', ' ')}</span>
       )}
     </>
   );

@@ -32,10 +32,13 @@ export function versionText({ version, newest }: FollowingView): string {
   return newest === null || newest === version ? `version ${version}` : `version ${version} → ${newest}`;
 }
 
-export function followerLook({ state, version }: FollowerView, newest: number | null): Look {
+export function followerLook({ state, version, problem }: FollowerView, newest: number | null): Look {
   if (state === 'away') return { label: 'Away', icon: 'leave', tone: 'neutral' };
   if (state === 'paused') return { label: 'Paused', icon: 'pause', tone: 'neutral' };
-  if (state === 'failed') return { label: 'Has a problem', icon: 'error', tone: 'danger' };
-  if (state === 'current' && version === newest) return { label: 'Up to date', icon: 'check', tone: 'ok' };
-  return { label: 'Updating', icon: 'download', tone: 'info' };
+  if (state === 'updating') return { label: 'Updating', icon: 'download', tone: 'info' };
+  // A follower of release 0.3.0 reports an edit as a failure.
+  if (problem === 'EDITED' && version === newest) return { label: 'Edited', icon: 'file', tone: 'warning' };
+  if (state === 'failed' && problem !== 'EDITED') return { label: 'Has a problem', icon: 'error', tone: 'danger' };
+  if (version === newest) return { label: 'Up to date', icon: 'check', tone: 'ok' };
+  return { label: 'Behind', icon: 'clock', tone: 'info' };
 }

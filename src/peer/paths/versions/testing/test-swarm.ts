@@ -18,6 +18,8 @@ export type TestMember = Awaited<ReturnType<TestSwarm['machine']>>;
 export class TestSwarm {
   readonly network = new MemoryPeerNetwork();
   readonly #t: TestContext;
+  /** By address. */
+  readonly #traffic = new Map<string, { isUnplugged: boolean }>();
   #count = 0;
   #draws = 0;
   /** The same numbers in each run. */
@@ -47,12 +49,17 @@ export class TestSwarm {
   async machine({ number = ++this.#count, isFirewalled = false } = {}) {
     const endpoint = { host: `10.0.0.${number}`, port: PORT };
     const transport = this.network.transport(endpoint.host);
-    const traffic = { sentBytes: 0, isFrozen: false };
+    const traffic = { sentBytes: 0, isUnplugged: false };
+    this.#traffic.set(endpoint.host, traffic);
+    const reaches = ({ host }: PeerEndpoint) => !traffic.isUnplugged && !this.#traffic.get(host)?.isUnplugged;
     const metered = (link: PeerLink) => {
-      const write = link.write.bind(link);
+      const [write, close] = [link.write.bind(link), link.close.bind(link)];
       link.write = (parts, done) => {
         for (const part of parts) traffic.sentBytes += part.length;
-        if (!traffic.isFrozen) write(parts, done);
+        if (reaches(link.remote)) write(parts, done);
+      };
+      link.close = () => {
+        if (reaches(link.remote)) close();
       };
       return link;
     };
@@ -60,7 +67,12 @@ export class TestSwarm {
       peerId: hash('sha1', String(this.#random()), 'buffer'),
       random: this.#random,
       port: PORT,
-      transport: { connect: async (to, options) => metered(await transport.connect(to, options)) },
+      transport: {
+        connect: async (to, options) => {
+          if (!reaches(to)) throw new Error('no route to host');
+          return metered(await transport.connect(to, options));
+        },
+      },
       identity: 'test',
       machine: `pc-${number}`,
     });

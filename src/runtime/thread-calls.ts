@@ -93,6 +93,12 @@ export class ThreadCalls<Offered extends Functions<Offered>, Notice = never> {
     this.#thread();
   }
 
+  /** Sets whether the thread keeps the process alive, as it does at first. Starts it if necessary. */
+  keepAlive(isKept: boolean): void {
+    if (isKept) this.#thread().ref();
+    else this.#thread().unref();
+  }
+
   /**
    * Ends the thread after the calls made so far. Later calls fail. May be called more than once.
    * @param graceMs after this time, the thread is stopped wherever it is; by default it may take any time

@@ -15,7 +15,7 @@ import type { NotCopied } from '../disk/tree/tree.ts';
 import type { Content } from '../store/database.ts';
 import { infoSavedAs } from '../store/known-info.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
-import { EarlierVersions, earlierThread } from '../store/reuse/earlier-versions.ts';
+import { EarlierVersions } from '../store/reuse/earlier-versions.ts';
 import { Storage } from '../store/storage.ts';
 import { BlobShelf } from '../swarm/blobs/blob-shelf.ts';
 import type { Candidates, KnownPeer } from '../swarm/candidates.ts';
@@ -113,7 +113,6 @@ export class DownloadManager implements ContentHost {
   /** Contents for which a peer named a manifest while their metadata was fetched. */
   readonly #withManifest = new WeakSet<PeerContent>();
   readonly #shelf: BlobShelf;
-  readonly #earlierThread = earlierThread();
   readonly #incomingHandshakes: IncomingHandshakes;
   readonly #handshakes = new Handshakes();
   readonly #uploadLimiter: RateLimiter;
@@ -397,14 +396,14 @@ export class DownloadManager implements ContentHost {
     this.#shelf.close();
     for (const { download } of this.contents.all) download?.close();
     await this.#listener?.close();
-    await Promise.all([this.#storage.close(), this.#earlierThread.end()]);
+    await this.#storage.close();
   }
 
   #earlierVersions(replaces: string | undefined, namesakes: readonly string[]): EarlierVersions | undefined {
     const sha1s = replaces ? [replaces] : namesakes;
     if (sha1s.length === 0) return undefined;
     const load = (sha1: string) => this.#storage.storedVersion(sha1);
-    return new EarlierVersions({ sha1s, isSuccessor: replaces !== undefined, load, thread: this.#earlierThread });
+    return new EarlierVersions({ sha1s, isSuccessor: replaces !== undefined, load });
   }
 
   #searchOf(content: PeerContent): TakeLink | undefined {

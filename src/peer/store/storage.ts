@@ -18,9 +18,8 @@ import { readMetainfo } from './local-metainfo.ts';
 import { ChangedFiles } from './ownership/changed-files.ts';
 import type { LiveRecord, PlacedRecord } from './stage/records.ts';
 import { type Retire, Stage } from './stage/stage.ts';
-import type { StageCalls } from './stage/stage-thread.ts';
 import type { StagedContent } from './stage/staged-content.ts';
-import { HashingThreads } from './threads/hashing-threads.ts';
+import { PieceHashing } from './threads/piece-hashing.ts';
 import { Reading } from './threads/reading.ts';
 import {
   type ClaimedFiles,
@@ -35,6 +34,7 @@ import {
   type WritingCalls,
   type WritingThreadOptions,
 } from './threads/storage-messages.ts';
+import { endIdleThreads, expectWork, lease, withLease } from './threads/thread-pool.ts';
 
 /** The coarsest clock that file systems use for the time of a change (Linux before 6.13 with HZ=100). */
 const CLOCK_TICK_MS = 10;
@@ -68,12 +68,8 @@ const CHANGES: ReadonlySet<string> = new Set(['CHANGED', 'MISSING', 'TOO_SHORT']
  */
 export class Storage {
   readonly #writing: ThreadCalls<WritingCalls>;
-  readonly #hashing: HashingThreads;
+  readonly #hashing = new PieceHashing();
   readonly #reading: Reading;
-  readonly #staging = new ThreadCalls<StageCalls>(workerUrl('./stage/stage-thread', import.meta.url), {
-    toError: toStoreError,
-    isBusy: true,
-  });
   readonly #stages = new Set<Stage>();
   /** By sha1. */
   readonly #staged = new Map<string, StagedContent>();
@@ -92,7 +88,6 @@ export class Storage {
    * @param logging how the threads log; by default they do not
    */
   constructor(dataFolder: string, logging: LogSettings = SILENT) {
-    this.#hashing = new HashingThreads(logging);
     this.#reading = new Reading(logging);
     this.#writing = new ThreadCalls(workerUrl('./threads/writing-thread', import.meta.url), {
       workerData: { dataFolder, logging } satisfies WritingThreadOptions,
@@ -107,7 +102,7 @@ export class Storage {
 
   /** Starts the threads for incoming pieces ahead of time. May be called more than once. */
   expectPieces(): void {
-    this.#hashing.start();
+    expectWork('pieces');
   }
 
   /** Returns all contents that were added and not removed. */
@@ -207,8 +202,8 @@ export class Storage {
    */
   async put(sha1: string, piece: number, bytes: Uint8Array, hash: Uint8Array): Promise<boolean> {
     const staged = this.#stagedNow(sha1);
-    if (!(await this.#hashing.verify({ bytes, hash }))) return false;
-    if (staged && (await staged.isStaged())) return await staged.call('put', piece, bytes).then(() => true);
+    if (staged && (await staged.isStaged())) return await staged.call('put', piece, bytes);
+    if (!(await this.#hashing.verify(bytes, hash))) return false;
     this.#ownChanges++;
     const endWrite = this.#reading.beginWrite(sha1, this.#outerFiles(sha1, piece));
     try {
@@ -429,7 +424,7 @@ export class Storage {
 
   /** Refuses a place that no update could change. @param mounts must be mounted */
   async requireUpdatable(place: Place, isAtomic: boolean, mounts: readonly string[]): Promise<void> {
-    await this.#staging.call('require', place, isAtomic, mounts);
+    await withLease('stage', ({ call }) => call('require', place, isAtomic, mounts));
   }
 
   /**
@@ -438,9 +433,13 @@ export class Storage {
    * @throws IN_USE, BAD_WORK_FOLDER
    */
   async stage(place: Place, retire: Retire): Promise<Stage> {
+    const thread = lease('stage');
+    const mounts = await thread.call('lock', place).catch((error) => {
+      thread.release();
+      throw error;
+    });
     const stage: Stage = new Stage({
-      ...{ place, retire, thread: this.#staging, writing: this.#writing, staged: this.#staged },
-      mounts: await this.#staging.call('lock', place),
+      ...{ place, retire, mounts, thread, writing: this.#writing, staged: this.#staged },
       takeOver: async (wanted, pieceCount, { notCopied, carried }) => {
         const { have } = await this.#open({ ...wanted, carried }, pieceCount);
         for (const listener of this.#listeners) listener.applied?.(wanted.sha1, notCopied);
@@ -460,7 +459,8 @@ export class Storage {
     try {
       await this.#writing.call('stop');
     } finally {
-      await Promise.all([this.#writing.end(), this.#reading.end(), this.#hashing.end(), this.#staging.end()]);
+      await Promise.all([this.#writing.end(), this.#reading.end(), this.#hashing.end()]);
+      await endIdleThreads();
     }
   }
 }

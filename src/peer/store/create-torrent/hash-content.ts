@@ -4,22 +4,18 @@
 // chunks, its cuts meet the true ones. The batches are joined in order, and only the seam up to that point is cut again. So the chunks
 // of a file do not depend on its position in the torrent, or on the number of threads.
 
-import { availableParallelism } from 'node:os';
 import { fileAt } from '../../../bittorrent/content-layout.ts';
 import { PIECE_HASH_BYTES } from '../../../bittorrent/metainfo.ts';
-import type { ThreadCalls } from '../../../runtime/thread-calls.ts';
 import { ChunkList } from '../../base/manifest/chunk-list.ts';
 import type { ChunkColumns } from '../../base/manifest/manifest.ts';
 import { SourceError } from '../../disk/tree/source.ts';
 import { LONG_LIST } from '../collect-garbage.ts';
-import type { Batch, HashedPlace, Hashing } from './hashing-calls.ts';
-import { withHashingThread } from './spare-threads.ts';
+import { endIdleThreads, type Lease, lease, MOST_THREADS, OWN_THREAD } from '../threads/thread-pool.ts';
+import type { Batch, HashedPlace } from './hashing-calls.ts';
 import type { TorrentPlan } from './torrent-plan.ts';
 
 /** Bytes that a thread hashes per request. */
 const BATCH_BYTES = 16 * 1024 * 1024;
-/** More threads would only wait for the disk, or slow down the user's other programs. */
-export const MAX_HASHING_THREADS = 4;
 
 export interface HashingOptions {
   /** Called with the bytes hashed so far and the total. */
@@ -27,7 +23,7 @@ export interface HashingOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-type Thread = Pick<ThreadCalls<Hashing>, 'call'>;
+type Thread = Lease<'torrents'>;
 
 /**
  * Fills in the piece hashes that `plan` lacks.
@@ -70,20 +66,21 @@ export async function hashContent(
     }
   };
   const batches = Math.ceil((pieceCount - knownCount) / perBatch);
-  const count = Math.min(MAX_HASHING_THREADS, availableParallelism(), Math.ceil(batches / 2));
-  // The next steps for a long list need the memory that the other threads take.
-  const kept = layout.files.length >= LONG_LIST ? 1 : count;
-  // Each thread has two batches, so that it hashes one while the other waits for its turn.
-  const working = Array.from({ length: count }, (_, index) =>
-    withHashingThread(async (thread) => void (await Promise.all([work(thread), work(thread)])), index >= kept),
+  const threads = Array.from({ length: Math.min(MOST_THREADS, Math.ceil(batches / 2)) }, () =>
+    lease('torrents', OWN_THREAD),
   );
+  // Each thread has two batches, so that it hashes one while the other waits for its turn.
+  const working = threads.flatMap((thread) => [work(thread), work(thread)]);
   try {
     await Promise.all(working);
   } finally {
     // One thread has failed, so stop the others.
     next = pieceCount;
     await Promise.allSettled(working);
+    for (const { release } of threads) release();
   }
+  // The next steps for a long list need the memory that the other threads take.
+  if (threads.length > 1 && layout.files.length >= LONG_LIST) await endIdleThreads(1);
   return joined.finish();
 }
 

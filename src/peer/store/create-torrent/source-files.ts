@@ -1,6 +1,5 @@
 import { lstat, readlink, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import type { ThreadCalls } from '../../../runtime/thread-calls.ts';
 import { foundFile, nowNs } from '../../disk/tree/found-entries.ts';
 import { OwnDataCheck } from '../../disk/tree/own-data.ts';
 import { FilePacker, filesIn } from '../../disk/tree/packed-files.ts';
@@ -16,8 +15,7 @@ import {
 } from '../../disk/tree/source.ts';
 import { withSpellingsOf } from '../../disk/tree/typed-patterns.ts';
 import { secretPattern } from '../../disk/tree/well-known-secrets.ts';
-import type { Scanning } from './scanning-calls.ts';
-import { withHashingThread } from './spare-threads.ts';
+import { type Lease, OWN_THREAD, withLease } from '../threads/thread-pool.ts';
 
 export { type FoundFile, listTooLong, type Source, SourceError } from '../../disk/tree/source.ts';
 
@@ -119,15 +117,11 @@ async function scan(request: ScanRequest, signal: AbortSignal | undefined) {
   }
 }
 
-async function onThread<Result>(call: (thread: Pick<ThreadCalls<Scanning>, 'call'>) => Promise<Result>) {
-  let result!: Result;
-  await withHashingThread(async (thread) => {
-    result = await call(thread);
-  }).catch((cause: Error & { code: SourceErrorCode }) => {
+function onThread<Result>(call: (thread: Lease<'torrents'>) => Promise<Result>): Promise<Result> {
+  return withLease('torrents', call, OWN_THREAD).catch((cause: Error & { code: SourceErrorCode }) => {
     // The class of an error does not cross threads.
     throw new SourceError(cause.code, cause.message, { cause });
   });
-  return result;
 }
 
 function noFiles(path: string, leftOut: readonly LeftOut[]): SourceError {

@@ -1,6 +1,5 @@
-import type { StoredVersion } from '../../store/earlier-version.ts';
 import type { ChunkList } from './chunk-table.ts';
-import type { EarlierPart, Namesake } from './recipes.ts';
+import type { Namesake } from './recipes.ts';
 
 export const NOT_FOUND = -1;
 
@@ -27,18 +26,6 @@ export interface Findings {
   /** By the index of their paths. */
   readonly namesakes: ReadonlyMap<number, Namesake>;
 }
-
-/** The thread that reads earlier versions. Each download names itself by a number. */
-export interface EarlierCalls {
-  /** Searches a version, and keeps it for `read` if it has anything. @param version its index in the download's list */
-  search(download: number, version: number, stored: StoredVersion, sought: Sought): Promise<Findings>;
-  /** Reads parts of a piece into shared memory. Returns the indexes of those that could not be read. */
-  read(download: number, parts: readonly EarlierRead[], into: Uint8Array): number[];
-  /** Drops the versions of a download, and stops its searches. */
-  forget(download: number): void;
-}
-
-export type EarlierRead = Pick<EarlierPart, 'version' | 'offset' | 'begin' | 'length'>;
 
 export function audienceOf({ isPrivate, sent }: { readonly isPrivate: boolean; readonly sent?: unknown }): Audience {
   if (sent) return 'sent';

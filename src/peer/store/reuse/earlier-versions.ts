@@ -1,12 +1,10 @@
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import { inTurns } from '../../../runtime/steps.ts';
-import { ThreadCalls } from '../../../runtime/thread-calls.ts';
 import { moving } from '../../../runtime/thread-messages.ts';
-import { workerUrl } from '../../../runtime/worker-url.ts';
 import { sharedPathOf } from '../../base/manifest/manifest.ts';
 import type { StoredVersion } from '../../store/earlier-version.ts';
-import { toStoreError } from '../../store/threads/storage-messages.ts';
-import { audienceOf, type EarlierCalls, NOT_FOUND } from './earlier-messages.ts';
+import { expectWork, type Lease, lease } from '../threads/thread-pool.ts';
+import { audienceOf, NOT_FOUND } from './earlier-messages.ts';
 import type { EarlierPart, Recipes } from './recipes.ts';
 import type { ChunkIndex } from './stored-index.ts';
 
@@ -16,13 +14,6 @@ const WORTH_SEARCHING_BYTES = 1024 * 1024;
 const MOST_CHUNKED_COPIES = 4;
 const LEAST_CHUNKED_BYTES = 256 * 1024 * 1024;
 
-export type EarlierThread = ThreadCalls<EarlierCalls>;
-
-/** Returns the thread for all downloads of a peer. It starts when the first of them has an earlier version. */
-export function earlierThread(): EarlierThread {
-  return new ThreadCalls(workerUrl('./earlier-thread', import.meta.url), { toError: toStoreError });
-}
-
 export interface EarlierVersionsOptions {
   /** Their sha1s, newest first. */
   readonly sha1s: readonly string[];
@@ -30,7 +21,6 @@ export interface EarlierVersionsOptions {
   readonly isSuccessor: boolean;
   /** Returns a new copy; undefined if the content was removed meanwhile. */
   readonly load: (sha1: string) => Promise<StoredVersion | undefined>;
-  readonly thread: EarlierThread;
 }
 
 let nextNumber = 1;
@@ -39,16 +29,17 @@ let nextNumber = 1;
 export class EarlierVersions {
   readonly #options: EarlierVersionsOptions;
   #number = nextNumber++;
+  #thread: Lease<'earlier'> | undefined;
 
   constructor(options: EarlierVersionsOptions) {
     this.#options = options;
     // It loads while we wait for the manifest.
-    options.thread.start();
+    expectWork('earlier');
   }
 
   /** Tells `recipes` what the versions have of a content. @param index undefined if the content has no manifest */
   async search(info: TorrentInfo, index: ChunkIndex | undefined, recipes: Recipes): Promise<void> {
-    const { sha1s, isSuccessor, load, thread } = this.#options;
+    const { sha1s, isSuccessor, load } = this.#options;
     const number = this.#number;
     for (const [version, sha1] of sha1s.entries()) {
       const { chunks: sought, lengths, hashes } = await inTurns(recipes.sought());
@@ -58,14 +49,21 @@ export class EarlierVersions {
       if (number !== this.#number) return;
       if (!stored) continue;
       const guessed = isNewest ? filesToGuess(info, index) : [];
-      const { offsets, namesakes } = await thread.call('search', number, version, moving(stored, stored.manifest), {
-        chunks: { lengths, hashes },
-        chunkScale: index?.chunkScale ?? 0,
-        paths: guessed.map((place) => sharedPathOf(info.files[place]).join('/')),
-        maxChunkedBytes: isNewest ? Math.max(LEAST_CHUNKED_BYTES, MOST_CHUNKED_COPIES * info.size) : 0,
-        audience: audienceOf(info),
-        isSuccessor,
-      });
+      this.#thread ??= lease('earlier');
+      const { offsets, namesakes } = await this.#thread.call(
+        'search',
+        number,
+        version,
+        moving(stored, stored.manifest),
+        {
+          chunks: { lengths, hashes },
+          chunkScale: index?.chunkScale ?? 0,
+          paths: guessed.map((place) => sharedPathOf(info.files[place]).join('/')),
+          maxChunkedBytes: isNewest ? Math.max(LEAST_CHUNKED_BYTES, MOST_CHUNKED_COPIES * info.size) : 0,
+          audience: audienceOf(info),
+          isSuccessor,
+        },
+      );
       for (let at = 0; at < offsets.length; at++)
         if (offsets[at] !== NOT_FOUND) recipes.found(sought[at], version, offsets[at]);
       for (const [at, namesake] of namesakes) recipes.namesakes.set(guessed[at], namesake);
@@ -74,12 +72,15 @@ export class EarlierVersions {
 
   /** Reads parts of a piece. @param into shared memory @returns the parts that could not be read */
   async read(parts: readonly EarlierPart[], into: Uint8Array): Promise<EarlierPart[]> {
-    return (await this.#options.thread.call('read', this.#number, parts, into)).map((index) => parts[index]);
+    const unreadable = await this.#thread?.call('read', this.#number, parts, into);
+    return unreadable?.map((index) => parts[index]) ?? [...parts];
   }
 
   /** Frees the thread's memory, and stops a search. A later search starts anew. */
   forget(): void {
-    this.#options.thread.tell('forget', this.#number);
+    const thread = this.#thread;
+    void thread?.call('forget', this.#number).then(thread.release, thread.release);
+    this.#thread = undefined;
     this.#number = nextNumber++;
   }
 }

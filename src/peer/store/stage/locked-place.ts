@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { Bitfield } from '../../base/bitfield.ts';
 import { manifestHash } from '../../base/manifest/manifest-hash.ts';
 import type { RenamedPaths } from '../../disk/disk-names.ts';
@@ -7,6 +8,7 @@ import { UpdateError } from '../../disk/switch/update-error.ts';
 import { WorkFolder } from '../../disk/switch/work-folder.ts';
 import { codeOf } from '../../disk/work-folders/entries.ts';
 import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';
+import { hashOfPiece } from '../piece-hash.ts';
 import { type HandOver, handOverOf, recordOf } from './hand-over.ts';
 import type { LiveRecord } from './records.ts';
 import { StagedUpdate, type StagedUpdateOptions, type UpdateCalls } from './staged-update.ts';
@@ -70,10 +72,12 @@ export class LockedPlace {
     return pieces.map((piece) => this.check(piece));
   }
 
-  /** Takes a verified piece. */
-  put(piece: number, bytes: Uint8Array): Promise<void> {
+  /** Verifies a piece, and takes it if it is right. */
+  async put(piece: number, bytes: Uint8Array): Promise<boolean> {
     const update = this.#staged;
-    return this.#withRoom(() => (update === this.#update ? this.#staged.files.put(piece, bytes) : undefined));
+    if (!hash('sha1', bytes, 'buffer').equals(hashOfPiece(update.next.info, piece))) return false;
+    await this.#withRoom(() => (update === this.#staged ? update.files.put(piece, bytes) : undefined));
+    return true;
   }
 
   read(offset: number, into: Uint8Array): void {

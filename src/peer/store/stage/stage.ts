@@ -1,10 +1,10 @@
 import type { ThreadCalls } from '../../../runtime/thread-calls.ts';
 import type { ParametersOf, ResultOf } from '../../../runtime/thread-messages.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
-import type { WritingCalls } from '../threads/storage-messages.ts';
+import { toStoreError, type WritingCalls } from '../threads/storage-messages.ts';
+import type { Lease } from '../threads/thread-pool.ts';
 import type { HandOver } from './hand-over.ts';
 import type { Dropped, LockedPlace } from './locked-place.ts';
-import type { StageCalls } from './stage-thread.ts';
 import { type NextVersion, StagedContent, type StagedContentHost } from './staged-content.ts';
 
 /**
@@ -17,7 +17,7 @@ export interface StageOptions extends Pick<StagedContentHost, 'takeOver'> {
   readonly place: Place;
   readonly mounts: readonly string[];
   readonly retire: Retire;
-  readonly thread: ThreadCalls<StageCalls>;
+  readonly thread: Lease<'stage'>;
   readonly writing: ThreadCalls<WritingCalls>;
   /** The staged contents of the store, by sha1. */
   readonly staged: Map<string, StagedContent>;
@@ -30,6 +30,7 @@ export class Stage {
   readonly mounts: readonly string[];
   readonly #options: StageOptions;
   #content: StagedContent | undefined;
+  #released: Promise<boolean> | undefined;
 
   constructor(options: StageOptions) {
     this.#options = options;
@@ -81,8 +82,12 @@ export class Stage {
   async release(drops: Dropped): Promise<boolean> {
     await this.end();
     this.#forget();
-    this.#options.onReleased();
-    return await this.#options.thread.call('unlock', this.#options.place, drops);
+    const { thread, place, onReleased } = this.#options;
+    this.#released ??= thread.call('unlock', place, drops).finally(() => {
+      thread.release();
+      onReleased();
+    });
+    return await this.#released;
   }
 
   #forget(): void {
@@ -104,6 +109,8 @@ export class Stage {
 
   #call<Name extends keyof LockedPlace>(name: Name, ...values: ParametersOf<LockedPlace[Name]>) {
     const { thread, place } = this.#options;
+    // Another stage may have the place by now.
+    if (this.#released) return Promise.reject(toStoreError());
     return thread.call('at', place, name, values) as Promise<Awaited<ResultOf<LockedPlace[Name]>>>;
   }
 }

@@ -11,7 +11,7 @@ import type { FileStates } from '../ownership/sealed-files.ts';
 import type { StateList } from '../ownership/state-list.ts';
 import type { LiveRecord, NewRecord, PlacedRecord } from '../stage/records.ts';
 
-// What the threads that hash, write and read offer to the network thread. Data is in shared memory, so it is never copied.
+// What the threads that write and read offer to the network thread. Data is in shared memory, so it is never copied.
 
 /** Worker data of each of these threads. */
 export interface StoreThreadOptions {
@@ -80,24 +80,6 @@ export interface ReadingCalls {
   /** Closes the files. The next read opens them again. */
   forgetFiles(sha1: string): void;
   closeFiles(sha1: string): void;
-}
-
-/** A hashing thread. */
-export interface HashingCalls {
-  openFiles(content: PlacedContent): void;
-  /** Returns whether a piece in memory has the expected SHA-1. */
-  verify(piece: ArrivedPiece): boolean;
-  /** Returns whether a piece is correct on the disk. */
-  check(sha1: string, piece: number): boolean;
-  /** Closes the files. The next check opens them again. */
-  forgetFiles(sha1: string): void;
-  closeFiles(sha1: string): void;
-}
-
-/** A piece in memory and its expected SHA-1. */
-export interface ArrivedPiece {
-  readonly bytes: Uint8Array;
-  readonly hash: Uint8Array;
 }
 
 /** What a thread needs to find the files of a content. */

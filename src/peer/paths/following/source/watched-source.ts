@@ -9,7 +9,7 @@ import type { PeerContent } from '../../../content/peer-content.ts';
 import type { OwnData } from '../../../disk/tree/own-data.ts';
 import type { LeftOut, LeftOutReason, Source } from '../../../disk/tree/source.ts';
 import { findSource, SourceError } from '../../../store/create-torrent/source-files.ts';
-import { keepHashingThread } from '../../../store/create-torrent/spare-threads.ts';
+import { keepTorrentThread } from '../../../store/threads/thread-pool.ts';
 import { Doorbell } from '../doorbell.ts';
 import { type Following, type FollowingState, MAX_LISTED, numbersOf, type Problem, problemOf } from '../following.ts';
 import type { SavedWatch } from '../following-file.ts';
@@ -112,7 +112,7 @@ export class WatchedSource implements Following<SavedWatch> {
     const { path } = this.#saved;
     this.#saved = { ...this.#saved, isDirect: (await realpath(path).catch(() => path)) === path };
     // The second scan comes so late that it would need a new thread.
-    const releaseThread = keepHashingThread();
+    const releaseThread = keepTorrentThread();
     try {
       let waitMs = await this.#look(signal);
       while (this.#saved.sha1 === '') {
@@ -137,7 +137,7 @@ export class WatchedSource implements Following<SavedWatch> {
     if (this.#run) return;
     this.#adopt();
     const stop = new AbortController();
-    this.#run = { stop, ended: this.#loop(stop.signal, waitMs).finally(keepHashingThread()) };
+    this.#run = { stop, ended: this.#loop(stop.signal, waitMs).finally(keepTorrentThread()) };
     this.#parts.onChange();
   }
 

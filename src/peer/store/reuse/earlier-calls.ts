@@ -1,8 +1,9 @@
-import { answerCalls } from '../../../runtime/answer-calls.ts';
+import type { StoredVersion } from '../earlier-version.ts';
 import { EarlierFiles } from './earlier-files.ts';
-import { type EarlierCalls, NOT_FOUND } from './earlier-messages.ts';
+import { type Findings, NOT_FOUND, type Sought } from './earlier-messages.ts';
+import type { EarlierPart } from './recipes.ts';
 
-// The thread that searches and reads earlier versions, so that neither delays writes or uploads.
+// What a thread of the pool does to search and read earlier versions. Each download names itself by a number.
 
 interface Reader {
   /** By their index in the download's list. */
@@ -12,8 +13,9 @@ interface Reader {
 
 const readers = new Map<number, Reader>();
 
-answerCalls<EarlierCalls>({
-  async search(download, version, stored, sought) {
+export const earlierCalls = {
+  /** Searches a version, and keeps it for `read` if it has anything. @param version its index in the download's list */
+  async search(download: number, version: number, stored: StoredVersion, sought: Sought): Promise<Findings> {
     const reader: Reader = readers.get(download) ?? { versions: new Map(), stop: new AbortController() };
     readers.set(download, reader);
     const files = reader.versions.get(version) ?? EarlierFiles.open(stored);
@@ -23,7 +25,8 @@ answerCalls<EarlierCalls>({
     if (isOfUse) reader.versions.set(version, files);
     return findings;
   },
-  read(download, parts, into) {
+  /** Reads parts of a piece into shared memory. @returns the indexes of those that could not be read */
+  read(download: number, parts: readonly EarlierPart[], into: Uint8Array): number[] {
     const versions = readers.get(download)?.versions;
     try {
       return parts.flatMap(({ version, offset, begin, length }, index) =>
@@ -33,8 +36,9 @@ answerCalls<EarlierCalls>({
       for (const files of versions?.values() ?? []) files.close();
     }
   },
-  forget(download) {
+  /** Drops the versions of a download, and stops its searches. */
+  forget(download: number): void {
     readers.get(download)?.stop.abort();
     readers.delete(download);
   },
-});
+};

@@ -1,6 +1,5 @@
 import { realpathSync } from 'node:fs';
 import { loadNative } from '../../../net/platform.ts';
-import { answerCalls } from '../../../runtime/answer-calls.ts';
 import { fileError } from '../../disk/disk-errors.ts';
 import { isMountPoint, mountAround, unmountedError } from '../../disk/mount-points.ts';
 import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';
@@ -9,16 +8,7 @@ import { requireRenamable } from '../../disk/work-folders/work-disks.ts';
 import { type Dropped, LockedPlace } from './locked-place.ts';
 import type { UpdateCalls } from './staged-update.ts';
 
-// The thread that stages new versions and switches them in. It starts with the first update.
-
-export interface StageCalls {
-  require(place: Place, isAtomic: boolean, mounts: readonly string[]): void;
-  /** @returns the mount point around the place, if any */
-  lock(place: Place): string[];
-  /** Calls a method of a locked place. */
-  at(place: Place, name: keyof LockedPlace, values: readonly unknown[]): unknown;
-  unlock(place: Place, drops: Dropped): boolean;
-}
+// What a thread of the pool does to stage new versions and switch them in.
 
 const calls: UpdateCalls = (await loadNative(() => import('../../disk/linux-file-calls.ts'))) ?? {};
 const locked = new Map<string, LockedPlace>();
@@ -41,19 +31,21 @@ function lockedAt(place: Place): LockedPlace {
   return there;
 }
 
-answerCalls<StageCalls>({
+export const stageCalls = {
   require: explained((place, isAtomic: boolean, mounts: readonly string[]) => {
     for (const mount of mounts) if (!isMountPoint(mount)) throw unmountedError(mount, pathOfPlace(place));
     const versions = new VersionFolders(place);
     if (isAtomic || versions.shown !== undefined) versions.requirePossible();
     else requireRenamable(place);
   }),
+  /** @returns the mount point around the place, if any */
   lock: explained((place) => {
     const mounts = mountAround(realpathSync(place.folder));
     locked.set(pathOfPlace(place), new LockedPlace(place, calls));
     return mounts;
   }),
-  at: explained((place, name: keyof LockedPlace, values: readonly unknown[]) => {
+  /** Calls a method of a locked place. */
+  at: explained((place, name: keyof LockedPlace, values: readonly unknown[]): unknown => {
     const there = lockedAt(place);
     return Reflect.apply(there[name], there, values);
   }),
@@ -62,4 +54,4 @@ answerCalls<StageCalls>({
       .unlock(drops)
       .finally(() => locked.delete(pathOfPlace(place))),
   ),
-});
+};

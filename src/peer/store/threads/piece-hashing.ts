@@ -1,0 +1,72 @@
+import { notOpen, type PlacedContent, toStoreError } from './storage-messages.ts';
+import { callIfRunning, MOST_THREADS, type Spread, type Thread, withLease } from './thread-pool.ts';
+
+/** Another thread costs time and memory, so several pieces must wait first. One processor stays free to receive them. */
+const VERIFYING: Spread = { leases: 4, threads: Math.max(1, MOST_THREADS - 1) };
+/** Pieces on the disk are all available from the start. */
+const CHECKING: Spread = { leases: 2, threads: MOST_THREADS };
+
+interface CheckedContent {
+  readonly content: PlacedContent;
+  /** Its name on the threads, which may serve several stores with the same content. */
+  readonly number: number;
+  /** Those that have opened it. */
+  readonly threads: Set<Thread>;
+}
+
+let nextNumber = 1;
+
+/** Hashes the pieces of one store on the pool. Its methods throw `StoreError`. */
+export class PieceHashing {
+  readonly #contents = new Map<string, CheckedContent>();
+  #isEnded = false;
+
+  /** Registers a content. Its pieces can be checked only after this. */
+  open(content: PlacedContent): void {
+    void this.closeContent(content.sha1).catch(() => {});
+    this.#contents.set(content.sha1, { content, number: nextNumber++, threads: new Set() });
+  }
+
+  /** Returns whether a piece has the expected SHA-1. @param bytes in shared memory */
+  async verify(bytes: Uint8Array, hash: Uint8Array): Promise<boolean> {
+    if (this.#isEnded) throw toStoreError();
+    return await withLease('pieces', ({ call }) => call('verify', bytes, hash), VERIFYING);
+  }
+
+  /** Hashes a piece on the disk and returns whether it is correct. */
+  async check(sha1: string, piece: number): Promise<boolean> {
+    if (!this.#contents.has(sha1)) throw this.#isEnded ? toStoreError() : notOpen(sha1);
+    const { content, number, threads } = this.#contents.get(sha1)!;
+    return await withLease(
+      'pieces',
+      ({ thread, call }) => {
+        // Parse the torrent only on a thread that checks pieces: most never do, and many files take time. `check` reports errors.
+        if (!threads.has(thread)) call('openFiles', number, content).catch(() => threads.delete(thread));
+        threads.add(thread);
+        return call('check', number, sha1, piece);
+      },
+      CHECKING,
+    );
+  }
+
+  /** Closes the files of a content, because they may have been replaced. */
+  async forgetFiles(sha1: string): Promise<void> {
+    await this.#tell(sha1, 'forgetFiles');
+  }
+
+  async closeContent(sha1: string): Promise<void> {
+    const closed = this.#tell(sha1, 'closeFiles');
+    this.#contents.delete(sha1);
+    await closed;
+  }
+
+  async end(): Promise<void> {
+    this.#isEnded = true;
+    await Promise.allSettled([...this.#contents.keys()].map((sha1) => this.closeContent(sha1)));
+  }
+
+  async #tell(sha1: string, name: 'forgetFiles' | 'closeFiles'): Promise<void> {
+    const { number, threads } = this.#contents.get(sha1) ?? {};
+    await Promise.all([...(threads ?? [])].map((thread) => callIfRunning(thread, 'pieces', name, number)));
+  }
+}

@@ -37,14 +37,11 @@ export async function watchSwarms(
   observed: () => readonly ObservedSwarm[] = () => [],
 ): Promise<void> {
   let { outages } = link;
-  const turns = endlessly(contents);
-  for (let waitMs = WATCH_MS; ; ) {
+  for (let waitMs = WATCH_MS, next = 0; ; ) {
     await pause(waitMs, signal);
     waitMs = WATCH_MS;
-    const watched = Array.from({ length: Math.min(contents.size, MAX_WATCHED) }, (): ObservedSwarm => {
-      const { infoHash, announcer } = turns.next().value;
-      return { infoHash, counted: (counts) => announcer.counted(counts) };
-    });
+    const watched = inTurn(contents, next);
+    next = (next + watched.length) % Math.max(1, contents.size);
     watched.push(...observed());
     try {
       for (let at = 0; at < watched.length; at += MAX_SCRAPE_HASHES) {
@@ -67,7 +64,10 @@ export async function watchSwarms(
   }
 }
 
-/** The set must not be empty when the next item is taken. */
-function* endlessly<Item>(items: ReadonlySet<Item>): Generator<Item, never> {
-  for (;;) yield* items;
+/** It keeps no iterator, which would hold every content that leaves the set while a request waits for a tracker. */
+function inTurn(contents: ReadonlySet<WatchedContent>, first: number): ObservedSwarm[] {
+  const all = [...contents];
+  return [...all.slice(first, first + MAX_WATCHED), ...all.slice(0, first)]
+    .slice(0, MAX_WATCHED)
+    .map(({ infoHash, announcer }) => ({ infoHash, counted: (counts) => announcer.counted(counts) }));
 }

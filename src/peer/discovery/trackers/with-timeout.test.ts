@@ -3,21 +3,36 @@ import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { pause } from './with-timeout.ts';
+import { pause, withTimeout } from './with-timeout.ts';
 
 setFlagsFromString('--expose-gc');
 const collectGarbage: (options: object) => Promise<void> = runInNewContext('gc');
 
-async function signalOfPause(): Promise<WeakRef<AbortSignal>> {
-  const { signal } = new AbortController();
-  await pause(0, signal);
-  return new WeakRef(signal);
-}
-
-test('a pause that is over keeps nothing in memory', async () => {
-  const signal = await signalOfPause();
+/** Returns whether the signal of a wait is freed once the wait is over. An aborted signal holds an error, and so its whole stack. */
+async function isFreedAfter(wait: (stop: AbortController) => Promise<unknown>): Promise<boolean> {
+  const signal = await (async (stop) => {
+    await wait(stop).catch(() => {});
+    return new WeakRef(stop.signal);
+  })(new AbortController());
   // A weak reference holds its target until the end of the turn.
   await nextTurn();
   await collectGarbage({ type: 'major', execution: 'async' });
-  assert.equal(signal.deref(), undefined);
+  return signal.deref() === undefined;
+}
+
+test('a wait that is over keeps nothing in memory, even if its promise is still pending', async () => {
+  const search = Promise.withResolvers<string>();
+  const { signal: kept } = new AbortController();
+  const patient = withTimeout(Number.POSITIVE_INFINITY, kept, search.promise);
+  assert.ok(await isFreedAfter(({ signal }) => pause(0, signal)));
+  assert.ok(await isFreedAfter(({ signal }) => withTimeout(0, signal, search.promise)));
+  assert.ok(await isFreedAfter(({ signal }) => withTimeout(60_000, signal, Promise.resolve(), search.promise)));
+  const aborted = (stop: AbortController) => {
+    const waiting = withTimeout(60_000, stop.signal, search.promise);
+    stop.abort();
+    return waiting;
+  };
+  assert.ok(await isFreedAfter(aborted));
+  search.resolve('found');
+  assert.deepEqual([await patient, await withTimeout(60_000, kept, search.promise)], ['found', 'found']);
 });

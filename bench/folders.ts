@@ -28,6 +28,7 @@ const HELP = `usage: npm run bench:folders -- [options]
   --files N        files of the step many, a multiple of 100 (default 100000)
   --followers N    machines that follow in the step saving (default 10)
   --crowd N        machines that follow in the step crowd (default 30)
+  --versions N     versions of the step memory, each about half a second (default 500)
   --earlier PATH   bin/swarmkeeper of another checkout, to compare with in the step share
   --data DIR       where all files are (default bench/build)
   --json           one JSON object instead of the table
@@ -42,6 +43,7 @@ function parse() {
       files: { type: 'string', default: '100000' },
       followers: { type: 'string', default: '10' },
       crowd: { type: 'string', default: '30' },
+      versions: { type: 'string', default: '500' },
       earlier: { type: 'string' },
       data: { type: 'string', default: join(import.meta.dirname, 'build') },
       json: { type: 'boolean', default: false },
@@ -52,8 +54,10 @@ function parse() {
     files: count('--files', values.files),
     followers: count('--followers', values.followers),
     crowd: count('--crowd', values.crowd),
+    versions: count('--versions', values.versions),
   };
-  if (Object.values(sizes).includes(0)) throw new UsageError('--files, --followers and --crowd must be above 0');
+  if (Object.values(sizes).includes(0))
+    throw new UsageError('--files, --followers, --crowd and --versions must be above 0');
   if (sizes.files % 100 !== 0) throw new UsageError('--files: must be a multiple of 100');
   return {
     ...values,

@@ -1,6 +1,7 @@
 /** The folders of the benchmark, and what happens to them. All data is random, so none of it can be compressed. */
 import { randomBytes } from 'node:crypto';
 import {
+  appendFileSync,
   closeSync,
   copyFileSync,
   ftruncateSync,
@@ -51,6 +52,12 @@ export const addImage: Change = (folder) => {
   for (const at of [0, 64 * MIB]) writeSync(file, randomBytes(MIB), 0, MIB, at);
   closeSync(file);
   return [IMAGE];
+};
+
+/** Its name comes before all others, so in an ordinary torrent its length moves them all. */
+export const longerNote: Change = (folder) => {
+  appendFileSync(join(folder, 'a-note.txt'), 'another line\n');
+  return ['a-note.txt'];
 };
 
 /** Writes `count` of a folder's `total` small files, evenly spread. */

@@ -26,14 +26,19 @@ const MOST: Figures = {
   oneChanged: 200,
   oneLonger: 200,
   percentChanged: 25,
-  saved: 3,
+  besideVideo: 2,
+  amongFiles: 3,
+  moreMemory: 10,
   crowd: 1.5,
 };
-const MOST_TIMES_RSYNC: Figures = { firstSeconds: 2, oneChanged: 1 };
+const MOST_TIMES: Readonly<Record<string, Figures>> = {
+  rsync: { firstSeconds: 2, oneChanged: 1 },
+  syncthing: { saved: 1 },
+};
 const MOST_TIMES_EARLIER = 1.5;
 
 export function asText(results: Results): string {
-  const { machine, files, followers, crowd, figures, shareSeconds, others } = results;
+  const { machine, files, followers, crowd, versions, figures, shareSeconds, others } = results;
   const { swarmkeeper: ours = {}, ...rivals } = figures;
   const cell = (value: number | undefined) => (value === undefined || Number.isNaN(value) ? '' : format(value, 2));
   const head = ['', ...Object.keys(figures), ...Object.keys(rivals).map((name) => `ours / ${name}`)];
@@ -46,7 +51,7 @@ export function asText(results: Results): string {
     ]);
   return [
     machineLine(machine),
-    `many files: ${format(files, 0)} of 4 KiB; followers: ${followers}; a crowd: ${crowd}`,
+    `many files: ${format(files, 0)} of 4 KiB; followers: ${followers}; a crowd: ${crowd}; many versions: ${versions}`,
     '',
     ...(rows.length > 0 ? aligned([head, ...rows], 1) : []),
     ...shareSeconds.map(
@@ -58,14 +63,16 @@ export function asText(results: Results): string {
   ].join('\n');
 }
 
-function judge({ figures: { swarmkeeper: ours = {}, rsync = {} }, shareSeconds: [now, earlier] }: Results): Verdict[] {
+function judge({ figures: { swarmkeeper: ours = {}, ...rivals }, shareSeconds: [now, earlier] }: Results): Verdict[] {
   const atMost = (text: string, bound: number, value: number | undefined) =>
     value === undefined || Number.isNaN(value) ? [] : [verdictOf({ text, bound, atLeast: false }, value)];
   const bounds = (figures: Figures) => Object.entries(figures) as [Figure, number][];
   return [
     ...bounds(MOST).flatMap(([figure, bound]) => atMost(FIGURES[figure], bound, ours[figure])),
-    ...bounds(MOST_TIMES_RSYNC).flatMap(([figure, bound]) =>
-      atMost(`${FIGURES[figure]}: ours / rsync`, bound, ours[figure]! / rsync[figure]!),
+    ...Object.entries(MOST_TIMES).flatMap(([name, most]) =>
+      bounds(most).flatMap(([figure, bound]) =>
+        atMost(`${FIGURES[figure]}: ours / ${name}`, bound, ours[figure]! / Number(rivals[name]?.[figure])),
+      ),
     ),
     ...atMost('first share: ours / the earlier program', MOST_TIMES_EARLIER, now / earlier),
   ];

@@ -71,16 +71,24 @@ export class Stage {
     return cost;
   }
 
+  /** Makes a change many times, each as soon as all have the last one. Call `measure` first. */
+  async repeat(change: Change, times: number): Promise<void> {
+    for (let done = 0; done < times; done++)
+      await this.#arrived(change(folderOf(this.#publisher)), this.#running!.update());
+    await quiet();
+  }
+
   /** Returns the bytes that a file takes on the first follower's disk. */
   diskBytes(path: string): number {
     return statSync(join(folderOf(this.#followers[0]), path)).blocks * 512;
   }
 
-  /** Returns the most resident memory that the publisher's process has had, in bytes; NaN if it has ended. */
-  peakBytes(): number {
+  /** Returns the resident memory of the publisher's process, in bytes; NaN if it has ended. */
+  memoryBytes(when: 'now' | 'peak'): number {
     const pid = this.#running?.publisherPid;
     if (pid === undefined) return Number.NaN;
-    return Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) * 1024;
+    const field = when === 'now' ? /VmRSS:\s+(\d+)/ : /VmHWM:\s+(\d+)/;
+    return Number(field.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) * 1024;
   }
 
   async close(): Promise<void> {

@@ -3,8 +3,20 @@ import { median } from '../median.ts';
 import { startProgram } from '../program.ts';
 import { makeRandomFile } from '../transfer/content.ts';
 import { announced } from '../transfer/events.ts';
-import { addImage, copyVideo, IMAGE, insertByte, KIB, MIB, renamePhotos, smallFiles, trip, write } from './changes.ts';
-import type { Stage } from './stage.ts';
+import {
+  addImage,
+  copyVideo,
+  IMAGE,
+  insertByte,
+  KIB,
+  longerNote,
+  MIB,
+  renamePhotos,
+  smallFiles,
+  trip,
+  write,
+} from './changes.ts';
+import type { Change, Stage } from './stage.ts';
 
 /** The names of the figures, in the order of the table. Less is always better. */
 export const FIGURES = {
@@ -18,6 +30,10 @@ export const FIGURES = {
   oneChanged: 'many files: one changed, KiB',
   oneLonger: 'many files: one made longer, KiB',
   percentChanged: 'many files: 1 % changed, MiB',
+  noteAlone: 'a longer note, processor ms of both sides',
+  besideVideo: 'the same beside a video of 1 GiB, relative to the note alone',
+  amongFiles: 'the same among 20,000 files, relative to the note alone',
+  moreMemory: 'memory of the publisher after many versions, MB more',
   saved: 'from saving until the followers have it, seconds',
   crowd: 'bytes that leave the publisher, a crowd / one follower',
 } as const;
@@ -28,6 +44,7 @@ export interface Sizes {
   readonly files: number;
   readonly followers: number;
   readonly crowd: number;
+  readonly versions: number;
 }
 
 /** Runs `use` with a new publisher and this many followers. */
@@ -35,6 +52,10 @@ export type OnStage = <Result>(followers: number, use: (stage: Stage) => Promise
 
 const WATCHED_FILES = 10_000;
 const SAVES = 5;
+const FILES_BESIDE_NOTE = 20_000;
+/** The first versions compile code and start threads, so they do not count. */
+const WARMING_NOTES = 2;
+const WARMING_VERSIONS = 25;
 
 export const STEPS = {
   changes: (onStage) =>
@@ -52,12 +73,39 @@ export const STEPS = {
   many: (onStage, { files }) =>
     onStage(1, async (stage) => ({
       firstSeconds: (await stage.measure(smallFiles(files, files))).processorSeconds,
-      firstMemory: stage.peakBytes() / MIB,
+      firstMemory: stage.memoryBytes('peak') / MIB,
       oneChanged: (await stage.measure(smallFiles(1, files))).received / KIB,
       percentChanged: (await stage.measure(smallFiles(files / 100, files))).received / MIB,
-      // This moves all later bytes of the torrent, and so changes their pieces.
       oneLonger: (await stage.measure(smallFiles(1, files, 4 * KIB + 100))).received / KIB,
     })),
+
+  async note(onStage) {
+    const costBeside = (others: Change) =>
+      onStage(1, async (stage) => {
+        await stage.measure((folder) => [...longerNote(folder), ...others(folder)]);
+        await stage.repeat(longerNote, WARMING_NOTES);
+        // The system counts processor time in steps of 10 ms, so a mean is more exact than a median.
+        let seconds = 0;
+        for (let save = 0; save < SAVES; save++) seconds += (await stage.measure(longerNote)).processorSeconds;
+        return seconds / SAVES;
+      });
+    const alone = await costBeside(write(['video.mp4'], KIB));
+    return {
+      noteAlone: alone * 1000,
+      besideVideo: (await costBeside(write(['video.mp4'], 1024 * MIB))) / alone,
+      amongFiles: (await costBeside(smallFiles(FILES_BESIDE_NOTE, FILES_BESIDE_NOTE))) / alone,
+    };
+  },
+
+  memory: (onStage, { versions }) =>
+    onStage(1, async (stage) => {
+      await stage.measure(longerNote);
+      if (Number.isNaN(stage.memoryBytes('now'))) return {};
+      await stage.repeat(longerNote, WARMING_VERSIONS);
+      const before = stage.memoryBytes('now');
+      await stage.repeat(longerNote, versions);
+      return { moreMemory: (stage.memoryBytes('now') - before) / 1e6 };
+    }),
 
   saving: (onStage, { followers }) =>
     onStage(followers, async (stage) => {

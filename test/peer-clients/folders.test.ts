@@ -1,3 +1,6 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { missingForLan } from '../network/lan.ts';
@@ -6,9 +9,9 @@ import { libtorrent } from './libtorrent.ts';
 import { TRACKERS_ONLY } from './other-client.ts';
 import { assertSame, completes, told, writes } from './outcome.ts';
 import { Place } from './place.ts';
-import { get, leave, share } from './swarmkeeper.ts';
+import { get, leave, type Shared, share } from './swarmkeeper.ts';
 
-test('libtorrent downloads the files of a folder with links, holes and empty folders, and seeds them', {
+test('libtorrent downloads a later version of a folder with links, holes, empty folders and pad files, and seeds it', {
   skip: missingForLan() || libtorrent.missing(),
 }, async (t) => {
   const place = await Place.open();
@@ -16,15 +19,26 @@ test('libtorrent downloads the files of a folder with links, holes and empty fol
   const [ours, theirs, got] = ['ours', 'theirs', 'got'].map((name) => join(room, name));
   try {
     writeOddFolder(join(ours, 'lesson'));
-    const { process, shared } = await share(
+    const notes = ['0-note', 'x2-note'].map((name) => join(ours, 'lesson', name));
+    for (const note of notes) writeFileSync(note, randomBytes(100));
+    for (const name of ['x1-film', 'x3-film']) writeFileSync(join(ours, 'lesson', name), randomBytes(600_000));
+    const { process } = await share(
       t,
       place,
       'a',
       [join(ours, 'lesson')],
+      '--watch',
       '--announce',
       place.announceUrl('udp'),
     );
-    const [{ sha1, magnet }] = shared;
+    for (const note of notes) appendFileSync(note, 'more');
+    const published = await process.until('it publishes both notes', () => {
+      const versions = process.jsonLines.filter(({ event }) => event === 'published');
+      return versions.find(({ size }) => size === Number(versions[0].size) + 2 * 'more'.length) as Shared | undefined;
+    });
+    assert.equal(readFileSync(published.torrent, 'latin1').match(/4:\.pad3:100/g)?.length, 2);
+    const { sha1, magnet } = published;
+    const shared = [published];
     const client = await libtorrent.start(await place.seat(t, 'b'), TRACKERS_ONLY);
     await client.add({ sha1, source: { magnet }, folder: theirs });
     await completes(client, shared);

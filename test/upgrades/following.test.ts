@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
@@ -6,6 +7,9 @@ import { entriesOf, readEntries, writeEntries } from '../../src/peer/store/stage
 import { waitFor } from '../harness/wait-for.ts';
 import { DIRECTIONS, mixedPeers } from './mixed-peers.ts';
 import { releasesFrom } from './releases.ts';
+
+/** Long enough for later versions to keep its pieces, by means of pad files. */
+const same = randomBytes(600_000).toString('hex');
 
 for (const release of releasesFrom('0.3.0')) {
   for (const [from, to] of DIRECTIONS) {
@@ -21,7 +25,7 @@ for (const release of releasesFrom('0.3.0')) {
       };
       const follow = () => peers.run(to, 'get', 'lesson', '--follow', '-o', stage.path('out'));
 
-      const first = { task: 'one', same: 'same', edited: 'old', 'gone/file': 'gone' };
+      const first = { task: 'one', same, edited: 'old', 'gone/file': 'gone' };
       publish(first);
       let publisher = await watch();
       let follower = follow();
@@ -40,7 +44,7 @@ for (const release of releasesFrom('0.3.0')) {
           return version && publisher.jsonLines.some((line) => line.event === 'follower' && line.version === version);
         });
       };
-      const second = { task: 'second', same: 'same', edited: 'newer', link: '-> same' };
+      const second = { task: 'second', same, edited: 'newer', link: '-> same' };
       publish(second);
       await arrives(second);
 
@@ -49,7 +53,7 @@ for (const release of releasesFrom('0.3.0')) {
         assert.equal((await each.ended()).code, 0);
       }
       peers.upgrade();
-      const third = { task: 'the third', same: 'same', edited: 'newer', 'added/file': 'added' };
+      const third = { task: 'the third', same, edited: 'newer', 'added/file': 'added' };
       publish(third);
       publisher = await watch();
       follower = follow();

@@ -1,0 +1,55 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { appendFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { queryObjects } from 'node:v8';
+import { testNetwork } from '../../../test/harness/test-network.ts';
+import { waitFor } from '../../../test/harness/wait-for.ts';
+import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { Download } from '../swarm/download.ts';
+import { openPeer } from './open-peer.ts';
+
+const HOST = '127.0.0.1';
+const VERSIONS = 8;
+
+test('the padding of later versions neither shows nor travels, and earlier versions leave the memory', async (t) => {
+  const folder = temporaryFolder();
+  const cluster = { group: testNetwork().group, interfaces: [HOST] };
+  const open = async (name: string) => {
+    const place = { data: join(folder, name), downloads: join(folder, name, 'in') };
+    const peer = await openPeer({ ...place, keeps: 'everything', cluster, host: HOST, key: null });
+    t.after(() => peer.close());
+    return peer;
+  };
+  const [publisher, follower, late] = await Promise.all(['publisher', 'follower', 'late'].map(open));
+  const lesson = join(folder, 'lesson');
+  mkdirSync(lesson);
+  writeFileSync(join(lesson, 'a-note'), randomBytes(20_000));
+  writeFileSync(join(lesson, 'video'), randomBytes(2_000_000));
+  const { sha1 } = await publisher.share(lesson, { watch: true });
+  const peers = [{ host: HOST, port: publisher.port }];
+  await (await follower.get(sha1, { peers, follow: true })).completed();
+  for (let version = 2; version <= VERSIONS; version++) {
+    appendFileSync(join(lesson, 'a-note'), 'x');
+    await waitFor(`version ${version}`, async () => (await follower.status(sha1)).following?.version === version);
+  }
+  // No tracker answers here, so each announce has waited for one. Its search may still hold one earlier version of each peer.
+  await waitFor('earlier versions to be freed', () => queryObjects(Download, { format: 'count' }) <= 4);
+
+  const size = 2_020_000 + VERSIONS - 1;
+  const last = await publisher.status(sha1);
+  const fetched = await (await late.get(last.sha1, { peers })).completed();
+  for (const status of [last, await follower.status(sha1), fetched]) {
+    assert.deepEqual([status.size, status.bytesDone, status.bytesLeft], [size, size, 0]);
+  }
+  assert.equal(fetched.downloaded, size);
+  for (const name of ['follower', 'late']) {
+    assert.deepEqual(readdirSync(join(folder, name, 'in', 'lesson')).sort(), ['a-note', 'video']);
+    assert.deepEqual(readFileSync(join(folder, name, 'in', 'lesson', 'a-note')), readFileSync(join(lesson, 'a-note')));
+  }
+
+  // The same files without padding are no later version.
+  await publisher.share(lesson, { isPrivate: true });
+  assert.equal((await publisher.status(last.sha1)).state, 'seeding');
+});

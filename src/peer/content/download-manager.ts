@@ -295,7 +295,9 @@ export class DownloadManager implements ContentHost {
       choices,
       sessionVersion: listed?.versions,
       earlier:
-        opened.have.isFull && !opened.isStaged ? undefined : this.#earlierVersions(options.replaces, opened.earlier),
+        opened.have.isFull && !opened.isStaged
+          ? undefined
+          : this.#earlierVersions(sha1, options.replaces, opened.earlier),
       manifestSetting: {
         shelf: this.#shelf,
         evidence: isNamed ? 'named' : createdBy?.startsWith('Swarmkeeper') ? 'likely' : 'none',
@@ -399,11 +401,16 @@ export class DownloadManager implements ContentHost {
     await this.#storage.close();
   }
 
-  #earlierVersions(replaces: string | undefined, namesakes: readonly string[]): EarlierVersions | undefined {
+  #earlierVersions(
+    sha1: string,
+    replaces: string | undefined,
+    namesakes: readonly string[],
+  ): EarlierVersions | undefined {
     const sha1s = replaces ? [replaces] : namesakes;
     if (sha1s.length === 0) return undefined;
-    const load = (sha1: string) => this.#storage.storedVersion(sha1);
-    return new EarlierVersions({ sha1s, isSuccessor: replaces !== undefined, load });
+    const load = (each: string) => this.#storage.storedVersion(each);
+    const staged = this.#storage.staged(sha1);
+    return new EarlierVersions({ sha1s, isSuccessor: replaces !== undefined, load, staged });
   }
 
   #searchOf(content: PeerContent): TakeLink | undefined {

@@ -112,7 +112,7 @@ export class Storage {
 
   /** Opens a content, and adds it if it is new. `pieceCount` must match its metainfo. */
   async open(wanted: ContentToOpen, pieceCount: number): Promise<OpenContent> {
-    return await (this.#stagedNow(wanted.sha1)?.open(wanted, pieceCount) ?? this.#open(wanted, pieceCount));
+    return await (this.staged(wanted.sha1)?.open(wanted, pieceCount) ?? this.#open(wanted, pieceCount));
   }
 
   async #open(wanted: ContentToOpen, pieceCount: number): Promise<OpenContent> {
@@ -146,7 +146,7 @@ export class Storage {
 
   /** Returns the stored manifest of a content, which need not be open; undefined if it has none. */
   async manifestBytes(sha1: string): Promise<Uint8Array | undefined> {
-    const staged = this.#stagedNow(sha1);
+    const staged = this.staged(sha1);
     return staged ? staged.manifest : await this.#writing.call('manifestBytes', sha1);
   }
 
@@ -161,7 +161,7 @@ export class Storage {
    * @throws {StoreError} with a `ManifestErrorCode` if it is refused; the former one then stays
    */
   async saveManifest(sha1: string, bytes: Uint8Array): Promise<string> {
-    const staged = this.#stagedNow(sha1);
+    const staged = this.staged(sha1);
     if (staged && (await staged.isStaged())) return await staged.saveManifest(bytes);
     const copy = bytes.length > COPIED_BYTES ? await inTurns(copyOf(bytes)) : undefined;
     const hash = await this.#writing.call('saveManifest', sha1, moving(copy, copy) ?? bytes);
@@ -171,7 +171,7 @@ export class Storage {
 
   /** Records which files the user does not want, by their indexes. Call `claim` before downloading more files than before. */
   async choose(sha1: string, unwanted: Bitfield): Promise<void> {
-    const staged = this.#stagedNow(sha1);
+    const staged = this.staged(sha1);
     if (staged && (await staged.isStaged())) await staged.call('choose', unwanted.bytes);
     else await this.#writing.call('choose', sha1, unwanted.bytes.slice());
   }
@@ -182,7 +182,7 @@ export class Storage {
    * @param keepsEdits whether files that the user has edited since they were downloaded are in the way too
    */
   async claim(sha1: string, overwrite: boolean, keepsEdits: boolean): Promise<ClaimedFiles> {
-    const staged = this.#stagedNow(sha1);
+    const staged = this.staged(sha1);
     if (staged && (await staged.recover())) {
       await staged.next.requireReady();
       // Nothing is in the way of an update, because it keeps the user's files under other names.
@@ -201,7 +201,7 @@ export class Storage {
    * @returns whether the hash matches
    */
   async put(sha1: string, piece: number, bytes: Uint8Array, hash: Uint8Array): Promise<boolean> {
-    const staged = this.#stagedNow(sha1);
+    const staged = this.staged(sha1);
     if (staged && (await staged.isStaged())) return await staged.call('put', piece, bytes);
     if (!(await this.#hashing.verify(bytes, hash))) return false;
     this.#ownChanges++;
@@ -223,7 +223,7 @@ export class Storage {
 
   /** Hashes a chunk on the disk. @returns true if it is correct and its files are not too long */
   async check(sha1: string, piece: number): Promise<boolean> {
-    const staged = this.#stagedNow(sha1);
+    const staged = this.staged(sha1);
     if (staged && (await staged.isStaged())) return await staged.check(piece);
     const isRight = await this.#check(sha1, piece);
     return await this.#writing.call('checked', sha1, piece, isRight);
@@ -231,7 +231,7 @@ export class Storage {
 
   /** Marks all chunks as doubtful. The caller must stop sending them as soon as this resolves, and then check each one. */
   async doubtAll(sha1: string): Promise<void> {
-    const staged = this.#stagedNow(sha1);
+    const staged = this.staged(sha1);
     if (staged && (await staged.recover())) await staged.call('doubtAll');
     else this.#startAnew(sha1, await this.#writing.call('doubtAll', sha1));
   }
@@ -243,7 +243,7 @@ export class Storage {
    * @returns the chunks of such files, which are now doubtful and must not be sent; if there are none, the content is complete
    */
   async finish(sha1: string, looksForChanges: boolean): Promise<readonly number[]> {
-    const staged = this.#stagedNow(sha1);
+    const staged = this.staged(sha1);
     if (staged) return await staged.finish();
     const { changed, news, notCopied } = await this.#writing.call('finish', sha1, looksForChanges);
     if (changed.length > 0) {
@@ -264,7 +264,7 @@ export class Storage {
    * @returns false if not; call `read` then
    */
   readCached(sha1: string, offset: number, into: Uint8Array): boolean {
-    if (this.#stagedNow(sha1)) return false;
+    if (this.staged(sha1)) return false;
     this.#idle.used(sha1);
     return !this.#isUnproven(sha1, offset, into.length) && this.#reading.readCached(sha1, offset, into);
   }
@@ -274,7 +274,7 @@ export class Storage {
    * @returns undefined if that is not possible; call `readCached` then
    */
   cachedRange(sha1: string, offset: number, length: number): FileRange | undefined {
-    if (this.#stagedNow(sha1)) return undefined;
+    if (this.staged(sha1)) return undefined;
     this.#idle.used(sha1);
     return this.#isUnproven(sha1, offset, length) ? undefined : this.#reading.cachedRange(sha1, offset, length);
   }
@@ -284,7 +284,7 @@ export class Storage {
    * first, and fails with CHANGED or MISSING only if they are wrong.
    */
   async read(sha1: string, offset: number, into: Uint8Array): Promise<void> {
-    const staged = this.#stagedNow(sha1);
+    const staged = this.staged(sha1);
     if (staged && (await staged.isStaged())) return await staged.call('read', offset, into);
     for (let failures = 0; ; ) {
       await this.#changed.get(sha1)?.prove(offset, into.length);
@@ -304,7 +304,8 @@ export class Storage {
     }
   }
 
-  #stagedNow(sha1: string): StagedContent | undefined {
+  /** Returns undefined unless the content is staged now. */
+  staged(sha1: string): StagedContent | undefined {
     const staged = this.#staged.get(sha1);
     return staged?.isSwitched ? undefined : staged;
   }
@@ -401,7 +402,7 @@ export class Storage {
 
   /** Returns the indexes of the files that this peer created and nobody changed since. */
   async deletable(sha1: string): Promise<number[]> {
-    return (await this.#stagedNow(sha1)?.isStaged()) ? [] : await this.#writing.call('deletable', sha1);
+    return (await this.staged(sha1)?.isStaged()) ? [] : await this.#writing.call('deletable', sha1);
   }
 
   /** Removes an open content from the database. @param deletesFiles deletes the files that `deletable` returns */

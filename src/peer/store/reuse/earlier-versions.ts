@@ -3,9 +3,10 @@ import { inTurns } from '../../../runtime/steps.ts';
 import { moving } from '../../../runtime/thread-messages.ts';
 import { sharedPathOf } from '../../base/manifest/manifest.ts';
 import type { StoredVersion } from '../../store/earlier-version.ts';
+import type { StagedContent } from '../stage/staged-content.ts';
 import { expectWork, type Lease, lease } from '../threads/thread-pool.ts';
 import { audienceOf, NOT_FOUND } from './earlier-messages.ts';
-import type { EarlierPart, Recipes } from './recipes.ts';
+import { type EarlierPart, type Recipes, STAGED } from './recipes.ts';
 import type { ChunkIndex } from './stored-index.ts';
 
 /** An older version than the newest is searched only while this much is still missing: a long list of files takes time to parse. */
@@ -21,6 +22,8 @@ export interface EarlierVersionsOptions {
   readonly isSuccessor: boolean;
   /** Returns a new copy; undefined if the content was removed meanwhile. */
   readonly load: (sha1: string) => Promise<StoredVersion | undefined>;
+  /** If the download is staged, what has arrived for overtaken versions counts too. */
+  readonly staged?: StagedContent | undefined;
 }
 
 let nextNumber = 1;
@@ -39,8 +42,9 @@ export class EarlierVersions {
 
   /** Tells `recipes` what the versions have of a content. @param index undefined if the content has no manifest */
   async search(info: TorrentInfo, index: ChunkIndex | undefined, recipes: Recipes): Promise<void> {
-    const { sha1s, isSuccessor, load } = this.#options;
+    const { sha1s, isSuccessor, load, staged } = this.#options;
     const number = this.#number;
+    if (staged && (await staged.isStaged())) recipes.gaps = await staged.call('gaps');
     for (const [version, sha1] of sha1s.entries()) {
       const { chunks: sought, lengths, hashes } = await inTurns(recipes.sought());
       const isNewest = version === 0;
@@ -72,6 +76,11 @@ export class EarlierVersions {
 
   /** Reads parts of a piece. @param into shared memory @returns the parts that could not be read */
   async read(parts: readonly EarlierPart[], into: Uint8Array): Promise<EarlierPart[]> {
+    if (parts[0].version === STAGED) {
+      const read = ({ offset, begin, length }: EarlierPart) =>
+        this.#options.staged!.call('readUnverified', offset, into.subarray(begin, begin + length)).catch(() => false);
+      return (await Promise.all(parts.map(read))).includes(false) ? [...parts] : [];
+    }
     const unreadable = await this.#thread?.call('read', this.#number, parts, into);
     return unreadable?.map((index) => parts[index]) ?? [...parts];
   }

@@ -11,6 +11,8 @@ const LEAST_REPEAT_BYTES = 256;
 /** A piece of many small files fetches its further repeats, so that no recipe takes long. */
 const MAX_REPEATS_IN_PIECE = 2_048;
 const NO_VERSION = -1;
+/** In place of an earlier version: the content's own staged files. */
+export const STAGED = -2;
 
 /** Bytes of a piece that need not travel. `offset` is a position in the torrent that they come from. */
 export type Part = ZerosPart | EarlierPart | RepeatPart;
@@ -63,6 +65,8 @@ export interface Namesake {
 export class Recipes {
   /** By file index. */
   readonly namesakes = new Map<number, Namesake>();
+  /** By piece: all that its staged files seem to lack of it. */
+  gaps = new Map<number, PieceSpan>();
   readonly #layout: ContentLayout;
   readonly #have: Bitfield;
   readonly #chunks: ManifestChunks;
@@ -105,7 +109,7 @@ export class Recipes {
 
   /** True if nothing can be filled. */
   get isEmpty(): boolean {
-    return !this.#hasLocalChunks && this.namesakes.size === 0;
+    return !this.#hasLocalChunks && this.namesakes.size + this.gaps.size === 0;
   }
 
   /** Returns the chunks of missing pieces that no earlier version has so far, without zeros. Of equal ones, it returns the first. */
@@ -146,7 +150,7 @@ export class Recipes {
     const recipe = this.#fromChunks(attempt);
     if (recipe.needed.isEmpty || this.#guessed.has(piece)) return recipe;
     // A small change spoils a whole chunk, which may cover several pieces. A wrong guess costs no traffic.
-    return this.#guess(attempt) ?? recipe;
+    return this.#aroundGap(attempt, recipe) ?? this.#guess(attempt) ?? recipe;
   }
 
   /** Lets later pieces copy from this one. */
@@ -209,6 +213,16 @@ export class Recipes {
     }
     parts.sort((one, other) => one.begin - other.begin);
     return this.#recipe(attempt, this.#spoiled.has(attempt.piece) ? [] : parts, firsts, false);
+  }
+
+  /** Returns undefined unless more of the piece has arrived for an overtaken version than `other` has. */
+  #aroundGap(attempt: Attempt, other: Recipe): Recipe | undefined {
+    const [gap, bytes] = [this.gaps.get(attempt.piece), pieceBytes(this.#layout, attempt.piece)];
+    if (!gap || other.parts.reduce((sum, { length }) => sum + length, gap.length) >= bytes) return undefined;
+    const [start, end] = [attempt.piece * this.#layout.pieceLength, gap.begin + gap.length];
+    const part = (begin: number, length: number): Part[] =>
+      length > 0 ? [{ kind: 'earlier', begin, length, version: STAGED, offset: start + begin, chunk: NO_CHUNK }] : [];
+    return this.#recipe(attempt, [...part(0, gap.begin), ...part(end, bytes - end)], [], true);
   }
 
   /** Returns undefined unless the namesakes of the piece's files cover all of it. */

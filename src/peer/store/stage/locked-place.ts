@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto';
 import { Bitfield } from '../../base/bitfield.ts';
 import { manifestHash } from '../../base/manifest/manifest-hash.ts';
+import type { PieceSpan } from '../../base/needed-bytes.ts';
 import type { RenamedPaths } from '../../disk/disk-names.ts';
 import { FileError } from '../../disk/file-layer.ts';
 import { FolderInUseError, LOCK_FILE, lockFolder } from '../../disk/folder-lock.ts';
@@ -85,6 +86,14 @@ export class LockedPlace {
     if (files.read(offset, into)) return;
     const message = `${pathOfPlace(this.#place)} was changed while it was being updated`;
     throw Object.assign(new Error(message), { code: 'LOST_PIECES', pieces: files.takeLost() });
+  }
+
+  gaps(): Map<number, PieceSpan> {
+    return this.#staged.files.gaps();
+  }
+
+  readUnverified(offset: number, into: Uint8Array): boolean {
+    return this.#staged.files.readUnverified(offset, into);
   }
 
   choose(unwanted: Uint8Array): void {

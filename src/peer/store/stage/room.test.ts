@@ -3,10 +3,13 @@ import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { atOnce } from '../../../runtime/steps.ts';
+import { Bitfield } from '../../base/bitfield.ts';
 import { testManifest } from '../../base/manifest/testing/test-manifest.ts';
 import { attributesOf } from '../../disk/tree/testing/disk-tree.ts';
 import { workFoldersOf } from '../../disk/work-folders/place.ts';
 import { PartNames } from '../part-names.ts';
+import { type EarlierPart, Recipes } from '../reuse/recipes.ts';
 import { DISK_KINDS, DiskSteps } from './testing/disk-steps.ts';
 import { entriesOf, readEntries } from './testing/random-trees.ts';
 import { PIECE_LENGTH, TestPlace, versionOf } from './testing/test-place.ts';
@@ -150,5 +153,28 @@ test('what an unfinished first download has fetched counts for the next version'
     fs.writeFileSync(part, arrived);
     await place.update(version({ video: A + B, z: 'three' }));
     assert.deepEqual([entries(place), place.work.fetched], [{ video: A + B, z: 'three' }, fetched]);
+  }
+});
+
+test('after a shift of the pieces, only the bytes that have not arrived are needed', async () => {
+  for (const shift of [1, 5, 5_000]) {
+    const place = new TestPlace(() => ({}));
+    await place.update(version({ first: 'x' }));
+    await place.stage(version({ a: 'x', video: A + B + C }), [1, 4]);
+    const next = version({ a: 'x'.repeat(1 + shift), video: A + B + C });
+    const recipes = atOnce(Recipes.from(next.info, new Bitfield(next.info.pieceCount)));
+    let local = 0;
+    await place.stage(next, [], (locked) => {
+      recipes.gaps = locked.gaps();
+      for (const { offset, length } of [0, 1, 2, 3, 4, 5].flatMap(
+        (piece) => recipes.of(piece).parts,
+      ) as EarlierPart[]) {
+        const bytes = Buffer.alloc(length);
+        assert.ok(locked.readUnverified(offset, bytes) && bytes.equals(next.data.subarray(offset, offset + length)));
+        local += length;
+      }
+    });
+    // A gap at the end of a piece has at least four bytes.
+    assert.equal(local, 2 * (PIECE_LENGTH - Math.max(0, 3 - shift)));
   }
 });

@@ -1,15 +1,19 @@
 import { hash } from 'node:crypto';
 import { chmodSync, closeSync, ftruncateSync, openSync, readdirSync, renameSync, rmSync, truncateSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { fileSpans, piecesOf } from '../../../bittorrent/content-layout.ts';
+import { fileSpans, pieceBytes, piecesOf } from '../../../bittorrent/content-layout.ts';
 import { PRIVATE_FILE } from '../../../runtime/private-files.ts';
 import { Bitfield } from '../../base/bitfield.ts';
+import type { PieceSpan } from '../../base/needed-bytes.ts';
 import { type PunchHole, writeWithHoles } from '../../disk/holes.ts';
 import { look, withOpen } from '../../disk/work-folders/entries.ts';
 import type { WorkDisks } from '../../disk/work-folders/work-disks.ts';
 import { isUnchanged, type LiveFiles, readAll, type Seen } from './live-files.ts';
 import type { LocalVersion } from './local-version.ts';
 import { inSteps, isPieceRight, spansOf } from './piece-check.ts';
+
+/** This many zeros in a row are taken for bytes that have not arrived. */
+const GAP = Buffer.alloc(4);
 
 export interface StagedFilesOptions {
   readonly version: Pick<LocalVersion, 'info' | 'paths' | 'places' | 'placeOf'>;
@@ -38,6 +42,8 @@ export class StagedFiles {
   /** Where files are borrowed that have another path, by their index, and the reverse. */
   readonly #origins = new Map<number, string>();
   readonly #borrowers = new Map<string, number>();
+  /** Indexes of the staged files that an earlier attempt has left. */
+  readonly #inherited = new Set<number>();
   /** Pieces that left `have` because the user changed a borrowed file, until `takeLost`. */
   readonly #lost = new Set<number>();
 
@@ -133,6 +139,40 @@ export class StagedFiles {
     return true;
   }
 
+  /**
+   * If pieces have shifted since an overtaken version, what has arrived for that one covers only their beginnings and ends.
+   * @returns what these pieces seem to lack
+   */
+  gaps(): Map<number, PieceSpan> {
+    const { info, places } = this.#options.version;
+    const begun = places.filter((index) => this.#inherited.has(index) || this.#isPart(index));
+    const gaps = new Map<number, PieceSpan>();
+    let buffer: Buffer | undefined;
+    for (const piece of new Set(begun.flatMap((index) => piecesOf(info, index)))) {
+      buffer ??= Buffer.allocUnsafe(info.pieceLength);
+      const bytes = buffer.subarray(0, pieceBytes(info, piece));
+      if (this.have.has(piece) || !this.readUnverified(piece * info.pieceLength, bytes)) continue;
+      const first = bytes[0] === 0 ? 0 : bytes.indexOf(GAP);
+      const end = bytes.at(-1) === 0 ? bytes.length : bytes.lastIndexOf(GAP) + GAP.length;
+      const begin = first >= 0 ? first : Math.max(0, bytes.length - GAP.length);
+      const hasZeros = first >= 0 || end === bytes.length;
+      if (hasZeros && end - begin < bytes.length) gaps.set(piece, { begin, length: end - begin });
+    }
+    return gaps;
+  }
+
+  /** Reads what has arrived for any version, and zeros for the other files. */
+  readUnverified(offset: number, into: Uint8Array): boolean {
+    let at = 0;
+    return fileSpans(this.#options.version.info.files, offset, offset + into.length).every((span) => {
+      const part = into.subarray(at, at + span.length);
+      at += span.length;
+      if (this.isStaged(span.file) || this.#isPart(span.file)) return this.#readFile(span.file, span.offset, part);
+      part.fill(0);
+      return true;
+    });
+  }
+
   /** Gives a file a staged copy, unless it has one. The copy has the verified pieces, and zeros elsewhere. */
   stage(place: number): void {
     if (this.isStaged(place)) return;
@@ -150,6 +190,7 @@ export class StagedFiles {
       rmSync(this.pathOf(place), { force: true });
       throw error;
     }
+    if (this.#isPart(place)) this.#inherited.add(place);
     this.#sources[place] = 'staged';
   }
 
@@ -196,6 +237,7 @@ export class StagedFiles {
       truncateSync(path!, version.info.files[index].length);
       renameSync(path!, this.pathOf(index));
       this.#sources[index] = 'staged';
+      this.#inherited.add(index);
     };
     const names = new Set(left.values().map((path) => basename(path)));
     for (const index of version.places) if (names.has(this.nameOf(index))) take(index, this.pathOf(index));
@@ -204,6 +246,13 @@ export class StagedFiles {
       take(index, alike.get(`${version.info.files[index].length} ${dirname(this.pathOf(index))}`)?.pop());
     }
     for (const path of left) rmSync(path);
+  }
+
+  /** Returns whether a file is borrowed from an unfinished download. */
+  #isPart(index: number): boolean {
+    return (
+      this.#origins.has(index) && this.borrowed(index) !== undefined && this.#options.isAdded(this.originOf(index))
+    );
   }
 
   #got(piece: number): void {
@@ -254,7 +303,7 @@ export class StagedFiles {
     const { files, pieceLength } = version.info;
     const { offset, length } = files[place];
     return piecesOf(version.info, place).every((piece) => {
-      if (!this.have.has(piece)) return true;
+      if (!this.have.has(piece) && !this.#isPart(place)) return true;
       const start = Math.max(0, piece * pieceLength - offset);
       const end = Math.min(length, (piece + 1) * pieceLength - offset);
       return inSteps(start, end - start, (at, bytes) => {

@@ -67,8 +67,12 @@ export class TestPlace {
     });
   }
 
-  /** Fetches a version, which is overtaken before its switch. */
-  stage({ info, metainfo, data }: TestTree): Promise<void> {
+  /** Fetches a version, or some of its pieces. It is overtaken before its switch. */
+  stage(
+    { info, metainfo, data }: TestTree,
+    pieces: Iterable<number> = Bitfield.full(info.pieceCount),
+    look = (_: LockedPlace) => {},
+  ): Promise<void> {
     return this.#locked(async (locked) => {
       locked.open(this.record, {
         sha1: formatInfoHash(info.infoHash),
@@ -76,7 +80,8 @@ export class TestPlace {
         manifest: undefined,
         unwanted: undefined,
       });
-      for (const piece of Bitfield.full(info.pieceCount))
+      look(locked);
+      for (const piece of pieces)
         await locked.put(piece, data.subarray(piece * info.pieceLength, (piece + 1) * info.pieceLength));
     });
   }

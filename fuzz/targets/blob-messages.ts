@@ -8,7 +8,7 @@ import {
   parseBlobMessage,
 } from '../../src/bittorrent/blob-messages.ts';
 import { ExtensionProtocolError } from '../../src/bittorrent/extension-protocol.ts';
-import { BlobShelf } from '../../src/peer/swarm/blobs/blob-shelf.ts';
+import { BlobServer } from '../../src/peer/swarm/blobs/blob-server.ts';
 import { BlobError, buildTree, knownBlocks } from '../../src/peer/swarm/blobs/block-tree.ts';
 import { fetchBlob } from '../../src/peer/swarm/blobs/fetch-blob.ts';
 import { RateLimiter } from '../../src/peer/swarm/exchange/rate-limiter.ts';
@@ -20,7 +20,7 @@ const BLOB = textOf(1_000);
 const HELD = { hash: hash('sha256', BLOB), refers: false, isLimited: true, load: async () => BLOB };
 const TREE = await buildTree(BLOB);
 const KNOWN = knownBlocks(textOf(500));
-const shelf = new BlobShelf(new RateLimiter(Number.POSITIVE_INFINITY, 0));
+const server = new BlobServer(new RateLimiter(Number.POSITIVE_INFINITY, 0));
 
 /** The messages for file lists and manifests. Questions go to a real sender, and answers to a real receiver. */
 export const blobMessages: Target = {
@@ -36,7 +36,7 @@ export const blobMessages: Target = {
     assert.deepEqual(Buffer.from(encodeBlobMessage(parseBlobMessage(written)!)), Buffer.from(written));
     if (message.type === 'status') return;
     if (message.type === 'open' || message.type === 'request') {
-      const answer = await shelf.answer(HELD, message, '192.0.2.1', () => true);
+      const answer = await server.answer(HELD, message, '192.0.2.1', () => true);
       assert.ok(answer.type === 'reject' || answer.data.length <= PART_BYTES);
       return;
     }
@@ -46,7 +46,7 @@ export const blobMessages: Target = {
       maxBytes: 4 * BLOB.length,
       known: KNOWN,
       port: undefined,
-      ask: async (question) => first.pop() ?? (await shelf.answer(HELD, question, '192.0.2.1', () => true)),
+      ask: async (question) => first.pop() ?? (await server.answer(HELD, question, '192.0.2.1', () => true)),
     });
     assert.ok(BLOB.equals(fetched as Uint8Array));
   },

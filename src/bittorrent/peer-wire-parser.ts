@@ -35,31 +35,32 @@ export const MAX_UNKNOWN_BYTES = 128 * 1024;
 
 /**
  * Gets the messages of a peer in order. Views of bytes are valid only during the call.
+ * A message without a method is skipped.
  * The receiver must check indexes, blocks and bitfields, since the parser does not know the torrent.
  */
 export interface PeerWireReceiver {
   handshake(handshake: Handshake): void;
-  keepAlive(): void;
-  choke(): void;
-  unchoke(): void;
-  interested(): void;
-  notInterested(): void;
-  have(piece: number): void;
-  bitfield(bits: Uint8Array): void;
-  request(block: Block): void;
-  cancel(block: Block): void;
+  keepAlive?(): void;
+  choke?(): void;
+  unchoke?(): void;
+  interested?(): void;
+  notInterested?(): void;
+  have?(piece: number): void;
+  bitfield?(bits: Uint8Array): void;
+  request?(block: Block): void;
+  cancel?(block: Block): void;
   /**
    * The next part of a block. There are no other messages between the parts of a block. The block is complete when
    * `offset + part.length === block.length`.
    * @param offset position of the part in the block
    */
-  blockPart(block: Block, offset: number, part: Uint8Array): void;
-  port(port: number): void;
-  suggest(piece: number): void;
-  haveAll(): void;
-  haveNone(): void;
-  reject(block: Block): void;
-  allowedFast(piece: number): void;
+  blockPart?(block: Block, offset: number, part: Uint8Array): void;
+  port?(port: number): void;
+  suggest?(piece: number): void;
+  haveAll?(): void;
+  haveNone?(): void;
+  reject?(block: Block): void;
+  allowedFast?(piece: number): void;
   /** @param extension the number from our extended handshake; 0 is the peer's own handshake */
   extended(extension: number, payload: Uint8Array): void;
 }
@@ -141,7 +142,7 @@ export class PeerWireParser {
     if (there < 4) return this.#need(4);
     const length = readUint32(bytes, at);
     if (length === 0) {
-      this.#receiver.keepAlive();
+      this.#receiver.keepAlive?.();
       return at + 4;
     }
     if (there < 5) return this.#need(5);
@@ -184,46 +185,46 @@ export class PeerWireParser {
     const to = this.#receiver;
     switch (id) {
       case CHOKE:
-        to.choke();
+        to.choke?.();
         break;
       case UNCHOKE:
-        to.unchoke();
+        to.unchoke?.();
         break;
       case INTERESTED:
-        to.interested();
+        to.interested?.();
         break;
       case NOT_INTERESTED:
-        to.notInterested();
+        to.notInterested?.();
         break;
       case HAVE:
-        to.have(readUint32(bytes, at));
+        to.have?.(readUint32(bytes, at));
         break;
       case BITFIELD:
-        to.bitfield(bytes.subarray(at, end));
+        to.bitfield?.(bytes.subarray(at, end));
         break;
       case REQUEST:
-        to.request(readBlock(bytes, at));
+        to.request?.(readBlock(bytes, at));
         break;
       case CANCEL:
-        to.cancel(readBlock(bytes, at));
+        to.cancel?.(readBlock(bytes, at));
         break;
       case PORT:
-        to.port((bytes[at] << 8) | bytes[at + 1]);
+        to.port?.((bytes[at] << 8) | bytes[at + 1]);
         break;
       case SUGGEST:
-        to.suggest(readUint32(bytes, at));
+        to.suggest?.(readUint32(bytes, at));
         break;
       case HAVE_ALL:
-        to.haveAll();
+        to.haveAll?.();
         break;
       case HAVE_NONE:
-        to.haveNone();
+        to.haveNone?.();
         break;
       case REJECT:
-        to.reject(readBlock(bytes, at));
+        to.reject?.(readBlock(bytes, at));
         break;
       case ALLOWED_FAST:
-        to.allowedFast(readUint32(bytes, at));
+        to.allowedFast?.(readUint32(bytes, at));
         break;
       case EXTENDED:
         to.extended(bytes[at], bytes.subarray(at + 1, end));
@@ -235,7 +236,7 @@ export class PeerWireParser {
     const offset = this.#blockBytes;
     const count = Math.min(block.length - offset, chunk.length - at);
     this.skip(count);
-    this.#receiver.blockPart(block, offset, chunk.subarray(at, at + count));
+    this.#receiver.blockPart?.(block, offset, chunk.subarray(at, at + count));
     return at + count;
   }
 

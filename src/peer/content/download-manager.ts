@@ -1,6 +1,5 @@
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
-import type { Magnet, PeerEndpoint } from '../../bittorrent/magnet.ts';
-import { encodeMetainfo } from '../../bittorrent/metainfo-create.ts';
+import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { addressKind, isOwnAddress } from '../../net/address-kind.ts';
 import { boundByDescriptors } from '../../net/descriptor-limit.ts';
 import { EncryptingTransport, type EncryptionMode } from '../base/encryption/encrypting-transport.ts';
@@ -17,8 +16,8 @@ import { infoSavedAs } from '../store/known-info.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import { EarlierVersions } from '../store/reuse/earlier-versions.ts';
 import { Storage } from '../store/storage.ts';
-import { BlobShelf } from '../swarm/blobs/blob-shelf.ts';
-import type { Candidates, KnownPeer } from '../swarm/candidates.ts';
+import { BlobServer } from '../swarm/blobs/blob-server.ts';
+import type { KnownPeer } from '../swarm/candidates.ts';
 import type { Connections, Traffic } from '../swarm/connections.ts';
 import { Download } from '../swarm/download.ts';
 import { RateLimiter } from '../swarm/exchange/rate-limiter.ts';
@@ -26,7 +25,7 @@ import { SpeedMeter } from '../swarm/exchange/speed-meter.ts';
 import { Handshakes } from '../swarm/handshakes.ts';
 import { IncomingHandshakes } from '../swarm/incoming-handshakes.ts';
 import { ROOM_NEEDED, sessionToEnd } from '../swarm/make-room.ts';
-import { fetchMetadata, type TakeLink } from '../swarm/metadata-fetch.ts';
+import { MetadataFetch } from '../swarm/metadata-fetch.ts';
 import { ContentRegistry } from './content-registry.ts';
 import {
   type AddOptions,
@@ -108,11 +107,7 @@ export class DownloadManager implements ContentHost {
   readonly #crowdedOut = new Set<PeerContent>();
   /** The incoming links that have proven a key of a sent content. */
   readonly #proven = new WeakMap<PeerLink, PeerContent>();
-  /** For each content without its torrent file, what takes over incoming links until its download does. */
-  readonly #searches = new WeakMap<PeerContent, TakeLink | undefined>();
-  /** Contents for which a peer named a manifest while their metadata was fetched. */
-  readonly #withManifest = new WeakSet<PeerContent>();
-  readonly #shelf: BlobShelf;
+  readonly #blobServer: BlobServer;
   readonly #incomingHandshakes: IncomingHandshakes;
   readonly #handshakes = new Handshakes();
   readonly #uploadLimiter: RateLimiter;
@@ -137,7 +132,7 @@ export class DownloadManager implements ContentHost {
       findInfoHash: (hidden) => {
         const content = this.contents.getHidden(hidden);
         if (!content) return this.#otherSwarms?.findInfoHash(hidden);
-        const accepts = content.download?.connections.acceptsPeers || this.#searchOf(content);
+        const accepts = content.download?.connections.acceptsPeers || content.search?.isClosed === false;
         return accepts && !content.sent ? content.infoHash : undefined;
       },
     });
@@ -151,14 +146,14 @@ export class DownloadManager implements ContentHost {
     this.peerId = newPeerId();
     this.#uploadLimiter = new RateLimiter(options.uploadRate ?? Number.POSITIVE_INFINITY, performance.now());
     this.#downloadLimiter = new RateLimiter(options.downloadRate ?? Number.POSITIVE_INFINITY, performance.now());
-    this.#shelf = new BlobShelf(this.#uploadLimiter);
+    this.#blobServer = new BlobServer(this.#uploadLimiter);
     this.#incomingHandshakes = new IncomingHandshakes((infoHash, link) => {
       const content = this.contents.get(formatInfoHash(infoHash));
       // A sent content needs one of its keys, and that key opens no other content.
       if (this.#proven.get(link) !== (content?.sent && content)) return undefined;
       if (!content) return this.#otherSwarms?.accept(infoHash, link);
       if (!this.#hasRoomFor(link)) return undefined;
-      if (!content.download?.connections.acceptsPeers) return this.#searchOf(content)?.(link);
+      if (!content.download?.connections.acceptsPeers) return content.search?.accept(link);
       this.contents.wake(content);
       return content.download.connections.open(link);
     }, this.pskTls);
@@ -247,7 +242,7 @@ export class DownloadManager implements ContentHost {
     if (options.manifestHash) there?.expectManifest(options.manifestHash);
     if (options.offered) there?.offeredAgain(options.offered);
     there?.versions.learn(options);
-    there?.addPeers(options.peers ?? []);
+    there?.addPeers([...(options.peers ?? []), ...(options.neighbours ?? [])]);
     if (there) return there;
     const content = new PeerContent(this, sources, options);
     this.contents.add(content);
@@ -269,44 +264,44 @@ export class DownloadManager implements ContentHost {
     return (await this.enter({ ...options, infoHash }, {})).download!;
   }
 
-  async openDownload(options: AddOptions, candidates: Candidates): Promise<Download> {
+  async openDownload(content: PeerContent, options: AddOptions): Promise<Download> {
     const { info, webSeeds, createdBy } = readMetainfo(options.metainfo);
-    const sha1 = formatInfoHash(info.infoHash);
+    const { sha1, candidates, headStart, versions } = content;
     const { folder, saveAs, hashedStates, follows, areCopies, choices } = options;
     const hashed = hashedStates && { states: hashedStates, areCopies };
-    const content = { sha1, folder, metainfo: options.metainfo, saveAs, follows, hashed };
+    const wanted = { sha1, folder, metainfo: options.metainfo, saveAs, follows, hashed };
     const asked = { isRequested: choices !== undefined, isSequential: choices?.sequential };
     const storage = this.#storage;
     await options.beforeOpening?.(options.metainfo);
-    const opened = await storage.open({ ...content, ...asked, manifest: options.manifest }, info.pieceCount);
+    const opened = await storage.open({ ...wanted, ...asked, manifest: options.manifest }, info.pieceCount);
     const unwanted = choices?.wants && unwantedFiles(info, choices.wants);
     if (unwanted) await storage.choose(sha1, unwanted);
     // The user may have removed it meanwhile.
     if (!this.contents.get(sha1) && !opened.isStaged) await this.#storage.remove(sha1, false);
     const { uploadSlots, keepsEdits } = this.#options;
-    const listed = this.contents.get(sha1);
-    const isNamed = listed && this.#withManifest.has(listed);
-    listed?.versions.opened(opened.version, opened.have.isFull);
+    const isNamed = content.search?.isManifestNamed;
+    if (this.contents.get(sha1) === content) versions.opened(opened.version, opened.have.isFull);
     return new Download({
       info: infoSavedAs(info, opened.savedAs, opened.renamed),
       storage,
       ...opened,
       ...(unwanted && { unwanted }),
       choices,
-      sessionVersion: listed?.versions,
+      sessionVersion: versions,
       earlier:
         opened.have.isFull && !opened.isStaged
           ? undefined
           : this.#earlierVersions(sha1, options.replaces, opened.earlier),
       manifestSetting: {
-        shelf: this.#shelf,
+        server: this.#blobServer,
         evidence: isNamed ? 'named' : createdBy?.startsWith('Swarmkeeper') ? 'likely' : 'none',
-        earlier: () => this.#earlier(sha1, 'manifest'),
-        addPeers: (peers) => listed?.addPeers(peers.map((peer) => ({ ...peer, isHearsay: true, isWaiting: true }))),
+        earlier: () => this.#earlier(content, 'manifest'),
+        addPeers: (peers) => content.addPeers(peers.map((peer) => ({ ...peer, isHearsay: true, isWaiting: true }))),
       },
       webSeeds,
       keepsEdits,
       candidates,
+      headStart,
       traffic: this.traffic,
       peerId: this.peerId,
       port: () => this.#listener?.port,
@@ -314,7 +309,7 @@ export class DownloadManager implements ContentHost {
       random: Math.random,
       uploadLimiter: this.#uploadLimiter,
       downloadLimiter: this.#downloadLimiter,
-      ...(uploadSlots === undefined ? {} : { uploadSlots }),
+      uploadSlots,
     });
   }
 
@@ -326,31 +321,17 @@ export class DownloadManager implements ContentHost {
     this.#storage.saveNotCopied(sha1, download.notCopied).catch((error) => download.filesFailed(error));
   }
 
-  /**
-   * Fetches the torrent file of a magnet link from peers (BEP 9).
-   * @param candidates peers to ask. The caller may add more at any time; this method adds the peers of the link
-   * @throws the signal's reason, or an `AbortError` if the manager closes
-   */
-  async fetchMetainfo(magnet: Magnet, candidates: Candidates, signal?: AbortSignal): Promise<Uint8Array> {
-    for (const peer of magnet.peers) candidates.add(peer);
-    const content = this.contents.get(formatInfoHash(magnet.infoHash));
-    const infoBytes = await fetchMetadata({
-      infoHash: magnet.infoHash,
+  newSearch(content: PeerContent): MetadataFetch {
+    return new MetadataFetch({
+      infoHash: content.infoHash,
+      candidates: content.candidates,
       peerId: this.peerId,
       transport: this.#transportFor(content),
-      listen: (take) => content && this.#searches.set(content, take),
-      blobs: {
-        shelf: this.#shelf,
-        port: content?.isPrivate ? undefined : this.#listener?.port,
-        earlier: (name) => this.#earlier(formatInfoHash(magnet.infoHash), 'torrent', name),
-        manifestNamed: () => content && this.#withManifest.add(content),
-      },
-      candidates,
       handshakes: this.#handshakes,
-      now: () => performance.now(),
-      signal: signal ? AbortSignal.any([signal, this.#stop.signal]) : this.#stop.signal,
+      server: this.#blobServer,
+      port: content.isPrivate ? undefined : this.#listener?.port,
+      earlier: (name) => this.#earlier(content, 'torrent', name),
     });
-    return encodeMetainfo(infoBytes, { trackers: magnet.trackers.map((url) => [url]) });
   }
 
   /** Adds peers to a download and connects to them. */
@@ -371,7 +352,6 @@ export class DownloadManager implements ContentHost {
     const content = this.contents.get(sha1);
     if (!content) return;
     this.#delete(content);
-    content.download?.close();
     const isSaved = content.wanted.metainfo !== undefined;
     await Promise.all([content.close(), isSaved && this.#storage.remove(sha1, deletesFiles)]);
   }
@@ -379,7 +359,6 @@ export class DownloadManager implements ContentHost {
   /** Takes a content out of the list, but not out of the database. The caller must close it, which tells the trackers. */
   async retire(content: PeerContent): Promise<void> {
     this.#delete(content);
-    content.download?.close();
     await this.#storage.closeContent(content.sha1).catch((error) => {
       if (error.code !== 'NOT_OPEN') throw error;
     });
@@ -395,8 +374,8 @@ export class DownloadManager implements ContentHost {
     clearInterval(this.#timer);
     this.#stop.abort();
     this.#incomingHandshakes.close();
-    this.#shelf.close();
-    for (const { download } of this.contents.all) download?.close();
+    this.#blobServer.close();
+    for (const content of this.contents.all) content.disconnect();
     await this.#listener?.close();
     await this.#storage.close();
   }
@@ -413,26 +392,25 @@ export class DownloadManager implements ContentHost {
     return new EarlierVersions({ sha1s, isSuccessor: replaces !== undefined, load, staged });
   }
 
-  #searchOf(content: PeerContent): TakeLink | undefined {
-    return content.state === 'paused' ? undefined : this.#searches.get(content);
-  }
-
   /** @param claimedName what a peer calls the content, which counts only if we know no name */
-  async #earlier(sha1: string, part: 'torrent' | 'manifest', claimedName?: string): Promise<Uint8Array | undefined> {
-    const content = this.contents.get(sha1);
-    if (!content) return undefined;
-    const { folder, saveAs, name = claimedName, isPrivate, wanted } = content;
+  async #earlier(
+    content: PeerContent,
+    part: 'torrent' | 'manifest',
+    claimedName?: string,
+  ): Promise<Uint8Array | undefined> {
+    const { sha1, folder, saveAs, name = claimedName, isPrivate, wanted } = content;
     const query = { sha1, folder, name: saveAs ?? name, replaces: wanted.replaces, isPrivate };
     return await this.#storage.earlierBlob(query, part);
   }
 
   #delete(content: PeerContent): void {
     this.contents.delete(content);
+    content.disconnect();
     this.sentKeys.close(content);
   }
 
-  #transportFor(content: PeerContent | undefined): Pick<PeerTransport, 'connect'> {
-    if (!content?.sent) return this.#transport;
+  #transportFor(content: PeerContent): Pick<PeerTransport, 'connect'> {
+    if (!content.sent) return this.#transport;
     return { connect: (endpoint, options) => this.sentKeys.connect(content, endpoint, options) };
   }
 
@@ -462,7 +440,8 @@ export class DownloadManager implements ContentHost {
 
   /** Opens connections for a content if it needs more peers. */
   #connect(content: PeerContent): void {
-    const { candidates, download: { connections } = {}, wake } = content;
+    const { candidates, search, download: { connections } = {}, wake } = content;
+    search?.askMore();
     while (candidates.size > 0 && connections?.acceptsPeers && connections.seeksPeers) {
       if (!this.#mayConnect) return void this.#crowdedOut.add(content);
       const endpoint = candidates.next(performance.now(), (each) => this.#handshakes.isFree(each, wake));

@@ -1,8 +1,9 @@
 import { join } from 'node:path';
 import { contentBytes } from '../../bittorrent/content-layout.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
-import type { Magnet, PeerEndpoint } from '../../bittorrent/magnet.ts';
+import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { Metainfo, Sent } from '../../bittorrent/metainfo.ts';
+import { encodeMetainfo } from '../../bittorrent/metainfo-create.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
 import type { Bitfield } from '../base/bitfield.ts';
 import type { Version } from '../base/versions/version.ts';
@@ -14,6 +15,8 @@ import type { UpdateStatus } from '../store/stage/update-status.ts';
 import { Candidates, type KnownPeer } from '../swarm/candidates.ts';
 import type { Download, DownloadEvent } from '../swarm/download.ts';
 import type { DownloadState } from '../swarm/download-status.ts';
+import { HeadStart } from '../swarm/head-start.ts';
+import type { MetadataFetch } from '../swarm/metadata-fetch.ts';
 import { VersionKeeper } from '../swarm/versions/version-keeper.ts';
 import type { AddOptions, PeerContentOptions, StartMode } from './content-options.ts';
 import { type OfferedAs, requireAsOffered } from './offered-as.ts';
@@ -48,8 +51,9 @@ export interface ContentHost {
   readonly peerId: Uint8Array;
   readonly address: PeerEndpoint | undefined;
   /** Opens the files of a content. The download is not started. @throws {StoreError} */
-  openDownload(options: AddOptions, candidates: Candidates): Promise<Download>;
-  fetchMetainfo(magnet: Magnet, candidates: Candidates, signal: AbortSignal): Promise<Uint8Array>;
+  openDownload(content: PeerContent, options: AddOptions): Promise<Download>;
+  /** Returns a search for its metadata (BEP 9), which is not started. */
+  newSearch(content: PeerContent): MetadataFetch;
   /** Pauses the content if that fails. @param stored from `ContentVersion` */
   saveVersion(sha1: string, stored: Uint8Array | undefined): void;
   /** Connects to the content's candidates, and calls its `tick` from now on until it is idle. */
@@ -70,6 +74,9 @@ export class PeerContent implements AnnouncedContent {
   /** Set by `Updates` if it replaces an earlier download. */
   update: UpdateStatus | undefined;
   readonly versions: VersionKeeper;
+  /** The search for its metadata, unless it is paused. It passes the metadata on for a while after it has found it. */
+  search: MetadataFetch | undefined;
+  readonly headStart: HeadStart | undefined;
   #options: PeerContentOptions;
   readonly #manager: ContentHost;
   readonly #sources: PeerSources;
@@ -80,8 +87,6 @@ export class PeerContent implements AnnouncedContent {
   #download: Download | undefined;
   /** Defined while its files are being opened. */
   #opening: Promise<void> | undefined;
-  /** Aborts the search for metadata. */
-  #search: AbortController | undefined;
   /** What the user wants. A problem can pause a content in mode `run` too. */
   #mode: StartMode = 'run';
   readonly #addedMs = Date.now();
@@ -100,7 +105,8 @@ export class PeerContent implements AnnouncedContent {
     this.folder = options.folder;
     this.versions = new VersionKeeper(this, options);
     if (options.metainfo) this.#learn(options.metainfo);
-    for (const peer of options.peers ?? []) this.candidates.add(peer);
+    for (const peer of [...(options.peers ?? []), ...(options.neighbours ?? [])]) this.candidates.add(peer);
+    if (options.neighbours?.length) this.headStart = this.#newHeadStart(options.neighbours);
   }
 
   /** Call this when there may be something to do, or to show. */
@@ -274,7 +280,7 @@ export class PeerContent implements AnnouncedContent {
     this.#mode = mode;
     this.#reason = undefined;
     if (this.#options.metainfo) await this.#begin(this.#options.metainfo);
-    else if (!this.#isPaused) this.#findMetadata();
+    else if (!this.#isPaused) void this.#findMetadata();
   }
 
   pause(): void {
@@ -290,7 +296,7 @@ export class PeerContent implements AnnouncedContent {
     if (this.#closed || this.#mode !== 'run') return;
     if (this.#download) await this.#download.resume(overwrite);
     else if (this.#options.metainfo) await this.start();
-    else if (!this.#search) this.#findMetadata();
+    else if (!this.search) void this.#findMetadata();
   }
 
   /**
@@ -417,10 +423,18 @@ export class PeerContent implements AnnouncedContent {
     this.#presence.announcing?.morePeers();
   }
 
-  /** Tells the trackers that this peer has left. The manager ends the download itself. May be called more than once. */
+  /** Ends all its connections permanently. */
+  disconnect(): void {
+    this.#closed = true;
+    this.search?.close();
+    this.headStart?.end();
+    this.#download?.close();
+  }
+
+  /** Tells the trackers that this peer has left. Uploads continue until `disconnect`. May be called more than once. */
   async close(): Promise<void> {
     this.#closed = true;
-    this.#search?.abort();
+    this.search?.close();
     this.#presence.leave();
     await this.#presence.farewell;
   }
@@ -458,34 +472,46 @@ export class PeerContent implements AnnouncedContent {
     return true;
   }
 
-  #findMetadata(): void {
+  #newHeadStart(neighbours: readonly KnownPeer[]): HeadStart {
+    return new HeadStart({
+      isWaiting: () => {
+        const download = this.#download;
+        if (!download) return !this.#opening;
+        return download.state === 'downloading' && (!download.picker.isDone || download.manifest.isMissing);
+      },
+      isAnswered: () => this.search?.isAnswered ?? (this.#download?.connections.sessions.size ?? 0) > 0,
+      receivedBytes: () => this.#download?.connections.downMeter.total ?? 0,
+      retry: () => this.addPeers(neighbours.map((peer) => ({ ...peer, isWaiting: true }))),
+      ended: () => this.#announce(),
+    });
+  }
+
+  async #findMetadata(): Promise<void> {
     this.#reason = undefined;
-    const search = new AbortController();
-    this.#search = search;
+    const search = this.#manager.newSearch(this);
+    this.search = search;
+    const found = search.run();
     this.#announce();
     this.#tell({ type: 'state', state: 'metadata', reason: undefined });
-    const { name, trackers = [] } = this.#options;
-    const magnet = { infoHash: this.infoHash, trackers, peers: [], ...(name === undefined ? {} : { name }) };
-    const fetched = this.#manager.fetchMetainfo(magnet, this.candidates, search.signal);
-    fetched
-      .then(async (metainfo) => {
-        if (this.#closed || search.signal.aborted) return;
-        this.#learn(metainfo);
-        await this.#begin(metainfo);
-        this.#tell({ type: 'metainfo', metainfo });
-        this.#presence.announcing?.changed();
-      })
-      .catch((error: Error) => {
-        if (this.#closed || search.signal.aborted) return;
-        // The torrent is not what was offered, or contains file names that are not allowed on this machine.
-        this.#torrent = undefined;
-        this.#stopSearch(error.message);
-      });
+    try {
+      const infoBytes = await found;
+      if (!infoBytes) return;
+      const metainfo = encodeMetainfo(infoBytes, { trackers: this.tiers });
+      this.#learn(metainfo);
+      await this.#begin(metainfo);
+      this.#tell({ type: 'metainfo', metainfo });
+      this.#presence.announcing?.changed();
+    } catch (error) {
+      if (this.#closed || this.search !== search) return;
+      // The torrent is not what was offered, or contains file names that are not allowed on this machine.
+      this.#torrent = undefined;
+      this.#stopSearch((error as Error).message);
+    }
   }
 
   #stopSearch(reason: string | undefined): void {
-    this.#search?.abort();
-    this.#search = undefined;
+    this.search?.close();
+    this.search = undefined;
     this.#reason = reason;
     this.#presence.leave();
     this.#tell({ type: 'state', state: 'paused', reason });
@@ -499,7 +525,7 @@ export class PeerContent implements AnnouncedContent {
   }
 
   async #open(metainfo: Uint8Array): Promise<void> {
-    const download = await this.#manager.openDownload({ ...this.#options, metainfo }, this.candidates);
+    const download = await this.#manager.openDownload(this, { ...this.#options, metainfo });
     // The store has these now, and they are large.
     this.#options = { ...this.#options, hashedStates: undefined, manifest: undefined };
     if (this.#closed) return download.close();
@@ -524,7 +550,7 @@ export class PeerContent implements AnnouncedContent {
   }
 
   #announce(): void {
-    if (this.sent) return;
+    if (this.sent || this.headStart?.isRunning) return;
     const { tiers } = this;
     const everyTier = this.#options.metainfo === undefined;
     const areTyped = this.#options.areTrackersTyped ?? false;
@@ -552,6 +578,8 @@ export class PeerContent implements AnnouncedContent {
 
   #tell(event: ContentEvent): void {
     if (event.type === 'state') this.wake();
+    if (this.state === 'seeding' || this.state === 'paused') this.headStart?.end();
+    if (this.state === 'paused') this.search?.close();
     for (const listener of this.#listeners) listener(event);
   }
 }

@@ -32,6 +32,8 @@ export interface WantedContent {
   /** Trackers of the torrent or magnet link. If empty, peers come only from the cluster and the user. */
   readonly trackers: readonly string[];
   readonly peers: readonly PeerEndpoint[];
+  /** See `PeerContentOptions.neighbours`. */
+  readonly neighbours?: readonly PeerEndpoint[] | undefined;
   /** How many other contents in the list have the same name. */
   readonly namesakes?: number;
   /** Which machine of this network has it, if it was found by its name; see `NearbyContent`. */

@@ -41,8 +41,6 @@ interface Candidate {
  * all others, so that a hostile peer cannot keep us from trying the others for long.
  */
 export class Candidates {
-  /** Is called for each new address. */
-  onAdded: (() => void) | undefined;
   /** Least recently tried first. */
   readonly #byName = new LazyMap<string, Candidate>();
   #hearsay = 0;
@@ -76,7 +74,6 @@ export class Candidates {
     if (there || this.#byName.size >= MAX_CANDIDATES || (isHearsay && this.#hearsay >= MAX_HEARSAY)) return false;
     if (isHearsay) this.#hearsay++;
     this.#byName.set(name, { endpoint: { host, port }, isNamed, isHearsay, failures: 0, nextTryMs: 0, busy: false });
-    this.onAdded?.();
     return true;
   }
 

@@ -12,13 +12,14 @@ import { HaveQueue } from './exchange/have-queue.ts';
 import type { RateLimiter } from './exchange/rate-limiter.ts';
 import { SpeedMeter } from './exchange/speed-meter.ts';
 import { FirstCopy } from './first-copy.ts';
+import type { HeadStart } from './head-start.ts';
 import type { Judge } from './judge.ts';
 import { ROOM_NEEDED, replaceable, sessionToEnd } from './make-room.ts';
 import { PeerSession, type SessionOwner } from './peer-session.ts';
 import type { PeerNumber } from './picking/active-piece.ts';
 import type { Random } from './picking/availability.ts';
 import type { PieceIntake } from './piece-intake.ts';
-import { ReceiveBrake } from './receive-brake.ts';
+import { ReceiveBrake } from './rate-queue.ts';
 import { RequestPlanner } from './request-planner.ts';
 import { TurnTaking } from './turn-taking.ts';
 import { CONNECTED_ALREADY, mayBeTwins, TwinConnections } from './twin-connections.ts';
@@ -42,12 +43,13 @@ export interface ConnectionsOptions {
   /** Default: none so far. */
   readonly candidates?: Candidates;
   readonly traffic?: Traffic;
+  readonly headStart?: HeadStart | undefined;
   /** Our own, 20 bytes. */
   readonly peerId: Uint8Array;
   /** Returns the port on which we listen. */
   readonly port: () => number | undefined;
   readonly random: Random;
-  readonly uploadSlots?: number;
+  readonly uploadSlots?: number | undefined;
   readonly uploadLimiter: RateLimiter;
   readonly downloadLimiter: RateLimiter;
   /** URLs of the torrent's web seeds (BEP 19). */
@@ -89,6 +91,7 @@ export class Connections implements SessionOwner {
   readonly uploadSlots: UploadSlots;
   readonly uploader: Uploader;
   readonly uploadLimiter: RateLimiter;
+  readonly headStart: HeadStart | undefined;
   readonly brake: ReceiveBrake;
   readonly #port: () => number | undefined;
   readonly #parts: ConnectedParts;
@@ -123,6 +126,7 @@ export class Connections implements SessionOwner {
       hasRoomForAll: () => this.firstCopy.isUnderWay || this.turns.isUnderWay,
     });
     this.uploadLimiter = options.uploadLimiter;
+    this.headStart = options.headStart;
     this.brake = new ReceiveBrake(options.downloadLimiter, now);
     this.uploader = new Uploader({
       content: parts.uploaded,
@@ -203,8 +207,8 @@ export class Connections implements SessionOwner {
 
   /** Applies changed rates of the limiters. */
   ratesChanged(): void {
-    this.brake.rateChanged();
-    this.uploader.rateChanged();
+    this.brake.retryAll();
+    this.uploader.waiting.retryAll();
   }
 
   /** Call this every second. */
@@ -267,7 +271,7 @@ export class Connections implements SessionOwner {
   close(): void {
     this.#isClosed = true;
     this.disconnectAll('this peer stops');
-    this.uploader.close();
+    this.uploader.waiting.close();
     this.brake.close();
   }
 
@@ -275,7 +279,7 @@ export class Connections implements SessionOwner {
 
   admit(session: PeerSession, peerId: Uint8Array): string | undefined {
     session.judged = this.#parts.judge.enter(session, peerId);
-    if (sameBytes(peerId, this.peerId)) {
+    if (Buffer.compare(peerId, this.peerId) === 0) {
       // In a connection to ourselves, the connecting end must find out, so that it never tries this address again.
       const isOtherEndHere = this.sessions.values().some(({ link, isEstablished }) => !link.incoming && !isEstablished);
       if (session.link.incoming && isOtherEndHere) return undefined;
@@ -283,7 +287,12 @@ export class Connections implements SessionOwner {
       return 'this peer connected to itself';
     }
     for (const other of this.sessions.values()) {
-      if (other === session || !other.peerId || !sameBytes(other.peerId, peerId) || !mayBeTwins(session, other))
+      if (
+        other === session ||
+        !other.peerId ||
+        Buffer.compare(other.peerId, peerId) !== 0 ||
+        !mayBeTwins(session, other)
+      )
         continue;
       const loser = this.#twins.loser(session, other);
       if (loser === session) return CONNECTED_ALREADY;
@@ -338,7 +347,7 @@ export class Connections implements SessionOwner {
     this.sources.delete(session.number);
     this.#traffic?.sessions.delete(session);
     this.brake.forget(session.link);
-    this.uploader.forget(session);
+    this.uploader.waiting.forget(session);
     this.#haves?.forget(session);
     this.firstCopy.leave(session);
     this.turns.leave(session);
@@ -382,9 +391,4 @@ export class Connections implements SessionOwner {
     least?.close('there are too many connections, and other peers have priority');
     return least !== undefined;
   }
-}
-
-/** Compares two peer IDs, which always have the same length. */
-function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
-  return a.every((byte, i) => byte === b[i]);
 }

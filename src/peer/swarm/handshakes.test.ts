@@ -6,8 +6,8 @@ import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import type { PeerLink, PeerTransport } from '../base/transport/peer-transport.ts';
 import { MemoryPeerNetwork } from '../base/transport/testing/memory-peer-transport.ts';
 import { DownloadManager } from '../content/download-manager.ts';
+import { opened } from '../content/testing/test-managers.ts';
 import { testContent } from '../store/testing/test-content.ts';
-import { Candidates } from './candidates.ts';
 
 const CONTENTS = 6;
 
@@ -84,10 +84,8 @@ it('Several contents and metadata are requested in turn from a peer that accepts
   const known = [seeder.made.address!];
   await Promise.all(
     contents.map(async ({ info, metainfo }, i) => {
-      const magnet = { infoHash: info.infoHash, trackers: [], peers: known };
-      const found = i % 2 === 0 ? metainfo : await leecher.made.fetchMetainfo(magnet, new Candidates());
-      const folder = join(leecher.folder, String(i));
-      const download = await leecher.made.add({ metainfo: found, folder, peers: known });
+      const wanted = { infoHash: info.infoHash, folder: join(leecher.folder, String(i)), peers: known };
+      const download = await opened(await leecher.made.enter(i % 2 === 0 ? { ...wanted, metainfo } : wanted, {}));
       // If the disk is too slow to save the last pieces in time, the peers connect again.
       await new Promise<void>((resolve) => {
         download.on(({ type }) => {

@@ -38,15 +38,16 @@ export interface ConversationOwner {
   readonly peerId: Uint8Array;
   /** The port on which we listen. */
   readonly port: number | undefined;
-  /** Undefined leaves only BEP 9. */
-  readonly holder: BlobHolder | undefined;
+  readonly holder: BlobHolder;
+  /** The peer's handshake has arrived. */
+  greeted(): void;
   /** The peer offers the metadata by BEP 9. Call `requestMetadata` or `end`. */
-  offered(conversation: MetadataConversation): void;
+  offered(): void;
   /** @param bytes the unverified metadata, if all of it has arrived by BEP 9 */
-  ended(conversation: MetadataConversation, bytes: Uint8Array | undefined): void;
+  ended(bytes: Uint8Array | undefined): void;
 }
 
-/** A connection to one peer that carries only metadata. */
+/** A connection to one peer that carries only metadata. The peer stays choked, and its other messages do not matter. */
 export class MetadataConversation implements PeerWireReceiver {
   readonly link: PeerLink;
   readonly events: PeerLinkEvents;
@@ -59,7 +60,6 @@ export class MetadataConversation implements PeerWireReceiver {
   /** True once its extended handshake has arrived. */
   hasIntroduced = false;
   readonly #owner: ConversationOwner;
-  readonly #greeted: () => void;
   /** The peer's message ID for BEP 9. */
   #number: number | undefined;
   /** Pieces received so far. Memory is used only for received bytes, not for the size that the peer claims. */
@@ -67,11 +67,9 @@ export class MetadataConversation implements PeerWireReceiver {
   #nextPiece = 0;
   #ended = false;
 
-  /** @param greeted is called when the peer's handshake has arrived */
-  constructor(link: PeerLink, owner: ConversationOwner, greeted: () => void) {
+  constructor(link: PeerLink, owner: ConversationOwner) {
     this.link = link;
     this.#owner = owner;
-    this.#greeted = greeted;
     const features = { extended: true, fast: true, dht: false };
     link.write([encodeHandshake({ infoHash: owner.infoHash, peerId: owner.peerId, features })]);
     const parser = new PeerWireParser(this);
@@ -91,7 +89,7 @@ export class MetadataConversation implements PeerWireReceiver {
   }
 
   /** True if the peer looks for the metadata too. Whichever end gets it first passes it on. */
-  get isFellow(): boolean {
+  get isSeeker(): boolean {
     return this.blobs?.status?.hasInfo === false;
   }
 
@@ -100,7 +98,7 @@ export class MetadataConversation implements PeerWireReceiver {
     if (this.#ended) return;
     this.#ended = true;
     this.link.close();
-    this.#owner.ended(this, bytes);
+    this.#owner.ended(bytes);
     this.blobs?.close();
   }
 
@@ -109,21 +107,20 @@ export class MetadataConversation implements PeerWireReceiver {
   }
 
   handshake({ infoHash, peerId, features }: Handshake): void {
-    this.#greeted();
+    this.#owner.greeted();
     const { holder, port } = this.#owner;
     if (!features.extended || !infoHash.every((byte, i) => byte === this.#owner.infoHash[i])) {
       this.end();
       return;
     }
     const extensions = new Map([[UT_METADATA, OUR_METADATA]]);
-    const handshake: ExtendedHandshake =
-      holder && isSwarmkeeper(peerId)
-        ? {
-            extensions: extensions.set(SK_BLOBS, OUR_BLOBS),
-            blobs: encodeBlobMessage({ type: 'status', ...holder.status }),
-            ...(port && { port }),
-          }
-        : { extensions };
+    const handshake: ExtendedHandshake = isSwarmkeeper(peerId)
+      ? {
+          extensions: extensions.set(SK_BLOBS, OUR_BLOBS),
+          blobs: encodeBlobMessage({ type: 'status', ...holder.status }),
+          ...(port && { port }),
+        }
+      : { extensions };
     const out = new MessageWriter(this.link);
     // BEP 6 requires a list of pieces, immediately after the handshake.
     if (features.fast && !WANTS_NO_LIST.test(String.fromCharCode(...peerId))) out.signal(HAVE_NONE);
@@ -144,7 +141,7 @@ export class MetadataConversation implements PeerWireReceiver {
     this.totalBytes = metadataBytes;
     const { holder } = this.#owner;
     const number = extensions.get(SK_BLOBS);
-    if (holder && number && blobs) {
+    if (number && blobs) {
       this.blobs = new BlobChannel(holder, {
         remote: this.link.remote,
         send: (payload) => this.link.write([encodeExtended(number, payload)]),
@@ -158,7 +155,7 @@ export class MetadataConversation implements PeerWireReceiver {
     }
     this.#number = extensions.get(UT_METADATA);
     if (!this.#number || metadataBytes === 0 || metadataBytes > MAX_METADATA_BYTES) this.end();
-    else this.#owner.offered(this);
+    else this.#owner.offered();
   }
 
   #request(): void {
@@ -185,22 +182,4 @@ export class MetadataConversation implements PeerWireReceiver {
     for (const [piece, data] of this.#pieces) bytes.set(data, piece * METADATA_PIECE_BYTES);
     this.end(bytes);
   }
-
-  // Other messages do not matter here: the peer stays choked, and we request only metadata.
-  keepAlive(): void {}
-  choke(): void {}
-  unchoke(): void {}
-  interested(): void {}
-  notInterested(): void {}
-  have(): void {}
-  bitfield(): void {}
-  request(): void {}
-  cancel(): void {}
-  blockPart(): void {}
-  port(): void {}
-  suggest(): void {}
-  haveAll(): void {}
-  haveNone(): void {}
-  reject(): void {}
-  allowedFast(): void {}
 }

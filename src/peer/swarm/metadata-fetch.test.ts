@@ -7,9 +7,11 @@ import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { MemoryPeerNetwork } from '../base/transport/testing/memory-peer-transport.ts';
 import { DownloadManager } from '../content/download-manager.ts';
 import { type TestContent, testContent } from '../store/testing/test-content.ts';
+import { BlobServer } from './blobs/blob-server.ts';
 import { Candidates } from './candidates.ts';
+import { RateLimiter } from './exchange/rate-limiter.ts';
 import { Handshakes } from './handshakes.ts';
-import { fetchMetadata, MAX_ASKED, type TakeLink } from './metadata-fetch.ts';
+import { MAX_ASKED, MetadataFetch } from './metadata-fetch.ts';
 import { MetadataPeer } from './testing/test-metadata-peer.ts';
 
 /** Metadata of three pieces. */
@@ -19,12 +21,19 @@ const PEER_ID = new TextEncoder().encode('-XX0000-abcdefghijkl');
 async function scene(t: TestContext) {
   const network = new MemoryPeerNetwork();
   const candidates = new Candidates();
-  const stop = new AbortController();
-  t.after(() => stop.abort());
-  let take: TakeLink | undefined;
+  const search = new MetadataFetch({
+    infoHash: content.info.infoHash,
+    peerId: PEER_ID,
+    transport: network.transport('us'),
+    candidates,
+    handshakes: new Handshakes(),
+    server: new BlobServer(new RateLimiter(Number.POSITIVE_INFINITY, 0)),
+    port: undefined,
+    earlier: async () => undefined,
+  });
+  t.after(() => search.close());
   return {
     candidates,
-    stop,
     async enter(host: string, shape: (peer: MetadataPeer) => void = () => {}, fast = false) {
       const listener = await network.transport(host).listen(host, 1, (link) => {
         shape(new MetadataPeer(link, content.info, fast));
@@ -34,25 +43,13 @@ async function scene(t: TestContext) {
     },
     /** Lets a peer connect to the running fetch, and resolves when the fetch has closed that link. */
     async call(host: string, shape: (peer: MetadataPeer) => void) {
-      const listener = await network.transport('us').listen('us', 1, (link) => link.start(take!(link)!));
+      const listener = await network.transport('us').listen('us', 1, (link) => link.start(search.accept(link)!));
       const peer = new MetadataPeer(await network.transport(host).connect({ host: 'us', port: 1 }), content.info);
       shape(peer);
       await waitFor('the end of the link', () => peer.closed);
       await listener.close();
     },
-    fetch: () =>
-      fetchMetadata({
-        infoHash: content.info.infoHash,
-        peerId: PEER_ID,
-        transport: network.transport('us'),
-        candidates,
-        handshakes: new Handshakes(),
-        listen: (given) => {
-          take = given;
-        },
-        now: () => performance.now(),
-        signal: stop.signal,
-      }),
+    fetch: () => search.run(),
   };
 }
 
@@ -172,8 +169,8 @@ describe('Metadata', () => {
     // This peer has the metadata but not the content.
     await (await managers[0].add({ metainfo: small.metainfo, folder: temporaryFolder() })).settled();
     const magnet = { infoHash: small.info.infoHash, trackers: ['udp://a:1'], peers: [{ host: 'one', port: 1 }] };
-    const metainfo = await managers[1].fetchMetainfo(magnet, new Candidates());
-    const download = await managers[1].add({ metainfo, folder: temporaryFolder() });
-    assert.equal(download.sha1, small.sha1);
+    const entered = await managers[1].enter({ ...magnet, folder: temporaryFolder() }, {});
+    await waitFor('the download', () => entered.download);
+    assert.deepEqual([entered.download!.sha1, entered.tiers], [small.sha1, [magnet.trackers]]);
   });
 });

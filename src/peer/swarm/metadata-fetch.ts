@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import type { BlobStatus } from '../../bittorrent/blob-messages.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
@@ -6,11 +7,11 @@ import type { PeerLink, PeerLinkEvents, PeerTransport } from '../base/transport/
 import { sha1 } from '../store/local-metainfo.ts';
 import type { BlobChannel, BlobHolder } from './blobs/blob-channel.ts';
 import { BlobSearch } from './blobs/blob-search.ts';
-import type { BlobShelf } from './blobs/blob-shelf.ts';
+import type { BlobServer, HeldBlob } from './blobs/blob-server.ts';
 import { TOP_BYTES } from './blobs/block-tree.ts';
 import type { Candidates } from './candidates.ts';
 import type { Handshakes } from './handshakes.ts';
-import { type ConversationOwner, MetadataConversation } from './metadata-conversation.ts';
+import { MetadataConversation } from './metadata-conversation.ts';
 
 /** Peers asked at the same time. Each of the other clients is asked for all of the metadata; the first correct copy wins. */
 export const MAX_ASKED = 5;
@@ -21,7 +22,7 @@ const MAX_ASKED_WITH_SILENT = 20;
 export const MAX_INCOMING = 10;
 export const MAX_INCOMING_OF_HOST = 3;
 /** Connections to peers that look for the metadata too. They do not count for the limits above. */
-export const MAX_FELLOWS = 12;
+export const MAX_SEEKERS = 12;
 /** A peer that has not sent all of the metadata within this time is replaced by another. */
 export const METADATA_MS = 30_000;
 /** Wait before looking for candidates again after all were tried. */
@@ -29,51 +30,23 @@ const LOOK_AGAIN_MS = 500;
 /** Longer metadata of which we have an earlier version is not fetched whole immediately: a peer may come that sends the difference. */
 const WHOLE_BYTES = 64 * 1024;
 const BEFORE_WHOLE_MS = 1_000;
-/** How long fellows can still connect after the metadata has arrived, while the download opens its files. */
+/** How long seekers can still connect after the metadata has arrived, while the download opens its files. */
 const PASS_ON_MS = 10_000;
 const SEARCH_OVER = new DOMException('the search for metadata is over', 'AbortError');
-
-/** Returns what receives the link's bytes from its handshake on; undefined if the link is not wanted. */
-export type TakeLink = (link: PeerLink) => PeerLinkEvents | undefined;
 
 export interface MetadataFetchOptions {
   /** 20 bytes. */
   readonly infoHash: Uint8Array;
   readonly peerId: Uint8Array;
   readonly transport: Pick<PeerTransport, 'connect'>;
-  /** Addresses may be added during the fetch, as trackers return them. */
+  /** Call `askMore` after adding some. */
   readonly candidates: Candidates;
   readonly handshakes: Handshakes;
-  /**
-   * Receives a function that takes over links which peers open during the fetch, and undefined when that is over. A peer behind a
-   * firewall can only do that.
-   */
-  readonly listen?: (take: TakeLink | undefined) => void;
-  /** Without it, Swarmkeeper peers are asked like other clients. */
-  readonly blobs?: MetadataBlobs;
-  readonly now: () => number;
-  /** Also ends the connections on which the metadata is passed on after the fetch. */
-  readonly signal: AbortSignal;
-}
-
-export interface MetadataBlobs {
-  readonly shelf: BlobShelf;
+  readonly server: BlobServer;
   /** The port on which we listen; undefined if peers must not learn of each other. */
   readonly port: number | undefined;
   /** Returns the torrent of an earlier version. @param name of the content, as a peer claims */
   earlier(name: string | undefined): Promise<Uint8Array | undefined>;
-  /** A peer has said that it has a manifest of the content, or that it has heard of one. */
-  manifestNamed(): void;
-}
-
-/**
- * Fetches an info dictionary from peers until one matches the info-hash: from Swarmkeeper peers as a difference, from other clients
- * by BEP 9. A peer that sends anything else is asked again later, like one that did not reply.
- * @throws the signal's reason if it aborts
- */
-export async function fetchMetadata(options: MetadataFetchOptions): Promise<Uint8Array> {
-  options.signal.throwIfAborted();
-  return await new MetadataFetch(options).run();
 }
 
 interface Attempt {
@@ -87,117 +60,142 @@ interface Talk {
   readonly timer: NodeJS.Timeout;
 }
 
-class MetadataFetch implements ConversationOwner {
-  readonly infoHash: Uint8Array;
-  readonly peerId: Uint8Array;
-  readonly port: number | undefined;
-  readonly holder: BlobHolder | undefined;
+/**
+ * Fetches an info dictionary from peers until one matches the info-hash: from Swarmkeeper peers as a difference, from other clients
+ * by BEP 9. A peer that sends anything else is asked again later, like one that did not reply.
+ */
+export class MetadataFetch implements BlobHolder {
+  readonly server: BlobServer;
+  /** True once a peer has said that it has a manifest of the content, or that it has heard of one. */
+  isManifestNamed = false;
   readonly #options: MetadataFetchOptions;
   readonly #sha1: string;
-  readonly #beganMs: number;
-  readonly #outcome = Promise.withResolvers<Uint8Array>();
+  readonly #beganMs = performance.now();
+  /** Aborts when the metadata has arrived, or at `close`. */
   readonly #over = new AbortController();
   readonly #talks = new Map<MetadataConversation, Talk>();
   /** Our attempts to connect, until their conversations are over. */
   readonly #asked = new Map<Promise<void>, Attempt>();
-  readonly #search: BlobSearch | undefined;
+  readonly #search: BlobSearch;
   #earlier: Promise<Uint8Array | undefined> | undefined;
   #found: Uint8Array | undefined;
   #sender: MetadataConversation | undefined;
-  #isManifestNamed = false;
+  #isClosed = false;
 
   constructor(options: MetadataFetchOptions) {
-    const { blobs } = options;
-    this.infoHash = options.infoHash;
-    this.peerId = options.peerId;
-    this.port = blobs?.port;
+    this.server = options.server;
     this.#options = options;
     this.#sha1 = formatInfoHash(options.infoHash);
-    this.#beganMs = options.now();
-    this.holder = blobs && this.#newHolder(blobs);
-    this.#search = blobs && this.#newSearch();
+    this.#search = this.#newSearch();
   }
 
-  async run(): Promise<Uint8Array> {
-    const { candidates, signal, listen } = this.#options;
-    const abort = () => {
-      this.#outcome.reject(signal.reason);
-      leave();
-    };
-    let last: NodeJS.Timeout | undefined;
-    const leave = () => {
-      clearTimeout(last);
-      signal.removeEventListener('abort', abort);
-      this.#over.abort(SEARCH_OVER);
-      listen?.(undefined);
-      for (const conversation of this.#talks.keys()) conversation.end();
-    };
-    signal.addEventListener('abort', abort);
-    listen?.((link) => this.#accept(link));
-    const timer = setInterval(this.#askMore, LOOK_AGAIN_MS);
-    candidates.onAdded = this.#askMore;
-    try {
-      this.#askMore();
-      return await this.#outcome.promise;
-    } finally {
-      clearInterval(timer);
-      if (candidates.onAdded === this.#askMore) candidates.onAdded = undefined;
-      this.#search?.close();
-      this.#earlier = undefined;
-      if (this.#found && this.holder && !signal.aborted) last = setTimeout(leave, PASS_ON_MS).unref();
-      else if (!signal.aborted) leave();
-      await Promise.all(this.#asked.keys());
-      // Peers that failed here or were cut off may be asked for pieces immediately.
-      candidates.retryAll();
-    }
+  /** True after `close`, and once the metadata is no longer passed on. */
+  get isClosed(): boolean {
+    return this.#isClosed;
   }
 
-  offered(conversation: MetadataConversation): void {
-    const waitMs = this.#beganMs + BEFORE_WHOLE_MS - this.#options.now();
-    const { blobs } = this.#options;
+  /** True if a peer that we have connected to has answered, or one has sent the metadata. */
+  get isAnswered(): boolean {
+    return this.#over.signal.aborted || this.#asked.values().some(({ conversation }) => conversation?.hasIntroduced);
+  }
+
+  /** Call it once. @returns undefined after `close` */
+  async run(): Promise<Uint8Array | undefined> {
+    const timer = setInterval(this.askMore, LOOK_AGAIN_MS);
+    this.askMore();
+    await once(this.#over.signal, 'abort');
+    clearInterval(timer);
+    this.#search.close();
+    this.#earlier = undefined;
+    setTimeout(() => this.close(), PASS_ON_MS).unref();
+    await Promise.all(this.#asked.keys());
+    // Peers that failed here or were cut off may be asked for pieces immediately.
+    this.#options.candidates.retryAll();
+    if (this.#over.signal.reason !== SEARCH_OVER) throw this.#over.signal.reason;
+    return this.#found;
+  }
+
+  /** Also ends the connections on which the metadata is passed on. Can be called twice. */
+  close(): void {
+    this.#isClosed = true;
+    this.#over.abort(SEARCH_OVER);
+    for (const conversation of this.#talks.keys()) conversation.end();
+    this.#found = undefined;
+    this.#sender = undefined;
+  }
+
+  /** Takes over a link that a peer has opened. A peer behind a firewall can only do that. @returns undefined if it is not wanted */
+  accept(link: PeerLink): PeerLinkEvents | undefined {
+    const incoming = [...this.#talks.keys()].filter((each) => each.link.incoming && !each.isSeeker);
+    const ofHost = incoming.filter((each) => each.link.remote.host === link.remote.host);
+    if (this.#isClosed || incoming.length >= MAX_INCOMING || ofHost.length >= MAX_INCOMING_OF_HOST) return undefined;
+    const nothing = () => {};
+    return this.#converse(link, nothing, nothing).events;
+  }
+
+  get status(): BlobStatus {
+    return {
+      hasInfo: this.#found !== undefined,
+      name: undefined,
+      manifest: undefined,
+      seeksManifest: this.isManifestNamed,
+      isOrigin: false,
+      isVisit: true,
+    };
+  }
+
+  blob(hash: string): HeldBlob | undefined {
+    if (hash !== this.#sha1 || !this.#found) return undefined;
+    return { hash, refers: false, isLimited: false, load: async () => this.#found };
+  }
+
+  #offered(conversation: MetadataConversation): void {
+    const waitMs = this.#beganMs + BEFORE_WHOLE_MS - performance.now();
     const request = () => conversation.requestMetadata();
     if (this.#found) conversation.end();
-    else if (!blobs || waitMs <= 0 || conversation.totalBytes <= WHOLE_BYTES) request();
+    else if (waitMs <= 0 || conversation.totalBytes <= WHOLE_BYTES) request();
     else {
-      this.#earlier ??= blobs.earlier(undefined).catch(() => undefined);
+      this.#earlier ??= this.#options.earlier(undefined).catch(() => undefined);
       void this.#earlier.then((earlier) => setTimeout(request, earlier ? waitMs : 0).unref());
     }
   }
 
-  ended(conversation: MetadataConversation, bytes: Uint8Array | undefined): void {
+  #ended(conversation: MetadataConversation, bytes: Uint8Array | undefined): void {
     const talk = this.#talks.get(conversation);
     this.#talks.delete(conversation);
     clearTimeout(talk?.timer);
-    if (bytes && sha1(bytes).every((byte, i) => byte === this.infoHash[i])) this.#finish(bytes, conversation);
+    if (bytes && formatInfoHash(sha1(bytes)) === this.#sha1) this.#finish(bytes, conversation);
     talk?.over();
   }
 
-  readonly #askMore = (): void => {
-    const { candidates, handshakes, now } = this.#options;
+  readonly askMore = (): void => {
+    const { candidates, handshakes } = this.#options;
     while (this.#mayAskAnother()) {
-      const endpoint = candidates.next(now(), (each) => handshakes.isFree(each, this.#askMore));
+      const endpoint = candidates.next(performance.now(), (each) => handshakes.isFree(each, this.askMore));
       if (!endpoint) return;
-      const attempt = { sinceMs: now() };
-      const asking = this.#ask(endpoint, attempt).then(() => {
-        this.#asked.delete(asking);
-        this.#askMore();
-      }, this.#outcome.reject);
+      const attempt = { sinceMs: performance.now() };
+      const asking = this.#ask(endpoint, attempt)
+        .catch((error) => this.#over.abort(error))
+        .then(() => {
+          this.#asked.delete(asking);
+          this.askMore();
+        });
       this.#asked.set(asking, attempt);
     }
   };
 
   #mayAskAnother(): boolean {
-    const asked = [...this.#asked.values()].filter(({ conversation }) => !conversation?.isFellow);
-    const recent = asked.filter(({ sinceMs }) => this.#options.now() - sinceMs < PATIENCE_MS);
+    const asked = [...this.#asked.values()].filter(({ conversation }) => !conversation?.isSeeker);
+    const recent = asked.filter(({ sinceMs }) => performance.now() - sinceMs < PATIENCE_MS);
     return !this.#over.signal.aborted && asked.length < MAX_ASKED_WITH_SILENT && recent.length < MAX_ASKED;
   }
 
   async #ask(endpoint: PeerEndpoint, attempt: Attempt): Promise<void> {
-    const { transport, handshakes, candidates, now } = this.#options;
+    const { infoHash, transport, handshakes, candidates } = this.#options;
     const signal = AbortSignal.any([this.#over.signal, AbortSignal.timeout(METADATA_MS)]);
     const greeted = handshakes.begin(endpoint);
     // Most known addresses belong to peers that have left.
-    const link = await transport.connect(endpoint, { infoHash: this.infoHash, signal }).catch(() => undefined);
+    const link = await transport.connect(endpoint, { infoHash, signal }).catch(() => undefined);
     if (link && signal.aborted) link.close();
     else if (link) {
       const { promise, resolve } = Promise.withResolvers<void>();
@@ -207,34 +205,31 @@ class MetadataFetch implements ConversationOwner {
     }
     greeted();
     const { conversation } = attempt;
-    candidates.ended(now(), endpoint, conversation !== undefined && conversation === this.#sender);
-  }
-
-  #accept(link: PeerLink): PeerLinkEvents | undefined {
-    const incoming = [...this.#talks.keys()].filter((each) => each.link.incoming && !each.isFellow);
-    const ofHost = incoming.filter((each) => each.link.remote.host === link.remote.host);
-    if (incoming.length >= MAX_INCOMING || ofHost.length >= MAX_INCOMING_OF_HOST) return undefined;
-    const nothing = () => {};
-    return this.#converse(link, nothing, nothing).events;
+    candidates.ended(performance.now(), endpoint, conversation !== undefined && conversation === this.#sender);
   }
 
   #converse(link: PeerLink, greeted: () => void, over: () => void): MetadataConversation {
-    const conversation = new MetadataConversation(link, this, greeted);
+    const conversation: MetadataConversation = new MetadataConversation(link, {
+      ...this.#options,
+      holder: this,
+      greeted,
+      offered: () => this.#offered(conversation),
+      ended: (bytes) => this.#ended(conversation, bytes),
+    });
     this.#talks.set(conversation, { over, timer: setTimeout(() => conversation.end(), METADATA_MS) });
     return conversation;
   }
 
-  /** Ends the fetch. Fellows stay connected until they have the metadata too. */
+  /** Ends the fetch. Other seekers stay connected until they have the metadata too. */
   #finish(bytes: Uint8Array, sender: MetadataConversation | undefined): void {
     if (this.#over.signal.aborted) return;
     this.#found = bytes;
     this.#sender = sender;
-    this.#outcome.resolve(bytes);
     this.#over.abort(SEARCH_OVER);
     // Other clients wait a minute before they connect again, so the download must connect to them.
     if (sender) this.#remember(sender);
     for (const [conversation, { over }] of this.#talks) {
-      if (conversation.isFellow) {
+      if (conversation.isSeeker) {
         conversation.blobs?.tellStatus();
         this.#remember(conversation);
       } else if (conversation.hasIntroduced || !conversation.link.incoming) conversation.end();
@@ -243,54 +238,29 @@ class MetadataFetch implements ConversationOwner {
   }
 
   /** Lets the download connect to a peer that has connected to us. */
-  #remember({ link, listenPort: port, isFellow }: MetadataConversation): void {
-    if (link.incoming && port) this.#options.candidates.add({ host: link.remote.host, port, isHearsay: isFellow });
+  #remember({ link, listenPort: port, isSeeker }: MetadataConversation): void {
+    if (link.incoming && port) this.#options.candidates.add({ host: link.remote.host, port, isHearsay: isSeeker });
   }
 
   #conversationOf(channel: BlobChannel): MetadataConversation | undefined {
     return this.#talks.keys().find(({ blobs }) => blobs === channel);
   }
 
-  #peerChanged(channel: BlobChannel): void {
+  peerChanged(channel: BlobChannel): void {
     const conversation = this.#conversationOf(channel);
     const { manifest, isVisit, seeksManifest } = channel.status ?? {};
-    if (manifest || (isVisit && seeksManifest)) {
-      this.#isManifestNamed = true;
-      this.#options.blobs?.manifestNamed();
-    }
-    if (conversation?.isFellow) {
-      const fellows = [...this.#talks.keys()].filter(({ isFellow }) => isFellow);
-      if (fellows.length > MAX_FELLOWS) conversation.end();
+    if (manifest || (isVisit && seeksManifest)) this.isManifestNamed = true;
+    if (conversation?.isSeeker) {
+      const seekers = [...this.#talks.keys()].filter(({ isSeeker }) => isSeeker);
+      if (seekers.length > MAX_SEEKERS) conversation.end();
       else if (this.#found) this.#remember(conversation);
-      this.#askMore();
+      this.askMore();
     } else if (this.#found) conversation?.end();
-    this.#search?.review();
-  }
-
-  #newHolder({ shelf }: MetadataBlobs): BlobHolder {
-    const status = (): BlobStatus => ({
-      hasInfo: this.#found !== undefined,
-      name: undefined,
-      manifest: undefined,
-      seeksManifest: this.#isManifestNamed,
-      isOrigin: false,
-      isVisit: true,
-    });
-    return {
-      shelf,
-      get status() {
-        return status();
-      },
-      blob: (hash) =>
-        hash === this.#sha1 && this.#found
-          ? { hash, refers: false, isLimited: false, load: async () => this.#found }
-          : undefined,
-      peerChanged: (channel) => this.#peerChanged(channel),
-    };
+    this.#search.review();
   }
 
   #newSearch(): BlobSearch {
-    const { candidates, blobs, now } = this.#options;
+    const { candidates, earlier, port } = this.#options;
     return new BlobSearch({
       maxBytes: MAX_METADATA_BYTES,
       channels: () => [...this.#talks.keys()].flatMap((each) => each.blobs ?? []),
@@ -299,20 +269,20 @@ class MetadataFetch implements ConversationOwner {
       isMeeting: () => this.#asked.values().some(({ conversation }) => !conversation?.hasIntroduced),
       base: async (channel) => {
         const bytes = this.#conversationOf(channel)?.totalBytes ?? 0;
-        // A fellow did not know the size when it introduced itself.
-        return bytes === 0 || bytes > TOP_BYTES ? await blobs?.earlier(channel.status?.name) : undefined;
+        // A seeker did not know the size when it introduced itself.
+        return bytes === 0 || bytes > TOP_BYTES ? await earlier(channel.status?.name) : undefined;
       },
-      port: () => this.port,
+      port: () => port,
       referred: (peers) => {
         for (const peer of peers) candidates.add({ ...peer, isHearsay: true, isWaiting: true });
-        this.#askMore();
+        this.askMore();
       },
       found: async (bytes, _, channel) => {
         this.#finish(bytes, this.#conversationOf(channel));
         return true;
       },
       failed: (channel) => this.#conversationOf(channel)?.end(),
-      now,
+      now: () => performance.now(),
     });
   }
 }

@@ -27,7 +27,7 @@ import { MessageWriter } from './message-writer.ts';
 import type { PeerNumber } from './picking/active-piece.ts';
 import { RemotePieces } from './picking/remote-pieces.ts';
 import type { JudgedPeer } from './picking/trust.ts';
-import type { ReceiveBrake } from './receive-brake.ts';
+import type { ReceiveBrake } from './rate-queue.ts';
 import { type ExtensionsOwner, LARGE_REQUEST_BYTES, SessionExtensions } from './session-extensions.ts';
 
 /** Longest request that other clients may send, as in libtorrent. Longer ones try to make us read data for nothing. */
@@ -73,7 +73,7 @@ export interface SessionOwner extends ExtensionsOwner, ArrivalOwner {
     greeted(session: PeerSession): void;
     told(session: PeerSession, takesTurns: boolean): void;
     refuses(session: PeerSession, block: Block): boolean;
-    rejected(session: PeerSession, piece: number): void;
+    rejected(session: PeerSession, block: Block): void;
   };
   /** The handshake is complete. @returns the reason to reject the peer; undefined accepts it */
   admit(session: PeerSession, peerId: Uint8Array): string | undefined;
@@ -335,8 +335,6 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     else this.uploads.offerPieces(this.link.remote.host);
   }
 
-  keepAlive(): void {}
-
   choke(): void {
     this.requests.isChoking = true;
     // With the fast extension, the peer rejects each request separately.
@@ -352,7 +350,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
 
   reject(block: Block): void {
     if (!this.requests.rejected(block)) return;
-    this.#owner.turns.rejected(this, block.piece);
+    this.#owner.turns.rejected(this, block);
     if (!this.requests.isRefusing) this.#owner.planner.update(this);
   }
 
@@ -421,14 +419,6 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
 
   extended(extension: number, payload: Uint8Array): void {
     this.extensions.hear(extension, payload);
-  }
-
-  port(): void {
-    // This announces a DHT node (BEP 5), and we do not use the DHT.
-  }
-
-  suggest(): void {
-    // We request the rarest pieces first, so it does not matter what the peer has cached.
   }
 
   /** @param take processes the next `bytes` bytes */

@@ -22,8 +22,8 @@ import { MAX_BLOCK_BYTES } from '../../bittorrent/peer-wire-parser.ts';
 import { BlobChannel } from './blobs/blob-channel.ts';
 import type { DownloadStatus } from './download-status.ts';
 import { MAX_QUEUED_REQUESTS } from './exchange/upload-queue.ts';
-import { PexListener } from './pex/pex-listener.ts';
-import { PexTeller } from './pex/pex-teller.ts';
+import { PexReceiver } from './pex/pex-receiver.ts';
+import { PexSender } from './pex/pex-sender.ts';
 
 /** Longest request between swarmkeeper peers. */
 export const LARGE_REQUEST_BYTES = MAX_BLOCK_BYTES;
@@ -97,8 +97,8 @@ export class SessionExtensions {
   readonly #remote: PeerEndpoint;
   /** The peer's message IDs for extensions. */
   readonly #numbers = new Map<string, number>();
-  readonly #pexListener: PexListener;
-  readonly #pexTeller: PexTeller;
+  /** Undefined for a private content (BEP 27). */
+  readonly #pex: { readonly sender: PexSender; readonly receiver: PexReceiver } | undefined;
   #metadataServed = 0;
   /** The status in our extended handshake. */
   #saidBlobs: Uint8Array | undefined;
@@ -109,9 +109,7 @@ export class SessionExtensions {
     this.#owner = owner;
     this.#remote = remote;
     this.#events = events;
-    const { isPrivate } = owner.download.info;
-    this.#pexListener = new PexListener(isPrivate);
-    this.#pexTeller = new PexTeller(isPrivate);
+    if (!owner.download.info.isPrivate) this.#pex = { sender: new PexSender(), receiver: new PexReceiver() };
   }
 
   /** True if the peer also runs swarmkeeper and exchanges larger blocks. */
@@ -178,7 +176,7 @@ export class SessionExtensions {
   tellPeers(nowMs: number, receiver: PeerEndpoint): void {
     const number = this.#numbers.get(UT_PEX);
     if (!number) return;
-    const news = this.#pexTeller.next(nowMs, this.#owner.knownPeers(), receiver);
+    const news = this.#pex?.sender.next(nowMs, this.#owner.knownPeers(), receiver);
     if (news) this.#events.send(number, encodePeerExchange(news));
   }
 
@@ -208,8 +206,8 @@ export class SessionExtensions {
     if (handshake.yourHost !== undefined) this.#owner.ownHostTold(handshake.yourHost);
     // Before the peer's manifest, which the version names.
     if (handshake.version && ++this.#versionsHeard <= MAX_VERSIONS_HEARD) {
-      const teller = this.listenPort === undefined ? undefined : { host: this.#remote.host, port: this.listenPort };
-      this.#owner.download.version?.hear(handshake.version, teller);
+      const sender = this.listenPort === undefined ? undefined : { host: this.#remote.host, port: this.listenPort };
+      this.#owner.download.version?.hear(handshake.version, sender);
     }
     this.tellVersion();
     if (handshake.blobs) this.#openBlobs(handshake.blobs);
@@ -240,8 +238,8 @@ export class SessionExtensions {
   }
 
   #hearPeers(payload: Uint8Array): void {
-    const peers = this.#pexListener.hear(this.#owner.download.now(), parsePeerExchange(payload), this.#remote);
-    if (peers.length > 0) this.#owner.peersTold(peers);
+    const peers = this.#pex?.receiver.hear(this.#owner.download.now(), parsePeerExchange(payload), this.#remote);
+    if (peers?.length) this.#owner.peersTold(peers);
   }
 
   /** Sends metadata to a peer that started from a magnet link. */

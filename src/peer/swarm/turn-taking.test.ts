@@ -4,6 +4,7 @@ import { BLOCK_BYTES } from '../../bittorrent/peer-wire.ts';
 import { Bitfield } from '../base/bitfield.ts';
 import { testContent } from '../store/testing/test-content.ts';
 import type { DownloadStatus } from './download-status.ts';
+import { HeadStart } from './head-start.ts';
 import type { PeerSession } from './peer-session.ts';
 import { PiecePicker } from './picking/piece-picker.ts';
 import { RemotePieces } from './picking/remote-pieces.ts';
@@ -12,7 +13,7 @@ import { PATIENCE_MS, SPARING_MS, TurnTaking } from './turn-taking.ts';
 const { info } = testContent([{ path: [], length: 3 * BLOCK_BYTES }], { pieceLength: BLOCK_BYTES });
 
 /** A receiver of an update that has just met the publisher, with a clock that the test sets. */
-function receiver(hasOtherPeer: boolean) {
+function receiver(hasOtherPeer: boolean, headStart?: HeadStart, pendingBytes = 0) {
   let [nowMs, speed] = [0, 0];
   const have = new Bitfield(3);
   const picker = new PiecePicker({ layout: info, have, random: () => 0, maxActive: 3, sequential: true });
@@ -22,7 +23,7 @@ function receiver(hasOtherPeer: boolean) {
     number: 1,
     hidesPieces: true,
     pieces: new RemotePieces(3, picker),
-    requests: { isChoking: false },
+    requests: { isChoking: false, pipeline: { bytes: pendingBytes } },
     extensions: { givesTurns: true, tellTakesTurns: (takesTurns: boolean) => told.push(takesTurns) },
   } as unknown as PeerSession;
   const sessions = new Map([[1, publisher]]);
@@ -34,6 +35,7 @@ function receiver(hasOtherPeer: boolean) {
     downMeter: { bytesPerSecond: () => speed },
     planner: { update() {} },
     firstCopy: { leave() {} },
+    headStart,
   };
   const turns = new TurnTaking(owner, true);
   turns.greeted(publisher);
@@ -46,7 +48,7 @@ function receiver(hasOtherPeer: boolean) {
       const request = { peer: 1, has: turns.askable(publisher), bytes: 1, maxRequestBytes: BLOCK_BYTES };
       const blocks = picker.pick(request);
       picker.release(1, blocks);
-      turns.rejected(publisher, blocks[0].piece);
+      turns.rejected(publisher, blocks[0]);
     },
     pass(ms: number, bytesPerSecond = 0) {
       speed = bytesPerSecond;
@@ -63,6 +65,22 @@ describe('A receiver of an update', () => {
     assert.deepEqual([askable(), picker.activeCount], [[1, 2], 0]);
     pass(1_000);
     assert.deepEqual(askable(), [0, 1, 2]);
+  });
+
+  it('takes turns during its head start only for a large change, and then looks for other receivers', (t) => {
+    for (const isLarge of [false, true]) {
+      const headStart = new HeadStart({
+        isWaiting: () => false,
+        isAnswered: () => true,
+        receivedBytes: () => 0,
+        retry() {},
+        ended() {},
+      });
+      t.after(() => headStart.end());
+      const { told, beRejected } = receiver(false, headStart, isLarge ? 1_000_000 : 0);
+      beRejected();
+      assert.deepEqual([told.at(-1), headStart.isRunning], [isLarge, !isLarge]);
+    }
   });
 
   it('spares the publisher the pieces that others have, unless they are too slow', () => {

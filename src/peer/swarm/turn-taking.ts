@@ -5,6 +5,7 @@ import type { BlockSource } from './block-source.ts';
 import type { DownloadStatus } from './download-status.ts';
 import type { SpeedMeter } from './exchange/speed-meter.ts';
 import { Turns } from './exchange/turns.ts';
+import type { HeadStart } from './head-start.ts';
 import type { PeerSession } from './peer-session.ts';
 import type { PeerNumber } from './picking/active-piece.ts';
 
@@ -14,6 +15,8 @@ export const SPARING_MS = 10_000;
 const SLOW_SECONDS = 60;
 /** If the publisher only rejects us for this long, we no longer take turns. A hostile peer could keep its turns for ever. */
 export const PATIENCE_MS = 30_000;
+/** A receiver that asks for no more than this during its head start need not take turns. */
+const FEW_BYTES = 64 * 1024;
 
 /** What `TurnTaking` needs from the connections of its download. */
 export interface TurnsOwner {
@@ -24,6 +27,7 @@ export interface TurnsOwner {
   readonly downMeter: Pick<SpeedMeter, 'bytesPerSecond'>;
   readonly planner: { update(source: BlockSource): void };
   readonly firstCopy: { leave(session: PeerSession): void };
+  readonly headStart?: HeadStart | undefined;
 }
 
 /** How we stand with a publisher at which we take turns. */
@@ -130,12 +134,17 @@ export class TurnTaking {
     wait.suppliedMs = wait.unrefusedMs;
   }
 
-  rejected(session: PeerSession, piece: number): void {
+  rejected(session: PeerSession, { piece, length: bytes }: Block): void {
     const wait = this.#waits.get(session.number);
     if (!wait || session.requests.isChoking) return;
     wait.refused.add(piece);
+    const { headStart, sources } = this.#owner;
+    // Only the publisher's few neighbours ask it during a head start, and a copy for each costs less than finding each other.
+    const isSmall = headStart?.isRunning && bytes + session.requests.pipeline.bytes <= FEW_BYTES;
+    if (!isSmall) headStart?.end();
     // Nobody else could pass it on to us.
-    if (this.#owner.sources.size === this.#waits.size) this.#insist(wait);
+    const isAlone = sources.size === this.#waits.size && !headStart?.isMeeting;
+    if (isSmall || isAlone) this.#insist(wait);
     // The piece would only take memory, and keep pieces waiting that copy from it.
     const { picker } = this.#owner.download;
     const active = picker.active(piece);

@@ -91,7 +91,7 @@ function setting({
     const visitor = { ...session, uploads: { queue: new UploadQueue() }, upMeter: new SpeedMeter(0), out };
     for (const each of blocks) visitor.uploads.queue.add(each);
     uploader.pump(visitor as unknown as PeerSession);
-    return { accepted: () => accepted, leave: () => uploader.forget(visitor as unknown as PeerSession) };
+    return { accepted: () => accepted, leave: () => uploader.waiting.forget(visitor as unknown as PeerSession) };
   };
   return { said, answer, visit, uploader, total: () => total };
 }
@@ -170,7 +170,7 @@ describe('A requested block', () => {
     const [gone, present] = [visit(true, short), visit(true, short)];
     gone.leave();
     limiter.setRate(Number.POSITIVE_INFINITY, 0);
-    uploader.rateChanged();
+    uploader.waiting.retryAll();
     assert.deepEqual([gone.accepted(), present.accepted()], [0, 2]);
   });
 

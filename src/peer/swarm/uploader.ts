@@ -4,6 +4,7 @@ import { type FileRange, WANTED_UNSENT_BYTES } from '../base/transport/peer-tran
 import { SharedBuffers } from '../store/threads/shared-buffers.ts';
 import type { RateLimiter } from './exchange/rate-limiter.ts';
 import type { PeerSession } from './peer-session.ts';
+import { RateQueue } from './rate-queue.ts';
 import { LARGE_REQUEST_BYTES } from './session-extensions.ts';
 
 /** The most to read from disk in one step for one peer. */
@@ -61,17 +62,17 @@ interface BufferInUse {
  * block at a time.
  */
 export class Uploader {
+  /** Sessions that wait for the upload rate. */
+  readonly waiting: RateQueue<PeerSession>;
   readonly #options: UploaderOptions;
   readonly #buffers = new SharedBuffers(UPLOAD_READ_BYTES, UPLOAD_MEMORY_BYTES / UPLOAD_READ_BYTES);
   readonly #reading = new Set<PeerSession>();
   /** Sessions that have a buffer of their own. */
   readonly #extra = new LazySet<PeerSession>();
-  /** Sessions that wait for the rate limit, in the order in which they began to wait. */
-  readonly #waiting = new LazySet<PeerSession>();
-  #timer: NodeJS.Timeout | undefined;
 
   constructor(options: UploaderOptions) {
     this.#options = options;
+    this.waiting = new RateQueue(options.limiter, options.now, (session) => this.pump(session));
   }
 
   /** Call this if the session has queued requests or its link has room again. */
@@ -79,14 +80,8 @@ export class Uploader {
     if (this.#reading.has(session) || session.isClosed || session.uploads.queue.size === 0) return;
     const { limiter, now } = this.#options;
     const most = mostUnsentBytes(session.upMeter.bytesPerSecond(now()));
-    if (session.link.unsentBytes >= most) return;
-    const waitMs = limiter.waitMs(now());
-    if (waitMs > 0) {
-      this.#waiting.add(session);
-      this.#planPump(waitMs);
-      return;
-    }
-    this.#waiting.delete(session);
+    if (session.link.unsentBytes >= most || this.waiting.holds(session)) return;
+    this.waiting.forget(session);
     const shared = this.#buffers.take();
     if (!shared && this.#extra.has(session)) return;
     // At a low rate, a long run would keep all other peers waiting until it is paid for.
@@ -104,27 +99,9 @@ export class Uploader {
     else setImmediate(() => this.#goOn(session, inUse));
   }
 
-  /** Forgets a closed session. */
-  forget(session: PeerSession): void {
-    this.#waiting.delete(session);
-  }
-
-  /** Applies a changed rate to all waiting sessions. */
-  rateChanged(): void {
-    clearTimeout(this.#timer);
-    this.#timer = undefined;
-    this.#pumpAll();
-  }
-
-  /** Cancels the timer and all waiting sessions. */
   /** Frees the memory that no upload uses. */
   shrink(): void {
     this.#buffers.shrink();
-  }
-
-  close(): void {
-    clearTimeout(this.#timer);
-    this.#waiting.clear();
   }
 
   /** @returns the blocks that are not cached, and the offset of the free rest of the buffer, which has room for them */
@@ -227,18 +204,6 @@ export class Uploader {
     if (inUse.users > 0) return;
     if (!inUse.extraFor) this.#buffers.giveBack(inUse.bytes);
     else this.#extra.delete(inUse.extraFor);
-  }
-
-  #planPump(waitMs: number): void {
-    if (this.#timer || waitMs === Number.POSITIVE_INFINITY) return;
-    this.#timer = setTimeout(() => {
-      this.#timer = undefined;
-      this.#pumpAll();
-    }, waitMs);
-  }
-
-  #pumpAll(): void {
-    for (const session of [...this.#waiting]) this.pump(session);
   }
 }
 

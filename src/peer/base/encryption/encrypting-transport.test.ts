@@ -6,8 +6,8 @@ import { describe, it, type TestContext } from 'node:test';
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { DownloadManager } from '../../content/download-manager.ts';
+import { opened } from '../../content/testing/test-managers.ts';
 import { testContent } from '../../store/testing/test-content.ts';
-import { Candidates } from '../../swarm/candidates.ts';
 import type { Download } from '../../swarm/download.ts';
 import { openPeerTransport } from '../transport/open-peer-transport.ts';
 import { peerTransportConformance } from '../transport/peer-transport.conformance.ts';
@@ -95,9 +95,8 @@ describe('Two peers', { concurrency: true }, () => {
         const transport = counting(network.transport('leecher'));
         const { made, folder } = await manager(t, transport, gets);
         const peers = [source.address!];
-        const magnet = { infoHash: content.info.infoHash, trackers: [], peers };
-        const metainfo = await made.fetchMetainfo(magnet, new Candidates());
-        const download = await made.add({ metainfo, folder, peers });
+        const entered = await made.enter({ infoHash: content.info.infoHash, folder, peers }, {});
+        const download = await opened(entered);
         // If the disk is too slow to save the last pieces in time, the peers connect again.
         await new Promise<void>((resolve) => {
           download.on(({ type }) => {

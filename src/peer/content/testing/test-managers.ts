@@ -8,6 +8,7 @@ import type { TestContent } from '../../store/testing/test-content.ts';
 import type { Download } from '../../swarm/download.ts';
 import type { DownloadState } from '../../swarm/download-status.ts';
 import { DownloadManager, type DownloadManagerOptions } from '../download-manager.ts';
+import type { PeerContent } from '../peer-content.ts';
 
 // Download managers with real files, for tests.
 
@@ -20,6 +21,12 @@ export async function reached(download: Download, state: DownloadState): Promise
       `it is ${download.state} ${download.reason ?? ''} with ${download.connections.sessions.size} peers`,
     );
   });
+}
+
+/** Resolves as soon as a content has its metadata and its files are open. */
+export async function opened(content: PeerContent): Promise<Download> {
+  if (!content.download) await new Promise<void>((resolve) => content.on(() => content.download && resolve()));
+  return content.download!;
 }
 
 /** For a seeder whose leecher must not be complete before the test has acted. Then the test calls `setRates`. */

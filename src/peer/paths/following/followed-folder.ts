@@ -294,7 +294,7 @@ export class FollowedFolder implements Following<SavedFollow> {
     const { sha1, folder, savedAs, peers, files, isAtomic } = this.#saved;
     const first = peer.content(sha1);
     const [name, trackers] = [first?.name ?? savedAs, first?.tiers.flat() ?? []];
-    const wanted = { infoHash: parseInfoHash(version.sha1), name, trackers, peers: [] };
+    const wanted = { infoHash: parseInfoHash(version.sha1), name, trackers, peers: [], neighbours: this.#hints };
     const choices = { keepsEdits: true, ...(files && { wants: this.#parts.fileFilter(files) }) };
     const options = { folder, peers, version, choices, isAtomic };
     let content: PeerContent;
@@ -311,7 +311,6 @@ export class FollowedFolder implements Following<SavedFollow> {
       content = await (isAtomic ? peer.updates.startIn(folder, named, options) : get(named, options));
       this.#saved = { ...this.#saved, sha1: content.sha1 };
     }
-    content.addPeers(this.#hints);
     // An earlier run may have begun this update, and paused it.
     if (content.isPausedByHand) await peer.resume(content.sha1);
     this.#goal = version;

@@ -9,7 +9,7 @@ import {
 } from '../../../bittorrent/blob-messages.ts';
 import { ExtensionProtocolError } from '../../../bittorrent/extension-protocol.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
-import type { BlobShelf, HeldBlob } from './blob-shelf.ts';
+import type { BlobServer, HeldBlob } from './blob-server.ts';
 
 /** Questions of one peer that wait for their answers. One transfer has a quarter of this in flight. */
 export const MAX_QUEUED_QUESTIONS = 64;
@@ -19,7 +19,7 @@ const REJECT: BlobAnswer = { type: 'reject', peers: [] };
 
 /** What a content shows to the peers, and hears of them. */
 export interface BlobHolder {
-  readonly shelf: BlobShelf;
+  readonly server: BlobServer;
   readonly status: BlobStatus;
   /** Returns undefined unless the blob is one of this content, and is passed on. */
   blob(hash: string): HeldBlob | undefined;
@@ -118,7 +118,7 @@ export class BlobChannel {
   async #answer(question: BlobQuestion): Promise<BlobAnswer> {
     const blob = this.#holder.blob(question.hash);
     if (!blob || this.#isClosed || !this.#link.hasRoom() || ++this.#answers > MAX_ANSWERS) return REJECT;
-    return await this.#holder.shelf.answer(blob, question, this.remote.host, () => !this.#isClosed);
+    return await this.#holder.server.answer(blob, question, this.remote.host, () => !this.#isClosed);
   }
 
   #send(message: BlobMessage): void {

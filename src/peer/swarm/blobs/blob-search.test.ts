@@ -6,9 +6,9 @@ import { type BlobStatus, encodeBlobMessage } from '../../../bittorrent/blob-mes
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { BlobChannel, MAX_QUEUED_QUESTIONS } from './blob-channel.ts';
 import { BlobSearch, OVERDUE_MS, REFERRED_WAITING_MS } from './blob-search.ts';
-import { type HeldBlob, SHELF_BYTES } from './blob-shelf.ts';
+import { CACHE_BYTES, type HeldBlob } from './blob-server.ts';
 import { CROWD_MS, Referrals } from './referrals.ts';
-import { held, newShelf } from './testing/test-transfer.ts';
+import { held, newServer } from './testing/test-transfer.ts';
 
 const NOTHING: BlobStatus = {
   hasInfo: true,
@@ -45,8 +45,8 @@ function scene(t: TestContext) {
   t.after(() => search.close());
   /** @param blob undefined for a peer that never answers */
   const enter = (host: string, status: Partial<BlobStatus>, blob?: HeldBlob) => {
-    const shelf = newShelf();
-    const holder = { shelf, status: { ...NOTHING, ...status }, blob: () => blob, peerChanged: () => {} };
+    const server = newServer();
+    const holder = { server, status: { ...NOTHING, ...status }, blob: () => blob, peerChanged: () => {} };
     const far = new BlobChannel(holder, {
       remote: { host: '10.0.0.99', port: 1 },
       hasRoom: () => true,
@@ -59,13 +59,13 @@ function scene(t: TestContext) {
     const near: BlobChannel = new BlobChannel(holder, { remote: { host, port: 1 }, hasRoom: () => true, send });
     channels.push(near);
     far.tellStatus();
-    return { shelf, near };
+    return { server, near };
   };
   /** Lets another peer be the first that asks a publisher. */
   const enterBusyPublisher = async () => {
     const blob = { ...BLOB, refers: true };
-    const { shelf } = enter('10.0.0.1', { manifest: BLOB.hash, isOrigin: true }, blob);
-    await shelf.answer(blob, { type: 'open', hash: BLOB.hash, wantsTree: true, port: 7 }, '10.0.0.2', () => true);
+    const { server } = enter('10.0.0.1', { manifest: BLOB.hash, isOrigin: true }, blob);
+    await server.answer(blob, { type: 'open', hash: BLOB.hash, wantsTree: true, port: 7 }, '10.0.0.2', () => true);
   };
   return { search, state, enter, enterBusyPublisher };
 }
@@ -126,19 +126,19 @@ describe('A sender of blobs', () => {
   });
 
   it('loads a blob once for many peers, and keeps a bounded number of bytes', async () => {
-    const shelf = newShelf();
+    const server = newServer();
     let loads = 0;
     const load = async () => {
       loads++;
-      return new Uint8Array(SHELF_BYTES / 4);
+      return new Uint8Array(CACHE_BYTES / 4);
     };
-    const ask = (hash: string) => shelf.answer({ ...BLOB, hash, load }, open(hash), '10.0.0.1', () => true);
+    const ask = (hash: string) => server.answer({ ...BLOB, hash, load }, open(hash), '10.0.0.1', () => true);
     await Promise.all(Array.from({ length: 50 }, () => ask('first')));
     assert.equal(loads, 1);
     await Promise.all(Array.from({ length: 10 }, (_, i) => ask(`other ${i}`)));
-    assert.equal(shelf.bytes, SHELF_BYTES);
-    shelf.close();
-    assert.equal(shelf.bytes, 0);
+    assert.equal(server.bytes, CACHE_BYTES);
+    server.close();
+    assert.equal(server.bytes, 0);
   });
 
   it('serves the first of a crowd, refers each later one to earlier ones, and then starts anew', () => {

@@ -4,7 +4,7 @@ import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import { MAX_MANIFEST_BYTES } from '../../base/manifest/manifest.ts';
 import type { BlobChannel, BlobHolder } from './blob-channel.ts';
 import { BlobSearch } from './blob-search.ts';
-import type { BlobShelf, HeldBlob } from './blob-shelf.ts';
+import type { BlobServer, HeldBlob } from './blob-server.ts';
 import { TOP_BYTES } from './block-tree.ts';
 import { type Evidence, ManifestWait } from './manifest-wait.ts';
 
@@ -12,7 +12,7 @@ const LOOK_AGAIN_MS = 50;
 
 /** What the peer gives to the exchange of one content. */
 export interface ManifestSetting {
-  readonly shelf: BlobShelf;
+  readonly server: BlobServer;
   /** What is known at the start. */
   readonly evidence: Evidence;
   /** Returns the manifest of an earlier version. */
@@ -80,8 +80,8 @@ export class ManifestExchange implements BlobHolder {
     return this.#isLacking && (this.#evidence === 'named' || this.#evidence === 'signed');
   }
 
-  get shelf(): BlobShelf {
-    return this.#setting.shelf;
+  get server(): BlobServer {
+    return this.#setting.server;
   }
 
   get status(): BlobStatus {

@@ -1,9 +1,9 @@
 /** Peers that are told of new pieces in one second, unless more pieces than that arrive. */
-export const TELLINGS_PER_SECOND = 60;
+export const WRITES_PER_SECOND = 60;
 /** After a quiet time, this many are told immediately. That is enough for all sessions of a download. */
-export const MOST_TELLINGS_AT_ONCE = 80;
+export const MOST_WRITES_AT_ONCE = 80;
 /** Each new piece is told to at least this many peers immediately, so that it spreads. */
-export const LEAST_TELLINGS_PER_PIECE = 3;
+export const LEAST_WRITES_PER_PIECE = 3;
 
 /**
  * Decides when each peer is told of our new pieces. A HAVE in a packet of its own costs both sides as much processor time as a packet
@@ -14,7 +14,7 @@ export class HaveQueue<Peer> {
   readonly #tell: (peer: Peer, piece: number) => void;
   /** The peer that has waited longest comes first. */
   readonly #untold = new Map<Peer, number[]>();
-  #credit = MOST_TELLINGS_AT_ONCE;
+  #credit = MOST_WRITES_AT_ONCE;
   #creditMs = 0;
 
   constructor(tell: (peer: Peer, piece: number) => void) {
@@ -28,10 +28,10 @@ export class HaveQueue<Peer> {
       if (pieces) pieces.push(piece);
       else this.#untold.set(peer, [piece]);
     }
-    const earned = ((nowMs - this.#creditMs) * TELLINGS_PER_SECOND) / 1000;
-    this.#credit = Math.min(MOST_TELLINGS_AT_ONCE, this.#credit + earned);
+    const earned = ((nowMs - this.#creditMs) * WRITES_PER_SECOND) / 1000;
+    this.#credit = Math.min(MOST_WRITES_AT_ONCE, this.#credit + earned);
     this.#creditMs = nowMs;
-    const told = this.#tellFirst(Math.max(LEAST_TELLINGS_PER_PIECE, Math.floor(this.#credit)));
+    const told = this.#tellFirst(Math.max(LEAST_WRITES_PER_PIECE, Math.floor(this.#credit)));
     this.#credit = Math.max(0, this.#credit - told);
   }
 

@@ -8,8 +8,8 @@ import {
   type PeerExchange,
   parsePeerExchange,
 } from '../../../bittorrent/peer-exchange.ts';
-import { MAX_HEARD_PEERS, PexListener } from './pex-listener.ts';
-import { MAX_TOLD_PEERS, PexTeller } from './pex-teller.ts';
+import { MAX_HEARD_PEERS, PexReceiver } from './pex-receiver.ts';
+import { MAX_TOLD_PEERS, PexSender } from './pex-sender.ts';
 
 const MINUTE = 60_000;
 const RECEIVER = { host: '198.51.100.1', port: 1 };
@@ -26,54 +26,49 @@ const peers = (from: number, to: number) => Array.from({ length: to - from }, (_
 const ports = (list: readonly { port: number }[] | undefined) => list?.map(({ port }) => port);
 
 test('lists all peers in the first message and only changes in later ones', () => {
-  const teller = new PexTeller(false);
+  const sender = new PexSender();
   const seed = { ...peer(1), seed: true };
-  assert.deepEqual(teller.next(0, [seed, peer(2)], RECEIVER), { added: [seed, peer(2)], dropped: [] });
-  const { added, dropped } = teller.next(MINUTE, [peer(2), peer(3)], RECEIVER)!;
+  assert.deepEqual(sender.next(0, [seed, peer(2)], RECEIVER), { added: [seed, peer(2)], dropped: [] });
+  const { added, dropped } = sender.next(MINUTE, [peer(2), peer(3)], RECEIVER)!;
   assert.deepEqual([ports(added), ports(dropped)], [[3], [1]]);
 });
 
 test('sends a message at most once a minute and only if peers changed, but immediately after a quiet minute', () => {
-  const teller = new PexTeller(false);
-  assert.equal(teller.next(0, [], RECEIVER), undefined);
-  assert.ok(teller.next(5, [peer(1)], RECEIVER));
-  assert.equal(teller.next(MINUTE + 4, [peer(2)], RECEIVER), undefined);
-  assert.ok(teller.next(MINUTE + 5, [peer(2)], RECEIVER));
-  assert.equal(teller.next(3 * MINUTE, [peer(2)], RECEIVER), undefined);
-  assert.ok(teller.next(3 * MINUTE + 1, [], RECEIVER));
+  const sender = new PexSender();
+  assert.equal(sender.next(0, [], RECEIVER), undefined);
+  assert.ok(sender.next(5, [peer(1)], RECEIVER));
+  assert.equal(sender.next(MINUTE + 4, [peer(2)], RECEIVER), undefined);
+  assert.ok(sender.next(MINUTE + 5, [peer(2)], RECEIVER));
+  assert.equal(sender.next(3 * MINUTE, [peer(2)], RECEIVER), undefined);
+  assert.ok(sender.next(3 * MINUTE + 1, [], RECEIVER));
 });
 
 test('mentions neither the receiver nor a peer that connected and left between two messages', () => {
-  const teller = new PexTeller(false);
-  teller.next(0, [peer(1)], RECEIVER);
-  assert.equal(teller.next(1, [peer(1), peer(2)], RECEIVER), undefined);
-  assert.equal(teller.next(MINUTE, [peer(1), peer(RECEIVER.port, RECEIVER.host)], RECEIVER), undefined);
+  const sender = new PexSender();
+  sender.next(0, [peer(1)], RECEIVER);
+  assert.equal(sender.next(1, [peer(1), peer(2)], RECEIVER), undefined);
+  assert.equal(sender.next(MINUTE, [peer(1), peer(RECEIVER.port, RECEIVER.host)], RECEIVER), undefined);
 });
 
 test('lists at most fifty peers of each kind and leaves the others for later messages', () => {
-  const teller = new PexTeller(false);
-  assert.deepEqual(ports(teller.next(0, peers(1, 121), RECEIVER)?.added), ports(peers(1, 51)));
-  assert.deepEqual(ports(teller.next(MINUTE, peers(1, 121), RECEIVER)?.added), ports(peers(51, 101)));
-  const third = teller.next(2 * MINUTE, peers(61, 121), RECEIVER);
+  const sender = new PexSender();
+  assert.deepEqual(ports(sender.next(0, peers(1, 121), RECEIVER)?.added), ports(peers(1, 51)));
+  assert.deepEqual(ports(sender.next(MINUTE, peers(1, 121), RECEIVER)?.added), ports(peers(51, 101)));
+  const third = sender.next(2 * MINUTE, peers(61, 121), RECEIVER);
   assert.deepEqual([third?.added.length, third?.dropped.length], [20, 50]);
-  assert.deepEqual(ports(teller.next(3 * MINUTE, peers(61, 121), RECEIVER)?.dropped), ports(peers(51, 61)));
-});
-
-test('exchanges no peers for a private content', () => {
-  assert.equal(new PexTeller(true).next(0, peers(1, 9), RECEIVER), undefined);
-  assert.deepEqual(new PexListener(true).hear(0, { added: peers(1, 9), dropped: [] }, SENDER), []);
+  assert.deepEqual(ports(sender.next(3 * MINUTE, peers(61, 121), RECEIVER)?.dropped), ports(peers(51, 61)));
 });
 
 test('lets the receiver work out who is connected, whatever sequence of changes came before', () => {
   const connections = fc.array(fc.uniqueArray(fc.integer({ min: 1, max: 150 }), { maxLength: 120 }), { maxLength: 12 });
   fc.assert(
     fc.property(connections, (history) => {
-      const teller = new PexTeller(false);
+      const sender = new PexSender();
       const known = new Set<number>();
       let nowMs = 0;
       const say = (connected: number[]): PeerExchange | undefined => {
         nowMs += MINUTE;
-        const message = teller.next(
+        const message = sender.next(
           nowMs,
           connected.map((port) => peer(port)),
           RECEIVER,
@@ -97,25 +92,25 @@ test('lets the receiver work out who is connected, whatever sequence of changes 
 });
 
 test('announces no further peers at the limit until some of them have left', () => {
-  const teller = new PexTeller(false);
+  const sender = new PexSender();
   let minute = 0;
   const all = peers(1, MAX_TOLD_PEERS + 200);
   let told = 0;
-  for (let i = 0; i < 40; i++) told += teller.next(minute++ * MINUTE, all, RECEIVER)?.added.length ?? 0;
+  for (let i = 0; i < 40; i++) told += sender.next(minute++ * MINUTE, all, RECEIVER)?.added.length ?? 0;
   assert.equal(told, MAX_TOLD_PEERS);
-  teller.next(minute++ * MINUTE, all.slice(10), RECEIVER);
-  assert.equal(teller.next(minute++ * MINUTE, all.slice(10), RECEIVER)?.added.length, 10);
+  sender.next(minute++ * MINUTE, all.slice(10), RECEIVER);
+  assert.equal(sender.next(minute++ * MINUTE, all.slice(10), RECEIVER)?.added.length, 10);
 });
 
 test('returns an address only once, unless the peer withdrew it in between', () => {
-  const listener = new PexListener(false);
+  const listener = new PexReceiver();
   assert.deepEqual(ports(listener.hear(0, { added: peers(1, 4), dropped: [] }, SENDER)), [1, 2, 3]);
   assert.deepEqual(ports(listener.hear(1, { added: peers(2, 6), dropped: [peer(1)] }, SENDER)), [4, 5]);
   assert.deepEqual(ports(listener.hear(MINUTE, { added: peers(1, 4), dropped: [] }, SENDER)), [1]);
 });
 
 test('ignores messages in quick succession but accepts one a minute', () => {
-  const listener = new PexListener(false);
+  const listener = new PexReceiver();
   const heard: number[] = [];
   for (let i = 0; i < 100; i++)
     heard.push(...(ports(listener.hear(i, { added: [peer(i + 1)], dropped: [] }, SENDER)) ?? []));
@@ -128,7 +123,7 @@ test('ignores messages in quick succession but accepts one a minute', () => {
 });
 
 test('accepts a bounded number of addresses from one peer', () => {
-  const listener = new PexListener(false);
+  const listener = new PexReceiver();
   let heard = 0;
   for (let i = 0; i < 50; i++) {
     heard += listener.hear(i * MINUTE, { added: peers(1 + 50 * i, 51 + 50 * i), dropped: [] }, SENDER).length;
@@ -141,7 +136,7 @@ test('ignores addresses of this machine and private networks from a peer on the 
     peer(1, host),
   );
   const hosts = (sender: string) =>
-    new PexListener(false).hear(0, { added, dropped: [] }, { host: sender, port: 9 }).map(({ host }) => host);
+    new PexReceiver().hear(0, { added, dropped: [] }, { host: sender, port: 9 }).map(({ host }) => host);
   assert.deepEqual(hosts('198.51.100.2'), ['203.0.113.9']);
   assert.deepEqual(hosts('192.168.1.7'), ['10.0.0.1', 'fd00::1', '203.0.113.9']);
   assert.deepEqual(hosts('127.0.0.1'), ['127.0.0.1', '::1', '10.0.0.1', 'fd00::1', '203.0.113.9']);

@@ -9,7 +9,7 @@ import {
 } from '../../base/versions/version.ts';
 
 /** Peers that are remembered as a way into the swarm of the version's key. */
-const MAX_TELLERS = 4;
+const MAX_SOURCES = 4;
 /**
  * How often one address, and all together, may raise the number of a key that nobody vouches for. Each version makes the download wait for
  * its manifest anew, and a stranger can sign any number of them.
@@ -112,14 +112,14 @@ export class ContentVersion {
   }
 
   /** Takes what a peer of the unfinished download says. Anything but a genuine version of this content changes nothing. */
-  hear(bytes: Uint8Array, isPrivate: boolean, teller: PeerEndpoint | undefined): void {
+  hear(bytes: Uint8Array, isPrivate: boolean, sender: PeerEndpoint | undefined): void {
     const isKnown = this.current && Buffer.compare(bytes, encodeVersion(this.current)) === 0;
     const version = isKnown ? this.current : parseVersion(bytes);
-    if (version?.isPrivate !== isPrivate || !this.#admits(version, teller?.host)) return;
+    if (version?.isPrivate !== isPrivate || !this.#admits(version, sender?.host)) return;
     this.#claim(version);
-    const isNewTeller = teller && !this.tellers.some(({ host, port }) => host === teller.host && port === teller.port);
-    if (isNewTeller && version.key === this.current?.key && this.tellers.length < MAX_TELLERS) {
-      this.tellers = [...this.tellers, teller];
+    const isNewSender = sender && !this.tellers.some(({ host, port }) => host === sender.host && port === sender.port);
+    if (isNewSender && version.key === this.current?.key && this.tellers.length < MAX_SOURCES) {
+      this.tellers = [...this.tellers, sender];
     }
   }
 

@@ -21,8 +21,8 @@ export interface SessionVersion {
   readonly encoded: Uint8Array | undefined;
   /** The key that the user has named, as long as no version with it is known. See `PublisherCheck`. */
   readonly awaitedKey: string | undefined;
-  /** @param teller where the peer accepts connections, if known */
-  hear(bytes: Uint8Array, teller: PeerEndpoint | undefined): void;
+  /** @param sender where the peer accepts connections, if known */
+  hear(bytes: Uint8Array, sender: PeerEndpoint | undefined): void;
 }
 
 /** Connects a content's `ContentVersion` with its peers and its storage. */
@@ -50,11 +50,11 @@ export class VersionKeeper implements SessionVersion {
     return this.known.current && encodeVersion(this.known.current);
   }
 
-  hear(bytes: Uint8Array, teller: PeerEndpoint | undefined): void {
+  hear(bytes: Uint8Array, sender: PeerEndpoint | undefined): void {
     const { download, isPrivate } = this.#owner;
     // The key of a complete download is pinned.
     if (download?.isShared || download?.state === 'seeding') return;
-    this.#change(() => this.known.hear(bytes, isPrivate, teller));
+    this.#change(() => this.known.hear(bytes, isPrivate, sender));
   }
 
   /** Returns whether a version with this key is known, even a disputed one. */

@@ -4,7 +4,7 @@ import { type ArrivalOwner, BlockArrival, SLOW_BLOCK_MS } from '../../swarm/bloc
 import { BlockRequests } from '../../swarm/block-requests.ts';
 import type { BlockSource } from '../../swarm/block-source.ts';
 import type { DownloadStatus } from '../../swarm/download-status.ts';
-import type { ReceiveBrake } from '../../swarm/receive-brake.ts';
+import type { ReceiveBrake } from '../../swarm/rate-queue.ts';
 import { SpeedMeter } from '../exchange/speed-meter.ts';
 import type { PeerNumber } from '../picking/active-piece.ts';
 import type { PieceRun } from '../picking/piece-run.ts';

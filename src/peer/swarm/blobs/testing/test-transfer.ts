@@ -1,12 +1,12 @@
 import { hash } from 'node:crypto';
 import { type BlobAnswer, type BlobQuestion, encodeBlobMessage } from '../../../../bittorrent/blob-messages.ts';
 import { RateLimiter } from '../../exchange/rate-limiter.ts';
-import { BlobShelf, type HeldBlob } from '../blob-shelf.ts';
+import { BlobServer, type HeldBlob } from '../blob-server.ts';
 import { knownBlocks } from '../block-tree.ts';
 import { fetchBlob } from '../fetch-blob.ts';
 
-export function newShelf(bytesPerSecond = Number.POSITIVE_INFINITY): BlobShelf {
-  return new BlobShelf(new RateLimiter(bytesPerSecond, performance.now()));
+export function newServer(bytesPerSecond = Number.POSITIVE_INFINITY): BlobServer {
+  return new BlobServer(new RateLimiter(bytesPerSecond, performance.now()));
 }
 
 export function held(bytes: Uint8Array): HeldBlob {
@@ -14,7 +14,7 @@ export function held(bytes: Uint8Array): HeldBlob {
 }
 
 /**
- * Fetches a blob from a shelf of its own. Returns it with the bytes of all messages in both directions.
+ * Fetches a blob from a server of its own. Returns it with the bytes of all messages in both directions.
  * @param change may replace each answer
  */
 export async function transfer(
@@ -22,11 +22,11 @@ export async function transfer(
   base: Uint8Array | undefined,
   change: (answer: BlobAnswer, question: BlobQuestion) => BlobAnswer = (answer) => answer,
 ): Promise<{ readonly bytes: Buffer; readonly cost: number }> {
-  const shelf = newShelf();
+  const server = newServer();
   const offered = held(blob);
   let cost = 0;
   const ask = async (question: BlobQuestion) => {
-    const answer = change(await shelf.answer(offered, question, '192.0.2.1', () => true), question);
+    const answer = change(await server.answer(offered, question, '192.0.2.1', () => true), question);
     for (const message of [question, answer]) cost += encodeBlobMessage({ ...message, id: 1 }).length;
     return answer;
   };

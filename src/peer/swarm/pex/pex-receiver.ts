@@ -15,24 +15,18 @@ const FREE_MESSAGES = 2;
  *
  * Does no I/O; the caller passes the time.
  */
-export class PexListener {
-  readonly #isPrivate: boolean;
+export class PexReceiver {
   readonly #heard = new Set<string>();
   /** Messages that the peer may send now. */
   #allowed = FREE_MESSAGES;
   #lastMs: number | undefined;
-
-  /** @param isPrivate true ignores all messages (BEP 27) */
-  constructor(isPrivate: boolean) {
-    this.#isPrivate = isPrivate;
-  }
 
   /**
    * @param sender the peer's address on this connection
    * @returns new peers to try; none if the message arrived too soon
    */
   hear(nowMs: number, { added, dropped }: PeerExchange, sender: PeerAddress): ExchangedPeer[] {
-    if (this.#isPrivate || !this.#mayTell(nowMs)) return [];
+    if (!this.#mayTell(nowMs)) return [];
     for (const peer of dropped) this.#heard.delete(formatEndpoint(peer));
     return added.filter((peer) => {
       const key = formatEndpoint(peer);

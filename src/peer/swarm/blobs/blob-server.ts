@@ -11,8 +11,8 @@ import { type BlockTree, buildTree, TOP_BYTES } from './block-tree.ts';
 import { Referrals } from './referrals.ts';
 
 /** Blobs that are kept for further questions. The one that was used last stays even if it is larger. */
-export const SHELF_BYTES = 64 * 1024 * 1024;
-const SHELF_BLOBS = 256;
+export const CACHE_BYTES = 64 * 1024 * 1024;
+const CACHE_BLOBS = 256;
 /** An unused blob is dropped after this time, so that idle contents keep no manifest in memory. */
 const KEEP_MS = 15_000;
 /** Without an earlier version, a shorter blob is little beside the data, and nobody should wait for it. */
@@ -34,7 +34,7 @@ export interface HeldBlob {
   load(): Promise<Uint8Array | undefined>;
 }
 
-interface Shelved {
+interface CachedBlob {
   readonly bytes: Uint8Array;
   readonly referrals: Referrals;
   readonly timer: NodeJS.Timeout;
@@ -42,10 +42,10 @@ interface Shelved {
 }
 
 /** Answers the questions about blobs for all contents of a peer, one in each turn of the event loop. */
-export class BlobShelf {
+export class BlobServer {
   readonly #limiter: RateLimiter;
   /** By hash, least recently used first. */
-  readonly #blobs = new Map<string, Shelved>();
+  readonly #blobs = new Map<string, CachedBlob>();
   /** Only one blob is loaded or cut at a time, which bounds the memory whatever peers ask. */
   #preparing: Promise<unknown> = Promise.resolve();
   #turn: Promise<void> = Promise.resolve();
@@ -71,11 +71,11 @@ export class BlobShelf {
     this.#turn = this.#turn.then(() => nextTurn());
     await this.#turn;
     const needsTree = question.type === 'open' ? question.wantsTree : question.level > 0;
-    const shelved = this.#take(blob.hash, needsTree) ?? (await this.#prepare(blob, needsTree, isWanted));
-    if (!shelved) return REJECT;
-    const peers = blob.refers ? referral(shelved, question, host) : [];
+    const cached = this.#take(blob.hash, needsTree) ?? (await this.#prepare(blob, needsTree, isWanted));
+    if (!cached) return REJECT;
+    const peers = blob.refers ? referral(cached, question, host) : [];
     if (peers.length > 0) return { type: 'reject', peers };
-    const answer = answerFrom(needsTree ? shelved.tree! : [shelved.bytes], question);
+    const answer = answerFrom(needsTree ? cached.tree! : [cached.bytes], question);
     if (blob.isLimited && answer.type === 'data') this.#limiter.take(performance.now(), answer.data.length);
     return answer;
   }
@@ -84,38 +84,38 @@ export class BlobShelf {
     for (const hash of this.#blobs.keys()) this.#drop(hash);
   }
 
-  #take(hash: string, needsTree: boolean): Shelved | undefined {
-    const shelved = this.#blobs.get(hash);
-    if (!shelved || (needsTree && !shelved.tree)) return undefined;
+  #take(hash: string, needsTree: boolean): CachedBlob | undefined {
+    const cached = this.#blobs.get(hash);
+    if (!cached || (needsTree && !cached.tree)) return undefined;
     this.#blobs.delete(hash);
-    this.#blobs.set(hash, shelved);
-    shelved.timer.refresh();
-    return shelved;
+    this.#blobs.set(hash, cached);
+    cached.timer.refresh();
+    return cached;
   }
 
-  #prepare(blob: HeldBlob, needsTree: boolean, isWanted: () => boolean): Promise<Shelved | undefined> {
+  #prepare(blob: HeldBlob, needsTree: boolean, isWanted: () => boolean): Promise<CachedBlob | undefined> {
     const prepared = this.#preparing.then(async () => {
       if (!isWanted()) return undefined;
-      const shelved = this.#take(blob.hash, false) ?? (await this.#load(blob));
-      if (shelved && needsTree) shelved.tree ??= await buildTree(shelved.bytes);
-      return shelved;
+      const cached = this.#take(blob.hash, false) ?? (await this.#load(blob));
+      if (cached && needsTree) cached.tree ??= await buildTree(cached.bytes);
+      return cached;
     });
     // The result must not stay in memory, and the caller gets the error.
     this.#preparing = Promise.allSettled([prepared]).then(() => {});
     return prepared;
   }
 
-  async #load({ hash, load }: HeldBlob): Promise<Shelved | undefined> {
+  async #load({ hash, load }: HeldBlob): Promise<CachedBlob | undefined> {
     const bytes = await load();
     if (!bytes) return undefined;
     for (const oldest of this.#blobs.keys()) {
-      if (this.#blobs.size < SHELF_BLOBS && this.bytes + bytes.length <= SHELF_BYTES) break;
+      if (this.#blobs.size < CACHE_BLOBS && this.bytes + bytes.length <= CACHE_BYTES) break;
       this.#drop(oldest);
     }
     const timer = setTimeout(() => this.#drop(hash), KEEP_MS).unref();
-    const shelved = { bytes, referrals: new Referrals(MAX_REFERRED_PEERS), timer, tree: undefined };
-    this.#blobs.set(hash, shelved);
-    return shelved;
+    const cached = { bytes, referrals: new Referrals(MAX_REFERRED_PEERS), timer, tree: undefined };
+    this.#blobs.set(hash, cached);
+    return cached;
   }
 
   #drop(hash: string): void {
@@ -125,7 +125,7 @@ export class BlobShelf {
 }
 
 /** Returns the peers that the asker should turn to; none if it is served here. */
-function referral({ bytes, referrals }: Shelved, question: BlobQuestion, host: string): PeerEndpoint[] {
+function referral({ bytes, referrals }: CachedBlob, question: BlobQuestion, host: string): PeerEndpoint[] {
   if (question.type !== 'open' || question.port === undefined) return [];
   if (bytes.length <= (question.wantsTree ? TOP_BYTES : REFERRED_WHOLE_BYTES)) return [];
   return referrals.refer(performance.now(), { host, port: question.port });

@@ -17,15 +17,9 @@ export const MAX_TOLD_PEERS = 1_000;
  *
  * Does no I/O; the caller passes the time.
  */
-export class PexTeller {
-  readonly #isPrivate: boolean;
+export class PexSender {
   readonly #told = new Map<string, PeerAddress>();
   #nextMs = Number.NEGATIVE_INFINITY;
-
-  /** @param isPrivate true sends no messages (BEP 27) */
-  constructor(isPrivate: boolean) {
-    this.#isPrivate = isPrivate;
-  }
 
   /**
    * Returns the message that is due, or undefined if it is too early or nothing changed. The caller must send it, as later
@@ -34,7 +28,7 @@ export class PexTeller {
    * @param receiver the peer that gets the message, which never lists the receiver itself
    */
   next(nowMs: number, connected: Iterable<ExchangedPeer>, receiver: PeerAddress): PeerExchange | undefined {
-    if (this.#isPrivate || nowMs < this.#nextMs) return undefined;
+    if (nowMs < this.#nextMs) return undefined;
     const self = formatEndpoint(receiver);
     const gone = new Map(this.#told);
     const added = new Map<string, ExchangedPeer>();

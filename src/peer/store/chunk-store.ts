@@ -24,7 +24,7 @@ import { FinalNames } from './ownership/final-names.ts';
 import { OwnFiles } from './ownership/own-files.ts';
 import type { FolderOwner } from './ownership/owner.ts';
 import type { FileStates } from './ownership/sealed-files.ts';
-import { type StateList, stateIn } from './ownership/state-list.ts';
+import { entryIn, type StateList, stateIn } from './ownership/state-list.ts';
 import { VerifiedFiles } from './ownership/verified-files.ts';
 import { PartNames } from './part-names.ts';
 import type { SourceAttributes } from './source-attributes.ts';
@@ -274,10 +274,17 @@ export class ChunkStore {
     endGroup(this.#parts, this.#writer, unchanged);
   }
 
-  /** Returns those states of the next version's files that it may carry over: this version has verified and synced the files so. */
-  carry(states: StateList): StateList | undefined {
-    const { rows, verified, edits } = this.#parts;
-    return this.have.isFull && rows.saved.isFull && edits.isEmpty ? verified.confirm(states) : undefined;
+  /**
+   * Passes on to the next version, which has no rows yet, the files that this one has verified and synced in the same states.
+   * @returns its `ChunkStoreOptions.carried`
+   */
+  carry(next: string, hashed: StateList): StateList | undefined {
+    const { info, rows, verified, edits } = this.#parts;
+    if (!this.have.isFull || !rows.saved.isFull || !edits.isEmpty) return undefined;
+    const carried = verified.confirm(hashed);
+    const others = info.files.keys().filter((index) => entryIn(carried, index) === '');
+    this.#database.withoutSyncs(() => this.#database.carryStamps(this.#sha1, next, others));
+    return carried;
   }
 
   /** Reads bytes of the content. Pad files read as zeros. @throws {FileError} */

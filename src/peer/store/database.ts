@@ -169,6 +169,14 @@ export interface KnownFiles {
   readonly stamps: ReadonlyMap<number, FileStamp>;
 }
 
+export interface FileLists {
+  /** By file index: `FileStamp.changed`, and the text of its `MadeRecord`. */
+  readonly stamps: readonly (string | undefined)[];
+  readonly made: readonly (string | undefined)[];
+  /** The entry of MADE for the index -1, which stands for the content's folder. */
+  readonly madeFolder: string | undefined;
+}
+
 /** The changes of one transaction to one content. Chunks are given by their offsets. */
 export interface ContentChange {
   readonly removeChunks?: Iterable<number>;
@@ -178,7 +186,7 @@ export interface ContentChange {
   /** Files that this peer created, as in `madeFiles`. An undefined identity removes the entry. */
   readonly made?: Iterable<readonly [place: number, identity: string | undefined]>;
   /** The states in which files were verified, by file index. */
-  readonly files?: Iterable<readonly [index: number, stamp: FileStamp]>;
+  readonly files?: ReadonlyMap<number, FileStamp>;
   /** Indexes of files whose states no longer count. */
   readonly removeFiles?: Iterable<number>;
   /** True on a clean stop; false before the first write after it. */
@@ -346,7 +354,51 @@ export class PeerDatabase {
 
   /** Returns the identities of the files that this peer created, by their index in the torrent; '' if not known yet. */
   madeFiles(sha1: string): Map<number, string> {
-    return this.#readEntries('MADE', sha1, undefined, (identity) => identity);
+    const made = new Map<number, string>();
+    this.#readEntries('MADE', sha1, (index, identity) => made.set(index, identity));
+    return made;
+  }
+
+  /** Returns all entries of FILE and MADE. An update needs them, and lists cost a fraction of maps. */
+  fileLists(sha1: string): FileLists {
+    const [stamps, made]: (string | undefined)[][] = [[], []];
+    let madeFolder: string | undefined;
+    this.#readEntries('FILE', sha1, (index, entry) => {
+      stamps[index] = changedIn(entry);
+    });
+    this.#readEntries('MADE', sha1, (index, identity) => {
+      if (index < 0) madeFolder = identity;
+      else made[index] = identity;
+    });
+    return { stamps, made, madeFolder };
+  }
+
+  /** Fills FILE and MADE for a content that has no entries yet. @param lengths of its files, by index */
+  saveFileLists(sha1: string, { stamps, made, madeFolder }: FileLists, lengths: ArrayLike<number>): void {
+    const save = (table: FileTable, entries: readonly (string | undefined)[]) => {
+      for (let first = 0; first < entries.length; first += FILES_PER_ROW)
+        this.#saveEntries(table, sha1, first, entries.slice(first, first + FILES_PER_ROW));
+    };
+    this.#transaction(() => {
+      save(
+        'FILE',
+        stamps.map((changed, index) => (changed === undefined ? undefined : `${lengths[index]} ${changed}`)),
+      );
+      save('MADE', made);
+      this.#writeEntries('MADE', sha1, [[-1, madeFolder]]);
+    });
+  }
+
+  /** Gives a new version the entries of FILE that the version before it has, except for some files. */
+  carryStamps(from: string, to: string, except: Iterable<number>): void {
+    this.#transaction(() => {
+      this.#run('INSERT OR REPLACE INTO FILE SELECT ?, first, entries FROM FILE WHERE sha1 = ?', to, from);
+      this.#writeEntries(
+        'FILE',
+        to,
+        Iterator.from(except).map((index) => [index, undefined]),
+      );
+    });
   }
 
   /**
@@ -379,10 +431,10 @@ export class PeerDatabase {
 
   /** @param indexes of the files whose stamps are needed. Default: all */
   knownFiles(sha1: string, indexes?: readonly number[]): KnownFiles {
-    const stamps = this.#readEntries('FILE', sha1, indexes, (entry) => {
-      const space = entry.indexOf(' ');
-      return { bytes: Number(entry.slice(0, space)), changed: entry.slice(space + 1) };
-    });
+    const stamps = new Map<number, FileStamp>();
+    const visit = (index: number, entry: string) =>
+      stamps.set(index, { bytes: Number.parseInt(entry, 10), changed: changedIn(entry) });
+    this.#readEntries('FILE', sha1, visit, indexes);
     return { isClean: this.#value('SELECT clean FROM CONTENT WHERE sha1 = ?', sha1) === 1, stamps };
   }
 
@@ -413,22 +465,19 @@ export class PeerDatabase {
   }
 
   /** Reads the rows that have these files, or all. */
-  #readEntries<Value>(
+  #readEntries(
     table: FileTable,
     sha1: string,
-    indexes: readonly number[] | undefined,
-    parse: (entry: string) => Value,
-  ): Map<number, Value> {
-    const values = new Map<number, Value>();
-    const firsts =
-      indexes?.map(firstOfRow) ?? this.#numbers(`SELECT first AS n FROM ${table} WHERE sha1 = ? ORDER BY first`, sha1);
-    for (let index of new Set(firsts)) {
+    visit: (index: number, entry: string) => void,
+    indexes?: readonly number[],
+  ): void {
+    const all = `SELECT first AS n FROM ${table} WHERE sha1 = ? ORDER BY first`;
+    for (let index of new Set(indexes?.map(firstOfRow) ?? this.#numbers(all, sha1))) {
       for (const entry of this.#entries(table, sha1, index)) {
-        if (entry !== null) values.set(index, parse(entry));
+        if (entry !== null) visit(index, entry);
         index++;
       }
     }
-    return values;
   }
 
   /** @param changes by file index. Undefined removes an entry */
@@ -440,8 +489,12 @@ export class PeerDatabase {
       row[index - first] = entry ?? null;
       rows.set(first, row);
     }
-    const save = `INSERT INTO ${table} VALUES (?, ?, ?) ON CONFLICT DO UPDATE SET entries = excluded.entries`;
-    for (const [first, row] of rows) this.#run(save, sha1, first, JSON.stringify(row));
+    for (const [first, row] of rows) this.#saveEntries(table, sha1, first, row);
+  }
+
+  #saveEntries(table: FileTable, sha1: string, first: number, row: readonly (string | null | undefined)[]): void {
+    const sql = `INSERT INTO ${table} VALUES (?, ?, ?) ON CONFLICT DO UPDATE SET entries = excluded.entries`;
+    this.#run(sql, sha1, first, JSON.stringify(row));
   }
 
   #entries(table: FileTable, sha1: string, first: number): (string | null)[] {
@@ -499,6 +552,10 @@ export class PeerDatabase {
       throw storageError(this.path, PEER_FORMAT.what, error);
     }
   }
+}
+
+function changedIn(entry: string): string {
+  return entry.slice(entry.indexOf(' ') + 1);
 }
 
 function firstOfRow(index: number): number {

@@ -39,14 +39,6 @@ export function stateIn(list: StateList, index: number): FileState | undefined |
   return { bytes, changed: entry.slice(changedAt), inode: entry.slice(inodeAt, changedAt - 1) };
 }
 
-/** Returns the existing files of the list. */
-export function* statesIn(list: StateList): Generator<[index: number, state: FileState]> {
-  for (let index = 0; index < list.ends.length; index++) {
-    const state = stateIn(list, index);
-    if (state) yield [index, state];
-  }
-}
-
 /** Returns a list with only some of the files. */
 export function filterStates(list: StateList, isKept: (index: number) => boolean): StateList {
   const ends = new Uint32Array(list.ends.length);

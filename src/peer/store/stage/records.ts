@@ -2,10 +2,9 @@ import type { RenamedPaths } from '../../disk/disk-names.ts';
 import { awayDisk, mountsOf } from '../../disk/mount-points.ts';
 import { UpdateError } from '../../disk/switch/update-error.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
-import type { PeerDatabase } from '../database.ts';
+import type { FileLists, PeerDatabase } from '../database.ts';
 import { storedVersion } from '../earlier-version.ts';
 import { knownInfo } from '../known-info.ts';
-import { TOP_FOLDER } from '../ownership/own-files.ts';
 import { EDITED } from '../ownership/verified-files.ts';
 
 // What an update reads from `peer.db`, and what it writes there. These functions run on the writing thread.
@@ -20,16 +19,12 @@ export interface VersionRecord {
 }
 
 /** A version, and the state of its files. */
-export interface LiveRecord extends VersionRecord {
+export interface LiveRecord extends VersionRecord, FileLists {
   readonly manifestHash: string | undefined;
   /** See `ContentVersion.stored`. */
   readonly version: Uint8Array | undefined;
   /** The offsets of the verified pieces. */
   readonly chunks: readonly number[];
-  /** By file index: `FileStamp.changed`, and the text of its `MadeRecord`. */
-  readonly stamps: readonly (string | undefined)[];
-  readonly made: readonly (string | undefined)[];
-  readonly madeFolder: string | undefined;
   /** Whether the folder has got the modes, times and links of the manifest. */
   readonly isApplied: boolean;
 }
@@ -68,10 +63,6 @@ export function liveRecord(database: PeerDatabase, sha1: string): LiveRecord {
   const metainfo = database.metainfo(sha1);
   if (!metainfo) throw new UpdateError('NO_EARLIER', `the version ${sha1} was removed before it could be updated`);
   const doubtful = new Set(database.tail(sha1));
-  const [stamps, made]: (string | undefined)[][] = [[], []];
-  for (const [place, { changed }] of database.knownFiles(sha1).stamps) stamps[place] = changed;
-  const madeFiles = database.madeFiles(sha1);
-  for (const [place, record] of madeFiles) if (place !== TOP_FOLDER) made[place] = record;
   return {
     sha1,
     metainfo,
@@ -81,9 +72,7 @@ export function liveRecord(database: PeerDatabase, sha1: string): LiveRecord {
     renamed: database.renamed(sha1)?.paths ?? new Map(),
     unwanted: database.unwanted(sha1),
     chunks: database.chunks(sha1).filter((offset) => !doubtful.has(offset)),
-    stamps,
-    made,
-    madeFolder: madeFiles.get(TOP_FOLDER),
+    ...database.fileLists(sha1),
     isApplied: database.applied(sha1)?.isDone ?? false,
   };
 }
@@ -108,21 +97,12 @@ export function installRecord(database: PeerDatabase, { folder, savedAs }: Place
     const follows = record.isAtomic ? 'top' : undefined;
     database.saveContent({ sha1, folder, metainfo, renamed }, { name: savedAs, isShared: false, follows });
     database.saveMounts(sha1, mountsOf(folder, knownInfo({ sha1, metainfo, savedAs, renamed }).files));
+    database.saveFileLists(sha1, record, lengths);
     if (unwanted) database.saveUnwanted(sha1, unwanted);
     if (version) database.saveVersion(sha1, version);
     if (!manifest || !manifestHash) return;
     database.saveManifest(sha1, manifestHash, manifest);
     database.saveApplied(sha1, { hash: manifestHash, isDone: record.isApplied });
   });
-  const stamps = record.stamps.flatMap((changed, place) =>
-    changed === undefined ? [] : [[place, { bytes: lengths[place], changed }] as const],
-  );
-  const made = [...record.made.entries(), [TOP_FOLDER, record.madeFolder] as const];
-  database.change(sha1, {
-    addChunks: chunks,
-    addTail: record.isProven ? [] : chunks,
-    files: new Map(stamps),
-    made: made.filter(([, identity]) => identity !== undefined),
-    clean: true,
-  });
+  database.change(sha1, { addChunks: chunks, addTail: record.isProven ? [] : chunks, clean: true });
 }

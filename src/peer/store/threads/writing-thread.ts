@@ -22,7 +22,6 @@ import { earlierBlob } from '../earlier-blob.ts';
 import { earlierVersions, storedVersion } from '../earlier-version.ts';
 import { infoSavedAs, knownInfo } from '../known-info.ts';
 import { noteFormerFiles } from '../ownership/former-files.ts';
-import { statesIn } from '../ownership/state-list.ts';
 import { placeDownload, placedAs, placedAsBefore } from '../place-content.ts';
 import { installRecord, isUnfinished, liveRecord, recordAt } from '../stage/records.ts';
 import { inOrderOfContent } from './content-turns.ts';
@@ -114,8 +113,7 @@ function openContent(wanted: ContentToOpen): OpenedContent {
   const purpose = isShared ? 'share' : isRequested ? 'get' : 'resume';
   const place = placeOf(folder, name);
   const others = places.get(place) ?? [];
-  const carried = hashed && !former ? others.at(-1)?.carry(hashed.states) : wanted.carried;
-  if (hashed && carried) database.withoutSyncs(() => database.change(sha1, { files: statesIn(carried) }));
+  const carried = hashed && !former ? others.at(-1)?.carry(sha1, hashed.states) : wanted.carried;
   const store = ChunkStore.open({ database, files, info, purpose, isSequential, carried });
   try {
     if (hashed) store.adopt(hashed.states, hashed.areCopies);

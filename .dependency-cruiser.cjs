@@ -23,28 +23,14 @@ const forbid = (from, to) => ({
 
 /** The layers of src/peer/, from the bottom up. Each imports only those before it. */
 const PEER_LAYERS = ['base', 'disk', 'store', 'swarm', 'discovery', 'content', 'paths', 'sending', 'control'];
-const peerFile = (path) => `^src/peer/${path}\\.ts$`;
-/** The files that may import a type from one file of a higher layer. Each needs a change of design to go. Add none. */
-const UPWARD_TYPES = [
-  // Following starts, pauses and resumes contents, and shares a path again. Only `Peer` can do that.
-  { from: ['paths/following/followed-folder', 'paths/following/followings'], to: 'control/peer' },
-];
 const layersAbove = (name) => PEER_LAYERS.slice(PEER_LAYERS.indexOf(name) + 1).map((each) => layer(`peer/${each}`));
 const peerRules = [
   ...PEER_LAYERS.slice(0, -1).map((name) => ({
     name: `peer-${name}-imports-no-higher-layer`,
     severity: 'error',
-    from: { path: layer(`peer/${name}`), pathNot: UPWARD_TYPES.flatMap(({ from }) => from.map(peerFile)) },
+    from: { path: layer(`peer/${name}`) },
     to: { path: layersAbove(name) },
   })),
-  ...UPWARD_TYPES.flatMap(({ from, to }) =>
-    from.map((path) => ({
-      name: 'peer-exception-imports-nothing-else-from-above',
-      severity: 'error',
-      from: { path: peerFile(path) },
-      to: { path: layersAbove(path.split('/')[0]), pathNot: peerFile(to) },
-    })),
-  ),
   {
     name: 'peer-files-lie-in-a-layer',
     severity: 'error',
@@ -91,7 +77,7 @@ module.exports = {
       name: 'only-control-assembles-a-peer',
       severity: 'error',
       from: { path: '^src/', pathNot: layer('peer') },
-      to: { path: ['control/peer', 'control/restore-contents'].map(peerFile) },
+      to: { path: '^src/peer/control/peer\\.ts$' },
     },
     ...peerRules,
     {

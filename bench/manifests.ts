@@ -57,7 +57,7 @@ async function measure(root: string): Promise<void> {
     });
     while (!isOver) {
       const askedMs = performance.now();
-      await receiver.storedVersion('0'.repeat(40));
+      await receiver.storage.version('0'.repeat(40));
       writingMs = Math.max(writingMs, performance.now() - askedMs);
       await sleep(LOOK_MS);
     }

@@ -13,11 +13,11 @@ import { contentOffers } from './targets/content-offers.ts';
 import { encryptedHandshakes } from './targets/encrypted-handshakes.ts';
 import { etcdValues } from './targets/etcd-values.ts';
 import { extendedMessages } from './targets/extended-messages.ts';
-import { followingFile } from './targets/following-file.ts';
 import { forwardedMessages } from './targets/forwarded-messages.ts';
 import { httpQueries } from './targets/http-queries.ts';
 import { httpReplies } from './targets/http-replies.ts';
 import { infoHashLists } from './targets/info-hash-lists.ts';
+import { jsonJobs } from './targets/json-jobs.ts';
 import { linkPaths } from './targets/link-paths.ts';
 import { localAnnounces } from './targets/local-announces.ts';
 import { logBatches } from './targets/log-batches.ts';
@@ -90,7 +90,7 @@ export const TARGETS: readonly Target[] = [
   sealedDatagrams,
   serviceRecords,
   settingsFiles,
-  followingFile,
+  jsonJobs,
   snapshots,
   storedMemberships,
   udpReplies,

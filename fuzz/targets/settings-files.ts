@@ -11,36 +11,25 @@ import {
   parseMemberKey,
   readMemberKey,
 } from '../../src/cluster/transport/member-key.ts';
-import { RememberedContents } from '../../src/peer/content/remembered-contents.ts';
-import { anyText, exactBytes, spoil } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
-/** Files that people edit or that a crash may have damaged: key, admin token, and the saved state of a peer. */
+/** Files that people edit or that a crash may have damaged: the key and the admin token. */
 export const settingsFiles: Target = {
   name: 'settings-files',
-  covers: ['cli/options/access-tokens.ts', 'cluster/transport/member-key.ts', 'peer/content/remembered-contents.ts'],
+  covers: ['cli/options/access-tokens.ts', 'cluster/transport/member-key.ts'],
   refusals: [MemberKeyError, CommandError],
   quickInputs: 30,
   sample(random) {
-    const sha1 = Buffer.from(exactBytes(random, 20)).toString('hex');
-    const remembered = {
-      paused: [sha1],
-      magnets: [{ magnet: `magnet:?xt=urn:btih:${sha1}`, folder: anyText(random) }],
-    };
     return random.pick([
       () => Buffer.from(`# key\r\n${formatMemberKey(generateMemberKey())}`),
       () => Buffer.from('a token of an administrator'.replaceAll(' ', '-')),
-      () => Buffer.from(JSON.stringify(spoil(remembered, random))),
     ])();
   },
   async check(input) {
     const folder = await mkdtemp(join(tmpdir(), 'swarmkeeper-fuzz-'));
     try {
-      const file = join(folder, 'contents.json');
+      const file = join(folder, 'file');
       await writeFile(file, input);
-      await new RememberedContents(folder).load().catch((error: NodeJS.ErrnoException) => {
-        assert.equal(error.code, 'CORRUPT_FILE');
-      });
       const key = wanted(() => readMemberKey(file, {}), MemberKeyError);
       if (key) assert.ok(parseMemberKey(formatMemberKey(key)).equals(key));
       await adminToken(file);
@@ -50,7 +39,7 @@ export const settingsFiles: Target = {
   },
 };
 
-/** Each input is parsed as all three kinds of file, so continue after a refusal. */
+/** Each input is parsed as both kinds of file, so continue after a refusal. */
 function wanted<T>(read: () => T, refusal: new (...args: never[]) => Error): T | undefined {
   try {
     return read();

@@ -25,7 +25,7 @@ describe('the files of a content', { skip: browserMissing }, () => {
     await peer.write('all/sound.wav', 0);
     await writeFile(peer.path('all/sound.wav'), sound());
     await writeFile(peer.path('all/page.html'), HOSTILE);
-    const { content } = await peer.peer.share(peer.path('all'));
+    const { content } = await peer.peer.paths.share(peer.path('all'));
     const url = `http://127.0.0.1:${peer.api.port}/downloads/${content.sha1}`;
     await browser.visit(url, { blocked: true, refusals: true }, async (page) => {
       await page.getByRole('button', { name: 'Play sound.wav' }).click();

@@ -37,7 +37,7 @@ describe('while a reply of the peer takes a moment', { skip: browserMissing }, (
 
   test('the same is true for the folder of a download', async (t) => {
     const seeder = await TestPeerApi.start(t);
-    const { content, metainfo } = await seeder.peer.share(await seeder.write('one', 1_000));
+    const { content, metainfo } = await seeder.peer.paths.share(await seeder.write('one', 1_000));
     const peer = await TestPeerApi.start(t);
     await mkdir(peer.path('downloads', 'films'));
     const type = { 'content-type': 'application/x-bittorrent' };
@@ -51,7 +51,7 @@ describe('while a reply of the peer takes a moment', { skip: browserMissing }, (
 
   test('the dialog that removes a content does not offer to delete the files of another', async (t) => {
     const peer = await TestPeerApi.start(t);
-    for (const name of ['one', 'two']) await peer.peer.share(await peer.write(name, 1_000));
+    for (const name of ['one', 'two']) await peer.peer.paths.share(await peer.write(name, 1_000));
     await browser.visit(`http://127.0.0.1:${peer.api.port}/`, {}, async (page) => {
       const ask = async (name: string) => {
         await page.getByRole('checkbox', { name: `Select ${name}` }).click();

@@ -44,7 +44,7 @@ test('refuses reads and writes through a peer by other users of the machine', { 
   await writeFile(peer.path('private', 'key'), 'secret', { mode: 0o600 });
   await chmod(peer.folder, 0o755);
   const shared = await peer.write('shared', 1000);
-  const { content } = await peer.peer.share(shared);
+  const { content } = await peer.peer.paths.share(shared);
   const reads = [
     '/contents',
     `/contents/${content.sha1}/files`,

@@ -14,7 +14,7 @@ const SHA1 = '2'.repeat(40);
 describe('A peer', { concurrency: 4 }, () => {
   test('lets a browser download only inside the download folder, despite links and dots in the path', async (t) => {
     const seeder = await TestPeerApi.start(t);
-    const { content, metainfo } = await seeder.peer.share(await seeder.write('film', 1000));
+    const { content, metainfo } = await seeder.peer.paths.share(await seeder.write('film', 1000));
     const peer = await TestPeerApi.start(t);
     const downloads = peer.path('downloads');
     await mkdir(peer.path('outside'));
@@ -60,7 +60,7 @@ describe('A peer', { concurrency: 4 }, () => {
 
   test('lets a program of its own user name any folder, and a torrent file by a relative path', async (t) => {
     const seeder = await TestPeerApi.start(t);
-    const { content, metainfo } = await seeder.peer.share(await seeder.write('film', 1000));
+    const { content, metainfo } = await seeder.peer.paths.share(await seeder.write('film', 1000));
     const peer = await TestPeerApi.start(t);
     const at = `/contents/${content.sha1}`;
     const peers = [{ host: '127.0.0.1', port: seeder.peer.port }];
@@ -109,7 +109,7 @@ describe('A peer', { concurrency: 4 }, () => {
     const first = await TestPeerApi.start(t);
     const outside = await first.write('outside/film', 1000);
     const inside = await first.write('open/film', 2000);
-    const { metainfo } = await first.peer.share(outside);
+    const { metainfo } = await first.peer.paths.share(outside);
     for (const name of ['outside', 'open']) await writeFile(first.path(name, 'film.torrent'), metainfo);
     await symlink(first.path('outside'), first.path('open', 'link'));
 
@@ -123,8 +123,8 @@ describe('A peer', { concurrency: 4 }, () => {
     assert.equal(allowed.status, 201);
 
     // Shared directly, as in an earlier run without a share folder.
-    const known = await peer.peer.share(await first.write('outside/other', 1000));
-    const near = await peer.peer.share(inside);
+    const known = await peer.peer.paths.share(await first.write('outside/other', 1000));
+    const near = await peer.peer.paths.share(inside);
     const statusOf = async (name: string, sha1: string) =>
       (await fetch(`${peer.url}/contents/${sha1}/data/${name}`)).status;
     assert.equal(await statusOf('other', known.content.sha1), 403);

@@ -18,7 +18,7 @@ import { PeerContentSchema, PeersSchema, PiecesSchema } from './peer-schemas.ts'
 /** Routes for the details of one content: its pieces, peers and files. */
 export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPluginAsyncZod {
   // A client learns of a new version only after the peer has replaced the old one, and may ask in between.
-  const present = async (sha1: string) => peer.content(await peer.following.present(sha1));
+  const present = (sha1: string) => peer.present(sha1);
   return async (app) => {
     app.route({
       method: 'GET',

@@ -10,7 +10,7 @@ test('deletes a download with the files that it created, and nothing else', asyn
   for (const name of ['a/one', 'a/two', 'b/three', 'b/four', 'five', 'linked/six'])
     await seeder.write(`all/${name}`, 20_000);
   await seeder.write('all/empty', 0);
-  const { content } = await seeder.peer.share(seeder.path('all'));
+  const { content } = await seeder.peer.paths.share(seeder.path('all'));
   const peer = await TestPeerApi.start(t);
   const at = `/contents/${content.sha1}`;
   const get = async () => {
@@ -50,7 +50,7 @@ test('deletes a download with the files that it created, and nothing else', asyn
 test("never deletes the user's own files", async (t) => {
   const peer = await TestPeerApi.start(t);
   const path = await peer.write('film', 20_000);
-  const { content } = await peer.peer.share(path);
+  const { content } = await peer.peer.paths.share(path);
   assert.equal((await peer.ask('GET', `/contents/${content.sha1}/deletable`)).body.total, 0);
   assert.equal((await peer.ask('DELETE', `/contents/${content.sha1}?deleteFiles=true`)).status, 204);
   assert.ok(existsSync(path));

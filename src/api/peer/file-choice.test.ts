@@ -15,7 +15,7 @@ test('shows what is in a content before anything is downloaded, and downloads on
   ] as const) {
     await seeder.write(`films/${name}`, bytes);
   }
-  const { content } = await seeder.peer.share(seeder.path('films'));
+  const { content } = await seeder.peer.paths.share(seeder.path('films'));
   const { sha1 } = content;
   const peer = await TestPeerApi.start(t);
   const peers = [{ host: '127.0.0.1', port: seeder.peer.port }];

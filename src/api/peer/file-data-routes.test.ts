@@ -14,7 +14,7 @@ test('sends files with their types and names, whole or in ranges, and keeps page
   await peer.write('shared/page.html', 100);
   await peer.write('shared/empty.txt', 0);
   for (const script of ['a.js', 'b.MJS', 'c.ecma']) await peer.write(`shared/${script}`, 10);
-  const { content } = await peer.peer.share(peer.path('shared'));
+  const { content } = await peer.peer.paths.share(peer.path('shared'));
   const get = (name: string, headers: Record<string, string> = {}, method = 'GET') =>
     fetch(`${peer.url}/contents/${content.sha1}/data/shared/${encodeURIComponent(name)}`, { headers, method });
   const bytes = await readFile(film);
@@ -59,7 +59,7 @@ test('sends files with their types and names, whole or in ranges, and keeps page
 test('streams a part of an incomplete file, and downloads that part first', async (t) => {
   const seeder = await TestPeerApi.start(t);
   const film = await seeder.write('film.mkv', 12 * MIB);
-  const { content } = await seeder.peer.share(film);
+  const { content } = await seeder.peer.paths.share(film);
   // Slow enough that the whole file cannot arrive while the disk is busy.
   const peer = await TestPeerApi.start(t, { downloadRate: MIB });
   const peers = [{ host: '127.0.0.1', port: seeder.peer.port }];
@@ -81,7 +81,7 @@ test('streams a part of an incomplete file, and downloads that part first', asyn
     return each.status;
   });
   waiting.catch(() => {});
-  await waitFor('the reader', () => peer.peer.content(content.sha1)?.download?.picker.urgent.size === 1);
+  await waitFor('the reader', () => peer.peer.contents.get(content.sha1)?.download?.picker.urgent.size === 1);
   await peer.ask('POST', `${at}/pause`);
   assert.notEqual(await waiting.catch(() => 'broken'), 200);
   assert.equal((await peer.ask('GET', `${at}/data/film.mkv`)).body.error.code, 'NOT_NOW');
@@ -91,7 +91,7 @@ test('does not send an edit to a finished file of an incomplete download, and re
   const seeder = await TestPeerApi.start(t);
   await seeder.write('lesson/a.txt', 100_000);
   await seeder.write('lesson/b.bin', 8 * MIB);
-  const { content } = await seeder.peer.share(seeder.path('lesson'));
+  const { content } = await seeder.peer.paths.share(seeder.path('lesson'));
   const peer = await TestPeerApi.start(t, { downloadRate: MIB / 4 });
   const peers = [{ host: '127.0.0.1', port: seeder.peer.port }];
   await peer.ask('POST', '/contents', { content: content.sha1, peers, sequential: true });

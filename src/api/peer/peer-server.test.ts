@@ -58,7 +58,7 @@ describe('The API of a peer', { concurrency: 4 }, () => {
     await waitFor('the seeder in the list', () =>
       inside.some(({ data }) => (data as ContentChanges).peers?.some(({ port }) => port === seeder.peer.port)),
     );
-    leecher.peer.setRates({ download: 2 * MIB });
+    leecher.peer.manager.setRates({ download: 2 * MIB });
     await waitFor('the end', async () => (await leecher.ask('GET', `/contents/${sha1}`)).body.state === 'seeding');
 
     // The events of each stream match the schemas and add up to the state that the API returns.
@@ -165,7 +165,7 @@ describe('The API of a peer', { concurrency: 4 }, () => {
   test('downloads the content of an uploaded torrent file, and refuses invalid or too large ones with a reason', async (t) => {
     const seeder = await TestPeerApi.start(t);
     const path = await seeder.write('one', 100_000);
-    const { content, metainfo } = await seeder.peer.share(path);
+    const { content, metainfo } = await seeder.peer.paths.share(path);
     const leecher = await TestPeerApi.start(t);
     const added = await leecher.ask('POST', '/torrents?paused=true', new Uint8Array(metainfo), {
       'content-type': 'application/x-bittorrent',

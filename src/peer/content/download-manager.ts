@@ -11,7 +11,6 @@ import type { PeerLink, PeerLinkEvents, PeerListener, PeerTransport } from '../b
 import { TcpPeerTransport } from '../base/transport/tcp-peer-transport.ts';
 import { groupNotCopied } from '../disk/tree/not-copied.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
-import type { Content } from '../store/database.ts';
 import { infoSavedAs } from '../store/known-info.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import { EarlierVersions } from '../store/reuse/earlier-versions.ts';
@@ -160,7 +159,6 @@ export class DownloadManager implements ContentHost {
     this.#timer = setInterval(() => this.#tick(), TICK_MS);
   }
 
-  /** For `Updates`, which reads and replaces what the database knows of a content. */
   get storage(): Storage {
     return this.#storage;
   }
@@ -188,11 +186,6 @@ export class DownloadManager implements ContentHost {
     for (const { download } of this.contents.active) download?.connections.ratesChanged();
   }
 
-  /** Returns all contents that were added, in this run or earlier ones, and not removed. @throws {StoreError} */
-  savedContents(): Promise<Content[]> {
-    return this.#storage.contents();
-  }
-
   /** @throws {StoreError} */
   loadManifest(sha1: string): Promise<Uint8Array | undefined> {
     return this.#storage.manifestBytes(sha1);
@@ -201,11 +194,6 @@ export class DownloadManager implements ContentHost {
   /** Replaces the manifest of an open content. @throws {StoreError} */
   async saveManifest(sha1: string, bytes: Uint8Array): Promise<void> {
     await this.#storage.saveManifest(sha1, bytes);
-  }
-
-  /** Returns `ContentVersion.stored` of a content of any run. @throws {StoreError} */
-  storedVersion(sha1: string): Promise<Uint8Array | undefined> {
-    return this.#storage.version(sha1);
   }
 
   saveVersion(sha1: string, stored: Uint8Array | undefined): void {

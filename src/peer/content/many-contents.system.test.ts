@@ -25,7 +25,7 @@ async function shareMany(peer: Peer, folder: string): Promise<void> {
   mkdirSync(folder);
   for (let i = 0; i < COUNT; i++) {
     writeFileSync(join(folder, `${i}`), randomBytes(1_000));
-    await peer.share(join(folder, `${i}`));
+    await peer.paths.share(join(folder, `${i}`));
   }
 }
 
@@ -41,7 +41,7 @@ function openFilesIn(folder: string): string[] {
 
 /** Waits until they are idle at the same time: one that is still active could wake another. */
 async function untilIdle(...peers: Peer[]): Promise<void> {
-  const watches = peers.map((peer) => peer.watch());
+  const watches = peers.map((peer) => peer.manager.contents.watch());
   await waitFor('all contents to be idle', () => watches.flatMap((watch) => [...watch.take()]).length === 0);
   for (const watch of watches) watch.end();
 }
@@ -59,8 +59,8 @@ it(
     const peers = [{ host: '127.0.0.1', port: seeder.port }];
     const beganMs = performance.now();
     const got = await Promise.all(
-      seeder.contents.map(({ infoHash }) =>
-        leecher.get({ infoHash, trackers: [], peers }, { folder: join(folder, 'out') }),
+      seeder.contents.all.map(({ infoHash }) =>
+        leecher.contents.download({ infoHash, trackers: [], peers }, { folder: join(folder, 'out') }),
       ),
     );
     await waitFor('all downloads', () => got.every(({ state }) => state === 'seeding'));
@@ -68,7 +68,7 @@ it(
     const timed = (2 * (performance.now() - beganMs)) / 1_000;
     assert.ok(looks.mock.callCount() < COUNT * (20 + timed), `${looks.mock.callCount()} looks for a peer`);
     const received = got.reduce((sum, content) => sum + content.progress().downloaded, 0);
-    assert.equal(leecher.transferred.down, received);
+    assert.equal(leecher.manager.traffic.downMeter.total, received);
     for (let i = 0; i < COUNT; i++) {
       assert.deepEqual(readFileSync(join(folder, 'out', `${i}`)), readFileSync(join(folder, 'source', `${i}`)));
     }
@@ -95,7 +95,7 @@ it('a restart takes one call and no write for each unchanged content', async (t)
   const before = written();
   calls.mock.resetCalls();
   const second = await openPeer(t, data);
-  await waitFor('all to seed', () => second.contents.filter(({ state }) => state === 'seeding').length === COUNT);
+  await waitFor('all to seed', () => second.contents.all.filter(({ state }) => state === 'seeding').length === COUNT);
   assert.equal(calls.mock.callCount(), 1 + COUNT);
   await second.close();
   assert.equal(written(), before);

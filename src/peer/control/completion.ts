@@ -1,7 +1,8 @@
 // What "done" means for a download and for a share. Both implementations of `PeerControl` use it.
 
 import { join } from 'node:path';
-import { NEEDS_THE_USER } from '../paths/following/following.ts';
+import { untilAborted } from '../../runtime/until-aborted.ts';
+import { NEEDS_THE_USER } from '../paths/following/policy.ts';
 import { PUBLISHER_VERDICT_MS } from '../swarm/versions/publisher-check.ts';
 import type {
   CompleteContent,
@@ -119,19 +120,6 @@ export async function sharedContent(
   const { name, size, reason } = isPausedByUser ? await peer.status(sha1) : first;
   if (reason !== null) throw new PeerError('CANNOT_SHARE', `${path} cannot be shared: ${reason}`);
   return { ...hashed, name: name ?? sha1, size: size ?? 0 };
-}
-
-/** Settles like the promise, or rejects with the reason of the signal if that comes first. */
-export async function untilAborted<Result>(promise: Promise<Result>, signal: AbortSignal | undefined): Promise<Result> {
-  const aborted = Promise.withResolvers<never>();
-  const abort = () => aborted.reject(signal?.reason);
-  if (signal?.aborted) abort();
-  signal?.addEventListener('abort', abort);
-  try {
-    return await Promise.race([aborted.promise, promise]);
-  } finally {
-    signal?.removeEventListener('abort', abort);
-  }
 }
 
 async function seeding(

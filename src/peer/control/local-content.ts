@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import { formatEndpoint } from '../../bittorrent/magnet.ts';
+import { fileFilter } from '../base/file-filter.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import { renamedFiles } from '../store/renamed-files.ts';
 import { streamContent } from '../swarm/content-stream.ts';
 import type { Download } from '../swarm/download.ts';
 import { type Activity, activityOf, type ConnectedPeer, connectedPeers } from './content-status.ts';
 import { type ContentFolder, changedChoice, contentFolder } from './file-choice.ts';
-import { fileFilter } from './file-filter.ts';
 import { bytesThere, type FilesPage, fileViews } from './file-views.ts';
 import type { ContentStatus } from './peer-control.ts';
 import { PeerError } from './peer-error.ts';

@@ -79,16 +79,12 @@ async function assemble(options: OpenPeerOptions, { path: dataFolder, release }:
   const lastCluster =
     remembers && !cluster.instances ? new ClusterFile(join(dataFolder, 'cluster.json'), cluster.group) : undefined;
   const { host, port, transport, localDiscovery, encryption } = options;
-  const following = remembers
-    ? await savedFollowing(dataFolder).catch(async (error) => {
-        await storage.close();
-        throw error;
-      })
-    : undefined;
   const peer = await Peer.open({
     dataFolder,
     places: new PlaceKeys(join(data, PLACES_FILE), new Logger(logging, 'peer')),
     hashes: new HashMemory(join(data, HASHES_FOLDER), new Logger(logging, 'peer')),
+    own: { paths: [data, dataFolder, ...(options.secretPaths ?? [])], key },
+    logger: new Logger(logging, 'peer'),
     storage,
     remembers,
     cluster: { ...cluster, memory, lastCluster },
@@ -106,18 +102,9 @@ async function assemble(options: OpenPeerOptions, { path: dataFolder, release }:
     key,
     dataFolder,
     userFolder: data,
-    own: { paths: [data, dataFolder, ...(options.secretPaths ?? [])], key },
     downloads: resolve(options.downloads),
-    logger: new Logger(logging, 'peer'),
-    following,
     release,
   });
-}
-
-async function savedFollowing(dataFolder: string) {
-  const { FollowingFile } = await import('../paths/following/following-file.ts');
-  const file = new FollowingFile(dataFolder);
-  return { file, saved: await file.load() };
 }
 
 async function stateFolder({ data, keeps, downloads }: OpenPeerOptions): Promise<StateFolder> {

@@ -38,7 +38,7 @@ async function sharingHeldUp(t: TestContext) {
     await gate.promise;
     return download;
   });
-  const shared = peer.share(path);
+  const shared = peer.paths.share(path);
   await reached.promise;
   return { peer, path, gate, opens, shared };
 }
@@ -62,7 +62,7 @@ describe('A peer', () => {
       );
       t.after(() => listener.close());
       const wanted = { infoHash, trackers: [], peers: [{ host: '127.0.0.1', port: listener.port }] };
-      const content = await peer.get(wanted, { folder: join(folder, 'out') });
+      const content = await peer.contents.download(wanted, { folder: join(folder, 'out') });
       await waitFor('it to be refused', () => content.state === 'paused');
       assert.match(content.reason ?? '', reason);
     }
@@ -83,19 +83,19 @@ describe('A peer', () => {
     };
     mkdirSync(drive);
     writeFileSync(join(drive, 'film'), 'bytes');
-    await withPeer((peer) => peer.share(join(drive, 'film')));
+    await withPeer((peer) => peer.paths.share(join(drive, 'film')));
     rmSync(drive, { recursive: true });
     symlinkSync(drive, drive);
     await withPeer(async (peer) => {
-      const [{ sha1, state, download }] = peer.contents;
+      const [{ sha1, state, download }] = peer.contents.all;
       assert.deepEqual([state, download], ['paused', undefined]);
-      await peer.remove(sha1);
+      await peer.paths.remove(sha1);
     });
-    await withPeer((peer) => assert.deepEqual(peer.contents, []));
+    await withPeer((peer) => assert.deepEqual(peer.contents.all, []));
   });
 
   const endings: Record<string, (peer: Peer, sha1: string) => Promise<void>> = {
-    'the content is removed': (peer, sha1) => peer.remove(sha1),
+    'the content is removed': (peer, sha1) => peer.paths.remove(sha1),
     'the peer stops': (peer) => peer.close(),
   };
   for (const [ending, end] of Object.entries(endings)) {
@@ -103,13 +103,13 @@ describe('A peer', () => {
       const { peer, folder } = await lonePeer(t);
       const path = join(folder, 'film');
       writeFileSync(path, 'bytes');
-      const { content } = await peer.share(path);
+      const { content } = await peer.paths.share(path);
       const verdict = Promise.withResolvers<boolean>();
       t.mock.method(Storage.prototype, 'check', () => verdict.promise);
       const checked = content.recheck();
       await waitFor('the check to begin', () => content.state === 'checking');
       const waits = t.mock.method(content.download!, 'settled');
-      const failed = assert.rejects(peer.share(path), { code: 'ABORTED', message: /film was cancelled/ });
+      const failed = assert.rejects(peer.paths.share(path), { code: 'ABORTED', message: /film was cancelled/ });
       await waitFor('the share to wait', () => waits.mock.callCount() > 0);
 
       await end(peer, content.sha1);
@@ -120,7 +120,7 @@ describe('A peer', () => {
     it(`fails a share whose files are being opened when ${ending}`, async (t) => {
       const { peer, gate, shared } = await sharingHeldUp(t);
       const failed = assert.rejects(shared, { code: 'ABORTED', message: /film was cancelled/ });
-      await end(peer, peer.contents[0].sha1);
+      await end(peer, peer.contents.all[0].sha1);
       gate.resolve();
       await failed;
     });
@@ -128,9 +128,9 @@ describe('A peer', () => {
 
   it('opens the files of a content once, although it is paused and resumed meanwhile', async (t) => {
     const { peer, gate, opens, shared } = await sharingHeldUp(t);
-    const [content] = peer.contents;
-    await peer.pause(content.sha1);
-    const resumed = peer.resume(content.sha1);
+    const [content] = peer.contents.all;
+    await peer.contents.pause(content.sha1);
+    const resumed = peer.contents.resume(content.sha1);
     gate.resolve();
     await Promise.all([shared, resumed]);
     assert.equal(opens.mock.callCount(), 1);
@@ -140,7 +140,7 @@ describe('A peer', () => {
   it('ends a second share of a path only when the first one has opened the files', async (t) => {
     const { peer, path, gate, shared } = await sharingHeldUp(t);
     const enters = t.mock.method(DownloadManager.prototype, 'enter');
-    const second = peer.share(path).then(({ content }) => content.sharedPath);
+    const second = peer.paths.share(path).then(({ content }) => content.sharedPath);
     await waitFor('the second share to find the content', () => enters.mock.callCount() > 0);
     gate.resolve();
     assert.equal(await second, path);
@@ -150,11 +150,11 @@ describe('A peer', () => {
   it('lets rate limits change while it runs', async (t) => {
     const { peer } = await lonePeer(t);
     const unlimited = Number.POSITIVE_INFINITY;
-    assert.deepEqual(peer.rates, { upload: unlimited, download: unlimited });
-    peer.setRates({ upload: 1_000 });
-    assert.deepEqual(peer.rates, { upload: 1_000, download: unlimited });
-    peer.setRates({ upload: unlimited, download: 5 });
-    assert.deepEqual(peer.rates, { upload: unlimited, download: 5 });
+    assert.deepEqual(peer.manager.rates, { upload: unlimited, download: unlimited });
+    peer.manager.setRates({ upload: 1_000 });
+    assert.deepEqual(peer.manager.rates, { upload: 1_000, download: unlimited });
+    peer.manager.setRates({ upload: unlimited, download: 5 });
+    assert.deepEqual(peer.manager.rates, { upload: unlimited, download: 5 });
   });
 
   it('fetches only what differs from an earlier version on the disk, and leaves that version alone', async (t) => {
@@ -162,7 +162,7 @@ describe('A peer', () => {
     const source = join(sender.folder, 'films');
     const out = join(receiver.folder, 'out');
     const get = async () => {
-      const { content, metainfo } = await sender.peer.share(source);
+      const { content, metainfo } = await sender.peer.paths.share(source);
       const { infoHash, size } = content;
       const wanted = {
         infoHash,
@@ -171,7 +171,7 @@ describe('A peer', () => {
         trackers: [],
         peers: [{ host: '127.0.0.1', port: sender.peer.port }],
       };
-      const got = await receiver.peer.get(wanted, { folder: out });
+      const got = await receiver.peer.contents.download(wanted, { folder: out });
       await waitFor('the download', () => got.state === 'seeding');
       return { savedAs: got.savedAs, fetched: got.download!.connections.downMeter.total, size: size! };
     };
@@ -189,7 +189,7 @@ describe('A peer', () => {
     writeFileSync(join(source, 'c'), changed);
     const second = await get();
     assert.equal(second.savedAs, 'films (2)');
-    assert.equal(sender.peer.contents.length, 1, 'the new version replaces the earlier one');
+    assert.equal(sender.peer.contents.all.length, 1, 'the new version replaces the earlier one');
     assert.ok(second.fetched < 200_000, `${second.fetched} of ${second.size} bytes were fetched`);
     assert.deepEqual(readdirSync(join(out, 'films')), ['a', 'c']);
     assert.deepEqual([readFileSync(join(out, 'films/a')), readFileSync(join(out, 'films/c'))], [a, c]);

@@ -116,7 +116,7 @@ export class SentOffers {
 
   /** Connects to a machine that cannot connect to this one. */
   #connect(sha1: string, machine: PeerEndpoint): void {
-    const content = this.#peer.content(sha1);
+    const content = this.#peer.contents.get(sha1);
     if (content?.download?.connections.isConnectedTo(machine) === false) content.addPeers([machine]);
   }
 }

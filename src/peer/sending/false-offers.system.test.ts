@@ -34,7 +34,7 @@ describe('What the user has accepted is what arrives', { concurrency: true }, ()
       const files = () =>
         readdirSync(machines.path('teacher'), { recursive: true, withFileTypes: true }).filter((each) => each.isFile());
       const sentBy = verb === 'send' ? 'sender' : undefined;
-      const { content } = await sender.peer.share(write('setup.run'), { sentBy });
+      const { content } = await sender.peer.paths.share(write('setup.run'), { sentBy });
       const accepted = async (name: string, size: number) => {
         const carrier = sentBy
           ? new PrivateSender({ peer: sender.peer, key: null, content, to: ['teacher'] })
@@ -65,7 +65,7 @@ describe('What the user has accepted is what arrives', { concurrency: true }, ()
 
   test('also if the peer restarts before it has the torrent', async (t) => {
     const { machines, sender, teacher, write, offer } = await liar(t, null);
-    const { content } = await sender.peer.share(write('setup.run'));
+    const { content } = await sender.peer.paths.share(write('setup.run'));
     await sender.control.pause(content.sha1);
     offer({ infoHash: content.infoHash, name: 'notes.txt', size: 12 });
     await acceptNext(teacher);
@@ -79,7 +79,7 @@ describe('What the user has accepted is what arrives', { concurrency: true }, ()
   test('also if the name is too long for an offer', async (t) => {
     const { sender, write, offer } = await liar(t, generateMemberKey());
     const name = `x${'é'.repeat(120)}.txt`;
-    const { content } = await sender.peer.share(write(name));
+    const { content } = await sender.peer.paths.share(write(name));
     await offer({ infoHash: content.infoHash, name, size: 1_000 })('done');
   });
 });
@@ -89,10 +89,10 @@ describe('An offer of a private content is answered like one of an unknown conte
     test(key ? 'with a key' : 'without a key', async (t) => {
       const { sender, teacher, write, offer } = await liar(t, key);
       const secrets = [
-        await teacher.peer.share(write('film'), { isPrivate: true }),
-        await teacher.peer.share(write('marks'), { sentBy: 'teacher' }),
+        await teacher.peer.paths.share(write('film'), { isPrivate: true }),
+        await teacher.peer.paths.share(write('marks'), { sentBy: 'teacher' }),
       ].map(({ content }) => content);
-      const { content } = await sender.peer.share(write('decoy'), { sentBy: 'sender' });
+      const { content } = await sender.peer.paths.share(write('decoy'), { sentBy: 'sender' });
       for (const isSent of [false, true]) {
         const answers = [randomBytes(20), ...secrets.map(({ infoHash }) => infoHash)].map(async (infoHash) => {
           const carrier = isSent ? new PrivateSender({ peer: sender.peer, key, content, to: ['teacher'] }) : undefined;
@@ -104,7 +104,7 @@ describe('An offer of a private content is answered like one of an unknown conte
         });
         await Promise.all(answers);
       }
-      for (const { sha1, id } of teacher.service.offers.filter((each) => teacher.peer.content(each.sha1))) {
+      for (const { sha1, id } of teacher.service.offers.filter((each) => teacher.peer.contents.get(each.sha1))) {
         await assert.rejects(teacher.service.acceptOffer(sha1, undefined, id), { code: 'PRIVATE' });
       }
       assert.deepEqual(

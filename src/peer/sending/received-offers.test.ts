@@ -9,6 +9,7 @@ import { testNetwork } from '../../../test/harness/test-network.ts';
 import { waitFor } from '../../../test/harness/wait-for.ts';
 import { generateMemberKey, type MemberKey } from '../../cluster/transport/member-key.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { findWanted } from '../content/wanted-content.ts';
 import { Peer } from '../control/peer.ts';
 import { OfferSeal, offerGroup } from './offer-datagrams.ts';
 import type { Offer } from './offer-messages.ts';
@@ -31,7 +32,6 @@ async function offerFile(t: TestContext, key: MemberKey | null) {
   const machine = { name: 'pc-07', labels: [], folder };
   const offers = await ReceivedOffers.open({
     peer: receiver,
-    get: receiver.get.bind(receiver),
     lan,
     key,
     machine,
@@ -40,7 +40,7 @@ async function offerFile(t: TestContext, key: MemberKey | null) {
   t.after(() => offers.close());
 
   writeFileSync(join(folder, 'big.iso'), randomBytes(SIZE));
-  const { infoHash, sha1 } = (await sender.share(join(folder, 'big.iso'))).content;
+  const { infoHash, sha1 } = (await sender.paths.share(join(folder, 'big.iso'))).content;
   const about = { infoHash, name: 'big.iso', size: SIZE, port: sender.port, from: 'teacher', to: ['all'] };
   const offer: Offer = { kind: 'offer', ...about, run: randomBytes(8) };
   const seal = new OfferSeal(key);
@@ -70,14 +70,14 @@ test('a machine reports that it has the content without being asked again', asyn
 
 test('a user who looks at the files of an offer has not decided yet', async (t) => {
   const { receiver, downloads, sha1, peers, states, send } = await offerFile(t, null);
-  const wanted = await receiver.find(sha1);
-  const content = await receiver.get(wanted, { folder: downloads, peers, start: 'preview' });
+  const wanted = await findWanted(sha1, receiver.directory);
+  const content = await receiver.contents.download(wanted, { folder: downloads, peers, start: 'preview' });
   await waitFor('the list of files', () => content.state === 'paused');
   await waitFor('a report', () => {
     send();
     return states.length > 0;
   });
-  await receiver.resume(sha1);
+  await receiver.contents.resume(sha1);
   await waitFor('the report that it is complete', () => states.includes('done'));
   assert.equal(states[0], 'asked');
   assert.ok(!states.includes('paused'), states.join());

@@ -29,7 +29,6 @@ const DIRECT_MS = 2_500;
 export interface ReceivedOffersOptions extends Omit<OfferListenerOptions, 'port' | 'onOffer' | 'meetings'> {
   readonly meetings?: OfferListenerOptions['meetings'] | undefined;
   readonly peer: SendingPeer;
-  readonly get: SendingPeer['get'];
   /** Where to save accepted contents, an absolute path. */
   readonly downloads: string;
   /** Called when an offer begins to wait for the user. */
@@ -199,14 +198,14 @@ export class ReceivedOffers {
 
   /** Returns the offered content, if the peer has it and the sender may know that. A sha1 alone reveals no private content. */
   #contentOf({ sha1, visit }: Received): PeerContent | undefined {
-    const content = this.#options.peer.content(sha1);
+    const content = this.#options.peer.contents.get(sha1);
     return (visit ? visit.isKnown : !content?.isPrivate) ? content : undefined;
   }
 
   /** Returns whether accepting would reveal a private content, or announce one that is offered privately. */
   #isHidden(received: Received): boolean {
     const { sha1, visit } = received;
-    const content = this.#options.peer.content(sha1);
+    const content = this.#options.peer.contents.get(sha1);
     if (content) return content.isPrivate && !visit?.isKnown;
     return !visit && this.#offers.values().some((each) => each.sha1 === sha1 && each.visit?.isOver === false);
   }
@@ -296,13 +295,13 @@ export class ReceivedOffers {
     if (this.#isHidden(received)) throw this.#hide(received);
     received.decision = 'accepted';
     received.isBusy = true;
-    const before = peer.content(sha1);
+    const before = peer.contents.get(sha1);
     const sender = { host, port: offer.port };
     const { infoHash, name, size } = offer;
     const wanted = { infoHash, name, size, offered: offeredAs(offer), trackers: [], peers: [sender] };
     const get = async () => {
       if (before?.download) requireAsOffered(wanted.offered, { name: before.name!, size: before.download.info.size });
-      return await (visit ? visit.get(offer, folder) : this.#options.get(wanted, { folder: folder ?? downloads }));
+      return await (visit ? visit.get(offer, folder) : peer.contents.download(wanted, { folder: folder ?? downloads }));
     };
     const content = await get().catch((error: Error) => {
       end(error.message);

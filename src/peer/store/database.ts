@@ -3,6 +3,7 @@ import { closeQuietly, openSqliteFile, type SqliteFormat, storageError } from '.
 import type { RenamedPaths } from '../disk/disk-names.ts';
 import type { FollowedLinks } from '../disk/file-layer.ts';
 import type { NotCopiedGroup } from '../disk/tree/not-copied.ts';
+import type { JobKind } from './jobs.ts';
 
 export const PEER_FILE = 'peer.db';
 
@@ -39,6 +40,7 @@ type FileTable = 'FILE' | 'MADE';
  * - MADE: the identities of the files that this peer created. All others belong to the user. Words before an identity
  *   mark files that it may only complete (`MadeRecord`).
  * - APPLIED: how much of which manifest the files of a download have got (`Applied`).
+ * - JOB: see `JobKind`.
  * - MANIFEST: the current manifest of a content, if it has one, and its `manifestHash`. It agrees with the content's torrent.
  */
 const PEER_FORMAT: SqliteFormat = {
@@ -108,6 +110,7 @@ const PEER_FORMAT: SqliteFormat = {
     ALTER TABLE CONTENT DROP COLUMN metainfo;
     ${joinRows('FILE', "bytes || ' ' || changed")}
     ${joinRows('MADE', 'identity')}`,
+    'CREATE TABLE JOB (kind TEXT NOT NULL, id TEXT NOT NULL, state TEXT NOT NULL, UNIQUE (kind, id));',
   ],
 };
 
@@ -342,6 +345,19 @@ export class PeerDatabase {
       const values = [sha1, saved.name, Number(saved.isShared), saved.follows ?? null];
       this.#run('INSERT OR REPLACE INTO SAVED VALUES (?, ?, ?, ?)', ...values);
     });
+  }
+
+  /** Returns the IDs and states of one kind of jobs, the oldest first. */
+  jobs(kind: JobKind): [id: string, state: string][] {
+    const sql = 'SELECT id, state FROM JOB WHERE kind = ? ORDER BY rowid';
+    return this.#guard(() => this.#all(sql, kind).map(({ id, state }) => [String(id), String(state)]));
+  }
+
+  /** @param state undefined deletes the job */
+  saveJob(kind: JobKind, id: string, state: string | undefined): void {
+    const save = 'INSERT INTO JOB VALUES (?, ?, ?) ON CONFLICT DO UPDATE SET state = excluded.state';
+    const remove = 'DELETE FROM JOB WHERE kind = ? AND id = ?';
+    this.#guard(() => (state === undefined ? this.#run(remove, kind, id) : this.#run(save, kind, id, state)));
   }
 
   /** Deletes all rows of a content. */

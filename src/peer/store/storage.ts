@@ -13,6 +13,7 @@ import type { Content } from './database.ts';
 import type { EarlierQuery } from './earlier-blob.ts';
 import type { StoredVersion } from './earlier-version.ts';
 import { IdleFiles } from './idle-files.ts';
+import { type JobKind, Jobs } from './jobs.ts';
 import { infoSavedAs } from './known-info.ts';
 import { readMetainfo } from './local-metainfo.ts';
 import { ChangedFiles } from './ownership/changed-files.ts';
@@ -108,6 +109,10 @@ export class Storage {
   /** Returns all contents that were added and not removed. */
   async contents(): Promise<Content[]> {
     return await this.#writing.call('contents');
+  }
+
+  jobs<State>(kind: JobKind): Jobs<State> {
+    return new Jobs(this.#writing, kind);
   }
 
   /** Opens a content, and adds it if it is new. `pieceCount` must match its metainfo. */

@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { pathOf, untilAborted } from '../../../peer/control/completion.ts';
+import { pathOf } from '../../../peer/control/completion.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import type { ContentHandle, ContentStatus, FollowerStatus } from '../../../peer/control/peer-control.ts';
+import { untilAborted } from '../../../runtime/until-aborted.ts';
 import { watchedTerminal } from '../../terminal/output.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { followerLines } from './follower-lines.ts';
@@ -31,7 +32,7 @@ export class FollowingView {
     this.#news = new FollowingNews(view, options);
     this.#hasTable = !options.json && watchedTerminal() !== undefined;
     peer.on((event) => event.type === 'following' && this.#hear(event.content));
-    peer.following.onFollowers(() => {
+    peer.onFollowers(() => {
       for (const shown of this.#shown.values()) this.#hearFollowers(shown);
     });
     view.addLines((rows) => this.#lines(rows));
@@ -76,7 +77,7 @@ export class FollowingView {
     const { content } = shown;
     if (content.following?.role !== 'watch') return;
     const before = new Map(shown.followers.map(({ id, version }) => [id, version]));
-    shown.followers = this.#peer.following.followersOf(content.following.key);
+    shown.followers = this.#peer.followersOf(content.following.key);
     for (const { id, name, host, version } of shown.followers) {
       if (version === null || version === before.get(id)) continue;
       const lines = this.#hasTable

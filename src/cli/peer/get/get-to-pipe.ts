@@ -1,12 +1,12 @@
 import { createWriteStream, fstatSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import type { Writable } from 'node:stream';
-import { untilAborted } from '../../../peer/control/completion.ts';
 import type { LocalContent } from '../../../peer/control/local-content.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import type { GetOptions } from '../../../peer/control/peer-control.ts';
 import { PausedError } from '../../../peer/control/peer-error.ts';
 import { systemReason } from '../../../runtime/file-problem.ts';
+import { untilAborted } from '../../../runtime/until-aborted.ts';
 import { CommandError, EXIT_FAILED } from '../../command-error.ts';
 import { stopSignal } from '../../stop-signal.ts';
 import type { PeerCommandOptions } from '../peer-options.ts';

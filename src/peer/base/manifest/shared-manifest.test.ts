@@ -17,7 +17,7 @@ async function stage(t: TestContext) {
   const peer = await Peer.open({ dataFolder, storage, cluster, host: '127.0.0.1', localDiscovery: false });
   t.after(() => peer.close());
   const share = async () => {
-    const { content, replaced } = await peer.share(path);
+    const { content, replaced } = await peer.paths.share(path);
     const manifest = parseManifest((await storage.manifestBytes(content.sha1))!, content.download!.info);
     return { sha1: content.sha1, replaced, manifest };
   };

@@ -37,11 +37,10 @@ export interface ServiceOptions {
   readonly onOffer?: ((offer: UndecidedOffer) => void) | undefined;
 }
 
-/** What the service gets from its `LocalPeer`. It adds contents only through `hash` and `get`, so that they cause events. */
+/** What the service gets from its `LocalPeer`. */
 export interface ServiceParts {
   readonly peer: Peer;
   readonly hash: Hash;
-  readonly get: Peer['get'];
   readonly lan: LanSettings;
   readonly key: MemberKey | null;
   readonly dataFolder: string;
@@ -125,7 +124,8 @@ export class PeerService {
   }
 
   get status(): ServiceStatus {
-    const { port, requester, rates } = this.#peer;
+    const { port, requester, manager } = this.#peer;
+    const { rates } = manager;
     const tracker = requester.tracker ? formatEndpoint(requester.tracker) : null;
     const limit = (rate: number) => (Number.isFinite(rate) ? rate : null);
     return {
@@ -145,7 +145,7 @@ export class PeerService {
 
   /** Changes the limits with immediate effect. Omitted limits stay as they are. */
   setRates({ upload, download }: { readonly [Name in keyof Rates]?: number | null | undefined }): void {
-    this.#peer.setRates({
+    this.#peer.manager.setRates({
       ...(upload === undefined ? {} : { upload: upload ?? Number.POSITIVE_INFINITY }),
       ...(download === undefined ? {} : { download: download ?? Number.POSITIVE_INFINITY }),
     });

@@ -47,7 +47,8 @@ export class TransferHistory {
 
   /** Takes a sample. The history's timer calls this every SAMPLE_MS. */
   sample(): void {
-    const { down, up } = this.#peer.transferred;
+    const { downMeter, upMeter } = this.#peer.manager.traffic;
+    const [down, up] = [downMeter.total, upMeter.total];
     this.#samples.push([down - this.#downloaded, up - this.#uploaded]);
     [this.#downloaded, this.#uploaded] = [down, up];
     if (this.#samples.length > MAX_SAMPLES) this.#samples.shift();

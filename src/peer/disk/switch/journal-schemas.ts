@@ -50,16 +50,3 @@ export const JOURNAL = z.object({
   shown: z.int().positive().optional(),
   standIn: z.object({ root: path, inode: z.string(), known: z.array(z.tuple([z.string(), z.string()])) }).optional(),
 });
-
-/** See `Intent` in ../../paths/update/update-intents.ts. */
-export const INTENT = z.object({
-  format: z.literal(1),
-  folder: z.string(),
-  savedAs: name.optional(),
-  magnet: z.string().optional(),
-  metainfo: bytes.optional(),
-  version: bytes.optional(),
-  publisher: z.string().optional(),
-  isAtomic: z.boolean().optional(),
-  mounts: z.array(z.string()).optional(),
-});

@@ -22,7 +22,7 @@ test('all peers of a user count together, a changed mode counts too, and a resta
   await lasting.close();
   const again = await teacher.open({ remembers: true });
   assert.deepEqual(
-    again.contents.map(({ version }) => version),
+    again.contents.all.map(({ version }) => version),
     [third],
   );
   // The command still runs with the first version.
@@ -41,7 +41,7 @@ test('a download learns its version before it is done, keeps it, and passes it o
   await Promise.all([publisher.close(), before.close()]);
 
   const command = await first.open({ dataFolder: join(first.home, 'peer') });
-  assert.deepEqual(await command.versionOf(version.sha1), { version, versionDispute: undefined });
+  assert.deepEqual(await command.contents.versionOf(version.sha1), { version, versionDispute: undefined });
   await first.get(command, version.sha1);
   const copy = await second.get(await second.open(), version.sha1, { peers: at(command) });
   assert.deepEqual([copy.version, copy.download?.manifest.hash], [version, version.manifest]);
@@ -68,8 +68,8 @@ test('private and sent contents have keys of their own, and leave the public num
   const first = await teacher.share(peer, 'one');
   teacher.write('secret');
   const hidden = [
-    await peer.share(teacher.lesson, { isPrivate: true }),
-    await peer.share(teacher.lesson, { sentBy: 'pc' }),
+    await peer.paths.share(teacher.lesson, { isPrivate: true }),
+    await peer.paths.share(teacher.lesson, { sentBy: 'pc' }),
   ];
   assert.equal(new Set([first, ...hidden.map(({ version }) => version!)].map(({ key }) => key)).size, 3);
   for (const { version } of hidden)
@@ -113,7 +113,7 @@ test('a publisher that has lost its counter continues above what its followers h
   const { number, sha1 } = await teacher.share(after, 'three');
   const { heard } = follow(await user().open(), second, at(after));
   await waitFor('the new version', () => heard.length > 0);
-  assert.deepEqual([number, heard[0].number, heard[0].sha1, after.content(sha1)?.version], [1, 3, sha1, heard[0]]);
+  assert.deepEqual([number, heard[0].number, heard[0].sha1, after.contents.get(sha1)?.version], [1, 3, sha1, heard[0]]);
 });
 
 test('two copies of one machine stop outdoing each other, and say so', async (t) => {

@@ -51,12 +51,12 @@ describe('A folder that is sent again', { concurrency: true }, () => {
   test('keeps it also if an interrupted mirror had begun the update', async (t) => {
     const { scanner, anna, send, live, visible } = await office(t, generateMemberKey());
     await rowOf(await send('monday', 'anna'), 'anna', 'done');
-    scanner.peer.setRates({ upload: 20_000 });
+    scanner.peer.manager.setRates({ upload: 20_000 });
     const { sha1 } = await send('tuesday', 'anna', { mirror: true });
-    const mirrored = await waitFor('the update', () => anna.peer.content(sha1)?.download);
+    const mirrored = await waitFor('the update', () => anna.peer.contents.get(sha1)?.download);
     const again = await scanner.control.offer(sha1, ['anna']);
     await waitFor('its end', () => mirrored.isClosed);
-    scanner.peer.setRates({ upload: Number.POSITIVE_INFINITY });
+    scanner.peer.manager.setRates({ upload: Number.POSITIVE_INFINITY });
     await rowOf(again, 'anna', 'done');
     assert.deepEqual([live(), visible('monday').length], [['tuesday'], 1]);
   });
@@ -82,7 +82,7 @@ test('a recipient cannot update a folder by posing as release 0.3.0', async (t) 
     if (message.kind === 'terms') return;
     sendMessage.call(this, message.kind === 'hello' ? { ...message, takesPass: false } : message);
   });
-  await ben.control.sentOffers.offer(ben.peer.content(later.sha1)!, ['anna'], { mirror: true });
+  await ben.control.sentOffers.offer(ben.peer.contents.get(later.sha1)!, ['anna'], { mirror: true });
   await waitFor('the copy', () => ben.control.sentOffers.status(later.sha1).machines[0]?.state === 'done');
   assert.deepEqual(live(), ['monday']);
 });

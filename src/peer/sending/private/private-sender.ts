@@ -93,8 +93,8 @@ export class PrivateSender {
     this.#options = options;
     this.#key = keyOfPass(this.#pass, options.content.infoHash);
     this.#keyOfSecret = keyOfSecret(options.content.sent!.secret);
-    this.#access = options.peer.sentKeys.open(options.content, this.#key);
-    this.#stopListening = options.peer.pskTls.listen(channelKey(options.key, this.id), (link) => {
+    this.#access = options.peer.manager.sentKeys.open(options.content, this.#key);
+    this.#stopListening = options.peer.manager.pskTls.listen(channelKey(options.key, this.id), (link) => {
       const channel = new Channel(link, SILENCE_MS);
       this.#channels.enter(channel, channel.host);
       void channel.talk(() => this.#greet(channel)).finally(() => this.#channels.leave(channel));
@@ -136,7 +136,7 @@ export class PrivateSender {
     const guest: Guest = { ...about, ...NEWCOMER, verdict: confirms ? 'unasked' : 'yes' };
     this.#guests.add(guest);
     channel.send({ kind: 'proof', bytes: channel.proofOf(content.sent!.secret) });
-    const signer = peer.signerOf(content);
+    const signer = content.sharedPath === undefined ? undefined : peer.keys?.keyOf(content.sharedPath, 'sent');
     const signed = signer && { signature: signChannel(channel, signer) };
     channel.send({ kind: 'terms', proof: proofOfKey(channel, 'sender', this.#key), confirms, ...signed });
     if (this.#mayUpdate(guest)) this.#sendVersion(guest);

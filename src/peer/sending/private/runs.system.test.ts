@@ -25,16 +25,16 @@ async function begunRun(t: TestContext) {
   );
   const [path, bytes] = [machines.path('answer.bin'), randomBytes(SIZE)];
   writeFileSync(path, bytes);
-  pupil.peer.setRates({ upload: 500_000 });
+  pupil.peer.manager.setRates({ upload: 500_000 });
   const { sha1 } = await pupil.control.send(path, ['teacher', 'stranger']);
   await Promise.all([teacher, stranger].map(acceptNext));
-  const bytesAt = ({ peer }: TestMachine) => peer.content(sha1)?.download?.bytesDone ?? 0;
+  const bytesAt = ({ peer }: TestMachine) => peer.contents.get(sha1)?.download?.bytesDone ?? 0;
   await waitFor('a part', () => bytesAt(teacher) > 0 && bytesAt(stranger) > 0);
-  pupil.peer.setRates({ upload: 1 });
-  const content = stranger.peer.content(sha1)!;
-  const learned = [...stranger.peer.sentKeys.keysOf(content), keyOfSecret(content.sent!.secret)];
+  pupil.peer.manager.setRates({ upload: 1 });
+  const content = stranger.peer.contents.get(sha1)!;
+  const learned = [...stranger.peer.manager.sentKeys.keysOf(content), keyOfSecret(content.sent!.secret)];
   const opens = ({ peer }: TestMachine, key: TlsKey) =>
-    stranger.peer.pskTls.connect({ host: HOST, port: peer.port }, key).then(
+    stranger.peer.manager.pskTls.connect({ host: HOST, port: peer.port }, key).then(
       (link) => link.close() ?? true,
       () => false,
     );
@@ -62,7 +62,7 @@ describe('A machine of an earlier run gets nothing more, and the others resume',
   test('if the same peer sends to others', async (t) => {
     const { pupil, teacher, sha1, assertOnlyTeacher } = await begunRun(t);
     const again = await pupil.control.offer(sha1, ['teacher']);
-    pupil.peer.setRates({ upload: Number.POSITIVE_INFINITY });
+    pupil.peer.manager.setRates({ upload: Number.POSITIVE_INFINITY });
     await rowOf(again, 'teacher', 'done');
     await assertOnlyTeacher(pupil, teacher);
   });
@@ -84,7 +84,7 @@ describe('A machine of an earlier run gets nothing more, and the others resume',
     const again = await pupil.control.send(path, ['teacher', 'stranger'], { confirm: user.confirm });
     const { code, answer } = await user.about('teacher');
     await waitFor('the code at the teacher', () => teacher.service.offers[0]?.code === code);
-    assert.equal(pupil.peer.transferred.up, 0);
+    assert.equal(pupil.peer.manager.traffic.upMeter.total, 0);
     answer(true);
     await rowOf(again, 'teacher', 'done');
     await waitFor('the code at the stranger', () => stranger.service.offers.length === 1);
@@ -98,11 +98,11 @@ describe('A machine of an earlier run gets nothing more, and the others resume',
   test('if it poses as the sender', async (t) => {
     const { pupil, teacher, stranger, path, sha1 } = await begunRun(t);
     // It needs the whole file only because an unchanged program offers nothing less.
-    pupil.peer.setRates({ upload: Number.POSITIVE_INFINITY });
+    pupil.peer.manager.setRates({ upload: Number.POSITIVE_INFINITY });
     await teacher.control.pause(sha1);
     await rowOf(await pupil.control.send(path, ['stranger']), 'stranger', 'done');
     await teacher.control.resume(sha1);
-    const keys = () => teacher.peer.sentKeys.keysOf(teacher.peer.content(sha1)!);
+    const keys = () => teacher.peer.manager.sentKeys.keysOf(teacher.peer.contents.get(sha1)!);
     const before = keys();
     await rowOf(await stranger.control.offer(sha1, ['teacher']), 'teacher', 'asked');
     assert.deepEqual(keys(), before);
@@ -113,13 +113,16 @@ test('a machine that is not admitted learns no key and no other recipient', asyn
   const machines = new Machines(t);
   const [pupil, guests] = await Promise.all(['pupil', 'guests'].map((each) => machines.open(each)));
   writeFileSync(machines.path('answer.txt'), 'answer');
-  const { content } = await pupil.peer.share(machines.path('answer.txt'), { sentBy: 'pupil' });
+  const { content } = await pupil.peer.paths.share(machines.path('answer.txt'), { sentBy: 'pupil' });
   const verdicts: boolean[] = [];
   const confirm = async () => verdicts.shift()!;
   const sender = new PrivateSender({ peer: pupil.peer, key: null, content, to: ['all'], confirm });
   t.after(() => sender.close());
   const visit = async (takesPass: boolean, verdict?: boolean) => {
-    const link = await guests.peer.pskTls.connect({ host: HOST, port: pupil.peer.port }, channelKey(null, sender.id));
+    const link = await guests.peer.manager.pskTls.connect(
+      { host: HOST, port: pupil.peer.port },
+      channelKey(null, sender.id),
+    );
     const channel = new Channel(link, 600_000);
     t.after(() => channel.close());
     channel.send({ kind: 'hello', calledAs: 'all', port: 1, takesPass });

@@ -25,7 +25,6 @@ const mirrors = new WeakMap<PeerContent, Place>();
 
 export interface VisitOptions {
   readonly peer: SendingPeer;
-  readonly get: SendingPeer['get'];
   /** The key for sending. Without one, each channel has a short code. */
   readonly key: MemberKey | null;
   /** The default download folder, an absolute path. */
@@ -114,17 +113,17 @@ export class Visit {
     if (report.state !== 'declined') this.#join();
   }
 
-  /** Starts the download, or lets a known content use this sender. @throws {OfferError} if it has refused or is gone; as `Peer.get` */
+  /** Starts the download, or lets a known content use this sender. @throws {OfferError} if it has refused or is gone; as `ContentList.download` */
   async get(offer: Offer, folder: string | undefined): Promise<PeerContent> {
     const { infoHash, name, size, from } = offer;
-    const { peer, get, downloads } = this.#options;
+    const { peer, downloads } = this.#options;
     this.#isAccepted = true;
     this.#askForPass();
     const secret = await this.#secret.promise;
     if (secret === 'refused') throw new OfferError('NOT_CONFIRMED', 'the sender says that it shows another code');
     if (secret === 'ended') throw new OfferError('SENDER_GONE', 'the sender is gone; it must send again');
     const unproven = () => new OfferError('NOT_AS_OFFERED', 'the sender has not proven that this is its content');
-    const isNew = peer.content(formatInfoHash(infoHash)) === undefined;
+    const isNew = peer.contents.get(formatInfoHash(infoHash)) === undefined;
     if (!isNew && !this.isKnown) throw unproven();
     const wanted = { infoHash, name, size, offered: offeredAs(offer), trackers: [], peers: [] };
     const options = { sent: { from, secret }, version: isNew ? this.#ownVersion : undefined };
@@ -132,9 +131,9 @@ export class Visit {
     const earlier = options.version && this.#earlierFolder(options.version, from, folder, own);
     if (earlier) {
       const place = { folder: earlier.folder, savedAs: earlier.savedAs! };
-      const begun = await peer.updates.start(place, wanted, { ...options, keepsReplaced: !offer.isMirror });
+      const begun = await peer.paths.at(place).update(wanted, { ...options, keepsReplaced: !offer.isMirror });
       if (offer.isMirror) mirrors.set(begun, place);
-    } else await get(wanted, { ...options, folder: folder ?? own });
+    } else await peer.contents.download(wanted, { ...options, folder: folder ?? own });
     const content = this.#content;
     if (!content) throw unproven();
     this.#join();
@@ -149,7 +148,7 @@ export class Visit {
 
   /** The content, once it is in the peer's list. A sender that knows only its sha1 must not learn that it is here. */
   get #content(): PeerContent | undefined {
-    const content = this.#sha1 === undefined ? undefined : this.#options.peer.content(this.#sha1);
+    const content = this.#sha1 === undefined ? undefined : this.#options.peer.contents.get(this.#sha1);
     if (!content?.sent || !this.#proof) return undefined;
     return timingSafeEqual(this.#proof, this.#channel.proofOf(content.sent.secret)) ? content : undefined;
   }
@@ -181,7 +180,7 @@ export class Visit {
    * @param own the download folder of this sender. It comes before one with a copy that another machine has passed on
    */
   #earlierFolder(version: Version, from: string, chosen: string | undefined, own: string): PeerContent | undefined {
-    const earlier = this.#options.peer.contents.filter(
+    const earlier = this.#options.peer.contents.all.filter(
       (each) =>
         each.sent && !each.sharedPath && each.version?.key === version.key && (chosen ?? each.folder) === each.folder,
     );
@@ -198,7 +197,7 @@ export class Visit {
       terms
         ? provesKey(terms.proof, this.#channel, 'sender', key)
         : key.identity === keyOfSecret(content.sent!.secret).identity;
-    return this.#options.peer.sentKeys.keysOf(content).find(isSenders);
+    return this.#options.peer.manager.sentKeys.keysOf(content).find(isSenders);
   }
 
   async #offered(offer: Message | undefined): Promise<void> {
@@ -211,7 +210,7 @@ export class Visit {
     const [content, version] = [this.#content, this.#ownVersion];
     // A new run shuts out the recipients of the last one, even before this machine is confirmed.
     if (isFirst && content && this.#hasSigned(content.version) && !this.#sharedKey(content)) {
-      this.#options.peer.sentKeys.expire(content);
+      this.#options.peer.manager.sentKeys.expire(content);
     }
     // The same files may come with other modes or links.
     const isNewer = content?.version && version && succession(content.version, version) === 'newer';
@@ -224,9 +223,12 @@ export class Visit {
     const content = this.#content;
     const place = content?.update?.state === 'updating' && this.#mayUpdate(content, from) && mirrors.get(content);
     if (!place) return;
-    await this.#options.peer.updates.cancel(place).catch((cause) => {
-      throw new ChannelError('an earlier update cannot be cancelled', { cause });
-    });
+    await this.#options.peer.paths
+      .at(place)
+      .cancel()
+      .catch((cause) => {
+        throw new ChannelError('an earlier update cannot be cancelled', { cause });
+      });
   }
 
   #askForPass(): void {
@@ -248,7 +250,7 @@ export class Visit {
     const key = this.#terms ? this.#pass && keyOfPass(this.#pass, content.infoHash) : keyOfSecret(content.sent!.secret);
     if (!mayChoose || !key) return isShared;
     this.#access?.opened.release();
-    this.#access = { content, opened: this.#options.peer.sentKeys.open(content, key) };
+    this.#access = { content, opened: this.#options.peer.manager.sentKeys.open(content, key) };
     return true;
   }
 

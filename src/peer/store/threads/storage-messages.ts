@@ -7,6 +7,7 @@ import type { Place } from '../../disk/work-folders/place.ts';
 import type { Content } from '../database.ts';
 import type { EarlierQuery } from '../earlier-blob.ts';
 import type { StoredVersion } from '../earlier-version.ts';
+import type { JobCalls } from '../jobs.ts';
 import type { FileStates } from '../ownership/sealed-files.ts';
 import type { StateList } from '../ownership/state-list.ts';
 import type { LiveRecord, NewRecord, PlacedRecord } from '../stage/records.ts';
@@ -24,7 +25,7 @@ export interface WritingThreadOptions extends StoreThreadOptions {
 }
 
 /** The writing thread, the only one that uses the database. */
-export interface WritingCalls {
+export interface WritingCalls extends JobCalls {
   contents(): Content[];
   open(wanted: ContentToOpen): OpenedContent;
   version(sha1: string): Uint8Array | undefined;

@@ -1,4 +1,4 @@
-import { lstatSync } from 'node:fs';
+import { lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { workerData } from 'node:worker_threads';
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
@@ -63,6 +63,9 @@ const calls: FileCalls = (await loadNative(() => import('../../disk/linux-file-c
 const { dataFolder, logging } = workerData as WritingThreadOptions;
 const logger = new Logger(logging, 'writing');
 const database = PeerDatabase.open(join(dataFolder, PEER_FILE));
+if (readdirSync(dataFolder).some((name) => /^(contents\.json|following\.json|updates|followed)$/.test(name))) {
+  (await import('../compat/json-jobs.ts')).importJobs(database, dataFolder);
+}
 const open = new Map<string, OpenContent>();
 /** The stores of the open contents in each place, the oldest first. */
 const places = new Map<string, readonly ChunkStore[]>();
@@ -296,6 +299,11 @@ function stop(): void {
 
 const answers: Answers<WritingCalls> = {
   contents: () => database.contents(),
+  jobs: (kind) => database.jobs(kind),
+  saveJob(kind, id, state, isDurable) {
+    if (isDurable) database.saveJob(kind, id, state);
+    else database.withoutSyncs(() => database.saveJob(kind, id, state));
+  },
   open: openContent,
   version: (sha1) => database.version(sha1),
   // A download syncs before it is done, and a share gets its version again from the counter.

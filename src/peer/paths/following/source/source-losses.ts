@@ -6,7 +6,7 @@ import type { ContentFile } from '../../../../bittorrent/content-layout.ts';
 import { IGNORE_FILE } from '../../../disk/tree/ignore-rules.ts';
 import { filesIn } from '../../../disk/tree/packed-files.ts';
 import type { Source } from '../../../disk/tree/source.ts';
-import { type Problem, problemOf } from '../following.ts';
+import { type Problem, problemOf } from '../policy.ts';
 import { mountedAmong } from './mount-points.ts';
 
 /** Files that stay behind when a user deletes everything that they see. */

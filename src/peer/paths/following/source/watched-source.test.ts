@@ -24,7 +24,7 @@ test('publishes edits, new folders and deletions under rising numbers', async ()
   await rm(at.path('lesson/new'), { recursive: true });
   await publishes('task:2');
   assert.ok(following.state.version! >= 5);
-  assert.equal(at.peer.contents.filter(({ name }) => name === 'lesson').length, 1);
+  assert.equal(at.peer.contents.all.filter(({ name }) => name === 'lesson').length, 1);
 });
 
 test('hears a change that is made directly after the first version', async () => {
@@ -175,7 +175,7 @@ test('starts again after a change during hashing', async () => {
 test('shares again after an edit has stopped the content, even if the edit was undone', async () => {
   await at.write('undone/file', 'a');
   const { following } = await at.watch('undone');
-  const content = at.peer.content(following.state.sha1)!;
+  const content = at.peer.contents.get(following.state.sha1)!;
   await following.pause();
   await at.write('undone/file', 'b');
   await content.recheck();

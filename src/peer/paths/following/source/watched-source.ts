@@ -11,8 +11,15 @@ import type { LeftOut, LeftOutReason, Source } from '../../../disk/tree/source.t
 import { findSource, SourceError } from '../../../store/create-torrent/source-files.ts';
 import { keepTorrentThread } from '../../../store/threads/thread-pool.ts';
 import { Doorbell } from '../doorbell.ts';
-import { type Following, type FollowingState, MAX_LISTED, numbersOf, type Problem, problemOf } from '../following.ts';
-import type { SavedWatch } from '../following-file.ts';
+import {
+  type FollowingState,
+  MAX_LISTED,
+  numbersOf,
+  type Policy,
+  type Problem,
+  problemOf,
+  type SavedWatch,
+} from '../policy.ts';
 import { ChangeEvents, type WatchFolder } from './change-events.ts';
 import { fingerprint } from './fingerprint.ts';
 import { mountPointsOf } from './mount-points.ts';
@@ -52,7 +59,7 @@ export interface WatchParts {
   readonly watchFolder?: WatchFolder | undefined;
 }
 
-export class WatchedSource implements Following<SavedWatch> {
+export class WatchedSource implements Policy {
   readonly #parts: WatchParts;
   readonly #pace: typeof WATCH_PACE;
   readonly #events: ChangeEvents;

@@ -5,14 +5,14 @@ import { testNetwork } from '../../../../../test/harness/test-network.ts';
 import { waitFor } from '../../../../../test/harness/wait-for.ts';
 import { Logger, SILENT } from '../../../../runtime/logger.ts';
 import { PlaceKeys } from '../../../content/signing/place-keys.ts';
-import { fileFilter } from '../../../control/file-filter.ts';
 import { Peer } from '../../../control/peer.ts';
-import { Followings, type WatchOptions } from '../followings.ts';
-import type { WatchParts } from '../source/watched-source.ts';
+import type { ShareOptions } from '../../share-path.ts';
+import type { Policy } from '../policy.ts';
+import { type WatchOptions, watcherOf } from '../watcher.ts';
 
 export const NEVER_MS = 3_600_000;
 
-export interface WatchSetting extends WatchOptions, Pick<WatchParts, 'pace' | 'watchFolder'> {
+export interface WatchSetting extends WatchOptions {
   /** Called between the scan and the hashing. */
   readonly beforeHashing?: () => Promise<void>;
   /** Called once, before the watcher learns that its first version is shared. */
@@ -23,7 +23,7 @@ export interface WatchSetting extends WatchOptions, Pick<WatchParts, 'pace' | 'w
 export class WatchingPeer implements AsyncDisposable {
   readonly peer: Peer;
   readonly #root: string;
-  readonly #opened: Followings<{ sha1: string }>[] = [];
+  readonly #opened: Policy[] = [];
 
   static async open(): Promise<WatchingPeer> {
     const root = await realpath(await mkdtemp(join(tmpdir(), 'swarmkeeper-watch-')));
@@ -52,32 +52,36 @@ export class WatchingPeer implements AsyncDisposable {
   }
 
   /** Watches a path. By default there are no regular scans, so only events can cause a version. */
-  async watch(name: string, { pace, watchFolder, beforeHashing, afterSharing, ...options }: WatchSetting = {}) {
-    const { peer } = this;
+  async watch(name: string, { pace, beforeHashing, afterSharing, ...options }: WatchSetting = {}) {
+    const [{ paths, contents, versions }, path] = [this.peer, this.path(name)];
     /** The files of each version, as `PATH:LENGTH` with spaces between them. */
     const published: string[] = [];
-    const followings = new Followings<{ sha1: string }>(
-      {
-        ...{ peer, watchFolder, file: undefined, logger: new Logger(SILENT, 'peer') },
-        // Even after half of this quiet, files count as settled, so no scan is published twice.
-        pace: { quietMs: 60, pollMs: 50, rescanMs: NEVER_MS, ...pace },
-        share: async (path, { source, signal }) => {
-          await beforeHashing?.();
-          const { content } = await peer.share(path, { ...source.choices, source, signal });
-          const files = content.download!.info.files.map(({ path, length }) => `${path.slice(1).join('/')}:${length}`);
-          if (published.push(files.join(' ')) === 1) await afterSharing?.();
-          return content;
-        },
-        get: (wanted, how) => peer.get(wanted, how),
-        remove: (sha1) => peer.remove(sha1),
-        fileFilter,
-        onChange: () => {},
-      },
-      [],
-    );
-    this.#opened.push(followings);
-    await followings.watch(this.path(name), options, new AbortController().signal);
-    const following = followings.at(this.path(name))!;
+    const share = async (how: ShareOptions) => {
+      await beforeHashing?.();
+      const shared = await paths.share(path, how);
+      const files = shared.content.download!.info.files.map(
+        ({ path, length }) => `${path.slice(1).join('/')}:${length}`,
+      );
+      if (published.push(files.join(' ')) === 1) await afterSharing?.();
+      return shared;
+    };
+    const saved = {
+      ...options,
+      role: 'watch',
+      id: '',
+      sha1: '',
+      path,
+      mounts: [],
+      isDirect: false,
+      isPaused: false,
+    } as const;
+    // Even after half of this quiet, files count as settled, so no scan is published twice.
+    const first = { ...options, pace: { quietMs: 60, pollMs: 50, rescanMs: NEVER_MS, ...pace } };
+    const parts = { contents, versions, share, own: undefined, hashes: undefined, onChange: () => {} };
+    const { policy: following, publishFirst } = watcherOf(saved, first, parts);
+    await publishFirst(new AbortController().signal);
+    this.#opened.push(following);
+    following.start();
     return {
       following,
       published,

@@ -6,8 +6,10 @@ import { waitFor } from '../../../../../test/harness/wait-for.ts';
 import { Logger, SILENT } from '../../../../runtime/logger.ts';
 import { temporaryFolder } from '../../../../runtime/testing/storage-faults.ts';
 import type { Version } from '../../../base/versions/version.ts';
+import type { GetOptions } from '../../../content/get-options.ts';
 import { PLACES_FILE, PlaceKeys } from '../../../content/signing/place-keys.ts';
-import { type GetOptions, Peer, type PeerOptions } from '../../../control/peer.ts';
+import { findWanted } from '../../../content/wanted-content.ts';
+import { Peer, type PeerOptions } from '../../../control/peer.ts';
 
 /** A user with a data folder, and a folder named `lesson` to share. */
 export type TestUser = ReturnType<ReturnType<typeof testUsers>>;
@@ -31,15 +33,15 @@ export function testUsers(t: TestContext, shared: Partial<PeerOptions> = {}) {
     const write = (text: string) => writeFileSync(join(lesson, 'task.txt'), text);
     const share = async (peer: Peer, text?: string) => {
       if (text !== undefined) write(text);
-      return (await peer.share(lesson)).version!;
+      return (await peer.paths.share(lesson)).version!;
     };
     const get = async (
       peer: Peer,
       what: string,
       { claimed, ...options }: Partial<GetOptions> & { claimed?: Version[] } = {},
     ) => {
-      const content = await peer.get(
-        { ...(await peer.find(what)), claimed },
+      const content = await peer.contents.download(
+        { ...(await findWanted(what, peer.directory)), claimed },
         { folder: join(home, 'downloads'), ...options },
       );
       await waitFor('the end of the download', () => content.state === 'seeding');

@@ -1,18 +1,21 @@
-// Decides which download `get --update` replaces, and with which version.
+// The policy of `--update`: decides which download it replaces, and with which version.
 
 import { resolve } from 'node:path';
-import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
-import { succession, type Version } from '../base/versions/version.ts';
-import type { PeerContent } from '../content/peer-content.ts';
-import { checkedName, type WantedContent } from '../content/wanted-content.ts';
-import { sharedError, UpdateError } from '../disk/switch/update-error.ts';
-import { type Place, pathOfPlace } from '../disk/work-folders/place.ts';
-import type { UpdateOptions } from '../paths/update/updates.ts';
-import { visibleName } from '../store/ownership/saved-name.ts';
-import { PUBLISHER_VERDICT_MS } from '../swarm/versions/publisher-check.ts';
-import { untilAborted } from './completion.ts';
-import type { Peer } from './peer.ts';
-import type { Address } from './peer-control.ts';
+import { formatInfoHash, parseInfoHash } from '../../../bittorrent/info-hash.ts';
+import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { untilAborted } from '../../../runtime/until-aborted.ts';
+import { succession, type Version } from '../../base/versions/version.ts';
+import type { PeerContent } from '../../content/peer-content.ts';
+import type { WantedContent } from '../../content/wanted-content.ts';
+import { UpdateError } from '../../disk/switch/update-error.ts';
+import { visibleName } from '../../store/ownership/saved-name.ts';
+import { PUBLISHER_VERDICT_MS } from '../../swarm/versions/publisher-check.ts';
+import type { PathParts } from '../path-parts.ts';
+import type { Paths } from '../paths.ts';
+import type { VersionedPath } from '../versioned-path.ts';
+import type { UpdateOptions } from './update-job.ts';
+
+type Peer = Pick<PathParts, 'contents' | 'versions'> & { readonly paths: Paths };
 
 export interface UpdateRequest {
   /** What the user typed; undefined for the bytes of a torrent file. */
@@ -21,7 +24,7 @@ export interface UpdateRequest {
   readonly find: () => Promise<WantedContent>;
   readonly folder: string;
   readonly saveAs?: string | undefined;
-  readonly peers: readonly Address[];
+  readonly peers: readonly PeerEndpoint[];
   /** The key that the user trusts, in place of that of the earlier download. */
   readonly publisher?: string | undefined;
   readonly isAtomic?: boolean | undefined;
@@ -34,7 +37,7 @@ export interface FoundUpdate {
   readonly wanted: WantedContent;
   readonly folder: string;
   /** Where the earlier download is, or the link of `--atomic`. `none`: there is none. `unknown`: only the torrent can tell, which is not here yet. */
-  readonly place: Place | 'none' | 'unknown';
+  readonly path: VersionedPath | 'none' | 'unknown';
   /** The version of `wanted`, if the publisher of the earlier download has signed it. */
   readonly version?: Version | undefined;
   readonly warnings: readonly string[];
@@ -53,43 +56,53 @@ export async function findUpdate(peer: Peer, request: UpdateRequest): Promise<Fo
   const found = result.status === 'fulfilled' ? result.value : undefined;
   const isNamed = !found || found.saveAs !== undefined;
   const savedAs = saveAs ?? (found ? (found.saveAs ?? nameOf(peer, found)) : text);
-  const place = savedAs === undefined ? undefined : { folder, savedAs };
-  const earlier = place && (await peer.updates.at(place));
-  if (place && earlier) await requireNotOwn(peer, place, earlier.sha1, found);
-  if (place && (earlier || (found && request.isFollowed))) await peer.updates.require(place, request.isAtomic);
-  if (place && earlier && isNamed && !earlier.isShared) {
-    const later = await laterVersion(peer, request, place, earlier.sha1, found);
-    if (later) return { folder, place, ...later };
+  const path = savedAs === undefined ? undefined : peer.paths.at({ folder, savedAs });
+  const earlier = await path?.record();
+  if (path && earlier) {
+    // Another process of the user may share the folder. A `get` there has then found the files complete, and recorded them.
+    const { version } = await peer.contents.versionOf(earlier.sha1);
+    const claimed = (found?.claimed ?? []).map(({ key }) => key);
+    for (const key of [version?.key, found?.listedKey, ...claimed]) path.requireForeign(key);
+  }
+  if (earlier || (found && request.isFollowed)) await path?.requireUpdatable(request.isAtomic);
+  if (path && earlier && isNamed && !earlier.isShared) {
+    const later = await laterVersion(peer, request, path, earlier.sha1, found);
+    if (later) return { folder, path, ...later };
   }
   if (result.status === 'rejected') throw result.reason;
   const isStaged = earlier || request.isAtomic;
-  return { wanted: result.value, folder, place: place ? (isStaged ? place : 'none') : 'unknown', warnings: [] };
+  return { wanted: result.value, folder, path: path ? (isStaged ? path : 'none') : 'unknown', warnings: [] };
 }
 
 /**
  * With `publisher`, it waits until a peer has proven the key. A wrong one must not leave a paused update, which would keep the place
  * from being shared and followed.
- * @throws {UpdateError} OTHER_PUBLISHER; as `Updates.start`
+ * @throws {UpdateError} OTHER_PUBLISHER; as `VersionedPath.update`
  */
 export async function startUpdate(
   peer: Peer,
-  { wanted, folder, place, version }: FoundUpdate,
+  { wanted, folder, path, version }: FoundUpdate,
   options: UpdateOptions,
   signal: AbortSignal,
 ): Promise<PeerContent> {
-  if (place === 'none')
-    return await peer.get(wanted, { ...options, folder, choices: { ...options.choices, keepsEdits: true } });
-  const content = await (place === 'unknown'
-    ? peer.updates.startIn(folder, wanted, options)
-    : peer.updates.start(place, wanted, { ...options, version }));
+  if (path === 'none')
+    return await peer.contents.download(wanted, {
+      ...options,
+      folder,
+      choices: { ...options.choices, keepsEdits: true },
+    });
+  const content = await (path === 'unknown'
+    ? peer.paths.updateIn(folder, wanted, options)
+    : path.update(wanted, { ...options, version }));
   const { publisher } = options;
   if (publisher === undefined || content.isPausedByHand) return content;
   await publisherChecked(content, signal);
   const savedAs = content.savedAs ?? content.saveAs;
   const isUnproven = content.versions.awaitedKey !== undefined && content.update?.state === 'updating';
   if (!isUnproven || savedAs === undefined) return content;
-  await peer.updates.cancel({ folder, savedAs });
-  const message = `no peer shows that ${content.name ?? content.sha1} is from the publisher ${publisher}, so ${pathOfPlace({ folder, savedAs })} stays as it is; check the key, and that the publisher is running`;
+  const updated = peer.paths.at({ folder, savedAs });
+  await updated.cancel();
+  const message = `no peer shows that ${content.name ?? content.sha1} is from the publisher ${publisher}, so ${updated.path} stays as it is; check the key, and that the publisher is running`;
   throw new UpdateError('OTHER_PUBLISHER', message);
 }
 
@@ -106,35 +119,21 @@ async function publisherChecked(content: PeerContent, signal: AbortSignal): Prom
   });
 }
 
-/** Brings back the previous version of the download with this name. @throws as `Updates.revert` */
-export async function getPrevious(peer: Peer, name: string, folder: string): Promise<PeerContent> {
-  return await peer.updates.revert({ folder: resolve(folder), savedAs: checkedName(name.replace(/\/+$/, '')) });
-}
-
-/** Another process of the user may share the folder. A `get` there has then found the files complete, and recorded them. */
-async function requireNotOwn(peer: Peer, place: Place, sha1: string, found: WantedContent | undefined): Promise<void> {
-  const { version } = await peer.versionOf(sha1);
-  const keys = [version?.key, found?.listedKey, ...(found?.claimed ?? []).map(({ key }) => key)];
-  const path = pathOfPlace(place);
-  if (keys.some((key) => key !== undefined && peer.isKeyOf(path, key))) throw sharedError(path);
-}
-
 /** Returns undefined if only the metadata can tell. The name in a magnet link proves nothing. */
 function nameOf(peer: Peer, { infoHash, metainfo, name }: WantedContent): string | undefined {
-  return metainfo && name !== undefined ? visibleName(name) : peer.content(formatInfoHash(infoHash))?.savedAs;
+  return metainfo && name !== undefined ? visibleName(name) : peer.contents.get(formatInfoHash(infoHash))?.savedAs;
 }
 
 /** Returns undefined if nothing was found under the name, and the publisher does not answer either. */
 async function laterVersion(
   peer: Peer,
   { peers, publisher, signal }: UpdateRequest,
-  place: Place,
+  { path, place }: VersionedPath,
   sha1: string,
   found: WantedContent | undefined,
-): Promise<Omit<FoundUpdate, 'folder' | 'place'> | undefined> {
-  const path = pathOfPlace(place);
+): Promise<Omit<FoundUpdate, 'folder' | 'path'> | undefined> {
   const foundSha1 = found && formatInfoHash(found.infoHash);
-  const { version: known, versionDispute } = await peer.versionOf(sha1);
+  const { version: known, versionDispute } = await peer.contents.versionOf(sha1);
   if (versionDispute && publisher === undefined) throw new UpdateError('OTHER_PUBLISHER', `${path}: ${versionDispute}`);
   const key = publisher ?? known?.key;
   if (key === undefined) {

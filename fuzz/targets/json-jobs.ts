@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
-import { FollowingFileError, parseFollowing } from '../../src/peer/paths/following/following-file.ts';
+import { JsonJobsError, jobsOfList } from '../../src/peer/store/compat/json-jobs.ts';
 import { anyText, exactBytes, spoil, type Tree } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
-/** The watched and followed paths of a peer, which a crash or a user may have damaged. */
-export const followingFile: Target = {
-  name: 'following-file',
-  covers: ['peer/paths/following/following-file.ts'],
-  refusals: [FollowingFileError],
+/** The lists in which earlier releases kept contents and paths, which a crash or a user may have damaged. */
+export const jsonJobs: Target = {
+  name: 'json-jobs',
+  covers: ['peer/store/compat/json-jobs.ts'],
+  refusals: [JsonJobsError],
   sample(random) {
     const hex = (bytes: number) => Buffer.from(exactBytes(random, bytes)).toString('hex');
     const sha1 = hex(20);
@@ -31,11 +31,14 @@ export const followingFile: Target = {
     };
     const follow = { ...common, role: 'follow', folder: anyText(random), newest: version, peers: [], kept: [] };
     // `spoil` leaves booleans as they are, although its type has none.
-    const file = { format: 1, paths: [watch, follow] } as unknown as Tree;
+    const magnets = [{ magnet: `magnet:?xt=urn:btih:${sha1}`, folder: anyText(random) }];
+    const file = { format: 1, paths: [watch, follow], paused: [sha1], magnets } as unknown as Tree;
     return Buffer.from(JSON.stringify(spoil(file, random)));
   },
   check(input) {
-    const paths = parseFollowing(Buffer.from(input).toString(), 'the file');
-    assert.deepEqual(parseFollowing(JSON.stringify({ format: 1, paths }), 'the file'), paths);
+    for (const name of ['contents.json', 'following.json']) {
+      const jobs = jobsOfList(Buffer.from(input).toString(), name);
+      assert.deepEqual(new Set(jobs.map(([, id]) => typeof id)).difference(new Set(['string'])), new Set());
+    }
   },
 };

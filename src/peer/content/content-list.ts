@@ -1,0 +1,244 @@
+import { resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
+import { formatMagnet, parseMagnet } from '../../bittorrent/magnet.ts';
+import type { Jobs } from '../store/jobs.ts';
+import { toStoreError } from '../store/threads/storage-messages.ts';
+import { ContentVersion } from '../swarm/versions/content-version.ts';
+import type { PeerContentOptions, StartMode } from './content-options.ts';
+import type { DownloadManager } from './download-manager.ts';
+import type { GetOptions } from './get-options.ts';
+import type { PeerContent, PeerSources } from './peer-content.ts';
+import { checkedName, type WantedContent } from './wanted-content.ts';
+
+/** Contents that are opened at the same time at a start, so that the threads exchange their messages in batches. */
+const RESTORED_TOGETHER = 64;
+/** Complete contents are announced after that, this many at a time, so that the user and other peers are served meanwhile. */
+const ANNOUNCED_TOGETHER = 50;
+const BETWEEN_ANNOUNCES_MS = 100;
+
+/** The user's decision about files that are in the way of a content. */
+export interface ResumeOptions {
+  /** Replaces the files. */
+  readonly overwrite?: boolean | undefined;
+  /** Saves the content in another folder, or under another name. */
+  readonly folder?: string | undefined;
+  readonly saveAs?: string | undefined;
+}
+
+/** What the next run needs of a content, besides its files. */
+interface Wish {
+  readonly isPaused: boolean;
+  /** The key that the user has named for an unfinished download. */
+  readonly publisher?: string | undefined;
+  /** Until it has a torrent file. */
+  readonly link?: (Pick<PeerContentOptions, 'folder' | 'saveAs' | 'offered'> & { readonly magnet: string }) | undefined;
+}
+
+/** The contents as the user sees them: announced, with listeners, and the same after a restart. Methods throw `StoreError`. */
+export class ContentList {
+  readonly #manager: DownloadManager;
+  readonly #sources: PeerSources;
+  /** The contents that the listeners know, by sha1. */
+  readonly #told = new Map<string, PeerContent>();
+  readonly #listeners = new Set<(sha1: string) => void>();
+  /** The tasks of `replacing`, by sha1. */
+  readonly #replacing = new Map<string, Promise<unknown>>();
+  readonly #farewells = new Set<Promise<void>>();
+  /** Undefined unless contents resume automatically. `saved` has the JSON of each job. */
+  #wishes: { readonly jobs: Jobs<Wish>; readonly saved: Map<string, string> } | undefined;
+  #isClosed = false;
+
+  constructor(manager: DownloadManager, sources: PeerSources) {
+    this.#manager = manager;
+    this.#sources = sources;
+  }
+
+  get all(): readonly PeerContent[] {
+    return this.#manager.contents.all;
+  }
+
+  get(sha1: string): PeerContent | undefined {
+    return this.#manager.contents.get(sha1);
+  }
+
+  /** Listens for contents that were added or removed, or have another status. @returns a function that removes the listener */
+  on(listener: (sha1: string) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /**
+   * Starts the contents of earlier runs, and saves from now on what the next run needs. If one fails, the others still start.
+   * @param resume starts what belongs to a higher layer, before any complete content is announced
+   */
+  async restore(resume: (isPaused: (sha1: string) => boolean) => Promise<void>): Promise<void> {
+    const jobs = this.#manager.storage.jobs<Wish>('content');
+    const [wishes, stored] = await Promise.all([jobs.all(), this.#manager.storage.contents()]);
+    const isPaused = (sha1: string) => wishes.get(sha1)?.isPaused === true;
+    // A link may have been saved before its metadata arrived. It then comes second, and changes nothing.
+    const all: Iterable<PeerContentOptions> = [
+      ...stored.map(({ sha1, folder, metainfo }) => ({ infoHash: parseInfoHash(sha1), folder, metainfo })),
+      ...wishes.values().flatMap(({ link }) => (link ? [{ ...parseMagnet(link.magnet), ...link }] : [])),
+    ].values();
+    const restored = Promise.withResolvers<void>();
+    let [turn, count] = [restored.promise, 0];
+    const startNext = async () => {
+      for (const options of all) {
+        if (++count % ANNOUNCED_TOGETHER === 0)
+          turn = turn.then(() => sleep(BETWEEN_ANNOUNCES_MS, undefined, { ref: false }));
+        const sha1 = formatInfoHash(options.infoHash);
+        const resumed = { ...options, turn, publisher: wishes.get(sha1)?.publisher };
+        await this.#manager.enter(resumed, this.#sources, isPaused(sha1) ? 'paused' : 'run', 'pause');
+        this.tell(sha1);
+      }
+    };
+    await Promise.all(Array.from({ length: RESTORED_TOGETHER }, startNext));
+    await resume(isPaused);
+    this.#wishes = { jobs, saved: new Map(wishes.entries().map(([sha1, wish]) => [sha1, JSON.stringify(wish)])) };
+    await Promise.all([...wishes.keys()].map((sha1) => this.#save(sha1).catch(() => {})));
+    restored.resolve();
+  }
+
+  /** Starts a content, or returns the existing one. */
+  async add(options: PeerContentOptions, start?: StartMode): Promise<PeerContent> {
+    if (this.#isClosed) throw toStoreError();
+    const content = await this.#manager.enter(options, this.#sources, start);
+    await this.#save(content.sha1).finally(() => this.tell(content.sha1));
+    return content;
+  }
+
+  /**
+   * Downloads a content, or returns the existing one. A download from an earlier run resumes without fetching its metadata again.
+   * @throws {WantedError} BAD_NAME
+   */
+  async download(wanted: WantedContent, { start, folder, peers = [], ...options }: GetOptions): Promise<PeerContent> {
+    if (wanted.saveAs !== undefined) checkedName(wanted.saveAs);
+    const metainfo =
+      wanted.metainfo ?? (await this.#manager.storage.storedVersion(formatInfoHash(wanted.infoHash)))?.metainfo;
+    const named = [...wanted.peers, ...peers].map((peer) => ({ ...peer, isNamed: true }));
+    const content = await this.add({ ...wanted, ...options, metainfo, folder: resolve(folder), peers: named }, start);
+    content.retryManifest();
+    return content;
+  }
+
+  /** Returns the version of a content of this or an earlier run, even if it is not open. */
+  async versionOf(sha1: string): Promise<Pick<PeerContent, 'version' | 'versionDispute'>> {
+    const content = this.get(sha1);
+    if (content?.download) return { version: content.version, versionDispute: content.versionDispute };
+    const known = new ContentVersion(sha1, {});
+    known.recall(await this.#manager.storage.version(sha1), true);
+    return { version: known.current, versionDispute: known.dispute };
+  }
+
+  /** Removes a content. Its files stay, unless `deletesFiles` is true and this peer created them (`Download.deletable`). */
+  async remove(sha1: string, deletesFiles = false): Promise<void> {
+    await Promise.all([this.#manager.remove(sha1, deletesFiles), this.#save(sha1)]).finally(() => this.tell(sha1));
+  }
+
+  /**
+   * Takes a content out of the list, but not out of the database. Listeners hear of it at the next `tell`.
+   * @param mayReturn true if the same sha1 may be announced soon, which its farewell to the trackers must not overtake
+   */
+  async retire(content: PeerContent, mayReturn: boolean): Promise<void> {
+    const farewell = content.close().finally(() => this.#farewells.delete(farewell));
+    this.#farewells.add(farewell);
+    await Promise.all([this.#manager.retire(content), this.#save(content.sha1), mayReturn && farewell]);
+  }
+
+  /** Pauses a content until it is resumed, even across restarts. */
+  async pause(sha1: string): Promise<void> {
+    this.get(sha1)?.pause();
+    await this.#save(sha1, true);
+  }
+
+  /** @throws {WantedError} BAD_NAME */
+  async resume(sha1: string, { overwrite, folder, saveAs }: ResumeOptions = {}): Promise<void> {
+    const content = this.get(sha1);
+    if (!content) return;
+    if (folder === undefined && saveAs === undefined) {
+      await content.resume(overwrite);
+      return await this.#save(sha1, true);
+    }
+    if (saveAs !== undefined) checkedName(saveAs);
+    // Start over in the new place. Data downloaded so far stays in the old one.
+    const { wanted, download } = content;
+    const unwanted = download?.unwanted;
+    const wants = unwanted && ((_: unknown, index: number) => !unwanted.has(index));
+    const choices = { ...wanted.choices, overwrite, wants };
+    const there = { ...wanted, folder: resolve(folder ?? wanted.folder), saveAs: saveAs ?? wanted.saveAs, choices };
+    await this.replacing(sha1, async () => {
+      await this.remove(sha1);
+      await this.add(there).catch(async (error) => {
+        // The new place cannot be written to, so keep the content in the list as it was.
+        await this.add(wanted);
+        throw error;
+      });
+    });
+  }
+
+  /** Runs a task that takes a content out of the list and puts it back. Listeners hear only of the outcome. */
+  replacing<Result>(sha1: string, task: () => Promise<Result>): Promise<Result> {
+    const result = Promise.resolve()
+      .then(task)
+      .finally(() => {
+        this.#replacing.delete(sha1);
+        this.tell(sha1);
+      });
+    this.#replacing.set(sha1, Promise.allSettled([result]));
+    return result;
+  }
+
+  /** Like `get`, but waits for `replacing`. */
+  async settled(sha1: string): Promise<PeerContent | undefined> {
+    await this.#replacing.get(sha1);
+    return this.get(sha1);
+  }
+
+  /** Tells the listeners that the status of a content may have changed. */
+  tell(sha1: string): void {
+    const content = this.get(sha1);
+    if (this.#replacing.has(sha1) || !(content ?? this.#told.has(sha1))) return;
+    if (!content) this.#told.delete(sha1);
+    else if (content !== this.#told.get(sha1)) {
+      this.#told.set(sha1, content);
+      content.on(({ type }) => {
+        if (type !== 'state' || this.get(sha1) !== content) return;
+        // A wish that stays too long does no harm, and the next run deletes it.
+        if (this.#wishes?.saved.has(sha1)) this.#save(sha1).catch(() => {});
+        this.tell(sha1);
+      });
+    }
+    for (const listener of this.#listeners) listener(sha1);
+  }
+
+  /** Resolves when the trackers know that this peer leaves, which takes a few seconds at most. It keeps uploading until then. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#listeners.clear();
+    await Promise.all([...this.all.map((content) => content.close()), ...this.#farewells]);
+  }
+
+  /** @param isForced also waits for a write of the same state that is under way, and repeats one that has failed */
+  async #save(sha1: string, isForced = false): Promise<void> {
+    if (!this.#wishes) return;
+    const { jobs, saved } = this.#wishes;
+    const content = this.get(sha1);
+    const wish = content && wishOf(content);
+    if (!isForced && JSON.stringify(wish) === saved.get(sha1)) return;
+    if (wish) saved.set(sha1, JSON.stringify(wish));
+    else saved.delete(sha1);
+    await jobs.save(sha1, wish);
+  }
+}
+
+/** Returns undefined if the database has all there is to know. */
+function wishOf(content: PeerContent): Wish | undefined {
+  const { infoHash, name, tiers, folder, saveAs, offered, isPausedByHand: isPaused } = content;
+  const publisher = content.state === 'seeding' ? undefined : content.versions.namedKey;
+  // As a magnet link, a sent content would be announced after a restart. Its sender offers it again instead.
+  if (content.download || content.sent || content.isStaged || content.wanted.metainfo)
+    return isPaused || publisher !== undefined ? { isPaused, publisher } : undefined;
+  const magnet = formatMagnet({ infoHash, trackers: tiers.flat(), peers: [], ...(name !== undefined && { name }) });
+  return { isPaused, publisher, link: { magnet, folder, saveAs, offered } };
+}

@@ -1,0 +1,184 @@
+// What `get` starts: a plain download, an update, the previous version, or a follower.
+
+import { hash } from 'node:crypto';
+import { realpath } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
+import { formatEndpoint } from '../../bittorrent/magnet.ts';
+import { untilAborted } from '../../runtime/until-aborted.ts';
+import { fileFilter } from '../base/file-filter.ts';
+import type { PeerContent } from '../content/peer-content.ts';
+import { checkedName, findWanted, type WantedContent, wantedTorrent } from '../content/wanted-content.ts';
+import { nobodyHas } from '../discovery/directory.ts';
+import { findUpdate, startUpdate } from '../paths/update/find-update.ts';
+import type { StartedDownload } from './completion.ts';
+import type { Peer } from './peer.ts';
+import type { GetOptions } from './peer-control.ts';
+import { PeerError, unknownContent } from './peer-error.ts';
+import { explainMissingDht } from './without-dht.ts';
+
+export interface LocalGetOptions extends GetOptions {
+  /** The name to show until the metadata is known. */
+  readonly name?: string | undefined;
+  /** Fetches only the metadata, then waits for `resume`. */
+  readonly preview?: boolean | undefined;
+  /** `completed` rejects with NO_TRACKER if no cluster answers, and nothing else names a peer or a tracker. */
+  readonly givesUp?: boolean | undefined;
+  /** With `givesUp`: is told if a link or torrent probably needs the DHT. */
+  readonly onWarning?: (message: string) => void;
+  /** Is told which machine of this network has a content that was asked for by its name. */
+  readonly onFound?: (message: string) => void;
+}
+
+/** The content of a torrent file that is not on the disk. */
+export interface TorrentBytes {
+  readonly bytes: Uint8Array;
+  /** Its name in error messages. */
+  readonly called: string;
+}
+
+interface Request extends LocalGetOptions {
+  readonly what: string | TorrentBytes;
+  /** The default download folder. */
+  readonly downloads: string;
+  readonly signal: AbortSignal;
+}
+
+interface Started extends Pick<StartedDownload, 'sha1' | 'hope' | 'publisher'> {
+  readonly warnings: string[];
+  /** True if the peer had the content already. */
+  readonly isKnown?: boolean | undefined;
+}
+
+/** @throws {PeerError} BAD_REQUEST, SHARED, ELSEWHERE, OTHER_PUBLISHER; as `findWanted`, `findUpdate` and `VersionedPath` */
+export async function startDownload(peer: Peer, request: Request): Promise<Started> {
+  const { what, atomic, files, follow, previous } = request;
+  if (atomic && files)
+    throw new PeerError('BAD_REQUEST', 'an atomic download has whole versions, so its files cannot be chosen');
+  if (previous && follow) throw new PeerError('BAD_REQUEST', 'the previous version cannot be followed');
+  request.signal.throwIfAborted();
+  if (!previous) return await (follow ? startFollowing(peer, request) : startOnce(peer, request));
+  const savedAs = checkedName(typeof what === 'string' ? what.replace(/\/+$/, '') : '');
+  const { sha1 } = await peer.paths.at({ folder: folderOf(request), savedAs }).revert();
+  return { sha1, warnings: [] };
+}
+
+async function startOnce(peer: Peer, request: Request): Promise<Started> {
+  const { what, signal, peers = [], files, publisher, atomic: isAtomic, follow: isFollowed, saveAs } = request;
+  const [text, folder] = [typeof what === 'string' ? what : undefined, folderOf(request)];
+  const isUpdate = request.update || isAtomic || isFollowed;
+  // Updates run unattended. While the publisher is away, a longer name would be somebody else's content.
+  const match = isUpdate ? 'whole' : 'start';
+  const find = async () =>
+    typeof what === 'string'
+      ? await untilAborted(findWanted(what, peer.directory, signal, match), signal)
+      : wantedTorrent(what.bytes, what.called);
+  const asked = { text, find, folder, peers, publisher, isAtomic, isFollowed, saveAs, signal };
+  const update = isUpdate ? await findUpdate(peer, asked) : undefined;
+  const found = update?.wanted ?? (await find());
+  if (found.origin) request.onFound?.(`Found ${found.name}, ${found.origin}`);
+  const wanted = { ...found, name: found.name ?? request.name, saveAs: saveAs ?? found.saveAs };
+  // Without patterns, also download the files that an earlier run left out.
+  const choices = { ...choicesOf(request), wants: files ? fileFilter(files) : () => true };
+  const start = request.paused ? 'paused' : request.preview ? 'preview' : 'run';
+  const isKnown = peer.contents.get(formatInfoHash(found.infoHash)) !== undefined;
+  const content = update
+    ? await startUpdate(peer, { ...update, wanted }, { peers, choices, start, publisher, isAtomic }, signal)
+    : await peer.contents.download(wanted, { folder, peers, choices, start, publisher });
+  const warnings = [...warningsOf(found), ...(update?.warnings ?? [])];
+  for (const { path, keptAs } of peer.paths.takeUntold()) {
+    warnings.push(`an interrupted update is finished now, and has kept your ${path} as ${keptAs}`);
+  }
+  const needsCluster = found.trackers.length === 0 && found.peers.length === 0 && peers.length === 0;
+  const isLink = found.metainfo !== undefined || /^magnet:/i.test(text ?? '');
+  const hope = () => {
+    const located = clusterOrNeighbours(peer, content);
+    return isLink ? explainMissingDht(content, located, request.onWarning) : located;
+  };
+  return { sha1: content.sha1, warnings, publisher, isKnown, hope: request.givesUp && needsCluster ? hope : undefined };
+}
+
+async function startFollowing(peer: Peer, request: Request): Promise<Started> {
+  const { what, saveAs, publisher, peers = [], files, atomic: isAtomic } = request;
+  const text = typeof what === 'string' ? what : undefined;
+  const id = text && hash('sha1', JSON.stringify([text, folderOf(request), saveAs]));
+  const known = text && id ? (peer.contents.get(text) ?? (await continued(peer, request, text, id))) : undefined;
+  if (known) await requireOwnDownload(known, request.folder);
+  if (known?.savedAs !== undefined)
+    await peer.paths.at({ folder: known.folder, savedAs: known.savedAs }).requireUpdatable(isAtomic);
+  // A download of another publisher takes an update, which ends with an error unless a peer proves the new key.
+  const isUsable =
+    publisher === undefined || known?.versions.has(publisher) || known?.versions.awaitedKey !== undefined;
+  const { sha1, warnings, isKnown }: Started =
+    known && isUsable ? { sha1: known.sha1, warnings: [] } : await startOnce(peer, request);
+  const content = peer.contents.get(sha1);
+  if (!content) throw unknownContent(sha1);
+  await requireOwnDownload(content, request.folder);
+  if (publisher !== undefined) content.versions.learn({ publisher });
+  if (publisher !== undefined && content.versions.namedKey !== publisher) {
+    const message = `nothing shows that ${content.name ?? sha1} is from the publisher ${publisher}; check the key`;
+    throw new PeerError('OTHER_PUBLISHER', message);
+  }
+  await peer.paths.follow(content, { peers, files, isAtomic }, publisher, id);
+  return { sha1, warnings, isKnown };
+}
+
+/** Returns the content of the folder that the same request has followed before. */
+async function continued(peer: Peer, request: Request, text: string, id: string): Promise<PeerContent | undefined> {
+  const outcome = await peer.paths.recall(id);
+  const savedAs = outcome?.savedAs ?? request.saveAs ?? text;
+  const path = peer.paths.at({ folder: folderOf(request), savedAs });
+  if (path.policy) return await peer.paths.shown(path.policy.state.sha1);
+  const earlier = outcome && (await path.record());
+  const { version } = earlier ? await peer.contents.versionOf(earlier.sha1) : {};
+  if (!version || version.key !== outcome?.key || version.key !== (request.publisher ?? version.key)) return undefined;
+  const { peers = [], files, paused, atomic: isAtomic } = request;
+  const wanted = { infoHash: parseInfoHash(version.sha1), name: savedAs, trackers: [], peers: [] };
+  const choices = { ...choicesOf(request), ...(files && { wants: fileFilter(files) }) };
+  return await path.update(wanted, { peers, version, choices, start: paused ? 'paused' : 'run', isAtomic });
+}
+
+/** A peer has each content only once. @throws {PeerError} SHARED, ELSEWHERE */
+async function requireOwnDownload(content: PeerContent, folder: string | undefined): Promise<void> {
+  const { sha1, name = sha1, sharedPath } = content;
+  if (sharedPath !== undefined) {
+    throw new PeerError('SHARED', `this peer shares ${name} from ${sharedPath}, so it cannot follow it too`);
+  }
+  const real = (path: string) => realpath(path).catch(() => resolve(path));
+  if (folder === undefined || (await real(folder)) === (await real(content.folder))) return;
+  const message = `the peer already has ${name} in ${content.folder}; follow it there, or first run \`swarmkeeper remove ${sha1}\``;
+  throw new PeerError('ELSEWHERE', message);
+}
+
+async function clusterOrNeighbours(peer: Peer, content: PeerContent): Promise<void> {
+  await peer.requester.locate().catch((error) => {
+    // The wait for a manifest ends by itself.
+    if (content.knownPeers > 0 || content.download?.picker.isDone) return;
+    throw error.code === 'NO_TRACKER' && peer.mdns ? nobodyHas(content.name ?? content.sha1, error) : error;
+  });
+}
+
+function folderOf({ folder, downloads }: Request): string {
+  return resolve(folder ?? downloads);
+}
+
+function choicesOf({ sequential, overwrite }: Request) {
+  return { sequential, overwrite };
+}
+
+function warningsOf({ refusedPeers = [], namesakes = 0 }: WantedContent): string[] {
+  const warnings: string[] = [];
+  if (refusedPeers.length > 0) {
+    const where = refusedPeers.map((each) => formatEndpoint(each)).join(', ');
+    warnings.push(
+      `ignoring ${where}: a magnet link must not make this machine connect to itself or to its local network; if you trust these peers, add them with --peer`,
+    );
+  }
+  if (namesakes > 0) {
+    const others = namesakes === 1 ? '1 other content has' : `${namesakes} other contents have`;
+    warnings.push(
+      `${others} the same name but no seeders. To get another one, give its sha1 from \`swarmkeeper contents\``,
+    );
+  }
+  return warnings;
+}

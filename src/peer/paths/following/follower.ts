@@ -1,0 +1,358 @@
+import { lstat } from 'node:fs/promises';
+import { parseInfoHash } from '../../../bittorrent/info-hash.ts';
+import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { fileFilter } from '../../base/file-filter.ts';
+import type { Version } from '../../base/versions/version.ts';
+import type { PeerContent } from '../../content/peer-content.ts';
+import type { PathParts } from '../path-parts.ts';
+import type { UpdateOptions } from '../update/update-job.ts';
+import type { VersionedPath } from '../versioned-path.ts';
+import type { Following } from '../versions/version-network.ts';
+import { Doorbell } from './doorbell.ts';
+import { problemOfContent } from './follower-problems.ts';
+import {
+  type FollowingState,
+  MAX_LISTED,
+  NEEDS_THE_USER,
+  numbersOf,
+  type Policy,
+  type Problem,
+  problemOf,
+  type SavedFollow,
+} from './policy.ts';
+
+/** After a failure. The time doubles with each further one. */
+const FIRST_RETRY_MS = 1_000;
+const LONGEST_RETRY_MS = 30_000;
+/** Looking for a disk costs next to nothing. */
+const LOOK_FOR_DISK_MS = 2_000;
+/** Nothing else tells an idle follower that its disk has gone. */
+const WATCH_DISK_MS = 10_000;
+
+export interface FollowerParts extends Pick<PathParts, 'contents' | 'versions'> {
+  /** Returns the path of a download; undefined if only its torrent can tell. */
+  pathOf(content: PeerContent): VersionedPath | undefined;
+  /** See `Paths.updateIn`. */
+  updateIn(folder: string, ...what: Parameters<VersionedPath['update']>): Promise<PeerContent>;
+  /** Removes a first download that a newer version has overtaken. */
+  remove(sha1: string): Promise<void>;
+  /** Makes this follower the policy of a path, in place of the one that it has. */
+  attach(path: VersionedPath): void;
+  onChange(): void;
+}
+
+type Progress =
+  | { readonly name: 'fetching' }
+  /** The next step brings the files back to their version. */
+  | { readonly name: 'repairing' }
+  /** `content` is undefined if the version arrived in an earlier run. */
+  | { readonly name: 'whole'; readonly content: PeerContent | undefined };
+
+/** The policy of `--follow`: keeps a download at the newest version of its publisher. */
+export class Follower implements Policy {
+  readonly #parts: FollowerParts;
+  readonly #bell = new Doorbell();
+  /** Undefined until the torrent of a first download has told its name. `#saved.sha1` names the download until then. */
+  #path: VersionedPath | undefined;
+  #saved: SavedFollow;
+  #progress: Progress;
+  /** The membership in the swarm of the key. `hints` are the members that told of the newest version. */
+  #swarm: { readonly following: Following; hints: readonly PeerEndpoint[]; conflict?: Problem | undefined } | undefined;
+  /** `atMs` is on the monotonic clock, and undefined once the wait is over. `problem` stays until a step succeeds. */
+  #retry: { delayMs: number; atMs?: number | undefined; problem?: Problem | undefined } = { delayMs: FIRST_RETRY_MS };
+  /** Set once `#requireFolder` has passed, with the reason for which the content was paused then. */
+  #checked: { readonly reason: string | undefined } | undefined;
+  #heard: { readonly content: PeerContent; readonly forget: () => void } | undefined;
+  #run: { readonly stop: AbortController; readonly ended: Promise<void> } | undefined;
+
+  constructor(saved: SavedFollow, path: VersionedPath | undefined, parts: FollowerParts) {
+    this.#saved = saved;
+    this.#path = path;
+    this.#parts = parts;
+    this.#progress = saved.version ? { name: 'whole', content: undefined } : { name: 'fetching' };
+  }
+
+  get sha1s(): string[] {
+    return [...new Set([this.#present, this.#next?.sha1 ?? this.#present])];
+  }
+
+  get saved(): SavedFollow {
+    return { ...this.#saved, ...this.#path?.place, sha1: this.#present };
+  }
+
+  get state(): FollowingState {
+    const { version, newest, isPaused, kept } = this.#saved;
+    const problem = isPaused ? undefined : this.#problem;
+    const state = isPaused ? 'paused' : problem ? 'waiting' : this.#isWhole ? 'current' : 'updating';
+    return {
+      sha1: this.#next?.sha1 ?? this.#present,
+      ...numbersOf(this.isReplaced ? undefined : version, newest),
+      state,
+      problem: problem ?? this.#swarm?.conflict ?? null,
+      kept,
+      leftOut: [],
+    };
+  }
+
+  /** Whether the user has brought back an earlier version, or has put another content there. */
+  get isReplaced(): boolean {
+    const [there, ours] = [this.#parts.contents.get(this.#present), this.#saved.version];
+    if (!there?.download || !ours) return false;
+    return there.version?.key !== ours.key || there.version.number < ours.number;
+  }
+
+  readonly wake = this.#bell.ring;
+
+  restore(): boolean {
+    if (!this.#isEdited) return false;
+    this.#progress = { name: 'repairing' };
+    return true;
+  }
+
+  start(): void {
+    if (this.isReplaced) [this.#saved, this.#progress] = [{ ...this.#saved, version: undefined }, { name: 'fetching' }];
+    this.#saved = { ...this.#saved, isPaused: false };
+    this.#retry = { problem: this.#retry.problem, delayMs: FIRST_RETRY_MS };
+    this.wake();
+    if (this.#run) return;
+    const stop = new AbortController();
+    this.#run = { stop, ended: this.#loop(stop.signal) };
+  }
+
+  async pause(): Promise<void> {
+    await this.#stop();
+    this.#saved = { ...this.#saved, isPaused: true };
+    this.#tell();
+  }
+
+  async close(): Promise<void> {
+    await this.#stop();
+    this.#leaveSwarm();
+  }
+
+  async #stop(): Promise<void> {
+    this.#run?.stop.abort();
+    await this.#run?.ended;
+    this.#run = undefined;
+    this.#heard?.forget();
+    this.#heard = undefined;
+  }
+
+  async #loop(stop: AbortSignal): Promise<void> {
+    const timer = setInterval(() => this.#watchDisk().catch(this.wake), WATCH_DISK_MS).unref();
+    while (!stop.aborted) {
+      try {
+        await this.#bell.wait(stop, this.#retry.atMs && this.#retry.atMs - performance.now());
+        await this.#step();
+      } catch (error) {
+        if (stop.aborted) break;
+        this.#retry.problem = problemOf(error);
+        if (this.#retry.problem.code === 'UNMOUNTED') this.#retry.delayMs = LOOK_FOR_DISK_MS;
+        this.#retryLater();
+      }
+      this.#tell();
+    }
+    clearInterval(timer);
+  }
+
+  async #watchDisk(): Promise<void> {
+    if ((await this.#path?.record())?.away === undefined) return;
+    this.#checked = undefined;
+    this.wake();
+  }
+
+  /** Does what the present state asks for, whatever has led to it. */
+  async #step(): Promise<void> {
+    await this.#path?.settled();
+    if (!this.isReplaced) await this.#observe();
+    const isRetry = this.#retry.atMs !== undefined;
+    if (isRetry && performance.now() < this.#retry.atMs!) return;
+    this.#retry.atMs = undefined;
+    await this.#requireFolder();
+    // The end of a task wakes the loop.
+    if (this.#path?.isBusy || this.isReplaced) return;
+    const [content, { newest }] = [this.#content, this.#saved];
+    const isBehind = content?.version?.key !== newest?.key || (content?.version?.number ?? 0) < (newest?.number ?? 0);
+    if (newest && (isBehind || this.#progress.name === 'repairing')) {
+      await this.#fetch(newest);
+    } else if (content?.isPausedByHand) {
+      // An earlier run has ended in the middle of a pause or a resume.
+      await this.#parts.contents.resume(content.sha1);
+    } else if (content?.reason !== undefined && !this.#isEdited && !NEEDS_THE_USER.has(content.reasonCode ?? '')) {
+      if (!isRetry) return this.#retryLater();
+      await content.resume();
+      this.wake();
+    } else if (content?.isManifestMissing) {
+      if (!isRetry) return this.#retryLater();
+      content.retryManifest();
+    }
+    this.#retry.problem = undefined;
+  }
+
+  /**
+   * Refuses a path that no update could change, at the start and after a pause. So a missing disk is not taken for an edit. A folder
+   * that is back gets an update, which checks it.
+   */
+  async #requireFolder(): Promise<void> {
+    const [reason, { problem }] = [this.#content?.reason, this.#retry];
+    if (!this.#path || (this.#checked && this.#checked.reason === reason && !problem)) return;
+    await this.#path.requireUpdatable(this.#saved.isAtomic);
+    if (problem || this.#content?.download === undefined) this.restore();
+    this.#checked = { reason };
+  }
+
+  /** Learns the publisher, the path and the progress from the content. */
+  async #observe(): Promise<void> {
+    const content = this.#content;
+    if (content && content !== this.#heard?.content) {
+      this.#heard?.forget();
+      this.#heard = { content, forget: content.on(this.wake) };
+    }
+    // The first peer of a download may have lied about its publisher.
+    const isDisputed = content?.versionDispute !== undefined && this.#saved.version === undefined;
+    if (isDisputed) this.#saved = { ...this.#saved, newest: undefined };
+    if (isDisputed) this.#leaveSwarm();
+    const [version, { newest }] = [content?.version, this.#saved];
+    const isOurs = version && !isDisputed && !version.isPrivate && version.key === (newest ?? version).key;
+    if (isOurs && version.number > (newest?.number ?? 0)) this.#saved = { ...this.#saved, newest: version };
+    if (content) this.#attach(content);
+    this.#joinSwarm();
+    if (isOurs && content?.state === 'seeding' && this.#progress.name !== 'repairing')
+      await this.#arrive(content, version);
+  }
+
+  /** A path has one follower. A new one takes over when it knows its key, and until then the former one continues. */
+  #attach(content: PeerContent): void {
+    const path = this.#parts.pathOf(content);
+    if (!path || path === this.#path) return;
+    const { policy: former } = path;
+    if (former && !(former instanceof Follower && (former.isReplaced || this.#saved.newest))) return;
+    if (path.next !== content.sha1) path.present = content.sha1;
+    this.#parts.attach(path);
+    this.#path = path;
+    this.#saved = { ...this.#saved, version: undefined };
+  }
+
+  #joinSwarm(): void {
+    const { newest, peers } = this.#saved;
+    if (!newest || this.#swarm) return;
+    const following = this.#parts.versions.follow(newest, {
+      peers: [...(this.#content?.versions.known.tellers ?? []), ...peers.map((each) => ({ ...each, isNamed: true }))],
+      onVersion: ({ version, peers: hints }) => {
+        if (version.number <= this.#saved.newest!.number) return;
+        this.#saved = { ...this.#saved, newest: version };
+        this.#swarm = { following, hints };
+        this.#retry.atMs = undefined;
+        this.wake();
+        if (!this.#run) this.#tell();
+      },
+      onProblem: (message) => {
+        this.#swarm!.conflict = { code: 'CONFLICT', message };
+        this.#tell();
+      },
+    });
+    this.#swarm = { following, hints: [] };
+  }
+
+  #leaveSwarm(): void {
+    this.#swarm?.following.close();
+    this.#swarm = undefined;
+  }
+
+  async #arrive(content: PeerContent, version: Version): Promise<void> {
+    const isKnown = this.#progress.name === 'whole' && this.#progress.content === content;
+    if (isKnown && version.number === this.#saved.version?.number) return;
+    const known = new Set(this.#saved.kept.map(({ keptAs }) => keptAs));
+    const added = (content.update?.kept ?? []).filter(({ keptAs }) => !known.has(keptAs));
+    const last = [...this.#saved.kept, ...added].slice(-MAX_LISTED);
+    // The user has dealt with those that are gone.
+    const found = await Promise.all(last.map(({ keptAs }) => lstat(keptAs).catch(() => undefined)));
+    this.#saved = { ...this.#saved, version, kept: last.filter((_, at) => found[at]) };
+    this.#progress = { name: 'whole', content };
+    this.#retry = { delayMs: FIRST_RETRY_MS };
+    // Tell of this version, even if the next one begins immediately.
+    this.#tell();
+  }
+
+  async #fetch(version: Version): Promise<void> {
+    const { contents, updateIn, remove } = this.#parts;
+    const [path, { sha1, folder, savedAs, peers, files, isAtomic }] = [this.#path, this.saved];
+    const first = contents.get(sha1);
+    const [name, trackers] = [first?.name ?? savedAs, first?.tiers.flat() ?? []];
+    const neighbours = this.#swarm?.hints ?? [];
+    const wanted = { infoHash: parseInfoHash(version.sha1), name, trackers, peers: [], neighbours };
+    const choices = { keepsEdits: true, ...(files && { wants: fileFilter(files) }) };
+    const options: UpdateOptions = { peers, version, choices, isAtomic };
+    if (path && (isAtomic || (await path.record()))) {
+      path.requireForeign(version.key);
+      await path.update(wanted, options);
+    } else {
+      // Nothing of the first version has arrived yet.
+      await contents.replacing(sha1, async () => {
+        await remove(sha1);
+        const again = await updateIn(folder, { ...wanted, saveAs: savedAs ?? first?.saveAs }, options);
+        this.#saved = { ...this.#saved, sha1: again.sha1 };
+        if (path) path.present = again.sha1;
+      });
+    }
+    this.#progress = { name: 'fetching' };
+    this.wake();
+  }
+
+  #retryLater(): void {
+    this.#retry.atMs = performance.now() + this.#retry.delayMs;
+    this.#retry.delayMs = Math.min(LONGEST_RETRY_MS, 2 * this.#retry.delayMs);
+  }
+
+  #tell(): void {
+    const { state, version, problem } = this.state;
+    const told = state === 'waiting' ? 'failed' : state === 'changing' ? 'updating' : state;
+    this.#swarm?.following.report({ number: version ?? 0, state: told, ...(problem && { problem: problem.code }) });
+    this.#parts.onChange();
+  }
+
+  /** The first version of `--atomic` is an update that replaces nothing. */
+  get #present(): string {
+    return this.#path?.present ?? this.#path?.next ?? this.#saved.sha1;
+  }
+
+  /** The update under way, unless the user has begun it for another publisher or an earlier version. */
+  get #next(): PeerContent | undefined {
+    const [next, { newest, version }] = [this.#parts.contents.get(this.#path?.next ?? ''), this.#saved];
+    const isOurs = !newest || (next?.version?.key === newest.key && next.version.number >= (version?.number ?? 0));
+    return isOurs ? next : undefined;
+  }
+
+  get #content(): PeerContent | undefined {
+    return this.#next ?? this.#parts.contents.get(this.#present);
+  }
+
+  /** Whether the user has changed files of the version in the folder. Only an update may replace these, because it keeps them. */
+  get #isEdited(): boolean {
+    return this.#progress.name === 'whole' && !this.#next && this.#content?.reason !== undefined;
+  }
+
+  get #isWhole(): boolean {
+    const { version, newest } = this.#saved;
+    const isNewest = version !== undefined && version.number === newest?.number;
+    const isThere = this.#progress.name === 'whole' && !this.#next;
+    return isNewest && isThere && this.#content?.version?.number === version.number;
+  }
+
+  get #problem(): Problem | undefined {
+    const [content, path] = [this.#content, this.#path?.path];
+    if (this.isReplaced)
+      return { code: 'REPLACED', message: `${path} has another version by your choice; resume it to follow again` };
+    if (this.#retry.problem || !content) return this.#retry.problem;
+    if (this.#isEdited && content.reasonCode !== 'OTHER_PUBLISHER') {
+      if (content.reason !== this.#checked?.reason && this.#run) return undefined;
+      const message = `files of ${path} were changed here, so it is not passed on to others. The next version keeps your edits under other names`;
+      return { code: 'EDITED', message };
+    }
+    if (this.#isWhole && content.reason === undefined && content.download?.manifest.isMissing) {
+      const message = `${path} has all its bytes, but no peer has sent its modes, times, links and empty folders yet`;
+      return { code: 'NO_MANIFEST', message };
+    }
+    return problemOfContent(content, this.#saved.newest !== undefined);
+  }
+}

@@ -1,0 +1,72 @@
+import { join } from 'node:path';
+import type { PathParts } from '../path-parts.ts';
+import type { SharedPath, ShareOptions } from '../share-path.ts';
+import type { Policy, SavedWatch } from './policy.ts';
+import { WatchedSource, type WatchParts } from './source/watched-source.ts';
+
+/** `onProgress` and `signal` apply only to the first version. */
+export interface WatchOptions
+  extends Pick<SavedWatch, 'exclude' | 'followLinks' | 'trackers'>,
+    Pick<ShareOptions, 'onProgress' | 'onSecrets' | 'signal'>,
+    Pick<WatchParts, 'pace' | 'watchFolder'> {}
+
+export interface WatcherParts extends Pick<PathParts, 'contents' | 'versions' | 'own' | 'hashes'> {
+  share(options: ShareOptions): Promise<SharedPath>;
+  onChange(): void;
+}
+
+export interface Watcher {
+  readonly policy: Policy;
+  /** Closes the policy if it fails. @throws as `WatchedSource.publishFirst` */
+  publishFirst(signal: AbortSignal): Promise<SharedPath>;
+}
+
+/** The policy of `--watch`: shares each quiet state of a source. */
+export function watcherOf(saved: SavedWatch, options: WatchOptions, parts: WatcherParts): Watcher {
+  const { contents, versions, own, share, onChange } = parts;
+  const { path, exclude, followLinks, trackers = [] } = saved;
+  const { pace, watchFolder, onSecrets } = options;
+  /** Defined during `publishFirst`. */
+  let first: { shared?: SharedPath } | undefined;
+  const policy = new WatchedSource(saved, {
+    ...{ own, pace, watchFolder, onChange },
+    content: (sha1) => contents.get(sha1),
+    keepPublishing: (key) => versions.keepPublishing(key),
+    publish: async (source, signal) => {
+      const onProgress = first && options.onProgress;
+      const how = { exclude, followLinks, onSecrets, source, signal };
+      const shared = await share({
+        ...how,
+        ...(onProgress && { onProgress }),
+        trackers: trackers.length > 0 ? [trackers] : [],
+      });
+      requireFrom(path, shared);
+      if (first) first.shared = shared;
+      return shared.content.sha1;
+    },
+  });
+  return {
+    policy,
+    async publishFirst(signal) {
+      first = {};
+      try {
+        await policy.publishFirst(signal);
+        return first.shared!;
+      } catch (error) {
+        await policy.close();
+        throw error;
+      } finally {
+        first = undefined;
+      }
+    },
+  };
+}
+
+/** A peer has each content only once. */
+function requireFrom(path: string, { content: { download, sharedPath, folder, sha1 } }: SharedPath): void {
+  if (!download || sharedPath === path) return;
+  const other = join(folder, download.savedAs);
+  const how = sharedPath ? `shares the same files from ${other}` : `has downloaded the same files to ${other}`;
+  const message = `${path} cannot be published, because the peer ${how}; remove ${sha1} first`;
+  throw Object.assign(new Error(message), { code: 'ELSEWHERE' });
+}

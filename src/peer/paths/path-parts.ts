@@ -1,0 +1,38 @@
+import type { Logger } from '../../runtime/logger.ts';
+import type { ContentList } from '../content/content-list.ts';
+import type { DownloadManager } from '../content/download-manager.ts';
+import type { PlaceKeys } from '../content/signing/place-keys.ts';
+import type { OwnData } from '../disk/tree/own-data.ts';
+import type { HashMemory } from '../store/create-torrent/hash-memory.ts';
+import type { Jobs } from '../store/jobs.ts';
+import type { SavedPolicy } from './following/policy.ts';
+import type { UpdateJob } from './update/update-job.ts';
+import type { Publisher } from './versions/publisher.ts';
+import type { VersionNetwork } from './versions/version-network.ts';
+
+/** What a `get --follow` has led to. */
+export interface FollowedRequest {
+  readonly key: string;
+  readonly savedAs: string;
+}
+
+/** What all paths of a peer use. */
+export interface PathParts {
+  readonly manager: DownloadManager;
+  readonly contents: ContentList;
+  readonly versions: VersionNetwork;
+  readonly keys: PlaceKeys | undefined;
+  readonly publisher: Publisher | undefined;
+  /** Saves hashing unchanged files when a path is shared again. */
+  readonly hashes: HashMemory | undefined;
+  /** What is never shared. */
+  readonly own: OwnData | undefined;
+  readonly logger: Logger;
+  readonly updates: Jobs<UpdateJob>;
+  /** Undefined if the peer forgets its contents when it closes. */
+  readonly policies: Jobs<SavedPolicy> | undefined;
+  /** Lets the same command continue without a search. Its sha1 may be one that nobody has any more, or its name a stranger's. */
+  readonly requests: Jobs<FollowedRequest>;
+  /** Raised when the peer closes. */
+  readonly closing: AbortSignal;
+}

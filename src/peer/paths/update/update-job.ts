@@ -1,0 +1,47 @@
+import { formatMagnet, parseMagnet } from '../../../bittorrent/magnet.ts';
+import { encodeVersion, uncheckedVersion } from '../../base/versions/version.ts';
+import type { GetOptions } from '../../content/get-options.ts';
+import type { WantedContent } from '../../content/wanted-content.ts';
+import type { UpdateStyle } from '../../store/stage/staged-update.ts';
+
+export type UpdateOptions = Omit<GetOptions, 'folder' | 'replaces' | 'beforeOpening'> & UpdateStyle;
+
+/** An update that has begun. It tells the next run where to look for a journal. Bytes are in base64. */
+export interface UpdateJob extends UpdateStyle {
+  readonly folder: string;
+  /** Undefined until the torrent has told it. */
+  readonly savedAs?: string | undefined;
+  /** What to download. Without it, the update is not resumed, but a switch that has begun is finished. */
+  readonly magnet?: string | undefined;
+  readonly metainfo?: string | undefined;
+  /** As `encodeVersion` returns it. */
+  readonly version?: string | undefined;
+  /** The key that the user has named. */
+  readonly publisher?: string | undefined;
+  /** The mount point around the folder, which no content knows before the first version of `--atomic`. */
+  readonly mounts?: readonly string[] | undefined;
+}
+
+/** As a magnet link, a sent content would be announced after a restart. Its sender offers it again instead. */
+export function toResume(wanted: WantedContent, options: UpdateOptions): Omit<UpdateJob, 'folder'> {
+  const { infoHash, name, trackers, metainfo } = wanted;
+  const { sent, version, publisher, isAtomic } = options;
+  if (sent) return {};
+  return {
+    magnet: formatMagnet({ infoHash, trackers, peers: [], ...(name !== undefined && { name }) }),
+    metainfo: metainfo && Buffer.from(metainfo).toString('base64'),
+    version: version && Buffer.from(encodeVersion(version)).toString('base64'),
+    publisher,
+    isAtomic,
+  };
+}
+
+/** The reverse of `toResume`. */
+export function resumed(job: UpdateJob): { wanted: WantedContent; options: UpdateOptions } | undefined {
+  const { folder: _, savedAs: __, mounts: ___, magnet, metainfo, version, ...options } = job;
+  if (magnet === undefined) return undefined;
+  return {
+    wanted: { ...parseMagnet(magnet), ...(metainfo && { metainfo: Buffer.from(metainfo, 'base64') }) },
+    options: { ...options, version: version ? uncheckedVersion(Buffer.from(version, 'base64')) : undefined },
+  };
+}

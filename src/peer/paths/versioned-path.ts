@@ -1,0 +1,374 @@
+import { lstat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
+import type { PeerContent } from '../content/peer-content.ts';
+import type { WantedContent } from '../content/wanted-content.ts';
+import { unmountedError } from '../disk/mount-points.ts';
+import { sharedError, UpdateError } from '../disk/switch/update-error.ts';
+import { hiddenName, type Place, pathOfPlace, workFoldersOf } from '../disk/work-folders/place.ts';
+import type { HandOver } from '../store/stage/hand-over.ts';
+import type { Dropped } from '../store/stage/locked-place.ts';
+import type { PlacedRecord } from '../store/stage/records.ts';
+import type { Stage } from '../store/stage/stage.ts';
+import type { NextVersion } from '../store/stage/staged-content.ts';
+import { statusAfter, type UpdateStatus } from '../store/stage/update-status.ts';
+import type { Policy } from './following/policy.ts';
+import type { PathParts } from './path-parts.ts';
+import { toResume, type UpdateJob, type UpdateOptions } from './update/update-job.ts';
+
+/** The work folder is locked while the next version arrives. */
+interface Updating {
+  readonly name: 'updating';
+  readonly sha1: string;
+  readonly stage: Stage;
+  /** The download of the same sha1 that has left the list for this one. */
+  readonly repaired: PeerContent | undefined;
+}
+
+/** `switched`: the next version has become the present one, and the work folder is about to be unlocked. */
+type State = { readonly name: 'idle' } | Updating | { readonly name: 'switched'; readonly stage: Stage };
+
+const IDLE: State = { name: 'idle' };
+/** The reasons for which the store pauses a download whose files the user has changed. */
+const EDITS: ReadonlySet<string> = new Set(['FILE_EXISTS', 'CHANGED', 'MISSING', 'TOO_SHORT', 'NOT_A_FILE']);
+
+/**
+ * A file or folder through all its versions. It keeps its work folder, `peer.db` and the list of contents in agreement, and runs one
+ * task at a time. A command or its policy decides which version comes next. Methods throw `UpdateError` and `StoreError`.
+ */
+export class VersionedPath {
+  readonly place: Place;
+  /** Absolute. */
+  readonly path: string;
+  /** Undefined unless the path is watched or followed. */
+  policy: Policy | undefined;
+  /** The sha1 of the download that is there, once an update or a follower has looked. */
+  present: string | undefined;
+  /** A switch of an earlier run that this one has finished, until a download has reported it. */
+  untold: UpdateStatus | undefined;
+  readonly #parts: PathParts;
+  #state = IDLE;
+  /** Settles after the last task. */
+  #turn: Promise<unknown> | undefined;
+
+  constructor(place: Place, parts: PathParts) {
+    this.place = place;
+    this.path = pathOfPlace(place);
+    this.#parts = parts;
+  }
+
+  /** The sha1 of the update under way. */
+  get next(): string | undefined {
+    return this.#state.name === 'updating' ? this.#state.sha1 : undefined;
+  }
+
+  /** While a task runs, the path may have no content in the list. */
+  get isBusy(): boolean {
+    return this.#turn !== undefined;
+  }
+
+  async settled(): Promise<void> {
+    while (this.#turn) await this.#turn;
+  }
+
+  /** Runs a task after all earlier ones. */
+  inTurn<Result>(task: () => Promise<Result>): Promise<Result> {
+    const result = Promise.resolve(this.#turn).then(task);
+    const turn: Promise<unknown> = Promise.allSettled([result]).then(() => {
+      if (this.#turn === turn) this.#turn = undefined;
+      this.policy?.wake?.();
+    });
+    this.#turn = turn;
+    return result;
+  }
+
+  /** Returns the content that is there, which may be one of an earlier run; undefined if there is none, or if its files are gone. */
+  async record(): Promise<PlacedRecord | undefined> {
+    const record = await this.#parts.manager.storage.recordAt(this.place);
+    // An unfinished file has another name, but its content is in the list then, or is simply downloaded again.
+    const isKnown = record && (record.away !== undefined || this.#listed(record.sha1));
+    return isKnown || (await exists(this.path)) ? record : undefined;
+  }
+
+  /** Returns the content that the database has there. @throws UNMOUNTED */
+  async requireDisks(): Promise<PlacedRecord | undefined> {
+    const record = await this.#parts.manager.storage.recordAt(this.place);
+    if (record?.away !== undefined) throw unmountedError(record.away, this.path);
+    return record;
+  }
+
+  /** Like `requireDisks`. Also rejects if the path is shared, or if its files cannot be replaced. */
+  async requireUpdatable(isAtomic = false): Promise<PlacedRecord | undefined> {
+    const { manager, updates } = this.#parts;
+    const record = await this.requireDisks();
+    if (record?.isShared || manager.contents.sharedFrom(this.path).length > 0) throw sharedError(this.path);
+    const begun = record ? undefined : (await updates.all()).get(this.path);
+    await manager.storage.requireUpdatable(this.place, isAtomic, begun?.mounts ?? []);
+    return record;
+  }
+
+  /** Refuses the key with which any peer of this user signs the path. An update would put aside what the user has saved since. */
+  requireForeign(key: string | undefined): void {
+    const own = this.#parts.keys?.keyOf(this.path, 'public').publicKey;
+    if (own && Buffer.from(own).toString('hex') === key) throw sharedError(this.path);
+  }
+
+  /**
+   * Downloads a content in place of the one that is there. It supersedes an update to another sha1, and takes over what that one has
+   * fetched. The same sha1 again gets its other manifest, and its edited or missing files. With `isAtomic`, the path may be free.
+   * @throws NO_EARLIER, SHARED, ELSEWHERE, IN_USE
+   */
+  update(wanted: WantedContent, options: UpdateOptions = {}): Promise<PeerContent> {
+    return this.inTurn(async () => {
+      const isStaged = this.next !== formatInfoHash(wanted.infoHash) && (await this.#begin(wanted, options, true));
+      if (!isStaged) return await this.#download(wanted, options);
+      try {
+        const staged = { ...options, replaces: this.present, beforeOpening: async () => {} };
+        return this.#describe(await this.#download(wanted, staged));
+      } catch (error) {
+        await this.#cancel('nothing');
+        throw error;
+      }
+    });
+  }
+
+  /** Makes a download that is about to open its files an update of this path. @throws as `update` */
+  takeOver(wanted: WantedContent, options: UpdateOptions): Promise<void> {
+    return this.inTurn(async () => {
+      if (!(await this.#begin(wanted, options, false))) return;
+      const content = this.#parts.contents.get(this.next!);
+      if (content) return void this.#describe(content);
+      await this.#cancel('staged');
+      throw new UpdateError('REMOVED', `the update of ${this.path} was removed`);
+    });
+  }
+
+  /** Ends the update under way, and by default deletes what it has fetched. The folder keeps its version. */
+  cancel(drops: Dropped = 'staged'): Promise<void> {
+    return this.inTurn(() => this.#cancel(drops));
+  }
+
+  /**
+   * Brings back the version that the last update replaced, without the network. The replaced one becomes the previous version.
+   * @throws NO_PREVIOUS, PARTLY_RESTORED; as `update`
+   */
+  revert(): Promise<PeerContent> {
+    return this.inTurn(async () => {
+      await this.#cancel('staged');
+      await this.#earlier();
+      if (!(await this.#hasHiddenFolder()))
+        throw new UpdateError('NO_PREVIOUS', `${this.path} has no previous version; only an update keeps one`);
+      const handOver = await this.#whileLocked('staged', async (stage) => {
+        this.#requireNotElsewhere(await stage.previous());
+        await this.#earlier();
+        this.#stopWriting();
+        return await stage.revert(this.present!);
+      });
+      const { sha1, metainfo } = handOver.record;
+      const content = await this.#download({ infoHash: parseInfoHash(sha1), metainfo, trackers: [], peers: [] });
+      content.update = this.#switched(handOver);
+      this.#parts.manager.reportNotCopied(sha1, handOver.notCopied);
+      if (handOver.lacking.length > 0) throw partlyRestored(this.path, handOver.lacking, content.update);
+      return content;
+    });
+  }
+
+  /** Finishes a switch that an earlier run has begun. */
+  async recover(): Promise<void> {
+    // Its disk may not be mounted yet.
+    if (await this.#hasHiddenFolder()) await this.#whileLocked('nothing', async () => {});
+  }
+
+  /** Deletes the previous version, and all versions of `--atomic`. */
+  deleteVersions(): Promise<void> {
+    return this.inTurn(async () => {
+      if (!(await this.#hasHiddenFolder())) return;
+      const stage = await this.#parts.manager.storage.stage(this.place, async () => {});
+      await stage.release('all');
+    });
+  }
+
+  /** Waits for a switch under way. Staged files stay for the next run. */
+  async close(): Promise<void> {
+    await this.settled();
+    if (this.#state.name !== 'idle') await this.#state.stage.end();
+    await this.settled();
+  }
+
+  /**
+   * Enters the state `updating`.
+   * @param isNew false if the content is in the list already, and waits for this
+   * @returns false if the path has an unfinished download of that very content
+   */
+  async #begin(wanted: WantedContent, options: UpdateOptions, isNew: boolean): Promise<boolean> {
+    const { contents, closing } = this.#parts;
+    closing.throwIfAborted();
+    const sha1 = formatInfoHash(wanted.infoHash);
+    await this.#earlier(options.isAtomic);
+    if (isNew) this.#requireNotElsewhere(sha1, this.present);
+    await this.#cancel('nothing', true);
+    const stage = await this.#lock(toResume(wanted, options));
+    try {
+      // Another process may have updated the path before the lock.
+      await this.#earlier(options.isAtomic);
+      const isSame = this.present === sha1;
+      if (isSame && !options.isAtomic && (await this.#isUnfinished(sha1))) {
+        await this.#unlock(stage, 'staged');
+        return false;
+      }
+      const repaired = isSame && isNew ? contents.get(sha1) : undefined;
+      if (repaired) await contents.retire(repaired, true);
+      stage.begin(this.#nextVersion(sha1, stage, options));
+      this.#state = { name: 'updating', sha1, stage, repaired };
+      return true;
+    } catch (error) {
+      await this.#unlock(stage, 'nothing');
+      throw error;
+    }
+  }
+
+  #nextVersion(sha1: string, stage: Stage, options: UpdateOptions): NextVersion {
+    const { choices, version, publisher, isAtomic, keepsReplaced } = options;
+    const [{ contents }, from] = [this.#parts, this.present];
+    return {
+      ...{ sha1, from, isAtomic, keepsReplaced },
+      onOpen: () => this.#stopWriting(),
+      requireReady: () => this.requireUpdatable(isAtomic),
+      wants: choices?.wants,
+      version: () => contents.get(sha1)?.versions.known.stored,
+      lacksManifest: () => {
+        const manifest = contents.get(sha1)?.download?.manifest;
+        const isSigned = (version ?? publisher) !== undefined;
+        // A download that never had one can still be repaired.
+        return isSigned && manifest?.isMissing === true && (from !== sha1 || manifest.hash !== undefined);
+      },
+      onSwitched: (handOver) => {
+        const [status, state] = [this.#switched(handOver), { name: 'switched', stage } as const];
+        if (from !== undefined) contents.get(sha1)!.update = status;
+        this.#state = state;
+        // A work folder that cannot be tidied up does no harm.
+        this.inTurn(async () => this.#state === state && (await this.#cancel('staged'))).catch(() => {});
+      },
+    };
+  }
+
+  /** Returns to the state `idle`. @param isSuperseded if so, the next update needs no content in the list */
+  async #cancel(drops: Dropped, isSuperseded = false): Promise<void> {
+    if (this.#state.name === 'idle') return;
+    const { contents, closing } = this.#parts;
+    const { stage } = this.#state;
+    await stage.end();
+    // A switch may have ended meanwhile.
+    const { sha1, repaired } = this.#state.name === 'updating' ? this.#state : ({} as Partial<Updating>);
+    const content = sha1 === undefined ? undefined : contents.get(sha1);
+    if (content) await contents.retire(content, !isSuperseded || repaired !== undefined);
+    this.#state = IDLE;
+    await this.#unlock(stage, drops);
+    if (repaired && !isSuperseded && !closing.aborted) {
+      const { infoHash, metainfo } = repaired.wanted;
+      await this.#download({ infoHash, metainfo: metainfo!, trackers: [], peers: [] });
+    }
+    if (sha1 !== undefined) contents.tell(sha1);
+  }
+
+  /** Keeps other processes out, and finishes a switch that was interrupted. The job is saved first, so that the next run finds the journal. */
+  async #lock(job: Omit<UpdateJob, 'folder'>): Promise<Stage> {
+    const { manager, contents, updates } = this.#parts;
+    await this.requireDisks();
+    const stage = await manager.storage.stage(this.place, async (sha1, mayReturn) => {
+      const content = this.#listed(sha1);
+      if (content) await contents.retire(content, mayReturn);
+      if (content) contents.tell(sha1);
+    });
+    try {
+      await updates.save(this.path, { ...this.place, ...job, mounts: stage.mounts });
+      const recovered = await stage.recover();
+      if (recovered) this.untold = this.#switched(recovered);
+      return stage;
+    } catch (error) {
+      await stage.release('nothing');
+      throw error;
+    }
+  }
+
+  async #unlock(stage: Stage, drops: Dropped): Promise<void> {
+    const hasJournal = await stage.release(drops);
+    await this.#parts.updates.save(this.path, hasJournal ? this.place : undefined, hasJournal);
+  }
+
+  async #whileLocked<Result>(drops: Dropped, act: (stage: Stage) => Promise<Result>): Promise<Result> {
+    const stage = await this.#lock({});
+    return await act(stage).finally(() => this.#unlock(stage, drops));
+  }
+
+  /** Takes note of a switch. Returns what the user must hear of it, and of an earlier one that is untold. */
+  #switched(handOver: HandOver): UpdateStatus {
+    const status = statusAfter(this.place.folder, handOver, this.untold);
+    [this.present, this.untold] = [handOver.record.sha1, undefined];
+    return status;
+  }
+
+  /** Reads `present` from the database. @throws NO_EARLIER, unless `isAtomic`; as `requireUpdatable` */
+  async #earlier(isAtomic = false): Promise<void> {
+    const record = await this.requireUpdatable(isAtomic);
+    if (!record && !isAtomic)
+      throw new UpdateError('NO_EARLIER', `you have not downloaded ${this.path}; check the name and the folder`);
+    this.present = record?.sha1;
+  }
+
+  #stopWriting(): void {
+    const download = this.#listed(this.present)?.download;
+    if (download && download.state !== 'seeding') download.pause('an update replaces it', 'UPDATING');
+  }
+
+  /** A download that merely lacks pieces resumes. One with edits needs an update, which keeps them. */
+  async #isUnfinished(sha1: string): Promise<boolean> {
+    return !EDITS.has(this.#listed(sha1)?.reasonCode ?? '') && (await this.#parts.manager.storage.isUnfinished(sha1));
+  }
+
+  /** @param recorded the sha1 that the database has here. Its files may have failed to open, so that it has no name */
+  #requireNotElsewhere(sha1: string, recorded?: string): void {
+    const content = this.#parts.contents.get(sha1);
+    if (!content || (this.#listed(sha1) && (content.savedAs !== undefined || sha1 === recorded))) return;
+    const where = join(content.folder, content.savedAs ?? content.name ?? '');
+    const message = `the peer has this version in ${where} already; use it there, or first run \`swarmkeeper remove ${sha1}\``;
+    throw new UpdateError('ELSEWHERE', message);
+  }
+
+  /** Returns a content of the list, unless it is elsewhere. */
+  #listed(sha1: string | undefined): PeerContent | undefined {
+    const [content, { folder, savedAs }] = [this.#parts.contents.get(sha1 ?? ''), this.place];
+    return content?.folder === folder && (content.savedAs ?? savedAs) === savedAs ? content : undefined;
+  }
+
+  #download(wanted: WantedContent, options: Partial<UpdateOptions> = {}): Promise<PeerContent> {
+    const { folder, savedAs: saveAs } = this.place;
+    const choices = { ...options.choices, keepsEdits: true };
+    return this.#parts.contents.download({ ...wanted, saveAs }, { ...options, folder, choices });
+  }
+
+  #describe(content: PeerContent): PeerContent {
+    if (this.next !== undefined && this.present !== undefined)
+      content.update ??= { from: this.present, state: 'updating', kept: [] };
+    return content;
+  }
+
+  async #hasHiddenFolder(): Promise<boolean> {
+    const versions = join(this.place.folder, hiddenName(this.place, 'versions'));
+    return (await Promise.all([...Object.values(workFoldersOf(this.place)), versions].map(exists))).includes(true);
+  }
+}
+
+function exists(path: string): Promise<boolean> {
+  return lstat(path).then(
+    () => true,
+    () => false,
+  );
+}
+
+function partlyRestored(path: string, lacking: readonly string[], { kept }: UpdateStatus): UpdateError {
+  const named = lacking.slice(0, 5).join(', ') + (lacking.length > 5 ? ` and ${lacking.length - 5} more` : '');
+  const moved = kept.map(({ path, keptAs }) => ` ${path} is kept as ${keptAs}.`).join('');
+  const message = `${path} has its previous version again, except for files that were edited or deleted: ${named}.${moved} Only a peer that still has that version can bring them`;
+  return new UpdateError('PARTLY_RESTORED', message);
+}

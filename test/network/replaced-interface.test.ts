@@ -8,7 +8,7 @@ import { REJOIN_MS } from '../../src/net/discovery/keep-joined.ts';
 import { openMulticastSocket } from '../../src/net/discovery/multicast-socket.ts';
 import { openBatchedUdpSocket } from '../../src/net/udp/batched-udp-socket.ts';
 import { openDgramUdpSocket } from '../../src/net/udp/dgram-udp-socket.ts';
-import { openRequestSocket } from '../../src/peer/discovery/trackers/request-socket.ts';
+import { openRequestSocket } from '../../src/peer/discovery/network/request-socket.ts';
 import { findProgram } from '../harness/programs.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { missingForLan } from './lan.ts';

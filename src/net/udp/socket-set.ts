@@ -11,11 +11,12 @@ export interface OpenFailure {
 
 /**
  * Sockets, or anything else that must be closed, for a set of keys that changes, usually the addresses of this machine.
- * Calls of `add` and `follow` must not overlap.
+ * Calls of `follow` must not overlap.
  */
 export class SocketSet<T extends Closable> {
   /** The longer a key has been unwanted, the earlier it comes. */
   readonly #opened = new Map<string, T>();
+  readonly #opening = new Map<string, Promise<T>>();
   readonly #open: (key: string) => T | Promise<T>;
   readonly #spare: number;
   readonly #most: number;
@@ -39,23 +40,29 @@ export class SocketSet<T extends Closable> {
     return [...this.#opened.values()];
   }
 
-  /** Opens a socket for the key, unless there is one. @throws the error of `open` */
+  /** Opens a socket for the key, unless there is one. Calls for one key share it. @throws the error of `open` */
   async add(key: string): Promise<T> {
-    const socket = this.#opened.get(key) ?? (await this.#open(key));
-    if (this.#isClosed) socket.close();
-    else this.#opened.set(key, socket);
-    return socket;
+    const known = this.#opened.get(key) ?? this.#opening.get(key);
+    if (known !== undefined) return await known;
+    const opening = this.#openNew(key);
+    this.#opening.set(key, opening);
+    return await opening.finally(() => this.#opening.delete(key));
   }
 
-  /** Opens the missing sockets and closes the unwanted ones. @returns the failures; the next call tries them again */
-  async follow(keys: readonly string[]): Promise<OpenFailure[]> {
-    const wanted = new Set(keys);
+  /** Closes the sockets of all other keys, except for the spare ones. */
+  keep(wanted: ReadonlySet<string>): void {
     const unwanted = [...this.#opened].filter(([key]) => !wanted.has(key));
     const kept = Math.max(0, Math.min(this.#spare, this.#most - wanted.size));
     for (const [key, socket] of unwanted.slice(0, Math.max(0, unwanted.length - kept))) {
       this.#opened.delete(key);
       socket.close();
     }
+  }
+
+  /** Opens the missing sockets and closes the unwanted ones. @returns the failures; the next call tries them again */
+  async follow(keys: readonly string[]): Promise<OpenFailure[]> {
+    const wanted = new Set(keys);
+    this.keep(wanted);
     const failures: OpenFailure[] = [];
     for (const key of wanted) {
       if (this.#isClosed) break;
@@ -77,6 +84,13 @@ export class SocketSet<T extends Closable> {
     this.#isClosed = true;
     for (const socket of this.#opened.values()) socket.close();
     this.#opened.clear();
+  }
+
+  async #openNew(key: string): Promise<T> {
+    const socket = await this.#open(key);
+    if (this.#isClosed) socket.close();
+    else this.#opened.set(key, socket);
+    return socket;
   }
 }
 

@@ -2,7 +2,6 @@ import { hostname } from 'node:os';
 import { formatMagnet } from '../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
 import type { PeerContent } from '../content/peer-content.ts';
-import type { LanSettings } from '../sending/offer-datagrams.ts';
 import type { CodeQuestion, PrivateSenderOptions } from '../sending/private/private-sender.ts';
 import { contentHandle, pathOf, sharedContent } from './completion.ts';
 import { ContentEvents } from './content-events.ts';
@@ -38,7 +37,6 @@ export type { CodeQuestion, LocalGetOptions, PeerNotice, TorrentBytes };
 
 export interface LocalPeerOptions {
   /** Where offers to other machines travel. */
-  readonly lan: LanSettings;
   /** The cluster's key. Machines that have the same accept each other's offers without asking. */
   readonly key: MemberKey | null;
   /** The folder of this peer's state. */
@@ -264,7 +262,7 @@ export class LocalPeer implements PeerControl {
 
   /** Resolves once a tracker of the cluster has answered. @throws {TrackerError} NO_TRACKER; the peer keeps looking */
   async locateTracker(): Promise<void> {
-    await this.#peer.requester.locate();
+    await this.#peer.discovery.cluster.locate();
   }
 
   /**

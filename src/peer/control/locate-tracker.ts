@@ -1,4 +1,5 @@
 import type { ClusterLookup } from '../discovery/cluster/cluster-sockets.ts';
+import { Network } from '../discovery/network/network.ts';
 import { PeerInfoRequester } from '../discovery/peer-info-requester.ts';
 import type { Address } from './peer-control.ts';
 
@@ -9,10 +10,13 @@ export type { ClusterLookup };
  * @throws {TrackerError} NO_TRACKER if nothing answers in time; BAD_INTERFACE if no interface can be used
  */
 export async function locateTracker(lookup: ClusterLookup, patienceMs?: number): Promise<Address> {
-  const requester = await PeerInfoRequester.open(lookup);
+  const network = new Network(lookup);
+  const requester = new PeerInfoRequester(network, lookup);
   try {
+    await requester.open();
     return await requester.locate(patienceMs);
   } finally {
     await requester.close();
+    network.close();
   }
 }

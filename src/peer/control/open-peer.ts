@@ -96,9 +96,7 @@ async function assemble(options: OpenPeerOptions, { path: dataFolder, release }:
     ...(uploadRate === undefined ? {} : { uploadRate }),
     ...(downloadRate === undefined ? {} : { downloadRate }),
   });
-  const lan = { group: cluster.group, interfaces: cluster.interfaces };
   return new LocalPeer(peer, {
-    lan,
     key,
     dataFolder,
     userFolder: data,

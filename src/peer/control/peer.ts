@@ -1,3 +1,4 @@
+import { Discovery, type DiscoveryEvent, type DiscoveryOptions } from '../discovery/discovery.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { isLoopback } from '../../net/address.ts';
 import { AddressWatch } from '../../net/address-watch.ts';
@@ -25,9 +26,7 @@ import type { HashMemory } from '../store/create-torrent/hash-memory.ts';
 
 /** What changed around the peer. After an outage or a move, it has told the trackers immediately, or will when one answers. */
 export type PeerEvent =
-  | LinkEvent
-  | Blockage
-  | LateNamesake
+  | DiscoveryEvent
   | PublisherWarning
   /** A tracker has a message for the user, for example that it does not list this peer. */
   | {
@@ -39,17 +38,11 @@ export type PeerEvent =
   /** This machine has new addresses. */
   | { readonly type: 'moved'; readonly addresses: readonly string[] };
 
-export interface PeerOptions extends Omit<DownloadManagerOptions, 'transport' | 'keepsEdits'> {
-  /** Where to find the cluster. */
-  readonly cluster: ClusterLookup;
-  /** The address to listen on. Default: all addresses of the machine. */
-  readonly host?: string | undefined;
+export interface PeerOptions extends DiscoveryOptions, Omit<DownloadManagerOptions, 'transport' | 'keepsEdits'> {
   /** Default: 0, which picks a free port. */
   readonly port?: number | undefined;
   /** Default: `both`. */
   readonly transport?: TransportMode | undefined;
-  /** Finds names and peers in the same network without a tracker, and opens firewalls for them. Default: true. */
-  readonly localDiscovery?: boolean | undefined;
   /** Signs what the cluster learns of shared files, so that a new version of them replaces the older one in its list. */
   readonly places?: PlaceKeys | undefined;
   /** Saves hashing unchanged files when a path is shared again. */
@@ -62,60 +55,46 @@ export interface PeerOptions extends Omit<DownloadManagerOptions, 'transport' | 
 }
 
 /**
- * Assembles the parts of a peer: the Peer Info Requester, which finds contents and peers, the Download Manager, which transfers the
- * data, and the layers above them. Callers use the parts directly.
+ * Assembles the parts of a peer: discovery, which finds contents and peers, the Download Manager, which transfers the data,
+ * and the layers above them. Callers use the parts directly.
  *
  * ```ts
  * const peer = await Peer.open({ dataFolder, cluster: { group: { host: '239.255.77.69', port: 6969 } } });
  * const shared = await peer.paths.share('/srv/big.iso');
- * const wanted = await peer.contents.download(await findWanted('other.iso', peer.directory), { folder: '/srv' });
+ * const wanted = await peer.contents.download(await findWanted('other.iso', peer.discovery.directory), { folder: '/srv' });
  * await peer.close();
  * ```
  */
 export class Peer {
-  readonly requester: PeerInfoRequester;
-  readonly directory: Directory;
+  readonly discovery: Discovery;
   readonly manager: DownloadManager;
   readonly contents: ContentList;
   readonly versions: VersionNetwork;
   readonly paths: Paths;
   /** See `PeerOptions.places`. */
   readonly keys: PlaceKeys | undefined;
-  readonly #trackers = new TrackerClient();
-  readonly #addresses: AddressWatch;
-  readonly #neighbours: Neighbourhood | undefined;
   readonly #listeners: Set<(event: PeerEvent) => void>;
   #closed: Promise<void> | undefined;
 
   /** @throws {TrackerError} BAD_INTERFACE {@link PeerTransportError} {@link StoreError} */
   static async open(options: PeerOptions): Promise<Peer> {
-    const { host, cluster, localDiscovery = true } = options;
     const listeners = new Set<(event: PeerEvent) => void>();
     const onEvent = (event: PeerEvent) => {
       for (const listener of listeners) listener(event);
     };
-    const plain = openPeerTransport(options.transport ?? 'both');
-    const neighbours = localDiscovery
-      ? new Neighbourhood({ ...cluster, host, transport: plain, onBlockage: onEvent })
-      : undefined;
-    const transport = neighbours?.transport ?? plain;
-    const manager = new DownloadManager({ ...options, transport, keepsEdits: options.remembers });
-    let requester: PeerInfoRequester | undefined;
+    const discovery = new Discovery(options, openPeerTransport(options.transport ?? 'both'), onEvent);
+    const manager = new DownloadManager({ ...options, transport: discovery.transport, keepsEdits: options.remembers });
     let peer: Peer | undefined;
     try {
-      const prefersNetwork = localDiscovery && !isLoopback(host ?? '');
-      requester = await PeerInfoRequester.open({ ...cluster, prefersNetwork, onEvent });
+      await discovery.cluster.open();
       await listen(manager, options);
-      // With --tracker, the user has said whose list counts.
-      const directory = new Directory(requester, cluster.instances ? undefined : neighbours, onEvent);
-      peer = new Peer(options, manager, listeners, { requester, neighbours, directory });
+      peer = new Peer(options, manager, discovery, listeners);
       await peer.paths.restore();
       return peer;
     } catch (error) {
       // The first error is reported already.
       await (peer ?? manager).close().catch(() => {});
-      await requester?.close();
-      neighbours?.close();
+      await discovery.close();
       throw error;
     }
   }
@@ -123,27 +102,22 @@ export class Peer {
   private constructor(
     { dataFolder, places: keys, hashes, own, remembers = false, logger = new Logger(SILENT, 'peer') }: PeerOptions,
     manager: DownloadManager,
+    discovery: Discovery,
     listeners: Set<(event: PeerEvent) => void>,
-    {
-      requester,
-      neighbours,
-      directory,
-    }: Pick<Peer, 'requester' | 'directory'> & { neighbours: Neighbourhood | undefined },
   ) {
-    this.directory = directory;
-    this.#neighbours = neighbours;
+    const { cluster, trackers, neighbours, network } = discovery;
+    network.onMoved((addresses) => this.#moved(addresses));
     this.#listeners = listeners;
-    this.#addresses = new AddressWatch((addresses) => this.#moved(addresses));
-    this.requester = requester;
+    this.discovery = discovery;
     this.manager = manager;
     this.keys = keys;
     const warned = ({ sha1, name }: PeerContent, message: string) =>
       this.#tell({ type: 'tracker warning', sha1, name, message });
-    const sources = { cluster: requester, trackers: this.#trackers, neighbours, places: keys, warned };
+    const sources = { cluster, trackers, neighbours, places: keys, warned };
     this.contents = new ContentList(manager, sources);
     const { peerId, transport } = manager;
     const member = { peerId, port: this.port, transport, identity: dataFolder, random: Math.random };
-    this.versions = new VersionNetwork({ ...member, cluster: requester, neighbours });
+    this.versions = new VersionNetwork({ ...member, cluster, neighbours });
     manager.sharePort(this.versions);
     const { contents, versions } = this;
     const publisher = keys && new Publisher(keys, versions, (warning) => this.#tell(warning));
@@ -153,16 +127,6 @@ export class Peer {
   /** The port that this peer listens on. */
   get port(): number {
     return this.manager.address?.port ?? 0;
-  }
-
-  /** The socket for questions and answers in the local network; undefined without local discovery. */
-  get mdns(): MdnsSocket | undefined {
-    return this.#neighbours?.mdns;
-  }
-
-  /** See `Neighbourhood.admit`. Does nothing without local discovery. */
-  admit(endpoint: PeerEndpoint): void {
-    this.#neighbours?.admit(endpoint);
   }
 
   /** @returns a function that removes the listener */
@@ -179,7 +143,7 @@ export class Peer {
 
   /** @param addresses new ones; none if the machine only woke up */
   #moved(addresses: readonly string[]): void {
-    this.#neighbours?.moved();
+    if (this.#closed) return;
     this.versions.moved();
     for (const content of this.contents.all) content.moved();
     if (addresses.length > 0) this.#tell({ type: 'moved', addresses });
@@ -190,16 +154,14 @@ export class Peer {
   }
 
   async #close(): Promise<void> {
-    this.#addresses.close();
-    this.directory.close();
+    this.discovery.directory.close();
     try {
       await this.paths.close();
       this.versions.close();
-      this.#neighbours?.close();
+      this.discovery.neighbours?.close();
       await this.contents.close();
-      await Promise.all([this.#trackers.close(), this.requester.close()]);
     } finally {
-      await this.manager.close();
+      await this.discovery.close().finally(() => this.manager.close());
     }
   }
 }

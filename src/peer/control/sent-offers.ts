@@ -10,7 +10,7 @@ import { closedError, PeerError } from './peer-error.ts';
 
 const SEEN_FILE = 'machines.json';
 
-export interface SentOffersOptions extends Pick<ContentOffersOptions, 'lan' | 'key'> {
+export interface SentOffersOptions extends Pick<ContentOffersOptions, 'key'> {
   /** The folder for the data of all peers of the user, where the machines that were seen are remembered. */
   readonly userFolder?: string | undefined;
 }
@@ -93,19 +93,15 @@ export class SentOffers {
   }
 
   async #open(): Promise<ContentOffers> {
-    const [{ ContentOffers }, { meetingsOf }] = await Promise.all([
-      import('../sending/content-offers.ts'),
-      import('../sending/meetings-of.ts'),
-    ]);
-    const { lan, key, userFolder } = this.#options;
+    const { ContentOffers } = await import('../sending/content-offers.ts');
+    const { key, userFolder } = this.#options;
     const peer = this.#peer;
     return await ContentOffers.open({
-      lan,
+      discovery: peer.discovery,
       key,
       port: peer.port,
-      meetings: meetingsOf(peer),
       seenFile: userFolder && join(userFolder, SEEN_FILE),
-      tracker: () => peer.requester.tracker?.host,
+      tracker: () => peer.discovery.cluster.tracker?.host,
       onStalled: (sha1, machine) => this.#connect(sha1, machine),
     }).catch((error) => {
       // The machine may have a network at the next attempt.

@@ -71,7 +71,7 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
   const match = isUpdate ? 'whole' : 'start';
   const find = async () =>
     typeof what === 'string'
-      ? await untilAborted(findWanted(what, peer.directory, signal, match), signal)
+      ? await untilAborted(findWanted(what, peer.discovery.directory, signal, match), signal)
       : wantedTorrent(what.bytes, what.called);
   const asked = { text, find, folder, peers, publisher, isAtomic, isFollowed, saveAs, signal };
   const update = isUpdate ? await findUpdate(peer, asked) : undefined;
@@ -151,10 +151,10 @@ async function requireOwnDownload(content: PeerContent, folder: string | undefin
 }
 
 async function clusterOrNeighbours(peer: Peer, content: PeerContent): Promise<void> {
-  await peer.requester.locate().catch((error) => {
+  await peer.discovery.cluster.locate().catch((error) => {
     // The wait for a manifest ends by itself.
     if (content.knownPeers > 0 || content.download?.picker.isDone) return;
-    throw error.code === 'NO_TRACKER' && peer.mdns ? nobodyHas(content.name ?? content.sha1, error) : error;
+    throw error.code === 'NO_TRACKER' && peer.discovery.neighbours ? nobodyHas(content.name ?? content.sha1, error) : error;
   });
 }
 

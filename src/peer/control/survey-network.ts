@@ -1,7 +1,7 @@
 import type { ClusterLookup } from '../discovery/cluster/cluster-sockets.ts';
 import { listNearby } from '../discovery/local/lists.ts';
-import { openMdns } from '../discovery/local/open-mdns.ts';
 import { besideCluster } from '../discovery/merged-list.ts';
+import { Network } from '../discovery/network/network.ts';
 import { PeerInfoRequester } from '../discovery/peer-info-requester.ts';
 
 /** By then, the search for a tracker has also tried broadcast and the remembered instances. */
@@ -13,11 +13,12 @@ const WIDE_SEARCH_MS = 2_000;
  * @throws {TrackerError} BAD_INTERFACE if no interface can be used
  */
 export async function surveyNetwork(lookup: ClusterLookup) {
-  const requester = await PeerInfoRequester.open(lookup);
-  const mdns = openMdns(lookup);
+  const network = new Network(lookup);
+  const requester = new PeerInfoRequester(network, lookup);
   try {
+    await requester.open();
     const wide = requester.answersNow(WIDE_SEARCH_MS).catch(() => false);
-    const list = () => listNearby(mdns, {}, new AbortController().signal);
+    const list = () => listNearby(network, new AbortController().signal);
     const startedAtMs = performance.now();
     let { found, incomplete } = await list();
     // An empty list is probably not what the user expects, so busy machines get more time.
@@ -35,7 +36,7 @@ export async function surveyNetwork(lookup: ClusterLookup) {
     if (notice !== undefined) warnings.push(notice);
     return { tracker, warnings, contents, ...besideCluster(contents) };
   } finally {
-    mdns.close();
     await requester.close();
+    network.close();
   }
 }

@@ -12,6 +12,7 @@ import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import { PAGE } from './cluster/cluster-api.ts';
 import { ClusterLink } from './cluster/cluster-link.ts';
 import { AmbiguousNameError, type FoundContent, findContent } from './cluster/find-content.ts';
+import { Network } from './network/network.ts';
 import { PeerInfoRequester, type RequesterOptions } from './peer-info-requester.ts';
 import { COMPLETE, TestContent } from './testing/test-content.ts';
 import { TrackerError } from './trackers/tracker-error.ts';
@@ -300,9 +301,9 @@ describe('a requester over time', () => {
 
   test("refuses an interface address that is not one of this machine's", async () => {
     const { group } = testNetwork();
-    await assert.rejects(PeerInfoRequester.open({ group, interfaces: ['192.0.2.1'] }), { code: 'BAD_INTERFACE' });
+    await assert.rejects(open({ group }, { interfaces: ['192.0.2.1'] }), { code: 'BAD_INTERFACE' });
     await assert.rejects(
-      PeerInfoRequester.open({ group, instances: [{ host: `${'x'.repeat(64)}.invalid`, port: 1 }] }),
+      open({ group }, { instances: [{ host: `${'x'.repeat(64)}.invalid`, port: 1 }] }),
       (error: unknown) => error instanceof TrackerError && error.code === 'UNREACHABLE',
     );
   });
@@ -356,7 +357,12 @@ async function open(
   { network: { group } }: Pick<TestCluster | SwarmkeeperInstance, 'network'>,
   more: Partial<RequesterOptions> = {},
 ): Promise<Opened> {
-  const requester = await PeerInfoRequester.open({ group, interfaces: [LOOPBACK], ...more });
+  const options = { group, interfaces: [LOOPBACK], ...more };
+  const requester = new PeerInfoRequester(new Network(options), options);
+  await requester.open().catch(async (error) => {
+    await requester.close();
+    throw error;
+  });
   const find = async (name: string) => findContent(await requester.named(name), name);
   return { requester, find, [Symbol.asyncDispose]: () => requester.close(500) };
 }

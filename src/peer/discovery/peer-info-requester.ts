@@ -11,6 +11,7 @@ import { ClusterLink, type LinkEvent } from './cluster/cluster-link.ts';
 import type { ClusterLookup } from './cluster/cluster-sockets.ts';
 import { type ObservedSwarm, type WatchedContent, watchSwarms } from './cluster/swarm-watch.ts';
 import { ContentReport } from './content-report.ts';
+import type { Network } from './network/network.ts';
 import { TrackerAccount } from './trackers/tracker-account.ts';
 import { TrackerError } from './trackers/tracker-error.ts';
 import { pause, withTimeout } from './trackers/with-timeout.ts';
@@ -34,14 +35,6 @@ export interface RequesterOptions extends ClusterLookup {
 /**
  * The Peer Info Requester: asks the cluster which contents exist and which peers have them. It finds the master by multicast and
  * keeps using it. If the master stops answering, it finds the next one, and callers notice only a short delay.
- *
- * ```ts
- * const requester = await PeerInfoRequester.open({ group: { host: '239.255.77.69', port: 6969 } });
- * const announcing = requester.announce(content, { peers: (peers) => ... });
- * const listed = await requester.named('big.iso');
- * await announcing.stop();
- * await requester.close();
- * ```
  */
 export class PeerInfoRequester {
   /** Is called every few seconds. The swarms that it returns are counted together with the announced contents. */
@@ -58,21 +51,22 @@ export class PeerInfoRequester {
   readonly #openedAtMs = performance.now();
   #learnedAtMs = Number.NEGATIVE_INFINITY;
 
-  /**
-   * Opens the sockets for requests to the cluster. The cluster need not be running yet.
-   * @throws {TrackerError} BAD_INTERFACE or UNREACHABLE if no network interface can be used
-   */
-  static async open(options: RequesterOptions): Promise<PeerInfoRequester> {
-    return new PeerInfoRequester(options, await ClusterLink.open(options, options.onEvent));
-  }
-
-  private constructor(options: RequesterOptions, link: ClusterLink) {
+  /** Call `open` next. */
+  constructor(network: Network, options: RequesterOptions) {
     this.#lookup = options;
-    this.#link = link;
+    this.#link = new ClusterLink(network, options, options.onEvent);
     const { signal } = this.#closing;
-    watchSwarms(link, this.#announced, signal, () => this.observed()).catch((error) => {
+    watchSwarms(this.#link, this.#announced, signal, () => this.observed()).catch((error) => {
       if (!signal.aborted) throw error;
     });
+  }
+
+  /**
+   * Opens the sockets for requests to the cluster. The cluster need not be running yet. Call `close` even if this fails.
+   * @throws {TrackerError} BAD_INTERFACE or UNREACHABLE if no network interface can be used
+   */
+  open(): Promise<void> {
+    return this.#link.open();
   }
 
   /** The instance that answered last; undefined during the search for one. */

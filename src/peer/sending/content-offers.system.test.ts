@@ -9,6 +9,7 @@ import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { generateMemberKey } from '../../cluster/transport/member-key.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { openPeer } from '../control/open-peer.ts';
+import { Network } from '../discovery/network/network.ts';
 import { ContentOffers } from './content-offers.ts';
 import { ReceivedOffers } from './received-offers.ts';
 
@@ -37,10 +38,12 @@ test('a machine that receives nothing is noticed, also with the Map of Node 24',
   const newer = Object.getOwnPropertyDescriptor(Map.prototype, 'getOrInsert');
   Reflect.deleteProperty(Map.prototype, 'getOrInsert');
   t.after(() => newer && Object.defineProperty(Map.prototype, 'getOrInsert', newer));
-  const common = { lan: { group: testNetwork().group, interfaces: [HOST] }, key: generateMemberKey() };
+  const network = new Network({ group: testNetwork().group, interfaces: [HOST] });
+  t.after(() => network.close());
+  const common = { discovery: { network, meetings: [] }, key: generateMemberKey() };
   const received = await ReceivedOffers.open({
     ...common,
-    peer: { port: 2, content: () => undefined },
+    peer: { port: 2, discovery: common.discovery, content: () => undefined },
     get: () => new Promise(() => {}),
     machine: { name: 'pc-7', labels: [], folder: 'data' },
     downloads: temporaryFolder(),

@@ -53,7 +53,7 @@ interface Offered {
  * Offers contents to other machines where a peer runs, for as long as it is open, and collects their reports.
  *
  * ```ts
- * const offers = await ContentOffers.open({ lan: { group }, key: null, port: peer.port });
+ * const offers = await ContentOffers.open({ discovery: peer.discovery, key: null, port: peer.port });
  * const recipients = offers.offer(content, ['lab-a']);
  * recipients.at(performance.now()); // [{ name: 'lab-a-01', state: 'downloading', ... }, ...]
  * ```
@@ -231,7 +231,8 @@ export class ContentOffers {
 }
 
 /** Returns a text that stands for the group and the key, and does not reveal the key. */
-function circleOf({ lan: { group }, key }: MachineSearchOptions): string {
+function circleOf({ discovery, key }: MachineSearchOptions): string {
+  const { group } = discovery.network.settings;
   const print = key === null ? '' : deriveKey(key, '', 'seen machines').toString('hex', 0, TOKEN_BYTES);
   return `${group.host}:${group.port} ${print}`;
 }

@@ -2,12 +2,12 @@ import { randomBytes } from 'node:crypto';
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
 import { isOwnAddress } from '../../net/address-kind.ts';
-import { type LocalInterface, localInterfaces } from '../../net/discovery/local-interfaces.ts';
-import { ClusterSockets } from '../discovery/cluster/cluster-sockets.ts';
+import type { Discovery } from '../discovery/discovery.ts';
 import { MAX_MACHINES } from '../discovery/machine-ids.ts';
-import { MACHINE_PORT, type Mailbox, openMailbox } from './mailbox.ts';
-import type { Meeting, Seeking } from './meeting.ts';
-import { type LanSettings, OfferSeal, offerGroup } from './offer-datagrams.ts';
+import type { Seeking } from '../discovery/machines/meeting.ts';
+import type { Sockets } from '../discovery/network/network.ts';
+import type { RequestSocket } from '../discovery/network/request-socket.ts';
+import { MACHINE_PORT, OfferSeal, offerGroup } from './offer-datagrams.ts';
 import { type Hello, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
 import { answersTo, isAddress, isSameAddress } from './targets.ts';
 
@@ -21,12 +21,11 @@ const FORGOTTEN_MS = 120_000;
 const MAX_MET = 1_000;
 
 export interface MachineSearchOptions {
-  readonly lan: LanSettings;
+  readonly discovery: Pick<Discovery, 'network' | 'meetings'>;
   /** With a key, only machines that have it receive the offers, and they start without asking their users. */
   readonly key: MemberKey | null;
   /** This peer's port for other peers. */
   readonly port: number;
-  readonly meetings?: readonly Meeting[] | undefined;
 }
 
 export interface SearchEvents {
@@ -44,7 +43,7 @@ export interface FoundMachine {
   readonly heardAtMs: number;
 }
 
-/** The sockets of a sender. They find the machines in all possible ways, and carry offers and reports. */
+/** A sender's side: finds the machines in all possible ways, and carries offers and reports. */
 export class MachineSearch {
   readonly #options: MachineSearchOptions;
   readonly #events: SearchEvents;
@@ -52,14 +51,12 @@ export class MachineSearch {
   readonly #plain = new OfferSeal(null);
   readonly #run: Uint8Array = randomBytes(TOKEN_BYTES);
   readonly #group: PeerEndpoint;
-  readonly #sockets: ClusterSockets;
-  readonly #closing = new AbortController();
+  readonly #sockets: Sockets<RequestSocket>;
   /** By process. */
   readonly #found = new Map<string, FoundMachine>();
   /** The mailboxes that were called since the last tick for another reason than their hello. */
   readonly #met = new Set<string>();
-  #links: readonly LocalInterface[] = [];
-  #mailbox: Mailbox | undefined;
+  #mailbox: RequestSocket | undefined;
   #seekings: readonly Seeking[] = [];
   #ticks = 0;
 
@@ -67,22 +64,19 @@ export class MachineSearch {
     this.#options = options;
     this.#events = events;
     this.#seal = new OfferSeal(options.key);
-    this.#group = offerGroup(options.lan);
-    const { interfaces } = options.lan;
-    this.#sockets = new ClusterSockets({ group: this.#group, interfaces }, (socket, datagram, from) => {
-      this.#receive(datagram, from, (answer) => socket.send(answer, from));
-    });
+    const { network } = options.discovery;
+    this.#group = offerGroup(network.settings.group);
+    this.#sockets = network.askGroup(this.#group.host, (...received) => this.#receive(...received));
   }
 
-  /** @throws the system's error if no UDP socket can be opened */
+  /** @throws {SocketError} if no UDP socket can be opened */
   async open(): Promise<void> {
-    const { lan, meetings = [] } = this.#options;
-    const mailbox = await openMailbox(lan, 0, (datagram, from) => {
-      this.#receive(datagram, from, (answer) => mailbox.send(answer, from));
-    });
+    const { network, meetings } = this.#options.discovery;
+    const mailbox = await network.openMailbox(0, (...received) => this.#receive(...received));
     this.#mailbox = mailbox;
     this.#seekings = meetings.map((meeting) => meeting.seek(mailbox.port, (machine) => this.#meet(machine)));
-    await this.#refresh();
+    // Without IPv4 there is no group, and the other ways remain.
+    await this.#sockets.refresh();
   }
 
   /** The machines that answer. */
@@ -97,7 +91,7 @@ export class MachineSearch {
   }
 
   isOnLink(host: string): boolean {
-    return this.#links.some((link) => link.reaches(host));
+    return this.#options.discovery.network.isOnLink(host);
   }
 
   /** Returns whether a target includes the machine. */
@@ -114,7 +108,6 @@ export class MachineSearch {
     this.#met.clear();
     const ticks = this.#ticks++;
     if (ticks >= EAGER_TICKS && ticks % EVERY_TICKS !== 0) return;
-    if (ticks >= EAGER_TICKS) void this.#refresh();
     for (const [process, { mailbox, heardAtMs }] of this.#found) {
       if (performance.now() - heardAtMs > FORGOTTEN_MS) this.#found.delete(process);
       else this.#meet(mailbox);
@@ -143,20 +136,13 @@ export class MachineSearch {
 
   /** Can be called twice. */
   close(): void {
-    this.#closing.abort();
-    for (const seeking of this.#seekings) seeking.close();
+    this.rest();
     this.#sockets.close();
     this.#mailbox?.close();
   }
 
-  async #refresh(): Promise<void> {
-    this.#links = localInterfaces(this.#options.lan);
-    // Without IPv4 there is no group, and the other ways remain.
-    await this.#sockets.refresh(this.#closing.signal).catch(() => {});
-  }
-
   #toGroup(datagram: Uint8Array): void {
-    for (const { socket } of this.#sockets.all) socket.send(datagram, this.#group);
+    for (const socket of this.#sockets.values()) socket.send(datagram, this.#group);
   }
 
   #call(): Uint8Array {
@@ -171,14 +157,14 @@ export class MachineSearch {
     this.#mailbox?.send(this.#call(), mailbox);
   }
 
-  #receive(datagram: Uint8Array, from: PeerEndpoint, reply: (datagram: Uint8Array) => void): void {
+  #receive(socket: RequestSocket, datagram: Uint8Array, from: PeerEndpoint): void {
     const opened = this.#seal.open(datagram);
     const message = opened ?? (this.#options.key === null ? undefined : this.#plain.open(datagram));
     if (message?.kind === 'knock') this.#meet(from, true);
     else if (message?.kind === 'hello') {
       this.#greeted(message, from, opened !== undefined && message.hasKey === (this.#options.key !== null));
     } else if (opened?.kind === 'report') {
-      this.#events.report(opened, from.host, (offer) => reply(this.#seal.seal(offer)));
+      this.#events.report(opened, from.host, (offer) => socket.send(this.#seal.seal(offer), from));
     }
   }
 

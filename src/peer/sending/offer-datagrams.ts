@@ -1,27 +1,15 @@
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { DatagramSeal } from '../../cluster/transport/datagram-seal.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
-import { isLoopback } from '../../net/address.ts';
 import { decodeMessage, encodeMessage, type Message } from './offer-messages.ts';
 
-/** Where machines offer contents to each other. */
-export interface LanSettings {
-  /** The multicast group of the tracker. Offers use the same address with another port. */
-  readonly group: PeerEndpoint;
-  /** Addresses of the interfaces to use; all by default. */
-  readonly interfaces?: readonly string[] | undefined;
-}
-
-/** Returns true if the user chose only loopback interfaces. Such a peer is there for others on the same machine. */
-export function isForThisMachine({ interfaces }: LanSettings): boolean {
-  return interfaces?.every(isLoopback) ?? false;
-}
-
+/** The UDP port at which a machine can be called by its address alone. */
+export const MACHINE_PORT = 7070;
 const PORT_DISTANCE = 2;
 const HIGHEST_PORT = 65_535;
 
-/** Returns the group for offers: 239.255.77.69:6971 by default. */
-export function offerGroup({ group: { host, port } }: LanSettings): PeerEndpoint {
+/** Returns the group for offers, given that of the tracker: 239.255.77.69:6971 by default. */
+export function offerGroup({ host, port }: PeerEndpoint): PeerEndpoint {
   return { host, port: port + PORT_DISTANCE > HIGHEST_PORT ? port - PORT_DISTANCE : port + PORT_DISTANCE };
 }
 

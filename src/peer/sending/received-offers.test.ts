@@ -32,7 +32,6 @@ async function offerFile(t: TestContext, key: MemberKey | null) {
   const machine = { name: 'pc-07', labels: [], folder };
   const offers = await ReceivedOffers.open({
     peer: receiver,
-    lan,
     key,
     machine,
     downloads,
@@ -56,7 +55,7 @@ async function offerFile(t: TestContext, key: MemberKey | null) {
   socket.bind(0, HOST);
   await once(socket, 'listening');
   socket.setMulticastInterface(HOST);
-  const { host, port } = offerGroup(lan);
+  const { host, port } = offerGroup(lan.group);
   const peers = [{ host: HOST, port: sender.port }];
   return { receiver, downloads, sha1, peers, states, send: () => socket.send(seal.seal(offer), port, host) };
 }
@@ -70,7 +69,7 @@ test('a machine reports that it has the content without being asked again', asyn
 
 test('a user who looks at the files of an offer has not decided yet', async (t) => {
   const { receiver, downloads, sha1, peers, states, send } = await offerFile(t, null);
-  const wanted = await findWanted(sha1, receiver.directory);
+  const wanted = await findWanted(sha1, receiver.discovery.directory);
   const content = await receiver.contents.download(wanted, { folder: downloads, peers, start: 'preview' });
   await waitFor('the list of files', () => content.state === 'paused');
   await waitFor('a report', () => {

@@ -26,8 +26,7 @@ const LEAST_REPORT_GAP_MS = 300;
 /** For this long after a direct offer, reports take the same path, which is known to pass the sender's firewall. */
 const DIRECT_MS = 2_500;
 
-export interface ReceivedOffersOptions extends Omit<OfferListenerOptions, 'port' | 'onOffer' | 'meetings'> {
-  readonly meetings?: OfferListenerOptions['meetings'] | undefined;
+export interface ReceivedOffersOptions extends Omit<OfferListenerOptions, 'port' | 'onOffer' | 'discovery'> {
   readonly peer: SendingPeer;
   /** Where to save accepted contents, an absolute path. */
   readonly downloads: string;
@@ -104,10 +103,10 @@ export class ReceivedOffers {
 
   private constructor(options: ReceivedOffersOptions) {
     this.#options = options;
-    const { machine, peer, meetings = [] } = options;
+    const { machine, peer } = options;
     this.#listener = new OfferListener({
       ...options,
-      meetings,
+      discovery: peer.discovery,
       port: peer.port,
       onOffer: (...offer) => this.#receive(...offer),
     });

@@ -1,3 +1,4 @@
+import type { Discovery } from '../discovery/discovery.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { PathParts } from '../paths/path-parts.ts';
 import type { Paths } from '../paths/paths.ts';
@@ -6,5 +7,5 @@ import type { Paths } from '../paths/paths.ts';
 export interface SendingPeer extends Pick<PathParts, 'manager' | 'contents' | 'keys'> {
   readonly port: number;
   readonly paths: Paths;
-  admit(endpoint: PeerEndpoint): void;
+  readonly discovery: Discovery;
 }

@@ -44,7 +44,7 @@ export class TestPeerApi {
       ...(uploadRate === undefined ? {} : { uploadRate }),
       ...(downloadRate === undefined ? {} : { downloadRate }),
     });
-    control = new LocalPeer(peer, { lan, key: null, dataFolder, downloads: join(folder, 'downloads') });
+    control = new LocalPeer(peer, { key: null, dataFolder, downloads: join(folder, 'downloads') });
     const service = await control.serve({ uploadFolder: join(folder, 'uploads'), ...rest });
     api = await startPeerApi(control, service, { port: 0, logger: new Logger(SILENT), ...rest });
     return new TestPeerApi(peer, control, api, folder);

@@ -3,8 +3,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { formatEndpoint } from '../../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { makeFolder } from '../../../runtime/make-folder.ts';
-import { meetingsOf } from '../../sending/meetings-of.ts';
-import type { LanSettings } from '../../sending/offer-datagrams.ts';
 import { ReceivedOffers, type UndecidedOffer } from '../../sending/received-offers.ts';
 import type { Peer } from '../peer.ts';
 import { PeerError } from '../peer-error.ts';
@@ -41,7 +39,6 @@ export interface ServiceOptions {
 export interface ServiceParts {
   readonly peer: Peer;
   readonly hash: Hash;
-  readonly lan: LanSettings;
   readonly key: MemberKey | null;
   readonly dataFolder: string;
   readonly downloads: string;
@@ -85,7 +82,7 @@ export class PeerService {
 
   /** @throws {ShareFolderError}; the system's error if a folder cannot be created */
   static async open(parts: ServiceParts, options: ServiceOptions): Promise<PeerService> {
-    const { peer, dataFolder, downloads } = parts;
+    const { dataFolder, downloads } = parts;
     const { machine, onOffer } = options;
     makeFolder(downloads);
     makeFolder(options.uploadFolder);
@@ -94,7 +91,6 @@ export class PeerService {
     service.#received = await ReceivedOffers.open({
       ...parts,
       machine: { ...machine, folder: dataFolder },
-      meetings: meetingsOf(peer),
       onOffer,
     }).catch(async (error) => {
       await service.close();
@@ -116,7 +112,7 @@ export class PeerService {
     this.history = new TransferHistory(peer);
     this.#surroundings = options.surroundings ?? {};
     // The pages show whether there is a cluster even before the peer shares anything.
-    void this.#repeat(async () => peer.requester.tracker ?? (await peer.requester.locate()));
+    void this.#repeat(async () => peer.discovery.cluster.tracker ?? (await peer.discovery.cluster.locate()));
     // This may take long on a network disk, so requests never wait for it.
     void this.#repeat(async () => {
       this.#freeBytes = await freeBytes(downloads);
@@ -124,14 +120,14 @@ export class PeerService {
   }
 
   get status(): ServiceStatus {
-    const { port, requester, manager } = this.#peer;
-    const { rates } = manager;
-    const tracker = requester.tracker ? formatEndpoint(requester.tracker) : null;
+    const { port, discovery, manager } = this.#peer;
+    const [{ rates }, { cluster }] = [manager, discovery];
+    const tracker = cluster.tracker ? formatEndpoint(cluster.tracker) : null;
     const limit = (rate: number) => (Number.isFinite(rate) ? rate : null);
     return {
       port,
       tracker,
-      clusterNotice: requester.notice ?? null,
+      clusterNotice: cluster.notice ?? null,
       reach: reachOf(this.#surroundings, tracker),
       downloads: this.#downloads[0],
       downloadFolders: [...this.#downloads],
@@ -152,7 +148,7 @@ export class PeerService {
   }
 
   /** Returns a page of what others share. @throws {TrackerError} */
-  readonly search: Peer['directory']['search'] = (query) => this.#peer.directory.search(query);
+  readonly search: Peer['discovery']['directory']['search'] = (query) => this.#peer.discovery.directory.search(query);
 
   /** The folder in which the pages look for files to share. @throws {PeerError} NOT_ALLOWED if there is none */
   get browsed(): ShareFolder {

@@ -8,7 +8,8 @@ import { waitFor } from '../../../../test/harness/wait-for.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { AnnounceFields } from '../announcement.ts';
 import { TestUdpTracker } from '../trackers/testing/test-udp-tracker.ts';
-import { ClusterLink } from './cluster-link.ts';
+import type { ClusterLink } from './cluster-link.ts';
+import { openLink } from './testing/open-link.ts';
 
 const LOOPBACK = '127.0.0.1';
 /** Resolvers reject a name with such a long label without asking a server. */
@@ -102,7 +103,7 @@ test('asks instances over both address families without waiting for a name that 
     { host: '127.0.0.2', port: 9 },
     { host: '::1', port: tracker.port },
   ];
-  const link = await ClusterLink.open({ group: testNetwork().group, instances });
+  const link = await openLink({ group: testNetwork().group, instances });
   try {
     const { from } = await link.announce(fields(), NEVER);
     assert.deepEqual(from, { host: '::1', port: tracker.port });
@@ -157,7 +158,7 @@ async function open(count = 1): Promise<Scene> {
   await once(socket, 'listening');
   socket.addMembership(group.host, LOOPBACK);
   const masters = await Promise.all(Array.from({ length: count }, () => TestUdpTracker.open()));
-  return new Scene(await ClusterLink.open({ group, interfaces: [LOOPBACK] }), masters, socket);
+  return new Scene(await openLink({ group, interfaces: [LOOPBACK] }), masters, socket);
 }
 
 function fields(): AnnounceFields {

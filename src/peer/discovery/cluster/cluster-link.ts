@@ -9,6 +9,7 @@ import { formatContentQuery } from '../../../bittorrent/content-query.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { isLoopback } from '../../../net/address.ts';
 import type { AnnounceAnswer, AnnounceFields } from '../announcement.ts';
+import type { Network } from '../network/network.ts';
 import { ConcurrencyLimit } from '../trackers/concurrency-limit.ts';
 import { stopped, TrackerError } from '../trackers/tracker-error.ts';
 import { udpAnswer, udpFields } from '../trackers/udp-fields.ts';
@@ -16,7 +17,7 @@ import { CONNECTION_ID_MS } from '../trackers/udp-trackers.ts';
 import { type UdpAnswer, type UdpTransaction, UdpTransactions } from '../trackers/udp-transactions.ts';
 import { withTimeout } from '../trackers/with-timeout.ts';
 import { askIdentity } from './cluster-identity.ts';
-import { type Candidate, ClusterSearch } from './cluster-search.ts';
+import { type Candidate, ClusterSearch, connectionOf } from './cluster-search.ts';
 import { type ClusterLookup, ClusterSockets, staysHere, type TrackerMemory } from './cluster-sockets.ts';
 import { type ClusterEvent, OwnCluster } from './own-cluster.ts';
 
@@ -74,22 +75,20 @@ export class ClusterLink {
   #outageTimer: NodeJS.Timeout | undefined;
   #outages = 0;
 
+  constructor(network: Network, lookup: ClusterLookup, onEvent: (event: LinkEvent) => void = () => {}) {
+    this.#memory = lookup.memory;
+    this.#onEvent = onEvent;
+    this.#sockets = new ClusterSockets(network, lookup, this.#transactions.receive);
+    this.#own = new OwnCluster(lookup);
+    this.#finder = new ClusterSearch(this.#sockets, this.#transactions, this.#own);
+  }
+
   /**
    * Opens the sockets for requests to the cluster. Does not wait for a reply.
    * @throws {TrackerError} BAD_INTERFACE or UNREACHABLE if no socket could be opened
    */
-  static async open(lookup: ClusterLookup, onEvent: (event: LinkEvent) => void = () => {}): Promise<ClusterLink> {
-    const link = new ClusterLink(lookup, onEvent);
-    await link.#sockets.refresh(link.#closing.signal);
-    return link;
-  }
-
-  private constructor(lookup: ClusterLookup, onEvent: (event: LinkEvent) => void) {
-    this.#memory = lookup.memory;
-    this.#onEvent = onEvent;
-    this.#sockets = new ClusterSockets(lookup, this.#transactions.receive);
-    this.#own = new OwnCluster(lookup);
-    this.#finder = new ClusterSearch(this.#sockets, this.#transactions, this.#own);
+  open(): Promise<void> {
+    return this.#sockets.refresh(this.#closing.signal);
   }
 
   /** Tells the user that this peer uses another cluster than its own, or why it ignores one; undefined if neither is so. */
@@ -119,7 +118,7 @@ export class ClusterLink {
 
   /** True if instances are asked by address, because the user named them or multicast does not work. */
   get isByAddress(): boolean {
-    return this.#sockets.isByAddress || (this.#master !== undefined && this.#master.via.group === undefined);
+    return this.#sockets.isByAddress || (this.#master !== undefined && this.#master.socket.toGroup === undefined);
   }
 
   /** Adds instances to ask, if they are asked by address. */
@@ -201,8 +200,8 @@ export class ClusterLink {
       } else if (performance.now() - master.connectedAtMs >= CONNECTION_ID_MS) {
         await withTimeout(Number.POSITIVE_INFINITY, signal, this.#renew(master));
       } else {
-        const { via, endpoint, connectionId } = master;
-        const asking = { socket: via.socket, endpoint, signal, ...REPEATS };
+        const { socket, endpoint, connectionId } = master;
+        const asking = { socket, endpoint, signal, ...REPEATS };
         const found = await transaction.ask(write({ connectionId, transactionId }), asking);
         if (found) return found;
         this.#lost(master);
@@ -221,9 +220,9 @@ export class ClusterLink {
   }
 
   async #connect(master: Candidate, signal: AbortSignal): Promise<void> {
-    const asking = { socket: master.via.socket, endpoint: master.endpoint, signal, ...REPEATS };
+    const asking = { socket: master.socket, endpoint: master.endpoint, signal, ...REPEATS };
     const answer = await this.#transactions.ask('connect', encodeConnectRequest, asking);
-    const connection = answer && this.#finder.connectionOf(answer);
+    const connection = answer && connectionOf(answer);
     if (connection) {
       const renewed = { ...master, ...connection, identity: await this.#finder.identify(connection, signal) };
       if (this.#master === master && this.#own.objection(renewed, 0) === undefined) this.#use(renewed);
@@ -259,7 +258,7 @@ export class ClusterLink {
 
   /** Sends all requests to this instance from now on. */
   #use(master: Candidate): void {
-    const { endpoint, via, identity } = master;
+    const { endpoint, socket, identity } = master;
     const silentMs = performance.now() - (this.#silentSinceMs ?? performance.now());
     this.#master = master;
     this.#hasFoundAny = true;
@@ -270,7 +269,7 @@ export class ClusterLink {
     const change = this.#own.use(master);
     if (this.#own.adoption === undefined) {
       this.#finder.ownConnection = master;
-      if (!staysHere(via)) this.#memory?.add(endpoint, this.#sockets.isByAddress);
+      if (!staysHere(socket)) this.#memory?.add(endpoint, this.#sockets.isByAddress);
       if (identity.name === undefined) this.#inBackground(this.#learnName(master));
       if (this.#own.prefersNetwork && isLoopback(endpoint.host)) this.#inBackground(this.#leaveLoopback(master));
     } else {

@@ -5,9 +5,10 @@ import os from 'node:os';
 import { describe, type TestContext, test } from 'node:test';
 import { testNetwork } from '../../../../test/harness/test-network.ts';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
-import { ClusterLink, type LinkEvent } from './cluster-link.ts';
+import type { LinkEvent } from './cluster-link.ts';
 import type { ClusterLookup } from './cluster-sockets.ts';
 import { STRANGER_AFTER_MS } from './own-cluster.ts';
+import { openLink } from './testing/open-link.ts';
 import { openTestCluster, type TestCluster } from './testing/test-cluster.ts';
 
 const NEVER = new AbortController().signal;
@@ -151,7 +152,7 @@ async function judgedAfterLong(cluster: TestCluster): Promise<void> {
 
 async function openPeer(t: TestContext, lookup: ClusterLookup) {
   const events: LinkEvent[] = [];
-  const link = await ClusterLink.open(lookup, (event) => events.push(event));
+  const link = await openLink(lookup, (event) => events.push(event));
   t.after(() => link.close());
   const fields = { peerId: randomBytes(20), port: 6881, uploaded: 0, downloaded: 0, left: 0 };
   return {

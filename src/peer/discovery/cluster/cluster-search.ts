@@ -1,6 +1,7 @@
 import { encodeConnectRequest, encodeScrapeRequest } from '../../../bittorrent/bep15.ts';
 import { INFO_HASH_BYTES } from '../../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import type { RequestSocket } from '../network/request-socket.ts';
 import {
   endpointKey,
   type UdpAnswer,
@@ -9,7 +10,7 @@ import {
 } from '../trackers/udp-transactions.ts';
 import { pause, withTimeout } from '../trackers/with-timeout.ts';
 import { askIdentity, type ClusterIdentity } from './cluster-identity.ts';
-import { type ClusterSocket, type ClusterSockets, staysHere } from './cluster-sockets.ts';
+import { type ClusterSockets, staysHere } from './cluster-sockets.ts';
 import type { OwnCluster, Responder } from './own-cluster.ts';
 
 /** First retry interval of a search. It doubles each time. It starts low because an election takes a fraction of a second. */
@@ -34,7 +35,7 @@ const MAX_CHECKS = 32;
 
 /** A tracker's reply to a connect request. */
 export interface Connection {
-  readonly via: ClusterSocket;
+  readonly socket: RequestSocket;
   readonly endpoint: PeerEndpoint;
   readonly connectionId: bigint;
   readonly connectedAtMs: number;
@@ -93,7 +94,7 @@ export class ClusterSearch {
       first.resolve(candidate);
     };
     const heard = (answer: UdpAnswer<'connect'>, isInGroup: boolean) => {
-      const connection = this.connectionOf(answer);
+      const connection = connectionOf(answer);
       const at = endpointKey(answer.from);
       const key = `${answer.socket.host} ${at} ${isInGroup}`;
       if (!connection || checks.has(key) || checks.size >= MAX_CHECKS || (except && at === endpointKey(except))) return;
@@ -122,13 +123,6 @@ export class ClusterSearch {
     }
   }
 
-  /** Returns undefined if the reply gives no usable connection. */
-  connectionOf({ reply, from, socket }: UdpAnswer<'connect'>): Connection | undefined {
-    const via = this.#sockets.find(socket);
-    if (reply.action === 'error' || !via) return undefined;
-    return { via, endpoint: from, connectionId: reply.connectionId, connectedAtMs: performance.now() };
-  }
-
   /** Learns which cluster a tracker belongs to. @throws {TrackerError} STOPPED */
   async identify(connection: Connection, signal: AbortSignal): Promise<ClusterIdentity> {
     const own = this.#own.identity;
@@ -142,12 +136,12 @@ export class ClusterSearch {
    * Only the instances of one cluster accept its connection IDs. This test works with every release and needs no HTTP, so a new
    * master is not flooded with connections. The scrape names no real content.
    */
-  async #acceptsOwnId({ via, endpoint }: Connection, signal: AbortSignal): Promise<boolean> {
+  async #acceptsOwnId({ socket, endpoint }: Connection, signal: AbortSignal): Promise<boolean> {
     const known = this.ownConnection;
-    if (known?.via !== via || performance.now() - known.connectedAtMs >= ACCEPTED_MS) return false;
+    if (known?.socket !== socket || performance.now() - known.connectedAtMs >= ACCEPTED_MS) return false;
     const scrape = { connectionId: known.connectionId, infoHashes: [new Uint8Array(INFO_HASH_BYTES)] };
     const encode = (transactionId: number) => encodeScrapeRequest({ ...scrape, transactionId });
-    const asking = { socket: via.socket, endpoint, signal, waitMs: PROOF_MS };
+    const asking = { socket, endpoint, signal, waitMs: PROOF_MS };
     return (await this.#transactions.ask('scrape', encode, asking))?.reply.action === 'scrape';
   }
 
@@ -168,25 +162,25 @@ export class ClusterSearch {
         widePauseMs = Math.min(2 * widePauseMs, isRare ? RARE_WIDE_MS : LONGEST_WIDE_MS);
         wideAtMs = startedAtMs + widePauseMs;
       } else if (isFirst && round === 2 && !this.#sockets.isByAddress && !signal.aborted) {
-        await this.#sockets.askByMdns();
+        this.#sockets.askByMdns();
       }
-      if (!signal.aborted) for (const via of this.#sockets.all) this.#askOn(via, ways, isWide);
+      if (!signal.aborted) for (const socket of this.#sockets.all) this.#askOn(socket, ways, isWide);
       const hasNews = await withTimeout(everyMs, signal, news);
       everyMs = hasNews ? FIRST_SEARCH_MS : Math.min(2 * everyMs, isRare ? RARE_SEARCH_MS : LONGEST_SEARCH_MS);
       if (hasNews) rarelyFromMs = Math.max(rarelyFromMs, startedAtMs + RARELY_AFTER_MS);
     }
   }
 
-  #askOn(via: ClusterSocket, { group: inGroup, elsewhere }: Ways, isWide: boolean): void {
-    const { socket, group, broadcast } = via;
+  #askOn(socket: RequestSocket, { group: inGroup, elsewhere }: Ways, isWide: boolean): void {
+    const [{ group }, broadcast] = [this.#sockets, socket.toGroup?.broadcast];
     const request = encodeConnectRequest(elsewhere.id);
-    if (group) inGroup.sendToGroup(socket, encodeConnectRequest(inGroup.id), group);
-    else for (const to of this.#sockets.targetsOf(via)) elsewhere.send(socket, request, to);
-    if (isWide && broadcast) elsewhere.sendToGroup(socket, request, broadcast);
+    if (socket.toGroup) inGroup.sendToGroup(socket, encodeConnectRequest(inGroup.id), group);
+    else for (const to of this.#sockets.targetsOf(socket)) elsewhere.send(socket, request, to);
+    if (isWide && broadcast) elsewhere.sendToGroup(socket, request, { host: broadcast, port: group.port });
   }
 
-  #mayFindBetter({ via, identity }: Candidate): boolean {
-    if (staysHere(via) && !this.#sockets.all.every(staysHere)) return true;
+  #mayFindBetter({ socket, identity }: Candidate): boolean {
+    if (staysHere(socket) && !this.#sockets.all.every(staysHere)) return true;
     return this.#own.identity === undefined ? !this.#sockets.isByAddress : !this.#own.isOwn(identity);
   }
 
@@ -198,8 +192,14 @@ export class ClusterSearch {
     const [aId, bId] = [a.identity.id ?? '', b.identity.id ?? ''];
     return (
       Number(this.#own.isOwn(b.identity)) - Number(this.#own.isOwn(a.identity)) ||
-      Number(staysHere(a.via)) - Number(staysHere(b.via)) ||
+      Number(staysHere(a.socket)) - Number(staysHere(b.socket)) ||
       Number(aId > bId) - Number(aId < bId)
     );
   }
+}
+
+/** Returns undefined if the reply gives no connection. */
+export function connectionOf({ reply, from, socket }: UdpAnswer<'connect'>): Connection | undefined {
+  if (reply.action === 'error') return undefined;
+  return { socket, endpoint: from, connectionId: reply.connectionId, connectedAtMs: performance.now() };
 }

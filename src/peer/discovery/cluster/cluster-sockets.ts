@@ -1,19 +1,14 @@
-import { networkInterfaces } from 'node:os';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { groupText, TRACKER_SERVICE } from '../../../bittorrent/tracker-service.ts';
 import { familyOf, isLoopback } from '../../../net/address.ts';
 import { isOwnAddress } from '../../../net/address-kind.ts';
-import { broadcastOf } from '../../../net/discovery/broadcast-address.ts';
-import type { MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
-import { openRequestSocket, type RequestSocket } from '../trackers/request-socket.ts';
+import { encodeServiceQuery, MDNS_GROUP, parseServices } from '../../../net/discovery/service-discovery.ts';
+import type { Network, Sockets } from '../network/network.ts';
+import { ANY_HOST, type OnDatagram, type RequestSocket } from '../network/request-socket.ts';
 import { addressesOf, LOOKUP_TIMEOUT_MS } from '../trackers/tracker-address.ts';
 import { TrackerError } from '../trackers/tracker-error.ts';
 import { endpointKey } from '../trackers/udp-transactions.ts';
 
-/** Maximum number of interfaces used to find the cluster. */
-export const MAX_INTERFACES = 32;
-/** See `MDNS_GROUP`. */
-const MDNS_PORT = 5353;
 /** Maximum number of instances known by address. */
 export const MAX_INSTANCES = 64;
 
@@ -53,46 +48,42 @@ export interface RememberedTracker extends PeerEndpoint {
   readonly isNamed?: true;
 }
 
-/** A socket, and where its requests go. */
-export interface ClusterSocket {
-  readonly socket: RequestSocket;
-  /** Undefined if instances are asked by address. */
-  readonly group: PeerEndpoint | undefined;
-  /** Reaches the instances of all groups with the same port, where multicast does not work. */
-  readonly broadcast: PeerEndpoint | undefined;
-}
-
-/** The sockets for requests to the cluster: one per interface for multicast, or one per address family for named instances. */
+/** Where requests to the cluster go: to the group on each interface, and to the instances whose addresses are known. */
 export class ClusterSockets {
+  readonly #network: Network;
   readonly #lookup: ClusterLookup;
-  readonly #onDatagram: (socket: RequestSocket, datagram: Uint8Array, from: PeerEndpoint) => void;
-  /** Keyed by the address of the interface, or by the wildcard address. */
-  readonly #sockets = new Map<string, ClusterSocket>();
+  /** Undefined if the user named the instances. */
+  readonly #toGroup: Sockets<RequestSocket> | undefined;
+  /** One for each address family. */
+  readonly #toInstances: Sockets<RequestSocket>;
   readonly #instances = new Map<string, PeerEndpoint>();
   /** Instances that named the group by multicast DNS. */
   readonly #advertised = new Set<string>();
   #targets: readonly PeerEndpoint[] = [];
-  #services: typeof import('../../../net/discovery/service-discovery.ts') | undefined;
-  #mdns: Promise<MdnsSocket> | undefined;
+  #mdns: ReturnType<Network['borrowMdns']> | undefined;
   #news = Promise.withResolvers<true>();
   /** Whether the search has become wide. Until then, a machine with IPv4 ignores IPv6 instances, which know only IPv6 peers. */
   #isWide = false;
   #closed = false;
 
-  constructor(
-    lookup: ClusterLookup,
-    onDatagram: (socket: RequestSocket, datagram: Uint8Array, from: PeerEndpoint) => void,
-  ) {
+  constructor(network: Network, lookup: ClusterLookup, onReply: OnDatagram) {
+    this.#network = network;
     this.#lookup = lookup;
-    this.#onDatagram = (socket, datagram, from) => {
-      if (from.port === MDNS_PORT) this.#hearService(datagram, from.host);
-      else onDatagram(socket, datagram, from);
+    const onDatagram: OnDatagram = (socket, datagram, from) => {
+      if (from.port === MDNS_GROUP.port) this.#hearService(datagram, from.host);
+      else onReply(socket, datagram, from);
     };
+    this.#toGroup = lookup.instances ? undefined : network.askGroup(lookup.group.host, onDatagram);
+    this.#toInstances = network.unicast(onDatagram);
     this.learn(lookup.instances ?? []);
   }
 
-  get all(): readonly ClusterSocket[] {
-    return [...this.#sockets.values()];
+  get all(): readonly RequestSocket[] {
+    return [...(this.#toGroup?.values() ?? []), ...this.#toInstances.values()];
+  }
+
+  get group(): PeerEndpoint {
+    return this.#lookup.group;
   }
 
   get isByAddress(): boolean {
@@ -105,17 +96,13 @@ export class ClusterSockets {
   }
 
   /** Returns the addresses of instances that the socket can reach, as of the last lookup. */
-  targetsOf({ socket }: ClusterSocket): PeerEndpoint[] {
+  targetsOf(socket: RequestSocket): PeerEndpoint[] {
     return this.#targets.filter(({ host }) => familyOf(host) === socket.family);
   }
 
   /** True if this instance said by multicast DNS that it is in the group. */
   namesGroup(instance: PeerEndpoint): boolean {
     return this.#advertised.has(endpointKey(instance));
-  }
-
-  find(socket: RequestSocket): ClusterSocket | undefined {
-    return this.all.find((via) => via.socket === socket);
   }
 
   learn(instances: readonly PeerEndpoint[]): void {
@@ -129,8 +116,8 @@ export class ClusterSockets {
    * @throws {TrackerError} BAD_INTERFACE or UNREACHABLE if no socket is left; STOPPED
    */
   async refresh(signal: AbortSignal): Promise<void> {
-    const failures = await (this.isByAddress ? this.#lookUp(signal) : this.#listInterfaces());
-    if (this.#sockets.size > 0 || this.#closed) return;
+    const failures = await (this.isByAddress ? this.#lookUp(signal) : this.#followInterfaces());
+    if (this.all.length > 0 || this.#closed) return;
     const [cause] = failures;
     if (cause instanceof TrackerError) throw cause;
     const why = cause?.message ?? 'it has no IPv4 address';
@@ -140,8 +127,8 @@ export class ClusterSockets {
   close(): void {
     this.#closed = true;
     this.endSearch();
-    for (const { socket } of this.#sockets.values()) socket.close();
-    this.#sockets.clear();
+    this.#toGroup?.close();
+    this.#toInstances.close();
   }
 
   /**
@@ -154,9 +141,9 @@ export class ClusterSockets {
     if (this.isByAddress) return;
     if (memory && !interfaces) this.learn(memory.trackers);
     this.#isWide = true;
-    const { encodeServiceQuery, MDNS_GROUP } = await this.askByMdns();
+    this.askByMdns();
     // These get their replies by unicast, which also works where the port of multicast DNS cannot be shared.
-    for (const { socket, group } of this.all) if (group) socket.send(encodeServiceQuery(TRACKER_SERVICE), MDNS_GROUP);
+    for (const socket of this.#toGroup?.values() ?? []) socket.send(encodeServiceQuery(TRACKER_SERVICE), MDNS_GROUP);
     await this.#lookUp(signal);
   }
 
@@ -164,34 +151,24 @@ export class ClusterSockets {
    * Asks for instances by multicast DNS, and listens for them until `endSearch`. A firewall admits these replies, but not those to the
    * group, which come from another address than the one that was asked.
    */
-  async askByMdns() {
-    // Loaded here, because a search that the group answers does not need it.
-    this.#services ??= await import('../../../net/discovery/service-discovery.ts');
-    if (!this.#closed) this.#mdns ??= this.#listenToMdns();
-    const mdns = await this.#mdns;
-    mdns?.send(this.#services.encodeServiceQuery(TRACKER_SERVICE));
-    return this.#services;
+  askByMdns(): void {
+    if (this.#closed) return;
+    this.#mdns ??= this.#network.borrowMdns((datagram, from, on) => this.#hearService(datagram, from, on.reaches));
+    this.#mdns.send(encodeServiceQuery(TRACKER_SERVICE));
   }
 
   endSearch(): void {
-    void this.#mdns?.then((mdns) => mdns.close());
+    this.#mdns?.close();
     this.#mdns = undefined;
     this.#isWide = false;
-  }
-
-  async #listenToMdns(): Promise<MdnsSocket> {
-    const { MdnsSocket } = await import('../../../net/discovery/mdns-socket.ts');
-    const mdns = new MdnsSocket({ interfaces: this.#lookup.interfaces, domain: `${TRACKER_SERVICE}.local` });
-    mdns.onResponse((datagram, from, on) => this.#hearService(datagram, from, on.reaches));
-    return mdns;
   }
 
   /** @param mayName whether the sender may name this address instead of its own */
   #hearService(datagram: Uint8Array, from: string, mayName = (_address: string) => false): void {
     const isIpv6 = familyOf(from) === 6;
-    if (isIpv6 && !this.#isWide && this.all.some((via) => via.group && !staysHere(via))) return;
+    if (isIpv6 && !this.#isWide && this.#toGroup?.values().some((each) => !staysHere(each))) return;
     const group = groupText(this.#lookup.group);
-    for (const { port, text, address } of this.#services?.parseServices(datagram, TRACKER_SERVICE) ?? []) {
+    for (const { port, text, address } of parseServices(datagram, TRACKER_SERVICE)) {
       const host = isIpv6 ? address : from;
       if (!text.includes(group) || host === undefined || (isIpv6 && !mayName(host))) continue;
       const key = endpointKey({ host, port });
@@ -217,57 +194,21 @@ export class ClusterSockets {
       else failures.push(each.reason);
     }
     this.#targets = targets;
-    for (const family of new Set(targets.map(({ host }) => familyOf(host)))) {
-      failures.push(...(await this.#open(family === 4 ? '0.0.0.0' : '::', undefined)));
+    for (const family of new Set(targets.map(({ host }) => familyOf(host) ?? 6))) {
+      await this.#toInstances.add(ANY_HOST[family]).catch((error: Error) => failures.push(error));
     }
     return failures;
   }
 
-  async #listInterfaces(): Promise<readonly Error[]> {
-    const { interfaces, group } = this.#lookup;
-    const hosts = (interfaces ?? ipv4Addresses()).slice(0, MAX_INTERFACES);
-    for (const [host, { socket, group: joined }] of this.#sockets) {
-      if (joined === undefined || hosts.includes(host)) continue;
-      socket.close();
-      this.#sockets.delete(host);
-    }
-    const failures: Error[] = [];
-    for (const host of hosts) {
-      const failed = await this.#open(host, group);
-      // An interface without IPv4 has no group. Multicast DNS finds the instances there, and they are asked by address.
-      const isIpv6Only = failed.length > 0 && familyOf(host) === 6 && isOwnAddress(host);
-      failures.push(...(isIpv6Only ? await this.#open('::', undefined) : failed));
-    }
-    return failures;
-  }
-
-  /** @returns the errors if it failed */
-  async #open(host: string, group: PeerEndpoint | undefined): Promise<readonly Error[]> {
-    if (this.#sockets.has(host)) return [];
-    try {
-      const socket = await openRequestSocket({
-        host,
-        ...(group && { group: group.host }),
-        onDatagram: this.#onDatagram,
-      });
-      const everyone = broadcastOf(host);
-      const broadcast = group && everyone !== undefined ? { host: everyone, port: group.port } : undefined;
-      // Another call may have opened it meanwhile.
-      if (this.#closed || this.#sockets.has(host)) socket.close();
-      else this.#sockets.set(host, { socket, group, broadcast });
-      return [];
-    } catch (error) {
-      return [error as Error];
-    }
+  async #followInterfaces(): Promise<readonly Error[]> {
+    const failures = [...((await this.#toGroup?.refresh()) ?? [])];
+    // An interface without IPv4 has no group. Multicast DNS finds the instances there, and they are asked by address.
+    const hasIpv6Only = failures.some(([host]) => familyOf(host) === 6 && isOwnAddress(host));
+    if (hasIpv6Only) await this.#toInstances.add(ANY_HOST[6]).catch(() => {});
+    return failures.map(([, error]) => error);
   }
 }
 
-export function staysHere({ socket }: ClusterSocket): boolean {
+export function staysHere(socket: RequestSocket): boolean {
   return isLoopback(socket.host);
-}
-
-/** Returns this machine's IPv4 addresses, because multicast groups here are always IPv4. */
-function ipv4Addresses(): readonly string[] {
-  const all = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
-  return [...new Set(all.filter(({ family }) => family === 'IPv4').map(({ address }) => address))];
 }

@@ -1,9 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
-import { type AddressFamily, familyOf, isWildcard } from '../../../net/address.ts';
-import type { Heard, MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
+import { familyOf, isWildcard } from '../../../net/address.ts';
+import type { Heard } from '../../../net/discovery/mdns-socket.ts';
 import { Quota } from '../../../runtime/quota.ts';
-import { openRequestSocket, type RequestSocket, type RequestSocketOptions } from '../trackers/request-socket.ts';
+import type { Network, Sockets } from '../network/network.ts';
+import { ANY_HOST, type RequestSocket } from '../network/request-socket.ts';
 import { pause, withTimeout } from '../trackers/with-timeout.ts';
 import { Allowance } from './allowance.ts';
 import { NearbyContents } from './nearby-contents.ts';
@@ -37,66 +38,44 @@ export interface NearbyList {
   readonly incomplete: readonly string[];
 }
 
-export interface ListsOptions {
-  /** The address that the peer listens on; all by default. */
-  readonly host?: string | undefined;
-  /** For tests. */
-  readonly openSocket?: typeof openRequestSocket | undefined;
-}
-
 /** Answers other peers' questions for the list. Its port is opened only when a list needs more than one page. */
-export class ListServer {
-  readonly #mdns: MdnsSocket;
-  readonly #own: OwnContents;
-  readonly #machine: string;
-  readonly #sockets: PageSockets;
-  /** Only the local network hears it, so nobody elsewhere can have pages sent to a forged address. */
-  readonly #token = randomBytes(8).toString('hex');
-  readonly #answers = new Allowance(LIST_ANSWERS);
-  readonly #pages = new Allowance(PAGES);
-
-  constructor(mdns: MdnsSocket, own: OwnContents, machine: string, options: ListsOptions) {
-    this.#mdns = mdns;
-    this.#own = own;
-    this.#machine = machine;
-    this.#sockets = new PageSockets(options, (socket, datagram, from) => {
-      const { token, after } = parseNeighbourMessage(datagram) ?? {};
-      if (token !== this.#token || after === undefined || !mdns.reaches(from.host) || !this.#pages.take()) return;
-      socket.send(encodeNeighbourMessage({ token, after, ...firstThatFit(own.after(after)) }), from);
-    });
-    mdns.on(TOPIC, (heard) => heard.kind === 'question' && void this.#answer(heard));
-  }
-
-  close(): void {
-    this.#sockets.close();
-  }
-
-  async #answer({ data, host, answer }: Heard): Promise<void> {
+export function serveList(network: Network, own: OwnContents, machine: string): void {
+  const { mdns } = network;
+  // Only the local network hears it, so nobody elsewhere can have pages sent to a forged address.
+  const token = randomBytes(8).toString('hex');
+  const [answers, pages] = [new Allowance(LIST_ANSWERS), new Allowance(PAGES)];
+  const sockets = network.unicast((socket, datagram, from) => {
+    const { token: given, after } = parseNeighbourMessage(datagram) ?? {};
+    if (given !== token || after === undefined || !mdns.reaches(from.host) || !pages.take()) return;
+    socket.send(encodeNeighbourMessage({ token, after, ...firstThatFit(own.after(after)) }), from);
+  });
+  const answerFirstPage = async ({ data, host, answer }: Heard) => {
     const { port, port6, known = [] } = parseNeighbourMessage(data) ?? {};
-    const page = firstThatFit(this.#own.after(''));
-    if (page.contents.length === 0 || known.includes(this.#mdns.sender) || !this.#answers.take()) return;
+    const page = firstThatFit(own.after(''));
+    if (page.contents.length === 0 || known.includes(mdns.sender) || !answers.take()) return;
     const theirs = familyOf(host) === 4 ? port : port6;
-    const socket = page.hasMore && theirs !== undefined ? await this.#sockets.towards(host) : undefined;
+    const socket = page.hasMore && theirs !== undefined ? await towards(host, sockets, network) : undefined;
     if (theirs !== undefined) socket?.send(new Uint8Array(1), { host, port: theirs });
-    const more = socket && { port: socket.port, token: this.#token };
-    answer(encodeNeighbourMessage({ machine: this.#machine, ...page, ...more }));
-  }
+    answer(encodeNeighbourMessage({ machine, ...page, ...(socket && { port: socket.port, token }) }));
+  };
+  mdns.on(TOPIC, (heard) => heard.kind === 'question' && void answerFirstPage(heard));
 }
 
 /** Asks all peers of the network for their contents. @throws {TrackerError} STOPPED */
-export async function listNearby(mdns: MdnsSocket, options: ListsOptions, signal: AbortSignal): Promise<NearbyList> {
+export async function listNearby(network: Network, signal: AbortSignal): Promise<NearbyList> {
+  const { mdns } = network;
   const found = new NearbyContents();
   const incomplete: string[] = [];
   /** What waits for a page, by the endpoint that is asked. */
   const waiting = new Map<string, (page: NeighbourMessage) => void>();
-  const sockets = new PageSockets(options, (_, datagram, from) => {
+  const sockets = network.unicast((_, datagram, from) => {
     const page = parseNeighbourMessage(datagram);
     if (page) waiting.get(formatEndpoint(from))?.(page);
   });
   const endsAtMs = performance.now() + LONGEST_LIST_MS;
 
   const fetchPage = async (from: PeerEndpoint, token: string, after: string) => {
-    const socket = await sockets.towards(from.host);
+    const socket = await towards(from.host, sockets, network);
     const reply = Promise.withResolvers<NeighbourMessage>();
     waiting.set(formatEndpoint(from), (page) => page.token === token && page.after === after && reply.resolve(page));
     for (const ms of PAGE_MS) {
@@ -123,7 +102,8 @@ export async function listNearby(mdns: MdnsSocket, options: ListsOptions, signal
   /** By sender. */
   const lists = new Map<string, Promise<unknown>>();
   const quota = new Quota(LISTED_PEERS);
-  const [ipv4, ipv6] = await Promise.all([sockets.towards('0.0.0.0'), sockets.towards('::'), mdns.ready]);
+  const [ipv4, ipv6] = await Promise.all(Object.values(ANY_HOST).map((host) => towards(host, sockets, network)));
+  await mdns.ready;
   const stopListening = mdns.on(TOPIC, ({ kind, data, host, sender }) => {
     const first = kind === 'answer' && !lists.has(sender) ? parseNeighbourMessage(data) : undefined;
     if (!first || !quota.take(host)) return;
@@ -147,37 +127,9 @@ export async function listNearby(mdns: MdnsSocket, options: ListsOptions, signal
   }
 }
 
-/** A UDP socket for each address family, opened at its first use. */
-class PageSockets {
-  readonly #options: ListsOptions;
-  readonly #onDatagram: RequestSocketOptions['onDatagram'];
-  readonly #sockets = new Map<AddressFamily, Promise<RequestSocket | undefined>>();
-  #isClosed = false;
-
-  constructor(options: ListsOptions, onDatagram: RequestSocketOptions['onDatagram']) {
-    this.#options = options;
-    this.#onDatagram = onDatagram;
-  }
-
-  /** Returns undefined if the peer cannot use the family of this address. */
-  async towards(address: string): Promise<RequestSocket | undefined> {
-    const family = familyOf(address)!;
-    const { host: given = '::', openSocket = openRequestSocket } = this.#options;
-    const host = isWildcard(given) ? ANY_HOST[family] : given;
-    if (this.#isClosed || familyOf(host) !== family) return undefined;
-    if (!this.#sockets.has(family)) {
-      this.#sockets.set(
-        family,
-        openSocket({ host, onDatagram: this.#onDatagram }).catch(() => undefined),
-      );
-    }
-    return await this.#sockets.get(family);
-  }
-
-  close(): void {
-    this.#isClosed = true;
-    for (const opened of this.#sockets.values()) void opened.then((socket) => socket?.close());
-  }
+/** Returns the socket for the family of an address; undefined if the peer cannot use that family. */
+async function towards(address: string, sockets: Sockets<RequestSocket>, { settings }: Network) {
+  const [family, given] = [familyOf(address)!, settings.host ?? ANY_HOST[6]];
+  const host = isWildcard(given) ? ANY_HOST[family] : given;
+  return familyOf(host) === family ? await sockets.add(host).catch(() => undefined) : undefined;
 }
-
-const ANY_HOST = { 4: '0.0.0.0', 6: '::' } as const;

@@ -5,6 +5,7 @@ import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import { encodeLocalAnnounce, type LocalAnnounce, parseLocalAnnounce } from '../../../bittorrent/local-announce.ts';
 import { type MulticastSocket, openMulticastSocket } from '../../../net/discovery/multicast-socket.ts';
+import { Network } from '../network/network.ts';
 import { TestContent } from '../testing/test-content.ts';
 import { DATAGRAMS, LocalDiscovery, MAX_PEERS } from './local-discovery.ts';
 
@@ -21,12 +22,13 @@ async function place() {
     host: LOOPBACK,
     onDatagram,
   });
-  const opened: LocalDiscovery[] = [];
+  const opened: (LocalDiscovery | Network)[] = [];
   return {
     heard,
     open() {
-      const discovery = new LocalDiscovery({ interfaces: [LOOPBACK], groups: [group] });
-      opened.push(discovery);
+      const network = new Network({ group, interfaces: [LOOPBACK] });
+      const discovery = new LocalDiscovery(network, [group]);
+      opened.push(discovery, network);
       return discovery;
     },
     say: (announce: LocalAnnounce) => socket.send(encodeLocalAnnounce(announce, group)),

@@ -7,10 +7,11 @@ import {
   parseLocalAnnounce,
 } from '../../../bittorrent/local-announce.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
-import { type InterfaceChoice, type LocalInterface, localInterfaces } from '../../../net/discovery/local-interfaces.ts';
-import { type MulticastSocket, openMulticastSocket } from '../../../net/discovery/multicast-socket.ts';
+import { familyOf } from '../../../net/address.ts';
+import type { MulticastSocket } from '../../../net/discovery/multicast-socket.ts';
 import { Quota } from '../../../runtime/quota.ts';
 import type { AnnouncedContent, AnnounceEvents } from '../announcement.ts';
+import type { Network, Sockets } from '../network/network.ts';
 import { Allowance } from './allowance.ts';
 
 /** The groups of BEP 14. */
@@ -37,31 +38,33 @@ interface Local {
   dueAtMs: number;
 }
 
-export interface LocalDiscoveryOptions extends InterfaceChoice {
-  /** For tests. */
-  readonly groups?: readonly PeerEndpoint[];
-}
-
 /**
  * Local Service Discovery (BEP 14): finds peers in the same network without a tracker. It announces contents to a multicast group,
  * and passes on the peers that announce the same ones. All BitTorrent clients that support it find each other.
  */
 export class LocalDiscovery {
-  readonly #options: LocalDiscoveryOptions;
+  readonly #network: Network;
   readonly #cookie = randomBytes(8).toString('hex');
   /** By sha1. */
   readonly #contents = new Map<string, Local>();
   readonly #allowance = new Allowance(DATAGRAMS);
   readonly #heard = new Quota(HEARD);
-  readonly #timer: NodeJS.Timeout;
-  #sockets: { readonly socket: MulticastSocket; readonly group: PeerEndpoint }[] = [];
-  #opening: Promise<void>;
-  #closed = false;
+  readonly #timer = setInterval(() => this.#send(), TICK_MS).unref();
+  readonly #groups: readonly { readonly group: PeerEndpoint; readonly sockets: Sockets<MulticastSocket> }[];
+  readonly #opened: Promise<unknown>;
 
-  constructor(options: LocalDiscoveryOptions) {
-    this.#options = options;
-    this.#opening = this.#open();
-    this.#timer = setInterval(() => this.#send(), TICK_MS).unref();
+  /** @param groups for tests */
+  constructor(network: Network, groups: readonly PeerEndpoint[] = [IPV4_GROUP, IPV6_GROUP]) {
+    this.#network = network;
+    this.#groups = groups.map((group) => {
+      const hosts = () =>
+        network.interfaces.listening.flatMap(({ address }) =>
+          familyOf(address) === familyOf(group.host) ? address : [],
+        );
+      return { group, sockets: network.joinGroup(group, (...heard) => this.#hear(...heard), hosts) };
+    });
+    this.#opened = this.#open();
+    network.onMoved(() => void this.#moved());
   }
 
   /** Announces the content until `remove`, unless it is private (BEP 27). */
@@ -69,58 +72,37 @@ export class LocalDiscovery {
     const sha1 = formatInfoHash(content.infoHash);
     const local: Local = { content, events, peers: new Set(), sent: 0, dueAtMs: 0 };
     this.#contents.set(sha1, local);
-    void this.#opening.then(() => this.#send());
+    void this.#opened.then(() => this.#send());
   }
 
   remove(sha1: string): void {
     this.#contents.delete(sha1);
   }
 
-  /** Call this when the machine has new addresses. Announces everything there. */
-  moved(): void {
-    for (const local of this.#contents.values()) local.dueAtMs = 0;
-    this.#opening = this.#opening.then(async () => {
-      this.#closeSockets();
-      await this.#open();
-      this.#send();
-    });
-  }
-
   /** Can be called twice. */
   close(): void {
-    this.#closed = true;
     clearInterval(this.#timer);
-    this.#closeSockets();
     this.#contents.clear();
   }
 
-  async #open(): Promise<void> {
-    const { groups = [IPV4_GROUP, IPV6_GROUP] } = this.#options;
-    const opened = localInterfaces(this.#options).flatMap((on) =>
-      groups
-        .filter(({ host }) => host.includes(':') === (on.family === 'IPv6'))
-        .map(async (group) => {
-          const onDatagram = (datagram: Uint8Array, host: string) => this.#hear(datagram, host, on);
-          const options = { group: group.host, port: group.port, host: on.address, onDatagram };
-          // Some interfaces have no multicast. Then the others and the trackers must do.
-          const socket = await openMulticastSocket(options).catch(() => undefined);
-          if (this.#closed) socket?.close();
-          else if (socket) this.#sockets.push({ socket, group });
-        }),
-    );
-    await Promise.all(opened);
+  /** Some interfaces have no multicast. Then the others and the trackers must do. */
+  #open(): Promise<unknown> {
+    return Promise.all(this.#groups.map(({ sockets }) => sockets.refresh()));
   }
 
-  #closeSockets(): void {
-    for (const { socket } of this.#sockets) socket.close();
-    this.#sockets = [];
+  /** Announces everything at the new addresses. An interface that was replaced needs a new socket for that. */
+  async #moved(): Promise<void> {
+    for (const { sockets } of this.#groups) sockets.keep(new Set());
+    await this.#open();
+    for (const local of this.#contents.values()) local.dueAtMs = 0;
+    this.#send();
   }
 
   /** Sends what is due, as far as the limit allows. */
   #send(): void {
     const now = performance.now();
     // With many contents the allowance is always used up, so they are looked through only once for each datagram.
-    if (this.#sockets.length === 0 || this.#allowance.left < 1) return;
+    if (this.#allowance.left < 1 || this.#groups.every(({ sockets }) => sockets.values().length === 0)) return;
     const due = [...this.#contents.values()]
       .filter(({ content, dueAtMs }) => dueAtMs <= now && !content.isPrivate && content.port !== 0)
       .sort((a, b) => a.dueAtMs - b.dueAtMs);
@@ -134,16 +116,19 @@ export class LocalDiscovery {
   #announce(some: readonly Local[], now: number): void {
     const infoHashes = some.map(({ content }) => formatInfoHash(content.infoHash));
     const announce: LocalAnnounce = { port: some[0].content.port, infoHashes, cookie: this.#cookie };
-    for (const { socket, group } of this.#sockets) socket.send(encodeLocalAnnounce(announce, group));
+    for (const { group, sockets } of this.#groups) {
+      for (const socket of sockets.values()) socket.send(encodeLocalAnnounce(announce, group));
+    }
     for (const local of some) {
       local.dueAtMs = now + (local.sent++ === 0 ? SECOND_MS : EVERY_MS);
       local.peers.clear();
     }
   }
 
-  #hear(datagram: Uint8Array, host: string, on: LocalInterface): void {
+  #hear(datagram: Uint8Array, { host }: PeerEndpoint, on: string): void {
     // The system passes datagrams of all interfaces to each socket of the group. Only the interface's own counts.
-    if (!on.reaches(host) || !this.#heard.take()) return;
+    const link = this.#network.interfaces.listening.find(({ address }) => address === on);
+    if (!link?.reaches(host) || !this.#heard.take()) return;
     let announce: LocalAnnounce;
     try {
       announce = parseLocalAnnounce(datagram);

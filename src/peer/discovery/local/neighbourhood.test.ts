@@ -79,7 +79,7 @@ test('one address can make a peer contact only a few of its ports', async (t) =>
   const [sharer, stranger] = times(2, () => network.machine());
   const { peers } = sharer.add('film');
   for (let port = 1; port <= 100; port++) {
-    stranger.neighbours.mdns.ask('sha1', encodeNeighbourMessage({ port, wants: [sha1Of('film')] }));
+    stranger.mdns.ask('sha1', encodeNeighbourMessage({ port, wants: [sha1Of('film')] }));
   }
   await network.pass(0);
   assert.deepEqual([peers.size, sharer.admitted.length], [MAX_MET_OF_HOST, MAX_MET_OF_HOST]);
@@ -96,7 +96,7 @@ for (const [others, connects] of [
     const { publisher, follower } = machines;
     const { peers } = follower.add('lesson', WANTED);
     const start = async (from: typeof publisher, port: number) => {
-      from.neighbours.mdns.ask('sha1', encodeNeighbourMessage({ port, has: [sha1Of('lesson')] }));
+      from.mdns.ask('sha1', encodeNeighbourMessage({ port, has: [sha1Of('lesson')] }));
       await network.pass(50);
     };
     const [callee, host] = connects === 'follower' ? [publisher, '192.0.2.1'] : [follower, '192.0.2.2'];

@@ -1,49 +1,48 @@
 import { hostname } from 'node:os';
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
-import type { MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
 import type { PeerTransport } from '../../base/transport/peer-transport.ts';
 import type { AnnouncedContent, AnnounceEvents, Announcing } from '../announcement.ts';
+import type { Network } from '../network/network.ts';
 import type { Blockage } from './blockage.ts';
 import { FirewallCheck } from './firewall-check.ts';
-import { ListServer, type ListsOptions, listNearby, type NearbyList } from './lists.ts';
-import { LocalDiscovery, type LocalDiscoveryOptions } from './local-discovery.ts';
+import { listNearby, type NearbyList, serveList } from './lists.ts';
+import { LocalDiscovery } from './local-discovery.ts';
 import { Meetings } from './meetings.ts';
 import { Names } from './names.ts';
-import { type MdnsSettings, openMdns } from './open-mdns.ts';
 import { learnName, type OwnContent, OwnContents } from './own-contents.ts';
 
-export interface NeighbourhoodOptions extends MdnsSettings, ListsOptions, LocalDiscoveryOptions {
+export interface NeighbourhoodOptions {
+  readonly network: Network;
   readonly transport: PeerTransport;
   /** The name under which others see this peer's contents. Default: the host name. */
   readonly machine?: string;
+  /** For tests: the groups of BEP 14. */
+  readonly groups?: readonly PeerEndpoint[];
   readonly onBlockage: (blockage: Blockage) => void;
 }
 
 /** All that a peer does in its own network without a tracker. */
 export class Neighbourhood {
-  readonly mdns: MdnsSocket;
   readonly names: Names;
   readonly #options: NeighbourhoodOptions;
   readonly #machine: string;
   readonly #own = new OwnContents();
   readonly #meetings: Meetings;
-  readonly #lists: ListServer;
   readonly #check: FirewallCheck;
   readonly #otherClients: LocalDiscovery;
 
   constructor(options: NeighbourhoodOptions) {
-    const [mdns, own, machine] = [openMdns(options), this.#own, options.machine ?? hostname()];
+    const { network, transport, machine = hostname(), onBlockage: report } = options;
+    const [{ mdns }, own] = [network, this.#own];
     this.#machine = machine;
     this.#options = options;
-    this.mdns = mdns;
     this.names = new Names(mdns, own, machine);
     this.#meetings = new Meetings(mdns, own, (endpoint) => this.admit(endpoint));
-    this.#lists = new ListServer(mdns, own, machine, options);
+    serveList(network, own, machine);
     const linked = (host: string) => this.#meetings.linked(host);
-    const { transport, onBlockage: report } = options;
     this.#check = new FirewallCheck({ transport, mdns, own, machine, report, linked });
-    this.#otherClients = new LocalDiscovery(options);
+    this.#otherClients = new LocalDiscovery(network, options.groups);
   }
 
   /** The transport of the options. Connecting through this one lets the peer explain a firewall. */
@@ -71,7 +70,7 @@ export class Neighbourhood {
 
   /** Lists the contents of all peers in this network, including this one. @throws {TrackerError} STOPPED */
   async list(signal: AbortSignal): Promise<NearbyList> {
-    const list = await listNearby(this.mdns, this.#options, signal);
+    const list = await listNearby(this.#options.network, signal);
     list.found.add({ machine: this.#machine, host: undefined }, this.#own.after(''));
     return list;
   }
@@ -81,18 +80,12 @@ export class Neighbourhood {
    * replies. If both peers do this, either can connect. Addresses outside this machine's own networks are ignored.
    */
   admit(endpoint: PeerEndpoint): void {
-    if (this.mdns.reaches(endpoint.host)) this.#options.transport.admit?.(endpoint);
-  }
-
-  /** Call this when the machine has new addresses. */
-  moved(): void {
-    this.mdns.moved();
-    this.#otherClients.moved();
+    if (this.#options.network.mdns.reaches(endpoint.host)) this.#options.transport.admit?.(endpoint);
   }
 
   /** Can be called twice. */
   close(): void {
-    for (const part of [this.#meetings, this.#lists, this.#check, this.mdns, this.#otherClients]) part.close();
+    for (const part of [this.#meetings, this.#check, this.#otherClients]) part.close();
   }
 
   readonly #remove = (own: OwnContent) => {

@@ -88,7 +88,7 @@ export class TrackerClient {
   /** Sends `stopped` to all trackers, within this time. */
   async close(withinMs?: number): Promise<void> {
     await Promise.all([...this.#announcing].map((each) => each.stop(withinMs)));
-    await this.#udp.close();
+    this.#udp.close();
   }
 
   #announcer(urls: readonly TrackerUrl[][], asked: Asked): Announcer {

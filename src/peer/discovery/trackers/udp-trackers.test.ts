@@ -227,7 +227,7 @@ test('ends an aborted announce immediately, while another that shares its connec
 
 function open() {
   const udp = new UdpTrackers();
-  return Object.assign(udp, { [Symbol.asyncDispose]: () => udp.close() });
+  return Object.assign(udp, { [Symbol.asyncDispose]: async () => udp.close() });
 }
 
 /** Speeds up timers. @returns the requested timeouts in milliseconds, as they are set */

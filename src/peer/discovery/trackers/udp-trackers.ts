@@ -1,10 +1,11 @@
 import { encodeAnnounceRequest, encodeConnectRequest } from '../../../bittorrent/bep15.ts';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { AddressFamily } from '../../../net/address.ts';
+import { SocketSet } from '../../../net/udp/socket-set.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { AnnounceAnswer, AnnounceFields, Patience } from '../announcement.ts';
+import { ANY_HOST, openRequestSocket, type RequestSocket } from '../network/request-socket.ts';
 import { ConcurrencyLimit } from './concurrency-limit.ts';
-import { openRequestSocket, type RequestSocket } from './request-socket.ts';
 import { stopped, TrackerError } from './tracker-error.ts';
 import { udpAnswer, udpFields } from './udp-fields.ts';
 import { endpointKey, type UdpTransaction, UdpTransactions } from './udp-transactions.ts';
@@ -41,7 +42,7 @@ interface KnownTracker {
 /** Announces all contents to all UDP trackers (BEP 15), over one socket per address family. */
 export class UdpTrackers {
   readonly #transactions = new UdpTransactions();
-  readonly #sockets = new Map<AddressFamily, Promise<RequestSocket>>();
+  readonly #sockets = new SocketSet((host) => openRequestSocket({ host, onDatagram: this.#transactions.receive }));
   readonly #trackers = new RecentMap<string, KnownTracker>(MAX_KNOWN_TRACKERS);
   readonly #closing = new AbortController();
 
@@ -50,24 +51,24 @@ export class UdpTrackers {
    * @throws {TrackerError} NO_ANSWER, REFUSED, UNREACHABLE, STOPPED
    */
   async announce(
-    address: UdpTrackerAddress,
+    { endpoint, family, path }: UdpTrackerAddress,
     fields: AnnounceFields,
     patience: Patience,
     signal: AbortSignal,
   ): Promise<AnnounceAnswer> {
     const either = AbortSignal.any([signal, this.#closing.signal]);
-    const socket = await this.#socket(address.family);
+    const socket = await this.#sockets.add(ANY_HOST[family]).catch((cause: Error) => {
+      throw new TrackerError('UNREACHABLE', `no tracker can be asked over IPv${family}: ${cause.message}`, { cause });
+    });
     if (either.aborted) throw stopped(either);
-    const tracker = this.#tracker(address.endpoint);
-    return await tracker.limit.run(either, () =>
-      this.#exchange(socket, tracker, address.path, fields, patience, either),
-    );
+    const tracker = this.#tracker(endpoint);
+    return await tracker.limit.run(either, () => this.#exchange(socket, tracker, path, fields, patience, either));
   }
 
   /** Requests in flight fail with STOPPED. */
-  async close(): Promise<void> {
+  close(): void {
     this.#closing.abort(new TrackerError('STOPPED', 'the socket for UDP trackers was closed'));
-    for (const opening of this.#sockets.values()) (await opening.catch(() => undefined))?.close();
+    this.#sockets.close();
   }
 
   async #exchange(
@@ -154,21 +155,6 @@ export class UdpTrackers {
         tracker.connecting = undefined;
       }
     }
-  }
-
-  #socket(family: AddressFamily): Promise<RequestSocket> {
-    const there = this.#sockets.get(family);
-    if (there) return there;
-    const opening = openRequestSocket({
-      host: family === 4 ? '0.0.0.0' : '::',
-      onDatagram: this.#transactions.receive,
-    }).catch((cause: Error) => {
-      // Try again next time: file descriptors or an address of that family may be available then.
-      this.#sockets.delete(family);
-      throw new TrackerError('UNREACHABLE', `no tracker can be asked over IPv${family}: ${cause.message}`, { cause });
-    });
-    this.#sockets.set(family, opening);
-    return opening;
   }
 
   #tracker(endpoint: PeerEndpoint): KnownTracker {

@@ -8,7 +8,7 @@ import {
 } from '../../../bittorrent/bep15.ts';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { formatIpv4, formatIpv6, IPV4_BYTES, parseIp } from '../../../net/address.ts';
-import type { RequestSocket } from './request-socket.ts';
+import type { RequestSocket } from '../network/request-socket.ts';
 import { TrackerError } from './tracker-error.ts';
 import { withTimeout } from './with-timeout.ts';
 

@@ -50,7 +50,7 @@ export class PrivateReceiver {
 
   async #follow({ infoHash }: Offer, sender: PeerEndpoint, calledAs: string, signal: AbortSignal): Promise<void> {
     const { peer, key } = this.#options;
-    peer.admit(sender);
+    peer.discovery.neighbours?.admit(sender);
     const link = await peer.manager.pskTls.connect(sender, channelKey(key, infoHash), { signal }).catch((error) => {
       // The next invitation causes another attempt.
       if (!(error instanceof PeerTransportError)) throw error;

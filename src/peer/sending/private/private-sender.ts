@@ -104,7 +104,7 @@ export class PrivateSender {
 
   /** Call this each time that a machine answers the invitation. */
   invited(peer: PeerEndpoint): void {
-    this.#options.peer.admit(peer);
+    this.#options.peer.discovery.neighbours?.admit(peer);
   }
 
   /** Sends the offer to each connected machine. */

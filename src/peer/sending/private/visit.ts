@@ -286,7 +286,7 @@ export class Visit {
   }
 
   #meet(content: PeerContent, peers: readonly PeerEndpoint[]): void {
-    for (const each of peers) this.#options.peer.admit(each);
+    for (const each of peers) this.#options.peer.discovery.neighbours?.admit(each);
     // Earlier failures say nothing about this run.
     content.addPeers(peers.map((each) => ({ ...each, isWaiting: true })));
   }

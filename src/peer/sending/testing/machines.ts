@@ -40,7 +40,7 @@ export class Machines {
     const [{ lan }, logger] = [this, new Logger(SILENT, 'peer')];
     const places = new PlaceKeys(join(dataFolder, PLACES_FILE), logger);
     const peer = await Peer.open({ dataFolder, places, remembers: true, cluster: lan, host: HOST });
-    const control = new LocalPeer(peer, { lan, key, dataFolder, downloads });
+    const control = new LocalPeer(peer, { key, dataFolder, downloads });
     this.#t.after(() => control.close());
     const service = await control.serve({ uploadFolder: join(dataFolder, 'up'), machine: { name, labels: [] } });
     return { peer, control, service };

@@ -7,7 +7,8 @@ import { DEFAULT_GROUP } from '../../../../bittorrent/tracker-service.ts';
 import type { MulticastSocketOptions } from '../../../../net/discovery/multicast-socket.ts';
 import { MemoryPeerNetwork } from '../../../base/transport/testing/memory-peer-transport.ts';
 import type { AnnouncedContent } from '../../announcement.ts';
-import type { RequestSocket, RequestSocketOptions } from '../../trackers/request-socket.ts';
+import { Network } from '../../network/network.ts';
+import type { RequestSocket, RequestSocketOptions } from '../../network/request-socket.ts';
 import { Neighbourhood } from '../neighbourhood.ts';
 
 export const PEER_PORT = 6881;
@@ -70,13 +71,20 @@ export class TestNetwork {
       address: host,
       reaches: (other: string) => other.startsWith(host.replace(/\d+$/, '')),
     };
-    const neighbours = new Neighbourhood({
-      machine,
+    const network = new Network({
       host,
       group: DEFAULT_GROUP,
+      system: {
+        interfaces: () => [on],
+        open: async (options) => this.#join(host, options),
+        openRequestSocket: async (options) => this.#open(options),
+      },
+    });
+    this.#t.after(() => network.close());
+    const neighbours = new Neighbourhood({
+      network,
+      machine,
       groups: [],
-      network: { interfaces: () => [on], open: async (options) => this.#join(host, options) },
-      openSocket: async (options) => this.#open(options),
       transport: Object.assign(this.#links.transport(host), {
         admit: (to: PeerEndpoint) => admitted.push(formatEndpoint(to)),
       }),
@@ -103,7 +111,7 @@ export class TestNetwork {
       const events = { peers: ([peer]: readonly PeerEndpoint[]) => void peers.add(formatEndpoint(peer)) };
       return { peers, announcing: neighbours.announce(content, events) };
     };
-    return { neighbours, admitted, add, endpoint: `${host}:${PEER_PORT}` };
+    return { neighbours, mdns: network.mdns, admitted, add, endpoint: `${host}:${PEER_PORT}` };
   }
 
   #join(host: string, member: MulticastSocketOptions) {

@@ -41,7 +41,7 @@ export function testUsers(t: TestContext, shared: Partial<PeerOptions> = {}) {
       { claimed, ...options }: Partial<GetOptions> & { claimed?: Version[] } = {},
     ) => {
       const content = await peer.contents.download(
-        { ...(await findWanted(what, peer.directory)), claimed },
+        { ...(await findWanted(what, peer.discovery.directory)), claimed },
         { folder: join(home, 'downloads'), ...options },
       );
       await waitFor('the end of the download', () => content.state === 'seeding');

@@ -1,10 +1,10 @@
-import { parseInfoHash } from '../../bittorrent/info-hash.ts';
-import { MACHINES_SWARM } from '../../bittorrent/machines-swarm.ts';
-import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
-import { isLoopback } from '../../net/address.ts';
-import { newPeerId } from '../base/new-peer-id.ts';
-import type { Announcing } from '../discovery/announcement.ts';
-import type { PeerInfoRequester } from '../discovery/peer-info-requester.ts';
+import { parseInfoHash } from '../../../bittorrent/info-hash.ts';
+import { MACHINES_SWARM } from '../../../bittorrent/machines-swarm.ts';
+import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { isLoopback } from '../../../net/address.ts';
+import { newPeerId } from '../../base/new-peer-id.ts';
+import type { Announcing } from '../announcement.ts';
+import type { PeerInfoRequester } from '../peer-info-requester.ts';
 import type { Meeting } from './meeting.ts';
 
 /** How often a machine asks the tracker whether anybody seeks machines. That is one small datagram, and changes nothing there. */
@@ -64,7 +64,6 @@ export function trackerMeeting(requester: Requester): Meeting {
           else if (requester.tracker === undefined && !isLocating) void locate();
         },
         rest,
-        close: rest,
       };
     },
     wait(port, onSeeker) {

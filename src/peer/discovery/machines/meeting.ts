@@ -1,6 +1,6 @@
-import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
+import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 
-/** A place where those who seek machines and the machines learn the addresses of each other's mailboxes. */
+/** A way for those who seek machines and the machines to learn the addresses of each other's mailboxes. */
 export interface Meeting {
   /** For a seeker. Nothing is sent before the first `ask`. */
   seek(port: number, onMachine: (mailbox: PeerEndpoint) => void): Seeking;
@@ -16,7 +16,6 @@ export interface Seeking {
   /** Milliseconds until all machines have heard of a new seeker. */
   readonly slownessMs: number;
   ask(): void;
-  /** Stops until the next `ask`. */
+  /** Stops until the next `ask`, and leaves nothing open. */
   rest(): void;
-  close(): void;
 }

@@ -1,4 +1,4 @@
-import type { MdnsSocket } from '../../net/discovery/mdns-socket.ts';
+import type { MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
 import type { Meeting } from './meeting.ts';
 
 const TOPIC = 'machines';
@@ -12,19 +12,15 @@ const LEAST_ANSWER_GAP_MS = 500;
 export function mdnsMeeting(mdns: Pick<MdnsSocket, 'on' | 'ask'>): Meeting {
   return {
     seek(port, onMachine) {
-      let isWanted = false;
-      const close = mdns.on(TOPIC, ({ kind, data, host }) => {
-        const theirs = portOf(data);
-        if (isWanted && kind === 'answer' && theirs > 0) onMachine({ host, port: theirs });
-      });
+      let stopListening = () => {};
       const ask = () => {
-        isWanted = true;
+        stopListening();
+        stopListening = mdns.on(TOPIC, ({ kind, data, host }) => {
+          if (kind === 'answer' && portOf(data) > 0) onMachine({ host, port: portOf(data) });
+        });
         mdns.ask(TOPIC, bytesOf(port));
       };
-      const rest = () => {
-        isWanted = false;
-      };
-      return { slownessMs: 0, ask, rest, close };
+      return { slownessMs: 0, ask, rest: () => stopListening() };
     },
     wait(port, onSeeker) {
       let answeredAtMs = Number.NEGATIVE_INFINITY;

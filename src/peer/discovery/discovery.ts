@@ -1,0 +1,59 @@
+import { isLoopback } from '../../net/address.ts';
+import type { PeerTransport } from '../base/transport/peer-transport.ts';
+import type { LinkEvent } from './cluster/cluster-link.ts';
+import type { ClusterLookup } from './cluster/cluster-sockets.ts';
+import { Directory, type LateNamesake } from './directory.ts';
+import type { Blockage } from './local/blockage.ts';
+import { Neighbourhood } from './local/neighbourhood.ts';
+import { mdnsMeeting } from './machines/mdns-meeting.ts';
+import type { Meeting } from './machines/meeting.ts';
+import { trackerMeeting } from './machines/tracker-meeting.ts';
+import { Network } from './network/network.ts';
+import { PeerInfoRequester } from './peer-info-requester.ts';
+import { TrackerClient } from './trackers/tracker-client.ts';
+
+export type DiscoveryEvent = LinkEvent | Blockage | LateNamesake;
+
+export interface DiscoveryOptions {
+  /** Where to find the cluster. */
+  readonly cluster: ClusterLookup;
+  /** The address to listen on. Default: all addresses of the machine. */
+  readonly host?: string | undefined;
+  /** Finds names and peers in the same network without a tracker, and opens firewalls for them. Default: true. */
+  readonly localDiscovery?: boolean | undefined;
+}
+
+/** All the ways in which one peer finds contents, peers and machines, on one `Network`. */
+export class Discovery {
+  readonly network: Network;
+  readonly cluster: PeerInfoRequester;
+  /** Undefined without local discovery. */
+  readonly neighbours: Neighbourhood | undefined;
+  readonly trackers = new TrackerClient();
+  readonly directory: Directory;
+  /** How machines are found, besides the multicast group for offers. */
+  readonly meetings: readonly Meeting[];
+  /** The given transport. Connecting through this one lets the peer explain a firewall. */
+  readonly transport: PeerTransport;
+
+  /** Call `cluster.open` next. */
+  constructor(options: DiscoveryOptions, transport: PeerTransport, onEvent: (event: DiscoveryEvent) => void) {
+    const { cluster, host, localDiscovery = true } = options;
+    const network = new Network({ group: cluster.group, interfaces: cluster.interfaces, host });
+    const prefersNetwork = localDiscovery && !isLoopback(host ?? '');
+    this.network = network;
+    this.neighbours = localDiscovery ? new Neighbourhood({ network, transport, onBlockage: onEvent }) : undefined;
+    this.transport = this.neighbours?.transport ?? transport;
+    this.cluster = new PeerInfoRequester(network, { ...cluster, prefersNetwork, onEvent });
+    // With --tracker, the user has said whose list counts.
+    this.directory = new Directory(this.cluster, cluster.instances ? undefined : this.neighbours, onEvent);
+    this.meetings = [...(localDiscovery ? [mdnsMeeting(network.mdns)] : []), trackerMeeting(this.cluster)];
+  }
+
+  /** Tells all trackers that this peer leaves, which takes a few seconds at most. Can be called twice. */
+  async close(): Promise<void> {
+    this.directory.close();
+    this.neighbours?.close();
+    await Promise.all([this.trackers.close(), this.cluster.close()]).finally(() => this.network.close());
+  }
+}

@@ -1,0 +1,205 @@
+import { hash } from 'node:crypto';
+import { networkInterfaces } from 'node:os';
+import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { DEFAULT_GROUP, groupText } from '../../../bittorrent/tracker-service.ts';
+import { isLoopback } from '../../../net/address.ts';
+import { AddressWatch, reachableAddresses } from '../../../net/address-watch.ts';
+import {
+  type InterfaceChoice,
+  type LocalInterface,
+  localInterfaces,
+  MAX_INTERFACES,
+} from '../../../net/discovery/local-interfaces.ts';
+import { MdnsSocket, type ResponseListener } from '../../../net/discovery/mdns-socket.ts';
+import { type MulticastSocket, openMulticastSocket } from '../../../net/discovery/multicast-socket.ts';
+import { type Closable, SocketSet } from '../../../net/udp/socket-set.ts';
+import { ANY_HOST, type OnDatagram, openRequestSocket, type RequestSocket } from './request-socket.ts';
+
+const DOMAIN = '_swarmkeeper-peer._udp.local';
+/** New addresses are noticed sooner. After this time, so are those that are gone, and sockets that failed are tried again. */
+const REFRESH_MS = 10_000;
+/** A sender calls thousands of machines in one turn. */
+const MAX_UNSENT_OF_MAILBOX = 5_000;
+const SYSTEM = { interfaces: localInterfaces, open: openMulticastSocket, openRequestSocket };
+
+/** What the machine has now. */
+export interface Interfaces {
+  /** Those that the user chose (`--interface`), or else all. */
+  readonly chosen: readonly LocalInterface[];
+  /** Those on which the peer accepts connections (`--host`). */
+  readonly listening: readonly LocalInterface[];
+  /** Where other machines can reach this one. */
+  readonly addresses: readonly string[];
+}
+
+export interface NetworkSettings extends InterfaceChoice {
+  /** The cluster's multicast group. Peers with different groups do not hear each other, as they do not find each other's clusters. */
+  readonly group: PeerEndpoint;
+  /** For tests: the links, and what opens their sockets. */
+  readonly system?: typeof SYSTEM;
+}
+
+/** Sockets by the addresses that they are bound to. `Network` closes them, unless their user has done so before. */
+export class Sockets<Socket extends Closable> extends SocketSet<Socket> {
+  readonly #all: Set<Sockets<Closable>>;
+  readonly #hosts: (() => readonly string[]) | undefined;
+
+  /** @param hosts returns the addresses that need a socket now; undefined if the user adds them */
+  constructor(
+    all: Set<Sockets<Closable>>,
+    open: (host: string) => Socket | Promise<Socket>,
+    hosts?: () => readonly string[],
+  ) {
+    super(open);
+    this.#all = all.add(this);
+    this.#hosts = hosts;
+  }
+
+  /** Follows the interfaces now; `Network` also does so by itself. @returns why an address has no socket */
+  async refresh(): Promise<ReadonlyMap<string, Error>> {
+    const [hosts, failures] = [this.#hosts?.(), new Map<string, Error>()];
+    if (!hosts || !this.#all.has(this)) return failures;
+    this.keep(new Set(hosts));
+    await Promise.all(hosts.map((host) => this.add(host).catch((error: Error) => failures.set(host, error))));
+    return failures;
+  }
+
+  override close(): void {
+    super.close();
+    this.#all.delete(this);
+  }
+}
+
+/** Knows this machine's interfaces, and owns the sockets with which a peer finds the cluster, its neighbours and machines. */
+export class Network {
+  readonly settings: NetworkSettings;
+  readonly #system: typeof SYSTEM;
+  readonly #sockets = new Set<Sockets<Closable>>();
+  readonly #listeners = new Set<(added: readonly string[]) => void>();
+  readonly #watch = new AddressWatch((added) => this.#moved(added));
+  readonly #timer = setInterval(() => this.#refresh(), REFRESH_MS).unref();
+  #seen: Interfaces;
+  #mdns: MdnsSocket | undefined;
+
+  constructor(settings: NetworkSettings) {
+    this.settings = settings;
+    this.#system = settings.system ?? SYSTEM;
+    this.#seen = this.#look();
+  }
+
+  /** True if the user chose only loopback interfaces. Such a peer is there for others on the same machine. */
+  get isForThisMachine(): boolean {
+    return this.settings.interfaces?.every(isLoopback) ?? false;
+  }
+
+  get interfaces(): Interfaces {
+    return this.#seen;
+  }
+
+  /** The socket on which peers ask and answer each other. It opens at its first use. */
+  get mdns(): MdnsSocket {
+    const group = groupText(this.settings.group);
+    const domain = group === groupText(DEFAULT_GROUP) ? DOMAIN : `${hash('sha1', group).slice(0, 12)}.${DOMAIN}`;
+    this.#mdns ??= new MdnsSocket({ ...this.settings, domain, network: this.#system });
+    return this.#mdns;
+  }
+
+  /** Returns whether a machine with this address is on the link of a chosen interface. */
+  isOnLink(host: string): boolean {
+    return this.#seen.chosen.some((link) => link.reaches(host));
+  }
+
+  /** @param listener is called when the machine has new addresses, and without any when it has only woken up */
+  onMoved(listener: (added: readonly string[]) => void): void {
+    this.#listeners.add(listener);
+  }
+
+  /** Lends multicast DNS on all chosen interfaces until `close`. That is `mdns`, if it is open and uses all of them. */
+  borrowMdns(onResponse: ResponseListener): Pick<MdnsSocket, 'send' | 'close'> {
+    const { host = ANY_HOST[6], interfaces } = this.settings;
+    const shared = host === ANY_HOST[6] ? this.#mdns : undefined;
+    const mdns = shared ?? new MdnsSocket({ interfaces, domain: DOMAIN, network: this.#system });
+    const stopListening = mdns.onResponse(onResponse);
+    return shared ? { send: (datagram) => shared.send(datagram), close: stopListening } : mdns;
+  }
+
+  /** Sockets for unicast, which `add` opens on a wildcard address or on one of this machine. */
+  unicast(onDatagram: OnDatagram): Sockets<RequestSocket> {
+    return new Sockets(this.#sockets, (host) => this.#system.openRequestSocket({ host, onDatagram }));
+  }
+
+  /** Sockets that send to an IPv4 group and get the replies, one for each interface. Call `refresh` first. */
+  askGroup(group: string, onDatagram: OnDatagram): Sockets<RequestSocket> {
+    const open = (host: string) => this.#system.openRequestSocket({ host, group, onDatagram });
+    return new Sockets(this.#sockets, open, () => this.#groupHosts().slice(0, MAX_INTERFACES));
+  }
+
+  /**
+   * Members of a group, one for each interface. Call `refresh` first.
+   * @param onDatagram also gets the address of the socket's interface
+   * @param hosts returns the addresses of the interfaces. Default: as for `askGroup`
+   */
+  joinGroup(
+    { host: group, port }: PeerEndpoint,
+    onDatagram: (datagram: Uint8Array, from: PeerEndpoint, on: string) => void,
+    hosts = () => this.#groupHosts(),
+  ): Sockets<MulticastSocket> {
+    const open = (on: string) =>
+      this.#system.open({
+        group,
+        port,
+        host: on,
+        onDatagram: (bytes, host, port) => onDatagram(bytes, { host, port }, on),
+      });
+    return new Sockets(this.#sockets, open, hosts);
+  }
+
+  /**
+   * Opens one UDP port for IPv4 and IPv6. Firewalls admit datagrams from wherever it has sent one.
+   * @param wanted the preferred port. A free one is used if it is taken, or if the peer is only for this machine
+   * @throws {SocketError}
+   */
+  openMailbox(wanted: number, onDatagram: OnDatagram): Promise<RequestSocket> {
+    const bind = (host: string, port: number) =>
+      this.#system.openRequestSocket({ host, port, isDualStack: true, maxUnsent: MAX_UNSENT_OF_MAILBOX, onDatagram });
+    const everywhere = (port: number) =>
+      bind(ANY_HOST[6], port).catch((error: NodeJS.ErrnoException) => {
+        if (error.code === 'EADDRINUSE') throw error;
+        return bind(ANY_HOST[4], port);
+      });
+    const open = (host: string) =>
+      this.isForThisMachine ? bind(host, 0) : everywhere(wanted).catch(() => everywhere(0));
+    return new Sockets(this.#sockets, open).add(this.settings.interfaces?.[0] ?? '127.0.0.1');
+  }
+
+  /** Can be called twice. */
+  close(): void {
+    clearInterval(this.#timer);
+    for (const part of [this.#watch, this.#mdns, ...this.#sockets]) part?.close();
+  }
+
+  /** Our groups are always IPv4. */
+  #groupHosts(): readonly string[] {
+    const all = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
+    return (
+      this.settings.interfaces ?? [...new Set(all.flatMap(({ family, address }) => (family === 'IPv4' ? address : [])))]
+    );
+  }
+
+  #look(): Interfaces {
+    const { interfaces } = this.settings;
+    const [chosen, listening] = [this.#system.interfaces({ interfaces }), this.#system.interfaces(this.settings)];
+    return { chosen, listening, addresses: interfaces ?? reachableAddresses() };
+  }
+
+  #refresh(): void {
+    this.#seen = this.#look();
+    for (const sockets of this.#sockets) void sockets.refresh();
+  }
+
+  #moved(added: readonly string[]): void {
+    this.#refresh();
+    this.#mdns?.moved();
+    for (const listener of this.#listeners) listener(added);
+  }
+}

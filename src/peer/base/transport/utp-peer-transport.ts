@@ -4,6 +4,7 @@ import { type AddressFamily, familyOf, isLoopback } from '../../../net/address.t
 import type { SocketError } from '../../../net/udp/udp-socket.ts';
 import { UtpSocket } from '../../../net/utp/utp-socket.ts';
 import type { UtpStream } from '../../../net/utp/utp-stream.ts';
+import { untilAborted } from '../../../runtime/until-aborted.ts';
 import {
   CONNECT_TIMEOUT_MS,
   type ConnectOptions,
@@ -141,19 +142,5 @@ export class UtpPeerTransport implements PeerTransport {
         { cause },
       );
     }
-  }
-}
-
-/** Waits for a promise, or rejects when the signal aborts. */
-async function untilAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
-  let stop = () => {};
-  const aborted = new Promise<never>((_, reject) => {
-    stop = () => reject(signal.reason);
-    signal.addEventListener('abort', stop);
-  });
-  try {
-    return await Promise.race([promise, aborted]);
-  } finally {
-    signal.removeEventListener('abort', stop);
   }
 }

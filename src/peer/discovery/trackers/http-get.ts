@@ -1,4 +1,4 @@
-import type { RequestOptions } from 'node:http';
+import type { IncomingMessage, RequestOptions } from 'node:http';
 import { promisify } from 'node:util';
 import { unzip } from 'node:zlib';
 import type { AddressFamily } from '../../../net/address.ts';
@@ -14,7 +14,7 @@ export interface GetOptions {
   readonly maxBytes: number;
   /** Time limit for the whole request, including redirects and slow replies. Default: HTTP_TIMEOUT_MS. */
   readonly timeoutMs?: number;
-  /** The address of the URL's host, if known. Hosts that it redirects to are looked up in the same address family. */
+  /** The address of the URL's host, if known. */
   readonly at?: HostAddress | undefined;
   /**
    * Returns the address to which a redirect leads. By default, all redirects are followed.
@@ -44,15 +44,18 @@ export async function httpGet(url: string, options: GetOptions): Promise<HttpRep
   const { timeoutMs = HTTP_TIMEOUT_MS } = options;
   const timeout = AbortSignal.timeout(timeoutMs);
   const signal = AbortSignal.any([options.signal, timeout]);
-  let at = new URL(url);
-  let target = options.at && { ...options.at, host: at.hostname };
+  let [at, address] = [new URL(url), options.at];
   try {
     for (let redirects = 0; ; redirects++) {
-      const reply = await getOnce(at, { ...options, signal, target });
-      if (reply.location === undefined) return { status: reply.status, body: await unpack(reply, options.maxBytes) };
+      const response = await send(at, address, signal, options.ca);
+      const { statusCode: status = 0, headers } = response;
+      if (!REDIRECTS.has(status) || headers.location === undefined) {
+        return { status, body: await readBody(at, response, options.maxBytes) };
+      }
+      response.destroy();
       if (redirects === MAX_REDIRECTS) throw malformed(at, `redirects more than ${MAX_REDIRECTS} times`);
-      at = redirected(at, reply.location);
-      if (options.follow) target = { ...(await options.follow(at, target, signal)), host: at.hostname };
+      at = redirected(at, headers.location);
+      address = await options.follow?.(at, address, signal);
     }
   } catch (error) {
     if (options.signal.aborted) throw stopped(options.signal);
@@ -70,63 +73,24 @@ export async function httpGet(url: string, options: GetOptions): Promise<HttpRep
   }
 }
 
-interface RawReply extends HttpReply {
-  readonly encoding: string | undefined;
-  /** The target of a redirect. */
-  readonly location: string | undefined;
-}
-
-/** @param options.target the address to connect to if it belongs to the URL's host; otherwise, only its family is used */
-function getOnce(
-  url: URL,
-  options: GetOptions & { target: (HostAddress & { host: string }) | undefined },
-): Promise<RawReply> {
-  const { signal, maxBytes, ca } = options;
+/** @param at the address to connect to, instead of looking up the host */
+function send(url: URL, at: HostAddress | undefined, signal: AbortSignal, ca?: string): Promise<IncomingMessage> {
   // Importing node:http takes 20 ms because it also loads fetch; this does not. Load TLS only if it is needed.
   const { request } = process.getBuiltinModule(url.protocol === 'https:' ? 'node:https' : 'node:http');
   const tls = url.protocol === 'https:' && { secureContext: clientTls({ ca }) };
   const headers = { 'user-agent': USER_AGENT, 'accept-encoding': 'gzip', connection: 'close' };
+  const way: RequestOptions | undefined = at && {
+    family: at.family,
+    lookup: (_name, { all }, found) => (all ? found(null, [at]) : found(null, at.address, at.family)),
+  };
   return new Promise((resolve, reject) => {
-    const closed = () => reject(malformed(url, 'closed the connection without a reply'));
     // Do not use `fetch`: it refuses some port numbers and sends more headers than some trackers accept.
-    const asked = request(url, { headers, agent: false, signal, ...wayTo(url, options.target), ...tls }, (response) => {
-      asked.off('close', closed);
-      const status = response.statusCode ?? 0;
-      const { location } = response.headers;
-      const encoding = response.headers['content-encoding'];
-      if (REDIRECTS.has(status) && location !== undefined) {
-        response.destroy();
-        resolve({ status, body: new Uint8Array(0), encoding, location });
-        return;
-      }
-      const chunks: Uint8Array[] = [];
-      let length = 0;
-      response.on('data', (chunk: Uint8Array) => {
-        length += chunk.length;
-        if (length > maxBytes) response.destroy(malformed(url, `sends more than ${maxBytes} bytes`));
-        else chunks.push(chunk);
-      });
-      response.on('error', reject);
-      response.on('end', () => resolve({ status, body: Buffer.concat(chunks), encoding, location: undefined }));
-    });
+    const asked = request(url, { headers, agent: false, signal, ...way, ...tls }, resolve);
     asked.on('error', reject);
     // If the server switches to another protocol, Node closes the connection and reports nothing else.
-    asked.on('close', closed);
+    asked.on('close', () => reject(malformed(url, 'closed the connection without a reply')));
     asked.end();
   });
-}
-
-function wayTo(
-  { hostname }: URL,
-  target: (HostAddress & { host: string }) | undefined,
-): Pick<RequestOptions, 'family' | 'lookup'> {
-  if (target === undefined) return {};
-  const { family, address, host } = target;
-  if (hostname !== host) return { family };
-  return {
-    family,
-    lookup: (_name, { all }, found) => (all ? found(null, [{ address, family }]) : found(null, address, family)),
-  };
 }
 
 function redirected(from: URL, location: string): URL {
@@ -139,7 +103,15 @@ function redirected(from: URL, location: string): URL {
   return to;
 }
 
-async function unpack({ body, encoding }: RawReply, maxBytes: number): Promise<Uint8Array> {
+async function readBody(url: URL, response: IncomingMessage, maxBytes: number): Promise<Uint8Array> {
+  const chunks: Uint8Array[] = [];
+  let length = 0;
+  for await (const chunk of response) {
+    length += chunk.length;
+    if (length > maxBytes) throw malformed(url, `sends more than ${maxBytes} bytes`);
+    chunks.push(chunk);
+  }
+  const [body, encoding] = [Buffer.concat(chunks), response.headers['content-encoding']];
   if (encoding === undefined || encoding === 'identity') return body;
   try {
     return await promisify(unzip)(body, { maxOutputLength: maxBytes });

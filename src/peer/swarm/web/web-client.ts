@@ -3,6 +3,7 @@ import { lookup } from 'node:dns/promises';
 import type { Agent, IncomingMessage, RequestOptions } from 'node:http';
 import { isIP } from 'node:net';
 import { clientTls } from '../../../net/client-tls.ts';
+import { untilAborted } from '../../../runtime/until-aborted.ts';
 import { refusalToFetch } from '../../base/named-by-strangers.ts';
 import { WebError } from './web-error.ts';
 
@@ -96,7 +97,8 @@ export class WebClient {
     if (known) return known;
     const host = url.hostname.replace(/^\[|\]$/g, '');
     const family = isIP(host);
-    const addresses = family === 0 ? await orAborted(lookup(host, { all: true }), signal) : [{ address: host, family }];
+    const addresses =
+      family === 0 ? await untilAborted(lookup(host, { all: true }), signal) : [{ address: host, family }];
     signal.throwIfAborted();
     const origin = this.#origins.get(url.origin) ?? {
       addresses,
@@ -185,12 +187,4 @@ function redirected(from: URL, location: string, { mayDowngrade }: WebRequest): 
 /** Importing these modules would also load `fetch`, and most runs need neither. */
 function moduleFor({ protocol }: URL): Pick<typeof import('node:http'), 'Agent' | 'request'> {
   return process.getBuiltinModule(protocol === 'https:' ? 'node:https' : 'node:http');
-}
-
-function orAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const abort = () => reject(signal.reason);
-    signal.addEventListener('abort', abort);
-    promise.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort));
-  });
 }

@@ -154,7 +154,9 @@ async function clusterOrNeighbours(peer: Peer, content: PeerContent): Promise<vo
   await peer.discovery.cluster.locate().catch((error) => {
     // The wait for a manifest ends by itself.
     if (content.knownPeers > 0 || content.download?.picker.isDone) return;
-    throw error.code === 'NO_TRACKER' && peer.discovery.neighbours ? nobodyHas(content.name ?? content.sha1, error) : error;
+    throw error.code === 'NO_TRACKER' && peer.discovery.neighbours
+      ? nobodyHas(content.name ?? content.sha1, error)
+      : error;
   });
 }
 

@@ -1,5 +1,4 @@
 import type { Discovery } from '../discovery/discovery.ts';
-import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { PathParts } from '../paths/path-parts.ts';
 import type { Paths } from '../paths/paths.ts';
 

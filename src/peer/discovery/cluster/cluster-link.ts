@@ -195,7 +195,7 @@ export class ClusterLink {
       if (signal.aborted) throw stopped(signal);
       const master = this.#master;
       if (master === undefined) {
-        const found = await withTimeout(Number.POSITIVE_INFINITY, signal, Promise.race([answer, this.#search()]));
+        const found = await withTimeout(Number.POSITIVE_INFINITY, signal, answer, this.#search());
         if (found) return found;
       } else if (performance.now() - master.connectedAtMs >= CONNECTION_ID_MS) {
         await withTimeout(Number.POSITIVE_INFINITY, signal, this.#renew(master));

@@ -1,0 +1,82 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
+import { entriesOf, readEntries, writeEntries } from '../../src/peer/store/stage/testing/random-trees.ts';
+import { waitFor } from '../harness/wait-for.ts';
+import { mixedPeers } from './mixed-peers.ts';
+import { releasesFrom } from './releases.ts';
+
+const NOBODY_HAS = '7'.repeat(40);
+const large = () => randomBytes(2_000_000).toString('hex');
+
+for (const release of releasesFrom('0.3.0')) {
+  test(`a peer of ${release.version} that was killed while it watched, followed and received continues all of it`, async (t) => {
+    await using peers = await mixedPeers(t, release);
+    const { stage } = peers;
+    const write = (folder, entries) => writeEntries(stage.path(folder), entriesOf(entries));
+    const equals = (folder, entries) =>
+      waitFor(`the files of ${folder}`, () => isDeepStrictEqual(readEntries(stage.path(folder)), entriesOf(entries)));
+    const started = async (machine, event, ...args) => {
+      const command = peers.run(machine, ...args);
+      await command.until(event, () => command.jsonLines.find((line) => line.event === event));
+      return command;
+    };
+    const startPeer = (...options) =>
+      started('old', 'listening', 'peer', '--api-port', '0', '--downloads', stage.path('in'), ...options);
+    const ask = async (...args) => {
+      const command = peers.control('old', ...args, '--json');
+      const { code, stderr } = await command.ended();
+      assert.equal(code, 0, stderr);
+      return command.jsonLines;
+    };
+
+    const inBackground = ['--background', '-o', stage.path('in')];
+    write('lesson', { task: 'one' });
+    write('notes', { page: 'one', secret: 'mine' });
+    await stage.write('film', 4_000_000);
+    await started('new', 'seeding', 'share', stage.path('lesson'), '--watch');
+    await started('new', 'seeding', 'share', stage.path('film'));
+    const old = await startPeer('--download-rate', '200');
+    await ask('share', stage.path('notes'), '--watch', '--exclude', 'secret', '--background');
+    await ask('get', 'lesson', '--follow', ...inBackground);
+    await ask('get', NOBODY_HAS, ...inBackground);
+    await ask('pause', NOBODY_HAS);
+    await equals('in/lesson', { task: 'one' });
+    await started('new', 'done', 'get', 'notes', '--follow', '-o', stage.path('out'));
+    writeFileSync(stage.path('in/lesson/answer'), 'mine');
+    const second = { task: 'two', large: large() };
+    write('lesson', second);
+    await ask('get', 'film', ...inBackground);
+    const before = await waitFor('both downloads to be under way', async () => {
+      const list = await ask('list');
+      return list.filter(({ state, bytesDone }) => state === 'downloading' && bytesDone > 0).length === 2 && list;
+    });
+    old.kill('SIGKILL');
+    await old.ended();
+    const jobFiles = () =>
+      readdirSync(stage.path('old/peer')).filter((name) =>
+        /^(contents|following)\.json$|^(updates|followed)$/.test(name),
+      );
+    assert.equal(jobFiles().length, 4);
+
+    write('notes', { page: 'two', secret: 'still mine' });
+    peers.upgrade();
+    const peer = await startPeer();
+    assert.deepEqual(jobFiles(), []);
+    await equals('in/lesson', { ...second, answer: 'mine' });
+    await equals('out/notes', { page: 'two' });
+    await peer.until('the film', () =>
+      peer.jsonLines.find(({ event, name }) => event === 'arrived' && name === 'film'),
+    );
+    assert.ok(readFileSync(stage.path('in/film')).equals(readFileSync(stage.path('film'))));
+    const policies = (list) =>
+      new Set(list.flatMap(({ following: is }) => (is ? `${is.role} ${is.id} ${is.key}` : [])));
+    const after = await ask('list');
+    assert.deepEqual([policies(after), policies(after).size], [policies(before), 2]);
+    assert.equal(after.find(({ sha1 }) => sha1 === NOBODY_HAS).state, 'paused');
+    write('lesson', { task: 'three' });
+    await equals('in/lesson', { task: 'three', answer: 'mine' });
+  });
+}

@@ -1,5 +1,5 @@
 import type { Sent } from '../../bittorrent/metainfo.ts';
-import type { FollowedLinks } from '../disk/file-layer.ts';
+import type { FileCopies, FollowedLinks } from '../disk/file-layer.ts';
 import type { StateList } from '../store/ownership/state-list.ts';
 import type { KnownPeer } from '../swarm/candidates.ts';
 import type { DownloadChoices } from '../swarm/download-options.ts';
@@ -24,6 +24,8 @@ export interface AddOptions {
   readonly manifest?: Uint8Array | undefined;
   /** With `hashedStates`: the links through which they were read. */
   readonly follows?: FollowedLinks | undefined;
+  /** With `hashedStates`: the copies that were read in place of busy files. */
+  readonly copies?: FileCopies | undefined;
   /** True if this peer created these files, from an upload. They can then be deleted with the content. */
   readonly areCopies?: boolean | undefined;
   /** The name for its file or folder. Default: its former name or, for a new content, the torrent's. */

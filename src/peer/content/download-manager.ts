@@ -255,9 +255,9 @@ export class DownloadManager implements ContentHost {
   async openDownload(content: PeerContent, options: AddOptions): Promise<Download> {
     const { info, webSeeds, createdBy } = readMetainfo(options.metainfo);
     const { sha1, candidates, headStart, versions } = content;
-    const { folder, saveAs, hashedStates, follows, areCopies, choices } = options;
+    const { folder, saveAs, hashedStates, follows, copies, areCopies, choices } = options;
     const hashed = hashedStates && { states: hashedStates, areCopies };
-    const wanted = { sha1, folder, metainfo: options.metainfo, saveAs, follows, hashed };
+    const wanted = { sha1, folder, metainfo: options.metainfo, saveAs, follows, copies, hashed };
     const asked = { isRequested: choices !== undefined, isSequential: choices?.sequential };
     const storage = this.#storage;
     await options.beforeOpening?.(options.metainfo);

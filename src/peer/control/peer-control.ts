@@ -258,6 +258,8 @@ export type LeftOutReason =
   | 'temporary'
   /** A key, a token or a data folder of Swarmkeeper. */
   | 'own-data'
+  /** A program keeps writing to this file of a watched folder. Versions have its last quiet state, if there was one. */
+  | 'busy'
   /** By `exclude`. */
   | 'excluded'
   /** By an ignore file. */

@@ -23,6 +23,7 @@ import { identityOf, stateOf } from './file-identity.ts';
 import {
   type AttributeName,
   type FileAttributes,
+  type FileCopies,
   FileError,
   type FileIdentity,
   type FileLayer,
@@ -49,6 +50,7 @@ export interface DiskFilesOptions {
   readonly createsFolder?: boolean;
   /** For a content that the user shares through links. None of its files can be changed then. */
   readonly follows?: FollowedLinks | undefined;
+  readonly copies?: FileCopies | undefined;
   /** Native system calls. Without them, slower ways are used. */
   readonly calls?: FileCalls;
   /** Throws if no file may be created now. */
@@ -85,6 +87,7 @@ export class DiskFiles implements FileLayer {
   readonly #inside: string;
   readonly #readOnly: boolean;
   readonly #hasLinks: boolean;
+  readonly #copies: FileCopies | undefined;
   readonly #calls: FileCalls;
   readonly #folders: RealFolders;
   readonly #beforeCreating: (() => void) | undefined;
@@ -103,6 +106,7 @@ export class DiskFiles implements FileLayer {
     this.#beforeCreating = options.beforeCreating;
     this.#readOnly = readOnly;
     this.#hasLinks = follows !== undefined;
+    this.#copies = options.copies;
     this.#calls = calls;
     this.#folder = openFolder(folder, createsFolder);
     this.#folders = new RealFolders(this.#folder, follows);
@@ -425,7 +429,8 @@ export class DiskFiles implements FileLayer {
     if (this.#last?.path === path) return this.#last;
     // Reuse the string: a Set finds one that it has seen before without reading it again.
     const folder = this.#last && areNeighbours(this.#last.path, path) ? this.#last.folder : this.#folderOf(path);
-    const place = (path.length > 1 ? folder + sep : this.#inside) + path[path.length - 1];
+    const place =
+      this.#copies?.get(path.join('/')) ?? (path.length > 1 ? folder + sep : this.#inside) + path[path.length - 1];
     const look = this.#folders.mayBeLink(path.length - 1) ? statSync : lstatSync;
     this.#last = { path, place, look, folder };
     return this.#last;

@@ -4,6 +4,9 @@ export type FilePath = readonly string[];
 /** The links through which a shared content is read: only the one that the user named, or those inside its folder too. */
 export type FollowedLinks = 'top' | 'all';
 
+/** Files of a shared content that are read from a copy: its absolute path, by the file's `FilePath` with slashes. */
+export type FileCopies = ReadonlyMap<string, string>;
+
 export interface FileState {
   readonly bytes: number;
   /** When its bytes and its attributes last changed. Programs can set back the first time, but not the second. */

@@ -11,6 +11,7 @@ import type { PeerContentOptions } from '../content/content-options.ts';
 import type { DownloadManager } from '../content/download-manager.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { PlaceKeys } from '../content/signing/place-keys.ts';
+import type { FileCopies } from '../disk/file-layer.ts';
 import { SourceError } from '../disk/tree/source.ts';
 import type { HashMemory } from '../store/create-torrent/hash-memory.ts';
 import {
@@ -52,6 +53,9 @@ interface SharingPeer {
   remove(sha1: string): Promise<void>;
 }
 
+/** `Source.copies` of the contents that were opened with some. */
+const copiesOf = new WeakMap<PeerContent, FileCopies>();
+
 /**
  * The steps of `Peer.share`: hashes a path, numbers its version, adds the content, publishes the version, and removes the earlier ones.
  * @throws as `makeTorrent`; {@link StoreError}; ABORTED also if the content is removed while its files are opened or checked
@@ -66,12 +70,16 @@ export async function sharePath(path: string, options: ShareOptions, peer: Shari
   const { metainfo, manifest, folder, states, skipped, leftOut } = torrent;
   const { info } = readMetainfo(metainfo);
   const { infoHash } = info;
-  const isNew = !manager.contents.get(formatInfoHash(infoHash));
   const { areCopies } = options;
   const audience = sent ? 'sent' : info.isPrivate ? 'private' : 'public';
   const place = { path: join(folder, info.name), audience } as const;
   const earlier = manager.contents.sharedFrom(place.path);
   const version = await publisher?.number(place, formatInfoHash(infoHash), torrent.manifestHash, earlier);
+  const copies = options.source?.copies;
+  const same = earlier.find(({ sha1 }) => sha1 === formatInfoHash(infoHash));
+  // The store learns only on opening a content where its bytes are.
+  if (same && isWatched && !isDeepStrictEqual(copiesOf.get(same), copies)) await peer.remove(same.sha1);
+  const isNew = !manager.contents.get(formatInfoHash(infoHash));
   const made = {
     ...(isNew && { version }),
     infoHash,
@@ -80,11 +88,13 @@ export async function sharePath(path: string, options: ShareOptions, peer: Shari
     manifest,
     hashedStates: states,
     follows: torrent.follows,
+    copies,
     areCopies,
     areTrackersTyped: true,
     sharedMs: Date.now(),
   };
   const content = await peer.add(made);
+  if (isNew && copies) copiesOf.set(content, copies);
   if (!(await content.settled())) {
     throw new SourceError(
       'ABORTED',

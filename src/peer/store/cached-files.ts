@@ -41,12 +41,21 @@ export class CachedFiles {
   }
 
   /** @returns undefined if the content has too many files or its folder does not exist */
-  static open({ sha1, folder, metainfo, savedAs, renamed, follows, parts }: PlacedContent): CachedFiles | undefined {
+  static open({
+    sha1,
+    folder,
+    metainfo,
+    savedAs,
+    renamed,
+    follows,
+    copies,
+    parts,
+  }: PlacedContent): CachedFiles | undefined {
     const { files } = infoSavedAs(readMetainfo(metainfo).info, savedAs, renamed);
     if (files.length > MAX_CACHED_FILES) return undefined;
     const read = (fd: number, into: Uint8Array, offset: number) => calls!.readCached(fd, into, offset);
     try {
-      const disk = new DiskFiles({ folder, follows, readOnly: true, calls: { read } });
+      const disk = new DiskFiles({ folder, follows, copies, readOnly: true, calls: { read } });
       return new CachedFiles(disk, new SealedFiles(files, disk, new PartNames(files, sha1, parts)));
     } catch (error) {
       if (error instanceof FileError) return undefined;

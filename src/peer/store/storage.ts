@@ -123,8 +123,8 @@ export class Storage {
   async #open(wanted: ContentToOpen, pieceCount: number): Promise<OpenContent> {
     const { states, news, parts, follows, ...opened } = await this.#writing.call('open', wanted);
     const { savedAs, renamed } = opened;
-    const { sha1, folder, metainfo } = wanted;
-    const content: PlacedContent = { sha1, folder, metainfo, savedAs, renamed, follows, parts };
+    const { sha1, folder, metainfo, copies } = wanted;
+    const content: PlacedContent = { sha1, folder, metainfo, savedAs, renamed, follows, copies, parts };
     const bitfields = bitfieldsOf(opened, pieceCount);
     this.#hashing.open(content);
     if (!bitfields.have.isFull && !wanted.hashed) this.expectPieces();

@@ -1,6 +1,7 @@
 // What `list` says about watched and followed paths.
 
 import { endsTheWait, hasFailed, pathOf } from '../../../peer/control/completion.ts';
+import { firstPaths } from '../../../peer/control/left-out.ts';
 import type { ContentStatus, PeerControl } from '../../../peer/control/peer-control.ts';
 import { shownPath } from '../../terminal/output.ts';
 import { keptNews } from '../view/kept-lines.ts';
@@ -13,16 +14,21 @@ export function followingState({ following }: ContentStatus): string | undefined
   return following.role === 'watch' ? 'watching' : 'following';
 }
 
-/** Returns the lines below the table: problems, kept edits, and how many followers are up to date. */
+/** Returns the lines below the table: problems, kept edits, busy files, and how many followers are up to date. */
 export async function followingLines(peer: PeerControl, contents: readonly ContentStatus[]): Promise<string[]> {
   const lines: string[] = [];
   for (const content of contents) {
     const { sha1, following } = content;
     if (!following) continue;
-    const { role, version, problem, kept } = following;
+    const { role, version, problem, kept, leftOut } = following;
     // `list` itself advises on a download that needs the user.
     if (problem && !(hasFailed(content) && endsTheWait(following))) lines.push(problem.message);
     for (const file of kept) lines.push(keptNews(file).line);
+    const busy = leftOut.filter(({ reason }) => reason === 'busy').map(({ path }) => path);
+    if (busy.length > 0)
+      lines.push(
+        `${shownPath(pathOf(content))} is published without the changes of these busy files: ${firstPaths(busy)}`,
+      );
     if (role === 'watch') lines.push(followerCount(shownPath(pathOf(content)), await peer.followers(sha1), version));
   }
   return lines;

@@ -1,36 +1,38 @@
-// The files of a scan as JSON. They take a third of the memory of objects, and pass to another thread in one step. Most scans of a
-// watched folder are only compared, and never unpacked.
+// The files of a scan as JSON. They take a third of the memory of objects, and pass to another thread in one step. The paths alone decide
+// where a batch ends, so a change leaves all other batches as they are, and those need not be unpacked.
 
+import { crc32 } from 'node:zlib';
 import type { FoundFile, PackedFiles } from './source.ts';
 
-/** Few enough that their objects are gone before the collector moves them to the old generation. */
-const BATCH_FILES = 250;
+/** On average. Few enough that their objects are gone before the collector moves them to the old generation. */
+const BATCH_FILES = 127;
 
 /** A `FoundFile` without the names of its fields, which would double the size of a batch. */
 type FileRow = ReturnType<typeof rowOf>;
 
 export class FilePacker {
-  readonly #batches: string[] = [];
+  readonly #packed = { batches: [] as string[], ends: [] as string[], count: 0, empty: [] as string[], unsettled: 0 };
   readonly #rows: FileRow[] = [];
-  readonly #empty: string[] = [];
-  #count = 0;
-  #areSettled = true;
 
+  /** Takes the files in their order. */
   add(file: FoundFile): this {
-    this.#count++;
-    if (file.length === 0) this.#empty.push(file.path.join('/'));
-    this.#areSettled &&= file.isSettled;
-    if (this.#rows.push(rowOf(file)) === BATCH_FILES) this.#endBatch();
+    const path = file.path.join('/');
+    this.#packed.count++;
+    if (file.length === 0) this.#packed.empty.push(path);
+    if (!file.isSettled) this.#packed.unsettled++;
+    this.#rows.push(rowOf(file));
+    if (crc32(path) % BATCH_FILES === 0) this.#endBatch();
     return this;
   }
 
   finish(): PackedFiles {
-    this.#endBatch();
-    return { batches: this.#batches, count: this.#count, empty: this.#empty, areSettled: this.#areSettled };
+    if (this.#rows.length > 0) this.#endBatch();
+    return this.#packed;
   }
 
   #endBatch(): void {
-    this.#batches.push(JSON.stringify(this.#rows.splice(0)));
+    this.#packed.ends.push(this.#rows.at(-1)![0].join('/'));
+    this.#packed.batches.push(JSON.stringify(this.#rows.splice(0)));
   }
 }
 
@@ -41,6 +43,55 @@ export function* filesIn({ batches }: Pick<PackedFiles, 'batches'>): Generator<F
       yield { path, length, executable, mode, mtimeUs, state: { bytes: length, changed, inode }, isSettled };
     }
   }
+}
+
+/** @param path with slashes */
+export function fileIn({ batches, ends }: PackedFiles, path: string): FoundFile | undefined {
+  const index = ends.findIndex((end) => end >= path);
+  return index < 0 ? undefined : byPath([batches[index]]).get(path);
+}
+
+/** Returns the paths of the files that only one scan has, or that have another state in it. */
+export function differentFiles(one: PackedFiles, other: PackedFiles): string[] {
+  const [ours, theirs] = [new Set(one.batches), new Set(other.batches)];
+  const [before, after] = [byPath([...ours.difference(theirs)]), byPath([...theirs.difference(ours)])];
+  const textOf = (file: FoundFile | undefined) => JSON.stringify([file?.mode, file?.state]);
+  const paths = new Set([...before.keys(), ...after.keys()]);
+  return [...paths].filter((path) => textOf(before.get(path)) !== textOf(after.get(path)));
+}
+
+/** Returns what a scan would find after these changes. @param changes by path; undefined for a file that is gone */
+export function withFiles(files: PackedFiles, changes: ReadonlyMap<string, FoundFile | undefined>): PackedFiles {
+  const [batches, ends] = [[...files.batches], [...files.ends]];
+  let { count, unsettled } = files;
+  for (const [path, file] of changes) {
+    // The next batch counts too, because the file may be the one that ends its own.
+    const found = ends.findIndex((end) => end >= path);
+    const first = found < 0 ? Math.max(0, ends.length - 1) : found;
+    const some = byPath(batches.slice(first, first + 2));
+    const former = some.get(path);
+    count += Number(file !== undefined) - Number(former !== undefined);
+    unsettled += Number(file?.isSettled === false) - Number(former?.isSettled === false);
+    if (file) some.set(path, file);
+    else some.delete(path);
+    const packer = new FilePacker();
+    for (const each of [...some.keys()].sort()) packer.add(some.get(each)!);
+    const packed = packer.finish();
+    batches.splice(first, 2, ...packed.batches);
+    ends.splice(first, 2, ...packed.ends);
+  }
+  const emptied = changes.keys().filter((path) => changes.get(path)?.length === 0);
+  return {
+    batches,
+    ends,
+    count,
+    unsettled,
+    empty: [...files.empty.filter((path) => !changes.has(path)), ...emptied].sort(),
+  };
+}
+
+function byPath(batches: readonly string[]): Map<string, FoundFile> {
+  return new Map(filesIn({ batches }).map((file) => [file.path.join('/'), file]));
 }
 
 function rowOf({ path, length, executable = false, mode, mtimeUs, state, isSettled }: FoundFile) {

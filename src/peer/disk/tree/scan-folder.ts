@@ -54,6 +54,8 @@ export interface ScanRequest extends ScanChoices {
   readonly path: string;
   /** From `nowNs`, before the scan. */
   readonly beganNs: bigint;
+  /** Passes over all entries but these. Paths inside the content, with slashes. */
+  readonly only?: ReadonlySet<string> | undefined;
 }
 
 export interface FolderScan extends ScanRequest {
@@ -71,6 +73,8 @@ export interface ScannedFolder {
   readonly ignoreFiles: IgnoreFile[];
   /** Whether a link inside the folder was followed. */
   hasFollowed: boolean;
+  /** Whether one of the files has another name too. */
+  hasHardLinks: boolean;
 }
 
 /** A folder that the scan is in. */
@@ -119,6 +123,7 @@ class Scan {
     secrets: [],
     ignoreFiles: [],
     hasFollowed: false,
+    hasHardLinks: false,
   };
   readonly #user = BigInt(process.geteuid?.() ?? -1);
   readonly #own: OwnDataCheck;
@@ -171,7 +176,9 @@ class Scan {
     if (text !== undefined) this.#found.ignoreFiles.push({ folder: path, text });
     const room = MAX_PATH_BYTES - Buffer.byteLength([this.#name, ...path, ''].join('/'));
     const folder = { place, path, roots, room, isDataFolder, rules: outer.inside(path, text) };
-    const entries = listed.flatMap((each) => this.#choose(each, folder) ?? []).sort((a, b) => compare(a.key, b.key));
+    const [{ only }, prefix] = [this.#scan, [...path, ''].join('/')];
+    const wanted = only ? listed.filter((_, index) => only.has(prefix + names[index])) : listed;
+    const entries = wanted.flatMap((each) => this.#choose(each, folder) ?? []).sort((a, b) => compare(a.key, b.key));
     const folderBytes = path.reduce((sum, name) => sum + nameBytes(name), 0);
     for (const entry of entries) {
       if (this.#scan.isCancelled()) throw new SourceError('ABORTED', 'hashing was cancelled');
@@ -247,6 +254,7 @@ class Scan {
       if (!isZeros) return;
     }
     this.#files++;
+    this.#found.hasHardLinks ||= stats.nlink > 1n;
     this.#requireRoom();
     this.#bytes += ENTRY_BYTES + folderBytes + nameBytes(path.at(-1)!);
     if (this.#bytes > MAX_METAINFO_BYTES) throw listTooLong(this.#scan.path);

@@ -1,7 +1,7 @@
 import { MAX_METAINFO_BYTES } from '../../../bittorrent/metainfo.ts';
 import type { SourceFile } from '../../../bittorrent/metainfo-create.ts';
 import type { Attributes, ManifestFolder } from '../../base/manifest/manifest.ts';
-import type { FileState, FollowedLinks } from '../file-layer.ts';
+import type { FileCopies, FileState, FollowedLinks } from '../file-layer.ts';
 import type { OwnData } from './own-data.ts';
 import type { Tree } from './tree.ts';
 
@@ -26,6 +26,7 @@ export type LeftOutReason =
   | 'special-file'
   | 'temporary'
   | 'own-data'
+  | 'busy'
   | 'excluded'
   | 'ignored';
 
@@ -48,6 +49,8 @@ export interface Source extends Tree {
   readonly skipped: readonly string[];
   /** The links through which its files must be read; undefined if there are none. */
   readonly follows: FollowedLinks | undefined;
+  /** For the busy files of a watched source: where their last quiet bytes are. */
+  readonly copies?: FileCopies | undefined;
   /** The paths of the well-known secrets that it contains; its name if it is one itself. */
   readonly secrets: readonly string[];
   readonly choices: ScanChoices;
@@ -59,11 +62,13 @@ export interface Source extends Tree {
 export interface PackedFiles {
   /** Equal for equal files. */
   readonly batches: readonly string[];
+  /** The last path of each batch, with slashes. */
+  readonly ends: readonly string[];
   readonly count: number;
   /** The paths of the empty ones, with slashes. */
   readonly empty: readonly string[];
-  /** Whether `isSettled` holds for all of them. */
-  readonly areSettled: boolean;
+  /** The number of those without `isSettled`. */
+  readonly unsettled: number;
 }
 
 export interface FoundFile extends SourceFile, Attributes {

@@ -23,13 +23,13 @@ export interface Watcher {
 
 /** The policy of `--watch`: shares each quiet state of a source. */
 export function watcherOf(saved: SavedWatch, options: WatchOptions, parts: WatcherParts): Watcher {
-  const { contents, versions, own, share, onChange } = parts;
+  const { contents, versions, own, hashes, share, onChange } = parts;
   const { path, exclude, followLinks, trackers = [] } = saved;
   const { pace, watchFolder, onSecrets } = options;
   /** Defined during `publishFirst`. */
   let first: { shared?: SharedPath } | undefined;
   const policy = new WatchedSource(saved, {
-    ...{ own, pace, watchFolder, onChange },
+    ...{ own, hashes, pace, watchFolder, onChange },
     content: (sha1) => contents.get(sha1),
     keepPublishing: (key) => versions.keepPublishing(key),
     publish: async (source, signal) => {

@@ -18,7 +18,7 @@ import { filesOf, type Hashed, isSmall, unpack } from './torrent-plan.ts';
 export const HASHES_FOLDER = 'hashes';
 /** Another format gets another ending, so a release never reads the records of another. */
 const ENDING = '.v3';
-const RECORD_NAME = /^[0-9a-f]{40}(\.watched)?\.v[23]$/;
+const RECORD_NAME = /^[0-9a-f]{40}(\.watched)?\.v[23](\.copies)?$/;
 /** A record that was not used for this long is deleted. */
 export const KEPT_MS = 180 * 24 * 60 * 60 * 1_000;
 /** The last torrent of a watched path stays in memory for this long. */
@@ -69,10 +69,21 @@ export class HashMemory {
     const isDue = unsavedBytes > (held ? MAX_UNSAVED_BYTES : 0);
     clearTimeout(held?.timer);
     if (isWatched) {
-      const timer = setTimeout(() => this.#held.delete(file), HELD_MS).unref();
+      const timer = setTimeout(async () => {
+        if (!isDue) await this.#write(path, file, hashed);
+        if (this.#held.get(file)?.hashed === hashed) this.#held.delete(file);
+      }, HELD_MS).unref();
       this.#held.set(file, { hashed, unsavedBytes: isDue ? 0 : unsavedBytes, timer });
     }
-    if (!isDue) return;
+    if (isDue) await this.#write(path, file, hashed);
+  }
+
+  /** Returns the folder for copies of the busy files of a watched path. It expires like the records. */
+  copiesOf(path: string): string {
+    return `${this.#fileOf(path, true)}.copies`;
+  }
+
+  async #write(path: string, file: string, hashed: Hashed): Promise<void> {
     this.#writing = (this.#writing ?? this.#forgetUnused()).then(async () => {
       try {
         makeFolder(this.#folder, PRIVATE_FOLDER);
@@ -90,7 +101,7 @@ export class HashMemory {
       const file = join(this.#folder, name);
       // Another peer may delete it at the same time.
       await stat(file)
-        .then(({ mtimeMs }) => (Date.now() - mtimeMs > KEPT_MS ? rm(file) : undefined))
+        .then(({ mtimeMs }) => (Date.now() - mtimeMs > KEPT_MS ? rm(file, { recursive: true }) : undefined))
         .catch(() => {});
     }
   }

@@ -13,7 +13,7 @@ import { type OpenSource, READ_BYTES, readSpan } from './read-span.ts';
 const BLOCK_BYTES = 512;
 
 /** Where the files are, and how they are cut. */
-export interface HashedPlace extends Pick<Source, 'folder' | 'follows'> {
+export interface HashedPlace extends Pick<Source, 'folder' | 'follows' | 'copies'> {
   readonly pieceLength: number;
   readonly chunkScale: number;
 }

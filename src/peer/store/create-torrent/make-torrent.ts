@@ -88,11 +88,12 @@ async function make(path: string, options: MakeTorrentOptions, mayPad = true): P
   // Hashing allocates so little that the garbage of the plan would stay until the end.
   if (layout.files.length >= LONG_LIST && known.includes(0)) await collectGarbage();
 
-  const place = { folder, follows, pieceLength: layout.pieceLength, chunkScale };
+  const place = { folder, follows, copies: source.copies, pieceLength: layout.pieceLength, chunkScale };
   const chunks = await hashContent(plan, place, options).catch((cause) => {
     throw CHANGES.has(cause.code) ? changedMeanwhile(path, cause) : cause;
   });
-  if (known.includes(0) && !(await isStillAsFound(source, options))) throw changedMeanwhile(path);
+  // A watcher hears of changes by itself.
+  if (!isWatched && known.includes(0) && !(await isStillAsFound(source, options))) throw changedMeanwhile(path);
   const metainfo = encode();
   const { files } = readMetainfo(metainfo).info;
   const hashed = { batches, entries, files, pieceLength: layout.pieceLength, chunkScale, hashes, chunks };

@@ -2,7 +2,7 @@ import { lstat, readlink, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { foundFile, nowNs } from '../../disk/tree/found-entries.ts';
 import { OwnDataCheck } from '../../disk/tree/own-data.ts';
-import { FilePacker, filesIn } from '../../disk/tree/packed-files.ts';
+import { FilePacker, filesIn, withFiles } from '../../disk/tree/packed-files.ts';
 import type { ScanRequest } from '../../disk/tree/scan-folder.ts';
 import {
   type FoundFile,
@@ -65,10 +65,43 @@ export async function findSource(path: string, options: ScanOptions = {}): Promi
       ignoreFiles: [],
     };
   }
-  const { hasFollowed, ...scanned } = await scan({ ...choices, path, beganNs }, signal);
+  const { hasFollowed, hasHardLinks: _, ...scanned } = await scan({ ...choices, path, beganNs }, signal);
   if (scanned.files.count === 0) throw noFiles(path, scanned.leftOut);
   const skipped = scanned.leftOut.filter(({ reason }) => reason === 'invalid-name').map((each) => each.path);
   return { ...top, ...scanned, skipped, secrets: asSecret ?? scanned.secrets, ...(hasFollowed && { follows: 'all' }) };
+}
+
+/**
+ * Brings the scan of a folder up to date, and looks only at these paths and the folders that lead to them.
+ * @returns undefined unless all of them were and are plain files, or nothing. Anything else can affect other entries.
+ * @throws {SourceError}
+ */
+export async function findAgain(
+  source: Source,
+  paths: ReadonlySet<string>,
+  signal?: AbortSignal,
+): Promise<Source | undefined> {
+  const textOf = ({ path }: Pick<FoundFile, 'path'>) => path.join('/');
+  const folders = new Map(source.folders.map((folder) => [textOf(folder), folder]));
+  const others = [...folders.keys(), ...source.links.map(textOf), ...source.leftOut.map(({ path }) => path)];
+  const ways = new Set(
+    [...paths].flatMap((path) => path.split('/').map((_, depth, names) => names.slice(0, depth).join('/'))),
+  );
+  if (!ways.isSubsetOf(folders) || others.some((path) => paths.has(path))) return undefined;
+  const request = {
+    ...source.choices,
+    path: join(source.folder, source.name),
+    beganNs: nowNs(),
+    only: ways.union(paths),
+  };
+  const part = await scan(request, signal);
+  const hasOthers =
+    part.links.length + part.leftOut.length + part.secrets.length > 0 || part.hasFollowed || part.hasHardLinks;
+  if (hasOthers || ways.symmetricDifference(new Set(part.folders.map(textOf))).size > 0) return undefined;
+  for (const folder of part.folders) folders.set(textOf(folder), folder);
+  const changes = new Map<string, FoundFile | undefined>(paths.values().map((path) => [path, undefined]));
+  for (const file of filesIn(part.files)) changes.set(textOf(file), file);
+  return { ...source, folders: [...folders.values()], files: withFiles(source.files, changes) };
 }
 
 /**

@@ -16,7 +16,12 @@ const logger = new Logger(logging, 'reading');
 const open = new Map<string, FilesToRead>();
 
 function openFiles(content: ContentToRead): void {
-  const layer = new DiskFiles({ folder: content.folder, follows: content.follows, readOnly: true });
+  const layer = new DiskFiles({
+    folder: content.folder,
+    follows: content.follows,
+    copies: content.copies,
+    readOnly: true,
+  });
   open.set(content.sha1, new FilesToRead(content, layer));
 }
 

@@ -225,9 +225,9 @@ function filesOf(readable: Readable): readonly ContentFile[] {
 }
 
 function contentToRead(readable: Readable): ContentToRead {
-  const { sha1, folder, follows, parts } = readable.content;
+  const { sha1, folder, follows, copies, parts } = readable.content;
   const files = filesOf(readable);
-  return { sha1, folder, follows, parts, fileCount: files.length, partTag: partTag(files, sha1) };
+  return { sha1, folder, follows, copies, parts, fileCount: files.length, partTag: partTag(files, sha1) };
 }
 
 function packed(readable: Readable, places: readonly number[]): string {

@@ -1,6 +1,7 @@
 import type { LogSettings } from '../../../runtime/logger.ts';
 import type { Bitfield } from '../../base/bitfield.ts';
 import type { RenamedPaths } from '../../disk/disk-names.ts';
+import type { FileCopies } from '../../disk/file-layer.ts';
 import type { NotCopiedGroup } from '../../disk/tree/not-copied.ts';
 import type { NotCopied } from '../../disk/tree/tree.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
@@ -66,7 +67,7 @@ export interface WritingCalls extends JobCalls {
 }
 
 /** A content as the reading thread knows it. */
-export interface ContentToRead extends Pick<PlacedContent, 'sha1' | 'folder' | 'follows'> {
+export interface ContentToRead extends Pick<PlacedContent, 'sha1' | 'folder' | 'follows' | 'copies'> {
   readonly parts: PlacedContent['parts'];
   readonly fileCount: number;
   readonly partTag: string;
@@ -84,7 +85,7 @@ export interface ReadingCalls {
 }
 
 /** What a thread needs to find the files of a content. */
-export interface PlacedContent extends Content {
+export interface PlacedContent extends Content, Pick<ContentToOpen, 'copies'> {
   /** `PartNames.shared`. Default: all files have their final names. */
   readonly parts?: Uint8Array;
 }
@@ -101,6 +102,7 @@ export interface ContentToOpen extends Omit<Content, 'savedAs' | 'renamed'> {
   readonly saveAs?: string | undefined;
   /** Defined if the user shares it, and its torrent was just made from their files. See `ChunkStore.adopt`. */
   readonly hashed?: { readonly states: StateList; readonly areCopies?: boolean | undefined } | undefined;
+  readonly copies?: FileCopies | undefined;
   /** For a version whose rows were just installed. See `ChunkStoreOptions`. */
   readonly carried?: StateList | undefined;
   /** True if the user has asked for it now. Only then are files created for a content that was shared before. */

@@ -101,7 +101,7 @@ function openContent(wanted: ContentToOpen): OpenedContent {
   const isAtomic =
     !isOfUser && former?.isShared === false && former.follows !== undefined && (!isRequested || isLink());
   const follows = isShared ? wanted.follows : isOfUser || isAtomic ? former?.follows : undefined;
-  const files = follows ? new DiskFiles({ folder, calls, follows }) : plain;
+  const files = follows || wanted.copies ? new DiskFiles({ folder, calls, follows, copies: wanted.copies }) : plain;
   const save = () => database.saveContent({ sha1, folder, metainfo, renamed }, { name, isShared: isOfUser, follows });
   // Opening the store of a new content syncs the database.
   if (former) save();

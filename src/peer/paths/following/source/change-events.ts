@@ -1,5 +1,4 @@
-// Tells when something in a source may have changed. Events only say when to scan: what has changed is always read from the disk,
-// because systems lose events without notice.
+// Tells which paths of a source may have changed. What has changed is always read from the disk.
 
 import { type FSWatcher, type WatchEventType, watch } from 'node:fs';
 import { realpath, stat } from 'node:fs/promises';
@@ -17,6 +16,15 @@ const BATCH = 128;
 /** A folder that is gone or closed by now needs no watch: its parent reports that. */
 const HARMLESS = new Set(['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM']);
 
+/** Linux drops events without notice once 16,384 are waiting, and those that have waited all arrive in one turn. */
+const OVERFLOW_EVENTS = 10_000;
+
+/** Stands for the whole source, in place of a path inside it. */
+export const EVERYTHING = '';
+
+/** Gets a path inside the source, with slashes; undefined if events may have been lost. */
+export type ChangeListener = (path: string | undefined) => void;
+
 /** `fs.watch`, or what a test puts in its place. */
 export type WatchFolder = (
   folder: string,
@@ -33,13 +41,14 @@ type Target = { readonly folder: string } & (
 export class ChangeEvents {
   /** The system's code, such as ENOSPC, if some folders have no watch. */
   failure: string | undefined;
-  readonly #onChange: () => void;
+  readonly #onChange: ChangeListener;
   readonly #watchFolder: WatchFolder;
   /** By the path of the folder. A watch follows its folder when that is moved, so each one remembers which folder it has. */
   readonly #watches = new Map<string, { readonly identity: string; readonly watcher: FSWatcher }>();
   #isIgnored: (path: readonly string[], isFolder: boolean) => boolean = () => false;
+  #eventsInTurn = 0;
 
-  constructor(onChange: () => void, watchFolder: WatchFolder = watch) {
+  constructor(onChange: ChangeListener, watchFolder: WatchFolder = watch) {
     this.#onChange = onChange;
     this.#watchFolder = watchFolder;
   }
@@ -80,7 +89,7 @@ export class ChangeEvents {
       const watcher = this.#watchFolder(folder, options, (type, name) => this.#hear(target, type, name));
       watcher.on('error', () => {
         this.#drop(folder);
-        this.#onChange();
+        this.#onChange(EVERYTHING);
       });
       this.#watches.set(folder, { identity, watcher });
     } catch (error) {
@@ -90,10 +99,13 @@ export class ChangeEvents {
   }
 
   #hear(target: Target, type: WatchEventType, name: string | null): void {
+    if (this.#eventsInTurn++ === 0) setImmediate(() => (this.#eventsInTurn = 0));
+    if (this.#eventsInTurn === OVERFLOW_EVENTS) this.#onChange(undefined);
     if (name !== null && !this.#concernsSource(target, type, name)) return;
     // A new folder can get the inode of a deleted one, and not every disk records times of birth.
     if (name !== null && type === 'rename') this.#drop(join(target.folder, name));
-    this.#onChange();
+    const isNamed = name !== null && 'path' in target && basename(name) !== IGNORE_FILE;
+    this.#onChange(isNamed ? [...target.path, ...name.split(sep)].join('/') : EVERYTHING);
   }
 
   #concernsSource(target: Target, type: WatchEventType, name: string): boolean {

@@ -3,7 +3,7 @@ import { open } from 'node:fs/promises';
 import { test } from 'node:test';
 import { findSource } from '../../../store/create-torrent/source-files.ts';
 import { NEVER_MS, WatchingPeer } from '../testing/watching-peer.ts';
-import { fileBeingWritten } from './open-files.ts';
+import { filesBeingWritten } from './open-files.ts';
 
 test('finds a file that is open for writing', { skip: process.platform !== 'linux' }, async () => {
   await using at = await WatchingPeer.open();
@@ -12,9 +12,10 @@ test('finds a file that is open for writing', { skip: process.platform !== 'linu
   await using _read = await open(at.path('in/read'), 'r');
   await using _excluded = await open(at.path('in/a.log'), 'a');
   await using _outside = await open(at.path('inside'), 'a');
-  assert.equal(await fileBeingWritten(source, NEVER_MS), undefined);
-  assert.equal(await fileBeingWritten(await findSource(at.path('inside')), NEVER_MS), at.path('inside'));
+  const found = async (of = source, withinMs = NEVER_MS) => [...(await filesBeingWritten(of, withinMs)).keys()];
+  assert.deepEqual(await found(), []);
+  assert.deepEqual(await found(await findSource(at.path('inside'))), ['']);
   await using _written = await open(at.path('in/sub/written'), 'r+');
-  assert.equal(await fileBeingWritten(source, NEVER_MS), at.path('in/sub/written'));
-  assert.equal(await fileBeingWritten(source, 0), undefined, 'it has not changed for long');
+  assert.deepEqual(await found(), ['sub/written']);
+  assert.deepEqual(await found(source, 0), [], 'it has not changed for long');
 });

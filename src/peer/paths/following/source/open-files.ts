@@ -3,9 +3,9 @@
 
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { realpath, stat } from 'node:fs/promises';
-import { join, sep } from 'node:path';
+import { basename, join, sep } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { ignoreRules } from '../../../disk/tree/ignore-rules.ts';
+import { fileIn } from '../../../disk/tree/packed-files.ts';
 import type { Source } from '../../../disk/tree/source.ts';
 
 /** `/proc` is in memory, so it is read without threads, for this long at a time. */
@@ -15,25 +15,27 @@ const ACCESS_MODE = 0o3;
 const SWAP_FILE = /^\..*\.sw[a-p]$/;
 
 /**
- * Returns a file of the source that a program has open for writing.
- * @param withinMs files that have not changed for this long do not count: a database is always open
+ * Returns the files of a source that a program has open for writing: each path, and whether it is the output of this process.
+ * @param withinMs files that have not changed for this long do not count: a database is always open. Our output always counts, because
+ * each version adds a line to it
  */
-export async function fileBeingWritten(source: Source, withinMs: number): Promise<string | undefined> {
-  if (process.platform !== 'linux') return undefined;
+export async function filesBeingWritten(source: Source, withinMs: number): Promise<Map<string, boolean>> {
+  const found = new Map<string, boolean>();
+  if (process.platform !== 'linux') return found;
   const top = join(source.folder, source.name);
   const real = await realpath(top).catch(() => top);
-  const isIgnored = ignoreRules(source);
-  for await (const file of openForWriting(real)) {
-    const path = file.slice(real.length).split(sep).slice(1);
-    if (path.length > 0 && (isIgnored(path, false) || SWAP_FILE.test(path.at(-1)!))) continue;
+  for await (const { file, isOutput } of openForWriting(real)) {
+    const path = file.slice(real.length + 1);
+    if (SWAP_FILE.test(basename(path)) || !fileIn(source.files, path)) continue;
     const stats = await stat(file).catch(() => undefined);
-    if (stats?.isFile() && Math.abs(Date.now() - stats.ctimeMs) < withinMs) return join(top, ...path);
+    if (isOutput || (stats && Math.abs(Date.now() - stats.ctimeMs) < withinMs))
+      found.set(path, found.get(path) || isOutput);
   }
-  return undefined;
+  return found;
 }
 
 /** @param top without links */
-async function* openForWriting(top: string): AsyncGenerator<string> {
+async function* openForWriting(top: string): AsyncGenerator<{ file: string; isOutput: boolean }> {
   let untilMs = performance.now() + SLICE_MS;
   for (const pid of orNothing(() => readdirSync('/proc'))?.filter((name) => /^\d+$/.test(name)) ?? []) {
     for (const fd of orNothing(() => readdirSync(`/proc/${pid}/fd`)) ?? []) {
@@ -44,7 +46,8 @@ async function* openForWriting(top: string): AsyncGenerator<string> {
       const file = orNothing(() => readlinkSync(`/proc/${pid}/fd/${fd}`));
       if (file !== top && !file?.startsWith(top + sep)) continue;
       const flags = /^flags:\s*(\d+)$/m.exec(orNothing(() => readFileSync(`/proc/${pid}/fdinfo/${fd}`, 'utf8')) ?? '');
-      if (flags && Number.parseInt(flags[1], 8) & ACCESS_MODE) yield file;
+      const isOutput = Number(pid) === process.pid && (fd === '1' || fd === '2');
+      if (flags && Number.parseInt(flags[1], 8) & ACCESS_MODE) yield { file, isOutput };
     }
   }
 }

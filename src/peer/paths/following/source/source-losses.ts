@@ -32,14 +32,17 @@ export async function lossIn(source: Source, last: LastPublished): Promise<Probl
   }
   const lost = await unmounted(last.mounts);
   if (lost) return lost;
-  if (filesIn(source.files).every(({ path, length }) => length === 0 || UNSEEN.has(path.at(-1) ?? '')))
-    return emptied(top);
+  if (isEmpty(source)) return emptied(top);
   const unseen = source.leftOut.filter(({ reason }) => reason === 'unreadable' || reason === 'broken-link');
   if (unseen.length === 0) return undefined;
   const published = new Set(last.files.flatMap(({ path }) => path.map((_, at) => path.slice(1, at + 1).join('/'))));
   const closed = unseen.find(({ path }) => published.has(path));
   const message = `cannot be read any more; ${HELD} until you make it readable, delete it or exclude it`;
   return closed && { code: 'UNREADABLE', message: `${join(top, closed.path)} ${message}` };
+}
+
+export function isEmpty({ files }: Pick<Source, 'files'>): boolean {
+  return filesIn(files).every(({ path, length }) => length === 0 || UNSEEN.has(path.at(-1) ?? ''));
 }
 
 /** Explains why a source could not be scanned. */

@@ -85,7 +85,7 @@ test('excluded files neither cause a version nor delay one', async () => {
 
 test('waits for a program that has a file open for writing', { skip: process.platform !== 'linux' }, async () => {
   await at.write('films/old', 'a');
-  const pace = { openFileMs: NEVER_MS, patienceMs: NEVER_MS };
+  const pace = { openFileMs: NEVER_MS, busyMs: NEVER_MS, patienceMs: NEVER_MS };
   const { following, published, publishes } = await at.watch('films', { pace });
   await using film = await open(at.path('films/new'), 'w');
   await film.write('half');

@@ -1,14 +1,15 @@
 // Publishes a file or folder again whenever it has changed and become quiet.
 //
-// A scan is published only if the source was quiet before it. Events prove that, if every folder had a watch. Otherwise two equal
-// scans, some time apart, prove it.
+// A scan is published only if the source was quiet before it, except for its busy files. Events prove that, if every folder had a watch.
+// A change that a scan finds by itself counts like an event, so another scan must follow.
 
 import { realpath } from 'node:fs/promises';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PeerContent } from '../../../content/peer-content.ts';
 import type { OwnData } from '../../../disk/tree/own-data.ts';
-import type { LeftOut, LeftOutReason, Source } from '../../../disk/tree/source.ts';
-import { findSource, SourceError } from '../../../store/create-torrent/source-files.ts';
+import { type LeftOut, type LeftOutReason, type Source, SourceError } from '../../../disk/tree/source.ts';
+import type { HashMemory } from '../../../store/create-torrent/hash-memory.ts';
 import { keepTorrentThread } from '../../../store/threads/thread-pool.ts';
 import { Doorbell } from '../doorbell.ts';
 import {
@@ -20,29 +21,16 @@ import {
   problemOf,
   type SavedWatch,
 } from '../policy.ts';
-import { ChangeEvents, type WatchFolder } from './change-events.ts';
-import { fingerprint } from './fingerprint.ts';
+import { aroundBusyFiles, type BusyFile, type Obstacle } from './busy-files.ts';
+import { EVERYTHING, type WatchFolder } from './change-events.ts';
 import { mountPointsOf } from './mount-points.ts';
-import { fileBeingWritten } from './open-files.ts';
+import { filesBeingWritten } from './open-files.ts';
+import { PendingChanges } from './pending-changes.ts';
+import { QuietCopies } from './quiet-copies.ts';
 import { lossBehind, lossIn } from './source-losses.ts';
+import { differences, SourceScanner } from './source-scanner.ts';
+import { WATCH_PACE, type WatchPace } from './watch-pace.ts';
 
-export const WATCH_PACE = {
-  /** Silence after a single save. Half the time that changes have lasted is added, because a long copy has longer pauses. */
-  quietMs: 400,
-  longestQuietMs: 3_000,
-  /** Between scans while events cannot be trusted, or something is wrong. */
-  pollMs: 2_000,
-  /** Between scans otherwise. They find what sends no events, such as a change on a file server. */
-  rescanMs: 15_000,
-  /** A file that is open for writing counts as finished when it has not changed for this long. */
-  openFileMs: 30_000,
-  /** The user hears of changes that last longer. */
-  patienceMs: 30_000,
-  /** Large sources are scanned less often, so that the regular scans take at most this part of the time. */
-  scanShare: 0.01,
-};
-/** The same as `scanShare`, for `pollMs`. */
-const POLL_SHARE = 0.1;
 /** A failure such as a full disk may come after minutes of hashing, so the same scan is tried again only this late. */
 const RETRY_MS = 30_000;
 const INTENDED: ReadonlySet<LeftOutReason> = new Set(['excluded', 'ignored', 'temporary']);
@@ -54,44 +42,59 @@ export interface WatchParts {
   /** Keeps the publisher within reach of followers, until the returned function is called. */
   keepPublishing(key: string): () => void;
   onChange(): void;
+  /** Has the last torrent of the path. Without it, a busy file holds back all others. */
+  readonly hashes?: HashMemory | undefined;
   readonly own?: OwnData | undefined;
-  readonly pace?: Partial<typeof WATCH_PACE> | undefined;
+  readonly pace?: Partial<WatchPace> | undefined;
   readonly watchFolder?: WatchFolder | undefined;
 }
 
+/** How the source relates to its last version. Times are on the monotonic clock. */
+type Phase =
+  | { readonly name: 'current' }
+  | { readonly name: 'changing'; readonly sinceMs: number; readonly problem?: Problem | undefined }
+  /** The source cannot be seen whole. */
+  | { readonly name: 'lost'; readonly problem: Problem }
+  | { readonly name: 'failed'; readonly problem: Problem; readonly source: Source; readonly retryAtMs: number };
+
+type Run =
+  /** `waitMs`: until the first look. */
+  | { readonly name: 'stopped'; readonly waitMs: number }
+  | { readonly name: 'running'; readonly stop: AbortController; readonly ended: Promise<void> };
+
 export class WatchedSource implements Policy {
   readonly #parts: WatchParts;
-  readonly #pace: typeof WATCH_PACE;
-  readonly #events: ChangeEvents;
+  readonly #pace: WatchPace;
+  readonly #scanner: SourceScanner;
+  readonly #changes: PendingChanges;
+  readonly #copies: QuietCopies | undefined;
   readonly #bell = new Doorbell();
   #saved: SavedWatch;
-  #problem: Problem | undefined;
-  /** When the changes began that are not published yet, and when the last event came; on the monotonic clock. */
-  #changingSinceMs: number | undefined;
-  #lastEventMs: number | undefined;
+  #phase: Phase = { name: 'current' };
+  #run: Run = { name: 'stopped', waitMs: 0 };
+  /** The last version of this run. Each run shares once, which costs little if nothing has changed. */
+  #published: { readonly source: Source; readonly leftOut: LeftOut[] } | undefined;
   /** Raised by the next event: the scan at hand is then out of date. */
   #outdated = new AbortController();
-  /** The fingerprint of the scan that was published. Each run shares once, which costs little if nothing has changed. */
-  #published: string | undefined;
-  /** The fingerprint of the last scan, if it differed from the published one. */
-  #unconfirmed: string | undefined;
-  #failed: { readonly print: string; readonly untilMs: number } | undefined;
-  /** True while changes are found only by scanning. */
-  #isDeaf = false;
-  #scanMs = 0;
-  /** From the first version until `start`: the time until the next look. */
-  #firstWaitMs: number | undefined;
-  #leftOut: LeftOut[] = [];
-  #run: { readonly stop: AbortController; readonly ended: Promise<void> } | undefined;
   #forgetContent: (() => void) | undefined;
   #stopPublishing: (() => void) | undefined;
 
   /** @param saved with an empty sha1 if nothing is published yet */
   constructor(saved: SavedWatch, parts: WatchParts) {
+    const { path, exclude, followLinks } = saved;
+    const { own, hashes, watchFolder } = parts;
     this.#saved = saved;
     this.#parts = parts;
     this.#pace = { ...WATCH_PACE, ...parts.pace };
-    this.#events = new ChangeEvents(() => this.#heard(), parts.watchFolder);
+    this.#changes = new PendingChanges(this.#pace);
+    this.#copies = hashes && new QuietCopies(path, hashes);
+    this.#scanner = new SourceScanner(
+      path,
+      { exclude, followLinks, own },
+      this.#pace,
+      (changed) => this.#heard(changed),
+      watchFolder,
+    );
   }
 
   get path(): string {
@@ -108,10 +111,10 @@ export class WatchedSource implements Policy {
 
   get state(): FollowingState {
     const { sha1, isPaused, version } = this.#saved;
-    const isChanging = this.#changingSinceMs !== undefined;
-    const state = isPaused ? 'paused' : this.#problem ? 'waiting' : isChanging ? 'changing' : 'current';
-    const problem = isPaused ? null : (this.#problem ?? this.#unwatched ?? null);
-    return { sha1, ...numbersOf(version), state, problem, kept: [], leftOut: this.#leftOut };
+    const problem = this.#problem;
+    const state = isPaused ? 'paused' : problem ? 'waiting' : this.#phase.name === 'current' ? 'current' : 'changing';
+    const shown = isPaused ? null : (problem ?? this.#scanner.problem ?? null);
+    return { sha1, ...numbersOf(version), state, problem: shown, kept: [], leftOut: this.#published?.leftOut ?? [] };
   }
 
   /** Publishes the first version, as soon as the source is quiet. @throws as `Peer.share`; CHANGED if it does not become quiet */
@@ -126,9 +129,9 @@ export class WatchedSource implements Policy {
         await this.#bell.wait(signal, waitMs);
         waitMs = await this.#look(signal);
       }
-      this.#firstWaitMs = waitMs;
+      this.#run = { name: 'stopped', waitMs };
     } catch (error) {
-      this.#events.close();
+      this.#scanner.close();
       throw error;
     } finally {
       releaseThread();
@@ -137,14 +140,18 @@ export class WatchedSource implements Policy {
 
   start(): void {
     this.#saved = { ...this.#saved, isPaused: false };
-    this.#failed = undefined;
-    const waitMs = this.#firstWaitMs;
-    this.#firstWaitMs = undefined;
-    if (waitMs === undefined) this.#bell.ring();
-    if (this.#run) return;
+    if (this.#phase.name === 'failed') this.#phase = { ...this.#phase, retryAtMs: 0 };
+    if (this.#run.name === 'running') {
+      this.#heard(undefined);
+      return;
+    }
     this.#adopt();
     const stop = new AbortController();
-    this.#run = { stop, ended: this.#loop(stop.signal, waitMs).finally(keepTorrentThread()) };
+    this.#run = {
+      name: 'running',
+      stop,
+      ended: this.#loop(stop.signal, this.#run.waitMs).finally(keepTorrentThread()),
+    };
     this.#parts.onChange();
   }
 
@@ -155,89 +162,112 @@ export class WatchedSource implements Policy {
   }
 
   async close(): Promise<void> {
-    this.#run?.stop.abort();
-    await this.#run?.ended;
-    this.#run = undefined;
-    this.#firstWaitMs = undefined;
-    this.#events.close();
+    if (this.#run.name === 'running') {
+      this.#run.stop.abort();
+      await this.#run.ended;
+    }
+    this.#run = { name: 'stopped', waitMs: 0 };
+    this.#scanner.close();
     this.#forgetContent?.();
     this.#stopPublishing?.();
     this.#stopPublishing = undefined;
   }
 
-  async #loop(stop: AbortSignal, firstWaitMs = 0): Promise<void> {
+  async #loop(stop: AbortSignal, firstWaitMs: number): Promise<void> {
     for (let waitMs = firstWaitMs; !stop.aborted; ) {
       try {
         await this.#bell.wait(stop, waitMs);
         waitMs = await this.#look(stop);
       } catch (error) {
-        if (!stop.aborted) waitMs = this.#hold(await lossBehind(error, this.path, this.#saved.mounts));
+        if (!stop.aborted) waitMs = this.#lose(await lossBehind(error, this.path, this.#saved.mounts));
       }
     }
   }
 
   /** Scans the source once it is quiet, and publishes it if that is right. Returns the time until the next look. */
   async #look(stop: AbortSignal): Promise<number> {
-    const quietAtMs = await this.#almostQuiet(stop);
-    const wasHeard = this.#lastEventMs !== undefined;
-    this.#lastEventMs = undefined;
-    this.#outdated = new AbortController();
-    const [former, isFirst] = [this.#unconfirmed, this.#saved.sha1 === ''];
-    this.#unconfirmed = undefined;
-    const source = await this.#scan(stop);
-    const [wasCovered, print] = await Promise.all([this.#events.cover(source), fingerprint(source)]);
-    const content = this.#parts.content(this.#saved.sha1);
-    if (print === this.#published && content && !isBroken(content)) {
-      return this.#outdated.signal.aborted ? 0 : this.#settle(source, wasCovered);
-    }
-
-    const loss = !isFirst && (await lossIn(source, { ...this.#saved, files: content?.download?.info.files ?? [] }));
-    if (loss) return this.#hold(loss);
-    this.#unconfirmed = print;
-    if (print === this.#failed?.print && performance.now() < this.#failed.untilMs) return this.#pollMs;
-    if (wasHeard || former === undefined) this.#isDeaf = !wasHeard && wasCovered;
-    this.#changing();
-    // A disk that has just returned may have done so in the middle of the scan.
-    const isProven = print === former || (wasHeard && wasCovered && !this.#problem);
-    if (!isProven && former !== undefined) this.#giveUpFirst();
-    if (!isProven) return this.#isDeaf || this.#events.failure ? this.#pace.pollMs : this.#pace.quietMs;
-    await sleep(Math.max(0, quietAtMs - performance.now()), undefined, { signal: stop });
-    if (this.#outdated.signal.aborted || (await this.#waitedForWriters(source, stop))) return 0;
-    return await this.#publish(source, print, stop);
-  }
-
-  async #scan(signal: AbortSignal): Promise<Source> {
-    const { exclude, followLinks } = this.#saved;
+    await this.#almostQuiet(stop);
     const beganMs = performance.now();
-    const source = await findSource(this.path, { exclude, followLinks, own: this.#parts.own, signal });
-    this.#scanMs = performance.now() - beganMs;
-    return source;
+    const { source, isConfirmed } = await this.#scan(stop);
+    const content = this.#parts.content(this.#saved.sha1);
+    const isNews = (scan: Source) => !content || isBroken(content) || !isSame(scan, this.#published?.source);
+    const hasChanged = isNews(source);
+    const last = { ...this.#saved, files: content?.download?.info.files ?? [] };
+    const loss = hasChanged && this.#saved.sha1 !== '' && (await lossIn(source, last));
+    if (loss) return this.#lose(loss);
+
+    const busy = await this.#findBusy(hasChanged ? source : undefined);
+    const { others } = this.#changes;
+    if (others && others.lastMs >= beganMs) return this.#waitFor(undefined, isConfirmed ? 0 : this.#scanner.waitMs());
+    this.#outdated = new AbortController();
+    const setting = { pace: this.#pace, copies: this.#copies, published: this.#published?.source, others };
+    const version = await aroundBusyFiles(source, busy, setting);
+    if ('isLasting' in version) {
+      // Most files are closed soon.
+      const lastedMs = beganMs - this.#changes.sinceMs(version.path);
+      return this.#waitFor(version, this.#scanner.waitMs(Math.min(lastedMs / 4, this.#pace.pollMs)));
+    }
+    if (!isNews(version)) return this.#settle(version, beganMs);
+    const phase = this.#phase;
+    if (phase.name === 'failed' && performance.now() < phase.retryAtMs && isSame(version, phase.source))
+      return this.#scanner.pollMs;
+    await sleep(Math.max(0, this.#changes.quietInMs), undefined, { signal: stop });
+    return await this.#publish(version, beganMs, stop);
   }
 
-  async #publish(source: Source, print: string, stop: AbortSignal): Promise<number> {
+  /** The scan can use the end of the wait, because any event makes it void. */
+  async #almostQuiet(stop: AbortSignal): Promise<void> {
+    const leftMs = () => this.#changes.quietInMs - Math.min(this.#scanner.scanMs, this.#pace.quietMs / 2);
+    for (let waitMs = leftMs(); waitMs > 0; waitMs = leftMs()) {
+      await sleep(waitMs, undefined, { signal: stop });
+      this.#waitFor(undefined, 0);
+    }
+    // These events are dealt with now.
+    await this.#bell.wait(stop, 0);
+  }
+
+  async #scan(stop: AbortSignal): Promise<{ source: Source; isConfirmed: boolean }> {
+    const { source, unheard } = await this.#scanner.scan(stop);
+    for (const path of unheard) this.#changes.note(path);
+    return { source, isConfirmed: unheard.length === 0 };
+  }
+
+  /** Closing a file sends no event, so each look asks again. @param source undefined if it is as it was published */
+  async #findBusy(source: Source | undefined): Promise<BusyFile[]> {
+    const open = source && (await filesBeingWritten(source, this.#pace.openFileMs));
+    const paths = [...new Set([...(open?.keys() ?? []), ...this.#changes.restless])];
+    // A source that is a single file has no others.
+    this.#changes.busy = new Set(paths.filter((path) => path !== EVERYTHING));
+    return paths.map((path) => ({ path, sinceMs: this.#changes.sinceMs(path), isOutput: open?.get(path) === true }));
+  }
+
+  async #publish(source: Source, scannedMs: number, stop: AbortSignal): Promise<number> {
     const signal = AbortSignal.any([stop, this.#outdated.signal]);
     try {
       const mounts = await mountPointsOf(source);
       signal.throwIfAborted();
       const sha1 = await this.#parts.publish(source, signal);
       this.#saved = { ...this.#saved, sha1, mounts };
-      this.#published = print;
       this.#adopt();
       // An edit pauses a content. If the edit was undone, this is the same content.
       const content = this.#parts.content(sha1);
       if (content?.state === 'paused') await content.resume();
       if (content?.state === 'downloading') await content.recheck();
       if (content && isBroken(content)) throw new SourceError('CHANGED', content.reason ?? `${this.path} has changed`);
-      return this.#settle(source, true);
+      const waitMs = this.#settle(source, scannedMs);
+      await this.#copies?.keepOnly([...(source.copies?.values() ?? [])]);
+      return waitMs;
     } catch (error) {
       stop.throwIfAborted();
       if (signal.aborted) return 0;
       // It may have changed without an event, or the event is still on its way.
-      const isChanged = (await fingerprint(await this.#scan(stop))) !== print;
-      if (isChanged) return this.#pace.quietMs;
+      this.#scanner.doubt();
+      await this.#scan(stop);
+      if ((this.#changes.others?.lastMs ?? 0) >= scannedMs) return this.#pace.quietMs;
       if (this.#saved.sha1 === '') throw error;
-      this.#failed = { print, untilMs: performance.now() + RETRY_MS };
-      return this.#hold(problemOf(error));
+      this.#changes.forget(scannedMs);
+      this.#enter({ name: 'failed', problem: problemOf(error), source, retryAtMs: performance.now() + RETRY_MS });
+      return this.#scanner.pollMs;
     }
   }
 
@@ -249,97 +279,81 @@ export class WatchedSource implements Policy {
     if (version) this.#stopPublishing ??= this.#parts.keepPublishing(version.key);
     this.#forgetContent?.();
     this.#forgetContent = content?.on((event) => {
-      if (event.type === 'state' && isBroken(event)) this.#bell.ring();
+      if (event.type === 'state' && isBroken(event)) this.#heard(undefined);
       if (event.type !== 'version') return;
       this.#saved = { ...this.#saved, version: event.version };
       this.#parts.onChange();
     });
   }
 
-  #heard(): void {
-    this.#lastEventMs = performance.now();
-    this.#outdated.abort();
+  /** @param path undefined if anything may have changed without an event */
+  #heard(path: string | undefined): void {
+    if (path === undefined) this.#scanner.doubt();
+    else {
+      this.#changes.note(path);
+      if (this.#changes.busy.has(path)) return;
+      this.#outdated.abort();
+      if (this.#phase.name === 'current') this.#enter({ name: 'changing', sinceMs: performance.now() });
+    }
     this.#bell.ring();
-    if (this.#changingSinceMs === undefined) this.#changing();
   }
 
-  /** The scan can use the end of the wait, because any event makes it void. Returns when the wait is over, on the monotonic clock. */
-  async #almostQuiet(stop: AbortSignal): Promise<number> {
-    const { quietMs, longestQuietMs } = this.#pace;
-    let quietAtMs = 0;
-    while (this.#lastEventMs !== undefined) {
-      const lastedMs = Math.max(0, this.#lastEventMs - (this.#changingSinceMs ?? this.#lastEventMs));
-      quietAtMs = this.#lastEventMs + Math.min(longestQuietMs, quietMs + lastedMs / 2);
-      const leftMs = quietAtMs - Math.min(this.#scanMs, quietMs / 2) - performance.now();
-      if (leftMs <= 0) break;
-      await sleep(leftMs, undefined, { signal: stop });
-      this.#changing();
-      this.#giveUpFirst();
+  /** The source is not quiet yet. Returns `waitMs`. @throws {SourceError} CHANGED if the user has waited too long for the first version */
+  #waitFor(obstacle: Obstacle | undefined, waitMs: number): number {
+    const sinceMs = this.#phase.name === 'changing' ? this.#phase.sinceMs : performance.now();
+    const isLate = performance.now() - sinceMs > this.#pace.patienceMs;
+    const isFirst = this.#saved.sha1 === '';
+    const holdsOthers = obstacle?.isLasting && !isFirst && this.#changes.others !== undefined;
+    let problem = this.#problem;
+    if (holdsOthers || (isLate && (obstacle || problem?.code !== 'STILL_CHANGING'))) {
+      const what = obstacle
+        ? `${join(this.path, obstacle.path)} is still being written`
+        : `${this.path} keeps changing`;
+      const message = `${what}; nothing is published until it is quiet. Exclude files that change all the time`;
+      if (isFirst) throw new SourceError('CHANGED', message);
+      problem = { code: 'STILL_CHANGING', message };
     }
-    // These events are dealt with now.
-    await this.#bell.wait(stop, 0);
-    return quietAtMs;
+    this.#enter({ name: 'changing', sinceMs, problem });
+    return waitMs;
   }
 
-  /** Closing a file sends no event, so this asks again and again. Returns whether there was a writer. */
-  async #waitedForWriters(source: Source, stop: AbortSignal): Promise<boolean> {
-    for (let hasWaited = false; ; hasWaited = true) {
-      const file = await fileBeingWritten(source, this.#pace.openFileMs);
-      if (file === undefined) return hasWaited;
-      this.#changing(file);
-      this.#giveUpFirst();
-      await sleep(this.#pace.quietMs, undefined, { signal: stop });
-    }
+  /** This scan is the published version. Returns the time until the next look. */
+  #settle(source: Source, scannedMs: number): number {
+    const leftOut = source.leftOut.filter(({ reason }) => !INTENDED.has(reason)).slice(0, MAX_LISTED);
+    this.#published = { source, leftOut };
+    this.#changes.forget(scannedMs);
+    this.#enter(this.#changes.others ? { name: 'changing', sinceMs: performance.now() } : { name: 'current' });
+    if (source.files.unsettled === 0)
+      return this.#scanner.waitMs(this.#changes.busy.size > 0 ? this.#pace.pollMs : undefined);
+    // A file that is not settled may change again without a new state.
+    this.#scanner.doubt();
+    return this.#scanner.pollMs;
   }
 
-  /** The user waits for the first version, and must hear why it does not come. */
-  #giveUpFirst(): void {
-    if (this.#problem && this.#saved.sha1 === '') throw new SourceError('CHANGED', this.#problem.message);
+  #lose(problem: Problem): number {
+    this.#scanner.forget();
+    this.#changes.busy = new Set();
+    this.#changes.forget(performance.now());
+    this.#enter({ name: 'lost', problem });
+    return this.#scanner.pollMs;
   }
 
-  /** @param file one that is being written */
-  #changing(file?: string): void {
-    this.#changingSinceMs ??= performance.now();
-    const lasts = performance.now() - this.#changingSinceMs > this.#pace.patienceMs;
-    if (lasts && (file !== undefined || !this.#problem)) {
-      const what = file === undefined ? `${this.path} keeps changing` : `${file} is still being written`;
-      const message = `${what}; it can be published only when it is quiet. Exclude files that change all the time`;
-      this.#problem = { code: 'STILL_CHANGING', message };
-    }
-    this.#parts.onChange();
+  #enter(phase: Phase): void {
+    const before = this.#phase;
+    this.#phase = phase;
+    const isNews = phase.name !== 'changing' || before.name !== 'changing' || before.problem !== phase.problem;
+    if (isNews) this.#parts.onChange();
   }
 
-  /** The published version is the source as it was scanned. Returns the time until the next look. */
-  #settle({ files, leftOut }: Source, wasCovered: boolean): number {
-    this.#leftOut = leftOut.filter(({ reason }) => !INTENDED.has(reason)).slice(0, MAX_LISTED);
-    this.#problem = undefined;
-    this.#unconfirmed = undefined;
-    this.#changingSinceMs = this.#lastEventMs;
-    this.#parts.onChange();
-    if (this.#isDeaf || this.#events.failure || !files.areSettled) return this.#pollMs;
-    // A change between the scan and a new watch would go unheard.
-    return wasCovered ? Math.max(this.#pace.rescanMs, this.#scanMs / this.#pace.scanShare) : this.#pace.quietMs;
+  /** It lasts until the next version, even if the source changes meanwhile. */
+  get #problem(): Problem | undefined {
+    return this.#phase.name === 'current' ? undefined : this.#phase.problem;
   }
+}
 
-  #hold(problem: Problem): number {
-    this.#problem = problem;
-    this.#changingSinceMs = this.#lastEventMs;
-    this.#parts.onChange();
-    return this.#pollMs;
-  }
-
-  get #pollMs(): number {
-    return Math.max(this.#pace.pollMs, this.#scanMs / POLL_SHARE);
-  }
-
-  get #unwatched(): Problem | undefined {
-    const { failure } = this.#events;
-    if (failure === undefined) return undefined;
-    const limit = { ENOSPC: 'fs.inotify.max_user_watches', EMFILE: 'fs.inotify.max_user_instances' }[failure];
-    const advice = limit === undefined ? '' : `. To have them published immediately, raise ${limit} with sysctl`;
-    const message = `the system cannot watch all of ${this.path} (${failure}), so changes are found later, by scanning${advice}`;
-    return { code: 'NO_EVENTS', message };
-  }
+/** A file that was not settled is hashed again once it is. */
+function isSame(one: Source, other: Source | undefined): boolean {
+  return one.files.unsettled === other?.files.unsettled && differences(one, other).length === 0;
 }
 
 /** A shared content is in these states when its files no longer match its torrent. */

@@ -6,6 +6,7 @@ import { waitFor } from '../../../../../test/harness/wait-for.ts';
 import { Logger, SILENT } from '../../../../runtime/logger.ts';
 import { PlaceKeys } from '../../../content/signing/place-keys.ts';
 import { Peer } from '../../../control/peer.ts';
+import { HashMemory } from '../../../store/create-torrent/hash-memory.ts';
 import type { ShareOptions } from '../../share-path.ts';
 import type { Policy } from '../policy.ts';
 import { type WatchOptions, watcherOf } from '../watcher.ts';
@@ -22,22 +23,26 @@ export interface WatchSetting extends WatchOptions {
 /** A real peer that watches paths in a temporary folder. */
 export class WatchingPeer implements AsyncDisposable {
   readonly peer: Peer;
+  readonly hashes: HashMemory;
   readonly #root: string;
   readonly #opened: Policy[] = [];
 
   static async open(): Promise<WatchingPeer> {
     const root = await realpath(await mkdtemp(join(tmpdir(), 'swarmkeeper-watch-')));
+    const hashes = new HashMemory(join(root, 'hashes'), new Logger(SILENT, 'peer'));
     const peer = await Peer.open({
+      hashes,
       dataFolder: join(root, 'peer'),
       places: new PlaceKeys(join(root, 'places.key'), new Logger(SILENT, 'peer')),
       cluster: { group: testNetwork().group, interfaces: ['127.0.0.1'] },
       host: '127.0.0.1',
       localDiscovery: false,
     });
-    return new WatchingPeer(peer, root);
+    return new WatchingPeer(peer, hashes, root);
   }
 
-  private constructor(peer: Peer, root: string) {
+  private constructor(peer: Peer, hashes: HashMemory, root: string) {
+    this.hashes = hashes;
     this.peer = peer;
     this.#root = root;
   }
@@ -59,9 +64,10 @@ export class WatchingPeer implements AsyncDisposable {
     const share = async (how: ShareOptions) => {
       await beforeHashing?.();
       const shared = await paths.share(path, how);
-      const files = shared.content.download!.info.files.map(
-        ({ path, length }) => `${path.slice(1).join('/')}:${length}`,
-      );
+      const files = shared.content
+        .download!.info.files.filter(({ kind }) => kind === 'file')
+        .map(({ path, length }) => `${path.slice(1).join('/')}:${length}`)
+        .sort();
       if (published.push(files.join(' ')) === 1) await afterSharing?.();
       return shared;
     };
@@ -77,7 +83,7 @@ export class WatchingPeer implements AsyncDisposable {
     } as const;
     // Even after half of this quiet, files count as settled, so no scan is published twice.
     const first = { ...options, pace: { quietMs: 60, pollMs: 50, rescanMs: NEVER_MS, ...pace } };
-    const parts = { contents, versions, share, own: undefined, hashes: undefined, onChange: () => {} };
+    const parts = { contents, versions, share, own: undefined, hashes: this.hashes, onChange: () => {} };
     const { policy: following, publishFirst } = watcherOf(saved, first, parts);
     await publishFirst(new AbortController().signal);
     this.#opened.push(following);

@@ -1,0 +1,82 @@
+// A version must be whole at its publisher, so a busy file stays in it only if its last quiet bytes can be read. A file that has only
+// grown still begins with them, which the chunks of the last torrent prove. They are copied to the data folder, and shared from there.
+
+import { hash } from 'node:crypto';
+import { constants, type FileHandle, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../../runtime/private-files.ts';
+import { hashChunk } from '../../../base/manifest/chunker.ts';
+import { ZEROS } from '../../../base/manifest/manifest.ts';
+import { stateOf } from '../../../disk/file-identity.ts';
+import type { FoundFile } from '../../../disk/tree/source.ts';
+import type { HashMemory } from '../../../store/create-torrent/hash-memory.ts';
+
+const MAX_COPY_BYTES = 256 * 1024 * 1024;
+
+/** A file as it was last published, with the state and the absolute path of its copy. */
+export type QuietCopy = FoundFile & { readonly copy: string };
+
+export class QuietCopies {
+  readonly #top: string;
+  readonly #memory: HashMemory;
+  /** The entries of the last torrent whose bytes are gone. */
+  readonly #lost = new WeakSet<object>();
+
+  constructor(top: string, memory: HashMemory) {
+    this.#top = top;
+    this.#memory = memory;
+  }
+
+  /** @returns `new` if the last torrent of the source lacks the file, and `lost` if its bytes cannot be had */
+  async of(path: string): Promise<QuietCopy | 'new' | 'lost'> {
+    const last = await this.#memory.recall(this.#top, true);
+    const index = last?.entries.findIndex((entry) => entry.state && entry.path.join('/') === path) ?? -1;
+    if (!last || index < 0) return 'new';
+    const file = last.entries[index] as FoundFile;
+    if (file.length > MAX_COPY_BYTES || this.#lost.has(file)) return 'lost';
+    const [from, to] = last.chunks.first.subarray(index);
+    const [lengths, hashes] = [last.chunks.lengths.subarray(from, to), last.chunks.hashes.subarray(from, to)];
+    const copy = join(this.#memory.copiesOf(this.#top), hash('sha1', `${path} ${lengths} ${hashes}`));
+    const hasChunks = to > from || file.length === 0;
+    const isThere = await stat(copy).catch(() => false);
+    if (hasChunks && (isThere || (await copyChunks(join(this.#top, path), copy, lengths, hashes)))) {
+      return { ...file, copy, state: stateOf(await stat(copy, { bigint: true })), isSettled: true };
+    }
+    this.#lost.add(file);
+    return 'lost';
+  }
+
+  /** Deletes all other copies. */
+  async keepOnly(copies: readonly string[]): Promise<void> {
+    const folder = this.#memory.copiesOf(this.#top);
+    for (const name of await readdir(folder).catch(() => [])) {
+      if (!copies.includes(join(folder, name))) await rm(join(folder, name), { force: true });
+    }
+  }
+}
+
+/** Copies the beginning of a file. @returns false if it does not have these chunks */
+async function copyChunks(file: string, copy: string, lengths: Float64Array, hashes: BigUint64Array): Promise<boolean> {
+  const part = `${copy}.${process.pid}`;
+  await mkdir(dirname(copy), { recursive: true, mode: PRIVATE_FOLDER });
+  const from = await open(file, constants.O_RDONLY | (constants.O_NONBLOCK ?? 0)).catch(() => undefined);
+  if (!from) return false;
+  let to: FileHandle | undefined;
+  try {
+    to = await open(part, 'w', PRIVATE_FILE);
+    for (const [index, length] of lengths.entries()) {
+      const { buffer, bytesRead } = await from.read(Buffer.alloc(length));
+      const isRight =
+        hashes[index] === ZEROS ? buffer.equals(Buffer.alloc(length)) : hashChunk(buffer) === hashes[index];
+      if (bytesRead < length || !isRight) return false;
+      await to.writeFile(buffer);
+    }
+    // Its name vouches for its bytes.
+    await to.sync();
+    await rename(part, copy);
+    return true;
+  } finally {
+    await Promise.all([from.close(), to?.close()]);
+    await rm(part, { force: true });
+  }
+}

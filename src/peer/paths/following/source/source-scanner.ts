@@ -1,0 +1,117 @@
+// Knows what a source contains. It looks only at the files that events name. Systems lose events without notice, so a slow full scan finds
+// the rest.
+
+import { differentFiles } from '../../../disk/tree/packed-files.ts';
+import type { ScanChoices, Source } from '../../../disk/tree/source.ts';
+import { findAgain, findSource } from '../../../store/create-torrent/source-files.ts';
+import type { Problem } from '../policy.ts';
+import { ChangeEvents, type ChangeListener, EVERYTHING, type WatchFolder } from './change-events.ts';
+import type { WatchPace } from './watch-pace.ts';
+
+/** With more names than this, a full scan costs little more. */
+const MAX_NAMED = 100;
+/** The same as `scanShare`, for `pollMs`. */
+const POLL_SHARE = 0.1;
+
+export class SourceScanner {
+  /** How long the last scan took. */
+  scanMs = 0;
+  readonly #path: string;
+  readonly #choices: ScanChoices;
+  readonly #pace: WatchPace;
+  readonly #events: ChangeEvents;
+  #last: Source | undefined;
+  /** The paths that events have named since the last scan began. */
+  #named = new Set<string>();
+  /** The last full scan. `isCovered`: all its folders had a watch before it began. */
+  #full = { tookMs: 0, nextAtMs: 0, isCovered: false };
+  /** True from a change without an event until the next event. */
+  #isDeaf = false;
+
+  constructor(
+    path: string,
+    choices: ScanChoices,
+    pace: WatchPace,
+    onChange: ChangeListener,
+    watchFolder?: WatchFolder,
+  ) {
+    this.#path = path;
+    this.#choices = choices;
+    this.#pace = pace;
+    this.#events = new ChangeEvents((changed) => {
+      if (changed === undefined) this.doubt();
+      else this.#named.add(this.#named.size < MAX_NAMED ? changed : EVERYTHING);
+      this.#isDeaf = false;
+      onChange(changed);
+    }, watchFolder);
+  }
+
+  /** The time between full scans while events cannot be trusted, or something is wrong. */
+  get pollMs(): number {
+    return Math.max(this.#pace.pollMs, this.#full.tookMs / POLL_SHARE);
+  }
+
+  /** Returns the time until the next scan. @param atMostMs counts only while scans are cheap */
+  waitMs(atMostMs = Number.POSITIVE_INFINITY): number {
+    if (this.#isDeaf || this.#events.failure) return this.pollMs;
+    const soonMs = Math.max(atMostMs, this.scanMs / POLL_SHARE);
+    return Math.max(this.#pace.quietMs, Math.min(soonMs, this.#full.nextAtMs - performance.now()));
+  }
+
+  get problem(): Problem | undefined {
+    const { failure } = this.#events;
+    if (failure === undefined) return undefined;
+    const limit = { ENOSPC: 'fs.inotify.max_user_watches', EMFILE: 'fs.inotify.max_user_instances' }[failure];
+    const advice = limit === undefined ? '' : `. To have them published immediately, raise ${limit} with sysctl`;
+    const message = `the system cannot watch all of ${this.#path} (${failure}), so changes are found later, by scanning${advice}`;
+    return { code: 'NO_EVENTS', message };
+  }
+
+  /** @returns also the paths that have changed without an event. They may still be changing. @throws {SourceError} */
+  async scan(signal: AbortSignal): Promise<{ source: Source; unheard: string[] }> {
+    const [last, named, beganMs] = [this.#last, this.#named, performance.now()];
+    this.#named = new Set();
+    this.#last = undefined;
+    // The full scan explains an error better.
+    const found = last && named.size > 0 ? await findAgain(last, named, signal).catch(() => undefined) : last;
+    const isDue = this.#isDeaf || beganMs >= this.#full.nextAtMs;
+    const source = found && !isDue ? found : await findSource(this.#path, { ...this.#choices, signal });
+    this.scanMs = performance.now() - beganMs;
+    this.#last = source;
+    if (source === found) return { source, unheard: [] };
+
+    const isCovered = await this.#events.cover(source);
+    let unheard = last ? differences(last, source) : [EVERYTHING];
+    // An event for anything but a plain file may stand for any change.
+    if (last && isCovered) unheard = found ? unheard.filter((path) => !named.has(path) && !this.#named.has(path)) : [];
+    this.#isDeaf ||= unheard.length > 0 && this.#named.size === 0 && found !== undefined && this.#full.isCovered;
+    const restMs = Math.max(this.#pace.rescanMs, this.scanMs / this.#pace.scanShare);
+    // A change between the scan and a new watch would go unheard.
+    const nextAtMs = isCovered && unheard.length === 0 ? performance.now() + restMs : 0;
+    this.#full = { tookMs: this.scanMs, nextAtMs, isCovered };
+    return { source, unheard };
+  }
+
+  /** Makes the next scan a full one. */
+  doubt(): void {
+    this.#full.nextAtMs = 0;
+  }
+
+  /** Makes everything in the next scan count as changed. A disk that returns may do so in the middle of it. */
+  forget(): void {
+    this.#last = undefined;
+  }
+
+  /** Ends all watches, until the next scan. */
+  close(): void {
+    this.#events.close();
+    this.doubt();
+    this.#full.isCovered = false;
+  }
+}
+
+/** Returns the paths of the files that differ, and EVERYTHING for folders and links. Times of folders change with excluded files too. */
+export function differences(one: Source, other: Source): string[] {
+  const treeOf = ({ folders, links }: Source) => JSON.stringify([folders.map(({ path, mode }) => [path, mode]), links]);
+  return [...differentFiles(one.files, other.files), ...(treeOf(one) === treeOf(other) ? [] : [EVERYTHING])];
+}

@@ -27,6 +27,8 @@ export interface Cost {
 
 /** One system with a publisher and its followers. */
 export class Stage {
+  /** Set it before the first change, to use `usedBytes`. */
+  isProbed = false;
   readonly #system: FolderSystem;
   readonly #lan: Lan;
   readonly #directory: string;
@@ -54,7 +56,7 @@ export class Stage {
     if (!this.#running) spawnSync('sync');
     const [beganMs, usedS] = [performance.now(), usedSeconds()];
     const [receivedBefore, sentBefore] = [this.#lan.receivedBytes(), this.#lan.sentBytes()];
-    this.#running ??= await this.#system.start(this.#publisher, this.#followers);
+    this.#running ??= await this.#system.start(this.#publisher, this.#followers, this.isProbed);
     await this.#arrived(paths, this.#running.update());
     const seconds = (performance.now() - beganMs) / 1000;
     await quiet();
@@ -89,6 +91,11 @@ export class Stage {
     if (pid === undefined) return Number.NaN;
     const field = when === 'now' ? /VmRSS:\s+(\d+)/ : /VmHWM:\s+(\d+)/;
     return Number(field.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) * 1024;
+  }
+
+  /** Returns the memory that the publisher uses after a garbage collection; NaN if the system cannot tell. */
+  async usedBytes(): Promise<number> {
+    return (await this.#running?.usedBytes?.()) ?? Number.NaN;
   }
 
   async close(): Promise<void> {

@@ -34,6 +34,7 @@ export const FIGURES = {
   besideVideo: 'the same beside a video of 1 GiB, relative to the note alone',
   amongFiles: 'the same among 20,000 files, relative to the note alone',
   moreMemory: 'memory of the publisher after many versions, MB more',
+  moreResident: 'the same as resident memory, with garbage and free heap, MB more',
   saved: 'from saving until the followers have it, seconds',
   crowd: 'bytes that leave the publisher, a crowd / one follower',
 } as const;
@@ -99,12 +100,16 @@ export const STEPS = {
 
   memory: (onStage, { versions }) =>
     onStage(1, async (stage) => {
+      stage.isProbed = true;
       await stage.measure(longerNote);
       if (Number.isNaN(stage.memoryBytes('now'))) return {};
       await stage.repeat(longerNote, WARMING_VERSIONS);
-      const before = stage.memoryBytes('now');
+      const [resident, used] = [stage.memoryBytes('now'), await stage.usedBytes()];
       await stage.repeat(longerNote, versions);
-      return { moreMemory: (stage.memoryBytes('now') - before) / 1e6 };
+      return {
+        moreResident: (stage.memoryBytes('now') - resident) / 1e6,
+        moreMemory: ((await stage.usedBytes()) - used) / 1e6,
+      };
     }),
 
   saving: (onStage, { followers }) =>

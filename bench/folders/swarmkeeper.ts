@@ -1,3 +1,4 @@
+import { WITH_MEMORY_PROBE } from '../../test/harness/used-memory.ts';
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -11,13 +12,21 @@ const START_MS = 300_000;
 /** `share --watch` and `get --follow`, without a tracker. */
 export const swarmkeeper: FolderSystem = {
   name: 'swarmkeeper',
-  async start(publisher, followers) {
+  async start(publisher, followers, isProbed) {
     const running: Program<unknown>[] = [];
     const run = async ({ machine, home }: Seat, args: string[], ready: (child: ChildProcess) => Promise<unknown>) => {
-      const command = ['env', `XDG_DATA_HOME=${join(home, 'data')}`, LAUNCHER, ...args, '--json'] as const;
+      const probe = isProbed && home === publisher.home ? [`NODE_OPTIONS=${WITH_MEMORY_PROBE.NODE_OPTIONS}`] : [];
+      const command = ['env', `XDG_DATA_HOME=${join(home, 'data')}`, ...probe, LAUNCHER, ...args, '--json'] as const;
       running.push(await machine.run(() => startProgram(command, ready, { cwd: home, deadlineMs: START_MS })));
     };
-    await run(publisher, ['share', '--watch', FOLDER], (child) => announced(child, 'published'));
+    let reportMemory: ((bytes: number) => void) | undefined;
+    await run(publisher, ['share', '--watch', FOLDER], async (child) => {
+      createInterface({ input: child.stdout! }).on('line', (line) => {
+        const { event, bytes } = JSON.parse(line);
+        if (event === 'memory') reportMemory?.(bytes);
+      });
+      await announced(child, 'published');
+    });
     const versions = followers.map(() => 0);
     // One after another: if thirty started at the same time, each would take half a minute.
     for (const [i, follower] of followers.entries()) {
@@ -36,6 +45,11 @@ export const swarmkeeper: FolderSystem = {
         await polled(async () => versions.every((version) => version > reached));
         reached = Math.max(...versions);
       },
+      usedBytes: () =>
+        new Promise((resolve) => {
+          reportMemory = resolve;
+          running[0].kill('SIGUSR2');
+        }),
       async stop() {
         await Promise.all(running.map((program) => program.stop('SIGKILL')));
       },

@@ -12,8 +12,8 @@ export interface Seat {
 /** A program that keeps copies of a folder equal to the original. */
 export interface FolderSystem {
   readonly name: string;
-  /** Starts the programs. The first copy may begin at any time. */
-  start(publisher: Seat, followers: readonly Seat[]): Promise<RunningSystem>;
+  /** Starts the programs. The first copy may begin at any time. @param isProbed asks for `usedBytes`, which has a cost */
+  start(publisher: Seat, followers: readonly Seat[], isProbed: boolean): Promise<RunningSystem>;
 }
 
 export interface RunningSystem {
@@ -21,5 +21,7 @@ export interface RunningSystem {
   readonly publisherPid?: number;
   /** Called at the start and after each change. Resolves once the system reports that all copies are complete, if it reports that. */
   update(): Promise<void>;
+  /** Lets the publisher collect its garbage, and returns the memory that it still uses. */
+  usedBytes?(): Promise<number>;
   stop(): Promise<void>;
 }

@@ -22,6 +22,10 @@ function countAtSignal(): void {
   const allocatedBytes = mallocCounter();
   const threads = new Set<number>();
   const heaps = new Map<number, number>();
+  process.on('worker', (worker) => {
+    const thread = worker.threadId;
+    worker.on('exit', () => threads.delete(thread));
+  });
   listen(({ type, thread, heapBytes }) => {
     if (type === 'started') threads.add(thread);
     if (type !== 'collected') return;

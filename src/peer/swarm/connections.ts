@@ -272,6 +272,7 @@ export class Connections implements SessionOwner {
     this.#isClosed = true;
     this.disconnectAll('this peer stops');
     this.uploader.waiting.close();
+    this.uploader.shrink();
     this.brake.close();
   }
 

@@ -53,6 +53,9 @@ interface BufferInUse {
   users: number;
 }
 
+/** For all contents. Shared memory is collected late, so a new buffer for each version of a folder would pile up. */
+const FREE_BUFFERS: Uint8Array[] = [];
+
 /**
  * Answers block requests. Adjacent blocks take one read, and their headers and data one write, without a copy. Each peer has at
  * most one read in flight and as many unsent bytes as its link wants. Beyond that, a session waits for its link to drain, or for
@@ -65,7 +68,7 @@ export class Uploader {
   /** Sessions that wait for the upload rate. */
   readonly waiting: RateQueue<PeerSession>;
   readonly #options: UploaderOptions;
-  readonly #buffers = new SharedBuffers(UPLOAD_READ_BYTES, UPLOAD_MEMORY_BYTES / UPLOAD_READ_BYTES);
+  readonly #buffers = new SharedBuffers(UPLOAD_READ_BYTES, UPLOAD_MEMORY_BYTES / UPLOAD_READ_BYTES, FREE_BUFFERS);
   readonly #reading = new Set<PeerSession>();
   /** Sessions that have a buffer of their own. */
   readonly #extra = new LazySet<PeerSession>();
@@ -101,7 +104,7 @@ export class Uploader {
 
   /** Frees the memory that no upload uses. */
   shrink(): void {
-    this.#buffers.shrink();
+    this.#buffers.shrink(1);
   }
 
   /** @returns the blocks that are not cached, and the offset of the free rest of the buffer, which has room for them */

@@ -5,33 +5,35 @@
 export class SharedBuffers {
   readonly bytes: number;
   readonly #max: number;
-  readonly #free: Uint8Array[] = [];
-  #made = 0;
+  readonly #free: Uint8Array[];
+  #taken = 0;
 
-  constructor(bytes: number, max: number) {
+  /** @param free the unused buffers. Pools for the same length may have them in common */
+  constructor(bytes: number, max: number, free: Uint8Array[] = []) {
     this.bytes = bytes;
     this.#max = max;
+    this.#free = free;
   }
 
   /** Number of buffers in use. */
   get taken(): number {
-    return this.#made - this.#free.length;
+    return this.#taken;
   }
 
   take(): Uint8Array | undefined {
-    const free = this.#free.pop();
-    if (free || this.#made >= this.#max) return free;
-    this.#made++;
-    return new Uint8Array(new SharedArrayBuffer(this.bytes));
+    if (this.#taken >= this.#max) return undefined;
+    this.#taken++;
+    return this.#free.pop() ?? new Uint8Array(new SharedArrayBuffer(this.bytes));
   }
 
-  /** Drops the buffers that are not in use, to free their memory. */
-  shrink(): void {
-    this.#made -= this.#free.splice(0).length;
+  /** Drops all but `kept` of the buffers that are not in use, to free their memory. */
+  shrink(kept = 0): void {
+    this.#free.splice(kept);
   }
 
   /** Returns a buffer from `take` to the pool. Call it once per buffer. */
   giveBack(buffer: Uint8Array): void {
+    this.#taken--;
     this.#free.push(buffer);
   }
 }

@@ -1,7 +1,7 @@
-import { WITH_MEMORY_PROBE } from '../../test/harness/used-memory.ts';
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { WITH_MEMORY_PROBE } from '../../test/harness/used-memory.ts';
 import { type Program, startProgram } from '../program.ts';
 import { announced, polled } from '../transfer/events.ts';
 import { FOLDER, type FolderSystem, type Seat } from './system.ts';

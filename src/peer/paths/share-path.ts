@@ -2,7 +2,6 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { contentBytes } from '../../bittorrent/content-layout.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
-import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { inTurns } from '../../runtime/steps.ts';
 import { haveSameChunks } from '../base/manifest/compare-manifests.ts';
 import { readManifest } from '../base/manifest/parse-manifest.ts';
@@ -30,12 +29,8 @@ export interface ShareOptions extends Omit<MakeTorrentOptions, 'sent' | 'isWatch
   readonly areCopies?: boolean;
 }
 
-export interface SharedPath extends Pick<MadeTorrent, 'leftOut'> {
+export interface SharedPath extends Pick<MadeTorrent, 'metainfo' | 'skipped' | 'leftOut'> {
   readonly content: PeerContent;
-  /** A torrent file. */
-  readonly metainfo: Uint8Array;
-  /** Files and folders below the path that are not shared because of their names. */
-  readonly skipped: readonly string[];
   /** The sha1s of the earlier versions that were removed. */
   readonly replaced: readonly string[];
   /** Undefined without `PeerOptions.places`. */
@@ -111,20 +106,15 @@ export async function sharePath(path: string, options: ShareOptions, peer: Shari
   const replaced: string[] = [];
   for (const other of manager.contents.sharedFrom(content.sharedPath ?? '').filter((each) => each !== content)) {
     // The same data may be shared twice, for example as a private torrent too.
-    if (hasKeyOf(other, version) || !(await hasSameFiles(other, info, manifest, manager))) replaced.push(other.sha1);
+    if (hasKeyOf(other, version) || !(await hasSameFiles(other, torrent, peer))) replaced.push(other.sha1);
   }
   for (const sha1 of replaced) await peer.remove(sha1);
   return { content, metainfo, skipped, leftOut, replaced, version };
 }
 
 /** Returns whether a content has the same bytes in the same files as a torrent. A new name of a file need not change any piece. */
-async function hasSameFiles(
-  content: PeerContent,
-  info: TorrentInfo,
-  manifest: Uint8Array,
-  manager: SharingPeer['manager'],
-) {
-  const theirs = content.download?.info;
+async function hasSameFiles(content: PeerContent, { metainfo, manifest }: MadeTorrent, { manager }: SharingPeer) {
+  const [theirs, { info }] = [content.download?.info, readMetainfo(metainfo)];
   if (!theirs || contentBytes(theirs) !== contentBytes(info)) return false;
   if (isDeepStrictEqual(theirs.files, info.files) && theirs.pieceLength === info.pieceLength) {
     return Buffer.compare(theirs.pieceHashes, info.pieceHashes) === 0;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { waitFor } from '../../../test/harness/wait-for.ts';
 import { BLOCK_BYTES } from '../../bittorrent/peer-wire.ts';
-import { chunksOf } from '../base/manifest/chunker.ts';
+import { chunksOf } from '../base/manifest/testing/test-data.ts';
 import { AS_FAST_AS_POSSIBLE, peer, reached, SLOW_AT_FIRST } from '../content/testing/test-managers.ts';
 import {
   assertCopy,

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { chunksOf, hashChunk } from './chunker.ts';
+import { hashChunk } from './chunker.ts';
 import { chunkScaleFor, chunkSizes, MAX_CHUNK_SCALE, ZEROS } from './manifest.ts';
-import { noise, prose } from './testing/test-data.ts';
+import { chunksOf, noise, prose } from './testing/test-data.ts';
 
 const KIB = 1024;
 const SIZE = 8 * 1024 * KIB;

@@ -1,5 +1,5 @@
 import xxhash from 'xxhash-wasm';
-import { type ChunkSizes, chunkSizes, ZEROS } from './manifest.ts';
+import { type ChunkSizes, ZEROS } from './manifest.ts';
 import { quickCut } from './quick-cut.ts';
 
 const { h64Raw } = await xxhash();
@@ -14,15 +14,6 @@ export interface Chunk {
 /** Returns the XXH64 of a chunk, but never `ZEROS`. Anybody can make two chunks with the same hash. */
 export function hashChunk(bytes: Uint8Array): bigint {
   return h64Raw(bytes) || 1n;
-}
-
-/** Returns the chunks of a file that is in memory, as a manifest has them. */
-export function chunksOf(bytes: Uint8Array, sizes: ChunkSizes = chunkSizes()): Chunk[] {
-  const chunks: Chunk[] = [];
-  for (let at = 0; at < bytes.length; at += chunks.at(-1)!.length) {
-    chunks.push(nextChunk(bytes, at, bytes.length, sizes));
-  }
-  return chunks;
 }
 
 /**

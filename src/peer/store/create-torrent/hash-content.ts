@@ -135,8 +135,9 @@ class JoinedChunks {
     for (let chunk = 0, at = start; chunk < chunks.first[1]; at += chunks.lengths[chunk++]) starts.push(at);
     const to = Math.min(lengths[0], start + bytes);
     if (this.#end < to && !starts.includes(this.#end)) {
-      const seam = { path: paths[0], length: lengths[0], from: this.#end, to, stops: new Set(starts) };
-      this.#take(await thread.call('mend', this.#place, seam), 0);
+      const file = { paths: [paths[0]], lengths: [lengths[0]], needsChunks: [true] };
+      const seam = { ...file, start: this.#end, bytes: to - this.#end, stops: new Set(starts) };
+      this.#take((await thread.call('hash', this.#place, seam)).chunks, 0);
     }
     const skipped = starts.indexOf(this.#end);
     if (skipped >= 0) this.#take(chunks, 0, skipped);

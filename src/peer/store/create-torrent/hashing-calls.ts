@@ -29,6 +29,8 @@ export interface Batch {
   /** Of the whole files. */
   readonly lengths: readonly number[];
   readonly needsChunks: readonly boolean[];
+  /** Makes it a part of one file that is only cut, up to the first of these positions at which a chunk ends. */
+  readonly stops?: ReadonlySet<number>;
 }
 
 export interface HashedBatch {
@@ -37,30 +39,17 @@ export interface HashedBatch {
   readonly chunks: ChunkColumns;
 }
 
-/** A part of a file to cut again, because no chunk began where its batch assumed one. */
-export interface Seam {
-  readonly path: string;
-  readonly length: number;
-  /** Positions in the file. */
-  readonly from: number;
-  readonly to: number;
-  /** The positions from which on the chunks are known. */
-  readonly stops: ReadonlySet<number>;
-}
-
-/** The calls throw `FileError`, and CHANGED if a file has another length. */
+/** It throws `FileError`, and CHANGED if a file has another length. */
 export interface Hashing {
   hash(place: HashedPlace, batch: Batch): Promise<HashedBatch>;
-  /** Returns the chunks of one file up to the first stop, or else those that begin before `to`. */
-  mend(place: HashedPlace, seam: Seam): Promise<ChunkColumns>;
 }
 
 export const hashing: Hashing = {
-  async hash(place, { start, bytes, paths, lengths, needsChunks }) {
+  async hash(place, { start, bytes, paths, lengths, needsChunks, stops }) {
     const pieces = new PieceHasher(place.pieceLength, Math.ceil(bytes / place.pieceLength));
     const chunks = new ChunkList(paths.length);
     const sizes = chunkSizes(place.chunkScale);
-    const files = filesOf(place);
+    const files = new DiskFiles({ ...place, readOnly: true });
     try {
       for (let index = 0, left = bytes, from = start; index < paths.length; index++, from = 0) {
         const length = lengths[index];
@@ -68,41 +57,23 @@ export const hashing: Hashing = {
         left -= count;
         if (paths[index] === '') pieces.addZeros(count);
         if (paths[index] === '' || count === 0) continue;
+        let end = from;
         const onChunk = (chunkBytes: number, hash: bigint) => {
           chunks.add(index, chunkBytes, hash);
-          return false;
+          end += chunkBytes;
+          return stops?.has(end) ?? false;
         };
         const isSmall = count === length && length <= READ_BYTES;
         const file = isSmall ? smallFile(files, paths[index], length) : await open(files, paths[index], length);
-        readSpan(file, from, from + count, sizes, { pieces, onChunk: needsChunks[index] ? onChunk : undefined });
+        const uses = { pieces: stops ? undefined : pieces, onChunk: needsChunks[index] ? onChunk : undefined };
+        readSpan(file, from, from + count, sizes, uses);
       }
     } finally {
       files.close();
     }
     return { hashes: pieces.finish(), chunks: chunks.finish() };
   },
-
-  async mend(place, { path, length, from, to, stops }) {
-    const chunks = new ChunkList(1);
-    const files = filesOf(place);
-    let at = from;
-    const onChunk = (chunkBytes: number, hash: bigint) => {
-      chunks.add(0, chunkBytes, hash);
-      at += chunkBytes;
-      return stops.has(at);
-    };
-    try {
-      readSpan(await open(files, path, length), from, to, chunkSizes(place.chunkScale), { onChunk });
-    } finally {
-      files.close();
-    }
-    return chunks.finish();
-  },
 };
-
-function filesOf(place: HashedPlace): DiskFiles {
-  return new DiskFiles({ ...place, readOnly: true });
-}
 
 /** Returns a file that `readSpan` reads in one go. */
 function smallFile(files: DiskFiles, joined: string, length: number): OpenSource {

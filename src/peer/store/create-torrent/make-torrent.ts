@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { MAX_METAINFO_BYTES, type Sent } from '../../../bittorrent/metainfo.ts';
-import { encodeMetainfo, infoEncoder } from '../../../bittorrent/metainfo-create.ts';
+import { encodeMetainfo, infoEncoder, type MetainfoFields } from '../../../bittorrent/metainfo-create.ts';
 import { encodeManifest, type ManifestParts } from '../../base/manifest/encode-manifest.ts';
 import { ManifestError } from '../../base/manifest/manifest.ts';
 import { manifestHash } from '../../base/manifest/manifest-hash.ts';
@@ -16,7 +16,7 @@ import { planTorrent } from './torrent-plan.ts';
 /** The codes with which reading fails if a file is not as it was found. */
 const CHANGES: ReadonlySet<string | undefined> = new Set(['CHANGED', 'MISSING', 'TOO_SHORT', 'NOT_A_FILE']);
 
-export interface MakeTorrentOptions extends ScanOptions, HashingOptions {
+export interface MakeTorrentOptions extends ScanOptions, HashingOptions, MetainfoFields {
   /** What `findSource` has just returned for this path. By default, the path is scanned. */
   readonly source?: Source | undefined;
   /** Is told `Source.secrets` before the hashing, if there are any. */
@@ -28,28 +28,18 @@ export interface MakeTorrentOptions extends ScanOptions, HashingOptions {
   readonly isPrivate?: boolean;
   /** Makes it a content that is sent to chosen machines. Receives the info dictionary as it would be without that. */
   readonly sent?: ((info: Uint8Array) => Sent) | undefined;
-  /** Tiers of URLs (BEP 12). */
-  readonly trackers?: readonly (readonly string[])[];
-  readonly comment?: string;
-  readonly createdBy?: string;
-  /** Seconds since 1970. */
-  readonly creationDate?: number;
   /** Saves hashing the files again that have not changed since the last torrent of this path. */
   readonly memory?: HashMemory | undefined;
 }
 
-export interface MadeTorrent extends Pick<Source, 'leftOut' | 'follows'> {
+export interface MadeTorrent extends Pick<Source, 'folder' | 'skipped' | 'leftOut' | 'follows'> {
   /** A torrent file. */
   readonly metainfo: Uint8Array;
   /** The bytes of its manifest, and their `manifestHash`. */
   readonly manifest: Uint8Array;
   readonly manifestHash: string;
-  /** The folder that contains the file or folder; the `folder` for `DownloadManager.add`. */
-  readonly folder: string;
   /** The states of its files before they were hashed. */
   readonly states: StateList;
-  /** See `Source`. */
-  readonly skipped: readonly string[];
 }
 
 /**

@@ -7,10 +7,10 @@ import { EXTENDED_HANDSHAKE, encodeExtendedHandshake } from '../../../bittorrent
 import { SENT_SECRET_BYTES } from '../../../bittorrent/metainfo.ts';
 import { encodeMetainfo } from '../../../bittorrent/metainfo-create.ts';
 import { BLOCK_BYTES, type Block, encodeExtended } from '../../../bittorrent/peer-wire.ts';
-import { chunksOf } from '../../base/manifest/chunker.ts';
 import { encodeManifest } from '../../base/manifest/encode-manifest.ts';
 import { chunkSizes, ZEROS } from '../../base/manifest/manifest.ts';
 import { parseManifest } from '../../base/manifest/parse-manifest.ts';
+import { chunksOf } from '../../base/manifest/testing/test-data.ts';
 import { TcpPeerTransport } from '../../base/transport/tcp-peer-transport.ts';
 import { peer, reached } from '../../content/testing/test-managers.ts';
 import { readMetainfo } from '../../store/local-metainfo.ts';

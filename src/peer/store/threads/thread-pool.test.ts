@@ -21,7 +21,7 @@ test('work spreads over as many threads as it may, and other work never shares t
 
 test('an idle thread takes other work', async () => {
   const first = await withLease('torrents', async ({ thread, call }) => {
-    await assert.rejects(call('mend', undefined as never, undefined as never));
+    await assert.rejects(call('hash', undefined as never, undefined as never));
     return thread;
   });
   await withLease('pieces', async ({ thread, call }) => {

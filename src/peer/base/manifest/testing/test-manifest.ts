@@ -3,10 +3,10 @@ import type { TorrentInfo } from '../../../../bittorrent/metainfo.ts';
 import { encodeInfo, encodeMetainfo, planContent } from '../../../../bittorrent/metainfo-create.ts';
 import { POSIX_PATHS } from '../../../../bittorrent/torrent-paths.ts';
 import { readMetainfo } from '../../../store/local-metainfo.ts';
-import { chunksOf } from '../chunker.ts';
 import { encodeManifest, type ManifestParts } from '../encode-manifest.ts';
 import type { Attributes, Manifest, ManifestFolder, ManifestLink } from '../manifest.ts';
 import { parseManifest } from '../parse-manifest.ts';
+import { chunksOf } from './test-data.ts';
 
 /** The time of everything that a test gives none. */
 export const TEST_MTIME_US = 1_700_000_000_000_000;

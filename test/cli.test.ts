@@ -95,7 +95,7 @@ test('wrong usage exits with 2 and says what is wrong', async () => {
     ['tracker --host localhost', /Give an IP address/],
     ['tracker --log-level loud', /Give one of silent, /],
     ['status --tracker 6969', /Give HOST:PORT, such as 127\.0\.0\.1:6969/],
-    ['share lesson --watch --to all', /--watch does not work with --to/],
+    ['share lesson --watch --to all --wait', /--watch does not work with --wait/],
     ['get lesson --follow --no-seed', /to update once, use --update/],
     ['contents --limit 0', /Give a whole number of at least 1/],
   ];

@@ -185,6 +185,15 @@ export const AddContentSchema = z.strictObject({
     .meta({ description: 'Get only the list of files. Choose among them, then resume the content to download it' }),
 });
 
+export const AwaitNameSchema = AddContentSchema.pick({
+  folder: true,
+  peers: true,
+  files: true,
+  sequential: true,
+  atomic: true,
+  publisher: true,
+}).extend({ name: text.regex(/^[^/\\]+$/).meta({ description: 'The whole name of a content' }) });
+
 export const AddedContentSchema = PeerContentSchema.extend({
   warnings: z
     .array(z.string())

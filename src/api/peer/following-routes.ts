@@ -1,12 +1,17 @@
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { z } from 'zod';
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
+import type { PeerService } from '../../peer/control/service/peer-service.ts';
+import { isTorrentPath } from '../../peer/control/torrent-path.ts';
+import { ApiError } from '../api-errors.ts';
 import { ErrorSchema, Sha1ParamsSchema } from '../schemas.ts';
-import { FollowersSchema } from './following-schemas.ts';
+import { AwaitNameSchema } from './content-schemas.ts';
+import { AwaitedNameSchema, AwaitedNamesSchema, FollowersSchema } from './following-schemas.ts';
+import { isOwnProgram } from './peer-access.ts';
 import { refuse } from './peer-errors.ts';
 
 /** Routes for watched and followed contents. They begin with `watch` of a share, and with `follow` of a download. */
-export function followingRoutes(peer: LocalPeer): FastifyPluginAsyncZod {
+export function followingRoutes(peer: LocalPeer, service: PeerService): FastifyPluginAsyncZod {
   return async (app) => {
     app.route({
       method: 'GET',
@@ -31,6 +36,50 @@ export function followingRoutes(peer: LocalPeer): FastifyPluginAsyncZod {
       },
       handler: async ({ params: { sha1 } }, reply) => {
         await peer.stopFollowing(sha1).catch(refuse);
+        return reply.status(204).send();
+      },
+    });
+
+    app.route({
+      method: 'GET',
+      url: '/api/v1/awaited-names',
+      schema: {
+        operationId: 'listAwaitedNames',
+        summary: 'List the names that the peer will follow once somebody shares them',
+        response: { 200: AwaitedNamesSchema },
+      },
+      handler: async () => ({ names: peer.awaited.all }),
+    });
+
+    app.route({
+      method: 'POST',
+      url: '/api/v1/awaited-names',
+      schema: {
+        operationId: 'awaitName',
+        summary: 'Follow a name once somebody shares it, even after a restart. It then moves to the list of contents',
+        body: AwaitNameSchema,
+        response: { 202: AwaitedNameSchema, 400: ErrorSchema, 403: ErrorSchema, 429: ErrorSchema },
+      },
+      handler: async (request, reply) => {
+        const { name, folder: named = service.status.downloads } = request.body;
+        if (isTorrentPath(name))
+          throw new ApiError(400, 'BAD_REQUEST', 'body: name must not be that of a torrent file');
+        const folder = await service.folders.toWrite(named, () => isOwnProgram(request));
+        return reply.status(202).send(await peer.awaited.add({ ...request.body, folder }));
+      },
+    });
+
+    app.route({
+      method: 'DELETE',
+      url: '/api/v1/awaited-names/:id',
+      schema: {
+        operationId: 'stopAwaiting',
+        summary: 'Stop waiting for a name',
+        params: AwaitedNameSchema.pick({ id: true }),
+        response: { 204: z.void() },
+      },
+      handler: async ({ params: { id } }, reply) => {
+        await peer.awaited.remove(id);
         return reply.status(204).send();
       },
     });

@@ -54,3 +54,15 @@ export type FollowerView = z.infer<typeof FollowerSchema>;
 
 export const FollowersSchema = z.object({ followers: z.array(FollowerSchema) }).meta({ id: 'Followers' });
 export type FollowersView = z.infer<typeof FollowersSchema>;
+
+export const AwaitedNameSchema = z
+  .object({
+    id: z.string(),
+    name: z.string(),
+    folder: z.string().meta({ description: 'The download folder' }),
+    problem: z.string().nullable().meta({ description: 'Why the last attempt failed, unless nobody shared the name' }),
+  })
+  .meta({ id: 'AwaitedName' });
+export type AwaitedNameView = z.infer<typeof AwaitedNameSchema>;
+
+export const AwaitedNamesSchema = z.object({ names: z.array(AwaitedNameSchema) }).meta({ id: 'AwaitedNames' });

@@ -11,8 +11,8 @@ import {
   MachinesSchema,
   OfferQuerySchema,
   OffersSchema,
+  OfferToSchema,
   PeerContentSchema,
-  SendSchema,
 } from './peer-schemas.ts';
 
 /** Routes for contents that other machines offer to this one, and for offering contents to them. */
@@ -56,8 +56,8 @@ export function offerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugi
         const named = request.body?.folder;
         const folder =
           named === undefined ? undefined : await service.folders.toWrite(named, () => isOwnProgram(request));
-        await service.acceptOffer(sha1, folder, request.query.id).catch(refuse);
-        return reply.status(201).send(await peer.status(sha1));
+        const accepted = await service.acceptOffer(sha1, folder, request.query.id).catch(refuse);
+        return reply.status(201).send(await peer.status(accepted));
       },
     });
 
@@ -84,11 +84,11 @@ export function offerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugi
         operationId: 'sendToMachines',
         summary: 'Offer a complete content to other machines where a peer runs, until this peer exits',
         params: Sha1ParamsSchema,
-        body: SendSchema,
+        body: OfferToSchema,
         response: { 200: MachinesSchema, 400: ErrorSchema, 404: ErrorSchema, 409: ErrorSchema },
       },
-      handler: async ({ params: { sha1 }, body: { to } }) => {
-        await peer.offer(sha1, to);
+      handler: async ({ params: { sha1 }, body: { to, follow } }) => {
+        await peer.offer(sha1, to, { follow });
         return peer.sentOffers.status(sha1);
       },
     });

@@ -85,7 +85,7 @@ export async function startPeerApi(peer: LocalPeer, service: PeerService, option
       downloadFolderRoutes(service.folders),
       fileDataRoutes(peer, service),
       shareRoutes(service),
-      followingRoutes(peer),
+      followingRoutes(peer, service),
       linkRoutes(peer, service, links),
       offerRoutes(peer, service),
       statusRoutes(service, run, (response) => events.listen(streams.open(response))),

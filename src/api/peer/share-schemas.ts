@@ -16,6 +16,12 @@ export const SendSchema = z.strictObject({
   }),
 });
 
+export const OfferToSchema = SendSchema.extend({
+  follow: z.boolean().optional().meta({
+    description: 'Asks the machines to follow a watched content. The offer then lasts through all its versions',
+  }),
+});
+
 const privatelyTo = SendSchema.shape.to
   .optional()
   .meta({ description: 'Sends it privately to these machines, labels or addresses, instead of sharing it' });
@@ -162,6 +168,9 @@ export const OfferSchema = z
     code: z.string().optional().meta({ description: 'For a private offer: accept it only if the sender shows this' }),
     isMirror: z.literal(true).optional().meta({
       description: 'The files that it replaces or deletes in an earlier delivery are not kept',
+    }),
+    isFollowed: z.literal(true).optional().meta({
+      description: 'Accepting it follows its publisher, so it keeps changing. `sha1` then only identifies the offer',
     }),
   })
   .meta({ id: 'Offer' });

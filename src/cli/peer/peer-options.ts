@@ -46,7 +46,7 @@ export function peerRunningCommand(name: string) {
 export type PeerCommandOptions = OptionsOf<typeof peerRunningCommand>;
 
 /** What a command decides about its peer, rather than the options that all have. */
-export type PeerPurpose = Pick<OpenPeerOptions, 'keeps' | 'downloads' | 'key' | 'secretPaths' | 'logging'>;
+export type PeerPurpose = Pick<OpenPeerOptions, 'command' | 'keeps' | 'downloads' | 'key' | 'secretPaths' | 'logging'>;
 
 /** Converts the options of a command to those of `openPeer`. */
 export function peerOptionsOf(options: PeerCommandOptions, purpose: PeerPurpose): OpenPeerOptions {

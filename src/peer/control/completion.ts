@@ -17,6 +17,8 @@ import type {
 import { closedError, PausedError, PeerError } from './peer-error.ts';
 
 const PROGRESS_MS = 250;
+/** Between two searches for a publisher. */
+export const RETRY_MS = 2_000;
 const CANNOT_FOLLOW = new Set(['NO_VERSIONS', 'DISPUTED', 'OTHER_PUBLISHER']);
 
 export interface StartedDownload {
@@ -30,8 +32,8 @@ export interface StartedDownload {
   readonly follow: (listener: (event: PeerEvent) => void) => () => void;
   /** True if it is followed. Its sha1 may then change, so `follow` must pass on the events of all contents. */
   readonly isFollowed?: boolean | undefined;
-  /** Rejects if waiting has become pointless. */
-  readonly hope?: (() => Promise<unknown>) | undefined;
+  /** Rejects if waiting has become pointless. The signal ends with the wait. */
+  readonly hope?: ((signal: AbortSignal) => Promise<unknown>) | undefined;
 }
 
 export function contentHandle(peer: PeerControl, download: StartedDownload): ContentHandle {
@@ -86,6 +88,12 @@ export function pathOf({ folder, savedAs, name, sha1 }: ContentStatus): string {
   return join(folder, savedAs ?? name ?? sha1);
 }
 
+/** Returns whether an error only means that nobody shares a content now. */
+export function isUnshared(error: unknown): boolean {
+  const { code } = error as { code?: string };
+  return code === 'NO_SUCH_CONTENT' || code === 'NO_TRACKER';
+}
+
 /** Returns whether a problem has stopped a content, rather than its user. */
 export function hasFailed({ state, reason }: ContentStatus): boolean {
   return state === 'paused' && reason !== null;
@@ -129,12 +137,12 @@ async function seeding(
 ): Promise<ContentStatus> {
   const { promise, resolve, reject } = Promise.withResolvers<ContentStatus>();
   const removed = () => new PeerError('REMOVED', `the content ${sha1} was removed before it was complete`);
-  let isOver = false;
+  const over = new AbortController();
   const look = async () => {
     try {
       // An event may be older than a `resume` that the caller has just made, so only the present status counts.
       const content = await peer.status(sha1);
-      if (!isOver) onProgress?.(content);
+      if (!over.signal.aborted) onProgress?.(content);
       const following = isFollowed ? content.following : undefined;
       if (following && endsTheWait(following)) {
         const { code, message } = following.problem!;
@@ -151,11 +159,11 @@ async function seeding(
   const forget = follow(({ type }) => (type === 'closed' ? reject(closedError()) : void look()));
   const timer = onProgress && setInterval(() => void look(), PROGRESS_MS);
   void look();
-  hope?.().catch(reject);
+  hope?.(over.signal).catch(reject);
   try {
     return await untilAborted(promise, signal);
   } finally {
-    isOver = true;
+    over.abort();
     forget();
     clearInterval(timer);
   }

@@ -3,6 +3,7 @@ import { formatMagnet } from '../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { CodeQuestion, PrivateSenderOptions } from '../sending/private/private-sender.ts';
+import { AwaitedNames } from './awaited-names.ts';
 import { contentHandle, pathOf, sharedContent } from './completion.ts';
 import { ContentEvents } from './content-events.ts';
 import { contentStatus } from './content-status.ts';
@@ -17,6 +18,7 @@ import type {
   FollowerStatus,
   FollowingStatus,
   NearbyMachine,
+  OfferOptions,
   PeerControl,
   PeerEvent,
   RemoveOptions,
@@ -31,6 +33,7 @@ import { SentOffers } from './sent-offers.ts';
 import type { PeerService, ServiceOptions } from './service/peer-service.ts';
 import type { Hash } from './service/shares.ts';
 import { type LocalGetOptions, startDownload, type TorrentBytes } from './start-download.ts';
+import { type Asked, UserMemory, type UserMemoryOptions } from './user-memory.ts';
 
 /** News about trackers, clusters and the network. */
 export type { CodeQuestion, LocalGetOptions, PeerNotice, TorrentBytes };
@@ -45,6 +48,8 @@ export interface LocalPeerOptions {
   readonly userFolder?: string | undefined;
   /** The default download folder. */
   readonly downloads: string;
+  /** Undefined if it has nothing to do with the user's other peers. */
+  readonly user?: UserMemoryOptions | undefined;
   /** Called last, when the peer has closed. */
   readonly release?: () => Promise<void>;
 }
@@ -64,6 +69,8 @@ export interface StatusWatch {
  */
 export class LocalPeer implements PeerControl {
   readonly sentOffers: SentOffers;
+  readonly awaited: AwaitedNames;
+  readonly #memory: UserMemory | undefined;
   readonly #peer: Peer;
   readonly #options: LocalPeerOptions;
   readonly #events = new ContentEvents();
@@ -75,12 +82,16 @@ export class LocalPeer implements PeerControl {
     this.#peer = peer;
     this.#options = options;
     this.sentOffers = new SentOffers(peer, options);
+    this.awaited = new AwaitedNames(this, peer.manager.storage.jobs('awaited'));
+    this.#memory = options.user && new UserMemory(options.user, () => this.watchStatuses());
     const tell = (sha1: string) => {
       const content = peer.contents.get(sha1);
       if (this.#closing.signal.aborted) return;
-      if (content) return this.#events.update(this.#statusOf(content));
-      this.#events.remove(sha1);
-      void this.sentOffers.withdraw(sha1);
+      this.sentOffers.changed(sha1);
+      // The user's next command may come as soon as this one has said that it is done.
+      if (content?.state === 'seeding') this.#memory?.publish();
+      if (content) this.#events.update(this.#statusOf(content));
+      else this.#events.remove(sha1);
     };
     peer.contents.on(tell);
     for (const { sha1 } of peer.contents.all) tell(sha1);
@@ -107,8 +118,13 @@ export class LocalPeer implements PeerControl {
   async get(what: string | TorrentBytes, options: LocalGetOptions = {}): Promise<ContentHandle> {
     const { files, follow: isFollowed, previous } = options;
     const request = { ...options, what, downloads: this.#options.downloads, signal: this.#signal(options.signal) };
-    const { isKnown, ...started } = await startDownload(this.#peer, request);
+    const news: string[] = [];
+    const { onWarning = (message: string) => void news.push(message) } = options;
+    const take = async (asked: Asked) => await this.#memory?.take(asked, onWarning);
+    const start = () => startDownload(this.#peer, { ...request, take });
+    const { isKnown, ...started } = await (this.#memory?.request(start) ?? start());
     const { sha1, warnings } = started;
+    warnings.push(...news);
     if (isKnown && files) {
       if (this.#peer.contents.get(sha1)?.download) await this.content(sha1).alsoWant(files);
       else warnings.push('the peer is already looking for this content; choose its files once they are known');
@@ -156,8 +172,9 @@ export class LocalPeer implements PeerControl {
     return this.sentOffers.machines();
   }
 
-  async offer(sha1: string, to: readonly string[]): Promise<Delivery> {
-    await this.sentOffers.offer(this.#existing(sha1), to);
+  async offer(sha1: string, to: readonly string[], { follow }: OfferOptions = {}): Promise<Delivery> {
+    if (follow) await this.sentOffers.offerToFollow(await this.#shown(sha1), to);
+    else await this.sentOffers.offer(this.#existing(sha1), to);
     return this.#delivery(sha1);
   }
 
@@ -286,7 +303,7 @@ export class LocalPeer implements PeerControl {
 
   #delivery(sha1: string): Delivery {
     return delivery(async () => {
-      this.#existing(sha1);
+      this.#known(sha1);
       return this.sentOffers.status(sha1).machines;
     });
   }
@@ -353,10 +370,11 @@ export class LocalPeer implements PeerControl {
     this.#closing.abort(closedError());
     this.#events.close();
     try {
-      await Promise.all([this.#service?.close(), this.sentOffers.close()]);
+      await Promise.all([this.#service?.close(), this.sentOffers.close(), this.awaited.close()]);
       await this.#peer.close();
     } finally {
       await this.#peer.paths.sharesEnded();
+      this.#memory?.close();
       await this.#options.release?.();
     }
   }

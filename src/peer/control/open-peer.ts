@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -10,7 +9,7 @@ import { lockFolder } from '../disk/folder-lock.ts';
 import { Storage } from '../store/storage.ts';
 import type { LocalPeer } from './local-peer.ts';
 import type { PeerOptions } from './peer.ts';
-import { lastingFolder, trackerMemory } from './peer-folder.ts';
+import { downloadsFolder, lastingFolder, trackerMemory } from './peer-folder.ts';
 
 export { TRANSPORT_MODES } from '../base/transport/transport-mode.ts';
 
@@ -25,6 +24,8 @@ export interface OpenPeerOptions
    * - `nothing`: no content.
    */
   readonly keeps: 'everything' | 'downloads' | 'nothing';
+  /** The name under which `list` shows a peer that keeps nothing. By default it is not shown. */
+  readonly command?: string | undefined;
   /** The default download folder. */
   readonly downloads: string;
   readonly cluster: Omit<ClusterLookup, 'memory' | 'lastCluster'>;
@@ -96,13 +97,21 @@ async function assemble(options: OpenPeerOptions, { path: dataFolder, release }:
     ...(uploadRate === undefined ? {} : { uploadRate }),
     ...(downloadRate === undefined ? {} : { downloadRate }),
   });
-  return new LocalPeer(peer, {
+  const command = remembers ? 'peer' : keeps === 'downloads' ? 'get' : options.command;
+  const local = new LocalPeer(peer, {
+    user: options.data === undefined || command === undefined ? undefined : { data, dataFolder, command, keeps },
     key,
     dataFolder,
     userFolder: data,
     downloads: resolve(options.downloads),
     release,
   });
+  if (!remembers) return local;
+  await local.awaited.restore().catch(async (error) => {
+    await peer.close();
+    throw error;
+  });
+  return local;
 }
 
 async function stateFolder({ data, keeps, downloads }: OpenPeerOptions): Promise<StateFolder> {
@@ -110,11 +119,7 @@ async function stateFolder({ data, keeps, downloads }: OpenPeerOptions): Promise
     const path = await mkdtemp(join(tmpdir(), 'swarmkeeper-share-'));
     return { path, release: () => rm(path, { recursive: true, force: true }) };
   }
-  if (keeps === 'downloads') {
-    // Each download folder has its own, because the verified pieces of a content are those of the files there, not of another copy.
-    const name = createHash('sha1').update(resolve(downloads)).digest('hex');
-    return { path: join(data, 'get', name), release: async () => {} };
-  }
+  if (keeps === 'downloads') return { path: downloadsFolder(data, downloads), release: async () => {} };
   const path = lastingFolder(data);
   const lock = lockFolder(path);
   return { path, release: async () => lock.release() };

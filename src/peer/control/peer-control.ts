@@ -42,7 +42,7 @@ export interface PeerControl extends AsyncDisposable {
    * Each call makes them check again that they have it.
    * @param to names of machines, their labels or IP addresses, or `all`
    */
-  offer(sha1: string, to: readonly string[]): Promise<Delivery>;
+  offer(sha1: string, to: readonly string[], options?: OfferOptions): Promise<Delivery>;
   /**
    * Hashes a file or folder and sends it privately: only these machines learn its name and get its bytes. Resolves once it is offered.
    * `offer` sends the same content to other machines, privately too. Each call for a content shuts out the machines of the last one.
@@ -294,6 +294,14 @@ export interface SharedContent {
 export interface SendOptions extends Pick<ShareOptions, 'exclude' | 'followLinks' | 'onProgress' | 'signal'> {
   /** If a folder updates an earlier delivery, the machines do not keep the files that it replaces or deletes. */
   readonly mirror?: boolean | undefined;
+}
+
+export interface OfferOptions {
+  /**
+   * Asks the machines to follow a content that is watched here. The offer then lasts through all its versions, and a machine is `done`
+   * while it follows and has a whole version. Machines with release 0.3.0 ignore it.
+   */
+  readonly follow?: boolean | undefined;
 }
 
 export interface SentContent extends Omit<SharedContent, 'magnet'>, Delivery {}

@@ -1,5 +1,7 @@
+import { hash } from 'node:crypto';
+import { realpathSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { isAbsolute, join, resolve } from 'node:path';
+import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import type { Address } from './peer-control.ts';
 
 /**
@@ -21,8 +23,25 @@ export function lastingFolder(data: string | undefined): string {
   return join(peerFolder(data), 'peer');
 }
 
+/**
+ * Returns the folder, inside `peerFolder`, of the commands that download to a folder. Each download folder has its own, because the
+ * verified pieces of a content are those of the files there, not of another copy.
+ */
+export function downloadsFolder(data: string, downloads: string): string {
+  return join(data, 'get', hash('sha1', resolve(downloads)));
+}
+
 /** Opens the list of trackers that answered in a group earlier. Peers add to it. */
 export async function trackerMemory(data: string, group: Address) {
   const { TrackerFile } = await import('../discovery/trackers/tracker-memory.ts');
   return new TrackerFile(join(data, 'trackers.json'), group);
+}
+
+/** Resolves the links in the path of a folder, which need not exist yet. */
+export function realFolder(path: string): string {
+  try {
+    return realpathSync.native(path);
+  } catch {
+    return dirname(path) === path ? path : join(realFolder(dirname(path)), basename(path));
+  }
 }

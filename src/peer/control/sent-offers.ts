@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { INFO_HASH_DIGITS, parseInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { ContentOffers, ContentOffersOptions } from '../sending/content-offers.ts';
@@ -20,8 +21,10 @@ export class SentOffers {
   readonly #peer: Peer;
   readonly #options: SentOffersOptions;
   #offers: Promise<ContentOffers> | undefined;
-  /** By sha1. */
+  /** By sha1. For an offer to follow, that is the beginning of the publisher's key. */
   readonly #sent = new Map<string, { readonly to: readonly string[]; readonly recipients: Recipients }>();
+  /** The latest content of each offer to follow, by the same key. */
+  readonly #watched = new Map<string, PeerContent>();
   #isClosed = false;
 
   constructor(peer: Peer, options: SentOffersOptions) {
@@ -51,9 +54,36 @@ export class SentOffers {
     this.#sent.set(sha1, { to, recipients: offers.offer({ infoHash, name, size }, to, carrier) });
   }
 
+  /** Asks machines to follow a content for as long as it is watched. @throws {PeerError} BAD_REQUEST, CLOSED */
+  async offerToFollow(content: PeerContent, to: readonly string[]): Promise<void> {
+    const offers = await this.#opened();
+    const id = this.#watchedAs(content.sha1);
+    if (id === undefined)
+      throw new PeerError('BAD_REQUEST', 'machines can only be asked to follow what is watched here');
+    this.#watched.set(id, content);
+    const latest = () => {
+      const { size = 0, download, encodedVersion } = this.#watched.get(id) ?? content;
+      return { size: download?.info.size ?? size, follow: encodedVersion };
+    };
+    const offered = { infoHash: parseInfoHash(id), name: content.name!, size: latest().size, latest };
+    this.#sent.set(id, { to, recipients: offers.offer(offered, to) });
+    this.changed((await this.#peer.paths.shown(content.sha1))?.sha1 ?? content.sha1);
+  }
+
+  /** Call this when a content was added, changed or removed. */
+  changed(sha1: string): void {
+    const content = this.#peer.contents.get(sha1);
+    if (!content) void this.#end(sha1);
+    for (const [id, { sharedPath }] of this.#watched) {
+      if (!this.#peer.paths.isWatched(sharedPath!)) void this.#end(id);
+      else if (content?.version?.key.startsWith(id) && content.sharedPath === sharedPath)
+        this.#watched.set(id, content);
+    }
+  }
+
   /** Returns whom a content is offered to, and how far the machines are; nobody if it is not offered. */
   status(sha1: string): { to: string[]; machines: MachineStatus[] } {
-    const { to = [], recipients } = this.#sent.get(sha1) ?? {};
+    const { to = [], recipients } = this.#sent.get(this.#idOf(sha1)) ?? {};
     const machines = (recipients?.at(performance.now()) ?? []).map(({ host, reason, ...machine }) => ({
       ...machine,
       host: host ?? null,
@@ -64,7 +94,11 @@ export class SentOffers {
 
   /** Returns the machines that `all`, a label or a name includes, but that ignore the offer because their key differs. */
   leftOut(sha1: string): { id: string; name: string; host: string }[] {
-    return (this.#sent.get(sha1)?.recipients.leftOut ?? []).map(({ id, name, host }) => ({ id, name, host }));
+    return (this.#sent.get(this.#idOf(sha1))?.recipients.leftOut ?? []).map(({ id, name, host }) => ({
+      id,
+      name,
+      host,
+    }));
   }
 
   /** See `PeerControl.machines`. */
@@ -76,13 +110,29 @@ export class SentOffers {
 
   /** Ends an offer. Machines that have begun to download continue. */
   async withdraw(sha1: string): Promise<void> {
-    if (this.#sent.delete(sha1)) (await this.#offers)?.withdraw(sha1);
+    await Promise.all([sha1, this.#watchedAs(sha1) ?? sha1].map((id) => this.#end(id)));
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
     // If opening failed, the call that caused it has reported that.
     await this.#offers?.then((offers) => offers.close()).catch(() => {});
+  }
+
+  async #end(id: string): Promise<void> {
+    this.#watched.delete(id);
+    if (this.#sent.delete(id)) (await this.#offers)?.withdraw(id);
+  }
+
+  #idOf(sha1: string): string {
+    const id = this.#watchedAs(sha1);
+    return id !== undefined && this.#sent.has(id) ? id : sha1;
+  }
+
+  /** Returns what stands for all versions of a watched content in an offer. */
+  #watchedAs(sha1: string): string | undefined {
+    const { role, key } = this.#peer.paths.statusOf(sha1) ?? {};
+    return role === 'watch' ? key?.slice(0, INFO_HASH_DIGITS) : undefined;
   }
 
   async #opened(): Promise<ContentOffers> {
@@ -112,7 +162,7 @@ export class SentOffers {
 
   /** Connects to a machine that cannot connect to this one. */
   #connect(sha1: string, machine: PeerEndpoint): void {
-    const content = this.#peer.contents.get(sha1);
+    const content = this.#watched.get(sha1) ?? this.#peer.contents.get(sha1);
     if (content?.download?.connections.isConnectedTo(machine) === false) content.addPeers([machine]);
   }
 }

@@ -1,7 +1,6 @@
 // What `get` starts: a plain download, an update, the previous version, or a follower.
 
 import { hash } from 'node:crypto';
-import { realpath } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
 import { formatEndpoint } from '../../bittorrent/magnet.ts';
@@ -11,10 +10,14 @@ import type { PeerContent } from '../content/peer-content.ts';
 import { checkedName, findWanted, type WantedContent, wantedTorrent } from '../content/wanted-content.ts';
 import { nobodyHas } from '../discovery/directory.ts';
 import { findUpdate, startUpdate } from '../paths/update/find-update.ts';
+import { visibleName } from '../store/ownership/saved-name.ts';
 import type { StartedDownload } from './completion.ts';
 import type { Peer } from './peer.ts';
 import type { GetOptions } from './peer-control.ts';
 import { PeerError, unknownContent } from './peer-error.ts';
+import { realFolder } from './peer-folder.ts';
+import { whenSuperseded } from './superseded.ts';
+import type { Asked } from './user-memory.ts';
 import { explainMissingDht } from './without-dht.ts';
 
 export interface LocalGetOptions extends GetOptions {
@@ -22,7 +25,10 @@ export interface LocalGetOptions extends GetOptions {
   readonly name?: string | undefined;
   /** Fetches only the metadata, then waits for `resume`. */
   readonly preview?: boolean | undefined;
-  /** `completed` rejects with NO_TRACKER if no cluster answers, and nothing else names a peer or a tracker. */
+  /**
+   * `completed` rejects with NO_TRACKER if no cluster answers, and nothing else names a peer or a tracker. It rejects as
+   * `whenSuperseded` if a name leads elsewhere before the download is complete.
+   */
   readonly givesUp?: boolean | undefined;
   /** With `givesUp`: is told if a link or torrent probably needs the DHT. */
   readonly onWarning?: (message: string) => void;
@@ -42,6 +48,8 @@ interface Request extends LocalGetOptions {
   /** The default download folder. */
   readonly downloads: string;
   readonly signal: AbortSignal;
+  /** See `UserMemory.take`. */
+  readonly take: (asked: Asked) => Promise<void>;
 }
 
 interface Started extends Pick<StartedDownload, 'sha1' | 'hope' | 'publisher'> {
@@ -57,9 +65,15 @@ export async function startDownload(peer: Peer, request: Request): Promise<Start
     throw new PeerError('BAD_REQUEST', 'an atomic download has whole versions, so its files cannot be chosen');
   if (previous && follow) throw new PeerError('BAD_REQUEST', 'the previous version cannot be followed');
   request.signal.throwIfAborted();
-  if (!previous) return await (follow ? startFollowing(peer, request) : startOnce(peer, request));
-  const savedAs = checkedName(typeof what === 'string' ? what.replace(/\/+$/, '') : '');
-  const { sha1 } = await peer.paths.at({ folder: folderOf(request), savedAs }).revert();
+  const [text, folder] = [typeof what === 'string' ? what : '', folderOf(request)];
+  if (!previous) {
+    // An update finds its publisher even if nobody shares the name.
+    if (request.update || atomic || follow) await request.take({ folder, savedAs: request.saveAs ?? text });
+    return await (follow ? startFollowing(peer, request) : startOnce(peer, request));
+  }
+  const place = { folder, savedAs: checkedName(text.replace(/\/+$/, '')) };
+  await request.take(place);
+  const { sha1 } = await peer.paths.at(place).revert();
   return { sha1, warnings: [] };
 }
 
@@ -69,10 +83,16 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
   const isUpdate = request.update || isAtomic || isFollowed;
   // Updates run unattended. While the publisher is away, a longer name would be somebody else's content.
   const match = isUpdate ? 'whole' : 'start';
-  const find = async () =>
+  const lookUp = async () =>
     typeof what === 'string'
       ? await untilAborted(findWanted(what, peer.discovery.directory, signal, match), signal)
       : wantedTorrent(what.bytes, what.called);
+  const find = async () => {
+    const found = await lookUp();
+    const name = saveAs ?? found.saveAs ?? (found.metainfo && visibleName(found.name!));
+    await request.take({ folder, sha1: formatInfoHash(found.infoHash), savedAs: isUpdate ? name : undefined });
+    return found;
+  };
   const asked = { text, find, folder, peers, publisher, isAtomic, isFollowed, saveAs, signal };
   const update = isUpdate ? await findUpdate(peer, asked) : undefined;
   const found = update?.wanted ?? (await find());
@@ -83,7 +103,12 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
   const start = request.paused ? 'paused' : request.preview ? 'preview' : 'run';
   const isKnown = peer.contents.get(formatInfoHash(found.infoHash)) !== undefined;
   const content = update
-    ? await startUpdate(peer, { ...update, wanted }, { peers, choices, start, publisher, isAtomic }, signal)
+    ? await startUpdate(
+        peer,
+        { ...update, wanted },
+        { peers, choices, start, publisher, isAtomic, onPlace: request.take },
+        signal,
+      )
     : await peer.contents.download(wanted, { folder, peers, choices, start, publisher });
   const warnings = [...warningsOf(found), ...(update?.warnings ?? [])];
   for (const { path, keptAs } of peer.paths.takeUntold()) {
@@ -91,11 +116,14 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
   }
   const needsCluster = found.trackers.length === 0 && found.peers.length === 0 && peers.length === 0;
   const isLink = found.metainfo !== undefined || /^magnet:/i.test(text ?? '');
-  const hope = () => {
+  const locate = () => {
     const located = clusterOrNeighbours(peer, content);
     return isLink ? explainMissingDht(content, located, request.onWarning) : located;
   };
-  return { sha1: content.sha1, warnings, publisher, isKnown, hope: request.givesUp && needsCluster ? hope : undefined };
+  const named = { content, found, find: lookUp, isFollowed, received: () => peer.manager.traffic.downMeter.total };
+  const hope = (over: AbortSignal) =>
+    Promise.all([needsCluster && locate(), found.saveAs !== undefined && whenSuperseded(named, over)]);
+  return { sha1: content.sha1, warnings, publisher, isKnown, hope: request.givesUp ? hope : undefined };
 }
 
 async function startFollowing(peer: Peer, request: Request): Promise<Started> {
@@ -103,24 +131,24 @@ async function startFollowing(peer: Peer, request: Request): Promise<Started> {
   const text = typeof what === 'string' ? what : undefined;
   const id = text && hash('sha1', JSON.stringify([text, folderOf(request), saveAs]));
   const known = text && id ? (peer.contents.get(text) ?? (await continued(peer, request, text, id))) : undefined;
-  if (known) await requireOwnDownload(known, request.folder);
+  if (known) requireOwnDownload(known, request.folder);
   if (known?.savedAs !== undefined)
     await peer.paths.at({ folder: known.folder, savedAs: known.savedAs }).requireUpdatable(isAtomic);
   // A download of another publisher takes an update, which ends with an error unless a peer proves the new key.
   const isUsable =
     publisher === undefined || known?.versions.has(publisher) || known?.versions.awaitedKey !== undefined;
-  const { sha1, warnings, isKnown }: Started =
+  const { sha1, warnings, isKnown, hope }: Started =
     known && isUsable ? { sha1: known.sha1, warnings: [] } : await startOnce(peer, request);
   const content = peer.contents.get(sha1);
   if (!content) throw unknownContent(sha1);
-  await requireOwnDownload(content, request.folder);
+  requireOwnDownload(content, request.folder);
   if (publisher !== undefined) content.versions.learn({ publisher });
   if (publisher !== undefined && content.versions.namedKey !== publisher) {
     const message = `nothing shows that ${content.name ?? sha1} is from the publisher ${publisher}; check the key`;
     throw new PeerError('OTHER_PUBLISHER', message);
   }
   await peer.paths.follow(content, { peers, files, isAtomic }, publisher, id);
-  return { sha1, warnings, isKnown };
+  return { sha1, warnings, isKnown, hope };
 }
 
 /** Returns the content of the folder that the same request has followed before. */
@@ -139,13 +167,12 @@ async function continued(peer: Peer, request: Request, text: string, id: string)
 }
 
 /** A peer has each content only once. @throws {PeerError} SHARED, ELSEWHERE */
-async function requireOwnDownload(content: PeerContent, folder: string | undefined): Promise<void> {
+function requireOwnDownload(content: PeerContent, folder: string | undefined): void {
   const { sha1, name = sha1, sharedPath } = content;
   if (sharedPath !== undefined) {
     throw new PeerError('SHARED', `this peer shares ${name} from ${sharedPath}, so it cannot follow it too`);
   }
-  const real = (path: string) => realpath(path).catch(() => resolve(path));
-  if (folder === undefined || (await real(folder)) === (await real(content.folder))) return;
+  if (folder === undefined || realFolder(resolve(folder)) === realFolder(content.folder)) return;
   const message = `the peer already has ${name} in ${content.folder}; follow it there, or first run \`swarmkeeper remove ${sha1}\``;
   throw new PeerError('ELSEWHERE', message);
 }

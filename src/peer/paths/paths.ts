@@ -14,7 +14,7 @@ import type { FollowingState, Policy, SavedFollow, SavedPolicy, SavedWatch } fro
 import { type WatchOptions, watcherOf } from './following/watcher.ts';
 import type { PathParts } from './path-parts.ts';
 import { type SharedPath, type ShareOptions, sharePath } from './share-path.ts';
-import { resumed, toResume, type UpdateOptions } from './update/update-job.ts';
+import { resumed, toResume, type UpdateInOptions } from './update/update-job.ts';
 import { VersionedPath } from './versioned-path.ts';
 
 const ID_BYTES = 8;
@@ -132,12 +132,13 @@ export class Paths {
   }
 
   /** Like `VersionedPath.update`, for a content whose name is not known yet. If it has no earlier download, it is simply downloaded. */
-  async updateIn(folder: string, wanted: WantedContent, options: UpdateOptions = {}): Promise<PeerContent> {
+  async updateIn(folder: string, wanted: WantedContent, options: UpdateInOptions = {}): Promise<PeerContent> {
     const { contents, updates } = this.#parts;
     const sha1 = formatInfoHash(wanted.infoHash);
     await updates.save(join(folder, sha1), { folder, ...toResume(wanted, options) });
     const beforeOpening = async (metainfo: Uint8Array) => {
       const path = this.at({ folder, savedAs: wanted.saveAs ?? visibleName(readMetainfo(metainfo).info.name) });
+      await options.onPlace?.(path.place);
       if (options.isAtomic || (await path.record())) await path.takeOver({ ...wanted, metainfo }, options);
       await updates.save(join(folder, sha1), undefined);
     };

@@ -9,7 +9,7 @@ import { type FoundMachine, MachineSearch, type MachineSearchOptions } from './m
 import { ENTRY_BYTES } from './message-fields.ts';
 import { MAX_TARGETS_BYTES, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
 import type { PrivateSender } from './private/private-sender.ts';
-import { Recipients } from './recipients.ts';
+import { type KnownMachine, Recipients } from './recipients.ts';
 import { SeenMachines } from './seen-machines.ts';
 import { isAddress, sentAs } from './targets.ts';
 
@@ -27,6 +27,8 @@ export interface OfferedContent {
   readonly name: string;
   /** Bytes. */
   readonly size: number;
+  /** For an offer to follow: returns the fields that change with each version. */
+  readonly latest?: () => Pick<Offer, 'size' | 'follow'>;
 }
 
 export interface ContentOffersOptions extends MachineSearchOptions {
@@ -108,7 +110,8 @@ export class ContentOffers {
   offer(content: OfferedContent, to: readonly string[], carrier?: PrivateSender): Recipients {
     const sha1 = formatInfoHash(content.infoHash);
     if (this.#offered.get(sha1)?.carrier !== carrier) this.withdraw(sha1);
-    const recipients = new Recipients(to, { ids: this.#roll.ids, known: () => this.#roll.known });
+    const known = () => (content.latest ? this.#roll.known.map(asFollower) : this.#roll.known);
+    const recipients = new Recipients(to, { ids: this.#roll.ids, known });
     const [run, targets] = [randomBytes(TOKEN_BYTES), [...new Set(to.map(sentAs))]];
     const offered = { content, to: targets, run, recipients, carrier, stalledAtMs: new Map() };
     this.#offered.set(sha1, offered);
@@ -225,9 +228,14 @@ export class ContentOffers {
   }
 
   #offerOf({ content, run }: Offered, to: readonly string[]): Offer {
-    const { infoHash, name, size } = content;
-    return { kind: 'offer', infoHash, name, size, to, port: this.#options.port, from: hostname(), run };
+    const { infoHash, name, size, latest } = content;
+    return { kind: 'offer', infoHash, name, size, to, port: this.#options.port, from: hostname(), run, ...latest?.() };
   }
+}
+
+function asFollower(machine: KnownMachine): KnownMachine {
+  const reason = 'its release cannot be asked to follow; run `swarmkeeper get NAME --follow` there, or upgrade it';
+  return machine.version?.startsWith('0.3.') ? { ...machine, reason } : machine;
 }
 
 /** Returns a text that stands for the group and the key, and does not reveal the key. */

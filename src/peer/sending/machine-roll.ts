@@ -122,9 +122,9 @@ export class MachineRoll {
 
   #collect(): KnownMachine[] {
     const { search, tracker } = this.#options;
-    const present = this.listed.map(({ id, name, host, labels, key, accepts }) => {
+    const present = this.listed.map(({ id, name, host, labels, version, key, accepts }) => {
       const reason = accepts ? undefined : key === 'none' ? NO_KEY : OTHER_KEY;
-      return { id, name, host, labels, reason, isExpected: accepts };
+      return { id, name, host, labels, version, reason, isExpected: accepts };
     });
     // A laptop in another network does not miss the machines of the first.
     const isHere = (each: SeenMachine) => (each.tracker ? each.tracker === tracker() : search.isOnLink(each.host));

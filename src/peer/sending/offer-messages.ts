@@ -1,5 +1,6 @@
 import { encode } from '../../bittorrent/bencode.ts';
 import { INFO_HASH_BYTES } from '../../bittorrent/info-hash.ts';
+import { VERSION_BYTES } from '../base/versions/version.ts';
 import type { OfferedAs } from '../content/offered-as.ts';
 import * as field from './message-fields.ts';
 
@@ -52,6 +53,8 @@ const MESSAGES = {
     echo: field.optional(field.bytes(TOKEN_BYTES, 'e')),
     /** Only for a private folder: the files that it replaces or deletes in an earlier delivery are not kept. */
     isMirror: field.flag('m'),
+    /** The latest signed version, if the machines should follow its key. `infoHash` then only identifies the offer. */
+    follow: field.optional(field.bytes(VERSION_BYTES, 'w')),
   },
   /** A machine tells the sender of an offer how far it is. Release 0.2.0 sends none of the optional fields but `reason`. */
   report: {
@@ -102,10 +105,15 @@ export type Call = field.MessageOf<typeof MESSAGES, 'call'>;
 export type Hello = field.MessageOf<typeof MESSAGES, 'hello'>;
 export type Message = Offer | field.MessageOf<typeof MESSAGES, 'report' | 'call' | 'knock' | 'hello'>;
 
-/** Encodes a message as a bencoded dictionary. `y` is the first letter of its kind, or of `invitation`. */
+/** Returns the key `y`. Release 0.3.0 ignores `f`; it would take each version for another download. */
+function letterOf(message: Message): string {
+  if (message.kind !== 'offer') return message.kind[0];
+  return message.isInvitation ? 'i' : message.follow ? 'f' : 'o';
+}
+
+/** Encodes a message as a bencoded dictionary. */
 export function encodeMessage(message: Message): Uint8Array {
-  const y = message.kind === 'offer' && message.isInvitation ? 'i' : message.kind[0];
-  return encode({ v: VERSION, y, ...field.writeFields(MESSAGES[message.kind], { ...message }) });
+  return encode({ v: VERSION, y: letterOf(message), ...field.writeFields(MESSAGES[message.kind], { ...message }) });
 }
 
 /** Returns undefined if the bytes are not a message of this version. Texts and lists are cut to their limits. */
@@ -113,9 +121,11 @@ export function decodeMessage(bytes: Uint8Array): Message | undefined {
   const dictionary = field.dictionaryOf(bytes);
   if (dictionary?.get('v') !== VERSION) return undefined;
   const y = field.text().read(dictionary.get('y'));
-  const [kind, fields] = Object.entries(MESSAGES).find(([name]) => name[0] === (y === 'i' ? 'o' : y)) ?? [];
+  const [kind, fields] =
+    Object.entries(MESSAGES).find(([name]) => name[0] === (y === 'i' || y === 'f' ? 'o' : y)) ?? [];
   const values = fields && field.readFields(fields, dictionary);
-  return values && ({ kind, ...values, ...(y === 'i' && { isInvitation: true }) } as Message);
+  const message = values && ({ kind, ...values, ...(y === 'i' && { isInvitation: true }) } as Message);
+  return message && letterOf(message) === y ? message : undefined;
 }
 
 export function offeredAs({ name, size }: Offer): OfferedAs {

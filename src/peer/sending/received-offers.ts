@@ -3,6 +3,7 @@ import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { requireAsOffered } from '../content/offered-as.ts';
 import type { PeerContent } from '../content/peer-content.ts';
+import { follow, followedBy, followerProgress, isLater, keyOf } from './followed-offer.ts';
 import { OfferError } from './offer-error.ts';
 import { OfferListener, type OfferListenerOptions } from './offer-listener.ts';
 import { type Offer, offeredAs, type Report, TOKEN_BYTES } from './offer-messages.ts';
@@ -51,13 +52,16 @@ export interface UndecidedOffer {
   readonly code?: string;
   /** True if the files that it replaces or deletes in an earlier delivery are not kept. */
   readonly isMirror?: true;
+  /** True if accepting it follows its publisher. `sha1` then only identifies the offer. */
+  readonly isFollowed?: true;
 }
 
 /** One run of an offer. When the user of the other machine sends again, that is another one. */
 interface Received {
   readonly id: string;
   readonly sha1: string;
-  readonly offer: Offer;
+  /** It changes only with the versions of an offer to follow. */
+  offer: Offer;
   readonly challenge: Uint8Array;
   /** The targets that include this machine. */
   readonly names: Set<string>;
@@ -196,7 +200,8 @@ export class ReceivedOffers {
   }
 
   /** Returns the offered content, if the peer has it and the sender may know that. A sha1 alone reveals no private content. */
-  #contentOf({ sha1, visit }: Received): PeerContent | undefined {
+  #contentOf({ sha1, offer, visit }: Received): PeerContent | undefined {
+    if (offer.follow) return followedBy(this.#options.peer, keyOf(offer)!);
     const content = this.#options.peer.contents.get(sha1);
     return (visit ? visit.isKnown : !content?.isPrivate) ? content : undefined;
   }
@@ -210,9 +215,9 @@ export class ReceivedOffers {
   }
 
   #find(offer: Offer, host: string, names: readonly string[], visit: Visit | undefined): Received | undefined {
-    if (names.length === 0) return undefined;
+    if (names.length === 0 || (visit && offer.follow)) return undefined;
     const sha1 = formatInfoHash(offer.infoHash);
-    const key = `${sha1} ${Buffer.from(offer.run).toString('hex')} ${visit ? `private ${visit.code}` : ''}`;
+    const key = `${sha1} ${Buffer.from(offer.run).toString('hex')} ${visit ? `private ${visit.code}` : keyOf(offer)}`;
     let received = this.#offers.get(key);
     if (received === undefined) {
       if (!makeRoom(this.#offers, performance.now(), (gone) => gone.watched?.end?.())) return undefined;
@@ -220,6 +225,7 @@ export class ReceivedOffers {
       received = { ...UNHEARD, id, sha1, offer, host, visit, challenge, names: new Set() };
       this.#offers.set(key, received);
     }
+    if (isLater(offer, received.offer)) received.offer = offer;
     for (const name of names) if (received.names.size < MAX_NAMES) received.names.add(name);
     return received;
   }
@@ -239,6 +245,7 @@ export class ReceivedOffers {
     else if (received.question !== undefined) {
       if (isNews) this.#ask(received, received.question);
     } else if (content === undefined || content.isPreview) this.#ask(received, 'get');
+    else if (received.offer.follow) received.decision = 'accepted';
     else void this.#checkForStranger(received, content);
   }
 
@@ -291,14 +298,15 @@ export class ReceivedOffers {
       received.isBusy = false;
       this.#report(received);
     };
-    if (this.#isHidden(received)) throw this.#hide(received);
+    if (!offer.follow && this.#isHidden(received)) throw this.#hide(received);
     received.decision = 'accepted';
     received.isBusy = true;
-    const before = peer.contents.get(sha1);
+    const before = offer.follow ? undefined : peer.contents.get(sha1);
     const sender = { host, port: offer.port };
     const { infoHash, name, size } = offer;
     const wanted = { infoHash, name, size, offered: offeredAs(offer), trackers: [], peers: [sender] };
     const get = async () => {
+      if (offer.follow) return await follow(peer, offer, sender, folder ?? downloads);
       if (before?.download) requireAsOffered(wanted.offered, { name: before.name!, size: before.download.info.size });
       return await (visit ? visit.get(offer, folder) : peer.contents.download(wanted, { folder: folder ?? downloads }));
     };
@@ -343,7 +351,8 @@ export class ReceivedOffers {
     if (received.decision === 'none' && received.question === 'get' && !visit && content?.isPreview === false) {
       received.decision = 'accepted';
     }
-    const report = this.#reportOf(offer, challenge, [...names], progressFor(received, content));
+    const present = content && (offer.follow ? followerProgress(this.#options.peer, content) : progressOf(content));
+    const report = this.#reportOf(offer, challenge, [...names], progressFor(received, present));
     received.hasUpdated ||= content?.update?.state === 'updating';
     if (visit) visit.report({ ...report, ...(received.hasUpdated && replacedBy(content)) });
     else if (replyTo) this.#listener.send(report, replyTo);
@@ -387,8 +396,7 @@ export function makeRoom<Entry extends Pick<Received, 'decision' | 'heardAtMs'>>
   return silent !== undefined && offers.delete(silent[0]);
 }
 
-function progressFor({ decision, isBusy, failure }: Received, content: PeerContent | undefined): Progress {
-  const present = content && progressOf(content);
+function progressFor({ decision, isBusy, failure }: Received, present: Progress | undefined): Progress {
   const bytesDone = present?.bytesDone ?? 0;
   if (isBusy) return { ...NOTHING, bytesDone, state: 'downloading' };
   if (decision === 'none') return { ...NOTHING, state: 'asked' };
@@ -399,15 +407,15 @@ function progressFor({ decision, isBusy, failure }: Received, content: PeerConte
 }
 
 function looksSame(one: Received, other: Received): boolean {
-  const looks = ({ sha1, offer, visit }: Received) => [sha1, offer.name, offer.size, visit?.code];
+  const looks = ({ sha1, offer, visit }: Received) => [sha1, offer.name, offer.size, visit?.code, keyOf(offer)];
   return looks(one).every((value, i) => value === looks(other)[i]);
 }
 
-function shown({ id, sha1, offer: { name, size, from, isMirror }, host, visit }: Received): UndecidedOffer {
+function shown({ id, sha1, offer: { name, size, from, isMirror, follow }, host, visit }: Received): UndecidedOffer {
   const sent = visit && {
     isPrivate: true as const,
     ...(visit.code && { code: visit.code }),
     ...(isMirror && { isMirror }),
   };
-  return { id, sha1, name, size, from, host, ...sent };
+  return { id, sha1, name, size, from, host, ...sent, ...(follow && { isFollowed: true }) };
 }

@@ -25,6 +25,8 @@ export interface Recipient {
 export interface KnownMachine extends Named {
   readonly id: string;
   readonly host: string;
+  /** Of its program, if it answers. */
+  readonly version?: string;
   /** Why it may not report. */
   readonly reason: string | undefined;
   /** Whether it must get the content if `all` or a label includes it. Otherwise it only explains why a target is silent. */

@@ -8,7 +8,7 @@ import type { JobKind } from './jobs.ts';
 export const PEER_FILE = 'peer.db';
 
 /** How long to wait while another process writes to the database. */
-const BUSY_MS = 5_000;
+export const BUSY_MS = 5_000;
 /** The files that one row of FILE or MADE is for. Such a row fits into a page of SQLite. The migration has this number too. */
 const FILES_PER_ROW = 64;
 

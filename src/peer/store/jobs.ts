@@ -6,8 +6,9 @@ import type { ThreadCalls } from '../../runtime/thread-calls.ts';
  * - `policy`: by a random ID, a watched or followed path.
  * - `update`: by its path, an update that has begun.
  * - `request`: by a hash of the command, the folder that a `get --follow` has led to.
+ * - `awaited`: by a hash of its path, a name to follow that nobody has shared yet.
  */
-export type JobKind = 'content' | 'policy' | 'update' | 'request';
+export type JobKind = 'content' | 'policy' | 'update' | 'request' | 'awaited';
 
 /** The calls of the writing thread. A state is JSON. */
 export interface JobCalls {

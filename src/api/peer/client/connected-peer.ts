@@ -2,6 +2,7 @@ import { createReadStream, existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { basename, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Awaited } from '../../../peer/control/awaited-names.ts';
 import { contentHandle, sharedContent } from '../../../peer/control/completion.ts';
 import { ContentEvents } from '../../../peer/control/content-events.ts';
 import { delivery } from '../../../peer/control/delivery.ts';
@@ -14,6 +15,7 @@ import type {
   GetOptions,
   LeftOut,
   NearbyMachine,
+  OfferOptions,
   PeerControl,
   PeerEvent,
   RemoveOptions,
@@ -26,7 +28,7 @@ import type {
 import { PeerError, unknownContent } from '../../../peer/control/peer-error.ts';
 import { isTorrentPath } from '../../../peer/control/torrent-path.ts';
 import { FilesSchema, type FilesView, MAX_FILES_PAGE } from '../file-schemas.ts';
-import { FollowersSchema } from '../following-schemas.ts';
+import { AwaitedNamesSchema, type AwaitedNameView, FollowersSchema } from '../following-schemas.ts';
 import { LinkSchema, type LinkView } from '../links/link-schemas.ts';
 import { NearbyMachinesSchema } from '../machine-schemas.ts';
 import {
@@ -140,7 +142,7 @@ export class ConnectedPeer implements PeerControl {
       follow: options.follow || undefined,
       atomic: options.atomic || undefined,
       publisher: options.publisher,
-      peers: peers?.map(({ host, port }) => ({ host, port })),
+      peers: addresses(peers),
     };
     const { sha1, warnings = [] } = await this.#json('POST', '/contents', AddedContentSchema, {
       body,
@@ -151,6 +153,25 @@ export class ConnectedPeer implements PeerControl {
     const follow = (listener: (event: PeerEvent) => void) => this.#listen(listener, isFollowed ? undefined : sha1);
     const publisher = previous || isFollowed ? undefined : options.publisher;
     return contentHandle(this, { sha1, warnings, files, publisher, follow, isFollowed });
+  }
+
+  /** Lets the peer follow a name once somebody shares it. */
+  async awaitName({ name, folder, peers, files, sequential, atomic, publisher }: Awaited): Promise<void> {
+    const body = { name, folder: resolve(folder), peers: addresses(peers), files, sequential, atomic, publisher };
+    await this.#bytes('POST', '/awaited-names', { body });
+  }
+
+  async awaitedNames(): Promise<AwaitedNameView[]> {
+    const { names } = await this.#json('GET', '/awaited-names', AwaitedNamesSchema).catch((error) => {
+      // Release 0.3.0 lacks this route.
+      if (error.code === 'NOT_FOUND') return { names: [] };
+      throw error;
+    });
+    return names;
+  }
+
+  async stopAwaiting(id: string): Promise<void> {
+    await this.#bytes('DELETE', `/awaited-names/${encodeURIComponent(id)}`);
   }
 
   async list(): Promise<ContentStatus[]> {
@@ -194,8 +215,8 @@ export class ConnectedPeer implements PeerControl {
     return (await this.#json('GET', '/machines', NearbyMachinesSchema)).machines;
   }
 
-  async offer(sha1: string, to: readonly string[]): Promise<Delivery> {
-    await this.#bytes('PUT', `${at(sha1)}/machines`, { body: { to } });
+  async offer(sha1: string, to: readonly string[], { follow }: OfferOptions = {}): Promise<Delivery> {
+    await this.#bytes('PUT', `${at(sha1)}/machines`, { body: { to, follow: follow || undefined } });
     return this.#delivery(sha1);
   }
 
@@ -304,6 +325,10 @@ export class ConnectedPeer implements PeerControl {
 function at(sha1: string): string {
   if (!/^[0-9a-f]{40}$/.test(sha1)) throw unknownContent(sha1);
   return `/contents/${sha1}`;
+}
+
+function addresses(peers: GetOptions['peers']): GetOptions['peers'] {
+  return peers?.map(({ host, port }) => ({ host, port }));
 }
 
 function offerQuery(id: string | undefined): string {

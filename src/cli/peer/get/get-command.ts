@@ -1,8 +1,13 @@
+import { resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type CommandUnknownOpts, InvalidArgumentError, Option } from '@commander-js/extra-typings';
-import { hasFailed, isFromPublisher } from '../../../peer/control/completion.ts';
-import type { LocalPeer } from '../../../peer/control/local-peer.ts';
-import type { ContentStatus, PeerControl } from '../../../peer/control/peer-control.ts';
+import type { ConnectedPeer } from '../../../api/peer/client/connected-peer.ts';
+import { hasFailed, isFromPublisher, isUnshared, RETRY_MS } from '../../../peer/control/completion.ts';
+import type { LocalGetOptions, LocalPeer } from '../../../peer/control/local-peer.ts';
+import type { CompleteContent, ContentHandle, ContentStatus } from '../../../peer/control/peer-control.ts';
 import { PausedError } from '../../../peer/control/peer-error.ts';
+import { realFolder } from '../../../peer/control/peer-folder.ts';
+import { SupersededError } from '../../../peer/control/superseded.ts';
 import { CommandError } from '../../command-error.ts';
 import type { OptionsOf } from '../../options/options-of.ts';
 import { stopSignal } from '../../stop-signal.ts';
@@ -21,7 +26,7 @@ import { notCopiedLines } from '../view/not-copied-lines.ts';
 import { averageRate } from '../view/transfer-lines.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { withPeer } from '../with-peer.ts';
-import { checkTargetFolder, isSameFolder } from './target-folder.ts';
+import { checkTargetFolder } from './target-folder.ts';
 
 const MS = 1_000;
 
@@ -56,7 +61,10 @@ function declare() {
         'publisher',
       ]),
     )
-    .option('--follow', 'Keep it at the newest version of its publisher. Files that you edit or add are kept')
+    .option(
+      '--follow',
+      'Wait for its publisher, and keep it at the newest version. Files that you edit or add are kept',
+    )
     .addOption(
       new Option(
         '--atomic',
@@ -86,6 +94,7 @@ function key(value: string): string {
 }
 
 type GetOptions = OptionsOf<typeof declare>;
+type GetRequest = LocalGetOptions & { readonly text: string };
 
 export function getCommand() {
   return declare().action(async (contents, options, command) => {
@@ -101,13 +110,13 @@ export function getCommand() {
     if (options.background) {
       const { withBackgroundPeer } = await import('../running/background-peer.ts');
       await withBackgroundPeer(options, peerSettings(command, null, 'given'), (peer, view) =>
-        forEach(wanted, options, view, (text) => handOver(peer, text, options, view)),
+        forEach(wanted, options, view, (text) => addInBackground(peer, text, options, view)),
       );
       return;
     }
     const signalled = stopSignal();
     await withPeer(options, { keeps: 'downloads', downloads: options.output }, (peer, view) =>
-      getAll(peer, wanted, options, view, signalled),
+      getAll(peer, wanted, options, command, view, signalled),
     );
   });
 }
@@ -139,6 +148,7 @@ async function getAll(
   peer: LocalPeer,
   wanted: readonly string[],
   options: GetOptions,
+  command: CommandUnknownOpts,
   view: TransferView,
   signalled: Promise<undefined>,
 ): Promise<void> {
@@ -148,10 +158,15 @@ async function getAll(
   const versions = FollowingView && new FollowingView(peer, view, { json: options.json === true, isAwaited: true });
   let failure: Error | undefined;
   await forEach(wanted, options, view, (text) =>
-    getOne(peer, text, options, view, stop.signal, versions).catch((error) => {
-      if (error !== stop.signal.reason) throw error instanceof PausedError ? reportPause(error.content, view) : error;
-      throw new CommandError('INTERRUPTED', `${text} is incomplete. Run the same command again to resume`);
-    }),
+    getOne(peer, text, options, view, stop.signal, versions)
+      .catch(async (error) => {
+        if (error.code !== 'IN_BACKGROUND') throw error;
+        await getInBackground(text, options, command, view, stop.signal);
+      })
+      .catch((error) => {
+        if (error !== stop.signal.reason) throw error instanceof PausedError ? reportPause(error.content, view) : error;
+        throw new CommandError('INTERRUPTED', `${text} is incomplete. Run the same command again to resume`);
+      }),
   ).catch((error: Error) => {
     failure = error;
   });
@@ -186,13 +201,28 @@ async function getOne(
   const startedMs = performance.now();
   const onWarning = (message: string) => view.warn(message);
   const onFound = (message: string) => watchedTerminal() && view.hint(message);
-  const start = () => peer.get(text, { ...choicesOf(options), signal, givesUp: true, onWarning, onFound });
-  const download = await (versions ? versions.whenMounted(start, signal) : start());
-  for (const warning of download.warnings) view.warn(warning);
-  if (versions) await versions.add(download.sha1);
-  else view.show(peer.content(download.sha1));
-  const content = await download.completed({ signal });
-  const { sha1, name, path, bytesDone: bytes, downloaded: fetched, reused = 0, isManifestMissing, update } = content;
+  const patiently = options.follow
+    ? waitsForPublisher(text, options, view, signal)
+    : <Result>(act: () => Result) => act();
+  let request: GetRequest = { ...choicesOf(options), text };
+  let content: CompleteContent | undefined;
+  while (!content) {
+    const start = () =>
+      patiently(() => peer.get(request.text, { ...request, signal, givesUp: true, onWarning, onFound }));
+    const download = await (versions ? versions.whenMounted(start, signal) : start());
+    for (const warning of download.warnings) view.warn(warning);
+    if (versions) await versions.add(download.sha1);
+    else view.show(peer.content(download.sha1));
+    try {
+      content = await patiently(() => download.completed({ signal }));
+    } catch (error) {
+      if (!(error instanceof SupersededError)) throw error;
+      view.warn(`${error.message}; downloading that`);
+      view.say([], { event: 'superseded', sha1: download.sha1, by: error.sha1 });
+      request = await requestForSuccessor(peer, download.sha1, request, error);
+    }
+  }
+  const { sha1, name, path, isManifestMissing } = content;
   if (!versions) {
     if (isManifestMissing) view.warn(missingManifest(shownPath(path)));
     for (const line of notCopiedLines(shownPath(path), content.notCopied)) view.warn(line);
@@ -204,7 +234,47 @@ async function getOne(
     tellKept(content, view);
   }
   if (options.seed) view.watch(sha1);
-  const ms = performance.now() - startedMs;
+  tellDone(content, performance.now() - startedMs, options, view);
+}
+
+/** Returns a function that repeats a call for as long as nobody shares the content. It says so once. */
+function waitsForPublisher(text: string, { output }: GetOptions, view: TransferView, signal: AbortSignal) {
+  let isTold = false;
+  return async <Result>(act: () => Promise<Result>): Promise<Result> => {
+    for (;;) {
+      try {
+        return await act();
+      } catch (error) {
+        if (!isUnshared(error)) throw error;
+        if (!isTold) tellWaiting(`Nobody shares ${text} yet; waiting for its publisher`, text, output, view);
+        isTold = true;
+        await sleep(RETRY_MS, undefined, { signal }).catch(() => signal.throwIfAborted());
+      }
+    }
+  };
+}
+
+function tellWaiting(line: string, name: string, folder: string, view: TransferView): void {
+  view.say([line], { event: 'waiting', name, folder: resolve(folder) });
+}
+
+/** Returns the request for the version that has replaced an incomplete download. What has arrived counts for it. */
+async function requestForSuccessor(
+  peer: LocalPeer,
+  former: string,
+  request: GetRequest,
+  { sha1, key, saveAs }: SupersededError,
+): Promise<GetRequest> {
+  const { savedAs } = await peer.status(former);
+  if (savedAs === null) await peer.remove(former);
+  // An update checks by itself that a name leads to a later version.
+  if (request.update || request.follow || request.atomic) return request;
+  const publisher = request.publisher ?? key;
+  return { ...request, text: sha1, name: saveAs, publisher, saveAs: savedAs ?? saveAs, update: savedAs !== null };
+}
+
+function tellDone(content: CompleteContent, ms: number, options: GetOptions, view: TransferView): void {
+  const { sha1, name, path, bytesDone: bytes, downloaded: fetched, reused = 0, isManifestMissing, update } = content;
   const seconds = Math.round(ms) / MS;
   const amounts =
     reused > 0
@@ -232,15 +302,68 @@ function tellKept({ update }: ContentStatus, view: TransferView): void {
   for (const { line, event } of update?.kept.map(keptNews) ?? []) view.say([line], event);
 }
 
+/** Lets the running background peer do the work on a path that it has, and waits for it. @throws as `withBackgroundPeer` */
+async function getInBackground(
+  text: string,
+  options: GetOptions,
+  command: CommandUnknownOpts,
+  view: TransferView,
+  signal: AbortSignal,
+): Promise<void> {
+  const { withBackgroundPeer } = await import('../running/background-peer.ts');
+  view.warn(`your background peer has ${text} in this folder, so it does the work, and keeps sharing it`);
+  await withBackgroundPeer(options, peerSettings(command, null, 'given'), async (peer) => {
+    const [startedMs, before] = [performance.now(), await peer.list()];
+    const { download } = await handOver(peer, text, options, view);
+    const content = await download.completed({ signal });
+    // That peer also remembers what it did for earlier commands.
+    const isOld = before.some(({ sha1, state }) => sha1 === content.sha1 && state === 'seeding');
+    const news = isOld ? { ...content, downloaded: 0, reused: 0, update: undefined } : content;
+    if (news.isManifestMissing) view.warn(missingManifest(shownPath(news.path)));
+    tellKept(news, view);
+    tellDone(news, performance.now() - startedMs, options, view);
+  });
+}
+
+/** `get --background`. @throws as `handOver` */
+async function addInBackground(peer: ConnectedPeer, text: string, options: GetOptions, view: TransferView) {
+  const added = await handOver(peer, text, options, view).catch((error) => {
+    if (!options.follow || !isUnshared(error)) throw error;
+  });
+  if (!added) {
+    await peer.awaitName({ ...choicesOf(options), name: text });
+    const line = `Nobody shares ${text} yet; your peer waits for its publisher. See \`swarmkeeper list\``;
+    return tellWaiting(line, text, options.output, view);
+  }
+  const { content } = added;
+  const { sha1, state, folder } = content;
+  if (options.update || options.previous || options.atomic) tellKept(content, view);
+  const job = options.follow ? 'keep its newest version in' : 'download it to';
+  const outcome = state === 'seeding' && !options.follow ? 'is complete in' : `is added; your peer will try to ${job}`;
+  const what = options.previous ? 'has its previous version again in' : outcome;
+  view.say([`${content.name ?? sha1} ${what} ${shownPath(folder)}; see \`swarmkeeper list\``], {
+    event: 'added',
+    sha1,
+    name: content.name,
+    folder,
+    state,
+  });
+}
+
 /** Lets the user's peer download a content. @throws {CommandError} ELSEWHERE, PAUSED; {PeerError} OTHER_PUBLISHER */
-async function handOver(peer: PeerControl, text: string, options: GetOptions, view: TransferView): Promise<void> {
+async function handOver(
+  peer: ConnectedPeer,
+  text: string,
+  options: GetOptions,
+  view: TransferView,
+): Promise<{ readonly download: ContentHandle; readonly content: ContentStatus }> {
   const download = await peer.get(text, choicesOf(options));
   const { sha1, warnings } = download;
   for (const warning of warnings) view.warn(warning);
   let content = await peer.status(sha1);
   const name = content.name ?? sha1;
   // A peer has each content only once.
-  if (!(await isSameFolder(content.folder, options.output))) {
+  if (realFolder(content.folder) !== realFolder(resolve(options.output))) {
     const message = `the peer already has ${name} in ${content.folder}; use it there, or first run \`swarmkeeper remove ${sha1}\``;
     throw new CommandError('ELSEWHERE', message);
   }
@@ -255,19 +378,7 @@ async function handOver(peer: PeerControl, text: string, options: GetOptions, vi
     view.warn(`no peer has ${name} yet, so its publisher is not checked; nothing is written before that`);
   // A download is also over if --files matches nothing.
   if (content.state === 'seeding') await download.completed();
-  if (options.update || options.previous || options.atomic) tellKept(content, view);
-  const { state, folder } = content;
-  const added = options.follow ? 'keep its newest version in' : 'download it to';
-  const outcome =
-    state === 'seeding' && !options.follow ? 'is complete in' : `is added; your peer will try to ${added}`;
-  const what = options.previous ? 'has its previous version again in' : outcome;
-  view.say([`${name} ${what} ${shownPath(folder)}; see \`swarmkeeper list\``], {
-    event: 'added',
-    sha1,
-    name: content.name,
-    folder,
-    state,
-  });
+  return { download, content };
 }
 
 function choicesOf({ output: folder, peer: peers, files, sequential, overwrite, ...rest }: GetOptions) {

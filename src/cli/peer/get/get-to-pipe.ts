@@ -31,7 +31,7 @@ export async function getToPipe(text: string, options: PeerCommandOptions, choic
     await withPrivateFolder((folder) =>
       withPeer(
         options,
-        { keeps: 'nothing', downloads: folder },
+        { command: 'get', keeps: 'nothing', downloads: folder },
         (peer, view) => copy(peer, text, choices, view, stop.signal).finally(() => stop.abort()),
         new TransferView(false, 'stderr'),
       ),

@@ -1,6 +1,5 @@
 import { accessSync, constants, statSync } from 'node:fs';
-import { realpath } from 'node:fs/promises';
-import { basename, dirname, join, resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { CommandError } from '../../command-error.ts';
 
 /**
@@ -20,15 +19,4 @@ export function checkTargetFolder(path: string): void {
     throw new CommandError('NOT_A_FOLDER', `${existing} is not a folder; give -o the folder to download to`);
   }
   if (existing !== folder) accessSync(existing, constants.W_OK | constants.X_OK);
-}
-
-/** Returns whether two paths lead to the same folder, which need not exist yet. */
-export async function isSameFolder(one: string, other: string): Promise<boolean> {
-  const [first, second] = await Promise.all([one, other].map((path) => realFolder(resolve(path))));
-  return first === second;
-}
-
-function realFolder(path: string): Promise<string> {
-  const parent = dirname(path);
-  return realpath(path).catch(async () => (parent === path ? path : join(await realFolder(parent), basename(path))));
 }

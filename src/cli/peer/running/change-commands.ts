@@ -1,6 +1,7 @@
 // The commands that change contents of the running peer: `pause`, `resume` and `remove`.
 
 import { existsSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import { type CommandUnknownOpts, Option } from '@commander-js/extra-typings';
 import { endsTheWait, hasFailed, pathOf, presentVersions } from '../../../peer/control/completion.ts';
 import type { ContentStatus, PeerControl } from '../../../peer/control/peer-control.ts';
@@ -84,7 +85,18 @@ async function changeEach(
   if (all ? texts.length > 0 : texts.length === 0) command.error('error: either name the contents, or give --all');
   await withRunningPeer(which, async (peer) => {
     const contents = await peer.list();
-    const jobs = (all ? presentVersions(contents) : chosenContents(contents, texts)).map((content) => async () => {
+    const awaited = command.name() === 'remove' ? await peer.awaitedNames() : [];
+    const awaitedAs = (text: string) =>
+      awaited.filter(({ name, folder }) => text === name || resolve(text) === join(folder, name));
+    const others = texts.filter((text) => awaitedAs(text).length === 0);
+    const chosen = all ? presentVersions(contents) : chosenContents(contents, others);
+    for (const { id, name, folder } of new Set(texts.flatMap(awaitedAs))) {
+      await peer.stopAwaiting(id);
+      const path = join(folder, name);
+      if (json) printJson({ event: 'removed', sha1: null, name, path, filesRemain: false });
+      else printLine(`${shownPath(path)}  is no longer awaited`);
+    }
+    const jobs = chosen.map((content) => async () => {
       const { event, text, ...more } = await change(peer, content);
       const path = pathOf(content);
       if (json) printJson({ event, sha1: content.sha1, name: content.name, path, ...more });

@@ -1,32 +1,79 @@
+import { join } from 'node:path';
+import { connectPeer, findPeer } from '../../../api/peer/client/find-peer.ts';
+import type { AwaitedNameView } from '../../../api/peer/following-schemas.ts';
 import { endsTheWait, hasFailed, pathOf, presentVersions } from '../../../peer/control/completion.ts';
 import type { ContentState, ContentStatus } from '../../../peer/control/peer-control.ts';
+import { peerFolder } from '../../../peer/control/peer-folder.ts';
+import { type RunningCommand, runningCommands } from '../../../peer/control/running-commands.ts';
 import { printError, printJson, printLine, shownPath } from '../../terminal/output.ts';
 import { type Column, formatBytes, tableLines } from '../../terminal/table.ts';
 import { followingLines, followingState } from '../following/listed-following.ts';
 import { keptNews } from '../view/kept-lines.ts';
 import { stillPaused } from './chosen-contents.ts';
-import { runningPeerCommand, withRunningPeer } from './with-running-peer.ts';
+import { dataOfPeer } from './peer-data.ts';
+import { runningPeerCommand } from './with-running-peer.ts';
 
 /** Enough digits to tell the contents of one peer apart. */
 const SHA1_DIGITS = 10;
 
+/** A content of the background peer, or of a command in a terminal. */
+type Listed = ContentStatus & { readonly command?: RunningCommand };
+
 export function listCommand() {
   return runningPeerCommand('list')
-    .description('List what the running peer shares and downloads')
+    .description('List what your background peer and your running commands share and download')
     .addHelpText('after', '\nExample:\n  swarmkeeper list')
-    .action(({ json, ...which }) =>
-      withRunningPeer(which, async (peer) => {
-        const contents = presentVersions(await peer.list());
-        if (json) for (const content of contents) printJson({ ...content, path: pathOf(content) });
-        else if (contents.length > 0) printContents(contents, await followingLines(peer, contents));
+    .action(async ({ json, ...which }) => {
+      const data = await dataOfPeer(which);
+      const commands = [...new Set([data, which.data].map(peerFolder))].flatMap(runningCommands);
+      const peer = commands.length > 0 ? (await findPeer(data))?.peer : await connectPeer(data);
+      try {
+        const [own, awaited] = [presentVersions((await peer?.list()) ?? []), (await peer?.awaitedNames()) ?? []];
+        const others = commands.flatMap(({ contents, ...command }) =>
+          presentVersions(contents).map((content) => ({ ...content, command })),
+        );
+        const all: Listed[] = [...own, ...others];
+        if (json) {
+          for (const content of all) printJson({ ...content, path: pathOf(content) });
+          for (const each of awaited) printJson({ event: 'waiting', ...each });
+          return;
+        }
+        const notes = [
+          ...(peer ? await followingLines(peer, own) : []),
+          ...awaited.map(awaitedLine),
+          ...commands.flatMap(commandLines),
+        ];
+        if (all.length + notes.length > 0) printContents(all, own, notes);
         else printError('The peer has no contents. Add one with `swarmkeeper share --background PATH`.');
-      }),
-    );
+      } finally {
+        await peer?.close();
+      }
+    });
 }
 
-function printContents(contents: readonly ContentStatus[], notes: readonly string[]): void {
-  const columns = contents.some(({ following }) => following) ? COLUMNS.toSpliced(2, 0, VERSION) : COLUMNS;
-  for (const line of tableLines(columns, contents)) printLine(line);
+function awaitedLine({ name, folder, problem }: AwaitedNameView): string {
+  return `${shownPath(join(folder, name))} waits for its publisher${problem === null ? '' : `: ${problem}`}`;
+}
+
+function commandLines({ contents, ...command }: ReturnType<typeof runningCommands>[number]): string[] {
+  if (contents.length === 0) return [`${shownCommand(command)} runs, and has no content yet`];
+  return contents.flatMap(({ name, sha1, reason, following }) =>
+    following ? (following.problem?.message ?? []) : reason === null ? [] : `${name ?? sha1} is paused: ${reason}`,
+  );
+}
+
+function shownCommand({ name, pid }: RunningCommand): string {
+  return `${name} (process ${pid})`;
+}
+
+/** @param contents those of the background peer, which alone can be resumed */
+function printContents(all: readonly Listed[], contents: readonly ContentStatus[], notes: readonly string[]): void {
+  const columns = COLUMNS.filter(
+    (column) =>
+      (column !== VERSION || all.some(({ following }) => following)) &&
+      (column !== COMMAND || all.some(({ command }) => command)),
+  );
+  if (all.length > 0) for (const line of tableLines(columns, all)) printLine(line);
   const isStopped = (each: ContentStatus) => hasFailed(each) && (!each.following || endsTheWait(each.following));
   const problems = new Set([
     ...notes,
@@ -34,7 +81,7 @@ function printContents(contents: readonly ContentStatus[], notes: readonly strin
     ...contents.filter(isStopped).map((content) => stillPaused(content).message),
     ...contents.flatMap(({ trackerError }) => trackerError ?? []),
   ]);
-  if (problems.size > 0) printLine();
+  if (all.length > 0 && problems.size > 0) printLine();
   for (const problem of problems) printLine(problem);
 }
 
@@ -52,15 +99,23 @@ const VERSION: Column<ContentStatus> = {
   cell: ({ following, version }) => String((following ? following.version : version?.number) ?? '-'),
 };
 
+const COMMAND: Column<Listed> = {
+  title: 'COMMAND',
+  align: 'left',
+  cell: ({ command }) => (command ? shownCommand(command) : 'background'),
+};
+
 /** The path can be long, so it comes last. */
-const COLUMNS: readonly Column<ContentStatus>[] = [
+const COLUMNS: readonly Column<Listed>[] = [
   { title: 'SHA1', align: 'left', cell: ({ sha1 }) => sha1.slice(0, SHA1_DIGITS) },
   { title: 'STATE', align: 'left', cell: (content) => followingState(content) ?? STATES[content.state] },
+  VERSION,
   { title: 'DONE', align: 'right', cell: percentDone },
   { title: 'SIZE', align: 'right', cell: ({ size }) => formatBytes(size) },
   { title: 'DOWN', align: 'right', cell: ({ state, downSpeed }) => speed(state === 'downloading' ? downSpeed : 0) },
   { title: 'UP', align: 'right', cell: ({ upSpeed }) => speed(upSpeed) },
   { title: 'PEERS', align: 'right', cell: ({ peers }) => String(peers) },
+  COMMAND,
   { title: 'PATH', align: 'left', cell: (content) => shownPath(pathOf(content)) },
 ];
 

@@ -1,6 +1,6 @@
 import { Command } from '@commander-js/extra-typings';
+import type { ConnectedPeer } from '../../../api/peer/client/connected-peer.ts';
 import { connectPeer } from '../../../api/peer/client/find-peer.ts';
-import type { PeerControl } from '../../../peer/control/peer-control.ts';
 import { dataOfPeer, type WhichPeer } from './peer-data.ts';
 
 /** Creates a command that talks to the peer that `swarmkeeper peer` or `--background` has started. */
@@ -11,7 +11,7 @@ export function runningPeerCommand(name: string) {
 }
 
 /** @throws {PeerError} NO_PEER; as `work` */
-export async function withRunningPeer(which: WhichPeer, work: (peer: PeerControl) => Promise<void>): Promise<void> {
+export async function withRunningPeer(which: WhichPeer, work: (peer: ConnectedPeer) => Promise<void>): Promise<void> {
   const peer = await connectPeer(await dataOfPeer(which));
   try {
     await work(peer);

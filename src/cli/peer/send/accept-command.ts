@@ -7,7 +7,7 @@ import { printError, printJson, printLine, shownPath } from '../../terminal/outp
 import { type Column, formatBytes, tableLines } from '../../terminal/table.ts';
 import { dataOfPeer } from '../running/peer-data.ts';
 import { runningPeerCommand } from '../running/with-running-peer.ts';
-import { MIRROR_WARNING } from './offer-lines.ts';
+import { FOLLOW_WARNING, MIRROR_WARNING } from './offer-lines.ts';
 
 const SHA1_DIGITS = 10;
 const SHORTEST_SHA1 = 6;
@@ -34,6 +34,7 @@ export function acceptCommand() {
         const { folder } = await peer.accept(offer.sha1, output, offer.id);
         if (json) printJson({ event: 'accepted', ...offer, folder });
         else printLine(`Accepted ${name} from ${from}; the peer downloads it to ${shownPath(folder)}`);
+        if (offer.isFollowed && !json) printLine(FOLLOW_WARNING);
       } finally {
         await peer.close();
       }
@@ -73,6 +74,7 @@ function printOffers(offers: readonly OfferView[], json: boolean): void {
   else {
     for (const line of tableLines(COLUMNS, offers)) printLine(line);
     for (const { name, isMirror } of offers) if (isMirror) printLine(`${shownName(name)}: ${MIRROR_WARNING}`);
+    for (const { name, isFollowed } of offers) if (isFollowed) printLine(`${shownName(name)}: ${FOLLOW_WARNING}`);
   }
 }
 

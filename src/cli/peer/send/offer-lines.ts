@@ -6,15 +6,18 @@ import { shownName } from '../../../runtime/visible-text.ts';
 import { formatBytes } from '../../terminal/table.ts';
 
 export const MIRROR_WARNING = 'It is a mirror: files that it replaces or deletes in an earlier delivery are not kept.';
+export const FOLLOW_WARNING =
+  'It will keep changing: your peer downloads each new version from this sender, until you remove it.';
 
 /** For the recipient. @param url of the peer's pages */
-export function offerLine({ name, size, from, host, code, isMirror }: UndecidedOffer, url: string): string {
+export function offerLine({ name, size, from, host, code, isMirror, isFollowed }: UndecidedOffer, url: string): string {
   const offers = `${shownName(from)} (${host}) offers ${shownName(name)} (${formatBytes(size)}).`;
   return [
     code === undefined
       ? `Public offer, no code: ${offers}`
       : `Code ${code}: ${offers} The sender must show the same code.`,
     ...(isMirror ? [MIRROR_WARNING] : []),
+    ...(isFollowed ? [FOLLOW_WARNING] : []),
     `Accept or decline it at ${url} or with \`swarmkeeper accept\``,
   ].join(' ');
 }

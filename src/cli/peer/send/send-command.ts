@@ -85,7 +85,7 @@ export function sendCommand() {
       );
       return;
     }
-    await withPeer(options, { keeps: 'nothing', downloads: '.', key }, (peer, view) =>
+    await withPeer(options, { command: 'send', keeps: 'nothing', downloads: '.', key }, (peer, view) =>
       deliver(resolved, { peer, view, port: peer.port, options, signal }, signalled),
     );
   });

@@ -21,6 +21,12 @@ const LOOK_MS = 200;
 /** A machine that has not answered after this time is named, although the wait continues. */
 const MISSED_MS = 5_000;
 
+/**
+ * `wait`: the command ends with `everywhere`, whose final lines replace those for each machine and content.
+ * `follow`: the machines are asked to follow. The table of followers takes the place of this one.
+ */
+type Purpose = 'offer' | 'wait' | 'follow';
+
 interface Sent {
   readonly content: SentContent;
   readonly sinceMs: number;
@@ -34,7 +40,7 @@ export class SendToMachines {
   readonly #to: readonly string[];
   readonly #view: TransferView;
   readonly #json: boolean;
-  readonly #waits: boolean;
+  readonly #purpose: Purpose;
   /** By sha1. */
   readonly #sent = new Map<string, Sent>();
   /** The ids of the machines that were named as missing. */
@@ -48,19 +54,19 @@ export class SendToMachines {
 
   /**
    * @param to names of machines, labels, addresses, or `all`
-   * @param waits true if the command ends with `everywhere`. Its final lines then replace those for each machine and content
    */
-  constructor(peer: LocalPeer, to: readonly string[], view: TransferView, json: boolean, waits = true) {
+  constructor(peer: LocalPeer, to: readonly string[], view: TransferView, json: boolean, purpose: Purpose = 'wait') {
     this.#peer = peer;
     this.#to = to;
     this.#view = view;
     this.#json = json;
-    this.#waits = waits;
+    this.#purpose = purpose;
     this.#timer = setInterval(() => this.#report(), LOOK_MS);
-    if (waits) process.on('exit', failAtExit);
+    if (purpose === 'wait') process.on('exit', failAtExit);
     peer.on((event) => {
       if (event.type === 'state' && hasFailed(event.content)) this.#unshared.add(event.content.sha1);
     });
+    if (purpose === 'follow') return;
     view.addLines((rows) =>
       this.#sent.size === 0 || this.#closing.signal.aborted ? [] : machineLines(machineRows(this.#downloads()), rows),
     );
@@ -68,7 +74,7 @@ export class SendToMachines {
 
   /** Offers a content that everybody can get. @throws as `PeerControl.offer` */
   async send(content: SentContent): Promise<void> {
-    await this.#peer.offer(content.sha1, this.#to);
+    await this.#peer.offer(content.sha1, this.#to, { follow: this.#purpose === 'follow' });
     this.follow(content);
   }
 
@@ -101,7 +107,7 @@ export class SendToMachines {
     this.#closing.abort();
     this.#report();
     const rows = machineRows(this.#downloads());
-    if (rows.length === 0) return;
+    if (rows.length === 0 || this.#purpose === 'follow') return;
     const complete = rows.filter(({ state }) => state === 'done').length;
     const lines = watchedTerminal() ? ['', ...machineLines(rows)] : finalLines(rows);
     this.#view.say([...lines, ...keptLines(rows)], { event: 'machines', machines: rows.length, complete });
@@ -159,18 +165,22 @@ export class SendToMachines {
     const json = { ...about, state, bytes: bytesDone, size, bytesPerSecond, reason: reason ?? undefined, code };
     if (this.#json) printJson({ ...json, replaced });
     else if (state === 'asked') this.#view.hint(askedLine(machine.name, name, code));
-    else if (this.#waits) return;
-    else if (state === 'done') this.#view.hint(`${called} has ${name}`);
+    else if (this.#purpose === 'wait') return;
+    else if (state === 'done') this.#view.hint(`${called} ${this.#purpose === 'follow' ? 'follows' : 'has'} ${name}`);
     else if (state === 'paused' || state === 'declined') {
-      this.#view.warn(`${called} does not have ${name}: ${stateText(machine, size)}`);
+      this.#view.warn(
+        `${called} does not ${this.#purpose === 'follow' ? 'follow' : 'have'} ${name}: ${stateText(machine, size)}`,
+      );
     }
   }
 
   /** A terminal shows this in its table. */
   #tellIfMissed({ id, name, state, reason }: MachineStatus): void {
-    if (state !== 'silent' || reason === null || this.#missed.has(id) || (watchedTerminal() && !this.#json)) return;
+    const isInTable = watchedTerminal() && !this.#json && this.#purpose !== 'follow';
+    const isUnexplained = reason === null && this.#purpose !== 'follow';
+    if (state !== 'silent' || isUnexplained || this.#missed.has(id) || isInTable) return;
     this.#missed.add(id);
-    this.#view.warn(`${shownName(name)} does not answer; ${reason}`);
+    this.#view.warn(`${shownName(name)} does not answer${reason === null ? '' : `; ${reason}`}`);
   }
 }
 

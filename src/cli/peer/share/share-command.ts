@@ -45,7 +45,10 @@ function declare() {
     .description('Share files and folders until Ctrl-C')
     .argument('<path...>', 'Files and folders; a folder is shared as a whole. - reads the standard input')
     .option('--name <name>', 'File name for what - reads', pipeName)
-    .option('--watch', 'Publish a new version whenever it has changed, for machines that run `get --follow`')
+    .option(
+      '--watch',
+      'Publish a new version whenever it has changed, for machines that run `get --follow` and those of --to',
+    )
     .addOption(excludeOption())
     .addOption(followLinksOption())
     .option(
@@ -82,7 +85,7 @@ function declare() {
     .addHelpText(
       'after',
       '\nOn other machines, `swarmkeeper get` downloads them by name, sha1, magnet link or torrent file.\n' +
-        '\nExample:\n  swarmkeeper share big.iso ./photos\n  swarmkeeper share ./photos --link\n  swarmkeeper share ./lesson --watch\n  tar c photos | swarmkeeper share - --name photos.tar\n  swarmkeeper share big.iso --to all --wait',
+        '\nExample:\n  swarmkeeper share big.iso ./photos\n  swarmkeeper share ./photos --link\n  swarmkeeper share ./lesson --watch --to room-7\n  tar c photos | swarmkeeper share - --name photos.tar\n  swarmkeeper share big.iso --to all --wait',
     );
 }
 
@@ -114,7 +117,7 @@ function checkWatch(paths: readonly string[], options: ShareOptions, command: Co
   const refuse = (other: string, why: string) => command.error(`error: --watch does not work with ${other}: ${why}`);
   if (paths.includes(PIPE)) refuse('-', 'the standard input cannot change; save it, and watch that file');
   if (options.private) refuse('--private', 'private contents cannot be followed');
-  if (options.to) refuse('--to', 'an offer is for one version; run `swarmkeeper get --follow` on those machines');
+  if (options.wait) refuse('--wait', 'watching never ends');
   if (options.link) refuse('--link', 'a link is for one version');
 }
 
@@ -161,7 +164,7 @@ async function run(
     return;
   }
   // Torrents are created anew each time, so the peer keeps nothing about them.
-  await withPeer(options, { keeps: 'nothing', downloads: '.', key }, async (peer, view) => {
+  await withPeer(options, { command: 'share', keeps: 'nothing', downloads: '.', key }, async (peer, view) => {
     if (piped) await saveStandardInput(piped, stop.signal);
     const { Links } = options.link ? await import('../../../api/peer/links/links.ts') : {};
     const links =
@@ -169,7 +172,14 @@ async function run(
       new Links(peer, { host: options.host, port: options.linkPort, onWarning: (message) => view.warn(message) });
     const [share, link] = [peer.share.bind(peer), links?.create.bind(links)];
     const machines =
-      options.to && new SendToMachines(peer, options.to, view, options.json === true, options.wait === true);
+      options.to &&
+      new SendToMachines(
+        peer,
+        options.to,
+        view,
+        options.json === true,
+        options.watch ? 'follow' : options.wait ? 'wait' : 'offer',
+      );
     try {
       await shareAll(resolved, { ...common, peer, view, port: peer.port, share, link }, machines, signalled);
     } finally {
@@ -213,9 +223,11 @@ async function shareAll(
       throw error;
     });
     shared.set(content.sha1, content);
-    if (versions) return await versions.add(content.sha1);
-    view.show(peer.content(content.sha1));
-    view.watch(content.sha1);
+    if (versions) await versions.add(content.sha1);
+    else {
+      view.show(peer.content(content.sha1));
+      view.watch(content.sha1);
+    }
     await machines?.send(content);
   });
   let failure: Error | undefined;
@@ -248,7 +260,7 @@ async function handOver(paths: readonly string[], sharing: Sharing): Promise<voi
         `the peer already had ${content.name} without the trackers of --announce; remove it first to change them`,
       );
     }
-    if (options.to) await peer.offer(content.sha1, options.to);
+    if (options.to) await peer.offer(content.sha1, options.to, { follow: options.watch });
     first ??= content;
   });
   await allOrReport(jobs, (error) => report(error, sharing), HANDED_OVER_TOGETHER).catch((error) => {

@@ -183,9 +183,11 @@ export class PeerService {
     return this.#received?.undecided ?? [];
   }
 
-  /** Downloads an offered content, by default to the download folder. @throws {PeerError} NOT_FOUND; as `ReceivedOffers.accept` */
-  async acceptOffer(sha1: string, folder?: string, id?: string): Promise<void> {
-    if ((await this.#received?.accept(sha1, folder, id)) === undefined) throw noOffer(sha1);
+  /** Downloads an offered content, and returns its sha1. @throws {PeerError} NOT_FOUND; as `ReceivedOffers.accept` */
+  async acceptOffer(sha1: string, folder?: string, id?: string): Promise<string> {
+    const content = await this.#received?.accept(sha1, folder, id);
+    if (content === undefined) throw noOffer(sha1);
+    return content.sha1;
   }
 
   /** @throws {PeerError} NOT_FOUND */

@@ -13,7 +13,7 @@ import { PUBLISHER_VERDICT_MS } from '../../swarm/versions/publisher-check.ts';
 import type { PathParts } from '../path-parts.ts';
 import type { Paths } from '../paths.ts';
 import type { VersionedPath } from '../versioned-path.ts';
-import type { UpdateOptions } from './update-job.ts';
+import type { UpdateInOptions } from './update-job.ts';
 
 type Peer = Pick<PathParts, 'contents' | 'versions'> & { readonly paths: Paths };
 
@@ -82,7 +82,7 @@ export async function findUpdate(peer: Peer, request: UpdateRequest): Promise<Fo
 export async function startUpdate(
   peer: Peer,
   { wanted, folder, path, version }: FoundUpdate,
-  options: UpdateOptions,
+  options: UpdateInOptions,
   signal: AbortSignal,
 ): Promise<PeerContent> {
   if (path === 'none')

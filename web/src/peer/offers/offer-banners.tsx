@@ -20,7 +20,7 @@ export function OfferBanners() {
 
 /** The code comes first, before anything that a stranger has chosen. */
 function OfferBanner({ offer }: { offer: OfferView }) {
-  const { name, size, from, host, code, isPrivate, isMirror } = offer;
+  const { name, size, from, host, code, isPrivate, isMirror, isFollowed } = offer;
   return (
     <Banner
       tone="info"
@@ -42,7 +42,7 @@ function OfferBanner({ offer }: { offer: OfferView }) {
       actions={
         <>
           <Button size="small" variant="primary" onClick={() => acceptOffer(offer)}>
-            Download
+            {isFollowed ? 'Follow' : 'Download'}
           </Button>
           <Button size="small" onClick={() => declineOffer(offer)}>
             Decline
@@ -53,6 +53,12 @@ function OfferBanner({ offer }: { offer: OfferView }) {
       {isMirror && (
         <>
           <strong>It is a mirror:</strong> files that it replaces or deletes in an earlier delivery are not kept.
+          <br />
+        </>
+      )}
+      {isFollowed && (
+        <>
+          <strong>It will keep changing:</strong> you get each new version from this sender, until you remove it.
           <br />
         </>
       )}

@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { describe, it } from 'node:test';
+import { waitFor } from '../../../test/harness/wait-for.ts';
+import { generateMemberKey } from '../../cluster/transport/member-key.ts';
+import { acceptNext, Machines, rowOf } from '../sending/testing/machines.ts';
+import { Room } from './testing/room.ts';
+
+describe('The order of starting', { concurrency: 4 }, () => {
+  it('does not matter to a name that is awaited, even across a restart', async (t) => {
+    const room = new Room(t);
+    const first = await room.open('pupil');
+    await first.awaited.add({ name: 'lesson', folder: room.path('pupil') });
+    await first.awaited.remove((await first.awaited.add({ name: 'other', folder: room.path('pupil') })).id);
+    await first.close();
+    const pupil = await room.open('pupil');
+    assert.partialDeepStrictEqual(pupil.awaited.all, [{ name: 'lesson', problem: null }]);
+    await room.write('lesson/task', 'one');
+    await (await room.open('teacher')).share(room.path('lesson'), { watch: true });
+    await room.has(pupil, 1);
+    await waitFor('the end of the wait', () => pupil.awaited.all.length === 0);
+  });
+
+  for (const key of [generateMemberKey(), null]) {
+    it(`does not matter to a machine that is asked to follow, ${key ? 'with' : 'without'} a key`, async (t) => {
+      const machines = new Machines(t);
+      const name = key ? 'keyed' : 'open';
+      const save = (text: string) => writeFileSync(machines.path(name), `${machines.path()} ${text}`);
+      const arrived = (text: string) =>
+        waitFor(text, () => readFileSync(machines.path('anna', name), 'utf8').endsWith(text));
+      const teacher = await machines.open('teacher', key);
+      save('one');
+      const { sha1 } = await teacher.control.share(machines.path(name), { watch: true });
+      const offer = await teacher.control.offer(sha1, ['anna'], { follow: true });
+      const anna = await machines.open('anna', key);
+      if (!key) assert.equal((await waitFor('an offer', () => anna.service.offers[0])).isFollowed, true);
+      save('second');
+      await waitFor('the second version', async () => (await teacher.control.status(sha1)).following?.version === 2);
+      if (!key) await acceptNext(anna);
+      await arrived('second');
+      await rowOf(offer, 'anna', 'done');
+      save('the third');
+      await arrived('the third');
+      await anna.control.stopFollowing((await anna.control.list())[0].sha1);
+      await rowOf(offer, 'anna', 'declined');
+      await teacher.control.stopFollowing(sha1);
+      assert.deepEqual(teacher.control.sentOffers.status(sha1).to, []);
+    });
+  }
+
+  it('never lets an offer to follow take over files that came from elsewhere', async (t) => {
+    const machines = new Machines(t);
+    const key = generateMemberKey();
+    const [teacher, anna] = await Promise.all(['teacher', 'anna'].map((name) => machines.open(name, key)));
+    writeFileSync(machines.path('sheet'), machines.path());
+    const { sha1 } = await teacher.control.share(machines.path('sheet'), { watch: true });
+    await (await anna.control.get(sha1, { folder: machines.path('mine') })).completed();
+    const { reason } = await rowOf(await teacher.control.offer(sha1, ['anna'], { follow: true }), 'anna', 'paused');
+    assert.match(reason!, /same files/);
+    assert.equal((await anna.control.status(sha1)).following, undefined);
+  });
+});

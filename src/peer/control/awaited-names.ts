@@ -1,0 +1,92 @@
+import { hash } from 'node:crypto';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Jobs } from '../store/jobs.ts';
+import { isUnshared, RETRY_MS } from './completion.ts';
+import type { GetOptions, PeerControl } from './peer-control.ts';
+import { PeerError } from './peer-error.ts';
+
+const MAX_AWAITED = 100;
+
+/** A request to follow a name, with an absolute folder. */
+export interface Awaited extends Pick<GetOptions, 'peers' | 'files' | 'sequential' | 'atomic' | 'publisher'> {
+  readonly name: string;
+  readonly folder: string;
+}
+
+/** `AwaitedNameSchema` describes the fields. */
+export interface AwaitedName extends Pick<Awaited, 'name' | 'folder'> {
+  readonly id: string;
+  problem: string | null;
+}
+
+/** The names that the peer will follow once somebody shares them, also after a restart. They have no sha1, so they are no contents. */
+export class AwaitedNames {
+  readonly #peer: Pick<PeerControl, 'get'>;
+  readonly #jobs: Jobs<Awaited>;
+  readonly #waits = new Map<string, { view: AwaitedName; stop: AbortController; ended: Promise<unknown> }>();
+
+  constructor(peer: Pick<PeerControl, 'get'>, jobs: Jobs<Awaited>) {
+    this.#peer = peer;
+    this.#jobs = jobs;
+  }
+
+  get all(): AwaitedName[] {
+    return [...this.#waits.values()].map(({ view }) => view);
+  }
+
+  /** Continues the waits of earlier runs. @throws {StoreError} */
+  async restore(): Promise<void> {
+    for (const [id, request] of await this.#jobs.all()) this.#begin(id, request);
+  }
+
+  /** Replaces an earlier request for the same path. @throws {PeerError} TOO_MANY; {@link StoreError} */
+  async add(request: Awaited): Promise<AwaitedName> {
+    const id = hash('sha1', join(request.folder, request.name));
+    await this.#stop(id);
+    if (this.#waits.size >= MAX_AWAITED) {
+      throw new PeerError('TOO_MANY', `the peer already waits for ${MAX_AWAITED} names; remove some of them`);
+    }
+    await this.#jobs.save(id, request);
+    return this.#begin(id, request);
+  }
+
+  /** @throws {StoreError} */
+  async remove(id: string): Promise<void> {
+    await this.#stop(id);
+    await this.#jobs.save(id, undefined);
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.all.map(({ id }) => this.#stop(id)));
+  }
+
+  #begin(id: string, request: Awaited): AwaitedName {
+    const view = { id, name: request.name, folder: request.folder, problem: null };
+    const stop = new AbortController();
+    this.#waits.get(id)?.stop.abort();
+    this.#waits.set(id, { view, stop, ended: this.#wait(view, request, stop.signal) });
+    return view;
+  }
+
+  async #wait(view: AwaitedName, { name, ...options }: Awaited, signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      try {
+        await this.#peer.get(name, { ...options, follow: true, signal });
+        await this.#jobs.save(view.id, undefined);
+        this.#waits.delete(view.id);
+        return;
+      } catch (error) {
+        view.problem = isUnshared(error) ? null : (error as Error).message;
+        await sleep(RETRY_MS, undefined, { signal }).catch(() => {});
+      }
+    }
+  }
+
+  async #stop(id: string): Promise<void> {
+    const wait = this.#waits.get(id);
+    wait?.stop.abort();
+    await wait?.ended;
+    this.#waits.delete(id);
+  }
+}

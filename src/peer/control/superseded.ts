@@ -1,0 +1,66 @@
+// A shared path has one version at a time. A download that has missed its version would wait for it forever.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { formatInfoHash } from '../../bittorrent/info-hash.ts';
+import { succession } from '../base/versions/version.ts';
+import type { PeerContent } from '../content/peer-content.ts';
+import type { WantedContent } from '../content/wanted-content.ts';
+import { PeerError } from './peer-error.ts';
+
+const LOOK_MS = 3_000;
+/** Anybody can share something under a name. That ends a download only after its own peers have had time to return. */
+const STRANGER_MS = 15_000;
+
+/** The publisher of an incomplete download shares a later version instead. */
+export class SupersededError extends PeerError {
+  readonly sha1: string;
+  readonly key: string;
+  readonly saveAs: string | undefined;
+
+  constructor({ infoHash, name, saveAs }: WantedContent, key: string) {
+    super('SUPERSEDED', `the publisher of ${name} has changed it, and shares a new version now`);
+    this.sha1 = formatInfoHash(infoHash);
+    this.saveAs = saveAs;
+    this.key = key;
+  }
+}
+
+export interface NamedDownload {
+  readonly content: PeerContent;
+  /** What its name led to, and the same search again. */
+  readonly found: WantedContent;
+  readonly find: () => Promise<WantedContent>;
+  /** A follower that knows a version hears of later ones from its publisher. */
+  readonly isFollowed: boolean | undefined;
+  /** Returns the bytes that the peer has received. A download may only be waiting for its turn. */
+  readonly received: () => number;
+}
+
+/**
+ * Looks a name up again whenever nothing arrives. It never resolves.
+ * @throws {SupersededError} {@link PeerError} NO_LONGER_SHARED; the reason of the signal
+ */
+export async function whenSuperseded(download: NamedDownload, signal: AbortSignal): Promise<never> {
+  const { content, found, find, isFollowed, received } = download;
+  for (let idleMs = 0; ; ) {
+    const before = received();
+    await sleep(LOOK_MS, undefined, { signal });
+    if (isFollowed && content.version) continue;
+    const isWaiting = content.state === 'metadata' || content.state === 'downloading';
+    idleMs = isWaiting && received() === before ? idleMs + LOOK_MS : 0;
+    // No answer is no news.
+    const next = idleMs > 0 ? await find().catch(() => undefined) : undefined;
+    const sha1 = next && formatInfoHash(next.infoHash);
+    if (!next || !sha1 || sha1 === content.sha1 || next.name !== found.name || received() !== before) continue;
+    const known = content.version ? [content.version] : (found.claimed ?? []);
+    const steps = (next.claimed ?? []).flatMap((each) => known.map((old) => ({ ...each, is: succession(old, each) })));
+    if (steps.some(({ is }) => is === 'older')) continue;
+    // The cluster lists only the latest version of a key.
+    const isListed = next.listedKey === (content.version?.key ?? found.listedKey);
+    const key = steps.find(({ is }) => is === 'newer')?.key ?? (isListed ? next.listedKey : undefined);
+    if (key !== undefined) throw new SupersededError(next, key);
+    if (idleMs < STRANGER_MS) continue;
+    const message = `nobody shares this ${found.name} any more. Another one is shared, but nothing shows that it is from the same publisher. If you trust it, run \`swarmkeeper get ${sha1}\``;
+    throw new PeerError('NO_LONGER_SHARED', message);
+  }
+}

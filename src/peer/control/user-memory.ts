@@ -1,0 +1,182 @@
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { FolderInUseError, lockFolder } from '../disk/folder-lock.ts';
+import { isBetter, moveDownload, type StoredDownload, storedDownloads } from '../store/move-download.ts';
+import type { ContentStatus } from './peer-control.ts';
+import { PeerError } from './peer-error.ts';
+import { downloadsFolder, lastingFolder, realFolder } from './peer-folder.ts';
+import { CommandEntry, type Item } from './running-commands.ts';
+
+const PUBLISH_MS = 1_000;
+/** Another `get` locks the folder of a stopped background peer for a moment. */
+const LOCK_TRIES = 10;
+const LOCK_PAUSE_MS = 50;
+
+export interface UserMemoryOptions {
+  /** The folder for the data of all peers of the user, and that of this peer. */
+  readonly data: string;
+  readonly dataFolder: string;
+  /** See `RunningCommand.name`. */
+  readonly command: string;
+  /** See `OpenPeerOptions`. A peer that keeps nothing only tells `list` what it has. */
+  readonly keeps: 'everything' | 'downloads' | 'nothing';
+}
+
+/** A download by its name on the disk, or else by its sha1. */
+export interface Asked {
+  readonly folder: string;
+  readonly savedAs?: string | undefined;
+  readonly sha1?: string | undefined;
+}
+
+/** See `StatusWatch`. */
+type Watch = { take(): Map<string, ContentStatus | undefined> };
+
+/**
+ * Makes the peers of a user act as one. A download belongs to the peer that was last asked for it, with all that is known about its
+ * files, its publisher and its version. No two peers write to one path.
+ */
+export class UserMemory {
+  readonly #options: UserMemoryOptions;
+  readonly #watch: () => Watch;
+  readonly #isBackground: boolean;
+  readonly #timer: NodeJS.Timeout;
+  /** The IDs of the items in `#entry`. Those of claims are not sha1s. */
+  readonly #claims = new Set<string>();
+  readonly #published = new Set<string>();
+  #changes: Watch | undefined;
+  #entry: CommandEntry | undefined;
+  #requests = 0;
+  #isClosed = false;
+
+  constructor(options: UserMemoryOptions, watch: () => Watch) {
+    this.#options = options;
+    this.#watch = watch;
+    this.#isBackground = options.keeps === 'everything';
+    if (!this.#isBackground) this.#changes = watch();
+    this.#timer = setInterval(() => this.publish(), PUBLISH_MS).unref();
+  }
+
+  /** Runs a request that may `take` downloads. Its claims last until the statuses of its contents replace them. */
+  async request<Result>(work: () => Promise<Result>): Promise<Result> {
+    this.#requests++;
+    try {
+      return await work();
+    } finally {
+      this.#requests--;
+      this.publish();
+    }
+  }
+
+  /**
+   * Keeps the other peers away from a download, and takes over what they know about it.
+   * @throws {PeerError} IN_USE, IN_BACKGROUND, ELSEWHERE; {@link StorageError}
+   */
+  async take(asked: Asked, warn: (message: string) => void): Promise<void> {
+    const { data, dataFolder, command, keeps } = this.#options;
+    if (keeps === 'nothing') return;
+    const folder = realFolder(asked.folder);
+    const spellings = [...new Set([asked.folder, folder])];
+    const others = this.#isBackground ? spellings.map((each) => downloadsFolder(data, each)) : [lastingFolder(data)];
+    const look = (other: string) =>
+      storedDownloads(other, asked.savedAs, asked.savedAs ? undefined : asked.sha1).find(
+        (each) => realFolder(each.folder) === folder,
+      );
+    const from = others.find(look);
+    const found = from === undefined ? undefined : look(from);
+    const names = [asked.savedAs, asked.sha1, found?.name, found?.sha1].flatMap((name) =>
+      name ? join(folder, name) : [],
+    );
+    if (this.#isClosed || names.length === 0) return;
+    const path = join(asked.folder, found?.name ?? asked.savedAs ?? asked.sha1!);
+    this.#changes ??= this.#watch();
+    this.#entry ??= new CommandEntry(data, command);
+    const other = this.#entry.claim(names.join(), names, this.#isBackground);
+    if (other?.name === 'peer') throw inBackground(path);
+    if (other) {
+      const who = `\`swarmkeeper ${other.name}\` (process ${other.pid})`;
+      throw new PeerError('IN_USE', `${who} has ${path}; stop that command first, or choose another folder`);
+    }
+    this.#claims.add(names.join());
+    if (from === undefined) return;
+    const lock = this.#isBackground ? undefined : await lockBackground(from, path);
+    try {
+      // It may have moved before the claim.
+      const download = look(from);
+      const isTaken = download !== undefined && this.#move(download, from, asked, dataFolder);
+      if (isTaken && lock) warn(`${path} leaves your background peer; \`get --background\` hands it back`);
+    } finally {
+      lock?.release();
+    }
+  }
+
+  /** Tells the other peers and `list` what has changed. They can do without it, for example on a full disk. */
+  publish(): void {
+    if (this.#isClosed || !this.#changes) return;
+    const items: [string, Item | undefined][] = [];
+    for (const [sha1, status] of this.#changes.take()) {
+      // The database of the background peer has all its other downloads, and `list` asks that peer itself.
+      if (status && (!this.#isBackground || status.state === 'metadata')) {
+        items.push([sha1, this.#itemOf(status)]);
+        this.#published.add(sha1);
+      } else if (this.#published.delete(sha1)) items.push([sha1, undefined]);
+    }
+    for (const id of this.#requests === 0 ? this.#claims : []) items.push([id, undefined]);
+    try {
+      this.#entry ??= new CommandEntry(this.#options.data, this.#options.command);
+      if (items.length > 0) this.#entry.save(items);
+      if (this.#requests === 0) this.#claims.clear();
+    } catch {
+      // See above.
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    clearInterval(this.#timer);
+    this.#entry?.close();
+  }
+
+  /** @returns false if the other peer keeps its rows */
+  #move(download: StoredDownload, from: string, { folder, savedAs }: Asked, dataFolder: string): boolean {
+    const { sha1, name } = download;
+    const known = storedDownloads(dataFolder, name, sha1);
+    const here = known.filter((each) => each.name === name && realFolder(each.folder) === realFolder(folder));
+    // The background peer has its own open.
+    if (this.#isBackground && here.length > 0) return false;
+    const twin = known.find((each) => each.sha1 === sha1 && !here.includes(each));
+    // A peer has each content once. A plain download returns the twin.
+    if (twin && savedAs === undefined) return false;
+    if (twin) {
+      const message = `the peer has the same version in ${join(twin.folder, twin.name)}, so it cannot take ${join(folder, name)} too; first run \`swarmkeeper remove ${sha1}\``;
+      throw new PeerError('ELSEWHERE', message);
+    }
+    const to = { dataFolder, folder, replaces: here.map((each) => each.sha1) };
+    moveDownload(download, from, here.length > 0 && isBetter(here[0], download) ? undefined : to);
+    return true;
+  }
+
+  #itemOf(status: ContentStatus): Item {
+    const { sha1, savedAs, state, following } = status;
+    const isDownload = this.#options.keeps !== 'nothing';
+    const names = isDownload ? [savedAs ?? sha1, sha1].map((name) => join(realFolder(status.folder), name)) : [];
+    return { names, writes: following !== undefined || (state !== 'seeding' && state !== 'paused'), status };
+  }
+}
+
+/** @throws {PeerError} IN_BACKGROUND if that peer runs */
+async function lockBackground(folder: string, path: string): Promise<{ release(): void }> {
+  for (let tries = 1; tries <= LOCK_TRIES; tries++) {
+    try {
+      return lockFolder(folder);
+    } catch (error) {
+      if (!(error instanceof FolderInUseError)) throw error;
+      await sleep(LOCK_PAUSE_MS);
+    }
+  }
+  throw inBackground(path);
+}
+
+function inBackground(path: string): PeerError {
+  return new PeerError('IN_BACKGROUND', `your background peer has ${path}; add --background, or stop that peer`);
+}

@@ -1,0 +1,67 @@
+// What a machine does about an offer to follow. Such an offer stands for a key, and names its latest version.
+
+import { parseInfoHash } from '../../bittorrent/info-hash.ts';
+import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
+import { parseVersion, uncheckedVersion } from '../base/versions/version.ts';
+import type { PeerContent } from '../content/peer-content.ts';
+import { visibleName } from '../store/ownership/saved-name.ts';
+import { OfferError } from './offer-error.ts';
+import { type Offer, offeredAs } from './offer-messages.ts';
+import { NOTHING, type Progress, progressOf } from './received-content.ts';
+import type { SendingPeer } from './sending-peer.ts';
+
+/** Returns the key that an offer asks to follow; undefined for other offers. */
+export function keyOf({ follow }: Offer): string | undefined {
+  return follow && (uncheckedVersion(follow)?.key ?? '');
+}
+
+/** Returns whether a repetition of an offer names a later version, and promises the same otherwise. */
+export function isLater(next: Offer, known: Offer): boolean {
+  const [number, before] = [next, known].map(({ follow }) => (follow && uncheckedVersion(follow)?.number) ?? 0);
+  return number > before && next.name === known.name && parseVersion(next.follow!)?.key === keyOf(known);
+}
+
+/** Returns the content by which the peer follows a key. */
+export function followedBy({ contents, paths }: SendingPeer, key: string): PeerContent | undefined {
+  return contents.all.find(
+    ({ sha1, version, sharedPath }) => version?.key === key && !sharedPath && paths.statusOf(sha1),
+  );
+}
+
+export function followerProgress({ paths }: SendingPeer, content: PeerContent): Progress {
+  const { state, version, problem } = paths.statusOf(content.sha1)!;
+  if (state === 'paused' || state === 'waiting') return { ...NOTHING, state: 'paused', reason: problem?.message };
+  const progress = progressOf(content);
+  return version === null
+    ? { ...progress, state: 'downloading' }
+    : { ...NOTHING, bytesDone: progress.bytesDone, state: 'done' };
+}
+
+/**
+ * Follows the key of an offer. It takes over only a download of that key in that folder, and never other files of the same name.
+ * @throws {OfferError} NOT_AS_OFFERED, ELSEWHERE; as `ContentList.download`
+ */
+export async function follow(
+  peer: SendingPeer,
+  offer: Offer,
+  sender: PeerEndpoint,
+  folder: string,
+): Promise<PeerContent> {
+  const version = parseVersion(offer.follow!);
+  if (!version || version.isPrivate) throw new OfferError('NOT_AS_OFFERED', 'the offer has no valid version');
+  const { key, sha1 } = version;
+  const isOurs = (each: PeerContent) =>
+    each.version?.key === key && each.name === offer.name && each.folder === folder && !each.sharedPath;
+  const earlier = peer.contents.all.filter(isOurs).sort((a, b) => b.version!.number - a.version!.number);
+  let content = followedBy(peer, key) ?? earlier.at(0);
+  if (!content && peer.contents.get(sha1)) {
+    throw new OfferError('ELSEWHERE', 'it has the same files in another folder or from another publisher');
+  }
+  const offered = offeredAs(offer);
+  // No later version can choose another name than the one that was accepted.
+  const names = { name: offer.name, saveAs: visibleName(offer.name), offered };
+  const wanted = { infoHash: parseInfoHash(sha1), ...names, size: offer.size, trackers: [], peers: [sender] };
+  content ??= await peer.contents.download(wanted, { folder, version, publisher: key });
+  await peer.paths.follow(content, { peers: [sender] }, key);
+  return content;
+}

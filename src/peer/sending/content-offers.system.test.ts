@@ -43,8 +43,11 @@ test('a machine that receives nothing is noticed, also with the Map of Node 24',
   const common = { discovery: { network, meetings: [] }, key: generateMemberKey() };
   const received = await ReceivedOffers.open({
     ...common,
-    peer: { port: 2, discovery: common.discovery, content: () => undefined },
-    get: () => new Promise(() => {}),
+    peer: {
+      port: 2,
+      discovery: common.discovery,
+      contents: { get: () => undefined, download: () => new Promise(() => {}) },
+    },
     machine: { name: 'pc-7', labels: [], folder: 'data' },
     downloads: temporaryFolder(),
   });

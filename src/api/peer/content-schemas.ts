@@ -30,6 +30,20 @@ const WebSeedSchema = z
   .meta({ id: 'WebSeed' });
 export type WebSeedView = z.infer<typeof WebSeedSchema>;
 
+const TakenSchema = z
+  .object({
+    count,
+    files: z
+      .array(z.object({ path: z.string(), why: z.enum(['edited', 'missing']) }))
+      .meta({ description: 'The first 100, with absolute paths' }),
+    isNew: z.boolean().meta({ description: 'False if an earlier run of the peer has found them all' }),
+  })
+  .meta({
+    id: 'Taken',
+    description:
+      'Only if the user has moved, deleted or edited files of a finished download. They are not shared, and resuming downloads them again',
+  });
+
 const UpdateSchema = z
   .object({
     from: Sha1Schema.meta({ description: 'The version that is replaced' }),
@@ -110,6 +124,7 @@ export const PeerContentSchema = z
       .string()
       .nullable()
       .meta({ description: 'HOST:PORT of the last peer that certainly sent wrong data; null if there is none' }),
+    taken: TakenSchema.optional(),
     update: UpdateSchema.optional(),
     webSeeds: z.array(WebSeedSchema).optional().meta({
       description:

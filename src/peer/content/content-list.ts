@@ -203,7 +203,7 @@ export class ContentList {
     else if (content !== this.#told.get(sha1)) {
       this.#told.set(sha1, content);
       content.on(({ type }) => {
-        if (type !== 'state' || this.get(sha1) !== content) return;
+        if ((type !== 'state' && type !== 'taken') || this.get(sha1) !== content) return;
         // A wish that stays too long does no harm, and the next run deletes it.
         if (this.#wishes?.saved.has(sha1)) this.#save(sha1).catch(() => {});
         this.tell(sha1);

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { waitFor } from '../../../test/harness/wait-for.ts';
 import { smallDisk } from '../../runtime/testing/storage-faults.ts';
+import { listStates } from '../store/ownership/state-list.ts';
 import { partPath } from '../store/testing/part-path.ts';
 import { testContent } from '../store/testing/test-content.ts';
 import {
@@ -14,6 +15,7 @@ import {
   reached,
   SLOW_AT_FIRST,
   seeder,
+  writeFiles,
 } from './testing/test-managers.ts';
 
 describe('The download manager', { concurrency: 4 }, () => {
@@ -37,7 +39,10 @@ describe('The download manager', { concurrency: 4 }, () => {
   it('pauses with the reason if a shared file is changed or deleted, and hashes all data on resume', async (t) => {
     for (const change of ['changed', 'taken away'] as const) {
       const content = testContent([{ path: [], length: 1_000_000 }], { pieceLength: 64 * KIB });
-      const { manager: source, folder, download: shared } = await seeder(t, content);
+      const { manager: source, folder } = await peer(t);
+      writeFiles(folder, content);
+      const shared = await source.add({ metainfo: content.metainfo, folder, hashedStates: listStates(1, () => null) });
+      await reached(shared, 'seeding');
       const path = join(folder, 'content');
       const changed = readFileSync(path);
       changed[300_000] ^= 0xff;
@@ -51,8 +56,6 @@ describe('The download manager', { concurrency: 4 }, () => {
       assert.equal(download.judge.wrongPieces, 0, 'it sent wrong data');
       await shared.resume();
       assert.equal(shared.have.count, change === 'changed' ? content.info.pieceCount - 1 : 0);
-      // This peer did not download the file, so the change may be the user's work.
-      assert.equal(shared.state, change === 'changed' ? 'paused' : 'downloading');
       shared.pause();
       writeFileSync(path, content.bytes);
       await shared.recheck();
@@ -82,29 +85,6 @@ describe('The download manager', { concurrency: 4 }, () => {
     await reached(repaired, 'seeding');
     assertFiles(first.folder, content);
     assert.equal(repaired.connections.downMeter.total, 64 * KIB);
-  });
-
-  it('does not repair such a file if edits are kept, but pauses with the reason until the user decides', async (t) => {
-    const content = testContent([{ path: [], length: 1_000_000 }], { pieceLength: 64 * KIB });
-    const source = await seeder(t, content);
-    const first = await peer(t, { keepsEdits: true });
-    const path = join(first.folder, 'content');
-    const options = { metainfo: content.metainfo, folder: first.folder, peers: [source.manager.address!] };
-    await reached(await first.manager.add(options), 'seeding');
-    const edited = readFileSync(path);
-    edited[300_000] ^= 0xff;
-    writeFileSync(path, edited);
-    await first.manager.close();
-    const second = await peer(t, { folder: first.folder, keepsEdits: true });
-    const download = await second.manager.add(options);
-    await reached(download, 'paused');
-    assert.equal(download.reasonCode, 'FILE_EXISTS');
-    await download.resume();
-    assert.equal(download.state, 'paused');
-    assert.ok(readFileSync(path).equals(edited));
-    await download.resume(true);
-    await reached(download, 'seeding');
-    assertFiles(first.folder, content);
   });
 
   it('keeps sharing a file if only its times changed or if it was restored', async (t) => {

@@ -37,7 +37,7 @@ export type ContentEvent =
   /** Its version has become known, or is another one now. */
   | { readonly type: 'version'; readonly version: Version }
   /** These events of its download are passed on. */
-  | Extract<DownloadEvent, { readonly type: 'fault' | 'web seed' | 'manifest' | 'done' }>;
+  | Extract<DownloadEvent, { readonly type: 'fault' | 'web seed' | 'manifest' | 'done' | 'taken' }>;
 
 /** What all contents of a peer use to find other peers, and to be found. */
 export interface PeerSources extends AnnounceTargets {
@@ -376,6 +376,11 @@ export class PeerContent implements AnnouncedContent {
     if (!this.isManifestMissing) return;
     this.#download?.seekManifest();
     this.#askForSeeders();
+  }
+
+  /** Downloads again what the user has moved, deleted or edited since it was finished. @throws {StoreError} */
+  async restore(overwrite = false): Promise<void> {
+    if (!this.isPausedByHand && !this.#download?.isShared) await this.#download?.restore(overwrite);
   }
 
   /** Hashes all existing data again. @throws {StoreError} */

@@ -99,6 +99,13 @@ export function hasFailed({ state, reason }: ContentStatus): boolean {
   return state === 'paused' && reason !== null;
 }
 
+/** Returns whether the user has moved or deleted all of a finished download. */
+export function isGone({ state, reason, bytesDone, taken }: ContentStatus): boolean {
+  return (
+    state === 'paused' && reason === null && bytesDone === 0 && !!taken?.files.every(({ why }) => why === 'missing')
+  );
+}
+
 /** Returns whether a followed download has a problem that neither time nor another attempt will solve. */
 export function endsTheWait({ version, problem }: FollowingStatus): boolean {
   return version === null && problem !== null && (CANNOT_FOLLOW.has(problem.code) || NEEDS_THE_USER.has(problem.code));

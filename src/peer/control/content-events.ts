@@ -7,6 +7,7 @@ type Listener = (event: PeerEvent) => void;
 interface Told extends Pick<ContentStatus, 'state' | 'reason'> {
   /** `bytesDone` when it was last complete. */
   readonly completeBytes: number | undefined;
+  readonly takenCount: number;
 }
 
 /**
@@ -52,12 +53,14 @@ export class ContentEvents {
 
   /** Reports a content if it is new or has another state. */
   update(content: ContentStatus): void {
-    const { sha1, state, reason, bytesDone, downloaded, reused = 0 } = content;
+    const { sha1, state, reason, bytesDone, downloaded, reused = 0, taken } = content;
     const before = this.#told.get(sha1);
     this.#remember(content);
     if (before?.state !== state || before.reason !== reason) this.#tell({ type: 'state', content }, [undefined, sha1]);
-    const hasArrived = state === 'seeding' && downloaded + reused > 0 && bytesDone !== before?.completeBytes;
+    const hasArrived = state === 'seeding' && downloaded + reused > 0 && bytesDone > (before?.completeBytes ?? -1);
     if (hasArrived) this.#tell({ type: 'done', content }, [undefined, sha1]);
+    if (taken?.isNew && taken.count > (before?.takenCount ?? 0))
+      this.#tell({ type: 'taken', content }, [undefined, sha1]);
     this.#updateFollowing(content);
   }
 
@@ -81,9 +84,9 @@ export class ContentEvents {
     this.#tell({ type: 'closed' }, [...this.#listeners.keys()]);
   }
 
-  #remember({ sha1, state, reason, bytesDone }: ContentStatus): void {
-    const completeBytes = state === 'seeding' ? bytesDone : this.#told.get(sha1)?.completeBytes;
-    this.#told.set(sha1, { state, reason, completeBytes });
+  #remember({ sha1, state, reason, bytesDone, taken }: ContentStatus): void {
+    const completeBytes = state === 'seeding' || taken ? bytesDone : this.#told.get(sha1)?.completeBytes;
+    this.#told.set(sha1, { state, reason, completeBytes, takenCount: taken?.count ?? 0 });
   }
 
   #tell(event: PeerEvent, to: readonly (string | undefined)[]): void {

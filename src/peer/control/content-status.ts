@@ -1,4 +1,9 @@
-import type { ContentStatus, FollowingStatus } from './peer-control.ts';
+import { join } from 'node:path';
+import { formatEndpoint } from '../../bittorrent/magnet.ts';
+import type { PeerContent } from '../content/peer-content.ts';
+import type { ContentStatus, FollowingStatus, TakenStatus } from './peer-control.ts';
+
+const MAX_TAKEN_LISTED = 100;
 
 /** What a content is doing now: checking its files, or else downloading them. Amounts in bytes, speeds in bytes per second. */
 export interface Activity {
@@ -30,9 +35,6 @@ export interface ConnectedPeer {
   readonly amInterested: boolean;
 }
 
-import { formatEndpoint } from '../../bittorrent/magnet.ts';
-import type { PeerContent } from '../content/peer-content.ts';
-
 export function contentStatus(content: PeerContent, following: FollowingStatus | undefined): ContentStatus {
   const { version, sharedPath } = content;
   const { sha1, name, size, folder, savedAs, state, reason, reasonCode, isPrivate, download, announcing } = content;
@@ -56,6 +58,7 @@ export function contentStatus(content: PeerContent, following: FollowingStatus |
     bytesLeft: download?.picker.fileBytesLeft ?? null,
     downloaded: download?.connections.downMeter.total ?? 0,
     ...(download?.notCopied ? { notCopied: [...download.notCopied] } : {}),
+    ...(download?.taken.length ? { taken: takenStatus(content) } : {}),
     ...(content.isManifestMissing ? { isManifestMissing: true } : {}),
     ...(filled?.total
       ? { reused: filled.total, reuseSpeed: state === 'downloading' ? Math.round(filled.bytesPerSecond(now)) : 0 }
@@ -75,6 +78,15 @@ export function contentStatus(content: PeerContent, following: FollowingStatus |
     ...(version && { version: { number: version.number, key: version.key, isOwn: sharedPath !== undefined } }),
     ...(following && { following }),
   };
+}
+
+function takenStatus({ download, folder }: PeerContent): TakenStatus {
+  const { taken, info } = download!;
+  const files = taken.slice(0, MAX_TAKEN_LISTED).map(({ index, isMissing }) => ({
+    path: join(folder, ...info.files[index].path),
+    why: isMissing ? ('missing' as const) : ('edited' as const),
+  }));
+  return { count: taken.length, files, isNew: taken.some(({ isNew }) => isNew) };
 }
 
 export function connectedPeers({ download }: PeerContent): ConnectedPeer[] {
@@ -100,12 +112,12 @@ export function activityOf({ state, download }: PeerContent): Activity {
   if (!download) return { done: 0, total: 0, downSpeed: 0, upSpeed: 0, utpPeers: 0, encryptedPeers: 0 };
   const now = download.now();
   const isChecked = state === 'checking';
-  const { bytesDone, bytesToCheck, checkMeter, connections, picker } = download;
+  const { bytesDone, doubtful, connections, picker } = download;
   const links = [...connections.sessions.values()].map(({ link }) => link);
   return {
-    done: isChecked ? checkMeter.total : bytesDone,
-    total: isChecked ? bytesToCheck : bytesDone + picker.fileBytesLeft,
-    downSpeed: (isChecked ? checkMeter : connections.downMeter).bytesPerSecond(now),
+    done: isChecked ? doubtful.meter.total : bytesDone,
+    total: isChecked ? doubtful.bytesToCheck : bytesDone + picker.fileBytesLeft,
+    downSpeed: (isChecked ? doubtful.meter : connections.downMeter).bytesPerSecond(now),
     upSpeed: connections.upMeter.bytesPerSecond(now),
     reuseSpeed: download.filler.meter.bytesPerSecond(now),
     utpPeers: links.filter(({ transport }) => transport === 'utp').length,

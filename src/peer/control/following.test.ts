@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { mkdir } from 'node:fs/promises';
+import { mkdir, readdir, rm } from 'node:fs/promises';
 import { describe, it } from 'node:test';
 import { waitFor } from '../../../test/harness/wait-for.ts';
 import { seeder } from '../content/testing/test-managers.ts';
@@ -106,20 +106,59 @@ describe('Following', { concurrency: 4 }, () => {
     assert.equal(await room.read('late/notes.txt'), 'good');
   });
 
-  it('an edit that was noticed stops the seeding until resume restores the folder', async (t) => {
+  for (const keeps of ['downloads', 'everything'] as const) {
+    it(`leaves an edit in its file across versions and restarts, until resume restores the folder: ${keeps}`, async (t) => {
+      const room = new Room(t);
+      for (const name of ['task', 'notes']) await room.write(`lesson/${name}`, 'one');
+      const teacher = await room.open('teacher');
+      await teacher.share(room.path('lesson'), { watch: true });
+      const follow = async () => {
+        const peer = await room.open('pupil', keeps);
+        if (!peer.contents[0]?.following) await (await peer.get('lesson', { follow: true })).completed();
+        return peer;
+      };
+      let pupil = await follow();
+      await room.write('pupil/lesson/task', 'own');
+      const hasEdit = async (version: number) => {
+        const { taken, following, sha1 } = await room.has(pupil, version);
+        assert.deepEqual(taken?.files, [{ path: room.path('pupil/lesson/task'), why: 'edited' }]);
+        assert.deepEqual([following?.problem?.code, await room.read('pupil/lesson/task')], ['EDITED', 'own']);
+        return sha1;
+      };
+      await room.write('lesson/notes', 'second');
+      await hasEdit(2);
+      for (const version of [2, 3]) {
+        await pupil.close();
+        if (version === 3) await room.write('lesson/notes', 'the third');
+        pupil = await follow();
+        await hasEdit(version);
+      }
+      await pupil.close();
+      await rm(room.path('pupil/lesson/notes'));
+      pupil = await follow();
+      await waitFor('the deleted file', () => existsSync(room.path('pupil/lesson/notes')));
+      await pupil.resume(await hasEdit(3));
+      const { following } = await room.has(pupil, 3);
+      assert.deepEqual([following?.problem, await room.read('pupil/lesson/task')], [null, 'one']);
+      assert.equal(await room.read(following!.kept[0].keptAs), 'own');
+    });
+  }
+
+  it('follows into a copy that was there first, also with new hidden files, and never deletes its files on removal', async (t) => {
     const room = new Room(t);
-    await room.write('lesson/task', 'one');
+    for (const top of ['lesson', 'pupil/lesson'])
+      for (const name of ['same', 'old']) await room.write(`${top}/${name}`, name);
     const [teacher, pupil] = await Promise.all([room.open('teacher'), room.open('pupil')]);
     await teacher.share(room.path('lesson'), { watch: true });
-    const { sha1 } = await (await pupil.get('lesson', { follow: true })).completed();
-    await room.write('pupil/lesson/task', 'own');
-    await pupil.content(sha1).recheck();
-    await waitFor('the problem', async () => (await pupil.status(sha1)).following?.problem?.code === 'EDITED');
-    assert.equal(await room.read('pupil/lesson/task'), 'own');
-    await pupil.resume(sha1);
-    const { following } = await room.has(pupil, 1);
-    assert.equal(await room.read('pupil/lesson/task'), 'one');
-    assert.equal(await room.read(following!.kept[0].keptAs), 'own');
+    await (await pupil.get('lesson', { follow: true })).completed();
+    await room.write('pupil/lesson/mine', 'mine');
+    await rm(room.path('lesson/old'));
+    await room.has(pupil, 2);
+    await room.write('lesson/.hidden', 'new');
+    const { sha1 } = await room.has(pupil, 3);
+    assert.deepEqual((await readdir(room.path('pupil/lesson'))).sort(), ['.hidden', 'mine', 'same']);
+    await pupil.remove(sha1, { deleteFiles: true });
+    assert.deepEqual((await readdir(room.path('pupil/lesson'))).sort(), ['mine', 'same']);
   });
 
   it('leaves a restored previous version alone until resume', async (t) => {

@@ -101,6 +101,8 @@ export interface ContentStatus {
   readonly isManifestMissing?: boolean | undefined;
   /** The links, folders, modes and times that could not be copied, for example to exFAT. Missing if there are none. */
   readonly notCopied?: NotCopiedGroup[] | undefined;
+  /** Only if the user has moved, deleted or edited files of a finished download. */
+  readonly taken?: TakenStatus | undefined;
   readonly downSpeed: number;
   readonly upSpeed: number;
   /** Connected peers. */
@@ -121,6 +123,15 @@ export interface ContentStatus {
   readonly following?: FollowingStatus | undefined;
   /** Only if it replaces an earlier download, or has done so since the peer started. */
   readonly update?: UpdateStatus | undefined;
+}
+
+/** Files that are no longer shared. That is no error: only `get` and `resume` download them again. */
+export interface TakenStatus {
+  readonly count: number;
+  /** The first 100, with absolute paths. */
+  readonly files: { readonly path: string; readonly why: 'edited' | 'missing' }[];
+  /** False if an earlier run of the peer has found them all. */
+  readonly isNew: boolean;
 }
 
 export interface UpdateStatus {
@@ -215,6 +226,8 @@ export type PeerEvent =
   | { readonly type: 'state'; readonly content: ContentStatus }
   /** A download has become complete. */
   | { readonly type: 'done'; readonly content: ContentStatus }
+  /** `content.taken` has more files. */
+  | { readonly type: 'taken'; readonly content: ContentStatus }
   /** `content.following` has changed: its version, its state or its problem. */
   | { readonly type: 'following'; readonly content: ContentStatus }
   /** A watched path has published a version, or a followed one has a new version whole. */

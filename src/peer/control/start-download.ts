@@ -106,10 +106,12 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
     ? await startUpdate(
         peer,
         { ...update, wanted },
-        { peers, choices, start, publisher, isAtomic, onPlace: request.take },
+        { peers, choices, start, publisher, isAtomic, leavesEdits: isFollowed, onPlace: request.take },
         signal,
       )
     : await peer.contents.download(wanted, { folder, peers, choices, start, publisher });
+  if (isKnown && !update && start === 'run' && !peer.paths.statusOf(content.sha1) && asksForTaken(content, files))
+    await content.restore(request.overwrite);
   const warnings = [...warningsOf(found), ...(update?.warnings ?? [])];
   for (const { path, keptAs } of peer.paths.takeUntold()) {
     warnings.push(`an interrupted update is finished now, and has kept your ${path} as ${keptAs}`);
@@ -163,7 +165,14 @@ async function continued(peer: Peer, request: Request, text: string, id: string)
   const { peers = [], files, paused, atomic: isAtomic } = request;
   const wanted = { infoHash: parseInfoHash(version.sha1), name: savedAs, trackers: [], peers: [] };
   const choices = { ...choicesOf(request), ...(files && { wants: fileFilter(files) }) };
-  return await path.update(wanted, { peers, version, choices, start: paused ? 'paused' : 'run', isAtomic });
+  return await path.update(wanted, {
+    peers,
+    version,
+    choices,
+    start: paused ? 'paused' : 'run',
+    isAtomic,
+    leavesEdits: true,
+  });
 }
 
 /** A peer has each content only once. @throws {PeerError} SHARED, ELSEWHERE */
@@ -185,6 +194,13 @@ async function clusterOrNeighbours(peer: Peer, content: PeerContent): Promise<vo
       ? nobodyHas(content.name ?? content.sha1, error)
       : error;
   });
+}
+
+/** With patterns, the user may ask only for other files than those that were moved away. */
+function asksForTaken({ download }: PeerContent, patterns: readonly string[] | undefined): boolean {
+  if (!patterns || !download) return true;
+  const [matches, { files }] = [fileFilter(patterns), download.info];
+  return download.taken.some(({ index }) => matches(files[index], index, files));
 }
 
 function folderOf({ folder, downloads }: Request): string {

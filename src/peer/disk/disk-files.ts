@@ -12,7 +12,7 @@ import {
   statSync,
   unlinkSync,
 } from 'node:fs';
-import { sep } from 'node:path';
+import { join, sep } from 'node:path';
 import { LazySet } from '../../runtime/lazy-collections.ts';
 import { renamePatientlySync } from '../../runtime/rename-patiently.ts';
 import { syncFile, syncFolder } from '../../runtime/sync-to-disk.ts';
@@ -171,6 +171,23 @@ export class DiskFiles implements FileLayer {
   isUnused(path: FilePath): boolean {
     const { place } = this.#locate(path);
     return this.#guard(place, () => readdirSync(place).every((name) => name === 'lost+found'));
+  }
+
+  hasOnly(path: FilePath, paths: ReadonlySet<string>): boolean {
+    const { place } = this.#locate(path);
+    let hasFile = false;
+    const isKnown = (folder: string, name: string): boolean =>
+      readdirSync(folder, { withFileTypes: true }).every((entry) => {
+        hasFile ||= entry.isFile();
+        const inner = `${name}/${entry.name}`;
+        return entry.isDirectory() ? isKnown(join(folder, entry.name), inner) : !entry.isFile() || paths.has(inner);
+      });
+    try {
+      return isKnown(place, path.join('/')) && hasFile;
+    } catch {
+      // A folder that cannot be read may hold anything.
+      return false;
+    }
   }
 
   removeFolder(path: FilePath): void {

@@ -110,6 +110,8 @@ export interface FileLayer {
   remove(path: FilePath): void;
   /** Returns whether a folder is as empty as a new disk. */
   isUnused(path: FilePath): boolean;
+  /** Returns whether a folder has regular files at any depth, and only these. @param paths with slashes, from the folder's own name */
+  hasOnly(path: FilePath, paths: ReadonlySet<string>): boolean;
   /** Deletes a folder if it is empty. */
   removeFolder(path: FilePath): void;
   /**

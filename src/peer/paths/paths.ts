@@ -202,10 +202,16 @@ export class Paths {
   async resume(sha1: string, options: ResumeOptions): Promise<void> {
     const { contents } = this.#parts;
     const policy = this.#policyOf(sha1);
-    if (!policy) return await contents.resume(sha1, options);
+    if (!policy) {
+      // The end of a pause does not ask for the files that the user has taken.
+      const isAsked = contents.get(sha1)?.isPausedByHand === false;
+      await contents.resume(sha1, options);
+      if (isAsked) await contents.get(sha1)?.restore(options.overwrite);
+      return;
+    }
     await policy.close();
     try {
-      if (!policy.restore?.()) for (const each of policy.sha1s) await contents.resume(each, options);
+      if (!(await policy.restore?.())) for (const each of policy.sha1s) await contents.resume(each, options);
     } finally {
       if (this.#policies.has(policy) && !this.#closing.signal.aborted) policy.start();
     }

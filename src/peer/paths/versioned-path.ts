@@ -228,10 +228,10 @@ export class VersionedPath {
   }
 
   #nextVersion(sha1: string, stage: Stage, options: UpdateOptions): NextVersion {
-    const { choices, version, publisher, isAtomic, keepsReplaced } = options;
+    const { choices, version, publisher, isAtomic, keepsReplaced, leavesEdits } = options;
     const [{ contents }, from] = [this.#parts, this.present];
     return {
-      ...{ sha1, from, isAtomic, keepsReplaced },
+      ...{ sha1, from, isAtomic, keepsReplaced, leavesEdits },
       onOpen: () => this.#stopWriting(),
       requireReady: () => this.requireUpdatable(isAtomic),
       wants: choices?.wants,
@@ -266,7 +266,10 @@ export class VersionedPath {
     await this.#unlock(stage, drops);
     if (repaired && !isSuperseded && !closing.aborted) {
       const { infoHash, metainfo } = repaired.wanted;
-      await this.#download({ infoHash, metainfo: metainfo!, trackers: [], peers: [] });
+      await this.#download(
+        { infoHash, metainfo: metainfo!, trackers: [], peers: [] },
+        { choices: { leavesTaken: true } },
+      );
     }
     if (sha1 !== undefined) contents.tell(sha1);
   }
@@ -323,7 +326,8 @@ export class VersionedPath {
 
   /** A download that merely lacks pieces resumes. One with edits needs an update, which keeps them. */
   async #isUnfinished(sha1: string): Promise<boolean> {
-    return !EDITS.has(this.#listed(sha1)?.reasonCode ?? '') && (await this.#parts.manager.storage.isUnfinished(sha1));
+    const { reasonCode = '', download } = this.#listed(sha1) ?? {};
+    return !EDITS.has(reasonCode) && !download?.taken.length && (await this.#parts.manager.storage.isUnfinished(sha1));
   }
 
   /** @param recorded the sha1 that the database has here. Its files may have failed to open, so that it has no name */

@@ -4,7 +4,6 @@ import { stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { forEachAtOnce } from '../../runtime/for-each-at-once.ts';
 import type { PeerContent } from '../content/peer-content.ts';
-import type { Download } from '../swarm/download.ts';
 import type { Report } from './offer-messages.ts';
 
 export type Progress = Pick<Report, 'state' | 'bytesDone' | 'bytesPerSecond' | 'reason'>;
@@ -18,7 +17,10 @@ export function progressOf(content: PeerContent): Progress {
   if (content.isPreview && reason === undefined) return { ...NOTHING, state: 'asked' };
   const bytesPerSecond = Math.round(download?.connections.downMeter.bytesPerSecond(download.now()) ?? 0);
   if (content.state === 'seeding' && !download?.have.isFull) {
-    return { state: 'paused', bytesDone, bytesPerSecond, reason: 'its user chose only some of the files' };
+    const reason = download?.taken.length
+      ? 'its user has moved or edited files'
+      : 'its user chose only some of the files';
+    return { state: 'paused', bytesDone, bytesPerSecond, reason };
   }
   if (content.isManifestMissing) {
     const reason = 'the files have arrived, but not their links, empty folders, modes and times';
@@ -54,7 +56,7 @@ export function checkAgain(content: PeerContent, mayDownload: boolean): Promise<
 
 async function check(content: PeerContent, mayDownload: boolean): Promise<Checked> {
   const { download } = content;
-  if (download?.state === 'checking' && !download.isClosed) await hashed(download);
+  await download?.settled();
   if (content.isPausedByHand) return 'checked';
   // Until an update is complete, the folder has the files of the earlier version.
   const { missing, longer } = content.update?.state === 'updating' ? {} : await survey(content);
@@ -64,21 +66,11 @@ async function check(content: PeerContent, mayDownload: boolean): Promise<Checke
   const isStopped = content.state === 'paused';
   if (!mayDownload && (isStopped || (missing !== undefined && content.state === 'seeding'))) return 'needs consent';
   await (isStopped ? content.resume() : download?.verify());
+  if (mayDownload) await content.restore();
   if (mayDownload) content.retryManifest();
   // Hashes say nothing about bytes that were appended.
   const isUnnoticed = longer !== undefined && content.state !== 'paused';
   return isUnnoticed ? { failure: `${longer} was changed there; move it away` } : 'checked';
-}
-
-/** Resolves when the download has hashed its files, or is removed. */
-function hashed(download: Download): Promise<void> {
-  return new Promise((resolve) => {
-    const forget = download.on(({ type }) => {
-      if (type !== 'closed' && download.state === 'checking') return;
-      forget();
-      resolve();
-    });
-  });
 }
 
 /** Returns the first wanted file that is missing, and the first that is too long. */

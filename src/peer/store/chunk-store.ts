@@ -20,15 +20,17 @@ import {
 } from './finish-files.ts';
 import { ModesAndTimes } from './modes-and-times.ts';
 import { FileEdits } from './ownership/file-edits.ts';
+import { markIn, TAKEN } from './ownership/file-stamp.ts';
 import { FinalNames } from './ownership/final-names.ts';
 import { OwnFiles } from './ownership/own-files.ts';
 import type { FolderOwner } from './ownership/owner.ts';
 import type { FileStates } from './ownership/sealed-files.ts';
 import { entryIn, type StateList, stateIn } from './ownership/state-list.ts';
+import { findTaken } from './ownership/taken-files.ts';
 import { VerifiedFiles } from './ownership/verified-files.ts';
 import { PartNames } from './part-names.ts';
 import type { SourceAttributes } from './source-attributes.ts';
-import type { FileNews, Purpose } from './threads/storage-messages.ts';
+import type { FileNews, Purpose, Taken } from './threads/storage-messages.ts';
 
 /** Rows are written for a group of chunks of this size. A crash loses at most one group. */
 export const GROUP_BYTES = 32 * 1024 * 1024;
@@ -87,7 +89,7 @@ export class ChunkStore {
    */
   static open(options: ChunkStoreOptions): ChunkStore {
     const store = new ChunkStore(options);
-    store.#begin(options.purpose === 'share');
+    store.#begin(options.purpose ?? 'resume');
     return store;
   }
 
@@ -106,7 +108,7 @@ export class ChunkStore {
       return verified.takeUnsaved();
     });
     const own = new OwnFiles({ database, files, info }, names, rows.have, (place) => verified.isEdited(place));
-    if (options.purpose === 'get') own.allowNewFiles();
+    if (options.purpose === 'get') own.mayCreate = true;
     const known = { info, files, names, rows, own, verified };
     const edits = new FileEdits(known);
     const [finalNames, attributes] = [new FinalNames(known), new ModesAndTimes({ ...known, edits })];
@@ -147,9 +149,13 @@ export class ChunkStore {
 
   /** True if a wanted file must still be written or renamed. */
   get isUnfinished(): boolean {
-    const { info, isWanted } = this.#parts;
     const isMissing = (piece: number) => !this.have.has(piece);
-    return this.names.parts.some(isWanted) || Iterator.from(wantedPieces(info, this.#unwanted)).some(isMissing);
+    return this.names.parts.some(this.#parts.isWanted) || Iterator.from(this.#wanted).some(isMissing);
+  }
+
+  /** See `findTaken`. Unless this is undefined, the download needs no `claim`. */
+  taken(): Taken | undefined {
+    return findTaken(this.#parts, this.#wanted);
   }
 
   /** @throws {FileError} */
@@ -186,12 +192,12 @@ export class ChunkStore {
    * @throws {FileError} as `surveyFiles`; {@link LostChunksError}
    */
   claim(overwrite = false, keepsEdits = false): number[] {
-    const { info, rows, own, edits, finalNames, isSequential, isWanted } = this.#parts;
+    const { rows, own, edits, finalNames, isSequential, isWanted } = this.#parts;
     // The user may still restore a shared file that was changed. It is in the way only once a chunk for it arrives.
     if (own.isShared && !overwrite) return [];
-    const wanted = wantedPieces(info, this.#unwanted);
-    const { ours, restored, replaced, dropped } = surveyFiles(this.#parts, { wanted, overwrite, keepsEdits });
-    if (overwrite) own.allowNewFiles();
+    const { ours, restored, replaced, dropped } = surveyFiles(this.#parts, this.#wanted, overwrite, keepsEdits);
+    edits.unfinish();
+    if (overwrite) own.mayCreate = true;
     const lost = replaceFiles(this.#parts, this.#writer, replaced, dropped);
     for (const place of ours) {
       if (overwrite && isWanted(place)) edits.forget(place);
@@ -294,14 +300,17 @@ export class ChunkStore {
 
   /**
    * Creates the empty files, which belong to no chunk. Leaves existing files alone, even if the user has written to them.
+   * @param taken these files stay away
    * @throws {FileError}
    */
-  makeEmptyFiles(): void {
+  makeEmptyFiles(taken?: Taken): void {
     const { info, files, own, isWanted } = this.#parts;
     if (!own.mayCreate) return;
+    const areTaken = new Set(taken?.files.map(({ index }) => index));
     const missing = [...info.files.keys()].filter((place) => {
       const { kind, length } = info.files[place];
-      return kind === 'file' && length === 0 && isWanted(place) && files.length(this.names.path(place)) === undefined;
+      const isDue = kind === 'file' && length === 0 && isWanted(place) && !areTaken.has(place);
+      return isDue && files.length(this.names.path(place)) === undefined;
     });
     if (missing.length === 0) return;
     this.#writer.create(missing);
@@ -315,7 +324,9 @@ export class ChunkStore {
    * @throws {FileError} FILE_EXISTS if the user has a file under the name of a wanted one
    */
   finish(): NotCopied[] {
-    return finishFiles(this.#parts);
+    const notCopied = finishFiles(this.#parts);
+    this.#parts.verified.isFinished = !this.#parts.own.isShared;
+    return notCopied;
   }
 
   /**
@@ -324,9 +335,11 @@ export class ChunkStore {
    * @throws {FileError}
    */
   doubtChanged(): number[] {
-    const { files, rows, verified, edits } = this.#parts;
-    edits.suspectChanged();
-    const pieces = rows.doubtSuspects();
+    const { info, files, rows, verified, edits } = this.#parts;
+    const changed = edits.suspectChanged();
+    // The user may have undone an edit, so the lost chunks of these files are hashed too.
+    const ofTaken = verified.isFinished ? changed.flatMap((index) => piecesOf(info, index)) : [];
+    const pieces = [...new Set([...rows.doubtSuspects(), ...ofTaken])];
     if (pieces.length === 0) return pieces;
     // The path may now lead to another file than the open one.
     files.close();
@@ -390,8 +403,9 @@ export class ChunkStore {
     this.#parts.rows.close();
   }
 
-  /** Finds the files, and decides which chunks to trust. @param isSource true if the torrent was just made from the files */
-  #begin(isSource: boolean): void {
+  /** Finds the files, and decides which chunks to trust. */
+  #begin(purpose: Purpose): void {
+    const isSource = purpose === 'share';
     const { info, rows, own, verified, edits, finalNames } = this.#parts;
     const indexes: number[] = [];
     for (const index of verified.places) {
@@ -409,7 +423,15 @@ export class ChunkStore {
         }
         if (verified.stateOf(place)?.bytes === info.files[place].length) this.#writer.foundWhole(place);
       }
-      return edits.compare(indexes, known);
+      verified.isFinished =
+        !own.isShared &&
+        (Iterator.from(this.#wanted).every((piece) => rows.saved.has(piece)) ||
+          known.stamps.values().some(({ changed }) => markIn(changed) === TAKEN));
+      return edits.compare(indexes, known, purpose === 'get');
     });
+  }
+
+  get #wanted(): Bitfield {
+    return wantedPieces(this.#parts.info, this.#unwanted);
   }
 }

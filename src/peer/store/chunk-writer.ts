@@ -139,7 +139,7 @@ export class ChunkWriter {
    */
   create(places: readonly number[], filled?: ReadonlyMap<number, Uint8Array>): void {
     const { info, files, names, own, verified, edits, attributes } = this.#store;
-    own.requireMayCreate(places[0]);
+    if (!own.mayCreate) throw changeError(names.path(places[0]), undefined);
     // A replacement is a part already.
     for (const place of places) if (this.#needsPart(place)) names.setPart(place, true);
     own.create(places, (place) => {

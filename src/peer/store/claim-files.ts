@@ -11,15 +11,6 @@ import { changeError } from './ownership/sealed-files.ts';
 /** Bytes that are copied at a time. */
 const COPY_BYTES = 4 * 1024 * 1024;
 
-export interface ClaimRules {
-  /** Chunks that will be downloaded if they are missing. */
-  readonly wanted: Bitfield;
-  /** Allows replacing the user's files. */
-  readonly overwrite: boolean;
-  /** Whether files that the user has edited since they were downloaded count as the user's. */
-  readonly keepsEdits: boolean;
-}
-
 /** Indexes of files in the torrent. */
 export interface Survey {
   /** Unfinished files that may be written to. */
@@ -33,11 +24,12 @@ export interface Survey {
 }
 
 /**
- * Finds out what to do with each file. Changes no file.
+ * Finds out what to do with each file. Changes no file. `ClaimChoices` explains the last two parameters.
+ * @param wanted chunks that will be downloaded if they are missing
  * @throws {FileError} FILE_EXISTS or FOLDER_EXISTS, for the first of the user's files that is in the way; CHANGED for a file
  * that was edited while the store was open, because nobody has asked to restore it
  */
-export function surveyFiles(store: StoreParts, { wanted, overwrite, keepsEdits }: ClaimRules): Survey {
+export function surveyFiles(store: StoreParts, wanted: Bitfield, overwrite: boolean, keepsEdits: boolean): Survey {
   const { info, files, names, rows, own, edits, finalNames } = store;
   const survey: Survey = { ours: [], restored: [], replaced: [], dropped: [] };
   if (own.isAbsent()) return survey;
@@ -69,7 +61,7 @@ export function surveyFiles(store: StoreParts, { wanted, overwrite, keepsEdits }
       if (hasEdit) survey.restored.push(place);
     }
   }
-  own.requireOwnFolder(missing);
+  own.requireOwnFolder(missing, (index) => info.files[index].kind === 'file' && store.isWanted(index));
   return survey;
 }
 

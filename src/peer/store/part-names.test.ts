@@ -116,7 +116,7 @@ describe('An unfinished file', { concurrency: true }, () => {
     const unwanted = new Bitfield(3);
     unwanted.add(2);
     await copy.storage.choose(copy.sha1, unwanted);
-    await copy.storage.claim(copy.sha1, false, false);
+    await copy.storage.claim(copy.sha1);
     assert.deepEqual(copy.files(), ['a']);
     await copy.put([1]);
     assert.deepEqual(await copy.storage.finish(copy.sha1, true), []);

@@ -23,6 +23,7 @@ import type { StagedContent } from './stage/staged-content.ts';
 import { PieceHashing } from './threads/piece-hashing.ts';
 import { Reading } from './threads/reading.ts';
 import {
+  type ClaimChoices,
   type ClaimedFiles,
   type ContentToOpen,
   type FileNews,
@@ -58,7 +59,7 @@ export interface StorageListener {
 type Found = Pick<OpenContent, 'have' | 'doubtful' | 'isSettled'>;
 
 /** Error codes of reads from a sealed file that has changed. */
-const CHANGES: ReadonlySet<string> = new Set(['CHANGED', 'MISSING', 'TOO_SHORT']);
+export const CHANGES: ReadonlySet<string> = new Set(['CHANGED', 'MISSING', 'TOO_SHORT']);
 
 /**
  * The network thread's access to the chunks of all contents, on disk and in the database. One thread writes and syncs, others
@@ -181,19 +182,15 @@ export class Storage {
     else await this.#writing.call('choose', sha1, unwanted.bytes.slice());
   }
 
-  /**
-   * Checks that none of the user's files are in the way. Call it before the download starts.
-   * @param overwrite allows replacing such files
-   * @param keepsEdits whether files that the user has edited since they were downloaded are in the way too
-   */
-  async claim(sha1: string, overwrite: boolean, keepsEdits: boolean): Promise<ClaimedFiles> {
+  /** Checks that none of the user's files are in the way. Call it before the download starts. */
+  async claim(sha1: string, choices: ClaimChoices = {}): Promise<ClaimedFiles> {
     const staged = this.staged(sha1);
     if (staged && (await staged.recover())) {
       await staged.next.requireReady();
       // Nothing is in the way of an update, because it keeps the user's files under other names.
-      return { lost: [], restored: [] };
+      return { lost: [], restored: [], taken: staged.next.leavesEdits ? await staged.call('taken') : undefined };
     }
-    const { news, ...claimed } = await this.#writing.call('claim', sha1, overwrite, keepsEdits);
+    const { news, ...claimed } = await this.#writing.call('claim', sha1, choices);
     this.#idle.used(sha1);
     this.#learn(sha1, news);
     return claimed;

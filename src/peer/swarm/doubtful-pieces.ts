@@ -1,6 +1,6 @@
 import { pieceBytes } from '../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
-import { Bitfield } from '../base/bitfield.ts';
+import type { Bitfield } from '../base/bitfield.ts';
 import type { Storage } from '../store/storage.ts';
 import { SpeedMeter } from './exchange/speed-meter.ts';
 
@@ -16,37 +16,17 @@ interface StoredContent {
 
 /** The pieces of a download that may be on the disk, but must be hashed before they count, and the progress of that. */
 export class DoubtfulPieces {
+  readonly pieces: Bitfield;
+  /** Bytes hashed since the last `check` began, and the speed. */
+  meter: SpeedMeter;
+  /** Bytes that had to be hashed at that time. */
+  bytesToCheck = 0;
   readonly #content: StoredContent;
-  #pieces: Bitfield;
-  #meter: SpeedMeter;
-  #bytesToCheck = 0;
 
   constructor(pieces: Bitfield, content: StoredContent) {
     this.#content = content;
-    this.#pieces = pieces;
-    this.#meter = new SpeedMeter(content.now());
-  }
-
-  get count(): number {
-    return this.#pieces.count;
-  }
-
-  /** Bytes hashed since the last `check` began, and the speed. */
-  get meter(): SpeedMeter {
-    return this.#meter;
-  }
-
-  /** Bytes that had to be hashed at that time. */
-  get bytesToCheck(): number {
-    return this.#bytesToCheck;
-  }
-
-  add(pieces: readonly number[]): void {
-    for (const piece of pieces) this.#pieces.add(piece);
-  }
-
-  addAll(): void {
-    this.#pieces = Bitfield.full(this.#content.info.pieceCount);
+    this.pieces = pieces;
+    this.meter = new SpeedMeter(content.now());
   }
 
   /**
@@ -57,19 +37,19 @@ export class DoubtfulPieces {
    */
   check(mayContinue: () => boolean, onRight: (piece: number) => void): Promise<unknown> {
     const { info, sha1, storage, now } = this.#content;
-    this.#meter = new SpeedMeter(now());
-    this.#bytesToCheck = Math.min(info.size, this.count * info.pieceLength);
-    const pieces = this.#pieces[Symbol.iterator]();
+    this.meter = new SpeedMeter(now());
+    this.bytesToCheck = Math.min(info.size, this.pieces.count * info.pieceLength);
+    const pieces = this.pieces[Symbol.iterator]();
     const checkNext = async () => {
       for (const piece of pieces) {
         if (!mayContinue()) return;
         const isRight = await storage.check(sha1, piece);
-        this.#pieces.remove(piece);
-        this.#meter.add(now(), pieceBytes(info, piece));
+        this.pieces.remove(piece);
+        this.meter.add(now(), pieceBytes(info, piece));
         if (isRight) onRight(piece);
       }
     };
     // Check several pieces at a time, so that the hashing threads always have the next one.
-    return Promise.all(Array.from({ length: Math.min(CHECKS_UNDER_WAY, this.count) }, checkNext));
+    return Promise.all(Array.from({ length: Math.min(CHECKS_UNDER_WAY, this.pieces.count) }, checkNext));
   }
 }

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { bytesIn, type ContentFile, contentBytes } from '../../bittorrent/content-layout.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
@@ -6,14 +7,13 @@ import type { Bitfield } from '../base/bitfield.ts';
 import { wantedPieces } from '../base/file-choice.ts';
 import type { ManifestErrorCode } from '../base/manifest/manifest.ts';
 import type { NotCopiedGroup } from '../disk/tree/not-copied.ts';
-import type { Storage } from '../store/storage.ts';
-import type { StoreError } from '../store/threads/storage-messages.ts';
+import { CHANGES, type Storage } from '../store/storage.ts';
+import type { StoreError, Taken } from '../store/threads/storage-messages.ts';
 import { ManifestExchange } from './blobs/manifest-exchange.ts';
 import { Connections } from './connections.ts';
 import { DoubtfulPieces } from './doubtful-pieces.ts';
 import type { DownloadChoices, DownloadOptions } from './download-options.ts';
 import type { DownloadState, DownloadStatus } from './download-status.ts';
-import type { SpeedMeter } from './exchange/speed-meter.ts';
 import { Judge } from './judge.ts';
 import { PiecePicker } from './picking/piece-picker.ts';
 import type { Fault } from './picking/trust.ts';
@@ -32,6 +32,8 @@ const HUGE_PIECE_BYTES = 64 * 1024 * 1024;
 
 /** After these failures, the pieces already on disk are still intact. */
 const HARMLESS_FAILURES: ReadonlySet<string> = new Set(['DISK_FULL', 'UNWRITABLE', 'NO_MANIFEST']);
+
+const NOTHING_TAKEN: Taken = { files: [], pieces: [] };
 
 /** These are the fault of the peer that sent the manifest, and not of our disk. */
 const BAD_MANIFESTS: ReadonlySet<string> = new Set<ManifestErrorCode>([
@@ -52,6 +54,8 @@ export type DownloadEvent =
   /** A manifest has arrived, and is stored. */
   | { readonly type: 'manifest'; readonly hash: string }
   | { readonly type: 'done' }
+  /** `Download.taken` has other files. */
+  | { readonly type: 'taken' }
   /** The last event: the content was removed, or the peer stops. */
   | { readonly type: 'closed' };
 
@@ -72,6 +76,7 @@ export class Download implements DownloadStatus {
   readonly picker: PiecePicker;
   readonly judge: Judge;
   readonly filler: PieceFiller;
+  readonly doubtful: DoubtfulPieces;
   readonly connections: Connections;
   readonly manifest: ManifestExchange;
   /** What its manifest has and its disk lacks; undefined if nothing. */
@@ -84,13 +89,16 @@ export class Download implements DownloadStatus {
   /** Complete pieces being written to disk. These promises never reject. */
   readonly #takes = new LazySet<Promise<void>>();
   readonly #listeners = new Set<(event: DownloadEvent) => void>();
-  readonly #doubtful: DoubtfulPieces;
   #unwanted: Bitfield;
   /** True if files turned out to be changed, so that everything must be hashed again. */
   #mustRecheck = false;
   /** True if complete files that another program changed were already hashed again. */
   #hasRechecked = false;
   #restored: readonly ContentFile[] = [];
+  /** Undefined unless the files are left to the user: the download is finished, or is an update that leaves edits. */
+  #taken: Taken | undefined;
+  /** True from a request of the user until all wanted files are there. */
+  #isAsked: boolean;
   #state: DownloadState = 'checking';
   #reason: string | undefined;
   #reasonCode: string | undefined;
@@ -117,7 +125,8 @@ export class Download implements DownloadStatus {
     this.#overwrite = choices.overwrite ?? false;
     this.#isSequential = choices.sequential ?? false;
     this.#keepsEdits = choices.keepsEdits ?? options.keepsEdits ?? false;
-    this.#doubtful = new DoubtfulPieces(options.doubtful, { info, sha1, storage, now });
+    this.#isAsked = options.choices ? !choices.leavesTaken : !this.#keepsEdits;
+    this.doubtful = new DoubtfulPieces(options.doubtful, { info, sha1, storage, now });
     this.#unwanted = options.unwanted;
     this.added = options.added;
     const maxActive = Math.max(pieceLength > HUGE_PIECE_BYTES ? 1 : 2, Math.floor(PIECE_MEMORY_BYTES / pieceLength));
@@ -180,6 +189,11 @@ export class Download implements DownloadStatus {
     return this.#restored;
   }
 
+  /** The files that the user has moved, deleted or edited since the download was finished. They stay so until `restore`. */
+  get taken(): Taken['files'] {
+    return this.#taken?.files ?? NOTHING_TAKEN.files;
+  }
+
   /** True if somebody reads it while it arrives. */
   get isUrgent(): boolean {
     return this.#isSequential || this.picker.urgent.size > 0;
@@ -188,16 +202,6 @@ export class Download implements DownloadStatus {
   /** Bytes that are present and verified, without pad files. */
   get bytesDone(): number {
     return bytesIn(this.info, this.have.count, (piece) => this.have.has(piece));
-  }
-
-  /** Bytes hashed since the state became `checking`, and the speed. */
-  get checkMeter(): SpeedMeter {
-    return this.#doubtful.meter;
-  }
-
-  /** Bytes that had to be hashed at that time. */
-  get bytesToCheck(): number {
-    return this.#doubtful.bytesToCheck;
   }
 
   /** The progress to report to trackers, in bytes. */
@@ -219,13 +223,13 @@ export class Download implements DownloadStatus {
     const isSettled = this.#isSettled;
     this.#isSettled = false;
     this.#setState('checking');
-    await this.#doubtful.check(
+    await this.doubtful.check(
       () => !this.#closed && this.#state === 'checking',
       (piece) => {
         if (!this.have.has(piece)) this.#got(piece);
       },
     );
-    if (this.#state !== 'checking' || this.#doubtful.count > 0 || this.#closed) return;
+    if (this.#state !== 'checking' || this.doubtful.pieces.count > 0 || this.#closed) return;
     if (isSettled && !this.publisher.isHeld && !this.manifest.holdsDone()) this.#seed();
     else await this.#goOn();
   }
@@ -260,6 +264,11 @@ export class Download implements DownloadStatus {
    */
   async choose(unwanted: Bitfield): Promise<void> {
     const wantsMore = [...this.#unwanted].some((place) => !unwanted.has(place));
+    if (wantsMore) {
+      this.#isAsked = true;
+      // The user asks for other files, not for the ones that were moved away.
+      for (const { index, isMissing } of this.taken) if (isMissing) unwanted.add(index);
+    }
     // Set this first: the next change may be based on it before this one is saved.
     this.#unwanted = unwanted;
     await this.#storage.choose(this.sha1, unwanted);
@@ -296,9 +305,8 @@ export class Download implements DownloadStatus {
     await this.#storage.doubtAll(this.sha1);
     this.#disconnectForCheck();
     this.#mustRecheck = false;
-    for (const piece of this.have) this.picker.failed(piece);
-    for (const piece of [...this.have]) this.have.remove(piece);
-    this.#doubtful.addAll();
+    this.#lost([...this.have]);
+    this.doubtful.pieces.addAll();
     await this.start();
   }
 
@@ -307,6 +315,17 @@ export class Download implements DownloadStatus {
     if (this.#state !== 'seeding' || this.#closed) return;
     const changed = await this.#storage.finish(this.sha1, true);
     if (changed.length > 0) await this.#checkAgain(changed);
+    // An empty file has no piece.
+    else if (this.#state === 'seeding' && this.#taken) await this.#claim();
+  }
+
+  /** Downloads the taken files again. An edit is in the way like any file of the user, unless `overwrite`. @throws {StoreError} */
+  async restore(overwrite = false): Promise<void> {
+    await this.verify();
+    if (this.taken.length === 0 || this.#reason !== undefined) return;
+    if (this.#state !== 'seeding' && this.#state !== 'paused') return;
+    [this.#isAsked, this.#overwrite] = [true, overwrite];
+    await this.recheck();
   }
 
   /** @param reason the problem, with its code; undefined if the user pauses it */
@@ -330,15 +349,20 @@ export class Download implements DownloadStatus {
     this.connections.candidates.retryAll();
     this.connections.webSeeds?.retryAll();
     if (this.#mustRecheck) await this.recheck();
-    else if (this.#doubtful.count > 0) await this.start();
+    else if (this.doubtful.pieces.count > 0) await this.start();
     else await this.#goOn();
   }
 
-  /** Handles a problem with the files. */
-  filesFailed({ code, message, pieces }: StoreError): void {
+  /** Handles a file that could not be read. */
+  filesFailed(error: StoreError): void {
+    if (!this.#taken || !CHANGES.has(error.code) || this.#state === 'downloading') this.#failed(error);
+    else this.verify().catch((other) => this.#failed(other));
+  }
+
+  #failed({ code, message, pieces }: StoreError): void {
     // An update reads unchanged files where they are, and the user may edit them at any time.
     if (code === 'LOST_PIECES') {
-      if (pieces.length > 0) this.#checkAgain(pieces).catch((error) => this.filesFailed(error));
+      if (pieces.length > 0) this.#checkAgain(pieces).catch((error) => this.#failed(error));
       return;
     }
     if (!HARMLESS_FAILURES.has(code)) this.#mustRecheck = true;
@@ -347,15 +371,11 @@ export class Download implements DownloadStatus {
 
   /** Waits until hashing is over and it downloads, seeds, or is paused with a reason; or until it is closed. */
   async settled(): Promise<void> {
-    if (this.#state !== 'checking' || this.#closed) return;
-    await new Promise<void>((resolve) => {
-      const forget = this.on((event) => {
-        const isOver = event.type === 'closed' || (event.type === 'state' && event.state !== 'checking');
-        if (!isOver) return;
-        forget();
-        resolve();
-      });
-    });
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const look = () => (this.#state !== 'checking' || this.#closed) && resolve();
+    const forget = this.on(look);
+    look();
+    await promise.finally(forget);
   }
 
   /** Frees the memory that only transfers need. */
@@ -377,17 +397,17 @@ export class Download implements DownloadStatus {
 
   async #take(piece: number): Promise<void> {
     try {
-      const taken = await this.#intake.take(piece);
-      for (const fault of taken.faults) this.#tell({ type: 'fault', ...fault });
-      if (taken.result === 'right') this.#got(piece);
-      else if (taken.result === 'unfilled') this.picker.failed(piece);
+      const { result, faults } = await this.#intake.take(piece);
+      for (const fault of faults) this.#tell({ type: 'fault', ...fault });
+      if (result === 'right') this.#got(piece);
+      else if (result === 'unfilled') this.picker.failed(piece);
       else {
         this.picker.wrong(piece);
         this.connections.needsChanged();
       }
     } catch (error) {
       this.#lost([piece, ...((error as StoreError).pieces ?? [])]);
-      this.filesFailed(error as StoreError);
+      this.#failed(error as StoreError);
     }
     await this.#finishIfDone();
     this.connections.planner.fillAll();
@@ -406,6 +426,8 @@ export class Download implements DownloadStatus {
 
   /** Requests for data, and the end of the download, wait for this. It must not reject. */
   async #useManifest(hash: string): Promise<void> {
+    // Only now does an update know which edits stay.
+    if (this.#taken && this.#state === 'downloading') await this.#claim();
     await this.filler.prepare();
     this.#tell({ type: 'manifest', hash });
   }
@@ -443,6 +465,10 @@ export class Download implements DownloadStatus {
     }
     await this.#claim();
     if (this.#state !== 'checking' || this.#closed) return;
+    if (this.#isGone) {
+      this.#mustRecheck = true;
+      return this.pause();
+    }
     // Files may change again while the missing pieces arrive.
     if (!this.picker.isDone) this.#hasRechecked = false;
     this.manifest.begin();
@@ -452,22 +478,45 @@ export class Download implements DownloadStatus {
     this.connections.needsChanged();
   }
 
+  /** True if the user has moved or deleted all files, so that nothing is left to announce. */
+  get #isGone(): boolean {
+    const missing = new Set(this.taken.flatMap(({ index, isMissing }) => (isMissing ? index : [])));
+    const isAway = ({ kind }: ContentFile, index: number) =>
+      kind !== 'file' || missing.has(index) || this.#unwanted.has(index);
+    return missing.size > 0 && this.info.files.every(isAway);
+  }
+
   #wantPieces(): void {
     const wanted = wantedPieces(this.info, this.#unwanted);
+    for (const piece of this.#taken?.pieces ?? []) wanted.remove(piece);
     for (let piece = 0; piece < this.info.pieceCount; piece++) this.picker.setWanted(piece, wanted.has(piece));
   }
 
   /** Makes sure that missing pieces can be written without damaging a user's file. If not, the download is paused. */
   async #claim(): Promise<void> {
     try {
-      const { lost, restored } = await this.#storage.claim(this.sha1, this.#overwrite, this.#keepsEdits);
+      const choices = { overwrite: this.#overwrite, keepsEdits: this.#keepsEdits, leavesTaken: !this.#isAsked };
+      const { lost, restored, taken } = await this.#storage.claim(this.sha1, choices);
+      // An update that leaves edits does so whoever has asked for it.
+      if (taken && !choices.leavesTaken) this.#isAsked = false;
+      this.#setTaken(taken);
       this.#restored = restored.map((place) => this.info.files[place]);
       // The user agreed to replace these files only, not any that appear later.
       this.#overwrite = false;
       if (lost.length > 0) this.#lost(lost);
     } catch (error) {
-      this.filesFailed(error as StoreError);
+      if (this.#isAsked) this.#setTaken(undefined);
+      this.#failed(error as StoreError);
     }
+  }
+
+  #setTaken(taken: Taken | undefined): void {
+    const isSame = isDeepStrictEqual(taken ?? NOTHING_TAKEN, this.#taken ?? NOTHING_TAKEN);
+    this.#taken = taken;
+    if (isSame) return;
+    this.#wantPieces();
+    this.connections.needsChanged();
+    this.#tell({ type: 'taken' });
   }
 
   /** Starts seeding once all wanted pieces are present and durable. */
@@ -481,7 +530,7 @@ export class Download implements DownloadStatus {
       changed = await this.#storage.finish(this.sha1, !this.#hasRechecked);
     } catch (error) {
       this.#lost((error as StoreError).pieces ?? []);
-      this.filesFailed(error as StoreError);
+      this.#failed(error as StoreError);
       return;
     }
     if (changed.length > 0) return await this.#checkAgain(changed);
@@ -495,6 +544,8 @@ export class Download implements DownloadStatus {
   }
 
   #seed(): void {
+    this.#isAsked = false;
+    if (!this.isShared) this.#setTaken(this.#taken ?? NOTHING_TAKEN);
     this.manifest.end();
     this.filler.release();
     this.#setState('seeding');
@@ -506,11 +557,11 @@ export class Download implements DownloadStatus {
   async #checkAgain(pieces: readonly number[]): Promise<void> {
     // Once is enough: the storage detects later changes when it reads the files for uploads.
     this.#hasRechecked = true;
-    this.#doubtful.add(pieces);
+    for (const piece of pieces) this.doubtful.pieces.add(piece);
     const isPaused = this.#state === 'paused';
     // Do this first, so that we do not request pieces that are probably intact.
     if (!isPaused) this.#setState('checking');
-    this.#disconnectForCheck();
+    if (pieces.some((piece) => this.have.has(piece))) this.#disconnectForCheck();
     this.#lost(pieces);
     if (!isPaused) await this.start();
   }

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { type CommandUnknownOpts, Option } from '@commander-js/extra-typings';
-import { endsTheWait, hasFailed, pathOf, presentVersions } from '../../../peer/control/completion.ts';
+import { endsTheWait, hasFailed, isGone, pathOf, presentVersions } from '../../../peer/control/completion.ts';
 import type { ContentStatus, PeerControl } from '../../../peer/control/peer-control.ts';
 import { printError, printJson, printLine, shownPath } from '../../terminal/output.ts';
 import { allOrReport } from '../all-or-report.ts';
@@ -89,7 +89,10 @@ async function changeEach(
     const awaitedAs = (text: string) =>
       awaited.filter(({ name, folder }) => text === name || resolve(text) === join(folder, name));
     const others = texts.filter((text) => awaitedAs(text).length === 0);
-    const chosen = all ? presentVersions(contents) : chosenContents(contents, others);
+    // `resume --all` does not ask for the files that the user has moved away or edited.
+    const isLeft = (each: ContentStatus) =>
+      command.name() === 'resume' && each.taken && (isGone(each) || (each.following?.state ?? each.state) !== 'paused');
+    const chosen = all ? presentVersions(contents).filter((each) => !isLeft(each)) : chosenContents(contents, others);
     for (const { id, name, folder } of new Set(texts.flatMap(awaitedAs))) {
       await peer.stopAwaiting(id);
       const path = join(folder, name);

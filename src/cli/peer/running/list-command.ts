@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { connectPeer, findPeer } from '../../../api/peer/client/find-peer.ts';
 import type { AwaitedNameView } from '../../../api/peer/following-schemas.ts';
-import { endsTheWait, hasFailed, pathOf, presentVersions } from '../../../peer/control/completion.ts';
+import { endsTheWait, hasFailed, isGone, pathOf, presentVersions } from '../../../peer/control/completion.ts';
 import type { ContentState, ContentStatus } from '../../../peer/control/peer-control.ts';
 import { peerFolder } from '../../../peer/control/peer-folder.ts';
 import { type RunningCommand, runningCommands } from '../../../peer/control/running-commands.ts';
@@ -9,6 +9,7 @@ import { printError, printJson, printLine, shownPath } from '../../terminal/outp
 import { type Column, formatBytes, tableLines } from '../../terminal/table.ts';
 import { followingLines, followingState } from '../following/listed-following.ts';
 import { keptNews } from '../view/kept-lines.ts';
+import { takenNews } from '../view/taken-lines.ts';
 import { stillPaused } from './chosen-contents.ts';
 import { dataOfPeer } from './peer-data.ts';
 import { runningPeerCommand } from './with-running-peer.ts';
@@ -78,6 +79,7 @@ function printContents(all: readonly Listed[], contents: readonly ContentStatus[
   const problems = new Set([
     ...notes,
     ...contents.flatMap(({ update }) => update?.kept.map((file) => keptNews(file).line) ?? []),
+    ...contents.flatMap((content) => (isGone(content) ? [] : (takenNews(content)?.line ?? []))),
     ...contents.filter(isStopped).map((content) => stillPaused(content).message),
     ...contents.flatMap(({ trackerError }) => trackerError ?? []),
   ]);
@@ -92,6 +94,10 @@ const STATES: Readonly<Record<ContentState, string>> = {
   seeding: 'sharing',
   paused: 'paused',
 };
+
+function stateOf(content: ContentStatus): string {
+  return isGone(content) ? 'moved' : STATES[content.state];
+}
 
 const VERSION: Column<ContentStatus> = {
   title: 'VERSION',
@@ -108,7 +114,7 @@ const COMMAND: Column<Listed> = {
 /** The path can be long, so it comes last. */
 const COLUMNS: readonly Column<Listed>[] = [
   { title: 'SHA1', align: 'left', cell: ({ sha1 }) => sha1.slice(0, SHA1_DIGITS) },
-  { title: 'STATE', align: 'left', cell: (content) => followingState(content) ?? STATES[content.state] },
+  { title: 'STATE', align: 'left', cell: (content) => followingState(content) ?? stateOf(content) },
   VERSION,
   { title: 'DONE', align: 'right', cell: percentDone },
   { title: 'SIZE', align: 'right', cell: ({ size }) => formatBytes(size) },

@@ -126,9 +126,13 @@ async function serve(peer: LocalPeer, options: DaemonOptions, serving: Serving):
   const { apiPort, shareFolder, allowHost: allowHosts, label: labels = [], json = false } = options;
   const data = lastingFolder(options.data);
   const news = new PeerNews(json);
-  for (const content of peer.contents) news.following.know(content);
+  for (const content of peer.contents) {
+    news.following.know(content);
+    news.wasTaken(content);
+  }
   peer.on((event) => {
     if (event.type === 'following') news.following.hear(event.content);
+    if (event.type === 'taken') news.wasTaken(event.content);
     if (event.type !== 'done') return;
     warnOfRenamed(peer, event.content.sha1, logger, json);
     news.hasArrived(event.content);

@@ -8,6 +8,7 @@ import { offerLine, replacedFiles } from '../send/offer-lines.ts';
 import { keptNews } from '../view/kept-lines.ts';
 import { missingManifest } from '../view/missing-manifest.ts';
 import { notCopiedLines } from '../view/not-copied-lines.ts';
+import { takenNews } from '../view/taken-lines.ts';
 
 /** Prints what the user of `swarmkeeper peer` must know without opening its pages. Nothing appears before `begin`. */
 export class PeerNews {
@@ -30,6 +31,11 @@ export class PeerNews {
 
   offerWaits(offer: UndecidedOffer): void {
     this.#print((url) => offerLine(offer, url), { event: 'offer', ...offer });
+  }
+
+  wasTaken(content: ContentStatus): void {
+    const news = content.taken?.isNew && takenNews(content);
+    if (news) this.#print(() => `${news.line}.`, news.event);
   }
 
   hasArrived(content: ContentStatus): void {

@@ -7,6 +7,7 @@ import type { ContentStatus } from '../../../peer/control/peer-control.ts';
 import { LiveView } from '../../terminal/live-view.ts';
 import { printError, printJson, printLine, shownPath, watchedTerminal } from '../../terminal/output.ts';
 import { renamedLines, warningOf } from './peer-warning.ts';
+import { takenNews } from './taken-lines.ts';
 import { averageRate, type Transfer, transferLines } from './transfer-lines.ts';
 
 const DRAW_MS = 500;
@@ -61,6 +62,8 @@ export class TransferView {
   follow(peer: LocalPeer): void {
     peer.on((event) => {
       if (event.type === 'state' && hasFailed(event.content)) this.#tellUnshared(event.content);
+      const news = event.type === 'taken' && takenNews(event.content);
+      if (news) this.say([news.line], news.event);
     });
     peer.onNotice((event) => {
       const warning = warningOf(event);

@@ -20,6 +20,7 @@ const STORED_VERSION = z.object({
   unwanted: bytes,
   isOwnFolder: z.boolean(),
   isLent: z.boolean().optional(),
+  isCopied: z.boolean().optional(),
 });
 
 export const PREVIOUS_VERSION = STORED_VERSION.extend({
@@ -34,6 +35,7 @@ export const JOURNAL = z.object({
   next: STORED_VERSION.extend({
     marks: z.array(z.string().nullable()),
     foreign: z.array(index),
+    added: z.array(index).optional(),
     partial: z.array(index),
     have: bytes,
   }),

@@ -24,6 +24,7 @@ export interface StoredVersion {
   readonly isOwnFolder: boolean;
   /** See `FolderOwner`. */
   readonly isLent?: boolean | undefined;
+  readonly isCopied?: boolean | undefined;
 }
 
 /** The version that the last update replaced. */
@@ -43,6 +44,8 @@ export interface NextVersion extends StoredVersion {
   readonly marks: readonly (string | null)[];
   /** Indexes of the files that have the right bytes, but that this peer did not write. */
   readonly foreign: readonly number[];
+  /** Those of `foreign` that the user had added. */
+  readonly added?: readonly number[] | undefined;
   /** Indexes of the unwanted files of which only a part is there, under a temporary name. */
   readonly partial: readonly number[];
   /** The pieces that are in these files, as a bit field. */

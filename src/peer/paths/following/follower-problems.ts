@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import type { PeerContent } from '../../content/peer-content.ts';
 import type { Problem } from './policy.ts';
 
@@ -12,4 +13,14 @@ export function problemOfContent(content: PeerContent, hasKey: boolean): Problem
   if (state !== 'seeding' || version) return undefined;
   const why = 'none of its peers knows a version of it. Its publisher must share it with Swarmkeeper 0.3.0 or later';
   return { code: 'NO_VERSIONS', message: `${name} is complete, but cannot be followed: ${why}` };
+}
+
+/** Returns what the user must know of the edits that stay in a followed download. */
+export function problemOfEdits({ download, folder }: PeerContent): Problem | undefined {
+  const [first, ...more] = download?.taken.filter(({ isMissing }) => !isMissing) ?? [];
+  if (!download || !first) return undefined;
+  const what = more.length > 0 ? `and ${more.length} more were` : 'was';
+  const path = join(folder, ...download.info.files[first.index].path);
+  const message = `${path} ${what} edited here. An edit is not passed on, and stays until the publisher changes its file`;
+  return { code: 'EDITED', message };
 }

@@ -4,12 +4,13 @@ import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { fileFilter } from '../../base/file-filter.ts';
 import type { Version } from '../../base/versions/version.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
+import type { StoreError } from '../../store/threads/storage-messages.ts';
 import type { PathParts } from '../path-parts.ts';
 import type { UpdateOptions } from '../update/update-job.ts';
 import type { VersionedPath } from '../versioned-path.ts';
 import type { Following } from '../versions/version-network.ts';
 import { Doorbell } from './doorbell.ts';
-import { problemOfContent } from './follower-problems.ts';
+import { problemOfContent, problemOfEdits } from './follower-problems.ts';
 import {
   type FollowingState,
   MAX_LISTED,
@@ -26,8 +27,10 @@ const FIRST_RETRY_MS = 1_000;
 const LONGEST_RETRY_MS = 30_000;
 /** Looking for a disk costs next to nothing. */
 const LOOK_FOR_DISK_MS = 2_000;
-/** Nothing else tells an idle follower that its disk has gone. */
-const WATCH_DISK_MS = 10_000;
+/** Nothing else tells an idle follower that the user has changed a file, or that its disk has gone. */
+const LOOK_MS = 5_000;
+/** In a large folder, the pause after a look is this many times as long as the look. */
+const PAUSE_PER_LOOK = 40;
 
 export interface FollowerParts extends Pick<PathParts, 'contents' | 'versions'> {
   /** Returns the path of a download; undefined if only its torrent can tell. */
@@ -44,7 +47,7 @@ export interface FollowerParts extends Pick<PathParts, 'contents' | 'versions'> 
 type Progress =
   | { readonly name: 'fetching' }
   /** The next step brings the files back to their version. */
-  | { readonly name: 'repairing' }
+  | { readonly name: 'repairing'; readonly leavesEdits: boolean }
   /** `content` is undefined if the version arrived in an earlier run. */
   | { readonly name: 'whole'; readonly content: PeerContent | undefined };
 
@@ -63,6 +66,8 @@ export class Follower implements Policy {
   /** Set once `#requireFolder` has passed, with the reason for which the content was paused then. */
   #checked: { readonly reason: string | undefined } | undefined;
   #heard: { readonly content: PeerContent; readonly forget: () => void } | undefined;
+  /** When to look at the files again, on the monotonic clock. */
+  #lookAtMs = performance.now() + LOOK_MS;
   #run: { readonly stop: AbortController; readonly ended: Promise<void> } | undefined;
 
   constructor(saved: SavedFollow, path: VersionedPath | undefined, parts: FollowerParts) {
@@ -88,7 +93,7 @@ export class Follower implements Policy {
       sha1: this.#next?.sha1 ?? this.#present,
       ...numbersOf(this.isReplaced ? undefined : version, newest),
       state,
-      problem: problem ?? this.#swarm?.conflict ?? null,
+      problem: problem ?? this.#swarm?.conflict ?? this.#edits ?? null,
       kept,
       leftOut: [],
     };
@@ -103,9 +108,10 @@ export class Follower implements Policy {
 
   readonly wake = this.#bell.ring;
 
-  restore(): boolean {
-    if (!this.#isEdited) return false;
-    this.#progress = { name: 'repairing' };
+  async restore(): Promise<boolean> {
+    await this.#lookAtFiles();
+    if (!this.#isStopped && !(this.#isThere && this.#content?.download?.taken.length)) return false;
+    this.#progress = { name: 'repairing', leavesEdits: false };
     return true;
   }
 
@@ -139,10 +145,10 @@ export class Follower implements Policy {
   }
 
   async #loop(stop: AbortSignal): Promise<void> {
-    const timer = setInterval(() => this.#watchDisk().catch(this.wake), WATCH_DISK_MS).unref();
     while (!stop.aborted) {
       try {
-        await this.#bell.wait(stop, this.#retry.atMs && this.#retry.atMs - performance.now());
+        await this.#bell.wait(stop, Math.min(this.#retry.atMs ?? this.#lookAtMs, this.#lookAtMs) - performance.now());
+        if (performance.now() >= this.#lookAtMs) await this.#lookAtFiles();
         await this.#step();
       } catch (error) {
         if (stop.aborted) break;
@@ -152,13 +158,20 @@ export class Follower implements Policy {
       }
       this.#tell();
     }
-    clearInterval(timer);
   }
 
-  async #watchDisk(): Promise<void> {
-    if ((await this.#path?.record())?.away === undefined) return;
-    this.#checked = undefined;
-    this.wake();
+  /** Finds edits, deletions and a disk that has gone. Never rejects. */
+  async #lookAtFiles(): Promise<void> {
+    const beganMs = performance.now();
+    const download = this.#isThere ? this.#content?.download : undefined;
+    try {
+      if ((await this.#path?.record())?.away !== undefined) this.#checked = undefined;
+      else await download?.verify();
+    } catch (error) {
+      download?.filesFailed(error as StoreError);
+    }
+    const nowMs = performance.now();
+    this.#lookAtMs = nowMs + Math.min(LONGEST_RETRY_MS, Math.max(LOOK_MS, PAUSE_PER_LOOK * (nowMs - beganMs)));
   }
 
   /** Does what the present state asks for, whatever has led to it. */
@@ -178,10 +191,14 @@ export class Follower implements Policy {
     } else if (content?.isPausedByHand) {
       // An earlier run has ended in the middle of a pause or a resume.
       await this.#parts.contents.resume(content.sha1);
-    } else if (content?.reason !== undefined && !this.#isEdited && !NEEDS_THE_USER.has(content.reasonCode ?? '')) {
+    } else if (content?.reason !== undefined && !this.#isStopped && !NEEDS_THE_USER.has(content.reasonCode ?? '')) {
       if (!isRetry) return this.#retryLater();
       await content.resume();
       this.wake();
+    } else if (newest && this.#hasDeletions) {
+      // A program may be about to write the file again.
+      if (!isRetry) return this.#retryLater();
+      await this.#fetch(newest);
     } else if (content?.isManifestMissing) {
       if (!isRetry) return this.#retryLater();
       content.retryManifest();
@@ -197,7 +214,8 @@ export class Follower implements Policy {
     const [reason, { problem }] = [this.#content?.reason, this.#retry];
     if (!this.#path || (this.#checked && this.#checked.reason === reason && !problem)) return;
     await this.#path.requireUpdatable(this.#saved.isAtomic);
-    if (problem || this.#content?.download === undefined) this.restore();
+    const wasAway = problem !== undefined || this.#content?.download === undefined;
+    if (wasAway && this.#isStopped) this.#progress = { name: 'repairing', leavesEdits: true };
     this.#checked = { reason };
   }
 
@@ -270,6 +288,7 @@ export class Follower implements Policy {
     this.#saved = { ...this.#saved, version, kept: last.filter((_, at) => found[at]) };
     this.#progress = { name: 'whole', content };
     this.#retry = { delayMs: FIRST_RETRY_MS };
+    this.#lookAtMs = performance.now() + LOOK_MS;
     // Tell of this version, even if the next one begins immediately.
     this.#tell();
   }
@@ -282,7 +301,8 @@ export class Follower implements Policy {
     const neighbours = this.#swarm?.hints ?? [];
     const wanted = { infoHash: parseInfoHash(version.sha1), name, trackers, peers: [], neighbours };
     const choices = { keepsEdits: true, ...(files && { wants: fileFilter(files) }) };
-    const options: UpdateOptions = { peers, version, choices, isAtomic };
+    const leavesEdits = this.#progress.name !== 'repairing' || this.#progress.leavesEdits;
+    const options: UpdateOptions = { peers, version, choices, isAtomic, leavesEdits };
     if (path && (isAtomic || (await path.record()))) {
       path.requireForeign(version.key);
       await path.update(wanted, options);
@@ -327,16 +347,29 @@ export class Follower implements Policy {
     return this.#next ?? this.#parts.contents.get(this.#present);
   }
 
-  /** Whether the user has changed files of the version in the folder. Only an update may replace these, because it keeps them. */
-  get #isEdited(): boolean {
-    return this.#progress.name === 'whole' && !this.#next && this.#content?.reason !== undefined;
+  /** Whether a version has arrived, and no update is under way. */
+  get #isThere(): boolean {
+    return this.#progress.name === 'whole' && !this.#next;
+  }
+
+  /** Whether a problem with its files has paused the version in the folder. Only an update may replace these, because it keeps them. */
+  get #isStopped(): boolean {
+    return this.#isThere && this.#content?.reason !== undefined;
+  }
+
+  get #hasDeletions(): boolean {
+    return this.#content?.download?.taken.some(({ isMissing }) => isMissing) ?? false;
+  }
+
+  /** Edits prevent nothing. */
+  get #edits(): Problem | undefined {
+    return this.#isThere && this.#content ? problemOfEdits(this.#content) : undefined;
   }
 
   get #isWhole(): boolean {
     const { version, newest } = this.#saved;
     const isNewest = version !== undefined && version.number === newest?.number;
-    const isThere = this.#progress.name === 'whole' && !this.#next;
-    return isNewest && isThere && this.#content?.version?.number === version.number;
+    return isNewest && this.#isThere && !this.#hasDeletions && this.#content?.version?.number === version.number;
   }
 
   get #problem(): Problem | undefined {
@@ -344,9 +377,9 @@ export class Follower implements Policy {
     if (this.isReplaced)
       return { code: 'REPLACED', message: `${path} has another version by your choice; resume it to follow again` };
     if (this.#retry.problem || !content) return this.#retry.problem;
-    if (this.#isEdited && content.reasonCode !== 'OTHER_PUBLISHER') {
+    if (this.#isStopped && content.reasonCode !== 'OTHER_PUBLISHER') {
       if (content.reason !== this.#checked?.reason && this.#run) return undefined;
-      const message = `files of ${path} were changed here, so it is not passed on to others. The next version keeps your edits under other names`;
+      const message = `files of ${path} were changed here, so it is not passed on to others until its next version: ${content.reason}`;
       return { code: 'EDITED', message };
     }
     if (this.#isWhole && content.reason === undefined && content.download?.manifest.isMissing) {

@@ -78,7 +78,7 @@ export interface Policy {
   /** Called after each task of the path. */
   wake?(): void;
   /** Called before `start` if the user resumes. @returns true if it will restore the files, so that no content may resume */
-  restore?(): boolean;
+  restore?(): Promise<boolean>;
   /** Resolves when no more work is under way. The contents stay as they are. */
   pause(): Promise<void>;
   /** The same, but not across restarts. May be called more than once. */

@@ -52,9 +52,13 @@ export class FileEdits {
     return this.#edited.has(place) && (this.#spoiled.has(place) || this.#store.own.hasForeignData(place));
   }
 
-  /** Compares the recorded states of files, which must be the current ones, with those that the last run saved. */
-  compare(indexes: readonly number[], { isClean, stamps }: KnownFiles): DoubtedChunks {
+  /**
+   * Compares the recorded states of files, which must be the current ones, with those that the last run saved.
+   * @param isAsked true if the user has asked for the files, so that their correct chunks are of use
+   */
+  compare(indexes: readonly number[], { isClean, stamps }: KnownFiles, isAsked: boolean): DoubtedChunks {
     const { info, rows, own, verified } = this.#store;
+    const { isFinished } = verified;
     const [torn, changed] = [new Bitfield(info.pieceCount), new Bitfield(info.pieceCount)];
     const [absent, strange] = [new Bitfield(info.pieceCount), new Bitfield(info.pieceCount)];
     for (const place of indexes) {
@@ -65,11 +69,13 @@ export class FileEdits {
       const isComplete = pieces.every((piece) => rows.saved.has(piece));
       const isAsVerified = verified.recall(place, stamps.get(place));
       const wasEdited = verified.isEdited(place);
-      const isKnown = isClean || isComplete || wasEdited;
+      const isKnown = isClean || isComplete || wasEdited || isFinished;
       // The process may have been killed before it saved the first state of a file that it had just renamed.
-      const hadState = stamps.has(place) || (isComplete && !own.isFound(place));
+      const hadState = stamps.has(place) || isFinished || (isComplete && !own.isFound(place));
       if (wasEdited || (isKnown && !isAsVerified && hadState)) this.#noteEdit(place);
       own.recognize(place, isAsVerified && !wasEdited);
+      // Hashing it again at each start would show nothing new.
+      if (state && verified.wasTaken(place) && isAsVerified && !isAsked) continue;
       const isOther = state && !isComplete && !own.isMade(place);
       // After a kill, such a file may also have chunks of ours without rows. They must not count as the user's data.
       const isStrange = isOther || (state && !isComplete && (state.bytes !== length || wasEdited));
@@ -109,11 +115,13 @@ export class FileEdits {
     if (own.hasNumber(place) && this.lookAt(place)) verified.note(place);
   }
 
-  /** Makes the chunks of all changed files suspect, for a caller that will have them hashed. */
-  suspectChanged(): void {
+  /** Makes the chunks of all changed files suspect, for a caller that will have them hashed. @returns these files */
+  suspectChanged(): number[] {
     const { own, verified } = this.#store;
-    for (const place of verified.places) if (verified.wasChanged(place)) this.#suspect(place);
+    const changed = verified.places.filter((index) => verified.wasChanged(index));
+    for (const index of changed) this.#suspect(index);
     own.hashedAgain();
+    return changed;
   }
 
   /** Takes note of all changed files, for a caller that will have all chunks hashed. */
@@ -126,8 +134,10 @@ export class FileEdits {
 
   /** Trusts changed files in these states, because uploads hashed them again and found them correct. */
   accept(states: FileStates): void {
-    const { info, own, verified } = this.#store;
+    const { info, rows, own, verified } = this.#store;
     for (const [place, state] of states) {
+      // A chunk that was lost with a taken neighbour has not been hashed.
+      if (verified.isFinished && piecesOf(info, place).some((piece) => !rows.have.has(piece))) continue;
       // The hashes say nothing about bytes that were appended. A state may also be from before the store renamed the file.
       if (state?.bytes !== info.files[place].length || !verified.hasChangedTo(place, state)) continue;
       own.changed(place, verified.hasSameTimes(place));
@@ -150,6 +160,17 @@ export class FileEdits {
     this.#spoiled.delete(place);
     this.#editedMeanwhile.delete(place);
     this.judged(place);
+  }
+
+  /** Ends the time in which the files belong to the user, because chunks are about to be written. */
+  unfinish(): void {
+    const { rows, verified } = this.#store;
+    if (!verified.isFinished) return;
+    const missing = verified.edited.filter((index) => !verified.stateOf(index));
+    for (const index of missing) this.forget(index);
+    verified.isFinished = false;
+    rows.dropStamps(missing);
+    rows.saveStamps();
   }
 
   /** Another file takes the place of this one. */

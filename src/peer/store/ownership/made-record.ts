@@ -14,8 +14,12 @@ export interface MadeRecord {
   readonly isUnproven: boolean;
 }
 
-/** Marks an unfinished file that the user has edited, and so now owns. No file has this identity. */
+/** Marks a file that stays the user's, whatever its name and its bytes: an edited part, or an added file. No file has this identity. */
 export const GIVEN_BACK: MadeRecord = { identity: 'none', origin: 'found', isUnproven: false };
+
+export function isGivenBack(record: MadeRecord | undefined): boolean {
+  return record?.identity === GIVEN_BACK.identity;
+}
 
 export function madeAs(identity: string): MadeRecord {
   return { identity, origin: 'made', isUnproven: false };

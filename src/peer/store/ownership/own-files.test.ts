@@ -8,9 +8,9 @@ import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import type { DiskFiles } from '../../disk/disk-files.ts';
 import { FileError } from '../../disk/file-layer.ts';
+import { noteFormerFiles } from '../compat/former-files.ts';
 import type { PeerDatabase } from '../database.ts';
 import { Download, PIECE } from '../testing/test-download.ts';
-import { noteFormerFiles } from './former-files.ts';
 
 const single = (length: number): SourceFile[] => [{ path: [], length }];
 const inTheWay = (path: string) => (error: unknown) =>

@@ -8,8 +8,7 @@ import type { PeerDatabase } from '../database.ts';
 import type { PartNames } from '../part-names.ts';
 import { FileEvidence } from './file-evidence.ts';
 import { filledAs, formatRecord, GIVEN_BACK, type MadeRecord, madeAs, parseRecord } from './made-record.ts';
-import { type FolderOwner, isRecordedFile, ownerOf, ownerOfFolder, recognized } from './owner.ts';
-import { changeError } from './sealed-files.ts';
+import { type FolderOwner, folderRecord, isRecordedFile, ownerOf, ownerOfFolder, recognized } from './owner.ts';
 
 /** The index in MADE that stands for the folder of a content with several files. */
 export const TOP_FOLDER = -1;
@@ -52,7 +51,8 @@ export class OwnFiles {
   readonly #givenUp = new LazyMap<number, string>();
   /** True if the content was shared from the user's own files, so that all of them belong to the user. */
   readonly isShared: boolean;
-  #mayCreate: boolean;
+  /** False for a shared content, until the user asks for its files. If they are missing, their disk may not be mounted. */
+  mayCreate: boolean;
 
   /**
    * @param have chunks that were verified
@@ -72,7 +72,7 @@ export class OwnFiles {
     this.#evidence = new FileEvidence(info, files, names, have);
     this.#isEdited = isEdited;
     this.isShared = database.saved(this.#sha1)?.isShared ?? false;
-    this.#mayCreate = !this.isShared;
+    this.mayCreate = !this.isShared;
   }
 
   /** By file index. They are read at their first use, which most versions of a followed folder never have. */
@@ -82,21 +82,6 @@ export class OwnFiles {
     this.#records = new LazyMap();
     for (const [index, text] of texts) this.#records.set(index, parseRecord(text));
     return this.#records;
-  }
-
-  /** False for a shared content. If its files are missing, their disk may not be mounted. */
-  get mayCreate(): boolean {
-    return this.#mayCreate;
-  }
-
-  /** Call this if the user has asked for the files of a shared content. */
-  allowNewFiles(): void {
-    this.#mayCreate = true;
-  }
-
-  /** @throws {FileError} MISSING */
-  requireMayCreate(place: number): void {
-    if (!this.#mayCreate) throw changeError(this.#path(place), undefined);
   }
 
   /** Returns whether the content is a folder that does not exist, so that no file needs a look. @throws {FileError} */
@@ -315,15 +300,21 @@ export class OwnFiles {
   }
 
   /**
-   * Refuses to add hidden files to a folder in which the user had something. They can change what programs do (`.git/hooks`,
+   * Refuses to add hidden files to a folder in which the user had anything but a copy of this content. They can change what programs do (`.git/hooks`,
    * `.envrc`).
+   * @param isSurveyed returns whether a file was found not to be in the way
    * @throws {FileError} FOLDER_EXISTS
    */
-  requireOwnFolder(missing: readonly FilePath[]): void {
+  requireOwnFolder(missing: readonly FilePath[], isSurveyed: (index: number) => boolean): void {
     const there = this.#info.isFolder && this.folderOwner() === 'user' && this.#identify(TOP_FOLDER);
     if (!there) return;
-    if (this.#files.isUnused(this.#path(TOP_FOLDER))) {
-      this.#note(TOP_FOLDER, filledAs(there.identity, undefined));
+    const top = this.#path(TOP_FOLDER);
+    const paths = new Set(
+      this.#info.files.flatMap((_, index) => (isSurveyed(index) ? this.#path(index).join('/') : [])),
+    );
+    const owner = this.#files.isUnused(top) ? 'lent' : this.#files.hasOnly(top, paths) ? 'copied' : undefined;
+    if (owner) {
+      this.#note(TOP_FOLDER, folderRecord(owner, there.identity));
       this.save();
       return;
     }

@@ -1,13 +1,13 @@
 import { isNumber } from '../../disk/file-identity.ts';
-import type { MadeRecord } from './made-record.ts';
+import { isGivenBack, type MadeRecord } from './made-record.ts';
 
 // Decides whose a file is. Downloads, updates and removal all ask here, and only gather the facts. ../README.md explains the rules.
 
 /**
  * - `peer`: this peer created it, and it has no byte of the user. It may be changed and deleted.
- * - `copy`: another file with the published bytes has taken its place, as after a restore from a backup. An update may replace it.
+ * - `copy`: another file with the published bytes: a copy that was there first, or one from a backup. An update may replace it.
  * - `edited`: it is not known to have only the published bytes.
- * - `user`: the user brought it, although it has the published bytes.
+ * - `user`: the user had added it before a version brought the same bytes.
  */
 export type Owner = 'peer' | 'copy' | 'edited' | 'user';
 
@@ -32,15 +32,16 @@ export function ownerOf(file: FileFacts): Owner {
   const isRecorded = record !== undefined && isRecordedFile(record, file.identity, file.isEmpty);
   if (isRecorded && record.origin === 'made' && file.isUntouched) return 'peer';
   if (!file.hasOnlyPublishedBytes()) return 'edited';
-  if (!record) return 'user';
+  if (!record) return isGivenBack(file.record) ? 'user' : 'copy';
   return isRecorded || record.isUnproven ? 'peer' : 'copy';
 }
 
 /**
  * - `peer`: this peer created it.
  * - `lent`: the user's, but it was empty when the download began, as a new volume is. Its entries are treated as in a new folder.
+ * - `copied`: the user's, but it had only files of the content then. So it may get hidden files.
  */
-export type FolderOwner = 'peer' | 'lent' | 'user';
+export type FolderOwner = 'peer' | 'lent' | 'copied' | 'user';
 
 /** Judges the content's folder. If its number cannot tell, a file in it that this peer created does. */
 export function ownerOfFolder(
@@ -52,7 +53,13 @@ export function ownerOfFolder(
   // The process was killed, or the disk was full, while it created the folder.
   if (record.identity === '') return 'peer';
   const isSame = isNumber(record.identity) || isNumber(identity) ? hasPeersFile() : record.identity === identity;
-  return !isSame ? 'user' : record.origin === 'found' ? 'lent' : 'peer';
+  if (!isSame) return 'user';
+  return record.origin !== 'found' ? 'peer' : record.isUnproven ? 'copied' : 'lent';
+}
+
+/** Returns the record for which `ownerOfFolder` gives this answer. */
+export function folderRecord(owner: Exclude<FolderOwner, 'user'>, identity: string): MadeRecord {
+  return { identity, origin: owner === 'peer' ? 'made' : 'found', isUnproven: owner === 'copied' };
 }
 
 /** Returns whether a file is known to be the one in the record. */
@@ -69,7 +76,7 @@ export function isRecordedFile(record: MadeRecord, identity: string, isEmpty: bo
  */
 export function recognized(record: MadeRecord, identity: string | undefined, isUntouched: boolean): MadeRecord {
   const [wasNumber, isNumberNow] = [isNumber(record.identity), isNumber(identity ?? '')];
-  if (!wasNumber && !isNumberNow) return record;
+  if ((!wasNumber && !isNumberNow) || isGivenBack(record)) return record;
   const isUnproven = record.isUnproven || !(isUntouched && wasNumber && isNumberNow);
   if (identity === record.identity && isUnproven === record.isUnproven) return record;
   return { ...record, identity: isNumberNow ? identity! : record.identity, isUnproven };

@@ -3,11 +3,9 @@ import { LazySet } from '../../../runtime/lazy-collections.ts';
 import { type FileLayer, type FileState, isSameState } from '../../disk/file-layer.ts';
 import type { FileStamp } from '../database.ts';
 import type { PartNames } from '../part-names.ts';
+import { compareStamp, EDITED, markIn, TAKEN } from './file-stamp.ts';
 import type { FileStates } from './sealed-files.ts';
 import { entryIn, entryOf, filterStates, listStates, type StateList, stateIn } from './state-list.ts';
-
-/** Precedes the time of an edited file in the database. */
-export const EDITED = 'edited ';
 
 /**
  * The state of each file when its chunks were verified. It is recorded before hashing a file and after writing to it, never on
@@ -28,6 +26,9 @@ export class VerifiedFiles {
   readonly #untold = new LazySet<number>();
   /** Indexes of files that another program changed, until the store has decided whether they belong to the user now. */
   readonly #edited = new LazySet<number>();
+  /** Those of `#edited` that the database had as taken. */
+  readonly #takenBefore = new LazySet<number>();
+  #isFinished = false;
 
   constructor(all: readonly ContentFile[], layer: Pick<FileLayer, 'stat'>, names: PartNames, carried?: StateList) {
     this.#carried = carried;
@@ -35,6 +36,21 @@ export class VerifiedFiles {
     this.#states = all.map(() => null);
     this.#layer = layer;
     this.places = [...all.keys()].filter((place) => all[place].kind === 'file' && all[place].length > 0);
+  }
+
+  /** True from the end of a download until something is downloaded again. Edited files are saved as taken meanwhile. */
+  get isFinished(): boolean {
+    return this.#isFinished;
+  }
+
+  set isFinished(isFinished: boolean) {
+    if (isFinished !== this.#isFinished) for (const index of this.#edited) this.#unsaved.add(index);
+    this.#isFinished = isFinished;
+  }
+
+  /** Indexes of the files for which `isEdited` is true, in order. */
+  get edited(): number[] {
+    return [...this.#edited].sort((a, b) => a - b);
   }
 
   /** Returns the latest recorded state. */
@@ -101,12 +117,17 @@ export class VerifiedFiles {
 
   /** Compares the recorded state with the one in the database. @returns whether they are the same */
   recall(place: number, saved: FileStamp | undefined): boolean {
-    const isEdited = saved?.changed.startsWith(EDITED) ?? false;
-    if (isEdited) this.#edited.add(place);
-    const changed = isEdited ? saved?.changed.slice(EDITED.length) : saved?.changed;
-    if (changed !== this.stateOf(place)?.changed) return false;
-    this.#unsaved.delete(place);
+    const mark = markIn(saved?.changed);
+    if (mark) this.#edited.add(place);
+    if (mark === TAKEN) this.#takenBefore.add(place);
+    if (compareStamp(saved?.changed, this.stateOf(place)?.changed) === 'changed') return false;
+    if (mark === EDITED && this.#isFinished) this.#unsaved.add(place);
+    else this.#unsaved.delete(place);
     return true;
+  }
+
+  wasTaken(index: number): boolean {
+    return this.#takenBefore.has(index);
   }
 
   isEdited(place: number): boolean {
@@ -117,7 +138,7 @@ export class VerifiedFiles {
   setEdited(place: number, isEdited: boolean): void {
     if (isEdited === this.#edited.has(place)) return;
     if (isEdited) this.#edited.add(place);
-    else this.#edited.delete(place);
+    else for (const set of [this.#edited, this.#takenBefore]) set.delete(place);
     this.#unsaved.add(place);
   }
 
@@ -153,7 +174,9 @@ export class VerifiedFiles {
     const stamps = new Map<number, FileStamp>();
     for (const place of this.#unsaved) {
       const state = this.stateOf(place);
-      if (state) stamps.set(place, this.#edited.has(place) ? { ...state, changed: EDITED + state.changed } : state);
+      const mark = !this.#edited.has(place) ? '' : this.#isFinished ? TAKEN : EDITED;
+      if (state || mark === TAKEN)
+        stamps.set(place, { bytes: state?.bytes ?? 0, changed: mark + (state?.changed ?? '') });
     }
     this.#unsaved.clear();
     return stamps;

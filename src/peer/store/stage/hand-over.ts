@@ -7,8 +7,9 @@ import type { Switched } from '../../disk/switch/work-folder.ts';
 import type { NotCopied } from '../../disk/tree/tree.ts';
 import type { KeptFile } from '../../disk/work-folders/kept-files.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
-import { filledAs, formatRecord } from '../ownership/made-record.ts';
-import type { FolderOwner } from '../ownership/owner.ts';
+import { TAKEN } from '../ownership/file-stamp.ts';
+import { formatRecord, GIVEN_BACK } from '../ownership/made-record.ts';
+import { type FolderOwner, folderRecord } from '../ownership/owner.ts';
 import { listStates, type StateList } from '../ownership/state-list.ts';
 import { LiveFiles } from './live-files.ts';
 import { LocalVersion } from './local-version.ts';
@@ -47,7 +48,7 @@ export function handOverOf(place: Place, { journal, folder, kept, refused }: Swi
   const changed = new Set(changedPaths(change));
   // A second name changes the state of a file too.
   const isTouched = (path: string) => shown !== undefined || changed.has(path) || retouched.has(path);
-  const [foreign, partial] = [new Set(stored.foreign), new Set(stored.partial)];
+  const [foreign, added, partial] = [new Set(stored.foreign), new Set(stored.added), new Set(stored.partial)];
   const seen = stored.marks.map((mark, at) => {
     if (mark === null) return undefined;
     const path = partial.has(at) ? next.partPath(at) : next.paths[at];
@@ -61,6 +62,12 @@ export function handOverOf(place: Place, { journal, folder, kept, refused }: Swi
   const { files, pieceCount, pieceLength } = next.info;
   const have = Bitfield.fromWire(bytesOf(stored.have)!, pieceCount);
   const isWhole = (index: number) => seen[index]?.bytes === files[index].length && files[index].length > 0;
+  // Without its times, the store trusts no piece of a file that was left to the user.
+  const isLeft = (index: number) =>
+    stored.marks[index] === null &&
+    files[index].kind === 'file' &&
+    files[index].length > 0 &&
+    !next.unwanted.has(index);
   return {
     from,
     carried:
@@ -78,9 +85,11 @@ export function handOverOf(place: Place, { journal, folder, kept, refused }: Swi
       version: bytesOf(stored.version),
       chunks: [...have].map((piece) => piece * pieceLength),
       lengths: Float64Array.from(files, ({ length }) => length),
-      stamps: seen.map((each) => (each?.bytes ? each.changed : undefined)),
-      made: seen.map((each, at) => (foreign.has(at) ? undefined : each?.identity)),
-      madeFolder: top?.kind === 'folder' ? folderRecord(stored, top.identity) : undefined,
+      stamps: seen.map((each, index) => (each?.bytes ? each.changed : isLeft(index) ? TAKEN : undefined)),
+      made: seen.map((each, at) =>
+        added.has(at) ? formatRecord(GIVEN_BACK) : foreign.has(at) ? undefined : each?.identity,
+      ),
+      madeFolder: top?.kind === 'folder' ? madeFolderOf(stored, top.identity) : undefined,
       isApplied: true,
       isAtomic: folder !== place.folder,
       isProven: verified !== undefined,
@@ -105,6 +114,7 @@ export function storedOf(local: LocalVersion, version: Uint8Array | undefined, o
     unwanted: textOf(unwanted.bytes),
     isOwnFolder: owner === 'peer',
     isLent: owner === 'lent',
+    isCopied: owner === 'copied',
   };
 }
 
@@ -126,8 +136,9 @@ export function bytesOf(text: string | undefined): Uint8Array | undefined {
   return text === undefined ? undefined : new Uint8Array(Buffer.from(text, 'base64'));
 }
 
-function folderRecord({ isOwnFolder, isLent }: StoredVersion, identity: string): string | undefined {
-  return isOwnFolder ? identity : isLent ? formatRecord(filledAs(identity, undefined)) : undefined;
+function madeFolderOf({ isOwnFolder, isLent, isCopied }: StoredVersion, identity: string): string | undefined {
+  const owner = isOwnFolder ? 'peer' : isLent ? 'lent' : isCopied ? 'copied' : undefined;
+  return owner && formatRecord(folderRecord(owner, identity));
 }
 
 /** FAT stores times in steps of two seconds. */

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { piecesOf } from '../../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import { foldCase } from '../../../bittorrent/torrent-paths.ts';
@@ -6,7 +7,8 @@ import { hashChunk } from '../../base/manifest/chunker.ts';
 import { ZEROS } from '../../base/manifest/manifest.ts';
 import { parentOf, withParents } from '../../disk/work-folders/paths.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
-import { parseRecord } from '../ownership/made-record.ts';
+import { compareStamp, markIn, TAKEN } from '../ownership/file-stamp.ts';
+import { isGivenBack, parseRecord } from '../ownership/made-record.ts';
 import { type FolderOwner, type Owner, ownerOf, ownerOfFolder, recognized } from '../ownership/owner.ts';
 import { hashOfPiece } from '../piece-hash.ts';
 import type { LiveFiles, Seen } from './live-files.ts';
@@ -65,6 +67,20 @@ export class LiveVersion extends LocalVersion {
     return place === undefined || (this.unwanted.has(place) && !this.hasMade(place));
   }
 
+  /** Returns whether a file stays the user's even if it has the published bytes. */
+  isBrought(path: string): boolean {
+    const made = this.record.made[this.placeOf(path) ?? -1];
+    return this.isAdded(path) || (made !== undefined && isGivenBack(parseRecord(made)));
+  }
+
+  /** Returns whether the user has edited a file of the next version, and the publisher has not. */
+  hasOnlyOwnEdit(next: LocalVersion, index: number): boolean {
+    const own = this.placeOf(next.paths[index]);
+    const seen = own === undefined ? undefined : this.#live.seen(next.paths[index]);
+    if (own === undefined || seen?.kind !== 'file' || this.#isAsVerified(own, seen)) return false;
+    return this.ownerOf(own, seen) === 'edited' && this.#isRepublished(own, next, index);
+  }
+
   /** Judges what is at the path of a file. Only a file with other times than those that were recorded is read. */
   ownerOf(place: number, seen: Seen): Owner {
     if (this.isAdded(this.paths[place])) return 'user';
@@ -80,21 +96,30 @@ export class LiveVersion extends LocalVersion {
     });
   }
 
-  /** Returns whether a piece of the next version is a verified one of this version, in the same untouched files. */
-  vouchesFor(next: LocalVersion, staged: StagedFiles, piece: number): boolean {
+  /**
+   * Returns whether a piece of the next version is a verified one of this version, in the same untouched files.
+   * @param isIgnored returns whether a file of the next version need not be untouched
+   */
+  vouchesFor(next: LocalVersion, staged: StagedFiles, piece: number, isIgnored?: (index: number) => boolean): boolean {
     const spans = spansOf(next.info, piece);
-    const first = this.placeOf(staged.originOf(spans[0].file));
+    const { file: anchor } = spans.find(({ file }) => next.info.files[file].kind === 'file') ?? spans[0];
+    const first = this.placeOf(staged.originOf(anchor));
     if (first === undefined) return false;
-    const own = (this.info.files[first].offset + spans[0].offset) / this.info.pieceLength;
-    if (!Number.isInteger(own) || own >= this.info.pieceCount || !this.#have.has(own)) return false;
+    const own = piece + (this.info.files[first].offset - next.info.files[anchor].offset) / this.info.pieceLength;
+    if (!Number.isInteger(own) || own < 0 || own >= this.info.pieceCount) return false;
     if (Buffer.compare(hashOfPiece(this.info, own), hashOfPiece(next.info, piece)) !== 0) return false;
     const ownSpans = spansOf(this.info, own);
+    // A piece that the user has taken was verified before, and the untouched files in it still are.
+    const isTaken = () => ownSpans.some(({ file }) => markIn(this.record.stamps[file]) === TAKEN);
+    if (!this.#have.has(own) && !(isIgnored && isTaken())) return false;
     return (
       ownSpans.length === spans.length &&
       spans.every(({ file, offset, length }, at) => {
         const other = ownSpans[at];
         if (other.offset !== offset || other.length !== length) return false;
         if (next.info.files[file].kind !== 'file') return this.info.files[other.file].kind !== 'file';
+        if (isIgnored?.(file)) return true;
+        if (!this.#have.has(own) && this.unwanted.has(other.file)) return false;
         const seen = staged.borrowed(file);
         return (
           this.paths[other.file] === staged.originOf(file) && seen !== undefined && this.#isAsVerified(other.file, seen)
@@ -116,7 +141,20 @@ export class LiveVersion extends LocalVersion {
   }
 
   #isAsVerified(place: number, seen: Seen): boolean {
-    return this.record.stamps[place] === seen.changed && seen.bytes === this.info.files[place].length;
+    const isSame = compareStamp(this.record.stamps[place], seen.changed) === 'same';
+    return isSame && seen.bytes === this.info.files[place].length;
+  }
+
+  /** The old bytes are gone, so only the manifests can tell. A mistake costs no data: the edit stays, or is kept under another name. */
+  #isRepublished(own: number, next: LocalVersion, index: number): boolean {
+    if (this.sha1 === next.sha1) return true;
+    const [before, after] = [this.manifest, next.manifest];
+    if (!before || !after || this.info.files[own].length !== next.info.files[index].length) return false;
+    const ours = before.chunks.hashes.subarray(before.chunks.first[own], before.chunks.first[own + 1]);
+    const theirs = after.chunks.hashes.subarray(after.chunks.first[index], after.chunks.first[index + 1]);
+    const areComparable = before.chunkScale === after.chunkScale && ours.length > 0 && theirs.length > 0;
+    if (areComparable) return isDeepStrictEqual(ours, theirs);
+    return this.info.files[own].length === 0 || before.mtimesUs[own] === after.mtimesUs[index];
   }
 
   #hasRightBytes(place: number, seen: Seen): boolean {

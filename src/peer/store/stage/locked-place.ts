@@ -10,6 +10,7 @@ import { WorkFolder } from '../../disk/switch/work-folder.ts';
 import { codeOf } from '../../disk/work-folders/entries.ts';
 import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';
 import { hashOfPiece } from '../piece-hash.ts';
+import type { Taken } from '../threads/storage-messages.ts';
 import { type HandOver, handOverOf, recordOf } from './hand-over.ts';
 import type { LiveRecord } from './records.ts';
 import { StagedUpdate, type StagedUpdateOptions, type UpdateCalls } from './staged-update.ts';
@@ -104,6 +105,10 @@ export class LockedPlace {
   saveManifest(bytes: Uint8Array): string {
     this.#staged.setManifest(bytes);
     return manifestHash(bytes);
+  }
+
+  taken(): Taken {
+    return this.#staged.taken();
   }
 
   doubtAll(): void {

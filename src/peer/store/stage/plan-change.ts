@@ -9,6 +9,7 @@ import { modeOfCopy } from '../source-attributes.ts';
 import type { LiveFiles } from './live-files.ts';
 import type { LiveVersion } from './live-version.ts';
 import type { LocalVersion } from './local-version.ts';
+import { isProgramCache } from './program-caches.ts';
 import type { StagedFiles } from './staged-files.ts';
 import type { StagedTree } from './staged-links.ts';
 
@@ -17,6 +18,7 @@ import type { StagedTree } from './staged-links.ts';
  * - `live`: at its path already.
  * - `staged`: among the staged files.
  * - `partial`: there too, but it is unwanted, and keeps a temporary name.
+ * - undefined: nowhere. If the user has edited it, the edit stays.
  */
 export type Whereabouts = 'live' | 'staged' | 'partial' | undefined;
 
@@ -26,6 +28,7 @@ export interface PlanOptions {
   readonly next: LocalVersion;
   readonly files: StagedFiles;
   readonly isAtomic: boolean;
+  readonly leavesEdits: boolean;
 }
 
 /** Without these rights, the peer could neither verify the files in a folder nor pass them on. */
@@ -36,6 +39,8 @@ const WRITE_BITS = 0o222;
 /** Decides what a switch does, from the two versions and from what is in the live folder. It changes nothing. */
 export class ChangePlan {
   readonly #options: PlanOptions;
+  /** The paths of the rewritten caches that `change` retires as if they were the old version's. */
+  readonly caches: string[] = [];
   readonly #umask = currentUmask();
   readonly #oldFolders: ReadonlyMap<string, ManifestFolder>;
   readonly #oldLinks: ReadonlyMap<string, ManifestLink>;
@@ -47,8 +52,12 @@ export class ChangePlan {
     ({ folders: this.#oldFolders, links: this.#oldLinks } = options.old.tree);
   }
 
-  /** @param whereabouts by file index */
-  change(whereabouts: readonly Whereabouts[], { folders: wanted, links }: StagedTree): Change {
+  /** @param whereabouts by file index @param left indexes of the files whose edits stay */
+  change(
+    whereabouts: readonly Whereabouts[],
+    { folders: wanted, links }: StagedTree,
+    left: ReadonlySet<number>,
+  ): Change {
     const { live, old, next } = this.#options;
     this.#moving = this.#moves(whereabouts);
     const arriving: Arrival[] = [];
@@ -65,7 +74,7 @@ export class ChangePlan {
     }
     for (const [path, staged] of links) if (staged !== undefined) arriving.push({ ...this.#displaced(path), staged });
     const needed = withParents([...wanted.keys(), ...new Set(claimed.values().map(parentOf))]);
-    const leaving = [...this.#moving.values(), ...this.#leaving(claimed)];
+    const leaving = [...this.#moving.values(), ...this.#leaving(claimed, left)];
     // Without a manifest, nothing says that a folder or link is gone, unless it loses its files.
     const emptied = withParents(next.manifest ? this.#oldFolders.keys() : []);
     for (const path of withParents(leaving.map((each) => parentOf(each.path)))) emptied.add(path);
@@ -141,19 +150,23 @@ export class ChangePlan {
   }
 
   #displaced(path: string): Displaced {
-    const { live, old } = this.#options;
+    const { live, old, leavesEdits } = this.#options;
     const [seen, place, link] = [live.seen(path), old.placeOf(path), this.#oldLinks.get(path)];
     if (link) return { path, mark: linkMark(link.target), why: 'edited' };
     if (place === undefined || !seen || this.#moving.has(path)) return { path, why: 'added' };
     const owner = old.ownerOf(place, seen);
-    return { path, ...(isPublishers(owner) && { mark: seen.mark }), why: owner === 'user' ? 'added' : 'edited' };
+    const isCache = leavesEdits && owner === 'edited' && isProgramCache(live, path, seen);
+    if (isCache) this.caches.push(path);
+    const mark = (isCache || isPublishers(owner)) && { mark: seen.mark };
+    return { path, ...mark, why: owner === 'user' ? 'added' : 'edited' };
   }
 
-  #leaving(claimed: ReadonlySet<string>): Displaced[] {
+  #leaving(claimed: ReadonlySet<string>, left: ReadonlySet<number>): Displaced[] {
     const { live, old, next } = this.#options;
     const leaving: Displaced[] = [];
     const consider = (path: string) => {
-      if (claimed.has(path) || (live.seen(path)?.kind ?? 'folder') === 'folder') return;
+      if (claimed.has(path) || left.has(next.placeOf(path) ?? -1) || (live.seen(path)?.kind ?? 'folder') === 'folder')
+        return;
       const displaced = this.#displaced(path);
       // What the user brought stays as it is. So does an edit of a file that the next version has, but does not bring.
       const isGone = displaced.why === 'edited' && next.placeOf(path) === undefined;
@@ -175,7 +188,7 @@ export class ChangePlan {
   #retouched(place: number): TouchedFile[] {
     const { live, old, next, files } = this.#options;
     const [path, origin] = [next.paths[place], files.originOf(place)];
-    if (!this.isMade(place)) return [];
+    if (old.isBrought(origin)) return [];
     const oldPlace = old.placeOf(origin)!;
     const [before, after] = [old.record.isApplied ? old.manifest : undefined, next.manifest];
     const hasOtherMode = after

@@ -5,7 +5,7 @@ import type { Place } from '../../disk/work-folders/place.ts';
 import type { FileLists, PeerDatabase } from '../database.ts';
 import { storedVersion } from '../earlier-version.ts';
 import { knownInfo } from '../known-info.ts';
-import { EDITED } from '../ownership/verified-files.ts';
+import { markIn } from '../ownership/file-stamp.ts';
 
 // What an update reads from `peer.db`, and what it writes there. These functions run on the writing thread.
 
@@ -85,7 +85,7 @@ export function isUnfinished(database: PeerDatabase, sha1: string): boolean {
   return !database
     .knownFiles(sha1)
     .stamps.values()
-    .some(({ changed }) => changed.startsWith(EDITED));
+    .some(({ changed }) => markIn(changed));
 }
 
 /** Replaces the contents at a place, none of which may be open. After a crash in between, the journal has this done again. */

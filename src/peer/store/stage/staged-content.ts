@@ -84,14 +84,14 @@ export class StagedContent {
 
   async open(wanted: ContentToOpen, pieceCount: number): Promise<OpenContent> {
     const { sha1, metainfo } = wanted;
-    const { from, onOpen, wants, isAtomic, keepsReplaced } = this.next;
+    const { from, onOpen, wants, isAtomic, keepsReplaced, leavesEdits } = this.next;
     onOpen?.();
     const old = from === undefined ? undefined : await this.#host.liveRecord(from);
     const same = from === sha1 ? old : undefined;
     this.manifest = same?.manifest;
     const unwanted = wants && unwantedFiles(readMetainfo(metainfo).info, wants).bytes;
-    const next = { sha1, metainfo, manifest: this.manifest, renamed: same?.renamed, unwanted, isAtomic, keepsReplaced };
-    const opened = await this.call('open', old, next);
+    const next = { sha1, metainfo, manifest: this.manifest, renamed: same?.renamed, unwanted };
+    const opened = await this.call('open', old, { ...next, isAtomic, keepsReplaced, leavesEdits });
     this.#wanted = { ...wanted, saveAs: this.#host.place.savedAs, isRequested: false };
     return {
       savedAs: this.#host.place.savedAs,

@@ -21,12 +21,14 @@ import { parentOf } from '../../disk/work-folders/paths.ts';
 import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';
 import { infoSavedAs, knownInfo } from '../known-info.ts';
 import { audienceOf } from '../reuse/earlier-messages.ts';
+import type { Taken } from '../threads/storage-messages.ts';
 import { type FilePaths, filePathsOf } from './file-paths.ts';
 import { findMoves } from './find-moves.ts';
 import { bytesOf, type HandOver, handOverOf, notKept, storedOf, textOf } from './hand-over.ts';
 import { LiveFiles } from './live-files.ts';
 import { LiveVersion } from './live-version.ts';
 import { LocalVersion } from './local-version.ts';
+import { spansOf } from './piece-check.ts';
 import { ChangePlan, isPublishers, type Whereabouts } from './plan-change.ts';
 import type { LiveRecord, VersionRecord } from './records.ts';
 import { StagedFiles } from './staged-files.ts';
@@ -41,6 +43,8 @@ export interface UpdateStyle {
   readonly isAtomic?: boolean | undefined;
   /** Moves the files that it replaces or deletes to a visible folder, where they stay. */
   readonly keepsReplaced?: boolean | undefined;
+  /** Leaves the user's edits in the files that the publisher has not changed. A version of `isAtomic` is whole all the same. */
+  readonly leavesEdits?: boolean | undefined;
 }
 
 export interface StagedUpdateOptions {
@@ -61,6 +65,8 @@ export class StagedUpdate {
   readonly #live: LiveFiles;
   readonly #old: LiveVersion;
   readonly #isAtomic: boolean;
+  /** Indexes of the files whose edits stay, as `taken` has found them last. */
+  #left: ReadonlySet<number> = new Set();
 
   /** @throws {FileError} */
   constructor(options: StagedUpdateOptions) {
@@ -101,6 +107,27 @@ export class StagedUpdate {
   }
 
   /**
+   * Finds the files whose edits stay, which takes the new manifest. A piece of such a file is needed only if another file in it may
+   * have changed. It is then verified and staged as usual, and the switch leaves the staged part of the edited file behind.
+   */
+  taken(): Taken {
+    const { next, files } = this;
+    const canTell = next.manifestBytes !== undefined || next.sha1 === this.#old.sha1;
+    const left =
+      this.#leavesEdits && canTell ? [...next.places].filter((index) => this.#old.hasOnlyOwnEdit(next, index)) : [];
+    this.#left = new Set(left);
+    const isIgnored = (index: number) =>
+      this.#left.has(index) || next.unwanted.has(index) || next.info.files[index].kind !== 'file';
+    const isSpared = (piece: number) =>
+      spansOf(next.info, piece).every(({ file }) => isIgnored(file)) ||
+      this.#old.vouchesFor(next, files, piece, isIgnored);
+    return {
+      files: left.map((index) => ({ index, isMissing: false, isNew: false })),
+      pieces: [...new Set(left.flatMap((index) => piecesOf(next.info, index)))].filter(isSpared),
+    };
+  }
+
+  /**
    * Switches the new version in, if all wanted pieces are still right.
    * @param version see `ContentVersion.stored`
    * @returns otherwise, the pieces that must be hashed again
@@ -113,8 +140,9 @@ export class StagedUpdate {
     for (const [place, where] of whereabouts().entries()) {
       if (where && (where !== 'live' || plan.needsCopy(place))) files.stage(place);
     }
-    const lacking = [...wantedPieces(info, unwanted)].filter((piece) => !files.have.has(piece));
-    const lost = new Set([...files.takeLost(), ...lacking]);
+    const lost = new Set(files.takeLost());
+    const spared = new Set(this.taken().pieces);
+    for (const piece of wantedPieces(info, unwanted)) if (!files.have.has(piece) && !spared.has(piece)) lost.add(piece);
     if (lost.size > 0) return { lost: [...lost] };
     // An empty file has no piece that could be lost.
     const all = whereabouts();
@@ -184,9 +212,20 @@ export class StagedUpdate {
     return disks.folderFor(origin) === disks.folderFor(path) && isPublishers(old.ownerOf(oldIndex, seen));
   }
 
+  get #leavesEdits(): boolean {
+    return this.#options.next.leavesEdits === true && !this.#isAtomic;
+  }
+
   #plan(): ChangePlan {
     const { next, files } = this;
-    return new ChangePlan({ live: this.#live, old: this.#old, next, files, isAtomic: this.#isAtomic });
+    return new ChangePlan({
+      live: this.#live,
+      old: this.#old,
+      next,
+      files,
+      isAtomic: this.#isAtomic,
+      leavesEdits: this.#leavesEdits,
+    });
   }
 
   async #switch(
@@ -201,7 +240,7 @@ export class StagedUpdate {
     const { folderOwner } = old;
     const top = join(realpathSync.native(place.folder), relative(place.folder, live.at(place.savedAs)));
     const tree = stageTree(old, next, live, disks, top);
-    const planned = plan.change(whereabouts, tree);
+    const planned = plan.change(whereabouts, tree, this.#left);
     const placesThat = (test: (where: Whereabouts) => boolean) =>
       [...next.places].filter((at) => test(whereabouts[at]));
     const staged = placesThat((where) => where === 'staged' || where === 'partial');
@@ -229,13 +268,15 @@ export class StagedUpdate {
     const isNewFolder = this.#isAtomic && (!isRepair || changedPaths(planned).length > 0);
     const retired = former === undefined ? retiredBy(change) : (versions.marksOf(former) ?? []);
     const keptIn = this.#options.next.keepsReplaced && retiredBy(change).length > 0 ? work.visiblePath() : undefined;
+    const foreign = placesThat((where) => where === 'live').filter((at) => !plan.isMade(at));
     const journal = {
       ...{ from: old.sha1, change, isRepair, keptIn },
       shown: isNewFolder ? versions.build(whole(), calls) : undefined,
       next: {
         ...storedOf(next, version, folderOwner),
         marks,
-        foreign: placesThat((where) => where === 'live').filter((at) => !plan.isMade(at)),
+        foreign,
+        added: foreign.filter((index) => old.isBrought(files.originOf(index))),
         partial: placesThat((where) => where === 'partial'),
         have: textOf(files.have.bytes),
       },
@@ -251,7 +292,9 @@ export class StagedUpdate {
       retired,
       moved: this.#isAtomic ? [] : [...moved],
       at: former === undefined ? keptIn : versions.targetOf(former),
-      lacking: lacking.map(({ path }) => path).filter((path) => old.placeOf(path) !== undefined && !moved.has(path)),
+      lacking: [...lacking.map(({ path }) => path), ...plan.caches].filter(
+        (path) => old.placeOf(path) !== undefined && !moved.has(path),
+      ),
     });
     const handOver = handOverOf(place, switched, isProven ? { next, live } : undefined);
     const unkept = [...notKept(refused.mode, 'mode'), ...notKept(refused.time, 'time')];
@@ -260,7 +303,7 @@ export class StagedUpdate {
 
   #whereaboutsOf(place: number): Whereabouts {
     const { info, unwanted } = this.next;
-    if (info.files[place].kind !== 'file') return undefined;
+    if (info.files[place].kind !== 'file' || this.#left.has(place)) return undefined;
     const isBorrowed = this.files.borrowed(place) !== undefined;
     if (!unwanted.has(place)) return isBorrowed ? 'live' : 'staged';
     const verified = piecesOf(info, place).map((piece) => this.files.have.has(piece));

@@ -96,6 +96,10 @@ export class PowerCutFiles implements FileLayer {
   /** Does nothing: a folder exists only as long as it contains a file. */
   removeFolder(): void {}
 
+  hasOnly(): boolean {
+    return false;
+  }
+
   isUnused(): boolean {
     return this.#files.size === 0;
   }

@@ -80,7 +80,7 @@ export class TestCopy {
   /** Opens the content, and checks that it can be downloaded. */
   async begin(options: OpenOptions = {}, overwrite = false): Promise<OpenContent> {
     const opened = await this.open(options);
-    await this.storage.claim(this.sha1, overwrite, false);
+    await this.storage.claim(this.sha1, { overwrite });
     return opened;
   }
 

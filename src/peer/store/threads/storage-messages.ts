@@ -41,7 +41,7 @@ export interface WritingCalls extends JobCalls {
   /** Takes the result of hashing a chunk on the disk. Returns false also if its files are too long. */
   checked(sha1: string, piece: number, isRight: boolean): boolean;
   /** Prepares for downloading the missing chunks. */
-  claim(sha1: string, overwrite: boolean, keepsEdits: boolean): ClaimedFiles & { readonly news: FileNews };
+  claim(sha1: string, choices: ClaimChoices): ClaimedFiles & { readonly news: FileNews };
   /** Records which files the user does not want, as a bit field of file indexes. */
   choose(sha1: string, unwanted: Uint8Array): void;
   finish(sha1: string, looksForChanges: boolean): FinishedContent;
@@ -130,7 +130,33 @@ export interface FileNews {
   readonly edited: readonly number[];
 }
 
+export interface TakenFile {
+  readonly index: number;
+  /** False if it was edited. */
+  readonly isMissing: boolean;
+  /** False if an earlier run or version has found it already. */
+  readonly isNew: boolean;
+}
+
+/** What the user has moved, deleted or edited of a finished download. */
+export interface Taken {
+  readonly files: readonly TakenFile[];
+  /** Pieces that are not downloaded. */
+  readonly pieces: readonly number[];
+}
+
+export interface ClaimChoices {
+  /** Allows replacing the user's files that are in the way. */
+  readonly overwrite?: boolean;
+  /** Whether files that the user has edited since they were downloaded are in the way too. */
+  readonly keepsEdits?: boolean;
+  /** Leaves a finished download as the user has made it. Otherwise its missing chunks are wanted again. */
+  readonly leavesTaken?: boolean;
+}
+
 export interface ClaimedFiles {
+  /** Defined if the files are left to the user. */
+  readonly taken?: Taken | undefined;
   /** Chunks that are lost with replaced files. */
   readonly lost: readonly number[];
   /** Indexes of the files whose edits the download will replace with the original bytes. */

@@ -17,11 +17,11 @@ import { condensed, isWorthRetrying } from '../../disk/tree/not-copied.ts';
 import { AppliedManifest } from '../applied-manifest.ts';
 import { ChunkStore } from '../chunk-store.ts';
 import { collectGarbage, LONG_LIST } from '../collect-garbage.ts';
+import { noteFormerFiles } from '../compat/former-files.ts';
 import { PEER_FILE, PeerDatabase } from '../database.ts';
 import { earlierBlob } from '../earlier-blob.ts';
 import { earlierVersions, storedVersion } from '../earlier-version.ts';
 import { infoSavedAs, knownInfo } from '../known-info.ts';
-import { noteFormerFiles } from '../ownership/former-files.ts';
 import { placeDownload, placedAs, placedAsBefore } from '../place-content.ts';
 import { installRecord, isUnfinished, liveRecord, recordAt } from '../stage/records.ts';
 import { inOrderOfContent } from './content-turns.ts';
@@ -271,8 +271,10 @@ function* finish({ store, applied, requireDisks }: OpenContent, looksForChanges:
     logger.info(`${changed.length} pieces are hashed again, because their files have changed`);
     return { changed, news: store.takeNews(), notCopied: undefined };
   }
-  if (applied) yield* applied.prepare();
-  store.makeEmptyFiles();
+  const taken = store.taken();
+  // Missing chunks would make it apply the manifest again, and bring back the folders that the user has moved.
+  if (applied && !(taken && applied.isDone)) yield* applied.prepare();
+  store.makeEmptyFiles(taken);
   const ofFiles = store.finish();
   const notCopied = applied?.isDone === false ? condensed([...ofFiles, ...(yield* applied.finish())]) : undefined;
   applied?.rest();
@@ -335,9 +337,11 @@ const answers: Answers<WritingCalls> = {
       return store.takeNews();
     }),
   checked: (sha1, piece, isRight) => change(sha1, (store) => store.checked(piece, isRight)),
-  claim: (sha1, overwrite, keepsEdits) =>
+  claim: (sha1, { overwrite, keepsEdits, leavesTaken }) =>
     changeInTurns(sha1, function* ({ store, applied, requireDisks }) {
       requireDisks();
+      const taken = leavesTaken ? store.taken() : undefined;
+      if (taken) return { lost: [], restored: [], taken, news: store.takeNews() };
       if (applied) yield* applied.prepare();
       return { lost: store.claim(overwrite, keepsEdits), restored: store.restored, news: store.takeNews() };
     }),

@@ -188,6 +188,7 @@ function Trouble({ content }: { content: ReadonlySignal<PeerContentView> }) {
       </Banner>
     );
   }
+  if (content.value.taken && !content.value.following) return <Taken content={content.value} />;
   if (state === 'seeding' && content.value.notCopied) return <NotCopied groups={content.value.notCopied} />;
   if (trackerWarning) {
     return (
@@ -260,10 +261,27 @@ function Numbers({ content }: { content: ReadonlySignal<PeerContentView> }) {
   );
 }
 
+function Taken({ content: { sha1, taken } }: { content: PeerContentView }) {
+  const { count, files } = taken!;
+  const again = (
+    <Button size="small" onClick={() => resume(sha1)}>
+      Download again
+    </Button>
+  );
+  return (
+    <Banner tone="info" title="Moved, deleted or edited" actions={again}>
+      <span class="wrap">
+        {files[0].path} {count > 1 ? `and ${count - 1} more are` : 'is'} no longer shared.
+      </span>
+    </Banner>
+  );
+}
+
 function progressDetail(view: PeerContentView): string {
   const { size, bytesDone, bytesLeft, state } = view;
   if (size === null) return 'size unknown';
   if (bytesDone === size) return `all ${formatBytes(size)}`;
+  if (view.taken) return `the files that are unchanged, ${formatBytes(bytesDone)} of ${formatBytes(size)}`;
   if (state === 'seeding') return `the files that you chose, ${formatBytes(bytesDone)} of ${formatBytes(size)}`;
   const left = timeLeft(view);
   return `${formatBytes(bytesDone)} of ${formatBytes(bytesDone + (bytesLeft ?? 0))}${left === undefined ? '' : `, ${left} left`}`;

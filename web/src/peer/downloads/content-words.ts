@@ -14,8 +14,8 @@ export interface StateWords {
 }
 
 /** Returns whether the files of a content are known and wait for the user's choice. */
-export function isUndecided({ state, reason, size, bytesDone, bytesLeft, following }: PeerContentView): boolean {
-  if (following?.version) return false;
+export function isUndecided({ state, reason, size, bytesDone, bytesLeft, following, taken }: PeerContentView): boolean {
+  if (following?.version || taken) return false;
   return state === 'paused' && reason === null && bytesLeft !== null && bytesDone === 0 && size !== 0;
 }
 
@@ -48,6 +48,7 @@ export function stateOf(content: PeerContentView): StateWords {
       return { label: 'Sharing', icon: 'share', tone: 'ok' };
     case 'paused':
       if (reason !== null) return { label: 'Stopped', icon: 'error', tone: 'danger' };
+      if (content.taken && content.bytesDone === 0) return { label: 'Moved', icon: 'contents', tone: 'neutral' };
       if (isUndecided(content)) return { label: 'Not started', icon: 'contents', tone: 'neutral' };
       return { label: 'Paused', icon: 'pause', tone: 'neutral' };
   }

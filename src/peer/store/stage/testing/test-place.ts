@@ -46,6 +46,11 @@ export class TestPlace {
     this.record = { sha1: formatInfoHash(info.infoHash), metainfo, renamed: new Map(), ...unknown, ...files };
   }
 
+  /** Takes the files that are there for a download of this version, of which this peer has created nothing. */
+  found({ info, metainfo, manifest }: TestTree): void {
+    this.record = { ...this.record, sha1: formatInfoHash(info.infoHash), metainfo, manifest: manifest.bytes };
+  }
+
   /** @param manifest null for none */
   update({ info, metainfo, data, ...tree }: TestTree, manifest: Uint8Array | null = tree.manifest.bytes) {
     return this.#locked(async (locked) => {
@@ -53,10 +58,12 @@ export class TestPlace {
       const opened = locked.open(this.record, { ...next, ...this.style });
       if (manifest) locked.saveManifest(manifest);
       const [have, doubtful] = [opened.have, opened.doubtful].map((bits) => Bitfield.fromWire(bits, info.pieceCount));
+      const spared = new Set(locked.taken().pieces);
       this.work = { hashed: doubtful.count, fetched: 0 };
       for (let pieces = [...Bitfield.full(info.pieceCount)].filter((piece) => !have.has(piece)); ; ) {
         for (const piece of pieces) {
           if (doubtful.has(piece) && locked.check(piece)) continue;
+          if (spared.delete(piece)) continue;
           this.work.fetched++;
           await locked.put(piece, data.subarray(piece * info.pieceLength, (piece + 1) * info.pieceLength));
         }

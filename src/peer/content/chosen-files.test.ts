@@ -57,7 +57,7 @@ describe('A download of only some files', { concurrency: true }, () => {
     const unwanted = new Bitfield(4);
     for (const place of [0, 1, 2, 3]) if (big(place)) unwanted.add(place);
     await download.choose(unwanted);
-    manager.addPeers(download, [source.manager.address!]);
+    manager.contents.get(download.sha1)!.addPeers([source.manager.address!]);
     await reached(download, 'seeding');
     assert.ok(!download.have.isFull);
     for (const [place, name] of [

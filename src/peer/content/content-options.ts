@@ -42,8 +42,6 @@ export interface PeerContentOptions extends Omit<AddOptions, 'metainfo'>, Versio
   readonly infoHash: Uint8Array;
   /** A torrent file. If omitted, it is fetched from peers. */
   readonly metainfo?: Uint8Array | undefined;
-  /** See `PeerContent.expectManifest`. */
-  readonly manifestHash?: string | undefined;
   /** Its name and its size in bytes, if known without a torrent file. */
   readonly name?: string | undefined;
   readonly size?: number | undefined;

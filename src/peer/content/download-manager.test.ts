@@ -103,7 +103,7 @@ describe('The download manager', { concurrency: 4 }, () => {
 
   it('does not even try to connect to itself', async (t) => {
     const { manager, download } = await seeder(t, contents[1][1]);
-    manager.addPeers(download, [manager.address!]);
+    manager.contents.get(download.sha1)!.addPeers([manager.address!]);
     assert.equal(download.connections.candidates.size, 0);
   });
 
@@ -144,7 +144,7 @@ describe('The download manager', { concurrency: 4 }, () => {
     await checked;
     assert.equal(download.state, 'downloading');
     assert.equal(download.have.count, content.info.pieceCount - 1);
-    manager.addPeers(download, [source.manager.address!]);
+    manager.contents.get(download.sha1)!.addPeers([source.manager.address!]);
     await reached(download, 'seeding');
     assertFiles(folder, content);
     assert.equal(download.connections.downMeter.total, content.info.size + 64 * KIB);

@@ -21,7 +21,7 @@ it('five download managers pass pieces on to each other, so that the seeder send
   );
   // They begin together, however long their threads took to start.
   await Promise.all(downloads.map((download) => download.settled()));
-  for (const [i, { manager }] of others.entries()) manager.addPeers(downloads[i], addresses);
+  for (const [i, { manager }] of others.entries()) manager.contents.get(downloads[i].sha1)!.addPeers(addresses);
   for (const download of downloads) await reached(download, 'seeding');
   for (const { folder } of others) assertFiles(folder, content);
   const copies = source.download.connections.upMeter.total / content.info.size;

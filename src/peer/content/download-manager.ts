@@ -16,7 +16,6 @@ import { readMetainfo } from '../store/local-metainfo.ts';
 import { EarlierVersions } from '../store/reuse/earlier-versions.ts';
 import { Storage } from '../store/storage.ts';
 import { BlobServer } from '../swarm/blobs/blob-server.ts';
-import type { KnownPeer } from '../swarm/candidates.ts';
 import type { Connections, Traffic } from '../swarm/connections.ts';
 import { Download } from '../swarm/download.ts';
 import { RateLimiter } from '../swarm/exchange/rate-limiter.ts';
@@ -89,7 +88,7 @@ export interface TransferRates {
  */
 export class DownloadManager implements ContentHost {
   /** 20 bytes, chosen at random at each start. */
-  readonly peerId: Uint8Array;
+  readonly peerId = newPeerId();
   readonly contents = new ContentRegistry();
   readonly traffic: Traffic = {
     sessions: new Set(),
@@ -99,9 +98,10 @@ export class DownloadManager implements ContentHost {
   /** Encrypted connections for sent contents and their offers. */
   readonly pskTls: PskTls;
   readonly sentKeys: SentKeys<PeerContent>;
+  readonly storage: Storage;
+  /** Opens connections with encryption where it is needed. */
+  readonly transport: PeerTransport;
   readonly #options: DownloadManagerOptions;
-  readonly #transport: PeerTransport;
-  readonly #storage: Storage;
   /** Active contents that found all places for connections taken, in the order of their arrival. */
   readonly #crowdedOut = new Set<PeerContent>();
   /** The incoming links that have proven a key of a sent content. */
@@ -126,7 +126,7 @@ export class DownloadManager implements ContentHost {
       this.#proven.set(link, content);
       this.#incomingHandshakes.enter(link);
     });
-    this.#transport = new EncryptingTransport(transport, {
+    this.transport = new EncryptingTransport(transport, {
       mode: options.encryption ?? 'allow',
       findInfoHash: (hidden) => {
         const content = this.contents.getHidden(hidden);
@@ -135,14 +135,13 @@ export class DownloadManager implements ContentHost {
         return accepts && !content.sent ? content.infoHash : undefined;
       },
     });
-    this.#storage = options.storage ?? new Storage(options.dataFolder);
-    this.#storage.listen({
+    this.storage = options.storage ?? new Storage(options.dataFolder);
+    this.storage.listen({
       has: (sha1, piece) => this.download(sha1)?.have.has(piece) ?? false,
       failed: (sha1, error) => this.download(sha1)?.filesFailed(error),
       applied: (sha1, notCopied) => this.reportNotCopied(sha1, notCopied),
       manifestSaved: (sha1, hash) => this.download(sha1)?.manifest.replace(hash),
     });
-    this.peerId = newPeerId();
     this.#uploadLimiter = new RateLimiter(options.uploadRate ?? Number.POSITIVE_INFINITY, performance.now());
     this.#downloadLimiter = new RateLimiter(options.downloadRate ?? Number.POSITIVE_INFINITY, performance.now());
     this.#blobServer = new BlobServer(this.#uploadLimiter);
@@ -159,18 +158,9 @@ export class DownloadManager implements ContentHost {
     this.#timer = setInterval(() => this.#tick(), TICK_MS);
   }
 
-  get storage(): Storage {
-    return this.#storage;
-  }
-
   /** The address that this peer listens on; undefined before `listen`. */
   get address(): PeerEndpoint | undefined {
     return this.#listener && { host: this.#listener.host, port: this.#listener.port };
-  }
-
-  /** Opens connections as the contents do, with encryption where it is needed. */
-  get transport(): Pick<PeerTransport, 'connect'> {
-    return this.#transport;
   }
 
   /** Limits for all contents together. */
@@ -186,27 +176,13 @@ export class DownloadManager implements ContentHost {
     for (const { download } of this.contents.active) download?.connections.ratesChanged();
   }
 
-  /** @throws {StoreError} */
-  loadManifest(sha1: string): Promise<Uint8Array | undefined> {
-    return this.#storage.manifestBytes(sha1);
-  }
-
-  /** Replaces the manifest of an open content. @throws {StoreError} */
-  async saveManifest(sha1: string, bytes: Uint8Array): Promise<void> {
-    await this.#storage.saveManifest(sha1, bytes);
-  }
-
-  saveVersion(sha1: string, stored: Uint8Array | undefined): void {
-    this.#storage.saveVersion(sha1, stored).catch((error) => this.download(sha1)?.pause(error.message, error.code));
-  }
-
   download(sha1: string): Download | undefined {
     return this.contents.get(sha1)?.download;
   }
 
   /** Accepts connections from peers. @throws {PeerTransportError} */
   async listen(host: string, port: number): Promise<void> {
-    this.#listener = await this.#transport.listen(host, port, (link) => this.#incomingHandshakes.enter(link));
+    this.#listener = await this.transport.listen(host, port, (link) => this.#incomingHandshakes.enter(link));
   }
 
   /** Passes on the incoming links whose info-hash is no content's. */
@@ -227,7 +203,6 @@ export class DownloadManager implements ContentHost {
     onFailure?: 'pause',
   ): Promise<PeerContent> {
     const there = this.contents.get(formatInfoHash(options.infoHash));
-    if (options.manifestHash) there?.expectManifest(options.manifestHash);
     if (options.offered) there?.offeredAgain(options.offered);
     there?.versions.learn(options);
     there?.addPeers([...(options.peers ?? []), ...(options.neighbours ?? [])]);
@@ -259,13 +234,13 @@ export class DownloadManager implements ContentHost {
     const hashed = hashedStates && { states: hashedStates, areCopies };
     const wanted = { sha1, folder, metainfo: options.metainfo, saveAs, follows, copies, hashed };
     const asked = { isRequested: choices !== undefined, isSequential: choices?.sequential };
-    const storage = this.#storage;
+    const { storage } = this;
     await options.beforeOpening?.(options.metainfo);
     const opened = await storage.open({ ...wanted, ...asked, manifest: options.manifest }, info.pieceCount);
     const unwanted = choices?.wants && unwantedFiles(info, choices.wants);
     if (unwanted) await storage.choose(sha1, unwanted);
     // The user may have removed it meanwhile.
-    if (!this.contents.get(sha1) && !opened.isStaged) await this.#storage.remove(sha1, false);
+    if (!this.contents.get(sha1) && !opened.isStaged) await this.storage.remove(sha1, false);
     const { uploadSlots, keepsEdits } = this.#options;
     const isNamed = content.search?.isManifestNamed;
     if (this.contents.get(sha1) === content) versions.opened(opened.version, opened.have.isFull);
@@ -306,7 +281,7 @@ export class DownloadManager implements ContentHost {
     const download = this.download(sha1);
     if (!download || (!download.notCopied && notCopied.length === 0)) return;
     download.notCopied = notCopied.length > 0 ? groupNotCopied(notCopied) : undefined;
-    this.#storage.saveNotCopied(sha1, download.notCopied).catch((error) => download.filesFailed(error));
+    this.storage.saveNotCopied(sha1, download.notCopied).catch((error) => download.filesFailed(error));
   }
 
   newSearch(content: PeerContent): MetadataFetch {
@@ -320,11 +295,6 @@ export class DownloadManager implements ContentHost {
       port: content.isPrivate ? undefined : this.#listener?.port,
       earlier: (name) => this.#earlier(content, 'torrent', name),
     });
-  }
-
-  /** Adds peers to a download and connects to them. */
-  addPeers({ sha1 }: Download, peers: readonly KnownPeer[]): void {
-    this.contents.get(sha1)?.addPeers(peers);
   }
 
   wake(content: PeerContent): void {
@@ -341,13 +311,13 @@ export class DownloadManager implements ContentHost {
     if (!content) return;
     this.#delete(content);
     const isSaved = content.wanted.metainfo !== undefined;
-    await Promise.all([content.close(), isSaved && this.#storage.remove(sha1, deletesFiles)]);
+    await Promise.all([content.close(), isSaved && this.storage.remove(sha1, deletesFiles)]);
   }
 
   /** Takes a content out of the list, but not out of the database. The caller must close it, which tells the trackers. */
   async retire(content: PeerContent): Promise<void> {
     this.#delete(content);
-    await this.#storage.closeContent(content.sha1).catch((error) => {
+    await this.storage.closeContent(content.sha1).catch((error) => {
       if (error.code !== 'NOT_OPEN') throw error;
     });
   }
@@ -365,7 +335,7 @@ export class DownloadManager implements ContentHost {
     this.#blobServer.close();
     for (const content of this.contents.all) content.disconnect();
     await this.#listener?.close();
-    await this.#storage.close();
+    await this.storage.close();
   }
 
   #earlierVersions(
@@ -375,8 +345,8 @@ export class DownloadManager implements ContentHost {
   ): EarlierVersions | undefined {
     const sha1s = replaces ? [replaces] : namesakes;
     if (sha1s.length === 0) return undefined;
-    const load = (each: string) => this.#storage.storedVersion(each);
-    const staged = this.#storage.staged(sha1);
+    const load = (each: string) => this.storage.storedVersion(each);
+    const staged = this.storage.staged(sha1);
     return new EarlierVersions({ sha1s, isSuccessor: replaces !== undefined, load, staged });
   }
 
@@ -388,7 +358,7 @@ export class DownloadManager implements ContentHost {
   ): Promise<Uint8Array | undefined> {
     const { sha1, folder, saveAs, name = claimedName, isPrivate, wanted } = content;
     const query = { sha1, folder, name: saveAs ?? name, replaces: wanted.replaces, isPrivate };
-    return await this.#storage.earlierBlob(query, part);
+    return await this.storage.earlierBlob(query, part);
   }
 
   #delete(content: PeerContent): void {
@@ -398,7 +368,7 @@ export class DownloadManager implements ContentHost {
   }
 
   #transportFor(content: PeerContent): Pick<PeerTransport, 'connect'> {
-    if (!content.sent) return this.#transport;
+    if (!content.sent) return this.transport;
     return { connect: (endpoint, options) => this.sentKeys.connect(content, endpoint, options) };
   }
 

@@ -60,7 +60,7 @@ describe('The download manager', { concurrency: 4 }, () => {
       writeFileSync(path, content.bytes);
       await shared.recheck();
       assert.equal(shared.state, 'seeding');
-      leecher.manager.addPeers(download, [source.address!]);
+      leecher.manager.contents.get(download.sha1)!.addPeers([source.address!]);
       download.connections.candidates.retryAll();
       await reached(download, 'seeding');
     }

@@ -15,8 +15,6 @@ export interface GetOptions extends Pick<VersionOptions, 'version' | 'publisher'
   readonly start?: StartMode;
   /** For a content that another machine sends to this one. */
   readonly sent?: Sent | undefined;
-  /** See `PeerContent.expectManifest`. It applies also if the peer has the content already. */
-  readonly manifestHash?: string | undefined;
   /** See `AddOptions.replaces`. */
   readonly replaces?: string | undefined;
 }

@@ -12,6 +12,7 @@ import { type AnnounceTargets, ContentPresence } from '../discovery/content-pres
 import { refusalOf } from '../discovery/trackers/tracker-error.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import type { UpdateStatus } from '../store/stage/update-status.ts';
+import type { Storage } from '../store/storage.ts';
 import { Candidates, type KnownPeer } from '../swarm/candidates.ts';
 import type { Download, DownloadEvent } from '../swarm/download.ts';
 import type { DownloadState } from '../swarm/download-status.ts';
@@ -50,12 +51,11 @@ export interface PeerSources extends AnnounceTargets {
 export interface ContentHost {
   readonly peerId: Uint8Array;
   readonly address: PeerEndpoint | undefined;
+  readonly storage: Pick<Storage, 'saveVersion'>;
   /** Opens the files of a content. The download is not started. @throws {StoreError} */
   openDownload(content: PeerContent, options: AddOptions): Promise<Download>;
   /** Returns a search for its metadata (BEP 9), which is not started. */
   newSearch(content: PeerContent): MetadataFetch;
-  /** Pauses the content if that fails. @param stored from `ContentVersion` */
-  saveVersion(sha1: string, stored: Uint8Array | undefined): void;
   /** Connects to the content's candidates, and calls its `tick` from now on until it is idle. */
   wake(content: PeerContent): void;
 }
@@ -111,6 +111,8 @@ export class PeerContent implements AnnouncedContent {
 
   /** Call this when there may be something to do, or to show. */
   readonly wake = (): void => this.#manager.wake(this);
+
+  readonly #fail = (error: Error & { code?: string }): void => this.#download?.pause(error.message, error.code);
 
   get state(): ContentState {
     if (this.#download) return this.#download.state;
@@ -239,11 +241,6 @@ export class PeerContent implements AnnouncedContent {
     return this.#metainfo?.info.sent ?? this.#options.sent;
   }
 
-  /** The name of the machine that sent it; undefined if it is not a sent content. */
-  get sentBy(): string | undefined {
-    return this.sent?.from;
-  }
-
   /** What its torrent must say, if it comes from an offer. */
   get offered(): OfferedAs | undefined {
     return this.#options.offered;
@@ -318,23 +315,9 @@ export class PeerContent implements AnnouncedContent {
     if (this.#isHungry) this.#presence.announcing?.morePeers();
   }
 
-  /**
-   * From now on, takes only this manifest. A complete download that has another one fetches it, and is then done again.
-   * @param hash 64 digits, from a signed version
-   * @param peers that may have it
-   */
-  expectManifest(hash: string, peers: readonly KnownPeer[] = []): void {
-    const wasSeeding = this.state === 'seeding';
-    this.#options = { ...this.#options, manifestHash: hash };
-    this.#download?.expectManifest(hash);
-    this.addPeers(peers);
-    if (wasSeeding && this.state !== 'seeding') this.#askForSeeders();
-  }
-
-  /** Pins the key of a trusted version of this sha1, and takes only its manifest. @param peers that may have it */
-  expectVersion(version: Version, peers: readonly KnownPeer[] = []): void {
+  /** Pins the key of a trusted version of this sha1, and takes only its manifest. */
+  expectVersion(version: Version): void {
     this.versions.learn({ version });
-    this.addPeers(peers);
   }
 
   /** Lets a later offer that was accepted count instead of the first one, which may have been false. */
@@ -346,10 +329,14 @@ export class PeerContent implements AnnouncedContent {
   /** For `versions`. */
   versionChanged(before: Version | undefined, stored: Uint8Array | undefined): void {
     const { version } = this;
-    this.#manager.saveVersion(this.sha1, stored);
+    this.#manager.storage.saveVersion(this.sha1, stored).catch(this.#fail);
     if (!version || version === before) return;
     this.#publication = undefined;
-    this.expectManifest(version.manifest);
+    // A complete download that has another manifest fetches this one, and is then done again.
+    const wasSeeding = this.state === 'seeding';
+    this.#download?.expectManifest(version.manifest);
+    this.wake();
+    if (wasSeeding && this.state !== 'seeding') this.#askForSeeders();
     for (const { extensions } of this.#download?.connections.sessions.values() ?? []) extensions.tellVersion();
     // Other contents of the place may have come in between, and the cluster reads a publication only from a peer that is new to it.
     if (this.sharedPath && this.#presence.announcing && version.number !== (before?.number ?? 0) + 1) {
@@ -363,7 +350,7 @@ export class PeerContent implements AnnouncedContent {
   awaitedKeyChanged(): void {
     const download = this.#download;
     const going = download?.reasonCode === 'OTHER_PUBLISHER' ? this.resume() : download?.checkPublisherAgain();
-    going?.catch((error: Error & { code?: string }) => download?.pause(error.message, error.code));
+    going?.catch(this.#fail);
   }
 
   /** True if it has finished without a manifest that is known to exist. */
@@ -540,9 +527,8 @@ export class PeerContent implements AnnouncedContent {
       if (event.type === 'done') this.#presence.announcing?.changed();
       if (event.type !== 'state' && event.type !== 'piece' && event.type !== 'closed') this.#tell(event);
     });
-    const manifestHash = this.#options.manifestHash ?? this.version?.manifest;
-    if (manifestHash) download.expectManifest(manifestHash);
-    download.start().catch((error: Error & { code?: string }) => download.pause(error.message, error.code));
+    if (this.version) download.expectManifest(this.version.manifest);
+    download.start().catch(this.#fail);
     if (this.#isPaused) download.pause();
     else this.#stateChanged({ type: 'state', state: download.state, reason: download.reason });
   }

@@ -52,7 +52,7 @@ export function contentStatus(content: PeerContent, following: FollowingStatus |
     reason: reason ?? null,
     reasonCode: reasonCode ?? null,
     isPrivate,
-    ...(content.sentBy === undefined ? {} : { sentBy: content.sentBy }),
+    ...(content.sent && { sentBy: content.sent.from }),
     added: content.addedMs ?? null,
     bytesDone: download?.bytesDone ?? 0,
     bytesLeft: download?.picker.fileBytesLeft ?? null,

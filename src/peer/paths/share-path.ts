@@ -39,7 +39,7 @@ export interface SharedPath extends Pick<MadeTorrent, 'metainfo' | 'skipped' | '
 
 /** The parts of a `Peer` that sharing needs. */
 interface SharingPeer {
-  readonly manager: Pick<DownloadManager, 'contents' | 'loadManifest' | 'saveManifest'>;
+  readonly manager: Pick<DownloadManager, 'contents' | 'storage'>;
   readonly publisher: Publisher | undefined;
   readonly places: PlaceKeys | undefined;
   readonly hashes: HashMemory | undefined;
@@ -105,7 +105,7 @@ export async function sharePath(path: string, options: ShareOptions, peer: Shari
     throw changedMeanwhile(path);
   }
   // A download keeps the manifest of its publisher.
-  if (!isNew && content.download?.isShared) await manager.saveManifest(content.sha1, manifest);
+  if (!isNew && content.download?.isShared) await manager.storage.saveManifest(content.sha1, manifest);
   if (version) publisher?.publish(place, version, content);
   const replaced: string[] = [];
   for (const other of manager.contents.sharedFrom(content.sharedPath ?? '').filter((each) => each !== content)) {
@@ -124,7 +124,7 @@ async function hasSameFiles(content: PeerContent, { metainfo, manifest }: MadeTo
     return Buffer.compare(theirs.pieceHashes, info.pieceHashes) === 0;
   }
   // A version of a watched folder may have the same files in other pieces.
-  const stored = await manager.loadManifest(content.sha1);
+  const stored = await manager.storage.manifestBytes(content.sha1);
   if (!stored) return false;
   return haveSameChunks(await inTurns(readManifest(stored, theirs)), await inTurns(readManifest(manifest, info)));
 }

@@ -32,8 +32,6 @@ export interface BlockSource {
   readonly isNearby: boolean;
   /** True if the arriving block takes too long. */
   readonly isDripping: boolean;
-  /** True if it takes too long for the blocks that it owes us, or sends nothing at all. */
-  readonly isLate: boolean;
   /** Set if consecutive pieces cost it much less than scattered ones. */
   readonly run: PieceRun | undefined;
   /**

@@ -51,7 +51,7 @@ describe('The only peer with a content', () => {
     };
     const leechers = await Promise.all(Array.from({ length: 4 }, () => start(t, false)));
     for (const { manager, download } of leechers) {
-      manager.addPeers(download, [seeder.address, ...leechers.map(({ address }) => address)]);
+      manager.contents.get(download.sha1)!.addPeers([seeder.address, ...leechers.map(({ address }) => address)]);
     }
     await waitFor('all have the content', () => leechers.every(({ download }) => download.state === 'seeding'));
     assert.deepEqual(repeated, []);
@@ -62,7 +62,7 @@ describe('The only peer with a content', () => {
   it('immediately sends what a reader waits for', async (t) => {
     const seeder = await start(t, true, 512 * 1024);
     const { manager, download } = await start(t, false);
-    manager.addPeers(download, [seeder.address]);
+    manager.contents.get(download.sha1)!.addPeers([seeder.address]);
     const last = content.info.pieceCount - 1;
     const at = last * content.info.pieceLength;
     const read: Buffer[] = [];

@@ -1,10 +1,8 @@
 import { LazySet } from '../../runtime/lazy-collections.ts';
+import { isSwarmkeeper } from '../base/new-peer-id.ts';
 import type { DownloadStatus } from './download-status.ts';
 import { InitialSeeding } from './exchange/initial-seeding.ts';
 import type { PeerSession } from './peer-session.ts';
-
-/** Peer IDs of clients that confirm each piece to the peer that sent it. Others are recognised when they do so. */
-const CONFIRMING_CLIENT = Buffer.from('-Sk');
 
 /** Contents with more pieces are announced as a whole: one message for each piece and peer would be too much. */
 const MOST_PIECES = 65_536;
@@ -15,7 +13,6 @@ const MOST_PIECES = 65_536;
  */
 export class FirstCopy {
   readonly #download: DownloadStatus;
-  readonly #seeding: () => InitialSeeding<PeerSession>;
   /** Sessions that do not know of all our pieces. */
   readonly #receivers = new LazySet<PeerSession>();
   #started: InitialSeeding<PeerSession> | undefined;
@@ -23,11 +20,6 @@ export class FirstCopy {
 
   constructor(download: DownloadStatus) {
     this.#download = download;
-    const isSeen = (piece: number) => download.picker.availability.of(piece) > 0;
-    this.#seeding = () => {
-      this.#started ??= new InitialSeeding({ layout: download.info, isSeen });
-      return this.#started;
-    };
   }
 
   /** True if new peers must not know yet which pieces we have. */
@@ -47,9 +39,9 @@ export class FirstCopy {
 
   /** The peer sent its handshake, and was told that we have no pieces. */
   enter(session: PeerSession): void {
-    const confirms = CONFIRMING_CLIENT.equals((session.peerId as Uint8Array).subarray(0, CONFIRMING_CLIENT.length));
     this.#receivers.add(session);
-    this.#seeding().enter(this.#download.now(), session, confirms);
+    // Swarmkeeper confirms each piece to the peer that sent it. Other clients are recognised when they do so.
+    this.#seeding().enter(this.#download.now(), session, isSwarmkeeper(session.peerId!));
     this.#offer();
   }
 
@@ -82,6 +74,12 @@ export class FirstCopy {
       this.#announceAll(session);
     }
     this.#offer();
+  }
+
+  #seeding(): InitialSeeding<PeerSession> {
+    const { info, picker } = this.#download;
+    this.#started ??= new InitialSeeding({ layout: info, isSeen: (piece) => picker.availability.of(piece) > 0 });
+    return this.#started;
   }
 
   #offer(): void {

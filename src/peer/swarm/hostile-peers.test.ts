@@ -292,7 +292,7 @@ function holdHandshakeTimers(t: TestContext): () => void {
 describe('A download that strangers connect to', () => {
   it('closes connections to itself and for contents that it does not have', async (t) => {
     const { manager, download, network } = await scene(t);
-    manager.addPeers(download, [manager.address!]);
+    manager.contents.get(download.sha1)!.addPeers([manager.address!]);
     await until(
       'its own address is forgotten',
       () => download.connections.candidates.size === 0 && download.connections.sessions.size === 0,

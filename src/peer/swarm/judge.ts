@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { formatEndpoint } from '../../bittorrent/magnet.ts';
-import { LazyMap } from '../../runtime/lazy-collections.ts';
+import { RecentMap } from '../../runtime/recent-map.ts';
 import type { BlockSource } from './block-source.ts';
 import type { PeerSession } from './peer-session.ts';
 import { LOCAL, type PeerNumber } from './picking/active-piece.ts';
@@ -23,7 +23,7 @@ export class Judge {
   readonly #trust = new Trust();
   readonly #blame = new Blame<JudgedPeer>((block) => createHash('sha1').update(block).digest('base64'));
   /** The peer of each session, most recent last. */
-  readonly #peers = new LazyMap<PeerNumber, JudgedPeer>();
+  readonly #peers = new RecentMap<PeerNumber, JudgedPeer>(MAX_REMEMBERED_SESSIONS);
   /** See `enterWatched`. */
   #watched: { number: PeerNumber; peer: JudgedPeer; wrong: (piece: number) => void }[] | undefined;
 
@@ -37,7 +37,6 @@ export class Judge {
     const key = incoming ? `${remote.host} ${Buffer.from(peerId).toString('hex')}` : formatEndpoint(remote);
     const peer = this.#trust.enter(key, remote);
     this.#peers.set(number, peer);
-    if (this.#peers.size > MAX_REMEMBERED_SESSIONS) this.#peers.delete(this.#peers.keys().next().value as PeerNumber);
     return peer;
   }
 

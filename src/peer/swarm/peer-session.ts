@@ -2,6 +2,7 @@ import { pieceBytes } from '../../bittorrent/content-layout.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import {
   BITFIELD_HEADER_BYTES,
+  BLOCK_BYTES,
   type Block,
   encodeExtended,
   encodeHandshake,
@@ -17,7 +18,7 @@ import { PeerWireParser, type PeerWireReceiver } from '../../bittorrent/peer-wir
 import { Bitfield } from '../base/bitfield.ts';
 import { isNearby } from '../base/transport/nearby.ts';
 import { type PeerLink, type PeerLinkEvents, WANTED_UNSENT_BYTES } from '../base/transport/peer-transport.ts';
-import { type ArrivalOwner, BlockArrival, SLOW_BLOCK_MS } from './block-arrival.ts';
+import { type ArrivalOwner, BlockArrival } from './block-arrival.ts';
 import { BlockRequests } from './block-requests.ts';
 import type { BlockSource } from './block-source.ts';
 import { BlockUploads } from './block-uploads.ts';
@@ -190,7 +191,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   }
 
   get requestBytes(): number {
-    return this.extensions.requestBytes;
+    return this.isExact ? LARGE_REQUEST_BYTES : BLOCK_BYTES;
   }
 
   /** True if the peer has sent more than its handshake. */
@@ -201,11 +202,6 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   /** True if the arriving block takes too long. */
   get isDripping(): boolean {
     return this.#arrival.isDripping(this.#download.now());
-  }
-
-  /** True if the peer takes too long for the blocks that it owes us, or sends nothing at all. */
-  get isLate(): boolean {
-    return this.isDripping || this.requests.pipeline.isStalled(this.#download.now(), SLOW_BLOCK_MS);
   }
 
   /** The address at which others reach the peer. Undefined if it connected to us and does not announce its port. */

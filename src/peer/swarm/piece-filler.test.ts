@@ -145,7 +145,7 @@ describe('A later version', () => {
     await get(receiver);
     rmSync(join(receiver.folder, 'trip'), { recursive: true });
     const download = await (await publish(t, publisher, { video, z: noise(10, 10) })).get(receiver);
-    assert.equal(download.filler.reusedBytes, 0);
+    assert.equal(download.filler.meter.total, 0);
     assertNoBlame(download);
   });
 });

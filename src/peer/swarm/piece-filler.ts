@@ -61,10 +61,6 @@ export class PieceFiller implements LocalBytes {
     this.meter = new SpeedMeter(owner.download.now());
   }
 
-  get reusedBytes(): number {
-    return this.meter.total;
-  }
-
   /** Call this when the download starts or resumes, or needs other pieces than before. */
   start(): void {
     const { state, picker } = this.#owner.download;

@@ -50,9 +50,6 @@ function setting(maxActive = PIECES) {
         requestBytes: BLOCK_BYTES,
         room: (now: number, fair: number) => Math.min(fair, requests.room(now, meter.bytesPerSecond(now), BLOCK_BYTES)),
         counted: (now: number) => requests.counted(now, meter.bytesPerSecond(now)),
-        get isLate() {
-          return requests.pipeline.isStalled(nowMs, SLOW_BLOCK_MS);
-        },
       } as unknown as BlockSource;
       sessions.set(session.number, session);
       requests.unchoked(nowMs);

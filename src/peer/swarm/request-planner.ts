@@ -1,6 +1,7 @@
 import { pieceBytes } from '../../bittorrent/content-layout.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
 import type { PieceSet } from '../base/bitfield.ts';
+import { SLOW_BLOCK_MS } from './block-arrival.ts';
 import type { BlockSource } from './block-source.ts';
 import type { DownloadStatus } from './download-status.ts';
 import { requestBudget } from './exchange/request-budget.ts';
@@ -115,7 +116,7 @@ export class RequestPlanner {
       isExact: source.isExact,
       only: requests.isChoking ? requests.allowedPieces : undefined,
       isSuspect: Number.isFinite(allowance),
-      isLate: (sender: PeerNumber) => this.#sources.get(sender)?.isLate ?? true,
+      isLate: (sender: PeerNumber) => isLate(this.#sources.get(sender), now),
       run: source.run,
     };
     const blocks = picker.pick(wanted);
@@ -179,4 +180,9 @@ export class RequestPlanner {
     const isTrusted = this.#judge.allowance(source, this.#sources) > 0;
     source.requests.setInterested(state === 'downloading' && source.pieces.isInteresting && isTrusted);
   }
+}
+
+/** Returns whether a source takes too long for the blocks that it owes us, sends nothing at all, or has left. */
+function isLate(source: BlockSource | undefined, nowMs: number): boolean {
+  return !source || source.isDripping || source.requests.pipeline.isStalled(nowMs, SLOW_BLOCK_MS);
 }

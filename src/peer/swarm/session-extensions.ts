@@ -17,7 +17,7 @@ import {
   parseMetadataMessage,
 } from '../../bittorrent/metadata-exchange.ts';
 import { type ExchangedPeer, encodePeerExchange, parsePeerExchange } from '../../bittorrent/peer-exchange.ts';
-import { BLOCK_BYTES, readUint32 } from '../../bittorrent/peer-wire.ts';
+import { readUint32 } from '../../bittorrent/peer-wire.ts';
 import { MAX_BLOCK_BYTES } from '../../bittorrent/peer-wire-parser.ts';
 import { BlobChannel } from './blobs/blob-channel.ts';
 import type { DownloadStatus } from './download-status.ts';
@@ -125,11 +125,6 @@ export class SessionExtensions {
   /** True if the peer shares the content from its own files, and lets receivers take turns. */
   get givesTurns(): boolean {
     return this.#numbers.has(TURNS);
-  }
-
-  /** The longest request that the peer accepts, in bytes. */
-  get requestBytes(): number {
-    return this.hasLargeRequests ? LARGE_REQUEST_BYTES : BLOCK_BYTES;
   }
 
   /** Sends our extended handshake. @param isHiding true if the peer must not know yet that we are complete */

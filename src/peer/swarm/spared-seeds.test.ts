@@ -30,7 +30,7 @@ async function asked(t: TestContext, host: string, fetchers: number) {
       if (first === HAVE_NONE) fetching.push(peer);
     });
     t.after(() => listener.close());
-    manager.addPeers(download, [{ host, port }]);
+    manager.contents.get(download.sha1)!.addPeers([{ host, port }]);
   };
   for (let i = 1; i <= fetchers; i++) await add(i, HAVE_NONE);
   await waitFor(

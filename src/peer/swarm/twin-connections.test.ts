@@ -58,7 +58,7 @@ async function connected(t: TestContext, peerId: Uint8Array) {
   const ends: End[] = [];
   const listener = await network.transport(PEER_HOST).listen(PEER_HOST, 1, (link) => ends.push(new End(link, peerId)));
   t.after(() => listener.close());
-  manager.addPeers(download, [{ host: PEER_HOST, port: 1 }]);
+  manager.contents.get(download.sha1)!.addPeers([{ host: PEER_HOST, port: 1 }]);
   const session = () => [...download.connections.sessions.values()][0];
   await waitFor('it is connected', () => session()?.isEstablished === true);
   return {

@@ -34,7 +34,7 @@ export class UploadSlots {
     this.#sessions = sessions;
     this.#fixedSlots = slots;
     this.#hasRoomForAll = hasRoomForAll;
-    this.#choker = new Choker({ slots: () => this.#slots, random });
+    this.#choker = new Choker(random);
   }
 
   /** Peers that may request blocks and want to. */
@@ -80,7 +80,7 @@ export class UploadSlots {
         connectedMs,
       }),
     );
-    const unchoked = this.#choker.decide(now, this.#download.state === 'seeding', peers);
+    const unchoked = this.#choker.decide(now, this.#download.state === 'seeding', peers, this.#slots);
     for (const { number, uploads } of this.#sessions.values()) uploads.setChoking(!unchoked.has(number));
   }
 }

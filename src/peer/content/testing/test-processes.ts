@@ -14,7 +14,7 @@ download.on((event) => {
   if (event.type === 'piece') console.log(JSON.stringify({ event: 'piece', piece: event.piece, received }));
   if (event.type === 'done') void end();
 });
-manager.addPeers(download, [{ host: '127.0.0.1', port: Number(port) }]);
+manager.contents.get(download.sha1)!.addPeers([{ host: '127.0.0.1', port: Number(port) }]);
 if (download.state === 'seeding') await end();
 
 async function end(): Promise<void> {

@@ -255,7 +255,7 @@ export class Follower implements Policy {
     const { newest, peers } = this.#saved;
     if (!newest || this.#swarm) return;
     const following = this.#parts.versions.follow(newest, {
-      peers: [...(this.#content?.versions.known.tellers ?? []), ...peers.map((each) => ({ ...each, isNamed: true }))],
+      peers: [...(this.#content?.versions.known.sources ?? []), ...peers.map((each) => ({ ...each, isNamed: true }))],
       onVersion: ({ version, peers: hints }) => {
         if (version.number <= this.#saved.newest!.number) return;
         this.#saved = { ...this.#saved, newest: version };

@@ -168,10 +168,10 @@ export class Visit {
   }
 
   /** Only the original sender may change what it has delivered. Release 0.3.0 can show that only by its name. */
-  #mayUpdate({ version, sentBy, sharedPath }: PeerContent, from: string): boolean {
+  #mayUpdate({ version, sent, sharedPath }: PeerContent, from: string): boolean {
     if (!version || sharedPath) return false;
     if (this.#terms) return this.#hasSigned(version);
-    return sentBy === from && !this.#options.signingSenders.has(version.key);
+    return sent?.from === from && !this.#options.signingSenders.has(version.key);
   }
 
   /**

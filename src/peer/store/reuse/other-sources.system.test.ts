@@ -162,7 +162,7 @@ describe('A stranger', () => {
     const download = await (await publish(t, publisher, { other }, { manifest: lie })).get(receiver);
     assert.notEqual(download.manifest.hash, undefined);
     assert.ok(fetched(download) <= 2 * other.length);
-    assert.equal(download.filler.reusedBytes, 0);
+    assert.equal(download.filler.meter.total, 0);
     assertNoBlame(download);
   });
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { hash, randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
+import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import { manifestHash } from '../../base/manifest/manifest-hash.ts';
 import { type TestEntry, type TestTree, testManifest } from '../../base/manifest/testing/test-manifest.ts';
 import { testVersion } from '../../base/versions/testing/test-versions.ts';
@@ -18,6 +19,8 @@ const FILES = { 'a.txt': 'a'.repeat(100_000), 'b/c.txt': 'c', empty: { isFolder:
 const first = testManifest(FILES);
 /** The same torrent with another manifest. */
 const second = testManifest({ ...FILES, link: { target: 'a.txt' } });
+const versionOf = ({ info }: TestTree, manifest: string) =>
+  testVersion(1, { sha1: formatInfoHash(info.infoHash), manifest });
 const hashOf = ({ manifest }: TestTree) => manifestHash(manifest.bytes);
 
 /** A folder whose file list and manifest are long beside its data. */
@@ -28,7 +31,10 @@ function manyFiles(changes: Record<string, TestEntry> = {}): TestTree {
 
 /** Starts a download from the torrent file, on a stopped clock. */
 async function getSlowly(machine: TestMachine, tree: TestTree, manifest?: string) {
-  const content = await machine.get(tree, [], { metainfo: tree.metainfo, manifestHash: manifest });
+  const content = await machine.get(tree, [], {
+    metainfo: tree.metainfo,
+    version: manifest === undefined ? undefined : versionOf(tree, manifest),
+  });
   const download = content.download!;
   await download.settled();
   const meet = (...others: TestMachine[]) => content.addPeers(others.map(({ address }) => address));
@@ -37,7 +43,7 @@ async function getSlowly(machine: TestMachine, tree: TestTree, manifest?: string
 
 /** Downloads by the sha1 and the hash of the manifest, which it awaits without a time limit. */
 async function getSigned(machine: TestMachine, tree: TestTree, from: TestMachine): Promise<Download> {
-  const content = await machine.get(tree, [from], { manifestHash: hashOf(tree) });
+  const content = await machine.get(tree, [from], { version: versionOf(tree, hashOf(tree)) });
   stopClock(await waitFor('the file list', () => content.download));
   return await seeding(content);
 }
@@ -218,11 +224,12 @@ describe('A manifest', () => {
     const downloads = [await getSlowly(one, first), await getSlowly(other, first)];
     for (const { meet } of downloads) meet(publisher);
     for (const { content } of downloads) await seeding(content);
-    await publisher.manager.saveManifest(shared.sha1, second.manifest.bytes);
+    await publisher.manager.storage.saveManifest(shared.sha1, second.manifest.bytes);
     for (const [i, { content, download }] of downloads.entries()) {
       assert.equal(download.manifest.hash, hashOf(first));
       const before = download.connections.downMeter.total;
-      content.expectManifest(hashOf(second), [[publisher, one][i].address]);
+      content.expectVersion(versionOf(second, hashOf(second)));
+      content.addPeers([[publisher, one][i].address]);
       assert.equal(content.state, 'downloading');
       await seeding(content);
       assert.deepEqual([download.manifest.hash, download.connections.downMeter.total], [hashOf(second), before]);

@@ -15,45 +15,43 @@ const keys = (set: Set<string>) => [...set].sort().join('');
 
 describe('The choker', () => {
   it('unchokes all interested peers while there are free slots', () => {
-    const choker = new Choker<string>({ slots: () => 3, random: () => 0 });
+    const choker = new Choker<string>(() => 0);
     const peers = [peer('a', 0), peer('b', 0), peer('c', 5, { interested: false })];
-    assert.equal(keys(choker.decide(0, false, peers)), 'ab');
-    assert.equal(choker.optimistic, undefined);
+    assert.equal(keys(choker.decide(0, false, peers, 3)), 'ab');
   });
 
   it('unchokes the fastest senders and one of the other peers', () => {
-    const choker = new Choker<string>({ slots: () => 3, random: () => 0.99 });
+    const choker = new Choker<string>(() => 0.99);
     const peers = [peer('a', 1), peer('b', 9), peer('c', 5), peer('d', 2), peer('e', 3)];
-    const unchoked = choker.decide(0, false, peers);
+    const unchoked = choker.decide(0, false, peers, 3);
     assert.ok(unchoked.has('b') && unchoked.has('c') && unchoked.size === 3);
-    assert.ok('ade'.includes(String(choker.optimistic)));
   });
 
   it('unchokes the fastest receivers when seeding', () => {
-    const choker = new Choker<string>({ slots: () => 2, random: () => 0 });
+    const choker = new Choker<string>(() => 0);
     const peers = [peer('a', 9, { upSpeed: 1 }), peer('b', 0, { upSpeed: 7 }), peer('c', 0)];
-    assert.ok(choker.decide(0, true, peers).has('b'));
-    assert.ok(choker.decide(0, false, peers).has('a'));
+    assert.ok(choker.decide(0, true, peers, 2).has('b'));
+    assert.ok(choker.decide(0, false, peers, 2).has('a'));
   });
 
   it('moves the optimistic unchoke to another peer after its interval, never earlier', () => {
-    const choker = new Choker<string>({ slots: () => 1, random: () => 0 });
+    const choker = new Choker<string>(() => 0);
     const peers = ['a', 'b', 'c'].map((key) => peer(key, 0));
-    const first = keys(choker.decide(0, false, peers));
-    assert.equal(keys(choker.decide(OPTIMISTIC_MS - 1, false, peers)), first);
-    const second = keys(choker.decide(OPTIMISTIC_MS, false, peers));
+    const first = keys(choker.decide(0, false, peers, 1));
+    assert.equal(keys(choker.decide(OPTIMISTIC_MS - 1, false, peers, 1)), first);
+    const second = keys(choker.decide(OPTIMISTIC_MS, false, peers, 1));
     assert.notEqual(second, first);
-    assert.equal(keys(choker.decide(OPTIMISTIC_MS + 1, false, peers)), second);
+    assert.equal(keys(choker.decide(OPTIMISTIC_MS + 1, false, peers, 1)), second);
     const left = peers.filter(({ key }) => key !== second);
-    assert.notEqual(keys(choker.decide(OPTIMISTIC_MS + 2, false, left)), second);
+    assert.notEqual(keys(choker.decide(OPTIMISTIC_MS + 2, false, left, 1)), second);
   });
 
   it('picks new peers three times as often', () => {
     let draws = 0;
     let fresh = 0;
     for (let at = 0; at < 1; at += 0.01) {
-      const choker = new Choker<string>({ slots: () => 1, random: () => at });
-      const unchoked = choker.decide(NEW_PEER_MS, false, [peer('old', 0), peer('new', 0, { connectedMs: 1 })]);
+      const choker = new Choker<string>(() => at);
+      const unchoked = choker.decide(NEW_PEER_MS, false, [peer('old', 0), peer('new', 0, { connectedMs: 1 })], 1);
       draws++;
       if (unchoked.has('new')) fresh++;
     }
@@ -76,12 +74,12 @@ describe('The choker', () => {
         fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }),
         steps,
         (slots, draw, list) => {
-          const [one, two] = [0, 1].map(() => new Choker<number>({ slots: () => slots, random: () => draw }));
+          const [one, two] = [0, 1].map(() => new Choker<number>(() => draw));
           let now = 0;
           for (const [passed, seeding, present] of list) {
             now += passed;
-            const unchoked = one.decide(now, seeding, present);
-            assert.deepEqual(two.decide(now, seeding, present), unchoked);
+            const unchoked = one.decide(now, seeding, present, slots);
+            assert.deepEqual(two.decide(now, seeding, present, slots), unchoked);
             const interested = present.filter((candidate) => candidate.interested).map(({ key }) => key);
             assert.equal(unchoked.size, Math.min(slots, interested.length));
             assert.ok([...unchoked].every((key) => interested.includes(key)));

@@ -1,3 +1,5 @@
+import type { Random } from '../picking/availability.ts';
+
 /** How often to decide which peers to unchoke. */
 export const RECHOKE_MS = 10_000;
 /** How often the optimistic unchoke moves to another peer. */
@@ -18,13 +20,6 @@ export interface ChokerPeer<Key> {
   readonly connectedMs: number;
 }
 
-export interface ChokerOptions {
-  /** Returns the number of peers to unchoke, including the optimistic one; at least 1. */
-  readonly slots: () => number;
-  /** Returns a number from 0 to below 1. */
-  readonly random: () => number;
-}
-
 /**
  * Decides which peers to unchoke (BEP 3): the fastest senders while we download, the fastest receivers once we seed. One slot
  * rotates among the other peers (optimistic unchoke), so that new peers get a first piece and we find better partners.
@@ -32,23 +27,20 @@ export interface ChokerOptions {
  * It does no I/O. The caller passes the time and random numbers, so that equal input gives equal decisions.
  */
 export class Choker<Key> {
-  readonly #options: ChokerOptions;
+  readonly #random: Random;
   #optimistic: Key | undefined;
   #optimisticSinceMs = Number.NEGATIVE_INFINITY;
 
-  constructor(options: ChokerOptions) {
-    this.#options = options;
+  constructor(random: Random) {
+    this.#random = random;
   }
 
-  /** The peer with the optimistic unchoke. */
-  get optimistic(): Key | undefined {
-    return this.#optimistic;
-  }
-
-  /** Returns the peers to unchoke; choke all others. Call it every RECHOKE_MS, and when a slot becomes free. */
-  decide(nowMs: number, seeding: boolean, peers: readonly ChokerPeer<Key>[]): Set<Key> {
+  /**
+   * Returns the peers to unchoke; choke all others. Call it every RECHOKE_MS, and when a slot becomes free.
+   * @param slots their number, including the optimistic one; at least 1
+   */
+  decide(nowMs: number, seeding: boolean, peers: readonly ChokerPeer<Key>[], slots: number): Set<Key> {
     const interested = peers.filter((peer) => peer.interested);
-    const slots = Math.max(1, this.#options.slots());
     if (interested.length <= slots) {
       this.#optimistic = undefined;
       return new Set(interested.map(({ key }) => key));
@@ -72,7 +64,7 @@ export class Choker<Key> {
     const fresh = others.filter(({ key }) => key !== this.#optimistic);
     const from = fresh.length > 0 ? fresh : others;
     const chances = from.map((peer) => (nowMs - peer.connectedMs < NEW_PEER_MS ? NEW_PEER_CHANCES : 1));
-    let drawn = this.#options.random() * chances.reduce((sum, chance) => sum + chance, 0);
+    let drawn = this.#random() * chances.reduce((sum, chance) => sum + chance, 0);
     const at = chances.findIndex((chance) => {
       drawn -= chance;
       return drawn < 0;

@@ -1,6 +1,6 @@
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { sourceNetwork } from '../../../net/source-network.ts';
-import { LazyMap } from '../../../runtime/lazy-collections.ts';
+import { RecentMap } from '../../../runtime/recent-map.ts';
 
 /** A peer with this many wrong pieces is banned. */
 export const MAX_FAULTS = 3;
@@ -55,8 +55,8 @@ export interface Fault {
  */
 export class Trust {
   /** By key, the latest to connect last. */
-  readonly #peers = new LazyMap<string, JudgedPeer>();
-  readonly #networks = new LazyMap<string, NetworkRecord>();
+  readonly #peers = new RecentMap<string, JudgedPeer>(MAX_REMEMBERED);
+  readonly #networks = new RecentMap<string, NetworkRecord>(MAX_REMEMBERED);
 
   /** Records that a peer has connected. @param key identifies it beyond this connection */
   enter(key: string, endpoint: PeerEndpoint): JudgedPeer {
@@ -70,7 +70,7 @@ export class Trust {
       bannedUntilMs: 0,
       nextBanMs: FIRST_BAN_MS,
     };
-    remember(this.#peers, key, peer);
+    this.#peers.set(key, peer);
     return peer;
   }
 
@@ -117,7 +117,7 @@ export class Trust {
     if (wasBanned) return;
     const lastMs = this.#networks.get(peer.network)?.waitMs ?? FIRST_NEWCOMER_WAIT_MS / 2;
     const waitMs = Math.min(2 * lastMs, LONGEST_NEWCOMER_WAIT_MS);
-    remember(this.#networks, peer.network, { nextNewcomerMs: nowMs + waitMs, waitMs });
+    this.#networks.set(peer.network, { nextNewcomerMs: nowMs + waitMs, waitMs });
   }
 
   /** Returns whether a new peer may be tried now. In a network with a banned peer, its first fault gets it banned too. */
@@ -131,10 +131,4 @@ export class Trust {
     peer.score = MAX_FAULTS - 1;
     return true;
   }
-}
-
-function remember<Record>(records: LazyMap<string, Record>, key: string, record: Record): void {
-  records.delete(key);
-  records.set(key, record);
-  if (records.size > MAX_REMEMBERED) records.delete(records.keys().next().value as string);
 }

@@ -90,7 +90,7 @@ export async function scene(t: TestContext, given: TestContent = content, option
         peers.push(peer);
       });
       t.after(() => listener.close());
-      manager.addPeers(download, [{ host, port }]);
+      manager.contents.get(download.sha1)!.addPeers([{ host, port }]);
       await until(`${host} is connected`, () => peers.length > 0);
       return peers;
     },

@@ -36,7 +36,7 @@ export interface VersionOptions {
 export class ContentVersion {
   current: Version | undefined;
   /** The first peers that have named it. */
-  tellers: readonly PeerEndpoint[] = NOBODY;
+  sources: readonly PeerEndpoint[] = NOBODY;
   readonly #sha1: string;
   /** A version of this sha1 with another key, or only the key that the cluster lists. Undefined while the key is pinned. */
   #rival: Version | { readonly key: string } | undefined;
@@ -117,9 +117,9 @@ export class ContentVersion {
     const version = isKnown ? this.current : parseVersion(bytes);
     if (version?.isPrivate !== isPrivate || !this.#admits(version, sender?.host)) return;
     this.#claim(version);
-    const isNewSender = sender && !this.tellers.some(({ host, port }) => host === sender.host && port === sender.port);
-    if (isNewSender && version.key === this.current?.key && this.tellers.length < MAX_SOURCES) {
-      this.tellers = [...this.tellers, sender];
+    const isNewSender = sender && !this.sources.some(({ host, port }) => host === sender.host && port === sender.port);
+    if (isNewSender && version.key === this.current?.key && this.sources.length < MAX_SOURCES) {
+      this.sources = [...this.sources, sender];
     }
   }
 

@@ -1,6 +1,6 @@
 import { fileAt, fileSpans } from '../../../bittorrent/content-layout.ts';
 import type { Block } from '../../../bittorrent/peer-wire.ts';
-import { type ArrivalOwner, BlockArrival, SLOW_BLOCK_MS } from '../../swarm/block-arrival.ts';
+import { type ArrivalOwner, BlockArrival } from '../../swarm/block-arrival.ts';
 import { BlockRequests } from '../../swarm/block-requests.ts';
 import type { BlockSource } from '../../swarm/block-source.ts';
 import type { DownloadStatus } from '../../swarm/download-status.ts';
@@ -118,10 +118,6 @@ export class WebSession implements BlockSource, ReaderOwner {
   get isDripping(): boolean {
     const now = this.#download.now();
     return this.#fetches.values().some(({ arrival }) => arrival.isDripping(now));
-  }
-
-  get isLate(): boolean {
-    return this.isDripping || this.requests.pipeline.isStalled(this.#download.now(), SLOW_BLOCK_MS);
   }
 
   /** Ignores its fair share: each request costs a round trip and a line in the server's log, so they must be long. */

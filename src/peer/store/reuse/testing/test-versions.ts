@@ -100,7 +100,7 @@ export function fetched({ connections }: Download): number {
 /** Checks that each byte is counted once, and that nobody is suspected. */
 export function assertCounts(download: Download, fetchedBytes: number): void {
   assert.equal(fetched(download), fetchedBytes);
-  assert.equal(download.filler.reusedBytes, download.info.size - fetchedBytes);
+  assert.equal(download.filler.meter.total, download.info.size - fetchedBytes);
   assertNoBlame(download);
 }
 

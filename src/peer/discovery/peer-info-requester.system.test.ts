@@ -300,10 +300,10 @@ describe('a requester over time', () => {
   });
 
   test("refuses an interface address that is not one of this machine's", async () => {
-    const { group } = testNetwork();
-    await assert.rejects(open({ group }, { interfaces: ['192.0.2.1'] }), { code: 'BAD_INTERFACE' });
+    const network = testNetwork();
+    await assert.rejects(open({ network }, { interfaces: ['192.0.2.1'] }), { code: 'BAD_INTERFACE' });
     await assert.rejects(
-      open({ group }, { instances: [{ host: `${'x'.repeat(64)}.invalid`, port: 1 }] }),
+      open({ network }, { instances: [{ host: `${'x'.repeat(64)}.invalid`, port: 1 }] }),
       (error: unknown) => error instanceof TrackerError && error.code === 'UNREACHABLE',
     );
   });

@@ -179,9 +179,10 @@ export type OfferView = z.infer<typeof OfferSchema>;
 export const OffersSchema = z.object({ offers: z.array(OfferSchema) }).meta({ id: 'Offers' });
 
 export const OfferQuerySchema = z.object({
-  id: text
-    .optional()
-    .meta({ description: 'The `id` of the offer. Accepting needs it if several offers of the content differ' }),
+  id: text.optional().meta({
+    description:
+      'The `id` of the offer. Accepting needs it if several offers of the content differ, or with `isFollowed`',
+  }),
 });
 
 export const AcceptOfferSchema = z.strictObject({ folder: newFolder }).nullish();

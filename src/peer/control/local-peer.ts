@@ -288,7 +288,10 @@ export class LocalPeer implements PeerControl {
    */
   async serve(options: ServiceOptions): Promise<PeerService> {
     const { PeerService } = await import('./service/peer-service.ts');
-    const parts = { ...this.#options, peer: this.#peer, hash: this.#hash };
+    const memory = this.#memory;
+    const exclusively = <Result>(asked: Asked, start: () => Promise<Result>) =>
+      memory?.request(() => memory.take(asked, () => {}).then(start)) ?? start();
+    const parts = { ...this.#options, peer: this.#peer, hash: this.#hash, exclusively };
     this.#service = await PeerService.open(parts, options);
     return this.#service;
   }

@@ -95,6 +95,19 @@ describe('The peers of one user', { concurrency: 4 }, () => {
     await assert.rejects(command.get('lesson', { update: true }), { code: 'IN_BACKGROUND' });
   });
 
+  it('accept no offer to follow a path that a command follows', async (t) => {
+    const { room, teacher } = await lesson(t);
+    const { sha1 } = await teacher.share(room.path('lesson'), { watch: true });
+    await (await (await room.open('pupil', 'downloads')).get('lesson', { follow: true })).completed();
+    const background = await room.open('pupil');
+    const service = await background.serve({ uploadFolder: room.path('up'), machine: { name: 'anna', labels: [] } });
+    await teacher.offer(sha1, ['anna'], { follow: true });
+    const offer = await waitFor('the offer', () => service.offers[0]);
+    await assert.rejects(service.acceptOffer(offer.sha1), { message: /keep changing/ });
+    await assert.rejects(service.acceptOffer(offer.sha1, undefined, offer.id), { code: 'IN_USE' });
+    assert.deepEqual(await background.list(), []);
+  });
+
   it('let a command update what another one only shares', async (t) => {
     const { room, publish, get } = await lesson(t);
     await (await (await room.open('pupil', 'downloads')).get('lesson')).completed();

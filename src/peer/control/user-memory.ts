@@ -27,6 +27,8 @@ export interface Asked {
   readonly folder: string;
   readonly savedAs?: string | undefined;
   readonly sha1?: string | undefined;
+  /** Another name that no other peer may have. What they know about it stays theirs. */
+  readonly name?: string | undefined;
 }
 
 /** See `StatusWatch`. */
@@ -84,11 +86,11 @@ export class UserMemory {
       );
     const from = others.find(look);
     const found = from === undefined ? undefined : look(from);
-    const names = [asked.savedAs, asked.sha1, found?.name, found?.sha1].flatMap((name) =>
+    const names = [asked.savedAs, asked.sha1, asked.name, found?.name, found?.sha1].flatMap((name) =>
       name ? join(folder, name) : [],
     );
     if (this.#isClosed || names.length === 0) return;
-    const path = join(asked.folder, found?.name ?? asked.savedAs ?? asked.sha1!);
+    const path = join(asked.folder, found?.name ?? asked.savedAs ?? asked.name ?? asked.sha1!);
     this.#changes ??= this.#watch();
     this.#entry ??= new CommandEntry(data, command);
     const other = this.#entry.claim(names.join(), names, this.#isBackground);

@@ -1,6 +1,6 @@
 // What a machine does about an offer to follow. Such an offer stands for a key, and names its latest version.
 
-import { parseInfoHash } from '../../bittorrent/info-hash.ts';
+import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { parseVersion, uncheckedVersion } from '../base/versions/version.ts';
 import type { PeerContent } from '../content/peer-content.ts';
@@ -13,6 +13,11 @@ import type { SendingPeer } from './sending-peer.ts';
 /** Returns the key that an offer asks to follow; undefined for other offers. */
 export function keyOf({ follow }: Offer): string | undefined {
   return follow && (uncheckedVersion(follow)?.key ?? '');
+}
+
+/** Returns the sha1 that accepting an offer downloads first. */
+export function firstSha1({ follow, infoHash }: Offer): string {
+  return (follow && uncheckedVersion(follow)?.sha1) ?? formatInfoHash(infoHash);
 }
 
 /** Returns whether a repetition of an offer names a later version, and promises the same otherwise. */
@@ -30,7 +35,8 @@ export function followedBy({ contents, paths }: SendingPeer, key: string): PeerC
 
 export function followerProgress({ paths }: SendingPeer, content: PeerContent): Progress {
   const { state, version, problem } = paths.statusOf(content.sha1)!;
-  if (state === 'paused' || state === 'waiting') return { ...NOTHING, state: 'paused', reason: problem?.message };
+  // Anybody may ask, and the message has paths.
+  if (state === 'paused' || state === 'waiting') return { ...NOTHING, state: 'paused', reason: problem?.code };
   const progress = progressOf(content);
   return version === null
     ? { ...progress, state: 'downloading' }
@@ -51,7 +57,11 @@ export async function follow(
   if (!version || version.isPrivate) throw new OfferError('NOT_AS_OFFERED', 'the offer has no valid version');
   const { key, sha1 } = version;
   const isOurs = (each: PeerContent) =>
-    each.version?.key === key && each.name === offer.name && each.folder === folder && !each.sharedPath;
+    each.version?.key === key &&
+    each.name === offer.name &&
+    each.folder === folder &&
+    !each.sharedPath &&
+    !each.isPrivate;
   const earlier = peer.contents.all.filter(isOurs).sort((a, b) => b.version!.number - a.version!.number);
   let content = followedBy(peer, key) ?? earlier.at(0);
   if (!content && peer.contents.get(sha1)) {

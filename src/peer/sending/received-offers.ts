@@ -3,7 +3,7 @@ import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { requireAsOffered } from '../content/offered-as.ts';
 import type { PeerContent } from '../content/peer-content.ts';
-import { follow, followedBy, followerProgress, isLater, keyOf } from './followed-offer.ts';
+import { firstSha1, follow, followedBy, followerProgress, isLater, keyOf } from './followed-offer.ts';
 import { OfferError } from './offer-error.ts';
 import { OfferListener, type OfferListenerOptions } from './offer-listener.ts';
 import { type Offer, offeredAs, type Report, TOKEN_BYTES } from './offer-messages.ts';
@@ -31,8 +31,16 @@ export interface ReceivedOffersOptions extends Omit<OfferListenerOptions, 'port'
   readonly peer: SendingPeer;
   /** Where to save accepted contents, an absolute path. */
   readonly downloads: string;
+  /** Starts a public download unless another process of the user has it, or has the `name` that a follower needs. */
+  readonly exclusively?: <Result>(download: Claimed, start: () => Promise<Result>) => Promise<Result>;
   /** Called when an offer begins to wait for the user. */
   readonly onOffer?: ((offer: UndecidedOffer) => void) | undefined;
+}
+
+export interface Claimed {
+  readonly folder: string;
+  readonly sha1: string;
+  readonly name?: string | undefined;
 }
 
 /** An offer that the user has not decided about. */
@@ -134,6 +142,13 @@ export class ReceivedOffers {
   async accept(sha1: string, folder?: string, id?: string): Promise<PeerContent | undefined> {
     const [first, ...others] = this.#meant(sha1, id);
     if (first === undefined) return undefined;
+    // A program that gives no id is older than such offers, and has not told its user.
+    if (first.offer.follow && id === undefined) {
+      throw new OfferError(
+        'AMBIGUOUS_OFFER',
+        'this offer will keep changing; accept it with `swarmkeeper accept`, or give its id',
+      );
+    }
     const content = await this.#take(first, folder);
     for (const other of others) this.#take(other, folder).catch(() => {});
     return content;
@@ -207,8 +222,8 @@ export class ReceivedOffers {
   }
 
   /** Returns whether accepting would reveal a private content, or announce one that is offered privately. */
-  #isHidden(received: Received): boolean {
-    const { sha1, visit } = received;
+  #isHidden({ offer, visit }: Received): boolean {
+    const sha1 = firstSha1(offer);
     const content = this.#options.peer.contents.get(sha1);
     if (content) return content.isPrivate && !visit?.isKnown;
     return !visit && this.#offers.values().some((each) => each.sha1 === sha1 && each.visit?.isOver === false);
@@ -291,14 +306,14 @@ export class ReceivedOffers {
 
   /** Resolves once the content is in the peer's list. One that was there already is checked afterwards. */
   async #take(received: Received, folder: string | undefined): Promise<PeerContent> {
-    const { peer, downloads } = this.#options;
+    const { peer, downloads, exclusively } = this.#options;
     const { sha1, offer, host, visit } = received;
     const end = (failure: string | undefined) => {
       received.failure = failure;
       received.isBusy = false;
       this.#report(received);
     };
-    if (!offer.follow && this.#isHidden(received)) throw this.#hide(received);
+    if (this.#isHidden(received)) throw this.#hide(received);
     received.decision = 'accepted';
     received.isBusy = true;
     const before = offer.follow ? undefined : peer.contents.get(sha1);
@@ -310,7 +325,8 @@ export class ReceivedOffers {
       if (before?.download) requireAsOffered(wanted.offered, { name: before.name!, size: before.download.info.size });
       return await (visit ? visit.get(offer, folder) : peer.contents.download(wanted, { folder: folder ?? downloads }));
     };
-    const content = await get().catch((error: Error) => {
+    const claimed = { folder: folder ?? downloads, sha1: firstSha1(offer), name: offer.follow && name };
+    const content = await (exclusively && !visit ? exclusively(claimed, get) : get()).catch((error: Error) => {
       end(error.message);
       throw error;
     });

@@ -1,9 +1,8 @@
 import { realpath } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatEndpoint } from '../../../bittorrent/magnet.ts';
-import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { makeFolder } from '../../../runtime/make-folder.ts';
-import { ReceivedOffers, type UndecidedOffer } from '../../sending/received-offers.ts';
+import { ReceivedOffers, type ReceivedOffersOptions, type UndecidedOffer } from '../../sending/received-offers.ts';
 import type { Peer } from '../peer.ts';
 import { PeerError } from '../peer-error.ts';
 import { AllowedFolders, requireAbsolute } from './allowed-folders.ts';
@@ -36,12 +35,10 @@ export interface ServiceOptions {
 }
 
 /** What the service gets from its `LocalPeer`. */
-export interface ServiceParts {
+export interface ServiceParts extends Pick<ReceivedOffersOptions, 'key' | 'downloads' | 'exclusively'> {
   readonly peer: Peer;
   readonly hash: Hash;
-  readonly key: MemberKey | null;
   readonly dataFolder: string;
-  readonly downloads: string;
 }
 
 /** Bytes per second for all contents together; null for no limit. */

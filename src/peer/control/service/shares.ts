@@ -1,4 +1,5 @@
 import type { Readable } from 'node:stream';
+import { RecentMap } from '../../../runtime/recent-map.ts';
 import { ConcurrencyLimit } from '../../discovery/trackers/concurrency-limit.ts';
 import type { PrivateSenderOptions } from '../../sending/private/private-sender.ts';
 import { groupLeftOut, type LeftOutGroup } from '../left-out.ts';
@@ -62,7 +63,7 @@ export class Shares {
   readonly #uploads: UploadFolder;
   readonly #jobs = new Map<number, Job>();
   /** The last MAX_UNDER_WAY shares that have ended, so that their clients learn the result even if the list has dropped them. */
-  readonly #ended = new Map<number, Job>();
+  readonly #ended = new RecentMap<number, Job>(MAX_UNDER_WAY);
   readonly #running = new Set<Promise<void>>();
   readonly #hashing = new ConcurrencyLimit(MAX_HASHING);
   #receiving = 0;
@@ -193,7 +194,6 @@ export class Shares {
       .finally(() => {
         this.#running.delete(running);
         this.#ended.set(job.view.id, job);
-        if (this.#ended.size > MAX_UNDER_WAY) this.#ended.delete(this.#ended.keys().next().value!);
       });
     this.#running.add(running);
   }

@@ -4,7 +4,7 @@ import type { DownloadChoices } from '../swarm/download.ts';
 import type { VersionOptions } from '../swarm/versions/content-version.ts';
 import type { AddOptions, StartMode } from './peer-content.ts';
 
-/** The options of `Peer.get`. */
+/** The options of `ContentList.download`. */
 export interface GetOptions extends Pick<VersionOptions, 'version' | 'publisher'>, Pick<AddOptions, 'beforeOpening'> {
   /** The folder for its files. */
   readonly folder: string;

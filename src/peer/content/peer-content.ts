@@ -71,7 +71,7 @@ export class PeerContent implements AnnouncedContent {
   readonly folder: string;
   /** Known addresses of its peers, from all sources. The search for metadata and the download both use them. */
   readonly candidates = new Candidates();
-  /** Set by `Updates` if it replaces an earlier download. */
+  /** Set by its `VersionedPath` if it replaces an earlier download. */
   update: UpdateStatus | undefined;
   readonly versions: VersionKeeper;
   /** The search for its metadata, unless it is paused. It passes the metadata on for a while after it has found it. */
@@ -124,7 +124,7 @@ export class PeerContent implements AnnouncedContent {
     return this.#download ? this.#download.reason : this.#reason;
   }
 
-  /** The error code for programs. On FILE_EXISTS and FOLDER_EXISTS the user must decide, see `Peer.resume`. */
+  /** The error code for programs. On FILE_EXISTS and FOLDER_EXISTS the user must decide, see `ContentList.resume`. */
   get reasonCode(): string | undefined {
     return this.#download?.reasonCode;
   }
@@ -134,7 +134,7 @@ export class PeerContent implements AnnouncedContent {
     return this.#mode !== 'run';
   }
 
-  /** Whether `Updates` has started it, and so resumes it after a restart. */
+  /** Whether it has begun as an update, whose job resumes it after a restart. */
   get isStaged(): boolean {
     return this.#options.beforeOpening !== undefined;
   }

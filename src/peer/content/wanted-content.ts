@@ -17,7 +17,7 @@ import { visibleName } from '../store/ownership/saved-name.ts';
 import { shownUrl } from '../swarm/web/web-error.ts';
 import type { OfferedAs } from './offered-as.ts';
 
-/** What is known about a content to download. Pass it to `Peer.get`. */
+/** What is known about a content to download. Pass it to `ContentList.download`. */
 export interface WantedContent {
   /** 20 bytes. */
   readonly infoHash: Uint8Array;

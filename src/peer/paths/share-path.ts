@@ -52,7 +52,7 @@ interface SharingPeer {
 const copiesOf = new WeakMap<PeerContent, FileCopies>();
 
 /**
- * The steps of `Peer.share`: hashes a path, numbers its version, adds the content, publishes the version, and removes the earlier ones.
+ * The steps of `Paths.share`: hashes a path, numbers its version, adds the content, publishes the version, and removes the earlier ones.
  * @throws as `makeTorrent`; {@link StoreError}; ABORTED also if the content is removed while its files are opened or checked
  */
 export async function sharePath(path: string, options: ShareOptions, peer: SharingPeer): Promise<SharedPath> {

@@ -137,7 +137,7 @@ export class ReceivedOffers {
    * @param folder where to save it, an absolute path; the default folder for downloads if omitted
    * @param id of the offer that the user has seen
    * @returns undefined if there is no such offer
-   * @throws {OfferError}; as `Peer.get`
+   * @throws {OfferError}; as `ContentList.download`
    */
   async accept(sha1: string, folder?: string, id?: string): Promise<PeerContent | undefined> {
     const [first, ...others] = this.#meant(sha1, id);

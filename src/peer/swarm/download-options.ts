@@ -8,7 +8,7 @@ import type { ManifestSetting } from './blobs/manifest-exchange.ts';
 import type { ConnectionsOptions } from './connections.ts';
 import type { SessionVersion } from './versions/version-keeper.ts';
 
-/** What the user can choose for a download. `Peer.get` passes this object on to the `Download` as it is. */
+/** What the user can choose for a download. `ContentList.download` passes this object on to the `Download` as it is. */
 export interface DownloadChoices {
   /** Downloads in order, from beginning to end. */
   readonly sequential?: boolean | undefined;

@@ -37,7 +37,7 @@ const INTENDED: ReadonlySet<LeftOutReason> = new Set(['excluded', 'ignored', 'te
 
 export interface WatchParts {
   content(sha1: string): PeerContent | undefined;
-  /** Shares exactly this scan, and returns its sha1. @throws as `Peer.share` */
+  /** Shares exactly this scan, and returns its sha1. @throws as `Paths.share` */
   publish(source: Source, signal: AbortSignal): Promise<string>;
   /** Keeps the publisher within reach of followers, until the returned function is called. */
   keepPublishing(key: string): () => void;
@@ -117,7 +117,7 @@ export class WatchedSource implements Policy {
     return { sha1, ...numbersOf(version), state, problem: shown, kept: [], leftOut: this.#published?.leftOut ?? [] };
   }
 
-  /** Publishes the first version, as soon as the source is quiet. @throws as `Peer.share`; CHANGED if it does not become quiet */
+  /** Publishes the first version, as soon as the source is quiet. @throws as `Paths.share`; CHANGED if it does not become quiet */
   async publishFirst(signal: AbortSignal): Promise<void> {
     const { path } = this.#saved;
     this.#saved = { ...this.#saved, isDirect: (await realpath(path).catch(() => path)) === path };

@@ -125,6 +125,8 @@ describe('Following', { concurrency: 4 }, () => {
         assert.deepEqual([following?.problem?.code, await room.read('pupil/lesson/task')], ['EDITED', 'own']);
         return sha1;
       };
+      const isTold = async () => (await teacher.followers(teacher.contents[0].sha1))[0]?.problem === 'EDITED';
+      if (keeps === 'downloads') await waitFor('the publisher to hear of the edit', isTold);
       await room.write('lesson/notes', 'second');
       await hasEdit(2);
       for (const version of [2, 3]) {

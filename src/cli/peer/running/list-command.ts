@@ -125,8 +125,9 @@ const COLUMNS: readonly Column<Listed>[] = [
   { title: 'PATH', align: 'left', cell: (content) => shownPath(pathOf(content)) },
 ];
 
-function percentDone({ bytesDone, bytesLeft }: ContentStatus): string {
-  if (bytesLeft === null) return '-';
+function percentDone(content: ContentStatus): string {
+  const { bytesDone, bytesLeft } = content;
+  if (bytesLeft === null || isGone(content)) return '-';
   return `${bytesLeft === 0 ? 100 : Math.floor((100 * bytesDone) / (bytesDone + bytesLeft))} %`;
 }
 

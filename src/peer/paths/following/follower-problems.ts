@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import type { PeerContent } from '../../content/peer-content.ts';
+import { isCachePath } from '../../store/stage/program-caches.ts';
 import type { Problem } from './policy.ts';
 
 /** Returns why a followed download does not arrive, or cannot be followed. @param hasKey true once its publisher is known */
@@ -17,10 +18,12 @@ export function problemOfContent(content: PeerContent, hasKey: boolean): Problem
 
 /** Returns what the user must know of the edits that stay in a followed download. */
 export function problemOfEdits({ download, folder }: PeerContent): Problem | undefined {
-  const [first, ...more] = download?.taken.filter(({ isMissing }) => !isMissing) ?? [];
-  if (!download || !first) return undefined;
+  const edited = download?.taken.flatMap(({ index, isMissing }) => (isMissing ? [] : download.info.files[index]));
+  // Otherwise each `git status` would be reported.
+  const [first, ...more] = edited?.filter(({ path }) => !isCachePath(path.join('/'))) ?? [];
+  if (!first) return undefined;
   const what = more.length > 0 ? `and ${more.length} more were` : 'was';
-  const path = join(folder, ...download.info.files[first.index].path);
+  const path = join(folder, ...first.path);
   const message = `${path} ${what} edited here. An edit is not passed on, and stays until the publisher changes its file`;
   return { code: 'EDITED', message };
 }

@@ -7,6 +7,11 @@ const GIT_INDEX = /\/\.git\/((modules|worktrees)\/.+\/)?index$/;
 const VALID_TREE = /TREE.{4}\0\d+ \d+\n/s;
 const LONGEST_INDEX_BYTES = 64 * 1024 * 1024;
 
+/** Returns whether programs rewrite the file at this path by themselves. */
+export function isCachePath(path: string): boolean {
+  return CACHES.test(path) || GIT_INDEX.test(path);
+}
+
 /** Returns whether a file holds no work of the user, however often a program rewrites it. A conflict needs no copy of it. */
 export function isProgramCache(live: LiveFiles, path: string, seen: Seen): boolean {
   if (seen.kind !== 'file') return false;

@@ -9,8 +9,7 @@ import { hiddenName, type Place, pathOfPlace, workFoldersOf } from '../disk/work
 import type { HandOver } from '../store/stage/hand-over.ts';
 import type { Dropped } from '../store/stage/locked-place.ts';
 import type { PlacedRecord } from '../store/stage/records.ts';
-import type { Stage } from '../store/stage/stage.ts';
-import type { NextVersion } from '../store/stage/staged-content.ts';
+import type { NextVersion, Stage } from '../store/stage/stage.ts';
 import { statusAfter, type UpdateStatus } from '../store/stage/update-status.ts';
 import type { Policy } from './following/policy.ts';
 import type { PathParts } from './path-parts.ts';

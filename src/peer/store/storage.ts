@@ -18,8 +18,7 @@ import { infoSavedAs } from './known-info.ts';
 import { readMetainfo } from './local-metainfo.ts';
 import { ChangedFiles } from './ownership/changed-files.ts';
 import type { LiveRecord, PlacedRecord } from './stage/records.ts';
-import { type Retire, Stage } from './stage/stage.ts';
-import type { StagedContent } from './stage/staged-content.ts';
+import { Stage, type StageOptions } from './stage/stage.ts';
 import { PieceHashing } from './threads/piece-hashing.ts';
 import { Reading } from './threads/reading.ts';
 import {
@@ -73,8 +72,6 @@ export class Storage {
   readonly #hashing = new PieceHashing();
   readonly #reading: Reading;
   readonly #stages = new Set<Stage>();
-  /** By sha1. */
-  readonly #staged = new Map<string, StagedContent>();
   readonly #layouts = new Map<string, ContentLayout>();
   /** Contents with files that changed since they were sealed, by sha1. */
   readonly #changed = new Map<string, ChangedFiles>();
@@ -185,11 +182,7 @@ export class Storage {
   /** Checks that none of the user's files are in the way. Call it before the download starts. */
   async claim(sha1: string, choices: ClaimChoices = {}): Promise<ClaimedFiles> {
     const staged = this.staged(sha1);
-    if (staged && (await staged.recover())) {
-      await staged.next.requireReady();
-      // Nothing is in the way of an update, because it keeps the user's files under other names.
-      return { lost: [], restored: [], taken: staged.next.leavesEdits ? await staged.call('taken') : undefined };
-    }
+    if (staged && (await staged.resume())) return await staged.claim();
     const { news, ...claimed } = await this.#writing.call('claim', sha1, choices);
     this.#idle.used(sha1);
     this.#learn(sha1, news);
@@ -234,7 +227,7 @@ export class Storage {
   /** Marks all chunks as doubtful. The caller must stop sending them as soon as this resolves, and then check each one. */
   async doubtAll(sha1: string): Promise<void> {
     const staged = this.staged(sha1);
-    if (staged && (await staged.recover())) await staged.call('doubtAll');
+    if (staged && (await staged.resume())) await staged.call('doubtAll');
     else this.#startAnew(sha1, await this.#writing.call('doubtAll', sha1));
   }
 
@@ -307,9 +300,9 @@ export class Storage {
   }
 
   /** Returns undefined unless the content is staged now. */
-  staged(sha1: string): StagedContent | undefined {
-    const staged = this.#staged.get(sha1);
-    return staged?.isSwitched ? undefined : staged;
+  staged(sha1: string): Stage | undefined {
+    for (const stage of this.#stages) if (stage.sha1 === sha1) return stage;
+    return undefined;
   }
 
   #check(sha1: string, piece: number): Promise<boolean> {
@@ -432,17 +425,16 @@ export class Storage {
 
   /**
    * Keeps other processes out of the work folder of a place, until the stage is released or the store closes.
-   * @param retire is called for each content whose rows a switch is about to replace
    * @throws IN_USE, BAD_WORK_FOLDER
    */
-  async stage(place: Place, retire: Retire): Promise<Stage> {
+  async stage(place: Place, retire: StageOptions['retire']): Promise<Stage> {
     const thread = lease('stage');
     const mounts = await thread.call('lock', place).catch((error) => {
       thread.release();
       throw error;
     });
     const stage: Stage = new Stage({
-      ...{ place, retire, mounts, thread, writing: this.#writing, staged: this.#staged },
+      ...{ place, retire, mounts, thread, writing: this.#writing },
       takeOver: async (wanted, pieceCount, { notCopied, carried }) => {
         const { have } = await this.#open({ ...wanted, carried }, pieceCount);
         for (const listener of this.#listeners) listener.applied?.(wanted.sha1, notCopied);

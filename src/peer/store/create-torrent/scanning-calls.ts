@@ -1,18 +1,13 @@
 import { FilePacker } from '../../disk/tree/packed-files.ts';
-import type { ScannedFolder, ScanRequest } from '../../disk/tree/scan-folder.ts';
-import type { FoundFolder, PackedFiles } from '../../disk/tree/source.ts';
+import type { ScanRequest } from '../../disk/tree/scan-folder.ts';
+import type { FoundFolder } from '../../disk/tree/source.ts';
 import { collectGarbage, LONG_LIST } from '../collect-garbage.ts';
-
-/** What a hashing thread does besides hashing. A thread for this alone would cost more than the scan of most folders. */
-export interface Scanning {
-  /** @param cancelled in shared memory; anything but 0 ends the scan */
-  scan(request: ScanRequest, cancelled: Int32Array): ScannedFolder & { readonly files: PackedFiles };
-  haveSameEntries(top: string, folders: readonly FoundFolder[], empty: readonly string[]): boolean;
-}
 
 const load = () => import('../../disk/tree/scan-folder.ts');
 
+/** What a thread of the pool does to find the files of a new torrent. */
 export const scanning = {
+  /** @param cancelled in shared memory; anything but 0 ends the scan */
   async scan(request: ScanRequest, cancelled: Int32Array) {
     const packer = new FilePacker();
     const scanned = (await load()).scanFolder({

@@ -3,7 +3,7 @@ import { inTurns } from '../../../runtime/steps.ts';
 import { moving } from '../../../runtime/thread-messages.ts';
 import { sharedPathOf } from '../../base/manifest/manifest.ts';
 import type { StoredVersion } from '../../store/earlier-version.ts';
-import type { StagedContent } from '../stage/staged-content.ts';
+import type { Stage } from '../stage/stage.ts';
 import { expectWork, type Lease, lease } from '../threads/thread-pool.ts';
 import { audienceOf, NOT_FOUND } from './earlier-messages.ts';
 import { type EarlierPart, type Recipes, STAGED } from './recipes.ts';
@@ -23,7 +23,7 @@ export interface EarlierVersionsOptions {
   /** Returns a new copy; undefined if the content was removed meanwhile. */
   readonly load: (sha1: string) => Promise<StoredVersion | undefined>;
   /** If the download is staged, what has arrived for overtaken versions counts too. */
-  readonly staged?: StagedContent | undefined;
+  readonly staged?: Stage | undefined;
 }
 
 let nextNumber = 1;

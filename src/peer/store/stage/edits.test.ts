@@ -39,6 +39,19 @@ describe('An update that leaves edits', () => {
     });
   }
 
+  it('loses no edit that comes after its look at the folder, and takes none for published', async () => {
+    const { place, publish, write, files } = await following({ changed: 'one', deleted: 'one', same: 'one' });
+    place.beforeSwitch = () => {
+      place.beforeSwitch = () => {};
+      for (const path of ['changed', 'deleted', 'same']) write(path, 'my answer');
+    };
+    await publish({ changed: 'two', same: 'one' });
+    const kept = { 'changed (edited)': 'my answer', 'deleted (edited)': 'my answer' };
+    assert.deepEqual(files(), { changed: 'two', same: 'my answer', ...kept });
+    await publish({ changed: 'two', same: 'two' });
+    assert.deepEqual(files(), { changed: 'two', same: 'two', 'same (edited)': 'my answer', ...kept });
+  });
+
   it('fetches no piece for the sake of an edited file', async () => {
     const first = { a: 'a', large: 'x'.repeat(3 * PIECE_LENGTH), m: 'm'.repeat(2 * PIECE_LENGTH), z: '1' };
     const { place, publish, write, files } = await following(first);

@@ -207,10 +207,14 @@ export class StagedFiles {
     this.takeLost();
   }
 
-  /** Looks at the whole live folder again. @returns the pieces that are no longer known to be right, since the last call */
-  takeLost(): number[] {
+  /**
+   * Looks at the whole live folder again.
+   * @param mayBeStale spares that unless files are renamed
+   * @returns the pieces that are no longer known to be right, since the last call
+   */
+  takeLost(mayBeStale = false): number[] {
     const { live, version, disks } = this.#options;
-    live.forget();
+    if (!mayBeStale || this.#origins.size > 0) live.forget();
     disks.forget();
     for (const [place, source] of this.#sources.entries()) {
       if (source === 'staged') {

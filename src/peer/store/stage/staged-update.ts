@@ -34,6 +34,9 @@ import type { LiveRecord, VersionRecord } from './records.ts';
 import { StagedFiles } from './staged-files.ts';
 import { stageTree } from './staged-links.ts';
 
+/** For this long, the first look at the live folder serves the switch too. That judges again each file that it touches. */
+const FRESH_LOOK_MS = 3_000;
+
 export interface UpdateCalls extends SwitchCalls {
   readonly punchHole?: PunchHole | undefined;
 }
@@ -65,6 +68,7 @@ export class StagedUpdate {
   readonly #live: LiveFiles;
   readonly #old: LiveVersion;
   readonly #isAtomic: boolean;
+  readonly #beganMs = performance.now();
   /** Indexes of the files whose edits stay, as `taken` has found them last. */
   #left: ReadonlySet<number> = new Set();
 
@@ -140,7 +144,7 @@ export class StagedUpdate {
     for (const [place, where] of whereabouts().entries()) {
       if (where && (where !== 'live' || plan.needsCopy(place))) files.stage(place);
     }
-    const lost = new Set(files.takeLost());
+    const lost = new Set(files.takeLost(this.#leavesEdits && performance.now() - this.#beganMs < FRESH_LOOK_MS));
     const spared = new Set(this.taken().pieces);
     for (const piece of wantedPieces(info, unwanted)) if (!files.have.has(piece) && !spared.has(piece)) lost.add(piece);
     if (lost.size > 0) return { lost: [...lost] };

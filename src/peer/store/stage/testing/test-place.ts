@@ -29,6 +29,7 @@ export class TestPlace {
   /** The pieces that the last update has hashed on the disk, and those that it has fetched. */
   work = { hashed: 0, fetched: 0 };
   style: UpdateStyle = {};
+  beforeSwitch = () => {};
   /** What the database would have. */
   record: LiveRecord;
   /** That of an earlier release may take its place. */
@@ -67,6 +68,7 @@ export class TestPlace {
           this.work.fetched++;
           await locked.put(piece, data.subarray(piece * info.pieceLength, (piece + 1) * info.pieceLength));
         }
+        this.beforeSwitch();
         const finished = await locked.finish(undefined);
         if (!('lost' in finished)) return this.#take(locked, finished);
         pieces = finished.lost;

@@ -60,8 +60,8 @@ test('a redirect must not lead nearer to this machine than the tracker that send
 });
 
 test('peers are ignored if they are nearer to this machine than the host that names them', () => {
-  const tellers = [HERE, NEAR, FAR, undefined];
-  const told = (host: string) => tellers.map((teller) => mayTellOf({ host, port: 6881 }, teller));
+  const senders = [HERE, NEAR, FAR, undefined];
+  const told = (host: string) => senders.map((sender) => mayTellOf({ host, port: 6881 }, sender));
   assert.deepEqual(told('127.0.0.1'), [true, false, false, false]);
   assert.deepEqual(told('::1'), [true, false, false, false]);
   assert.deepEqual(told('10.213.7.7'), [true, true, false, false]);

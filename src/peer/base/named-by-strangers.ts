@@ -43,7 +43,7 @@ export function refusalToAsk(request: TrackerRequest, address: string, redirecte
   const distance = distanceOf(address);
   if (distance === undefined) return `no tracker can be at ${address}`;
   const place = `${address} is on this machine or in a private network`;
-  if (redirectedBy !== undefined && distance < distanceOfTeller(redirectedBy)) {
+  if (redirectedBy !== undefined && distance < distanceOfSender(redirectedBy)) {
     return `${place}, and the tracker that redirects there is not`;
   }
   if (distance === FAR) return undefined;
@@ -63,7 +63,7 @@ export function refusalToFetch(url: URL, address: string, redirectedBy?: string)
   if (distance === undefined) return `no web server can be at ${address}`;
   if (distance === FAR) return undefined;
   const place = `${address} is on this machine or in a private network`;
-  if (redirectedBy !== undefined && distance < distanceOfTeller(redirectedBy)) {
+  if (redirectedBy !== undefined && distance < distanceOfSender(redirectedBy)) {
     return `${place}, and the server that redirects there is not`;
   }
   if (isIpv4LinkLocal(address)) return `${address} is a link-local address`;
@@ -75,17 +75,17 @@ export function refusalToFetch(url: URL, address: string, redirectedBy?: string)
 
 /**
  * Returns whether to connect to a peer that a stranger named.
- * @param teller address of the tracker or peer that named it; undefined for the author of a magnet link, who may be anywhere
+ * @param sender address of the tracker or peer that named it; undefined for the author of a magnet link, who may be anywhere
  */
-export function mayTellOf({ host, port }: PeerEndpoint, teller: string | undefined): boolean {
+export function mayTellOf({ host, port }: PeerEndpoint, sender: string | undefined): boolean {
   const distance = distanceOf(host);
-  return distance !== undefined && port !== 0 && distance >= (teller === undefined ? FAR : distanceOfTeller(teller));
+  return distance !== undefined && port !== 0 && distance >= (sender === undefined ? FAR : distanceOfSender(sender));
 }
 
 /** The same for peers from an instance of the cluster, which the user named or which is in our network. */
 export function clusterMayTellOf({ host, port }: PeerEndpoint, instance: string): boolean {
   const distance = distanceOf(host);
-  return distance !== undefined && port !== 0 && (distance !== HERE || distanceOfTeller(instance) === HERE);
+  return distance !== undefined && port !== 0 && (distance !== HERE || distanceOfSender(instance) === HERE);
 }
 
 const ANNOUNCE_PATHS = {
@@ -104,6 +104,6 @@ function distanceOf(host: string): Distance | undefined {
 }
 
 /** A host with one of our own addresses is this machine. Only peers that the user typed have names; all others have addresses. */
-function distanceOfTeller(host: string): Distance {
+function distanceOfSender(host: string): Distance {
   return isOwnAddress(host) ? HERE : (distanceOf(host) ?? NEAR);
 }

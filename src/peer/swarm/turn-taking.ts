@@ -139,7 +139,7 @@ export class TurnTaking {
     if (!wait || session.requests.isChoking) return;
     wait.refused.add(piece);
     const { headStart, sources } = this.#owner;
-    // Only the publisher's few neighbours ask it during a head start, and a copy for each costs less than finding each other.
+    // Few receivers ask the publisher during a head start, and a small copy for each costs less than finding each other.
     const isSmall = headStart?.isRunning && bytes + session.requests.pipeline.bytes <= FEW_BYTES;
     if (!isSmall) headStart?.end();
     // Nobody else could pass it on to us.

@@ -1,13 +1,14 @@
 import { type BigIntStats, fchmodSync, fstatSync, lutimesSync } from 'node:fs';
 import { fileTime } from '../../runtime/file-time.ts';
 import type { AttributeName, FileAttributes } from './file-layer.ts';
+import { codeOf } from './system-errors.ts';
 
 /** FAT stores times in steps of two seconds. */
-const COARSEST_US = 2_000_000;
+export const COARSEST_US = 2_000_000;
 /** Errors of disks that cannot store an attribute, or that give all their files to another user. */
 const REFUSALS: ReadonlySet<string> = new Set(['EPERM', 'EACCES', 'ENOSYS', 'ENOTSUP', 'EOPNOTSUPP', 'EINVAL']);
 /** Windows has no modes, only a flag for read-only files that also prevents replacing them. */
-const HAS_MODES = process.platform !== 'win32';
+export const HAS_MODES = process.platform !== 'win32';
 
 /**
  * Gives an open file a mode and a time, as far as its disk can.
@@ -42,7 +43,7 @@ export function unlessRefused(act: () => void): void {
   try {
     act();
   } catch (error) {
-    if (!REFUSALS.has((error as NodeJS.ErrnoException).code ?? '')) throw error;
+    if (!REFUSALS.has(codeOf(error))) throw error;
   }
 }
 

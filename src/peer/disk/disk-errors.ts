@@ -26,7 +26,7 @@ export function requireFolder(place: string, stats: { isDirectory(): boolean; is
   throw new FileError('NOT_A_FILE', place, `${place} is in the way of a folder; move it away`);
 }
 
-function leadsElsewhere(place: string): FileError {
+export function leadsElsewhere(place: string): FileError {
   return new FileError('LEADS_ELSEWHERE', place, `${place} is a link, which is not followed; move it away`);
 }
 

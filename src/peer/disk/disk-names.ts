@@ -6,6 +6,7 @@ import { repairedName, repairedPaths } from '../../bittorrent/repaired-paths.ts'
 import { isStorable, PORTABLE_PATHS, POSIX_PATHS } from '../../bittorrent/torrent-paths.ts';
 import { followsRules, type NameTest, rulesOfDisk } from './disk-rules.ts';
 import type { FilePath } from './file-layer.ts';
+import { orNothing } from './system-errors.ts';
 import { isLikeWorkFolder, unlikeWorkFolder } from './tree/own-names.ts';
 
 /** The files of a content that its disk cannot store under their names: their paths inside the content's folder, by file index. */
@@ -112,16 +113,9 @@ class Listings {
   }
 
   #namesIn(folder: string): ReadonlySet<string> {
-    let names = this.#names.get(folder);
-    if (!names) {
-      try {
-        names = new Set(readdirSync(folder));
-      } catch {
-        // Either it does not exist, or the first write reports the reason.
-        names = new Set();
-      }
-      this.#names.set(folder, names);
-    }
+    // If it cannot be read, it does not exist, or the first write reports the reason.
+    const names = this.#names.get(folder) ?? new Set(orNothing(() => readdirSync(folder)));
+    this.#names.set(folder, names);
     return names;
   }
 }

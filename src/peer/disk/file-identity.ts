@@ -1,5 +1,6 @@
 import { type BigIntStats, statSync } from 'node:fs';
 import type { FileIdentity, FileState } from './file-layer.ts';
+import { orNothing } from './system-errors.ts';
 
 const NUMBER = 'inode ';
 /** FAT and exFAT store times in steps of 10 ms, HFS+ in seconds. */
@@ -36,12 +37,8 @@ function hasStatx(): boolean {
 }
 
 function hasOwnBirthTime(path: string): boolean {
-  try {
-    const { birthtimeNs, ctimeNs } = statSync(path, { bigint: true });
-    return birthtimeNs !== ctimeNs;
-  } catch {
-    return false;
-  }
+  const stats = orNothing(() => statSync(path, { bigint: true }));
+  return stats?.birthtimeNs !== stats?.ctimeNs;
 }
 
 export function stateOf({ size, mtimeNs, ctimeNs, ino }: BigIntStats): FileState {

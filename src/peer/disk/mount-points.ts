@@ -2,6 +2,7 @@ import { existsSync, lstatSync, readFileSync, realpathSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
 import type { ContentFile } from '../../bittorrent/content-layout.ts';
 import { FileError } from './file-layer.ts';
+import { orNothing } from './system-errors.ts';
 
 // A disk that is away leaves an empty folder. A download must not take that for its own folder, whose files the user has deleted.
 
@@ -79,12 +80,8 @@ export function unmountedError(mount: string, path: string): FileError {
 
 /** Tells the root of a disk from the empty folder below it. */
 function rootOf(mount: string): string | undefined {
-  try {
-    const { dev, ino } = lstatSync(mount, { bigint: true });
-    return `${dev} ${ino}`;
-  } catch {
-    return undefined;
-  }
+  const stats = orNothing(() => lstatSync(mount, { bigint: true }));
+  return stats && `${stats.dev} ${stats.ino}`;
 }
 
 function filesBelow(mount: string, folder: string, files: readonly ContentFile[]): IteratorObject<string> {

@@ -2,7 +2,7 @@ import { HANDSHAKE_START } from '../../../bittorrent/peer-wire.ts';
 import { KeyExchange, PUBLIC_KEY_BYTES, type RandomBytes } from './key-exchange.ts';
 import { MseError } from './mse-error.ts';
 import { endOfPadding, hiddenInfoHash, makeCiphers, masked } from './mse-keys.ts';
-import { type Negotiation, Received } from './negotiation.ts';
+import { type Agreement, type Negotiation, Received } from './negotiation.ts';
 import { TLS_START } from './psk-tls.ts';
 
 // The handshake of Message Stream Encryption, which hides that a connection is BitTorrent. It has no BEP; most clients document it
@@ -47,9 +47,7 @@ export function* initiate({ infoHash, requiresRc4, firstBytes, random }: Initiat
   const selected = (yield* received.decrypt(4, decrypt)).getUint32(0);
   yield* skipPadding(received, decrypt);
   if (selected === RC4) return { encrypt, decrypt, encryptedBytes: Number.POSITIVE_INFINITY, rest: received.rest };
-  if (selected === PLAINTEXT && !requiresRc4) {
-    return { encrypt: undefined, decrypt: undefined, encryptedBytes: 0, rest: received.rest };
-  }
+  if (selected === PLAINTEXT && !requiresRc4) return plaintext(received);
   throw new MseError('NO_COMMON_METHOD', 'the peer selected an encryption method that was not offered');
 }
 
@@ -68,11 +66,9 @@ export function* respond({ requiresRc4, findInfoHash, mayExchangeKeys, random }:
   const received = new Received();
   if (yield* received.startsWith(HANDSHAKE_START)) {
     if (requiresRc4) throw new MseError('NOT_ENCRYPTED', 'the peer does not encrypt the connection');
-    return { encrypt: undefined, decrypt: undefined, encryptedBytes: 0, rest: received.rest };
+    return plaintext(received);
   }
-  if (yield* received.startsWith(TLS_START)) {
-    return { encrypt: undefined, decrypt: undefined, encryptedBytes: 0, rest: received.rest };
-  }
+  if (yield* received.startsWith(TLS_START)) return plaintext(received);
   const theirKey = yield* received.take(PUBLIC_KEY_BYTES);
   if (!mayExchangeKeys()) throw new MseError('TOO_MANY_EXCHANGES', 'too many encrypted connections are being opened');
   const keys = new KeyExchange(random);
@@ -99,6 +95,10 @@ export function* respond({ requiresRc4, findInfoHash, mayExchangeKeys, random }:
   const { rest } = received;
   if (selected === RC4) return { encrypt, decrypt, encryptedBytes: Number.POSITIVE_INFINITY, rest };
   return { encrypt: undefined, decrypt, encryptedBytes: firstBytes, rest };
+}
+
+function plaintext({ rest }: Received): Agreement {
+  return { encrypt: undefined, decrypt: undefined, encryptedBytes: 0, rest };
 }
 
 /** Skips encrypted padding, which is reserved for extensions. Its length precedes it. */

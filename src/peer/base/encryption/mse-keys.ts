@@ -22,14 +22,8 @@ export function masked(hiddenHash: Uint8Array, secret: Uint8Array): Uint8Array {
   return hiddenHash.map((byte, i) => byte ^ mask[i]);
 }
 
-export interface Ciphers {
-  /** For what the initiator sends. */
-  readonly initiator: Rc4;
-  /** For what the responder sends. */
-  readonly responder: Rc4;
-}
-
-export function makeCiphers(secret: Uint8Array, infoHash: Uint8Array): Ciphers {
+/** Returns the cipher for what each side sends. */
+export function makeCiphers(secret: Uint8Array, infoHash: Uint8Array): { initiator: Rc4; responder: Rc4 } {
   return { initiator: cipher('keyA', secret, infoHash), responder: cipher('keyB', secret, infoHash) };
 }
 

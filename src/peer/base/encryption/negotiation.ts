@@ -91,9 +91,6 @@ export class Received {
   }
 
   #add(bytes: Uint8Array): void {
-    const all = new Uint8Array(this.#bytes.length + bytes.length);
-    all.set(this.#bytes, 0);
-    all.set(bytes, this.#bytes.length);
-    this.#bytes = all;
+    this.#bytes = new Uint8Array(Buffer.concat([this.#bytes, bytes]));
   }
 }

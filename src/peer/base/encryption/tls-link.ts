@@ -2,6 +2,7 @@ import { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import { formatEndpoint } from '../../../bittorrent/magnet.ts';
 import { readInto } from '../../../net/tcp/socket-handle.ts';
+import { freeBuffer } from '../../../runtime/free-buffer.ts';
 import {
   type PeerLink,
   type PeerLinkEvents,
@@ -52,7 +53,8 @@ export class LinkStream extends Duplex {
     this.writesBegun++;
     const parts = chunks.map(({ chunk }) => chunk);
     this.link.write(parts, () => {
-      for (const part of parts) free(part);
+      // Node's TLS has allocated them for us. A fast transfer would otherwise cause a full collection several times a second.
+      for (const part of parts) freeBuffer(part);
       this.writesSent++;
       this.onSent?.();
     });
@@ -190,12 +192,4 @@ export class TlsLink implements PeerLink {
     this.#hasEnded = true;
     this.#events.closed(this.#stream.failure ?? this.#failure);
   }
-}
-
-/**
- * Frees a buffer that Node's TLS has allocated for us. Left to the garbage collector, a fast transfer would fill fresh memory all the
- * time, and cause a full collection several times a second.
- */
-function free({ buffer, length }: Uint8Array): void {
-  if (buffer instanceof ArrayBuffer && buffer.byteLength === length) buffer.transfer(0);
 }

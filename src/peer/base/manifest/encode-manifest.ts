@@ -102,10 +102,9 @@ function countsWithinLimit({ files }: ManifestInfo, first: Uint32Array) {
     if (files[index].kind === 'file') counts[index] = first[index + 1] - first[index];
     total += counts[index];
   }
-  const largestLast =
-    total > MAX_CHUNKS ? [...counts.keys()].sort((one, other) => counts[other] - counts[one]).reverse() : [];
-  while (total > MAX_CHUNKS) {
-    const index = largestLast.pop()!;
+  const mostFirst = total > MAX_CHUNKS ? [...counts.keys()].sort((one, other) => counts[other] - counts[one]) : [];
+  for (const index of mostFirst) {
+    if (total <= MAX_CHUNKS) break;
     total -= counts[index];
     counts[index] = 0;
   }

@@ -41,18 +41,13 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   async listen(host: string, port: number, onLink: (link: PeerLink) => void): Promise<PeerListener> {
-    const server = createServer(
-      { pauseOnConnect: true, noDelay: true, highWaterMark: WANTED_UNSENT_BYTES },
-      (socket) => {
-        const { remoteAddress, remotePort } = socket;
-        if (remoteAddress === undefined || remotePort === undefined) {
-          // The peer disconnected before we accepted the connection.
-          socket.destroy();
-          return;
-        }
-        onLink(new TcpPeerLink({ host: unmapped(remoteAddress), port: remotePort }, socket));
-      },
-    );
+    const server = createServer({ pauseOnConnect: true, noDelay: true, highWaterMark: WANTED_UNSENT_BYTES });
+    server.on('connection', (socket) => {
+      const { remoteAddress, remotePort } = socket;
+      // The peer may have disconnected before we accepted the connection.
+      if (remoteAddress === undefined || remotePort === undefined) socket.destroy();
+      else onLink(new TcpPeerLink({ host: unmapped(remoteAddress), port: remotePort }, socket));
+    });
     try {
       server.listen({ host, port, backlog: BACKLOG });
       await once(server, 'listening');

@@ -4,13 +4,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { withEnding } from '../../../bittorrent/repaired-paths.ts';
 import { PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
 import { syncFolder } from '../../../runtime/sync-to-disk.ts';
+import { codeOf } from '../system-errors.ts';
 import {
   bringToTheirDisks,
   deleteStandIn,
   dissolveStandIn,
   hiddenRealFolder,
 } from '../work-folders/compat/unfinished-switch.ts';
-import { codeOf, look, RealTree, type SwitchCalls, syncEntries } from '../work-folders/entries.ts';
+import { look, RealTree, type SwitchCalls, syncEntries } from '../work-folders/entries.ts';
 import { deleteTree, dissolveTree, knownEntries, type Marks } from '../work-folders/hidden-tree.ts';
 import { type KeptFile, KeptFiles } from '../work-folders/kept-files.ts';
 import { moveEntry } from '../work-folders/move-entry.ts';
@@ -178,13 +179,9 @@ export class WorkFolder {
     const steps = new TreeChange(change, { tree, disks: this.disks, kept: this.#kept, calls: this.#calls });
     let phase = from;
     const reach = (next: Phase) => {
-      const folders = [...new Set(changedPaths(change).map(parentOf))].filter(
-        (path) => tree.contains(path) && tree.isFolder(path),
-      );
-      syncEntries(
-        folders.map((path) => tree.at(path)),
-        this.#calls,
-      );
+      const parents = [...new Set(changedPaths(change).map(parentOf))];
+      const folders = parents.filter((path) => tree.contains(path) && tree.isFolder(path)).map((path) => tree.at(path));
+      syncEntries(folders, this.#calls);
       renameSync(this.#journal(phase), this.#journal(next));
       syncFolder(this.path);
       phase = next;

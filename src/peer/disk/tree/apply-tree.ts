@@ -8,8 +8,10 @@ import type { Steps } from '../../../runtime/steps.ts';
 import { syncFolder } from '../../../runtime/sync-to-disk.ts';
 import { currentUmask } from '../../../runtime/umask.ts';
 import { type ManifestFolder, type ManifestLink, MODE_BITS } from '../../base/manifest/manifest.ts';
+import { COARSEST_US, HAS_MODES } from '../disk-attributes.ts';
 import { fileError } from '../disk-errors.ts';
-import { CopyFolder, type Found, HAS_MODES, Refusal, setFolderMode, type TreePlace, targetOf } from './copy-folder.ts';
+import { codeOf } from '../system-errors.ts';
+import { CopyFolder, type Found, Refusal, setFolderMode, type TreePlace, targetOf } from './copy-folder.ts';
 import { judgeLinks, judgeNames } from './judge-entries.ts';
 import type { NotCopied, Tree } from './tree.ts';
 import { keyOf, wantedTree } from './wanted-tree.ts';
@@ -21,8 +23,6 @@ type TreeEntry = ManifestFolder | ManifestLink;
 /** Without these rights, the peer could neither verify the files in a folder nor pass them on. */
 const OWNER_ENTERS = 0o500;
 const OWNER_WRITES = 0o200;
-/** FAT stores times in steps of two seconds. */
-const COARSEST_US = 2_000_000;
 /** A new link has this name until it replaces the former one. */
 const NEW_LINK = '.swarmkeeper-link';
 /** With these errors, disks and systems say that they have no links, or none for this user. */
@@ -47,7 +47,7 @@ export function* applyTree(place: TreePlace, former: Tree = { folders: [], links
   const copy = new CopyFolder(place);
   const gone = { folders: yield* without(before.folders, all.folders), links: yield* without(before.links, all.links) };
   yield* remove(copy, gone);
-  return yield* new Applying(copy, wantedTree(place.tree, place.files, place.unwanted), before).run();
+  return yield* new Applying(copy).run(wantedTree(place.tree, place.files, place.unwanted), before);
 }
 
 /** Lets the owner write to this peer's folders that are read-only like their sources, until the next `applyTree`. */
@@ -78,20 +78,16 @@ function* remove(copy: CopyFolder, { folders, links }: Tree): Steps {
 
 class Applying {
   readonly #copy: CopyFolder;
-  readonly #tree: Tree;
-  readonly #former: Tree;
   readonly #notCopied: NotCopied[] = [];
 
-  constructor(copy: CopyFolder, tree: Tree, former: Tree) {
+  constructor(copy: CopyFolder) {
     this.#copy = copy;
-    this.#tree = tree;
-    this.#former = former;
   }
 
-  *run(): Steps<NotCopied[]> {
-    const made = yield* this.#tryAll(this.#tree.folders, 'folder', (folder) => this.#makeFolder(folder));
-    yield* this.#tryAll(yield* this.#makeLinks(), 'time', (link) => this.#setTime(link));
-    const former = yield* byPath(this.#former.folders);
+  *run(tree: Tree, before: Tree): Steps<NotCopied[]> {
+    const made = yield* this.#tryAll(tree.folders, 'folder', (folder) => this.#makeFolder(folder));
+    yield* this.#tryAll(yield* this.#makeLinks(tree, before), 'time', (link) => this.#setTime(link));
+    const former = yield* byPath(before.folders);
     for (const folder of made.toReversed()) {
       this.#try(folder, 'mode', () => this.#setMode(folder, former.get(keyOf(folder.path))?.mode));
       this.#try(folder, 'time', () => this.#setTime(folder));
@@ -102,10 +98,10 @@ class Applying {
   }
 
   /** Returns the links that the copy has afterwards. */
-  *#makeLinks(): Steps<ManifestLink[]> {
-    const former = yield* byPath(this.#former.links);
+  *#makeLinks(tree: Tree, before: Tree): Steps<ManifestLink[]> {
+    const former = yield* byPath(before.links);
     const formerTarget = ({ path }: ManifestLink) => former.get(keyOf(path))?.target;
-    const placed = yield* this.#tryAll(this.#tree.links, 'link', (link) => this.#findPlace(link, formerTarget(link)));
+    const placed = yield* this.#tryAll(tree.links, 'link', (link) => this.#findPlace(link, formerTarget(link)));
     const { top, allowsHidden } = this.#copy;
     const refused = yield* judgeLinks(placed, { top, allowsHidden, planned: placed });
     const linked = yield* this.#tryAll(placed, 'link', (link) => {
@@ -126,7 +122,7 @@ class Applying {
     try {
       mkdirSync(place, (mode & MODE_BITS) | OWNER_ENTERS | OWNER_WRITES);
     } catch (cause) {
-      if (!BAD_NAME.has((cause as NodeJS.ErrnoException).code ?? '')) throw cause;
+      if (!BAD_NAME.has(codeOf(cause))) throw cause;
       throw new Refusal('this disk does not allow its name', { cause });
     }
     this.#copy.created(place);
@@ -232,7 +228,7 @@ function createLink(target: string, place: string): void {
   try {
     symlinkSync(target, place);
   } catch (cause) {
-    if (!NO_LINKS.has((cause as NodeJS.ErrnoException).code ?? '')) throw cause;
+    if (!NO_LINKS.has(codeOf(cause))) throw cause;
     const why = HAS_MODES ? 'this disk cannot store links' : 'Windows allows links only in Developer Mode, and on NTFS';
     throw new Refusal(why, { cause });
   }

@@ -20,9 +20,6 @@ import { realPlace } from './source-links.ts';
 import type { Tree } from './tree.ts';
 import type { FileSet } from './wanted-tree.ts';
 
-/** Windows has no modes, only a flag that means something else for folders. */
-export const HAS_MODES = process.platform !== 'win32';
-
 /** A copy of a shared folder on this machine. */
 export interface TreePlace {
   /** The absolute path of the content's folder. */

@@ -4,6 +4,7 @@
 import { type BigIntStats, existsSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { type MemberKey, readMemberKey } from '../../../cluster/transport/member-key.ts';
+import { orNothing } from '../system-errors.ts';
 import { namesBelow } from './source-links.ts';
 
 /** A folder that has all paths of one of these lists is the data folder of a peer or a tracker. */
@@ -79,17 +80,9 @@ export function isOwnEntry(name: string): boolean {
 }
 
 function statsOf(path: string): BigIntStats | undefined {
-  try {
-    return statSync(path, { bigint: true });
-  } catch {
-    return undefined;
-  }
+  return orNothing(() => statSync(path, { bigint: true }));
 }
 
 function keyIn(place: string): MemberKey | undefined {
-  try {
-    return readMemberKey(place, {});
-  } catch {
-    return undefined;
-  }
+  return orNothing(() => readMemberKey(place, {}));
 }

@@ -2,6 +2,7 @@
 
 import { existsSync, readlinkSync, realpathSync } from 'node:fs';
 import { isAbsolute, join, parse, relative, sep } from 'node:path';
+import { orNothing } from '../system-errors.ts';
 import { plainTarget, targetBetween } from './link-target.ts';
 
 /** Linux gives up on a path after as many links. */
@@ -69,15 +70,16 @@ export function realPlace(place: string, hopsLeft = MAX_HOPS): string | undefine
   for (const [at, name] of names.entries()) {
     if (name === '' || name === '.') continue;
     if (name === '..' && missing.pop() !== undefined) continue;
-    const next = missing.length === 0 ? resolved(join(folder, name)) : undefined;
-    const target = missing.length === 0 && next === undefined ? linkTarget(join(folder, name)) : undefined;
-    if (target !== undefined) {
-      return hopsLeft > 0
-        ? realPlace([from(folder, target), ...names.slice(at + 1)].join(sep), hopsLeft - 1)
-        : undefined;
+    const entry = missing.length === 0 ? join(folder, name) : undefined;
+    const next = entry && resolved(entry);
+    if (next) {
+      folder = next;
+      continue;
     }
-    if (next === undefined) missing.push(name);
-    else folder = next;
+    const target = entry && orNothing(() => readlinkSync(entry));
+    if (target === undefined) missing.push(name);
+    else if (hopsLeft === 0) return undefined;
+    else return realPlace([from(folder, target), ...names.slice(at + 1)].join(sep), hopsLeft - 1);
   }
   return join(folder, ...missing);
 }
@@ -94,20 +96,8 @@ function isWayInside(start: string, names: readonly string[], pathOf: (place: st
 }
 
 function resolved(place: string): string | undefined {
-  try {
-    // The other variant removes `name/..` before it knows whether the name is a link.
-    return realpathSync.native(place);
-  } catch {
-    return undefined;
-  }
-}
-
-function linkTarget(place: string): string | undefined {
-  try {
-    return readlinkSync(place);
-  } catch {
-    return undefined;
-  }
+  // The other variant removes `name/..` before it knows whether the name is a link.
+  return orNothing(() => realpathSync.native(place));
 }
 
 /** Unlike `resolve`, keeps each `..`. */

@@ -45,8 +45,6 @@ export interface Source extends Tree {
   readonly folders: readonly FoundFolder[];
   /** Sorted by path. A folder stands for everything in it. */
   readonly leftOut: readonly LeftOut[];
-  /** The paths of `leftOut` whose names a torrent cannot contain. */
-  readonly skipped: readonly string[];
   /** The links through which its files must be read; undefined if there are none. */
   readonly follows: FollowedLinks | undefined;
   /** For the busy files of a watched source: where their last quiet bytes are. */

@@ -13,8 +13,11 @@ import {
 } from 'node:fs';
 import { fileTime } from '../../../runtime/file-time.ts';
 import { syncFile, syncFolder } from '../../../runtime/sync-to-disk.ts';
-import { HAS_MODES } from '../tree/copy-folder.ts';
+import { HAS_MODES } from '../disk-attributes.ts';
+import { codeOf } from '../system-errors.ts';
 import { parentOf } from './paths.ts';
+
+export { codeOf };
 
 // Files, folders and links on the disk, as an update sees them. No function here follows a link.
 
@@ -42,10 +45,6 @@ const NS_PER_US = 1_000n;
 const REFUSALS: ReadonlySet<string> = new Set(['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EINVAL']);
 /** With these errors, disks and systems say that they have no such links, or none for this user or this file. */
 const NO_LINKS: ReadonlySet<string> = new Set(['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EMLINK', 'EISDIR']);
-
-export function codeOf(error: unknown): string {
-  return (error as NodeJS.ErrnoException).code ?? '';
-}
 
 export function look(path: string | Buffer): BigIntStats | undefined {
   try {

@@ -1,5 +1,6 @@
 import { type BigIntStats, rmdirSync, unlinkSync } from 'node:fs';
-import { codeOf, FOLDER_MARK, look, markOf, unlock, whileWritable } from './entries.ts';
+import { codeOf } from '../system-errors.ts';
+import { FOLDER_MARK, look, markOf, unlock, whileWritable } from './entries.ts';
 import type { Conflict } from './kept-files.ts';
 import { withParents } from './paths.ts';
 import { asBytes, namesIn, raw } from './raw-names.ts';

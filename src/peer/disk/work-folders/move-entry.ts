@@ -9,7 +9,8 @@ import {
   symlinkSync,
 } from 'node:fs';
 import { renamePatientlySync } from '../../../runtime/rename-patiently.ts';
-import { attributesOf, codeOf, look, setAttributes, syncEntries, unlock } from './entries.ts';
+import { codeOf } from '../system-errors.ts';
+import { attributesOf, look, setAttributes, syncEntries, unlock } from './entries.ts';
 import { asBytes, namesIn, raw } from './raw-names.ts';
 
 /**

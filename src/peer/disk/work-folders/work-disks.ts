@@ -13,18 +13,11 @@ import {
 import { dirname, join } from 'node:path';
 import { PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
 import { replaceFileSync } from '../../../runtime/replace-file.ts';
+import { leadsElsewhere } from '../disk-errors.ts';
 import { FileError } from '../file-layer.ts';
 import { isMountPoint, mountTable } from '../mount-points.ts';
-import {
-  attributesOf,
-  codeOf,
-  look,
-  OWNER_BITS,
-  RealTree,
-  setAttributes,
-  whileUnlocked,
-  whileWritable,
-} from './entries.ts';
+import { codeOf } from '../system-errors.ts';
+import { attributesOf, look, OWNER_BITS, RealTree, setAttributes, whileUnlocked, whileWritable } from './entries.ts';
 import { parentOf } from './paths.ts';
 import { hiddenName, type Place, pathOfPlace, workFoldersOf } from './place.ts';
 
@@ -45,8 +38,7 @@ function mainWorkFolder(place: Place): string {
 export function requireRenamable(place: Place): void {
   const path = pathOfPlace(place);
   const top = look(path);
-  if (top?.isSymbolicLink())
-    throw new FileError('LEADS_ELSEWHERE', path, `${path} is a link, which is not followed; move it away`);
+  if (top?.isSymbolicLink()) throw leadsElsewhere(path);
   if (!top || top.isDirectory()) return;
   if (isMountPoint(realpathSync(path))) throw mountedError(path);
   if (isWritable(place.folder)) return;

@@ -27,7 +27,7 @@ test('all peers of a user count together, a changed mode counts too, and a resta
   );
   // The command still runs with the first version.
   const { following, heard } = follow(await testUsers(t)().open(), first, at(command));
-  await waitFor('the last version', () => heard.length > 0 && !following.hasPublisher);
+  await waitFor('the last version', () => heard.length > 0 && !following.swarm.hasPublisher);
   assert.deepEqual(heard, [third]);
 });
 
@@ -98,7 +98,7 @@ test('a follower reaches a publisher that accepts only encrypted connections', a
   const teacher = user();
   const publisher = await teacher.open({ encryption: 'require' });
   const { following } = follow(await user().open(), await teacher.share(publisher, 'one'), at(publisher));
-  await waitFor('the publisher', () => following.hasPublisher);
+  await waitFor('the publisher', () => following.swarm.hasPublisher);
 });
 
 test('a publisher that has lost its counter continues above what its followers have', async (t) => {

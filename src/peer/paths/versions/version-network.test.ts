@@ -92,7 +92,7 @@ test('idle followers send little, with a publisher and without one', async (t) =
   assert.equal(listOf(publisher).filter((line) => line.endsWith('1 current')).length, 10);
   await publisher.stop();
   await swarm.pass(2 * LONGEST_SEARCH_MS, 1_000);
-  assert.ok(followers.every(({ following }) => !following.hasPublisher && following.neighbours > 0));
+  assert.ok(followers.every(({ following }) => !following.swarm.hasPublisher && following.swarm.members.count > 0));
   assert.ok((await bytesPerMinute()) < 800);
 });
 
@@ -125,7 +125,7 @@ test('a part of the swarm that has lost the publisher looks for the rest', async
   const island = await Promise.all(Array.from({ length: 5 }, () => swarm.machine()));
   const followers = island.map((each) => each.follow(FIRST, [...island, publisher]));
   await swarm.pass(10_000, 500);
-  assert.ok(followers.every(({ following }) => following.neighbours === 4 && !following.hasPublisher));
+  assert.ok(followers.every(({ following }) => following.swarm.members.count === 4 && !following.swarm.hasPublisher));
   publisher.publish(testVersion(2));
   await swarm.pass(LONGEST_SEARCH_MS, 500);
   for (const { heard } of followers) assert.deepEqual(heard, [2]);
@@ -199,7 +199,7 @@ test('a replayed, forged or foreign version changes nothing', async (t) => {
     assert.ok(member.hasHungUp);
   }
   for (const { heard, problems, following } of followers)
-    assert.deepEqual([heard, problems, following.newest], [[5], [], testVersion(5)]);
+    assert.deepEqual([heard, problems, following.swarm.newest], [[5], [], testVersion(5)]);
 });
 
 test('two versions with one number are reported once to every follower, and the first one stays', async (t) => {
@@ -209,7 +209,7 @@ test('two versions with one number are reported once to every follower, and the 
   const { say } = await stranger(swarm, followers[4]);
   for (const text of ['other', 'a third']) await say(encodeVersion(testVersion(2, testContent(text))));
   for (const { following, problems } of followers) {
-    assert.deepEqual([following.newest, problems.length], [testVersion(2), 1]);
+    assert.deepEqual([following.swarm.newest, problems.length], [testVersion(2), 1]);
     assert.match(problems[0], /two different versions with the number 2/);
   }
   assert.deepEqual(outdone[0], testVersion(2, testContent('other')));

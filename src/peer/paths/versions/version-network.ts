@@ -6,6 +6,7 @@ import { versionSwarmOf } from '../../../bittorrent/version-swarm.ts';
 import { boundByDescriptors } from '../../../net/descriptor-limit.ts';
 import { SilentConnections } from '../../../net/tcp/silent-connections.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
+import { untilAborted } from '../../../runtime/until-aborted.ts';
 import type { PeerLink, PeerLinkEvents } from '../../base/transport/peer-transport.ts';
 import { succession, type Version } from '../../base/versions/version.ts';
 import type { KnownPeer } from '../../swarm/candidates.ts';
@@ -65,11 +66,7 @@ export interface FollowerReport {
 }
 
 export interface Following {
-  readonly newest: Version;
-  /** The number of members that this peer is connected to. */
-  readonly neighbours: number;
-  /** Whether they can reach the publisher. */
-  readonly hasPublisher: boolean;
+  readonly swarm: Readonly<Pick<KeySwarm, 'newest' | 'hasPublisher' | 'members'>>;
   /** Tells the publisher the state of the folder. Without a call, it does not learn of this follower. */
   report(report: FollowerReport): void;
   /** Can be called twice. */
@@ -128,15 +125,7 @@ export class VersionNetwork {
     const machine = hash('sha256', JSON.stringify([have.key, name, identity])).slice(0, 2 * ID_BYTES);
     let [reported, isClosed] = ['', false];
     return {
-      get newest() {
-        return swarm.newest;
-      },
-      get neighbours() {
-        return swarm.members.count;
-      },
-      get hasPublisher() {
-        return swarm.hasPublisher;
-      },
+      swarm,
       report: ({ number, state, problem }) => {
         const text = JSON.stringify([number, state, problem]);
         if (isClosed || text === reported) return;
@@ -155,31 +144,24 @@ export class VersionNetwork {
 
   /**
    * Returns the newest version of the same key, which may be `have`: soon if the publisher can be reached, and otherwise the newest
-   * that others know after `withinMs`. Undefined if nobody answers.
+   * that others know after NEWEST_WITHIN_MS. Undefined if nobody answers.
    * @throws the signal's reason; as `follow`
    */
   async newest(
     have: Version,
-    options: Pick<FollowOptions, 'peers'> & {
-      readonly signal?: AbortSignal | undefined;
-      readonly withinMs?: number;
-    } = {},
+    options: Pick<FollowOptions, 'peers'> & { readonly signal?: AbortSignal | undefined } = {},
   ): Promise<VersionNews | undefined> {
-    const { peers = [], withinMs = NEWEST_WITHIN_MS } = options;
     const signal = AbortSignal.any([this.#closing.signal, ...(options.signal ? [options.signal] : [])]);
     signal.throwIfAborted();
     const { promise, resolve } = Promise.withResolvers<void>();
-    const end = () => resolve();
     let settling: NodeJS.Timeout | undefined;
-    const { swarm, leave } = this.#subscribe(have, peers, ({ hasPublisher }) => {
-      if (hasPublisher) settling ??= setTimeout(end, SETTLE_MS);
+    const { swarm, leave } = this.#subscribe(have, options.peers ?? [], ({ hasPublisher }) => {
+      if (hasPublisher) settling ??= setTimeout(resolve, SETTLE_MS);
     });
-    const timer = setTimeout(end, withinMs);
-    signal.addEventListener('abort', end);
-    await promise;
+    const timer = setTimeout(resolve, NEWEST_WITHIN_MS);
+    await untilAborted(promise, signal).catch(() => {});
     clearTimeout(timer);
     clearTimeout(settling);
-    signal.removeEventListener('abort', end);
     leave();
     signal.throwIfAborted();
     const isAnswered = swarm.hasPublisher || swarm.members.count > 0 || swarm.newest.number > have.number;

@@ -39,13 +39,9 @@ export interface HashedBatch {
   readonly chunks: ChunkColumns;
 }
 
-/** It throws `FileError`, and CHANGED if a file has another length. */
-export interface Hashing {
-  hash(place: HashedPlace, batch: Batch): Promise<HashedBatch>;
-}
-
-export const hashing: Hashing = {
-  async hash(place, { start, bytes, paths, lengths, needsChunks, stops }) {
+export const hashing = {
+  /** @throws {FileError}; CHANGED if a file has another length */
+  async hash(place: HashedPlace, { start, bytes, paths, lengths, needsChunks, stops }: Batch): Promise<HashedBatch> {
     const pieces = new PieceHasher(place.pieceLength, Math.ceil(bytes / place.pieceLength));
     const chunks = new ChunkList(paths.length);
     const sizes = chunkSizes(place.chunkScale);

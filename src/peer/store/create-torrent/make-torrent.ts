@@ -32,7 +32,9 @@ export interface MakeTorrentOptions extends ScanOptions, HashingOptions, Metainf
   readonly memory?: HashMemory | undefined;
 }
 
-export interface MadeTorrent extends Pick<Source, 'folder' | 'skipped' | 'leftOut' | 'follows'> {
+export interface MadeTorrent extends Pick<Source, 'folder' | 'leftOut' | 'follows'> {
+  /** The paths of `leftOut` whose names a torrent cannot contain. */
+  readonly skipped: readonly string[];
   /** A torrent file. */
   readonly metainfo: Uint8Array;
   /** The bytes of its manifest, and their `manifestHash`. */
@@ -57,7 +59,7 @@ export async function makeTorrent(path: string, options: MakeTorrentOptions = {}
 async function make(path: string, options: MakeTorrentOptions, mayPad = true): Promise<MadeTorrent> {
   const { pieceLength, isWatched = false, isPrivate = false, memory } = options;
   const source = options.source ?? (await findSource(path, options));
-  const { folder, folders, links, skipped, leftOut, follows } = source;
+  const { folder, folders, links, leftOut, follows } = source;
   if (source.secrets.length > 0) options.onSecrets?.(source.secrets);
   const whole = join(folder, source.name);
   const own = await memory?.recall(whole, isWatched);
@@ -90,6 +92,7 @@ async function make(path: string, options: MakeTorrentOptions, mayPad = true): P
   await memory?.remember(whole, isWatched, hashed, own);
   const manifest = manifestOf(path, metainfo, { files: entries, folders, links, chunkScale, chunks });
   const states = listStates(entries.length, (index) => entries[index].state);
+  const skipped = leftOut.filter(({ reason }) => reason === 'invalid-name').map((each) => each.path);
   return { metainfo, manifest, manifestHash: manifestHash(manifest), folder, states, skipped, leftOut, follows };
 }
 

@@ -78,7 +78,10 @@ describe('The scan of a folder', () => {
       ...['loop: link-loop', 'pipe: special-file'],
     ];
     assert.deepEqual(leftOutOf(source).sort(), expected.sort());
-    assert.deepEqual([namesOf(source), linksOf(source), source.skipped], [['file'], ['lib/top -> ..'], []]);
+    assert.deepEqual(
+      [namesOf(source), linksOf(source), source.leftOut.filter(({ reason }) => reason === 'invalid-name')],
+      [['file'], ['lib/top -> ..'], []],
+    );
   });
 
   it('follows links that lead outside on request, but not in a circle', async () => {

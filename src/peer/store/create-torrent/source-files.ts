@@ -54,21 +54,11 @@ export async function findSource(path: string, options: ScanOptions = {}): Promi
   const asSecret = secretPattern(top.name) === undefined ? undefined : [top.name];
   if (stats.isFile()) {
     const files = new FilePacker().add(foundFile([], stats, beganNs)).finish();
-    return {
-      ...top,
-      files,
-      folders: [],
-      links: [],
-      leftOut: [],
-      skipped: [],
-      secrets: asSecret ?? [],
-      ignoreFiles: [],
-    };
+    return { ...top, files, folders: [], links: [], leftOut: [], secrets: asSecret ?? [], ignoreFiles: [] };
   }
   const { hasFollowed, hasHardLinks: _, ...scanned } = await scan({ ...choices, path, beganNs }, signal);
   if (scanned.files.count === 0) throw noFiles(path, scanned.leftOut);
-  const skipped = scanned.leftOut.filter(({ reason }) => reason === 'invalid-name').map((each) => each.path);
-  return { ...top, ...scanned, skipped, secrets: asSecret ?? scanned.secrets, ...(hasFollowed && { follows: 'all' }) };
+  return { ...top, ...scanned, secrets: asSecret ?? scanned.secrets, ...(hasFollowed && { follows: 'all' }) };
 }
 
 /**

@@ -1,6 +1,7 @@
 import { type BigIntStats, readSync } from 'node:fs';
 import { identityOf, stateOf } from '../../disk/file-identity.ts';
-import { attributesOf, codeOf, markOf, RealTree, withOpen } from '../../disk/work-folders/entries.ts';
+import { codeOf } from '../../disk/system-errors.ts';
+import { attributesOf, markOf, RealTree, withOpen } from '../../disk/work-folders/entries.ts';
 
 /** An entry of the live folder at one moment. */
 export interface Seen {

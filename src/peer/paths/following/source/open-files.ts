@@ -5,6 +5,7 @@ import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { realpath, stat } from 'node:fs/promises';
 import { basename, join, sep } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { orNothing } from '../../../disk/system-errors.ts';
 import { fileIn } from '../../../disk/tree/packed-files.ts';
 import type { Source } from '../../../disk/tree/source.ts';
 
@@ -34,7 +35,7 @@ export async function filesBeingWritten(source: Source, withinMs: number): Promi
   return found;
 }
 
-/** @param top without links */
+/** Processes end and close files at any time, and those of other users cannot be read. @param top without links */
 async function* openForWriting(top: string): AsyncGenerator<{ file: string; isOutput: boolean }> {
   let untilMs = performance.now() + SLICE_MS;
   for (const pid of orNothing(() => readdirSync('/proc'))?.filter((name) => /^\d+$/.test(name)) ?? []) {
@@ -49,14 +50,5 @@ async function* openForWriting(top: string): AsyncGenerator<{ file: string; isOu
       const isOutput = Number(pid) === process.pid && (fd === '1' || fd === '2');
       if (flags && Number.parseInt(flags[1], 8) & ACCESS_MODE) yield { file, isOutput };
     }
-  }
-}
-
-/** Processes end and close files at any time, and those of other users cannot be read. */
-function orNothing<Result>(read: () => Result): Result | undefined {
-  try {
-    return read();
-  } catch {
-    return undefined;
   }
 }

@@ -1,0 +1,13 @@
+/** Returns the code of a system error, such as ENOENT; empty for other errors. */
+export function codeOf(error: unknown): string {
+  return (error as NodeJS.ErrnoException).code ?? '';
+}
+
+/** Returns undefined if a look at the disk fails. Use it only where the reason makes no difference. */
+export function orNothing<Result>(look: () => Result): Result | undefined {
+  try {
+    return look();
+  } catch {
+    return undefined;
+  }
+}

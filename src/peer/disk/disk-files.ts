@@ -1,4 +1,5 @@
 import {
+  type BigIntStats,
   closeSync,
   constants,
   existsSync,
@@ -119,15 +120,8 @@ export class DiskFiles implements FileLayer {
   }
 
   stat(path: FilePath): FileState | undefined {
-    const file = this.#locate(path);
-    const { place } = file;
-    return this.#guard(place, () => {
-      if (!this.#folders.has(file)) return undefined;
-      const stats = file.look(place, { bigint: true, throwIfNoEntry: false });
-      if (!stats) return undefined;
-      requireFile(place, stats);
-      return stateOf(stats);
-    });
+    const stats = this.#look(this.#locate(path), requireFile);
+    return stats && stateOf(stats);
   }
 
   length(path: FilePath): number | undefined {
@@ -142,12 +136,9 @@ export class DiskFiles implements FileLayer {
 
   identify(path: FilePath, kind: 'file' | 'folder' = 'file'): FileIdentity | undefined {
     const file = this.#locate(path);
-    const { place } = file;
-    return this.#guard(place, () => {
-      const stats = this.#folders.has(file) ? file.look(place, { bigint: true, throwIfNoEntry: false }) : undefined;
+    return this.#guard(file.place, () => {
+      const stats = this.#look(file, kind === 'file' ? requireFile : requireFolder);
       if (!stats) return undefined;
-      if (kind === 'file') requireFile(place, stats);
-      else requireFolder(place, stats);
       const owner = Number(stats.uid);
       const isOfStranger = owner !== (process.geteuid?.() ?? owner) && owner !== statSync(file.folder).uid;
       return { ...identityOf(stats), isOfStranger };
@@ -156,15 +147,11 @@ export class DiskFiles implements FileLayer {
 
   remove(path: FilePath): void {
     const file = this.#locateToChange(path);
-    const { place, folder } = file;
-    this.#guard(place, () => {
-      if (!this.#folders.has(file)) return;
-      const stats = lstatSync(place, { throwIfNoEntry: false });
-      if (!stats) return;
-      requireFile(place, stats);
-      this.#forget(place);
-      unlinkSync(place);
-      this.#changedFolders.add(folder);
+    if (!this.#look(file, requireFile)) return;
+    this.#guard(file.place, () => {
+      this.#forget(file.place);
+      unlinkSync(file.place);
+      this.#changedFolders.add(file.folder);
     });
   }
 
@@ -194,9 +181,7 @@ export class DiskFiles implements FileLayer {
     const file = this.#locateToChange(path);
     const { place, folder } = file;
     this.#guard(place, () => {
-      if (!this.#folders.has(file)) return;
-      const stats = lstatSync(place, { throwIfNoEntry: false });
-      if (!stats?.isDirectory() || readdirSync(place).length > 0) return;
+      if (!this.#look(file)?.isDirectory() || readdirSync(place).length > 0) return;
       this.#folders.forget();
       rmdirSync(place);
       this.#changedFolders.add(folder);
@@ -365,6 +350,16 @@ export class DiskFiles implements FileLayer {
     this.#folders.forget();
   }
 
+  /** Returns undefined if nothing is there. @param check throws if it is of the wrong kind */
+  #look(file: Located, check?: (place: string, stats: BigIntStats) => void): BigIntStats | undefined {
+    return this.#guard(file.place, () => {
+      if (!this.#folders.has(file)) return undefined;
+      const stats = file.look(file.place, { bigint: true, throwIfNoEntry: false });
+      if (stats) check?.(file.place, stats);
+      return stats;
+    });
+  }
+
   /** Opens for reading only if that is enough: the user may share files without permission to write them. */
   #descriptor(file: Located, purpose: Purpose, identity?: string): number {
     const { place } = file;
@@ -378,8 +373,7 @@ export class DiskFiles implements FileLayer {
       }
       closeSync(open.fd);
     }
-    const isWritable = purpose !== 'read' && !this.#readOnly;
-    const { opened } = this.#openFile(file, purpose, isWritable, identity);
+    const { opened } = this.#openFile(file, purpose, identity);
     this.#keepOpen(place, opened);
     return opened.fd;
   }
@@ -395,15 +389,12 @@ export class DiskFiles implements FileLayer {
     // Drop the descriptor of a former file at this path.
     this.#forget(place);
     this.#open.set(place, opened);
-    if (this.#open.size <= MAX_OPEN_FILES) return;
-    const [[oldestPlace, oldest]] = this.#open;
-    this.#open.delete(oldestPlace);
-    closeSync(oldest.fd);
+    if (this.#open.size > MAX_OPEN_FILES) this.#forget(this.#open.keys().next().value!);
   }
 
   #openIfThere(file: Located): { opened: OpenFile; state: FileState } | undefined {
     try {
-      return this.#openFile(file, 'read', false);
+      return this.#openFile(file, 'read');
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
       throw error;
@@ -411,12 +402,7 @@ export class DiskFiles implements FileLayer {
   }
 
   /** @param identity of the expected file; without it, any file is accepted */
-  #openFile(
-    file: Located,
-    purpose: Purpose,
-    isWritable: boolean,
-    identity?: string,
-  ): { opened: OpenFile; state: FileState } {
+  #openFile(file: Located, purpose: Purpose, identity?: string): { opened: OpenFile; state: FileState } {
     const { place } = file;
     if (!this.#folders.has(file)) throw missing(place);
     // Opening something else for reading does no harm, so reads save the first of the two checks.
@@ -425,6 +411,7 @@ export class DiskFiles implements FileLayer {
       if (!there) throw missing(place);
       requireFile(place, there);
     }
+    const isWritable = purpose !== 'read' && !this.#readOnly;
     const access = isWritable ? constants.O_RDWR : constants.O_RDONLY;
     const fd = openSync(place, access | (file.look === lstatSync ? SAFE_FLAGS : FOLLOWING_FLAGS));
     try {

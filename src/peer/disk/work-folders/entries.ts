@@ -14,10 +14,9 @@ import {
 import { fileTime } from '../../../runtime/file-time.ts';
 import { syncFile, syncFolder } from '../../../runtime/sync-to-disk.ts';
 import { HAS_MODES } from '../disk-attributes.ts';
+import { SAFE_FLAGS } from '../new-file.ts';
 import { codeOf } from '../system-errors.ts';
 import { parentOf } from './paths.ts';
-
-export { codeOf };
 
 // Files, folders and links on the disk, as an update sees them. No function here follows a link.
 
@@ -142,7 +141,7 @@ export function syncEntries(paths: readonly (string | Buffer)[], { syncFileSyste
 
 /** Opens a regular file or a folder for reading, without following a link or waiting for a pipe. */
 export function withOpen<Result>(path: string | Buffer, act: (fd: number, stats: () => BigIntStats) => Result): Result {
-  const fd = openSync(path, constants.O_RDONLY | (constants.O_NOFOLLOW ?? 0) | (constants.O_NONBLOCK ?? 0));
+  const fd = openSync(path, constants.O_RDONLY | SAFE_FLAGS);
   try {
     return act(fd, () => fstatSync(fd, { bigint: true }));
   } finally {

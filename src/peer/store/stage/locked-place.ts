@@ -7,7 +7,7 @@ import { FileError } from '../../disk/file-layer.ts';
 import { FolderInUseError, LOCK_FILE, lockFolder } from '../../disk/folder-lock.ts';
 import { UpdateError } from '../../disk/switch/update-error.ts';
 import { WorkFolder } from '../../disk/switch/work-folder.ts';
-import { codeOf } from '../../disk/work-folders/entries.ts';
+import { codeOf } from '../../disk/system-errors.ts';
 import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';
 import { hashOfPiece } from '../piece-hash.ts';
 import type { Taken } from '../threads/storage-messages.ts';

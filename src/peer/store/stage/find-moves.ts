@@ -14,14 +14,18 @@ const HINTS: readonly Describe[] = [
  * @returns the old path of each, by its index in the next version
  */
 export function findMoves(old: LocalVersion, next: LocalVersion): Map<number, string> {
-  const contentOf: Describe = old.manifest && next.manifest ? chunksOf : ({ info }, index) => info.files[index].length;
+  const sumOf = old.manifest && next.manifest ? chunkSum : () => 0n;
+  const contentOf: Describe = (version, index) => `${version.info.files[index].length} ${sumOf(version, index)}`;
   const onlyIn = (one: LocalVersion, other: LocalVersion) =>
     [...one.places].filter((index) => {
-      const namesake = other.placeOf(one.paths[index]);
-      if (one.info.files[index].length === 0) return false;
-      return namesake === undefined || contentOf(one, index) !== contentOf(other, namesake);
+      const [path, { length }] = [one.paths[index], one.info.files[index]];
+      // Most files keep their index, which spares a search.
+      const namesake = other.paths[index] === path ? index : other.placeOf(path);
+      if (namesake === undefined || other.info.files[namesake].length !== length) return length > 0;
+      return sumOf(one, index) !== sumOf(other, namesake);
     });
-  const [gone, come, moves] = [new Set(onlyIn(old, next)), onlyIn(next, old), new Map<number, string>()];
+  const [come, moves] = [onlyIn(next, old), new Map<number, string>()];
+  const gone = new Set(come.length > 0 ? onlyIn(old, next) : []);
   for (const hintOf of HINTS) {
     const keyOf: Describe = (version, index) => `${contentOf(version, index)} ${hintOf(version, index)}`;
     const alike = Map.groupBy([...gone].reverse(), (index) => keyOf(old, index));
@@ -33,9 +37,9 @@ export function findMoves(old: LocalVersion, next: LocalVersion): Map<number, st
   return moves;
 }
 
-function chunksOf({ info, manifest }: LocalVersion, index: number): string {
+function chunkSum({ manifest }: LocalVersion, index: number): bigint {
   const { first, hashes } = manifest!.chunks;
   let sum = 0n;
   for (let chunk = first[index]; chunk < first[index + 1]; chunk++) sum += hashes[chunk];
-  return `${info.files[index].length} ${sum}`;
+  return sum;
 }

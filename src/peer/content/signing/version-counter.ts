@@ -77,7 +77,7 @@ export class VersionCounter {
   }
 
   /** Returns the last version that a peer of this user has given out, if it is later than this one. */
-  async later({ key, number }: Version): Promise<Version | undefined> {
+  async later({ key, number }: Pick<Version, 'key' | 'number'>): Promise<Version | undefined> {
     const last = await this.#last(key);
     return last.number > number ? last.version : undefined;
   }

@@ -10,7 +10,7 @@ export interface WatchOptions
     Pick<ShareOptions, 'onProgress' | 'onSecrets' | 'signal'>,
     Pick<WatchParts, 'pace' | 'watchFolder'> {}
 
-export interface WatcherParts extends Pick<PathParts, 'contents' | 'versions' | 'own' | 'hashes'> {
+export interface WatcherParts extends Pick<PathParts, 'contents' | 'versions' | 'own' | 'hashes' | 'keys'> {
   share(options: ShareOptions): Promise<SharedPath>;
   onChange(): void;
 }
@@ -23,7 +23,7 @@ export interface Watcher {
 
 /** The policy of `--watch`: shares each quiet state of a source. */
 export function watcherOf(saved: SavedWatch, options: WatchOptions, parts: WatcherParts): Watcher {
-  const { contents, versions, own, hashes, share, onChange } = parts;
+  const { contents, versions, own, hashes, keys, share, onChange } = parts;
   const { path, exclude, followLinks, trackers = [] } = saved;
   const { pace, watchFolder, onSecrets } = options;
   /** Defined during `publishFirst`. */
@@ -32,6 +32,10 @@ export function watcherOf(saved: SavedWatch, options: WatchOptions, parts: Watch
     ...{ own, hashes, pace, watchFolder, onChange },
     content: (sha1) => contents.get(sha1),
     keepPublishing: (key) => versions.keepPublishing(key),
+    hasVersions: async () => {
+      const key = keys && Buffer.from(keys.keyOf(path, 'public').publicKey).toString('hex');
+      return key !== undefined && (await keys?.counter.later({ key, number: 0 })) !== undefined;
+    },
     publish: async (source, signal) => {
       const onProgress = first && options.onProgress;
       const how = { exclude, followLinks, onSecrets, source, signal };

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { appendFileSync } from 'node:fs';
 import { open, readdir } from 'node:fs/promises';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { waitFor } from '../../../../../test/harness/wait-for.ts';
 import { NEVER_MS, WatchingPeer } from '../testing/watching-peer.ts';
 
@@ -68,6 +69,16 @@ describe('a file that is open for writing', { skip: process.platform !== 'linux'
     await publishes('a:1 film:4');
   });
 
+  test('is not left out if nothing shows what the last version had', async () => {
+    await at.write('earlier/a', 'a');
+    await at.write('earlier/log', 'one');
+    await at.peer.paths.share(at.path('earlier'));
+    await using log = await open(at.path('earlier/log'), 'a');
+    await log.write('two');
+    const refusal = { code: 'CHANGED', message: /log is still being written/ };
+    await assert.rejects(at.watch('earlier', { pace: { ...pace, patienceMs: 1_000 } }), refusal);
+  });
+
   for (const [name, flags, text] of [
     ['log', 'w', 'other'],
     ['db-wal', 'a', 'new'],
@@ -86,14 +97,18 @@ describe('a file that is open for writing', { skip: process.platform !== 'linux'
     });
   }
 
-  test('holds back the files before it in a long copy', async () => {
-    const { published, publishes, reports } = await watch('films', { patienceMs: 1_000, quietMs: 300 });
+  test('holds back the files before it in a long copy, even after a later save', async () => {
+    const { published, publishes, reports } = await watch('films', { patienceMs: 1_000, quietMs: 500 });
     await at.write('films/1', 'whole');
+    // The copy takes more than one step, and its pause is shorter than the quiet time.
+    await sleep(200);
     await using second = await open(at.path('films/2'), 'w');
     await second.write(Buffer.alloc(2_000_000, 1));
     assert.match((await reports('STILL_CHANGING')).message, /films\/2 is still being written/);
+    await at.write('films/a', 'ab');
+    await sleep(1_000);
     await second.close();
-    await publishes('1:5 2:2000000 a:1 log:3');
+    await publishes('1:5 2:2000000 a:2 log:3');
     assert.equal(published.length, 2);
   });
 });

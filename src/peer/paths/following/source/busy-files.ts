@@ -31,6 +31,8 @@ export interface BusySetting {
   readonly copies: QuietCopies | undefined;
   /** The last version of this run. */
   readonly published: Source | undefined;
+  /** True if the last version has this file, or if nothing shows what it has. */
+  readonly mayBePublished: (path: string) => Promise<boolean>;
   /** The changes of the other files. */
   readonly others: Period | undefined;
 }
@@ -56,11 +58,11 @@ export async function aroundBusyFiles(
     const isThere = fileIn(source.files, path) !== undefined;
     const isFolder = source.folders.some((folder) => folder.path.join('/') === path);
     if (path === EVERYTHING || isFolder || JOURNAL.test(path) || !setting.copies) return { path, isLasting: true };
-    const wasThere = setting.published && fileIn(setting.published.files, path);
+    const wasThere = await setting.mayBePublished(path);
     // The file is between being deleted and being written again, or is a temporary one.
     if (!isThere && !wasThere) continue;
     const quiet = isThere ? await setting.copies.of(path) : 'lost';
-    if ((quiet === 'lost' && !isOutput) || (quiet === 'new' && wasThere)) return { path, isLasting: true };
+    if (!isOutput && (quiet === 'lost' || (quiet === 'new' && wasThere))) return { path, isLasting: true };
     changes.set(path, typeof quiet === 'string' ? undefined : quiet);
     if (typeof quiet !== 'string') copies.set(`${source.name}/${path}`, quiet.copy);
   }
@@ -78,7 +80,10 @@ function mayEndSoon(
 ): boolean {
   if (isOutput) return false;
   const lastedMs = performance.now() - sinceMs;
-  if (!published || !others || others.lastMs > sinceMs + SAME_STEP_MS) return lastedMs < pace.busyMs;
+  if (!published || !others) return lastedMs < pace.busyMs;
   const grownBytes = (fileIn(source.files, path)?.length ?? 0) - (fileIn(published.files, path)?.length ?? 0);
-  return lastedMs < pace.patienceMs || grownBytes > COPY_BYTES;
+  const isCopy = grownBytes > COPY_BYTES;
+  if (others.lastMs <= sinceMs + SAME_STEP_MS) return lastedMs < pace.patienceMs || isCopy;
+  // A later save must not take the finished part of a copy along.
+  return lastedMs < pace.busyMs || (isCopy && others.firstMs < sinceMs - SAME_STEP_MS);
 }

@@ -27,6 +27,12 @@ export class QuietCopies {
     this.#memory = memory;
   }
 
+  /** Returns whether the last torrent of the source has a file; undefined if that torrent is not remembered. */
+  async has(path: string): Promise<boolean | undefined> {
+    const last = await this.#memory.recall(this.#top, true);
+    return last?.entries.some((entry) => entry.state && entry.path.join('/') === path);
+  }
+
   /** @returns `new` if the last torrent of the source lacks the file, and `lost` if its bytes cannot be had */
   async of(path: string): Promise<QuietCopy | 'new' | 'lost'> {
     const last = await this.#memory.recall(this.#top, true);

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PeerContent } from '../../../content/peer-content.ts';
 import type { OwnData } from '../../../disk/tree/own-data.ts';
+import { fileIn } from '../../../disk/tree/packed-files.ts';
 import { type LeftOut, type LeftOutReason, type Source, SourceError } from '../../../disk/tree/source.ts';
 import type { HashMemory } from '../../../store/create-torrent/hash-memory.ts';
 import { keepTorrentThread } from '../../../store/threads/thread-pool.ts';
@@ -41,6 +42,8 @@ export interface WatchParts {
   publish(source: Source, signal: AbortSignal): Promise<string>;
   /** Keeps the publisher within reach of followers, until the returned function is called. */
   keepPublishing(key: string): () => void;
+  /** Returns whether any peer of this user has ever published the path. */
+  hasVersions(): Promise<boolean>;
   onChange(): void;
   /** Has the last torrent of the path. Without it, a busy file holds back all others. */
   readonly hashes?: HashMemory | undefined;
@@ -200,7 +203,13 @@ export class WatchedSource implements Policy {
     const { others } = this.#changes;
     if (others && others.lastMs >= beganMs) return this.#waitFor(undefined, isConfirmed ? 0 : this.#scanner.waitMs());
     this.#outdated = new AbortController();
-    const setting = { pace: this.#pace, copies: this.#copies, published: this.#published?.source, others };
+    const published = this.#published?.source;
+    const mayBePublished = async (path: string) =>
+      published
+        ? fileIn(published.files, path) !== undefined
+        : last.files.some((file) => file.path.slice(1).join('/') === path) ||
+          ((await this.#copies?.has(path)) ?? (await this.#parts.hasVersions()));
+    const setting = { pace: this.#pace, copies: this.#copies, published, mayBePublished, others };
     const version = await aroundBusyFiles(source, busy, setting);
     if ('isLasting' in version) {
       // Most files are closed soon.

@@ -58,7 +58,7 @@ export class WatchingPeer implements AsyncDisposable {
 
   /** Watches a path. By default there are no regular scans, so only events can cause a version. */
   async watch(name: string, { pace, beforeHashing, afterSharing, ...options }: WatchSetting = {}) {
-    const [{ paths, contents, versions }, path] = [this.peer, this.path(name)];
+    const [{ paths, contents, versions, keys }, path] = [this.peer, this.path(name)];
     /** The files of each version, as `PATH:LENGTH` with spaces between them. */
     const published: string[] = [];
     const share = async (how: ShareOptions) => {
@@ -83,7 +83,7 @@ export class WatchingPeer implements AsyncDisposable {
     } as const;
     // Even after half of this quiet, files count as settled, so no scan is published twice.
     const first = { ...options, pace: { quietMs: 60, pollMs: 50, rescanMs: NEVER_MS, ...pace } };
-    const parts = { contents, versions, share, own: undefined, hashes: this.hashes, onChange: () => {} };
+    const parts = { contents, versions, keys, share, own: undefined, hashes: this.hashes, onChange: () => {} };
     const { policy: following, publishFirst } = watcherOf(saved, first, parts);
     await publishFirst(new AbortController().signal);
     this.#opened.push(following);

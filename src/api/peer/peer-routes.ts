@@ -63,7 +63,7 @@ export function peerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugin
           isTorrentPath(text) && !options.previous
             ? await folders.toReadTorrent(text, () => isOwnProgram(request))
             : text;
-        const { sha1, warnings } = await peer.get(what, { ...options, folder }).catch(refuse);
+        const { sha1, warnings } = await peer.get(what, { ...options, folder, isUnattended: true }).catch(refuse);
         const added = { ...(await peer.status(sha1)), ...(warnings.length > 0 && { warnings: [...warnings] }) };
         return reply.status(201).send(added);
       },

@@ -21,6 +21,18 @@ describe('The order of starting', { concurrency: 4 }, () => {
     await waitFor('the end of the wait', () => pupil.awaited.all.length === 0);
   });
 
+  it('does not leave an unattended download waiting for a version that is gone', async (t) => {
+    const room = new Room(t);
+    const [teacher, pupil] = await Promise.all([room.open('teacher'), room.open('pupil')]);
+    await room.write('lesson/task', 'one');
+    await teacher.share(room.path('lesson'));
+    const download = await pupil.get('lesson', { isUnattended: true, paused: true });
+    await room.write('lesson/task', 'two');
+    await teacher.share(room.path('lesson'));
+    await pupil.resume(download.sha1);
+    await assert.rejects(download.completed(), { message: /shares a new version now/ });
+  });
+
   for (const key of [generateMemberKey(), null]) {
     it(`does not matter to a machine that is asked to follow, ${key ? 'with' : 'without'} a key`, async (t) => {
       const machines = new Machines(t);

@@ -16,7 +16,7 @@ import type { Peer } from './peer.ts';
 import type { GetOptions } from './peer-control.ts';
 import { PeerError, unknownContent } from './peer-error.ts';
 import { realFolder } from './peer-folder.ts';
-import { whenSuperseded } from './superseded.ts';
+import { pauseIfSuperseded, whenSuperseded } from './superseded.ts';
 import type { Asked } from './user-memory.ts';
 import { explainMissingDht } from './without-dht.ts';
 
@@ -30,6 +30,8 @@ export interface LocalGetOptions extends GetOptions {
    * `whenSuperseded` if a name leads elsewhere before the download is complete.
    */
   readonly givesUp?: boolean | undefined;
+  /** See `pauseIfSuperseded`. It applies to a plain download by name. */
+  readonly isUnattended?: boolean | undefined;
   /** With `givesUp`: is told if a link or torrent probably needs the DHT. */
   readonly onWarning?: (message: string) => void;
   /** Is told which machine of this network has a content that was asked for by its name. */
@@ -122,7 +124,13 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
     const located = clusterOrNeighbours(peer, content);
     return isLink ? explainMissingDht(content, located, request.onWarning) : located;
   };
-  const named = { content, found, find: lookUp, isFollowed, received: () => peer.manager.traffic.downMeter.total };
+  const named = {
+    ...{ content, found, find: lookUp },
+    isFollowed: () => peer.paths.statusOf(content.sha1) !== undefined,
+    received: () => peer.manager.traffic.downMeter.total,
+  };
+  if (request.isUnattended && !isUpdate && found.saveAs !== undefined)
+    void pauseIfSuperseded(named, peer.contents, signal);
   const hope = (over: AbortSignal) =>
     Promise.all([needsCluster && locate(), found.saveAs !== undefined && whenSuperseded(named, over)]);
   return { sha1: content.sha1, warnings, publisher, isKnown, hope: request.givesUp ? hope : undefined };

@@ -3,11 +3,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import { succession } from '../base/versions/version.ts';
+import type { ContentList } from '../content/content-list.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { WantedContent } from '../content/wanted-content.ts';
 import { PeerError } from './peer-error.ts';
 
 const LOOK_MS = 3_000;
+/** A download may be idle for weeks. The time between two looks grows to this. */
+const LONGEST_LOOK_MS = 60_000;
 /** Anybody can share something under a name. That ends a download only after its own peers have had time to return. */
 const STRANGER_MS = 15_000;
 
@@ -31,7 +34,7 @@ export interface NamedDownload {
   readonly found: WantedContent;
   readonly find: () => Promise<WantedContent>;
   /** A follower that knows a version hears of later ones from its publisher. */
-  readonly isFollowed: boolean | undefined;
+  readonly isFollowed: () => boolean;
   /** Returns the bytes that the peer has received. A download may only be waiting for its turn. */
   readonly received: () => number;
 }
@@ -44,10 +47,11 @@ export async function whenSuperseded(download: NamedDownload, signal: AbortSigna
   const { content, found, find, isFollowed, received } = download;
   for (let idleMs = 0; ; ) {
     const before = received();
-    await sleep(LOOK_MS, undefined, { signal });
-    if (isFollowed && content.version) continue;
+    const waitMs = Math.min(LONGEST_LOOK_MS, Math.max(LOOK_MS, idleMs / 10));
+    await sleep(waitMs, undefined, { signal });
+    if (isFollowed() && content.version) continue;
     const isWaiting = content.state === 'metadata' || content.state === 'downloading';
-    idleMs = isWaiting && received() === before ? idleMs + LOOK_MS : 0;
+    idleMs = isWaiting && received() === before ? idleMs + waitMs : 0;
     // No answer is no news.
     const next = idleMs > 0 ? await find().catch(() => undefined) : undefined;
     const sha1 = next && formatInfoHash(next.infoHash);
@@ -63,4 +67,22 @@ export async function whenSuperseded(download: NamedDownload, signal: AbortSigna
     const message = `nobody shares this ${found.name} any more. Another one is shared, but nothing shows that it is from the same publisher. If you trust it, run \`swarmkeeper get ${sha1}\``;
     throw new PeerError('NO_LONGER_SHARED', message);
   }
+}
+
+/** Pauses a download that nobody waits for, once its publisher has replaced it. Another publisher cannot end it. Never rejects. */
+export async function pauseIfSuperseded(download: NamedDownload, contents: ContentList, signal: AbortSignal) {
+  const { content, found } = download;
+  const isOver = () => signal.aborted || contents.get(content.sha1) !== content || content.state === 'seeding';
+  const over = new AbortController();
+  const forget = contents.on((sha1) => sha1 === content.sha1 && isOver() && over.abort());
+  while (!isOver() && !over.signal.aborted) {
+    const error = await whenSuperseded(download, AbortSignal.any([signal, over.signal])).catch((each: Error) => each);
+    if (error instanceof PeerError && error.code === 'NO_LONGER_SHARED') continue;
+    if (!(error instanceof SupersededError) || isOver() || content.state === 'paused') break;
+    const again = `\`swarmkeeper get ${found.name} --background\``;
+    if (content.download) content.download.pause(`${error.message}; run ${again} with --update`, error.code);
+    else content.failed(`${error.message}; remove this one, and run ${again}`);
+    break;
+  }
+  forget();
 }

@@ -23,6 +23,7 @@ describe('Commands in several terminals', { concurrency: true }, () => {
     assert.equal(eventsOf(follower, 'waiting').length, 1);
     const both = /following .* get \(process \d+\) .*in.lesson\n.* watching .* share \(process \d+\) /;
     await waitFor('both in the list', async () => both.test((await control('list')).stdout));
+    assert.match((await control('list', '--json')).stdout, /NO_PEER/);
 
     follower.kill('SIGKILL');
     await follower.ended();
@@ -38,6 +39,8 @@ describe('Commands in several terminals', { concurrency: true }, () => {
     const awaited = await stage.run('get', 'later', '--follow', '--background', '-o', stage.path('in')).ended();
     assert.deepEqual([awaited.code, JSON.parse(awaited.stdout).event], [0, 'waiting']);
     assert.match((await control('list')).stdout, /later waits for its publisher/);
+    assert.doesNotMatch((await control('list', '--json')).stdout, /"event"/);
+    assert.match((await control('list', '--json', '--all')).stdout, /"event":"waiting"/);
     assert.equal((await control('remove', 'later')).code, 0);
     assert.doesNotMatch((await control('list')).stdout, /waits/);
   });

@@ -23,10 +23,13 @@ type Listed = ContentStatus & { readonly command?: RunningCommand };
 export function listCommand() {
   return runningPeerCommand('list')
     .description('List what your background peer and your running commands share and download')
+    .option('--all', 'With --json: also list running commands, and names that wait for their publisher')
     .addHelpText('after', '\nExample:\n  swarmkeeper list')
-    .action(async ({ json, ...which }) => {
+    .action(async ({ json, all: isAll, ...which }) => {
       const data = await dataOfPeer(which);
-      const commands = [...new Set([data, which.data].map(peerFolder))].flatMap(runningCommands);
+      // Scripts pass each line to `pause` or `remove`, and take NO_PEER to mean that no background peer runs.
+      const hasOthers = !json || isAll;
+      const commands = hasOthers ? [...new Set([data, which.data].map(peerFolder))].flatMap(runningCommands) : [];
       const peer = commands.length > 0 ? (await findPeer(data))?.peer : await connectPeer(data);
       try {
         const [own, awaited] = [presentVersions((await peer?.list()) ?? []), (await peer?.awaitedNames()) ?? []];
@@ -36,7 +39,7 @@ export function listCommand() {
         const all: Listed[] = [...own, ...others];
         if (json) {
           for (const content of all) printJson({ ...content, path: pathOf(content) });
-          for (const each of awaited) printJson({ event: 'waiting', ...each });
+          for (const each of hasOthers ? awaited : []) printJson({ event: 'waiting', ...each });
           return;
         }
         const notes = [

@@ -2,7 +2,9 @@ import assert from 'node:assert/strict';
 import { cpSync, globSync, mkdirSync, readdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { waitFor } from '../../../test/harness/wait-for.ts';
+import { storedDownloads } from '../store/move-download.ts';
 import type { GetOptions } from './peer-control.ts';
+import { lastingFolder } from './peer-folder.ts';
 import { runningCommands } from './running-commands.ts';
 import { Room } from './testing/room.ts';
 
@@ -76,6 +78,35 @@ describe('The peers of one user', { concurrency: 4 }, () => {
     await assert.rejects(get('everything', 'lesson', { update: true }), { code: 'ELSEWHERE' });
     await get('downloads', 'lesson', { update: true });
     assert.deepEqual([await room.read('pupil/lesson/task'), await room.read('other/lesson/task')], ['two', 'one']);
+  });
+
+  for (const folder of ['pupil', 'own']) {
+    it(`never replace a share of the background peer by a download of the same files (in ${folder})`, async (t) => {
+      const { room, get, first } = await lesson(t);
+      await get('downloads', 'lesson');
+      if (folder === 'own') await room.write('own/lesson/task', 'one');
+      const background = await room.open('pupil');
+      await background.share(room.path(`${folder}/lesson`));
+      await background.get(first.sha1);
+      await background.close();
+      const stored = storedDownloads(lastingFolder(room.path('pupil-data')), 'lesson');
+      assert.deepEqual(
+        stored.map((each) => [each.folder, each.isShared]),
+        [[room.path(folder), 1]],
+      );
+    });
+  }
+
+  it('take no download that the background peer has shared since', async (t) => {
+    const { room, publish, get } = await lesson(t);
+    await get('everything', 'lesson');
+    await room.write('pupil/lesson/task', 'mine');
+    const background = await room.open('pupil');
+    const { sha1 } = await background.share(room.path('pupil/lesson'));
+    await background.close();
+    await assert.rejects(get('downloads', (await publish('two')).sha1, { update: true }));
+    assert.equal(await room.read('pupil/lesson/task'), 'mine');
+    assert.ok((await (await room.open('pupil')).list()).some((each) => each.sha1 === sha1));
   });
 
   it('never write to one path at the same time, however its folder is spelled', async (t) => {

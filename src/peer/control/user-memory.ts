@@ -82,7 +82,7 @@ export class UserMemory {
     const others = this.#isBackground ? spellings.map((each) => downloadsFolder(data, each)) : [lastingFolder(data)];
     const look = (other: string) =>
       storedDownloads(other, asked.savedAs, asked.savedAs ? undefined : asked.sha1).find(
-        (each) => realFolder(each.folder) === folder,
+        (each) => !each.isShared && realFolder(each.folder) === folder,
       );
     const from = others.find(look);
     const found = from === undefined ? undefined : look(from);
@@ -143,7 +143,10 @@ export class UserMemory {
   #move(download: StoredDownload, from: string, { folder, savedAs }: Asked, dataFolder: string): boolean {
     const { sha1, name } = download;
     const known = storedDownloads(dataFolder, name, sha1);
-    const here = known.filter((each) => each.name === name && realFolder(each.folder) === realFolder(folder));
+    const isHere = (each: StoredDownload) => each.name === name && realFolder(each.folder) === realFolder(folder);
+    const here = known.filter(isHere);
+    // The files are the user's own once they are shared.
+    if ([...here, ...storedDownloads(from, name).filter(isHere)].some((each) => each.isShared)) return false;
     // The background peer has its own open.
     if (this.#isBackground && here.length > 0) return false;
     const twin = known.find((each) => each.sha1 === sha1 && !here.includes(each));

@@ -15,15 +15,17 @@ export interface StoredDownload {
   readonly added: number;
   /** 1 if the peer has created any of its files. */
   readonly isMade: number;
+  /** 1 if it is shared from the user's own files. Such rows never move, and are never replaced. */
+  readonly isShared: number;
 }
 
-const DOWNLOADS = `SELECT sha1, folder, name, ifnull(added, 0) AS added,
+const DOWNLOADS = `SELECT sha1, folder, name, ifnull(added, 0) AS added, shared AS isShared,
   EXISTS (SELECT 1 FROM MADE WHERE MADE.sha1 = CONTENT.sha1) AS isMade
-  FROM CONTENT JOIN SAVED USING (sha1) WHERE NOT shared AND (name = ? OR sha1 = ?) ORDER BY added DESC`;
+  FROM CONTENT JOIN SAVED USING (sha1) WHERE name = ? OR sha1 = ? ORDER BY added DESC`;
 
 /**
- * Returns the downloads with this name or sha1 in any folder, the latest first. It changes nothing, because an earlier release may be
- * using the database. One that is missing, damaged or older than release 0.2.0 has none.
+ * Returns the downloads and shares with this name or sha1 in any folder, the latest first. It changes nothing, because an earlier release
+ * may be using the database. One that is missing, damaged or older than release 0.2.0 has none.
  */
 export function storedDownloads(dataFolder: string, name = '', sha1 = ''): StoredDownload[] {
   const path = join(dataFolder, PEER_FILE);

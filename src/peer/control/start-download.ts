@@ -51,7 +51,7 @@ interface Request extends LocalGetOptions {
   readonly downloads: string;
   readonly signal: AbortSignal;
   /** See `UserMemory.take`. */
-  readonly take: (asked: Asked) => Promise<void>;
+  readonly take: (asked: Asked) => Promise<boolean | undefined>;
 }
 
 interface Started extends Pick<StartedDownload, 'sha1' | 'hope' | 'publisher'> {
@@ -89,10 +89,12 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
     typeof what === 'string'
       ? await untilAborted(findWanted(what, peer.discovery.directory, signal, match), signal)
       : wantedTorrent(what.bytes, what.called);
+  let keepsEdits: true | undefined;
   const find = async () => {
     const found = await lookUp();
     const name = saveAs ?? found.saveAs ?? (found.metainfo && visibleName(found.name!));
-    await request.take({ folder, sha1: formatInfoHash(found.infoHash), savedAs: isUpdate ? name : undefined });
+    if (await request.take({ folder, sha1: formatInfoHash(found.infoHash), savedAs: isUpdate ? name : undefined }))
+      keepsEdits = true;
     return found;
   };
   const asked = { text, find, folder, peers, publisher, isAtomic, isFollowed, saveAs, signal };
@@ -101,7 +103,11 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
   if (found.origin) request.onFound?.(`Found ${found.name}, ${found.origin}`);
   const wanted = { ...found, name: found.name ?? request.name, saveAs: saveAs ?? found.saveAs };
   // Without patterns, also download the files that an earlier run left out.
-  const choices = { ...choicesOf(request), wants: files ? fileFilter(files) : () => true };
+  const choices = {
+    ...choicesOf(request),
+    keepsEdits,
+    wants: files ? fileFilter(files) : () => true,
+  };
   const start = request.paused ? 'paused' : request.preview ? 'preview' : 'run';
   const isKnown = peer.contents.get(formatInfoHash(found.infoHash)) !== undefined;
   const content = update

@@ -109,6 +109,14 @@ describe('The peers of one user', { concurrency: 4 }, () => {
     assert.ok((await (await room.open('pupil')).list()).some((each) => each.sha1 === sha1));
   });
 
+  it('replace no edit that was made while the background peer had the download', async (t) => {
+    const { room, get } = await lesson(t);
+    await get('everything', 'lesson');
+    writeFileSync(room.path('pupil/lesson/task'), 'mine', { flag: 'r+' });
+    for (let run = 0; run < 2; run++) await assert.rejects(get('downloads', 'lesson'), /already exists/);
+    assert.match(await room.read('pupil/lesson/task'), /^mine/);
+  });
+
   it('never write to one path at the same time, however its folder is spelled', async (t) => {
     const { room, first } = await lesson(t);
     const [follower, command, background] = await Promise.all(

@@ -72,11 +72,12 @@ export class UserMemory {
 
   /**
    * Keeps the other peers away from a download, and takes over what they know about it.
+   * @returns whether it has left the background peer, which never replaces an edit unasked
    * @throws {PeerError} IN_USE, IN_BACKGROUND, ELSEWHERE; {@link StorageError}
    */
-  async take(asked: Asked, warn: (message: string) => void): Promise<void> {
+  async take(asked: Asked, warn: (message: string) => void): Promise<boolean> {
     const { data, dataFolder, command, keeps } = this.#options;
-    if (keeps === 'nothing') return;
+    if (keeps === 'nothing') return false;
     const folder = realFolder(asked.folder);
     const spellings = [...new Set([asked.folder, folder])];
     const others = this.#isBackground ? spellings.map((each) => downloadsFolder(data, each)) : [lastingFolder(data)];
@@ -89,7 +90,7 @@ export class UserMemory {
     const names = [asked.savedAs, asked.sha1, asked.name, found?.name, found?.sha1].flatMap((name) =>
       name ? join(folder, name) : [],
     );
-    if (this.#isClosed || names.length === 0) return;
+    if (this.#isClosed || names.length === 0) return false;
     const path = join(asked.folder, found?.name ?? asked.savedAs ?? asked.name ?? asked.sha1!);
     this.#changes ??= this.#watch();
     this.#entry ??= new CommandEntry(data, command);
@@ -100,13 +101,15 @@ export class UserMemory {
       throw new PeerError('IN_USE', `${who} has ${path}; stop that command first, or choose another folder`);
     }
     this.#claims.add(names.join());
-    if (from === undefined) return;
+    if (from === undefined) return false;
     const lock = this.#isBackground ? undefined : await lockBackground(from, path);
     try {
       // It may have moved before the claim.
       const download = look(from);
       const isTaken = download !== undefined && this.#move(download, from, asked, dataFolder);
-      if (isTaken && lock) warn(`${path} leaves your background peer; \`get --background\` hands it back`);
+      if (!isTaken || !lock) return false;
+      warn(`${path} leaves your background peer; \`get --background\` hands it back`);
+      return true;
     } finally {
       lock?.release();
     }

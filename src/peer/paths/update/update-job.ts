@@ -9,7 +9,7 @@ export type UpdateOptions = Omit<GetOptions, 'folder' | 'replaces' | 'beforeOpen
 
 export interface UpdateInOptions extends UpdateOptions {
   /** Called once the torrent has told the name, before the earlier download is looked up. */
-  readonly onPlace?: (place: Place) => Promise<void>;
+  readonly onPlace?: (place: Place) => Promise<unknown>;
 }
 
 /** An update that has begun. It tells the next run where to look for a journal. Bytes are in base64. */

@@ -52,6 +52,18 @@ describe('An update that leaves edits', () => {
     assert.deepEqual(files(), { changed: 'two', same: 'two', 'same (edited)': 'my answer', ...kept });
   });
 
+  it('keeps a late edit that leaves the length and the time as they were, as tag editors do', async () => {
+    const { place, publish, write, files } = await following({ song: 'one', z: '1' });
+    const { atime, mtime } = fs.statSync(join(place.top, 'song'));
+    place.beforeSwitch = () => {
+      place.beforeSwitch = () => {};
+      write('song', 'ONE');
+      fs.utimesSync(join(place.top, 'song'), atime, mtime);
+    };
+    await publish({ song: 'two', z: '1' });
+    assert.deepEqual(files(), { song: 'two', 'song (edited)': 'ONE', z: '1' });
+  });
+
   it('fetches no piece for the sake of an edited file', async () => {
     const first = { a: 'a', large: 'x'.repeat(3 * PIECE_LENGTH), m: 'm'.repeat(2 * PIECE_LENGTH), z: '1' };
     const { place, publish, write, files } = await following(first);

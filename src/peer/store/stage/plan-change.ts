@@ -151,9 +151,11 @@ export class ChangePlan {
 
   #displaced(path: string): Displaced {
     const { live, old, leavesEdits } = this.#options;
-    const [seen, place, link] = [live.seen(path), old.placeOf(path), this.#oldLinks.get(path)];
+    const [place, link] = [old.placeOf(path), this.#oldLinks.get(path)];
     if (link) return { path, mark: linkMark(link.target), why: 'edited' };
-    if (place === undefined || !seen || this.#moving.has(path)) return { path, why: 'added' };
+    // The last look may be seconds old, and a mark does not show an edit that keeps the length and the time.
+    const seen = place === undefined || this.#moving.has(path) ? undefined : live.lookAgain(path);
+    if (place === undefined || !seen) return { path, why: 'added' };
     const owner = old.ownerOf(place, seen);
     const isCache = leavesEdits && owner === 'edited' && isProgramCache(live, path, seen);
     if (isCache) this.caches.push(path);

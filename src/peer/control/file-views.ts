@@ -1,3 +1,5 @@
+import { pieceBytes } from '../../bittorrent/content-layout.ts';
+import type { Download } from '../swarm/download.ts';
 import type { FileStatus } from './peer-control.ts';
 
 export interface FilesPage {
@@ -6,9 +8,6 @@ export interface FilesPage {
   /** `after` for the next page; null on the last. */
   readonly next: number | null;
 }
-
-import { pieceBytes } from '../../bittorrent/content-layout.ts';
-import type { Download } from '../swarm/download.ts';
 
 /**
  * Returns a page of the file list with the verified bytes of each file. Pad files and links are skipped: they need no download.

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import type { ContentFile } from '../../bittorrent/content-layout.ts';
 import { formatEndpoint } from '../../bittorrent/magnet.ts';
 import { fileFilter } from '../base/file-filter.ts';
 import type { PeerContent } from '../content/peer-content.ts';
@@ -164,23 +165,13 @@ export class LocalContent {
 
   /** Adds the files that match one of the patterns to the wanted ones. @throws {StoreError} */
   async alsoWant(patterns: readonly string[]): Promise<void> {
-    const matches = fileFilter(patterns);
-    const files = this.#download.info.files.filter(
-      (file, place, all) => file.kind === 'file' && matches(file, place, all),
-    );
-    await this.choose(
-      files.map(({ path }) => path.join('/')),
-      true,
-    );
+    const paths = this.#matching(patterns).map(({ path }) => path.join('/'));
+    await this.choose(paths, true);
   }
 
   /** Returns the patterns that match none of its files. */
   unmatched(patterns: readonly string[]): string[] {
-    const { files } = this.#download.info;
-    return patterns.filter((pattern) => {
-      const matches = fileFilter([pattern]);
-      return !files.some((file, place, all) => file.kind === 'file' && matches(file, place, all));
-    });
+    return patterns.filter((pattern) => this.#matching([pattern]).length === 0);
   }
 
   /** Returns the files that this peer created, and that nobody has changed since. */
@@ -211,6 +202,11 @@ export class LocalContent {
       size: length,
       read: (start, end, signal) => streamContent(download, offset + start, offset + end, signal),
     };
+  }
+
+  #matching(patterns: readonly string[]): ContentFile[] {
+    const matches = fileFilter(patterns);
+    return this.#download.info.files.filter((file, index, all) => file.kind === 'file' && matches(file, index, all));
   }
 
   get #download(): Download {

@@ -1,13 +1,13 @@
 import { fileSpans } from '../../bittorrent/content-layout.ts';
 import type { FileRange } from '../base/transport/peer-transport.ts';
 import { DiskFiles } from '../disk/disk-files.ts';
-import { FileError } from '../disk/file-layer.ts';
 import { readContent } from './content-reader.ts';
 import { infoSavedAs } from './known-info.ts';
 import { readMetainfo } from './local-metainfo.ts';
 import { type Seal, SealedFiles } from './ownership/sealed-files.ts';
 import { PartNames } from './part-names.ts';
 import type { PlacedContent } from './threads/storage-messages.ts';
+import { unlessFileError } from './unless-file-error.ts';
 
 let calls: typeof import('../disk/linux-cached-read.ts') | undefined;
 let loading: Promise<void> | undefined;
@@ -41,26 +41,13 @@ export class CachedFiles {
   }
 
   /** @returns undefined if the content has too many files or its folder does not exist */
-  static open({
-    sha1,
-    folder,
-    metainfo,
-    savedAs,
-    renamed,
-    follows,
-    copies,
-    parts,
-  }: PlacedContent): CachedFiles | undefined {
+  static open(content: PlacedContent): CachedFiles | undefined {
+    const { sha1, folder, metainfo, savedAs, renamed, follows, copies, parts } = content;
     const { files } = infoSavedAs(readMetainfo(metainfo).info, savedAs, renamed);
     if (files.length > MAX_CACHED_FILES) return undefined;
     const read = (fd: number, into: Uint8Array, offset: number) => calls!.readCached(fd, into, offset);
-    try {
-      const disk = new DiskFiles({ folder, follows, copies, readOnly: true, calls: { read } });
-      return new CachedFiles(disk, new SealedFiles(files, disk, new PartNames(files, sha1, parts)));
-    } catch (error) {
-      if (error instanceof FileError) return undefined;
-      throw error;
-    }
+    const disk = unlessFileError(() => new DiskFiles({ folder, follows, copies, readOnly: true, calls: { read } }));
+    return disk && new CachedFiles(disk, new SealedFiles(files, disk, new PartNames(files, sha1, parts)));
   }
 
   private constructor(disk: DiskFiles, files: SealedFiles) {
@@ -71,13 +58,11 @@ export class CachedFiles {
   /** @returns false if some of the bytes are not cached or cannot be read; a read from the disk then reports the reason */
   read(offset: number, into: Uint8Array): boolean {
     if (!calls) return false;
-    try {
+    const isRead = unlessFileError(() => {
       readContent(this.#files.all, this.#files, offset, into);
       return true;
-    } catch (error) {
-      if (error instanceof FileError) return false;
-      throw error;
-    }
+    });
+    return isRead ?? false;
   }
 
   /**
@@ -89,13 +74,9 @@ export class CachedFiles {
     if (!calls || !span || others.length > 0) return undefined;
     const { kind, path } = this.#files.all[span.file];
     if (kind !== 'file') return undefined;
-    try {
-      const file = this.#files.use(path, (now) => this.#disk.descriptor(now));
-      return calls.isCached(file, span.offset, length) ? { file, offset: span.offset, length } : undefined;
-    } catch (error) {
-      if (error instanceof FileError) return undefined;
-      throw error;
-    }
+    const file = unlessFileError(() => this.#files.use(path, (now) => this.#disk.descriptor(now)));
+    if (file === undefined || !calls.isCached(file, span.offset, length)) return undefined;
+    return { file, offset: span.offset, length };
   }
 
   /** See `SealedFiles.seal`. */

@@ -1,28 +1,17 @@
 import { type FileSpan, fileSpans, pieceBytes, piecesOf } from '../../bittorrent/content-layout.ts';
-import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
 import { Bitfield } from '../base/bitfield.ts';
-import { FileError, type FileLayer, type NewFile } from '../disk/file-layer.ts';
+import { FileError, type NewFile } from '../disk/file-layer.ts';
 import { findHoles } from '../disk/holes.ts';
-import type { ChunkRows } from './chunk-rows.ts';
 import type { ModesAndTimes } from './modes-and-times.ts';
-import type { FileEdits } from './ownership/file-edits.ts';
+import type { FileEdits, StoreFiles } from './ownership/file-edits.ts';
 import type { FinalNames } from './ownership/final-names.ts';
-import type { OwnFiles } from './ownership/own-files.ts';
 import { changeError } from './ownership/sealed-files.ts';
-import type { VerifiedFiles } from './ownership/verified-files.ts';
-import type { PartNames } from './part-names.ts';
 
 const NO_BYTES = new Uint8Array(0);
 
 /** What the parts of a `ChunkStore` share. */
-export interface StoreParts {
-  readonly info: TorrentInfo;
-  readonly files: FileLayer;
-  readonly names: PartNames;
-  readonly rows: ChunkRows;
-  readonly own: OwnFiles;
-  readonly verified: VerifiedFiles;
+export interface StoreParts extends StoreFiles {
   readonly edits: FileEdits;
   readonly finalNames: FinalNames;
   readonly attributes: ModesAndTimes;

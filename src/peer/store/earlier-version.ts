@@ -1,19 +1,12 @@
-import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import type { Content, PeerDatabase } from './database.ts';
-import { MAX_SAME_NAME, numberedName, visibleName } from './ownership/saved-name.ts';
+import { MAX_SAME_NAME, type NameOptions, numberedName, visibleName } from './ownership/saved-name.ts';
 
 /** Earlier versions that one download may take bytes from. */
 export const MAX_EARLIER_VERSIONS = 3;
 
-export interface EarlierVersionOptions {
-  readonly info: TorrentInfo;
-  readonly sha1: string;
+export interface EarlierVersionOptions extends Pick<NameOptions, 'info' | 'sha1' | 'wanted' | 'folder' | 'database'> {
   /** The name of its file or folder. */
   readonly savedAs: string;
-  /** The name that the user asked for. */
-  readonly wanted: string | undefined;
-  readonly folder: string;
-  readonly database: PeerDatabase;
 }
 
 /** All that is needed to read a content that may not be open. */

@@ -1,9 +1,9 @@
 import { piecesOf } from '../../bittorrent/content-layout.ts';
-import { FileError } from '../disk/file-layer.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
 import { LostChunksError } from './chunk-rows.ts';
 import type { ChunkWriter, StoreParts } from './chunk-writer.ts';
 import type { SourceAttributes } from './source-attributes.ts';
+import { unlessFileError } from './unless-file-error.ts';
 
 // Makes chunks durable, and gives complete files their attributes and their final names. `place` is a file's index in the torrent.
 
@@ -101,11 +101,7 @@ export function finishFiles(store: StoreParts): NotCopied[] {
 
 /** The other files can still arrive if this one stays a part. `finishFiles` tries again, and reports the reason. */
 function tryRename({ finalNames }: StoreParts, place: number): void {
-  try {
-    finalNames.take(place);
-  } catch (error) {
-    if (!(error instanceof FileError)) throw error;
-  }
+  unlessFileError(() => finalNames.take(place));
 }
 
 /** Returns the files that hold these chunks, in the order of the torrent. */

@@ -1,20 +1,13 @@
-import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
-import type { AttributeName, FileAttributes, FileLayer } from '../disk/file-layer.ts';
+import type { AttributeName, FileAttributes } from '../disk/file-layer.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
-import type { FileEdits } from './ownership/file-edits.ts';
-import type { OwnFiles } from './ownership/own-files.ts';
-import type { PartNames } from './part-names.ts';
+import type { FileEdits, StoreFiles } from './ownership/file-edits.ts';
 import type { SourceAttributes } from './source-attributes.ts';
 
 const NOT_KEPT = 'this disk does not keep it';
 const LINKED = 'the file has a second name (a hard link), which would change too';
 
-export interface ModesAndTimesOptions {
-  readonly info: TorrentInfo;
-  readonly files: FileLayer;
-  readonly names: PartNames;
-  readonly own: OwnFiles;
+export interface ModesAndTimesOptions extends StoreFiles {
   readonly edits: FileEdits;
 }
 

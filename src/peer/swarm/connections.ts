@@ -62,7 +62,7 @@ export interface ConnectedParts {
   readonly intake: Pick<PieceIntake, 'bufferOf'>;
   readonly uploaded: UploadedContent;
   /** True if this machine has an earlier version of the content. */
-  readonly isUpdate?: boolean;
+  readonly isUpdate: boolean;
   /** Called when all blocks of a piece have arrived. */
   readonly pieceArrived: (piece: number) => void;
   readonly webSeedFailed?: (problem: WebSeedProblem) => void;
@@ -115,7 +115,7 @@ export class Connections implements SessionOwner {
     this.#traffic = options.traffic;
     this.downMeter = new SpeedMeter(now(), options.traffic?.downMeter);
     this.upMeter = new SpeedMeter(now(), options.traffic?.upMeter);
-    this.turns = new TurnTaking(this, parts.isUpdate ?? false);
+    this.turns = new TurnTaking(this, parts.isUpdate);
     this.planner = new RequestPlanner(download, this.sources, parts.judge, this.downMeter, (source) =>
       this.turns.askable(source),
     );
@@ -288,13 +288,8 @@ export class Connections implements SessionOwner {
       return 'this peer connected to itself';
     }
     for (const other of this.sessions.values()) {
-      if (
-        other === session ||
-        !other.peerId ||
-        Buffer.compare(other.peerId, peerId) !== 0 ||
-        !mayBeTwins(session, other)
-      )
-        continue;
+      const hasSameId = other !== session && other.peerId && Buffer.compare(other.peerId, peerId) === 0;
+      if (!hasSameId || !mayBeTwins(session, other)) continue;
       const loser = this.#twins.loser(session, other);
       if (loser === session) return CONNECTED_ALREADY;
       loser?.close(CONNECTED_ALREADY);

@@ -1,9 +1,8 @@
 import type { ContentFile } from '../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
-import type { Bitfield } from '../base/bitfield.ts';
-import type { NotCopiedGroup } from '../disk/tree/not-copied.ts';
 import type { EarlierVersions } from '../store/reuse/earlier-versions.ts';
 import type { Storage } from '../store/storage.ts';
+import type { OpenContent } from '../store/threads/storage-messages.ts';
 import type { ManifestSetting } from './blobs/manifest-exchange.ts';
 import type { ConnectionsOptions } from './connections.ts';
 import type { SessionVersion } from './versions/version-keeper.ts';
@@ -23,30 +22,14 @@ export interface DownloadChoices {
 }
 
 /** What a `Download` starts with. The Download Manager gathers it, mostly from the storage. */
-export interface DownloadOptions extends ConnectionsOptions {
+export interface DownloadOptions extends ConnectionsOptions, Omit<OpenContent, 'earlier'> {
   readonly info: TorrentInfo;
   readonly storage: Storage;
-  /** Name of its file or folder. */
-  readonly savedAs: string;
   readonly choices?: DownloadChoices | undefined;
   /** See `DownloadManagerOptions`. */
   readonly keepsEdits?: boolean | undefined;
-  /** Pieces that were present and verified when the content was opened, and pieces to hash. */
-  readonly have: Bitfield;
-  readonly doubtful: Bitfield;
-  /** Indexes of files that the user does not want. */
-  readonly unwanted: Bitfield;
-  /** When it was added, Unix time in milliseconds; undefined if an earlier release added it. */
-  readonly added: number | undefined;
-  /** Whether the user shares it from their own files. */
-  readonly isShared?: boolean;
   /** Versions on this disk that may have some of the missing bytes. */
   readonly earlier?: EarlierVersions | undefined;
-  /** Whether the storage has just found it complete, with nothing left to do. */
-  readonly isSettled?: boolean;
-  /** The hash of its stored manifest. */
-  readonly manifestHash: string | undefined;
-  readonly notCopied?: readonly NotCopiedGroup[] | undefined;
   readonly manifestSetting: ManifestSetting;
   readonly sessionVersion?: SessionVersion | undefined;
   readonly now: () => number;

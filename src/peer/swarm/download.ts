@@ -116,8 +116,8 @@ export class Download implements DownloadStatus {
     const sha1 = formatInfoHash(info.infoHash);
     this.sha1 = sha1;
     this.savedAs = options.savedAs;
-    this.isShared = options.isShared ?? false;
-    this.#isSettled = options.isSettled ?? false;
+    this.isShared = options.isShared;
+    this.#isSettled = options.isSettled;
     this.have = have;
     this.now = now;
     this.#storage = storage;

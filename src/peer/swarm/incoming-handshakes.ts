@@ -25,10 +25,6 @@ export class IncomingHandshakes {
     this.#pskTls = pskTls;
   }
 
-  get size(): number {
-    return this.#waiting.size;
-  }
-
   enter(link: PeerLink): void {
     this.#waiting.enter(link, link.remote.host);
     const timer = setTimeout(() => this.#dismiss(link), HANDSHAKE_MS);

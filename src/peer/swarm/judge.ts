@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import { formatEndpoint } from '../../bittorrent/magnet.ts';
 import { RecentMap } from '../../runtime/recent-map.ts';
 import type { BlockSource } from './block-source.ts';
@@ -21,7 +20,7 @@ export class Judge {
   lastFault: Fault | undefined;
   readonly #now: () => number;
   readonly #trust = new Trust();
-  readonly #blame = new Blame<JudgedPeer>((block) => createHash('sha1').update(block).digest('base64'));
+  readonly #blame = new Blame<JudgedPeer>();
   /** The peer of each session, most recent last. */
   readonly #peers = new RecentMap<PeerNumber, JudgedPeer>(MAX_REMEMBERED_SESSIONS);
   /** See `enterWatched`. */

@@ -247,14 +247,10 @@ export class SessionExtensions {
     const at = piece * METADATA_PIECE_BYTES;
     const isThere = piece < metadataPieceCount(infoBytes.length) && this.#events.hasRoom();
     const refused = !isThere || ++this.#metadataServed > MAX_METADATA_SERVED;
+    const data = infoBytes.subarray(at, at + METADATA_PIECE_BYTES);
     const answer = refused
       ? encodeMetadataMessage({ type: 'reject', piece })
-      : encodeMetadataMessage({
-          type: 'data',
-          piece,
-          totalBytes: infoBytes.length,
-          data: infoBytes.subarray(at, at + METADATA_PIECE_BYTES),
-        });
+      : encodeMetadataMessage({ type: 'data', piece, totalBytes: infoBytes.length, data });
     this.#events.send(number, answer);
   }
 }

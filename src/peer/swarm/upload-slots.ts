@@ -20,21 +20,15 @@ export interface UploadSlotsOptions {
 export class UploadSlots {
   readonly #download: DownloadStatus;
   readonly #sessions: ReadonlyMap<PeerNumber, PeerSession>;
-  readonly #fixedSlots: number | undefined;
-  readonly #hasRoomForAll: () => boolean;
+  readonly #options: UploadSlotsOptions;
   readonly #choker: Choker<PeerNumber>;
   #assignedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(
-    download: DownloadStatus,
-    sessions: ReadonlyMap<PeerNumber, PeerSession>,
-    { random, slots, hasRoomForAll }: UploadSlotsOptions,
-  ) {
+  constructor(download: DownloadStatus, sessions: ReadonlyMap<PeerNumber, PeerSession>, options: UploadSlotsOptions) {
     this.#download = download;
     this.#sessions = sessions;
-    this.#fixedSlots = slots;
-    this.#hasRoomForAll = hasRoomForAll;
-    this.#choker = new Choker(random);
+    this.#options = options;
+    this.#choker = new Choker(options.random);
   }
 
   /** Peers that may request blocks and want to. */
@@ -45,7 +39,7 @@ export class UploadSlots {
   }
 
   get #slots(): number {
-    if (this.#fixedSlots !== undefined) return this.#fixedSlots;
+    if (this.#options.slots !== undefined) return this.#options.slots;
     let nearby = 0;
     for (const { isNearby, uploads } of this.#sessions.values()) if (isNearby && uploads.isInterested) nearby++;
     return Math.max(UPLOAD_SLOTS, Math.min(NEARBY_UPLOAD_SLOTS, nearby));
@@ -59,7 +53,7 @@ export class UploadSlots {
   /** Call this if a peer became interested, or is no longer interested. */
   interestChanged(): void {
     const isWaiting = ({ uploads }: PeerSession) => uploads.isInterested && uploads.amChoking;
-    if ((this.#hasRoomForAll() || this.receivers < this.#slots) && this.#sessions.values().some(isWaiting))
+    if ((this.#options.hasRoomForAll() || this.receivers < this.#slots) && this.#sessions.values().some(isWaiting))
       this.assign();
   }
 
@@ -67,7 +61,7 @@ export class UploadSlots {
   assign(): void {
     const now = this.#download.now();
     this.#assignedMs = now;
-    if (this.#hasRoomForAll()) {
+    if (this.#options.hasRoomForAll()) {
       for (const { uploads } of this.#sessions.values()) uploads.setChoking(!uploads.isInterested);
       return;
     }

@@ -5,14 +5,17 @@ import { Bitfield } from '../../base/bitfield.ts';
 import type { FileLayer } from '../../disk/file-layer.ts';
 import type { ChunkRows, DoubtedChunks } from '../chunk-rows.ts';
 import type { KnownFiles } from '../database.ts';
+import type { PartNames } from '../part-names.ts';
 import type { FileNews } from '../threads/storage-messages.ts';
 import type { OwnFiles } from './own-files.ts';
 import type { FileStates } from './sealed-files.ts';
 import type { VerifiedFiles } from './verified-files.ts';
 
-export interface FileEditsOptions {
+/** What all parts of a `ChunkStore` know about the files of its content. */
+export interface StoreFiles {
   readonly info: TorrentInfo;
   readonly files: FileLayer;
+  readonly names: PartNames;
   readonly rows: ChunkRows;
   readonly own: OwnFiles;
   readonly verified: VerifiedFiles;
@@ -20,7 +23,7 @@ export interface FileEditsOptions {
 
 /** Tells the changes of other programs from those of the store. Methods take a file's index in the torrent, and throw `FileError`. */
 export class FileEdits {
-  readonly #store: FileEditsOptions;
+  readonly #store: StoreFiles;
   /** Files that another program changed after they were verified. */
   readonly #edited = new LazySet<number>();
   /** Files of `#edited` that changed while the store was open, and since the last re-check. */
@@ -30,7 +33,7 @@ export class FileEdits {
   /** Files that a write found changed, until `takeNews`. */
   readonly #untold = new LazySet<number>();
 
-  constructor(options: FileEditsOptions) {
+  constructor(options: StoreFiles) {
     this.#store = options;
   }
 

@@ -1,17 +1,7 @@
-import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import { LazyMap } from '../../../runtime/lazy-collections.ts';
-import { FileError, type FileLayer, type FileState, isSameState } from '../../disk/file-layer.ts';
-import type { PartNames } from '../part-names.ts';
-import { NOT_OURS, type OwnFiles } from './own-files.ts';
-import type { VerifiedFiles } from './verified-files.ts';
-
-export interface FinalNamesOptions {
-  readonly info: TorrentInfo;
-  readonly files: FileLayer;
-  readonly names: PartNames;
-  readonly own: OwnFiles;
-  readonly verified: VerifiedFiles;
-}
+import { FileError, type FileState, isSameState } from '../../disk/file-layer.ts';
+import type { StoreFiles } from './file-edits.ts';
+import { NOT_OURS } from './own-files.ts';
 
 /**
  * Gives parts their final names. That never replaces a file, except one that the user has given up and not changed since. The disk
@@ -20,11 +10,11 @@ export interface FinalNamesOptions {
  * Methods take a file's index in the torrent, and throw `FileError`.
  */
 export class FinalNames {
-  readonly #store: FinalNamesOptions;
+  readonly #store: StoreFiles;
   /** The states of the user's files that may be replaced. */
   readonly #givenUp = new LazyMap<number, FileState>();
 
-  constructor(options: FinalNamesOptions) {
+  constructor(options: StoreFiles) {
     this.#store = options;
   }
 

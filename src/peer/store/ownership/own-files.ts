@@ -6,6 +6,7 @@ import { isNumber } from '../../disk/file-identity.ts';
 import { FileError, type FileIdentity, type FileLayer, type FilePath } from '../../disk/file-layer.ts';
 import type { PeerDatabase } from '../database.ts';
 import type { PartNames } from '../part-names.ts';
+import { unlessFileError } from '../unless-file-error.ts';
 import { FileEvidence } from './file-evidence.ts';
 import { filledAs, formatRecord, GIVEN_BACK, type MadeRecord, madeAs, parseRecord } from './made-record.ts';
 import { type FolderOwner, folderRecord, isRecordedFile, ownerOf, ownerOfFolder, recognized } from './owner.ts';
@@ -153,14 +154,7 @@ export class OwnFiles {
    * @param isEdited returns whether another program has changed a file
    */
   deletable(isEdited: (place: number) => boolean): number[] {
-    return [...this.#info.files.keys()].filter((place) => {
-      try {
-        return this.isCreated(place, isEdited);
-      } catch (error) {
-        if (error instanceof FileError) return false;
-        throw error;
-      }
-    });
+    return [...this.#info.files.keys()].filter((place) => unlessFileError(() => this.isCreated(place, isEdited)));
   }
 
   /** Records that this peer created all existing files: they are copies of what the user uploaded. @throws {FileError} */

@@ -4,10 +4,10 @@ import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import { inTurns } from '../../../runtime/steps.ts';
 import { type ChunkSizes, chunkSizes, type ManifestChunks, sharedPathOf } from '../../base/manifest/manifest.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
-import { FileError } from '../../disk/file-layer.ts';
 import { readContent } from '../../store/content-reader.ts';
 import type { StoredVersion } from '../../store/earlier-version.ts';
 import { knownInfo } from '../../store/known-info.ts';
+import { unlessFileError } from '../unless-file-error.ts';
 import { ChunkTable, NO_CHUNK } from './chunk-table.ts';
 import { audienceOf, type Findings, NOT_FOUND, type Sought } from './earlier-messages.ts';
 import type { Namesake } from './recipes.ts';
@@ -30,7 +30,7 @@ export class EarlierFiles {
   /** Returns undefined if its download folder is gone. */
   static open(stored: StoredVersion): EarlierFiles | undefined {
     const { folder, follows } = stored;
-    const disk = unlessUnreadable(() => new DiskFiles({ folder, follows, readOnly: true }));
+    const disk = unlessFileError(() => new DiskFiles({ folder, follows, readOnly: true }));
     return disk && new EarlierFiles(knownInfo(stored), disk);
   }
 
@@ -53,7 +53,7 @@ export class EarlierFiles {
 
   /** Fills `into` from a position in the torrent. Returns false if a file is gone, too short or unreadable. */
   read(offset: number, into: Uint8Array): boolean {
-    const isRead = unlessUnreadable(() => {
+    const isRead = unlessFileError(() => {
       readContent(this.#info.files, this.#disk, offset, into);
       return true;
     });
@@ -142,13 +142,4 @@ export class EarlierFiles {
 
 function visitAll({ hashes, lengths, offsets }: ManifestChunks, visit: Visit): void {
   for (let chunk = 0; chunk < offsets.length; chunk++) visit(hashes[chunk], lengths[chunk], offsets[chunk]);
-}
-
-function unlessUnreadable<Result>(act: () => Result): Result | undefined {
-  try {
-    return act();
-  } catch (error) {
-    if (error instanceof FileError) return undefined;
-    throw error;
-  }
 }

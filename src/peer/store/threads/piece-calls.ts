@@ -47,12 +47,8 @@ export const pieceCalls = {
   verify: (bytes: Uint8Array, expected: Uint8Array): boolean => hash('sha1', bytes, 'buffer').equals(expected),
   openFiles(number: number, content: PlacedContent): void {
     const info = knownInfo(content);
-    const files = new DiskFiles({
-      folder: content.folder,
-      follows: content.follows,
-      copies: content.copies,
-      readOnly: true,
-    });
+    const { folder, follows, copies } = content;
+    const files = new DiskFiles({ folder, follows, copies, readOnly: true });
     open.set(number, { info, files, names: new PartNames(info.files, content.sha1, content.parts) });
   },
   check(number: number, sha1: string, piece: number): boolean {

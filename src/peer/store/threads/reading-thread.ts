@@ -4,7 +4,7 @@ import { Logger } from '../../../runtime/logger.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
 import { readContent } from '../content-reader.ts';
 import { FilesToRead } from './files-to-read.ts';
-import { type ContentToRead, notOpen, type ReadingCalls, type StoreThreadOptions } from './storage-messages.ts';
+import { notOpen, type ReadingCalls, type StoreThreadOptions } from './storage-messages.ts';
 
 // The thread that reads data for uploads, so that they never wait for writes.
 
@@ -15,16 +15,6 @@ const { logging } = workerData as StoreThreadOptions;
 const logger = new Logger(logging, 'reading');
 const open = new Map<string, FilesToRead>();
 
-function openFiles(content: ContentToRead): void {
-  const layer = new DiskFiles({
-    folder: content.folder,
-    follows: content.follows,
-    copies: content.copies,
-    readOnly: true,
-  });
-  open.set(content.sha1, new FilesToRead(content, layer));
-}
-
 function filesOf(sha1: string): FilesToRead {
   const files = open.get(sha1);
   if (!files) throw notOpen(sha1);
@@ -32,7 +22,10 @@ function filesOf(sha1: string): FilesToRead {
 }
 
 answerCalls<ReadingCalls>({
-  openFiles,
+  openFiles(content) {
+    const { sha1, folder, follows, copies } = content;
+    open.set(sha1, new FilesToRead(content, new DiskFiles({ folder, follows, copies, readOnly: true })));
+  },
   read(sha1, packed, offset, into) {
     const { files, sealed } = filesOf(sha1).unpack(packed);
     const beganAt = performance.now();

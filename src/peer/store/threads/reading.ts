@@ -34,9 +34,9 @@ interface Readable {
   /** The number of unfinished writes to each file that has any. */
   readonly writes: LazyMap<number, number>;
   /** With the paths that they have on this disk; undefined until the thread needs them. */
-  files: readonly ContentFile[] | undefined;
+  files?: readonly ContentFile[];
   /** Settles once the thread has opened the content; undefined if it has not been asked to. */
-  opened: Promise<unknown> | undefined;
+  opened?: Promise<unknown> | undefined;
 }
 
 /**
@@ -60,15 +60,7 @@ export class Reading {
    * @param found seals these files, as `seal` does
    */
   open(content: PlacedContent, expectsReads = true, found = NO_STATES): void {
-    const readable: Readable = {
-      content,
-      cached: null,
-      found,
-      states: new Map(),
-      writes: new LazyMap(),
-      files: undefined,
-      opened: undefined,
-    };
+    const readable: Readable = { content, cached: null, found, states: new Map(), writes: new LazyMap() };
     this.#contents.set(content.sha1, readable);
     // Open it now, so that no upload waits while the thread starts. The first read reports any error.
     if (expectsReads && readMetainfo(content.metainfo).info.files.length > MAX_CACHED_FILES)

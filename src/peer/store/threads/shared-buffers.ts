@@ -6,6 +6,7 @@ export class SharedBuffers {
   readonly bytes: number;
   readonly #max: number;
   readonly #free: Uint8Array[];
+  /** Number of buffers in use. */
   #taken = 0;
 
   /** @param free the unused buffers. Pools for the same length may have them in common */
@@ -13,11 +14,6 @@ export class SharedBuffers {
     this.bytes = bytes;
     this.#max = max;
     this.#free = free;
-  }
-
-  /** Number of buffers in use. */
-  get taken(): number {
-    return this.#taken;
   }
 
   take(): Uint8Array | undefined {

@@ -54,9 +54,9 @@ interface OpenContent {
   readonly requireDisks: () => void;
   /** See `placeOf`. */
   readonly place: string;
-  groupTimer: NodeJS.Timeout | undefined;
+  groupTimer?: NodeJS.Timeout | undefined;
   /** The error of a group that ended between requests. The next request reports it. */
-  failure: unknown;
+  failure?: unknown;
 }
 
 const calls: FileCalls = (await loadNative(() => import('../../disk/linux-file-calls.ts'))) ?? {};
@@ -131,17 +131,7 @@ function openContent(wanted: ContentToOpen): OpenedContent {
     ? []
     : earlierVersions({ info: torrent, sha1, savedAs: name, wanted: firstChoice, folder, database });
   places.set(place, [...others, store]);
-  open.set(sha1, {
-    store,
-    info,
-    files,
-    applied,
-    isAtomic,
-    requireDisks,
-    place,
-    groupTimer: undefined,
-    failure: undefined,
-  });
+  open.set(sha1, { store, info, files, applied, isAtomic, requireDisks, place });
   if (renamed.size > 0) logger.info({ sha1 }, `${renamed.size} files of ${name} have other names on this disk`);
   if (isShared && info.files.length >= LONG_LIST) setImmediate(collectGarbage);
   const { have, doubtful } = store;

@@ -9,13 +9,12 @@ import {
 } from '../../../bittorrent/blob-messages.ts';
 import { ExtensionProtocolError } from '../../../bittorrent/extension-protocol.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
-import type { BlobServer, HeldBlob } from './blob-server.ts';
+import { type BlobServer, type HeldBlob, REJECT } from './blob-server.ts';
 
 /** Questions of one peer that wait for their answers. One transfer has a quarter of this in flight. */
 export const MAX_QUEUED_QUESTIONS = 64;
 /** Answers on one connection: enough for a few copies of the longest blobs. */
 export const MAX_ANSWERS = (256 * 1024 * 1024) / PART_BYTES;
-const REJECT: BlobAnswer = { type: 'reject', peers: [] };
 
 /** What a content shows to the peers, and hears of them. */
 export interface BlobHolder {

@@ -142,10 +142,10 @@ describe('A sender of blobs', () => {
   });
 
   it('serves the first of a crowd, refers each later one to earlier ones, and then starts anew', () => {
-    const referrals = new Referrals(2);
+    const referrals = new Referrals();
     const refer = (nowMs: number, port: number) => referrals.refer(nowMs, { host: 'a', port }).map((each) => each.port);
     const told = Array.from({ length: 14 }, (_, port) => refer(0, port));
-    assert.deepEqual([told[0], told[1], told[3], told[4], told[13]], [[], [0], [0], [1, 0], [4, 1]]);
+    assert.deepEqual([told[0], told[1], told[3], told[4], told[13]], [[], [0], [0], [1, 0], [4, 1, 0]]);
     assert.deepEqual([refer(1, 0), refer(CROWD_MS + 1, 13)], [[], []]);
   });
 });

@@ -2,6 +2,7 @@ import type { BlobQuestion } from '../../../bittorrent/blob-messages.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { mayTellOf } from '../../base/named-by-strangers.ts';
 import type { BlobChannel } from './blob-channel.ts';
+import { REJECT } from './blob-server.ts';
 import { type KnownBlocks, knownBlocks } from './block-tree.ts';
 import { fetchBlob } from './fetch-blob.ts';
 
@@ -136,7 +137,7 @@ export class BlobSearch {
     this.#transfers.set(channel, transfer);
     const isRunning = () => this.#transfers.get(channel) === transfer;
     const ask = async (question: BlobQuestion) => {
-      const answer = isRunning() ? await channel.ask(question) : ({ type: 'reject', peers: [] } as const);
+      const answer = isRunning() ? await channel.ask(question) : REJECT;
       const bytes = answer.type === 'data' ? answer.data.length : 0;
       transfer.receivedBytes += bytes;
       this.receivedBytes += bytes;

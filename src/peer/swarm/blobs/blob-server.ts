@@ -1,10 +1,5 @@
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
-import {
-  type BlobAnswer,
-  type BlobQuestion,
-  MAX_REFERRED_PEERS,
-  PART_BYTES,
-} from '../../../bittorrent/blob-messages.ts';
+import { type BlobAnswer, type BlobQuestion, PART_BYTES } from '../../../bittorrent/blob-messages.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { RateLimiter } from '../exchange/rate-limiter.ts';
 import { type BlockTree, buildTree, TOP_BYTES } from './block-tree.ts';
@@ -21,7 +16,7 @@ const REFERRED_WHOLE_BYTES = 256 * 1024;
 const MAX_DEBT_MS = 1_000;
 const DEBT_CHECK_MS = 200;
 const SHORTEST_DEFLATED = 128;
-const REJECT: BlobAnswer = { type: 'reject', peers: [] };
+export const REJECT: BlobAnswer = { type: 'reject', peers: [] };
 
 /** A blob that a content passes on. */
 export interface HeldBlob {
@@ -113,7 +108,7 @@ export class BlobServer {
       this.#drop(oldest);
     }
     const timer = setTimeout(() => this.#drop(hash), KEEP_MS).unref();
-    const cached = { bytes, referrals: new Referrals(MAX_REFERRED_PEERS), timer, tree: undefined };
+    const cached = { bytes, referrals: new Referrals(), timer, tree: undefined };
     this.#blobs.set(hash, cached);
     return cached;
   }

@@ -205,26 +205,13 @@ export class ManifestExchange implements BlobHolder {
 
   #newWait(search: BlobSearch): ManifestWait {
     const owner = this.#owner;
-    const evidence = () => this.#evidence;
     return new ManifestWait(owner.now(), {
-      get evidence() {
-        return evidence();
-      },
-      get hasSource() {
-        return search.hasSource;
-      },
-      get receivedBytes() {
-        return search.receivedBytes;
-      },
-      get isMeeting() {
-        return owner.connections.isMeeting;
-      },
-      get isAlone() {
-        return owner.connections.sessions.size === 0;
-      },
-      get isUrgent() {
-        return owner.isUrgent;
-      },
+      evidence: () => this.#evidence,
+      hasSource: () => search.hasSource,
+      receivedBytes: () => search.receivedBytes,
+      isMeeting: () => owner.connections.isMeeting,
+      isAlone: () => owner.connections.sessions.size === 0,
+      isUrgent: () => owner.isUrgent,
     });
   }
 

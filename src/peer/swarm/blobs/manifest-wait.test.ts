@@ -10,7 +10,9 @@ import {
   type WaitFacts,
 } from './manifest-wait.ts';
 
-const CALM: WaitFacts = {
+type Facts = { readonly [Name in keyof WaitFacts]: ReturnType<WaitFacts[Name]> };
+
+const CALM: Facts = {
   evidence: 'none',
   hasSource: false,
   receivedBytes: 0,
@@ -21,7 +23,7 @@ const CALM: WaitFacts = {
 const OFFERED = { evidence: 'named', hasSource: true } as const;
 const FIVE_MINUTES_MS = 300_000;
 
-const CASES: [string, Partial<WaitFacts>, requestsMs: number, doneMs: number][] = [
+const CASES: [string, Partial<Facts>, requestsMs: number, doneMs: number][] = [
   ['only other clients are there', {}, 0, 0],
   ['only a web seed has the torrent of another program', { isAlone: true }, 0, 0],
   ['another client was faster than a connection that is being opened', { isMeeting: true }, 0, GRACE_MS],
@@ -40,10 +42,15 @@ const CASES: [string, Partial<WaitFacts>, requestsMs: number, doneMs: number][] 
   ['somebody reads the download while it arrives', { ...OFFERED, isUrgent: true }, URGENT_HOLD_MS, DONE_MS],
 ];
 
+function waitWith(changes: Partial<Facts>): ManifestWait {
+  const facts = Object.entries({ ...CALM, ...changes }).map(([name, value]) => [name, () => value]);
+  return new ManifestWait(0, Object.fromEntries(facts));
+}
+
 for (const [situation, facts, requestsMs, doneMs] of CASES) {
   it(`requests wait ${requestsMs} ms for a manifest, and the end ${doneMs} ms, if ${situation}`, () => {
     const waited = (['holdsRequests', 'holdsDone'] as const).map((holds) => {
-      const wait = new ManifestWait(0, { ...CALM, ...facts });
+      const wait = waitWith(facts);
       let ms = 0;
       while (wait[holds](ms) && ms < 2 * FIVE_MINUTES_MS) ms += 100;
       return ms;
@@ -53,5 +60,5 @@ for (const [situation, facts, requestsMs, doneMs] of CASES) {
 }
 
 it('requests wait for a manifest even if the first peer comes after an hour', () => {
-  assert.ok(new ManifestWait(0, { ...CALM, ...OFFERED }).holdsRequests(3_600_000));
+  assert.ok(waitWith(OFFERED).holdsRequests(3_600_000));
 });

@@ -15,15 +15,15 @@ export const RUMOUR_MS = 3_000;
 export type Evidence = 'none' | 'likely' | 'named' | 'signed';
 
 export interface WaitFacts {
-  readonly evidence: Evidence;
+  evidence(): Evidence;
   /** See `BlobSearch`. */
-  readonly hasSource: boolean;
-  readonly receivedBytes: number;
+  hasSource(): boolean;
+  receivedBytes(): number;
   /** True while connections are being opened. */
-  readonly isMeeting: boolean;
+  isMeeting(): boolean;
   /** True if no peer is connected. */
-  readonly isAlone: boolean;
-  readonly isUrgent: boolean;
+  isAlone(): boolean;
+  isUrgent(): boolean;
 }
 
 /**
@@ -38,7 +38,6 @@ export class ManifestWait {
   #isHoldOver = false;
   #completeSinceMs: number | undefined;
 
-  /** @param facts are read again for each decision, and only as far as needed */
   constructor(nowMs: number, facts: WaitFacts) {
     this.#beganMs = nowMs;
     this.#facts = facts;
@@ -47,12 +46,14 @@ export class ManifestWait {
   /** Call this when data could be requested. */
   holdsRequests(nowMs: number): boolean {
     const facts = this.#facts;
-    if (this.#isHoldOver || facts.evidence === 'none') return false;
+    if (this.#isHoldOver || facts.evidence() === 'none') return false;
     this.#heldSinceMs ??= nowMs;
     const ms = nowMs - this.#heldSinceMs;
-    this.#isHoldOver = ms >= (facts.isUrgent ? URGENT_HOLD_MS : HOLD_MS + earnedMs(facts.receivedBytes));
+    this.#isHoldOver = ms >= (facts.isUrgent() ? URGENT_HOLD_MS : HOLD_MS + earnedMs(facts.receivedBytes()));
     if (this.#isHoldOver) return false;
-    return facts.hasSource || (ms < GRACE_MS && (facts.evidence !== 'likely' || facts.isAlone || facts.isMeeting));
+    return (
+      facts.hasSource() || (ms < GRACE_MS && (facts.evidence() !== 'likely' || facts.isAlone() || facts.isMeeting()))
+    );
   }
 
   /** Call this when all data is there. */
@@ -60,9 +61,9 @@ export class ManifestWait {
     const facts = this.#facts;
     this.#completeSinceMs ??= nowMs;
     const ms = nowMs - this.#completeSinceMs;
-    if (facts.evidence === 'signed' || facts.hasSource) return ms < DONE_MS + earnedMs(facts.receivedBytes);
-    if (facts.evidence === 'named') return ms < RUMOUR_MS;
+    if (facts.evidence() === 'signed' || facts.hasSource()) return ms < DONE_MS + earnedMs(facts.receivedBytes());
+    if (facts.evidence() === 'named') return ms < RUMOUR_MS;
     const isEarly = nowMs - (this.#heldSinceMs ?? this.#beganMs) < GRACE_MS;
-    return isEarly && (facts.isMeeting || (facts.evidence === 'likely' && facts.isAlone));
+    return isEarly && (facts.isMeeting() || (facts.evidence() === 'likely' && facts.isAlone()));
   }
 }

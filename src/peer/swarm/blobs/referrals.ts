@@ -1,3 +1,4 @@
+import { MAX_REFERRED_PEERS } from '../../../bittorrent/blob-messages.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 
 /** Peers that asked longer ago may have left, so the next one starts a new crowd. */
@@ -13,14 +14,8 @@ const FAN_OUT = 3;
  * Does no I/O; the caller passes the time.
  */
 export class Referrals {
-  readonly #mostPeers: number;
   #crowd: PeerEndpoint[] = [];
   #sinceMs = Number.NEGATIVE_INFINITY;
-
-  /** @param mostPeers in one referral */
-  constructor(mostPeers: number) {
-    this.#mostPeers = mostPeers;
-  }
 
   /** Returns the peers that the asker should turn to; none if it must be served. */
   refer(nowMs: number, asker: PeerEndpoint): PeerEndpoint[] {
@@ -31,7 +26,7 @@ export class Referrals {
     let place = this.#crowd.findIndex(({ host, port }) => host === asker.host && port === asker.port);
     if (place < 0) place = this.#crowd.push(asker) - 1;
     const peers: PeerEndpoint[] = [];
-    while (place > 0 && peers.length < this.#mostPeers) {
+    while (place > 0 && peers.length < MAX_REFERRED_PEERS) {
       place = Math.floor((place - 1) / FAN_OUT);
       peers.push(this.#crowd[place]);
     }

@@ -17,16 +17,16 @@ export const STALL_MS = 20_000;
  * two seconds, within the number of requests that it is willing to queue (`reqq`, BEP 10).
  */
 export class RequestPipeline {
+  /** The peer's `reqq`. */
+  maxRequests: number;
   /** By piece, offset and length. A cancelled request may still be pending when a longer one begins at the same offset. */
   readonly #waiting = new Map<number | string, Block>();
   #waitingBytes = 0;
-  #maxRequests: number;
   /** Time of the last data, or of the first pending request if nothing has arrived since. */
   #quietSinceMs = 0;
 
-  /** @param maxRequests the peer's `reqq` */
   constructor(maxRequests: number) {
-    this.#maxRequests = maxRequests;
+    this.maxRequests = maxRequests;
   }
 
   get requests(): number {
@@ -35,10 +35,6 @@ export class RequestPipeline {
 
   get bytes(): number {
     return this.#waitingBytes;
-  }
-
-  set maxRequests(requests: number) {
-    this.#maxRequests = requests;
   }
 
   /**
@@ -51,8 +47,8 @@ export class RequestPipeline {
         ? FIRST_PIPELINE_BYTES
         : Math.min(MAX_PIPELINE_BYTES, Math.max(LEAST_PIPELINE_BYTES, bytesPerSecond * PIPELINE_SECONDS));
     const byBytes = wanted - this.#waitingBytes;
-    const byRequests = (this.#maxRequests - this.#waiting.size) * requestBytes;
-    const isLow = this.#waitingBytes <= wanted / 2 && this.#waiting.size <= this.#maxRequests / 2;
+    const byRequests = (this.maxRequests - this.#waiting.size) * requestBytes;
+    const isLow = this.#waitingBytes <= wanted / 2 && this.#waiting.size <= this.maxRequests / 2;
     return isLow ? Math.max(0, Math.min(byBytes, byRequests)) : 0;
   }
 

@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict';
-import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { BLOCK_BYTES } from '../../../bittorrent/peer-wire.ts';
 import { Blame, MAX_SUSPECT_BLOCKS } from './blame.ts';
 
-const blame = () => new Blame<string>((block) => createHash('sha1').update(block).digest('base64'));
+const blame = () => new Blame<string>();
 
 describe('Blame', () => {
   it('falls immediately on a peer that sent a whole wrong piece alone', () => {

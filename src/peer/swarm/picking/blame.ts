@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { BLOCK_BYTES } from '../../../bittorrent/peer-wire.ts';
 import { LazyMap } from '../../../runtime/lazy-collections.ts';
 
@@ -12,15 +13,9 @@ export const MAX_SUSPECT_BLOCKS = 32_768;
  * @typeParam Peer identifies a peer beyond its connection
  */
 export class Blame<Peer> {
-  readonly #hash: (block: Uint8Array) => string;
   /** The blocks and senders of failed attempts, by piece, oldest first. */
   readonly #suspects = new LazyMap<number, Suspect<Peer>[]>();
   #blocks = 0;
-
-  /** @param hash a collision-resistant hash function for blocks */
-  constructor(hash: (block: Uint8Array) => string) {
-    this.#hash = hash;
-  }
 
   /** Number of blocks that are kept. */
   get suspectBlocks(): number {
@@ -37,7 +32,7 @@ export class Blame<Peer> {
     if (senders.every((sender) => sender === first)) return [first];
     // Keep only the first attempt. It is known to contain a guilty sender, and a second one would double the cost.
     if (this.#suspects.has(piece)) return [];
-    const suspects = senders.map((sender, block) => ({ block, sender, hash: this.#hash(blockOf(bytes, block)) }));
+    const suspects = senders.map((sender, block) => ({ block, sender, hash: hashOfBlock(bytes, block) }));
     this.#suspects.set(piece, suspects);
     this.#blocks += suspects.length;
     for (const oldest of this.#suspects.keys()) {
@@ -50,7 +45,7 @@ export class Blame<Peer> {
   /** Records a correct piece. @returns the peers that sent different data in an earlier attempt */
   right(piece: number, bytes: Uint8Array): Peer[] {
     const suspects = this.#forget(piece);
-    const guilty = suspects.filter(({ block, hash }) => this.#hash(blockOf(bytes, block)) !== hash);
+    const guilty = suspects.filter(({ block, hash }) => hashOfBlock(bytes, block) !== hash);
     return [...new Set(guilty.map(({ sender }) => sender))];
   }
 
@@ -68,6 +63,6 @@ interface Suspect<Peer> {
   readonly hash: string;
 }
 
-function blockOf(bytes: Uint8Array, block: number): Uint8Array {
-  return bytes.subarray(block * BLOCK_BYTES, (block + 1) * BLOCK_BYTES);
+function hashOfBlock(bytes: Uint8Array, block: number): string {
+  return hash('sha1', bytes.subarray(block * BLOCK_BYTES, (block + 1) * BLOCK_BYTES), 'base64');
 }

@@ -16,6 +16,7 @@ const MAX_SOURCES = 4;
  */
 export const MAX_RAISES_OF_HOST = 4;
 const MAX_RAISES = 16;
+const NOBODY: readonly PeerEndpoint[] = [];
 
 /** What the caller of a download knows about its version. */
 export interface VersionOptions {
@@ -145,5 +146,3 @@ export class ContentVersion {
     else if (verdict === 'foreign') this.#rival ??= version;
   }
 }
-
-const NOBODY: readonly PeerEndpoint[] = [];

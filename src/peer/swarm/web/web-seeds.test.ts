@@ -61,7 +61,7 @@ describe('A download from web seeds', { concurrency: 4 }, () => {
     await until('it was asked', () => asked.length > 0);
     await enter('honest', honest);
     await finished();
-    assert.equal(download.connections.webSeeds?.inUse, 0);
+    assert.ok(download.connections.webSeeds?.statuses().every(({ state }) => state !== 'active'));
   });
 
   it('gets from a peer what the server has wrong, and does not blame the peer', async (t) => {

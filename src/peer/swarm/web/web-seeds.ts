@@ -71,11 +71,6 @@ export class WebSeeds {
     this.#first = urls.length > MAX_IN_USE ? Math.floor(random() * urls.length) : 0;
   }
 
-  /** The number of web seeds that are in use. */
-  get inUse(): number {
-    return this.#inUse;
-  }
-
   /** The number of web seeds that may be used, now or later. */
   get allowed(): number {
     return this.#options.urls.length - this.statuses().filter(({ state }) => state === 'refused').length;

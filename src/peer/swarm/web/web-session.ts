@@ -277,11 +277,8 @@ export class WebSession implements BlockSource, ReaderOwner {
     /** The block that is arriving, and how much of it is there. */
     let [index, filled] = [0, 0];
     const isOver = () => this.isClosed || !this.#fetches.has(fetch);
-    for (const { file, offset, length } of fileSpans(
-      files,
-      this.#offsetOf(blocks[0]),
-      this.#offsetOf(last) + last.length,
-    )) {
+    const spans = fileSpans(files, this.#offsetOf(blocks[0]), this.#offsetOf(last) + last.length);
+    for (const { file, offset, length } of spans) {
       fetch.file = file;
       for (let at = offset; at < offset + length; ) {
         // This also keeps the planner from being called while it is sending requests.

@@ -89,6 +89,20 @@ describe('Following', { concurrency: 4 }, () => {
     assert.deepEqual([again.following?.version, again.state], [3, 'seeding']);
   });
 
+  it('leaves an edit alone if a plain download follows', async (t) => {
+    const room = new Room(t);
+    await room.write('lesson/task', 'one');
+    const teacher = await room.open('teacher');
+    await teacher.share(room.path('lesson'), { watch: true });
+    const follower = await room.open('pupil', 'downloads');
+    await (await follower.get('lesson', { follow: true })).completed();
+    await follower.close();
+    await room.write('pupil/lesson/task', 'my answer');
+    const plain = await (await room.open('pupil', 'downloads')).get('lesson');
+    await assert.rejects(plain.completed(), /already exists/);
+    assert.equal(await room.read('pupil/lesson/task'), 'my answer');
+  });
+
   it('passes versions on, and rolls back under a higher number', async (t) => {
     const room = new Room(t);
     await room.write('notes.txt', 'good');

@@ -9,6 +9,7 @@ import { fileFilter } from '../base/file-filter.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import { checkedName, findWanted, type WantedContent, wantedTorrent } from '../content/wanted-content.ts';
 import { nobodyHas } from '../discovery/directory.ts';
+import type { FollowedRequest } from '../paths/path-parts.ts';
 import { findUpdate, startUpdate } from '../paths/update/find-update.ts';
 import { visibleName } from '../store/ownership/saved-name.ts';
 import type { StartedDownload } from './completion.ts';
@@ -93,8 +94,9 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
   const find = async () => {
     const found = await lookUp();
     const name = saveAs ?? found.saveAs ?? (found.metainfo && visibleName(found.name!));
-    if (await request.take({ folder, sha1: formatInfoHash(found.infoHash), savedAs: isUpdate ? name : undefined }))
-      keepsEdits = true;
+    const sha1 = formatInfoHash(found.infoHash);
+    const isTaken = await request.take({ folder, sha1, savedAs: isUpdate ? name : undefined });
+    if (isTaken || (await wasFollowed(peer, sha1))) keepsEdits = true;
     return found;
   };
   const asked = { text, find, folder, peers, publisher, isAtomic, isFollowed, saveAs, signal };
@@ -187,6 +189,13 @@ async function continued(peer: Peer, request: Request, text: string, id: string)
     isAtomic,
     leavesEdits: true,
   });
+}
+
+/** Users work in a followed folder, so a plain `get` must not restore its published bytes. */
+async function wasFollowed({ manager: { storage } }: Peer, sha1: string): Promise<boolean> {
+  const requests = [...(await storage.jobs<FollowedRequest>('request').all()).values()];
+  const stored = requests.length > 0 ? await storage.storedVersion(sha1) : undefined;
+  return requests.some(({ savedAs }) => savedAs === stored?.savedAs);
 }
 
 /** A peer has each content only once. @throws {PeerError} SHARED, ELSEWHERE */

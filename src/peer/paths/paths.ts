@@ -144,7 +144,10 @@ export class Paths {
     };
     try {
       const choices = { ...options.choices, keepsEdits: true };
-      return await contents.download(wanted, { ...options, folder, choices, beforeOpening });
+      const content = await contents.download(wanted, { ...options, folder, choices, beforeOpening });
+      // The list had it already, so nothing else would end the job, which would bring it back after a removal.
+      if (!content.isStaged) await updates.save(join(folder, sha1), undefined);
+      return content;
     } catch (error) {
       await updates.save(join(folder, sha1), undefined);
       await this.#updating(sha1)?.cancel('nothing');

@@ -36,6 +36,8 @@ export interface RunningCommand {
   readonly pid: number;
 }
 
+type OtherCommand = RunningCommand & { readonly writes: 0 | 1 };
+
 export interface Item {
   readonly names: readonly string[];
   /** False if the command only reads these files from now on. */
@@ -74,18 +76,17 @@ export class CommandEntry {
   }
 
   /**
-   * Saves an item that writes, unless another command has one of its names.
-   * @param minds true if even a command that only reads is in the way
-   * @returns that command
+   * Saves an item that writes, unless another command writes to one of its names.
+   * @returns that command, or else one that only reads there
    */
-  claim(id: string, names: readonly string[], minds: boolean): RunningCommand | undefined {
-    const others = `SELECT name, pid FROM ITEM JOIN COMMAND ON COMMAND.id = command WHERE command <> ? AND (writes OR ?)
-      AND EXISTS (SELECT 1 FROM json_each(names) WHERE value IN (SELECT value FROM json_each(?)))`;
-    const find = () => this.#db.prepare(others).get(this.#id, Number(minds), JSON.stringify(names));
+  claim(id: string, names: readonly string[]): OtherCommand | undefined {
+    const others = `SELECT name, pid, writes FROM ITEM JOIN COMMAND ON COMMAND.id = command WHERE command <> ?
+      AND EXISTS (SELECT 1 FROM json_each(names) WHERE value IN (SELECT value FROM json_each(?))) ORDER BY writes DESC`;
+    const find = () => this.#db.prepare(others).get(this.#id, JSON.stringify(names));
     return this.#change(() => {
       if (find()) dropEnded(this.#db, this.#folder);
-      const other = find() as RunningCommand | undefined;
-      if (!other) this.#save(id, { names, writes: true });
+      const other = find() as OtherCommand | undefined;
+      if (!other?.writes) this.#save(id, { names, writes: true });
       return other;
     });
   }

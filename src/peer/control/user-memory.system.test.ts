@@ -155,6 +155,27 @@ describe('The peers of one user', { concurrency: 4 }, () => {
     assert.equal(await room.read('pupil/lesson/task'), 'two');
   });
 
+  it('let the background peer take what a command only shares', async (t) => {
+    const { room, publish, first } = await lesson(t);
+    const [command, background] = await Promise.all(KINDS.map((kind) => room.open('pupil', kind)));
+    await (await command.get('lesson')).completed();
+    await (await background.get('lesson')).completed();
+    assert.equal((await command.status(first.sha1)).state, 'seeding');
+    await publish('two');
+    await (await background.get('lesson', { update: true })).completed();
+    assert.equal(await room.read('pupil/lesson/task'), 'two');
+    assert.deepEqual(readdirSync(room.path('pupil/lesson')), ['task']);
+  });
+
+  it('forget a removed download that was also asked for as an update', async (t) => {
+    const [room, sha1] = [new Room(t), 'ab'.repeat(20)];
+    const peer = await room.open('pupil');
+    for (const update of [false, true]) await peer.get(sha1, { update, paused: true });
+    await peer.remove(sha1);
+    await peer.close();
+    assert.deepEqual(await (await room.open('pupil')).list(), []);
+  });
+
   it('list their commands for this user only, even after the list was damaged', async (t) => {
     const { room } = await lesson(t);
     mkdirSync(room.path('pupil-data/running'), { recursive: true, mode: 0o700 });

@@ -76,7 +76,7 @@ export class UserMemory {
    * @throws {PeerError} IN_USE, IN_BACKGROUND, ELSEWHERE; {@link StorageError}
    */
   async take(asked: Asked, warn: (message: string) => void): Promise<boolean> {
-    const { data, dataFolder, command, keeps } = this.#options;
+    const { data, command, keeps } = this.#options;
     if (keeps === 'nothing') return false;
     const folder = realFolder(asked.folder);
     const spellings = [...new Set([asked.folder, folder])];
@@ -94,9 +94,9 @@ export class UserMemory {
     const path = join(asked.folder, found?.name ?? asked.savedAs ?? asked.name ?? asked.sha1!);
     this.#changes ??= this.#watch();
     this.#entry ??= new CommandEntry(data, command);
-    const other = this.#entry.claim(names.join(), names, this.#isBackground);
+    const other = this.#entry.claim(names.join(), names);
     if (other?.name === 'peer') throw inBackground(path);
-    if (other) {
+    if (other?.writes) {
       const who = `\`swarmkeeper ${other.name}\` (process ${other.pid})`;
       throw new PeerError('IN_USE', `${who} has ${path}; stop that command first, or choose another folder`);
     }
@@ -106,7 +106,7 @@ export class UserMemory {
     try {
       // It may have moved before the claim.
       const download = look(from);
-      const isTaken = download !== undefined && this.#move(download, from, asked, dataFolder);
+      const isTaken = download !== undefined && this.#move(download, from, asked, other !== undefined);
       if (!isTaken || !lock) return false;
       warn(`${path} leaves your background peer; \`get --background\` hands it back`);
       return true;
@@ -142,8 +142,12 @@ export class UserMemory {
     this.#entry?.close();
   }
 
-  /** @returns false if the other peer keeps its rows */
-  #move(download: StoredDownload, from: string, { folder, savedAs }: Asked, dataFolder: string): boolean {
+  /**
+   * @param isInUse whether a command still shares the download. Its rows are then copied
+   * @returns false if this peer has not got the rows
+   */
+  #move(download: StoredDownload, from: string, { folder, savedAs }: Asked, isInUse: boolean): boolean {
+    const { dataFolder } = this.#options;
     const { sha1, name } = download;
     const known = storedDownloads(dataFolder, name, sha1);
     const isHere = (each: StoredDownload) => each.name === name && realFolder(each.folder) === realFolder(folder);
@@ -160,7 +164,12 @@ export class UserMemory {
       throw new PeerError('ELSEWHERE', message);
     }
     const to = { dataFolder, folder, replaces: here.map((each) => each.sha1) };
-    moveDownload(download, from, here.length > 0 && isBetter(here[0], download) ? undefined : to);
+    moveDownload(
+      download,
+      from,
+      here.length > 0 && isBetter(here[0], download) ? undefined : to,
+      isInUse && this.#isBackground,
+    );
     return true;
   }
 

@@ -48,17 +48,22 @@ export function isBetter(one: StoredDownload, other: StoredDownload): boolean {
 
 /**
  * Moves a download to the database of this process, and ends its following. The old rows go only when the new ones are durable.
- * No process may have the download open.
  * @param to.folder how this process spells the download folder
  * @param to.replaces sha1s that the database has for the same path
  * @param to undefined only deletes the old rows
+ * @param keepsRows must be true if a process has the download open. The old rows then stay
  * @throws {StorageError}
  */
 export function moveDownload(
   { sha1, folder, name }: StoredDownload,
   from: string,
   to: { readonly dataFolder: string; readonly folder: string; readonly replaces: readonly string[] } | undefined,
+  keepsRows = false,
 ): void {
+  if (keepsRows) {
+    if (to) copyRows(join(from, PEER_FILE), sha1, to);
+    return;
+  }
   const source = PeerDatabase.open(join(from, PEER_FILE));
   try {
     importJobs(source, from);

@@ -101,9 +101,9 @@ export function padsIn(layout: ContentLayout, piece: number): { begin: number; l
   }));
 }
 
-/** Returns the pieces that contain bytes of a file, in order. @param place index in `files` */
-export function piecesOf({ files, pieceLength }: ContentLayout, place: number): number[] {
-  const { offset, length } = files[place];
+/** Returns the pieces that contain bytes of a file, in order. @param index in `files` */
+export function piecesOf({ files, pieceLength }: ContentLayout, index: number): number[] {
+  const { offset, length } = files[index];
   const first = Math.floor(offset / pieceLength);
   const end = length === 0 ? first : Math.ceil((offset + length) / pieceLength);
   // Most files of a large folder lie in one piece, and `Array.from` is slow.

@@ -39,11 +39,11 @@ function outcome(bytes: Uint8Array, rules: PathRules, known?: KnownLists): strin
 it('the next version shares the paths of the last, whichever file has another length', () => {
   const known = new KnownLists();
   let { files } = parseMetainfo(torrent(FILES), noHash, POSIX_PATHS, known).info;
-  for (const place of [0, 3, 500, FILES.length - 1]) {
+  for (const index of [0, 3, 500, FILES.length - 1]) {
     const earlier = files;
-    const bytes = torrent(FILES.with(place, { ...FILES[place], length: 12_345 }));
+    const bytes = torrent(FILES.with(index, { ...FILES[index], length: 12_345 }));
     ({ files } = parseMetainfo(bytes, noHash, POSIX_PATHS, known).info);
-    assert.equal(files[place].length, 12_345);
+    assert.equal(files[index].length, 12_345);
     assert.ok(files.every(({ path }, at) => path === earlier[at].path));
   }
 });
@@ -67,7 +67,7 @@ it('the next version shares the other files, wherever one leaves a pad file, is 
 });
 
 it('earlier versions never change what a torrent means, or why it is refused', () => {
-  const place = fc.oneof(fc.constantFrom(0, 1, 3, -1), fc.nat(FILES.length - 10));
+  const index = fc.oneof(fc.constantFrom(0, 1, 3, -1), fc.nat(FILES.length - 10));
   const path = fc.constantFrom(
     ['new'],
     ['..', 'x'],
@@ -85,7 +85,7 @@ it('earlier versions never change what a torrent means, or why it is refused', (
     fc.record({ path }),
   );
   const version = fc.record({
-    changes: fc.array(fc.tuple(fc.constantFrom('edit', 'edit', 'edit', 'add', 'remove'), place, edit), {
+    changes: fc.array(fc.tuple(fc.constantFrom('edit', 'edit', 'edit', 'add', 'remove'), index, edit), {
       maxLength: 3,
     }),
     name: fc.constantFrom('folder', 'folder', 'folder', 'other', 'a/b'),

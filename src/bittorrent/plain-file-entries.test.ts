@@ -65,9 +65,9 @@ describe('Plain entries in the file list of a torrent', () => {
     );
     const almost = fc
       .tuple(names, fc.nat(), fc.nat(), fc.constantFrom(...bytesOf('0123:ieldx')))
-      .map(([path, length, place, byte]) => {
+      .map(([path, length, index, byte]) => {
         const bytes = encode({ length, path });
-        bytes[place % bytes.length] = byte;
+        bytes[index % bytes.length] = byte;
         return bytes;
       });
     const texts = fc.array(pieces, { maxLength: 12 }).map((parts) => bytesOf(parts.join('')));

@@ -30,8 +30,8 @@ export function fileDataRoutes(peer: LocalPeer, service: PeerService): FastifyPl
       },
       handler: async ({ params: { sha1, '*': path }, query: { save }, headers, method }, reply) => {
         const file = (await readableContent(peer, service, sha1)).file(path);
-        const { size: length, place } = file;
-        const tag = `"${sha1}-${place}"`;
+        const { size: length, index } = file;
+        const tag = `"${sha1}-${index}"`;
         const isSame = headers['if-range'] === undefined || headers['if-range'] === tag;
         const range = isSame ? parseRange(headers.range, length) : undefined;
         if (range === 'unsatisfiable') {

@@ -9,8 +9,8 @@ import { Bitfield } from './bitfield.ts';
 export function wantedPieces({ files, pieceLength, pieceCount }: ContentLayout, unwanted: Bitfield): Bitfield {
   if (unwanted.count === 0) return Bitfield.full(pieceCount);
   const wanted = new Bitfield(pieceCount);
-  for (const [place, { kind, offset, length }] of files.entries()) {
-    if (kind !== 'file' || length === 0 || unwanted.has(place)) continue;
+  for (const [index, { kind, offset, length }] of files.entries()) {
+    if (kind !== 'file' || length === 0 || unwanted.has(index)) continue;
     const last = Math.floor((offset + length - 1) / pieceLength);
     for (let piece = Math.floor(offset / pieceLength); piece <= last; piece++) wanted.add(piece);
   }
@@ -20,10 +20,10 @@ export function wantedPieces({ files, pieceLength, pieceCount }: ContentLayout, 
 /** Returns the indexes of the files that `wants` refuses. */
 export function unwantedFiles(
   { files }: ContentLayout,
-  wants: (file: ContentFile, place: number, all: readonly ContentFile[]) => boolean,
+  wants: (file: ContentFile, index: number, all: readonly ContentFile[]) => boolean,
 ): Bitfield {
   const unwanted = new Bitfield(files.length);
-  for (const [place, file] of files.entries())
-    if (file.kind === 'file' && !wants(file, place, files)) unwanted.add(place);
+  for (const [index, file] of files.entries())
+    if (file.kind === 'file' && !wants(file, index, files)) unwanted.add(index);
   return unwanted;
 }

@@ -13,7 +13,7 @@ type Test = (way: string, name: string) => boolean;
  */
 export function fileFilter(
   patterns: readonly string[],
-): (file: NamedFile, place: number, all: readonly NamedFile[]) => boolean {
+): (file: NamedFile, index: number, all: readonly NamedFile[]) => boolean {
   const known = new WeakMap<readonly NamedFile[], readonly Test[]>();
   return (file, _, all) => {
     const tests = known.get(all) ?? patterns.map((pattern) => testFor(pattern, all));

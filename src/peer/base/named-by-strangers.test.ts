@@ -47,9 +47,9 @@ test('a torrent may name any tracker on the internet, but nearby ones only with 
 });
 
 test('a redirect must not lead nearer to this machine than the tracker that sends it', () => {
-  const places = [HERE, NEAR, FAR];
-  for (const [from, redirectedBy] of places.entries()) {
-    for (const [to, address] of places.entries()) {
+  const hosts = [HERE, NEAR, FAR];
+  for (const [from, redirectedBy] of hosts.entries()) {
+    for (const [to, address] of hosts.entries()) {
       const query = '?info_hash=x&event=started';
       const follows = (path: string) =>
         refusalToAsk({ protocol: 'http', path, namesUser: false }, address, redirectedBy) === undefined;
@@ -179,9 +179,9 @@ test('a web seed may have any URL on the internet, and only a plain path on this
 });
 
 test('a web server may redirect only to places that are at least as far away as itself', () => {
-  const places = [HERE, NEAR, FAR];
-  for (const [i, from] of places.entries()) {
-    const allowed = places.filter((to) => refusalToFetch(new URL('http://x/a?signature=1'), to, from) === undefined);
-    assert.deepEqual(allowed, places.slice(i));
+  const hosts = [HERE, NEAR, FAR];
+  for (const [i, from] of hosts.entries()) {
+    const allowed = hosts.filter((to) => refusalToFetch(new URL('http://x/a?signature=1'), to, from) === undefined);
+    assert.deepEqual(allowed, hosts.slice(i));
   }
 });

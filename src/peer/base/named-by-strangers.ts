@@ -42,15 +42,15 @@ export interface TrackerRequest {
 export function refusalToAsk(request: TrackerRequest, address: string, redirectedBy?: string): string | undefined {
   const distance = distanceOf(address);
   if (distance === undefined) return `no tracker can be at ${address}`;
-  const place = `${address} is on this machine or in a private network`;
+  const where = `${address} is on this machine or in a private network`;
   if (redirectedBy !== undefined && distance < distanceOfSender(redirectedBy)) {
-    return `${place}, and the tracker that redirects there is not`;
+    return `${where}, and the tracker that redirects there is not`;
   }
   if (distance === FAR) return undefined;
   const path = redirectedBy === undefined ? request.path : request.path.replace(/\?.*$/s, '');
   const hasNone = request.protocol === 'udp' && (path === '' || path === '/');
   if (!request.namesUser && (hasNone || ANNOUNCE_PATHS[distance].test(path))) return undefined;
-  return `${place}, where a torrent may only name a tracker whose path is /announce`;
+  return `${where}, where a torrent may only name a tracker whose path is /announce`;
 }
 
 /**
@@ -62,14 +62,14 @@ export function refusalToFetch(url: URL, address: string, redirectedBy?: string)
   const distance = distanceOf(address);
   if (distance === undefined) return `no web server can be at ${address}`;
   if (distance === FAR) return undefined;
-  const place = `${address} is on this machine or in a private network`;
+  const where = `${address} is on this machine or in a private network`;
   if (redirectedBy !== undefined && distance < distanceOfSender(redirectedBy)) {
-    return `${place}, and the server that redirects there is not`;
+    return `${where}, and the server that redirects there is not`;
   }
   if (isIpv4LinkLocal(address)) return `${address} is a link-local address`;
   const hasQuery = url.search !== '' && redirectedBy === undefined;
   if (hasQuery || url.username !== '' || url.password !== '')
-    return `${place}, where a URL may have no query and no user name`;
+    return `${where}, where a URL may have no query and no user name`;
   return undefined;
 }
 

@@ -17,7 +17,7 @@ describe('A download of only some files', { concurrency: true }, () => {
     ],
     { pieceLength: 64 * KIB },
   );
-  const big = (place: number) => content.info.files[place].path.includes('big');
+  const big = (index: number) => content.info.files[index].path.includes('big');
   const isThere = (folder: string, ...path: string[]) => existsSync(join(folder, 'content', ...path));
 
   it('downloads only those, remembers the choice, and gets the others later', async (t) => {
@@ -55,16 +55,16 @@ describe('A download of only some files', { concurrency: true }, () => {
     const download = await manager.add({ metainfo: content.metainfo, folder });
     await reached(download, 'downloading');
     const unwanted = new Bitfield(4);
-    for (const place of [0, 1, 2, 3]) if (big(place)) unwanted.add(place);
+    for (const index of [0, 1, 2, 3]) if (big(index)) unwanted.add(index);
     await download.choose(unwanted);
     manager.contents.get(download.sha1)!.addPeers([source.manager.address!]);
     await reached(download, 'seeding');
     assert.ok(!download.have.isFull);
-    for (const [place, name] of [
+    for (const [index, name] of [
       [0, 'a'],
       [3, 'c'],
     ] as const) {
-      assert.ok(readFileSync(join(folder, 'content', name)).equals(content.file(place)));
+      assert.ok(readFileSync(join(folder, 'content', name)).equals(content.file(index)));
     }
   });
 

@@ -102,7 +102,7 @@ export class DownloadManager implements ContentHost {
   /** Opens connections with encryption where it is needed. */
   readonly transport: PeerTransport;
   readonly #options: DownloadManagerOptions;
-  /** Active contents that found all places for connections taken, in the order of their arrival. */
+  /** Active contents that found all slots for connections taken, in the order of their arrival. */
   readonly #crowdedOut = new Set<PeerContent>();
   /** The incoming links that have proven a key of a sent content. */
   readonly #proven = new WeakMap<PeerLink, PeerContent>();
@@ -380,7 +380,7 @@ export class DownloadManager implements ContentHost {
     return this.#connecting < MAX_CONNECTING && this.#connections < MAX_CONNECTIONS && !this.#stop.signal.aborted;
   }
 
-  /** Returns whether to accept a connection. If all places are taken, closes a less useful session of any content. */
+  /** Returns whether to accept a connection. If all slots are taken, closes a less useful session of any content. */
   #hasRoomFor({ remote }: PeerLink): boolean {
     if (this.#connections < MAX_CONNECTIONS) return true;
     const idle = sessionToEnd(this.traffic.sessions, remote.host, performance.now());

@@ -71,9 +71,9 @@ test(`a download completes although its peer is killed ${KILLS} times, and repea
     { pieceLength: PIECE },
   );
   const seeds = temporaryFolder();
-  for (const [place, { path }] of content.info.files.entries()) {
+  for (const [index, { path }] of content.info.files.entries()) {
     mkdirSync(join(seeds, ...path.slice(0, -1)), { recursive: true });
-    writeFileSync(join(seeds, ...path), content.file(place));
+    writeFileSync(join(seeds, ...path), content.file(index));
   }
   const torrent = join(seeds, 'torrent');
   writeFileSync(torrent, content.metainfo);
@@ -90,8 +90,8 @@ test(`a download completes although its peer is killed ${KILLS} times, and repea
     const folder = temporaryFolder();
     const args = [folder, torrent, String(seeder.address?.port)];
     const assertComplete = () => {
-      for (const [place, { path }] of content.info.files.entries()) {
-        assert.ok(readFileSync(join(folder, ...path)).equals(content.file(place)), path.join('/'));
+      for (const [index, { path }] of content.info.files.entries()) {
+        assert.ok(readFileSync(join(folder, ...path)).equals(content.file(index)), path.join('/'));
       }
     };
     let known = new Set<number>();

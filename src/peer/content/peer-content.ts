@@ -21,7 +21,7 @@ import type { MetadataFetch } from '../swarm/metadata-fetch.ts';
 import { VersionKeeper } from '../swarm/versions/version-keeper.ts';
 import type { AddOptions, PeerContentOptions, StartMode } from './content-options.ts';
 import { type OfferedAs, requireAsOffered } from './offered-as.ts';
-import type { PlaceKeys } from './signing/place-keys.ts';
+import type { PathKeys } from './signing/path-keys.ts';
 import { fallbackPublicationOf, publicationOf } from './signing/publications.ts';
 
 export type { AddOptions, PeerContentOptions, StartMode };
@@ -42,7 +42,7 @@ export type ContentEvent =
 
 /** What all contents of a peer use to find other peers, and to be found. */
 export interface PeerSources extends AnnounceTargets {
-  readonly places?: PlaceKeys | undefined;
+  readonly pathKeys?: PathKeys | undefined;
   /** Receives each warning of a tracker once. */
   readonly warned?: (content: PeerContent, message: string) => void;
 }
@@ -175,12 +175,12 @@ export class PeerContent implements AnnouncedContent {
 
   /** Undefined for a downloaded content. */
   get publication(): Uint8Array | undefined {
-    this.#publication ??= publicationOf(this, this.#sources.places);
+    this.#publication ??= publicationOf(this, this.#sources.pathKeys);
     return this.#publication;
   }
 
   get fallbackPublication(): Uint8Array | undefined {
-    return fallbackPublicationOf(this, this.#sources.places, this.#options.sharedMs !== undefined);
+    return fallbackPublicationOf(this, this.#sources.pathKeys, this.#options.sharedMs !== undefined);
   }
 
   /** Undefined if it comes from other clients or earlier releases, and until a peer has named it. */
@@ -338,7 +338,7 @@ export class PeerContent implements AnnouncedContent {
     this.wake();
     if (wasSeeding && this.state !== 'seeding') this.#askForSeeders();
     for (const { extensions } of this.#download?.connections.sessions.values() ?? []) extensions.tellVersion();
-    // Other contents of the place may have come in between, and the cluster reads a publication only from a peer that is new to it.
+    // Other contents of the path may have come in between, and the cluster reads a publication only from a peer that is new to it.
     if (this.sharedPath && this.#presence.announcing && version.number !== (before?.number ?? 0) + 1) {
       this.#presence.leave();
       this.#announce();

@@ -39,7 +39,7 @@ export function contentFolder(
   const names = folder === '' ? [] : folder.split('/');
   const folders = new Map<string, Entry>();
   const files: Entry[] = [];
-  for (const [place, { kind, path, offset, length }] of info.files.entries()) {
+  for (const [index, { kind, path, offset, length }] of info.files.entries()) {
     if (kind !== 'file' || path.length <= names.length || names.some((name, depth) => path[depth] !== name)) continue;
     const isHere = path.length === names.length + 1;
     const name = path[names.length];
@@ -56,7 +56,7 @@ export function contentFolder(
     entry.size += length;
     entry.bytesDone += bytesThere(download, offset, offset + length);
     entry.files++;
-    if (!unwanted.has(place)) entry.wanted++;
+    if (!unwanted.has(index)) entry.wanted++;
     if (isHere) files.push(entry);
     else folders.set(name, entry);
   }
@@ -90,10 +90,10 @@ export function changedChoice(
   };
   const chosen = new Set(paths);
   const changed = Bitfield.fromWire(unwanted.bytes, unwanted.size);
-  for (const [place, { kind, path }] of files.entries()) {
+  for (const [index, { kind, path }] of files.entries()) {
     if (kind !== 'file' || !isMeant(path)) continue;
-    if (isWanted) changed.remove(place);
-    else changed.add(place);
+    if (isWanted) changed.remove(index);
+    else changed.add(index);
   }
   for (const path of missing) throw notFound(path);
   return changed;

@@ -14,18 +14,18 @@ export interface FilesPage {
  */
 export function fileViews(download: Download, after: number, limit: number): FilesPage {
   const { info, unwanted } = download;
-  const places = [...info.files.keys()].filter((place) => info.files[place].kind === 'file');
-  const page = places.slice(after, after + limit).map((place) => {
-    const { path, length, offset } = info.files[place];
+  const indexes = [...info.files.keys()].filter((index) => info.files[index].kind === 'file');
+  const page = indexes.slice(after, after + limit).map((index) => {
+    const { path, length, offset } = info.files[index];
     return {
       path: path.join('/'),
       size: length,
       bytesDone: bytesThere(download, offset, offset + length),
-      isWanted: !unwanted.has(place),
+      isWanted: !unwanted.has(index),
     };
   });
   const end = after + page.length;
-  return { files: page, total: places.length, next: end < places.length ? end : null };
+  return { files: page, total: indexes.length, next: end < indexes.length ? end : null };
 }
 
 /** Returns how many bytes of a range of the content are complete and verified. @param to end of the range, exclusive */

@@ -36,7 +36,7 @@ export type ContentNotice =
 /** A file of a content, which may still be downloading. */
 export interface ContentFileData {
   /** Its index in the torrent. */
-  readonly place: number;
+  readonly index: number;
   readonly size: number;
   /** Yields bytes in order. Missing parts are downloaded first. @param end exclusive @throws as `streamContent` */
   read(start: number, end: number, signal: AbortSignal): AsyncGenerator<Buffer, void>;
@@ -190,15 +190,15 @@ export class LocalContent {
   /** @param path with slashes @throws {PeerError} NOT_FOUND; NOT_NOW if the missing parts will not arrive */
   file(path: string): ContentFileData {
     const { download, state } = this.#content;
-    const place = download?.info.files.findIndex((file) => file.kind === 'file' && file.path.join('/') === path) ?? -1;
-    if (!download || place < 0) throw new PeerError('NOT_FOUND', `this content has no file ${JSON.stringify(path)}`);
-    const { offset, length } = download.info.files[place];
-    const mayWait = state === 'downloading' && !download.unwanted.has(place);
+    const index = download?.info.files.findIndex((file) => file.kind === 'file' && file.path.join('/') === path) ?? -1;
+    if (!download || index < 0) throw new PeerError('NOT_FOUND', `this content has no file ${JSON.stringify(path)}`);
+    const { offset, length } = download.info.files[index];
+    const mayWait = state === 'downloading' && !download.unwanted.has(index);
     if (!mayWait && bytesThere(download, offset, offset + length) < length) {
       throw new PeerError('NOT_NOW', 'this file is incomplete and is not being downloaded; resume or choose it');
     }
     return {
-      place,
+      index,
       size: length,
       read: (start, end, signal) => streamContent(download, offset + start, offset + end, signal),
     };

@@ -65,11 +65,11 @@ async function assemble(options: OpenPeerOptions, { path: dataFolder, release }:
   // The storage threads start while the rest of the peer loads.
   const storage = new Storage(dataFolder, logging);
   if (keeps === 'downloads') storage.expectPieces();
-  const [{ Peer }, { LocalPeer }, { PLACES_FILE, PlaceKeys }, { HASHES_FOLDER, HashMemory }, memory] =
+  const [{ Peer }, { LocalPeer }, { PATH_KEYS_FILE, PathKeys }, { HASHES_FOLDER, HashMemory }, memory] =
     await Promise.all([
       import('./peer.ts'),
       import('./local-peer.ts'),
-      import('../content/signing/place-keys.ts'),
+      import('../content/signing/path-keys.ts'),
       import('../store/create-torrent/hash-memory.ts'),
       trackerMemory(data, cluster.group),
     ]).catch(async (error) => {
@@ -82,7 +82,7 @@ async function assemble(options: OpenPeerOptions, { path: dataFolder, release }:
   const { host, port, transport, localDiscovery, encryption } = options;
   const peer = await Peer.open({
     dataFolder,
-    places: new PlaceKeys(join(data, PLACES_FILE), new Logger(logging, 'peer')),
+    pathKeys: new PathKeys(join(data, PATH_KEYS_FILE), new Logger(logging, 'peer')),
     hashes: new HashMemory(join(data, HASHES_FOLDER), new Logger(logging, 'peer')),
     own: { paths: [data, dataFolder, ...(options.secretPaths ?? [])], key },
     logger: new Logger(logging, 'peer'),

@@ -5,7 +5,7 @@ import type { TransportMode } from '../base/transport/transport-mode.ts';
 import { ContentList } from '../content/content-list.ts';
 import { DownloadManager, type DownloadManagerOptions } from '../content/download-manager.ts';
 import type { PeerContent } from '../content/peer-content.ts';
-import type { PlaceKeys } from '../content/signing/place-keys.ts';
+import type { PathKeys } from '../content/signing/path-keys.ts';
 import { Discovery, type DiscoveryEvent, type DiscoveryOptions } from '../discovery/discovery.ts';
 import type { OwnData } from '../disk/tree/own-data.ts';
 import { Paths } from '../paths/paths.ts';
@@ -33,7 +33,7 @@ export interface PeerOptions extends DiscoveryOptions, Omit<DownloadManagerOptio
   /** Default: `both`. */
   readonly transport?: TransportMode | undefined;
   /** Signs what the cluster learns of shared files, so that a new version of them replaces the older one in its list. */
-  readonly places?: PlaceKeys | undefined;
+  readonly pathKeys?: PathKeys | undefined;
   /** Saves hashing unchanged files when a path is shared again. */
   readonly hashes?: HashMemory | undefined;
   /** What is never shared or sent. */
@@ -60,8 +60,8 @@ export class Peer {
   readonly contents: ContentList;
   readonly versions: VersionNetwork;
   readonly paths: Paths;
-  /** See `PeerOptions.places`. */
-  readonly keys: PlaceKeys | undefined;
+  /** See `PeerOptions.pathKeys`. */
+  readonly keys: PathKeys | undefined;
   readonly #listeners: Set<(event: PeerEvent) => void>;
   #closed: Promise<void> | undefined;
 
@@ -89,7 +89,7 @@ export class Peer {
   }
 
   private constructor(
-    { dataFolder, places: keys, hashes, own, remembers = false, logger = new Logger(SILENT, 'peer') }: PeerOptions,
+    { dataFolder, pathKeys: keys, hashes, own, remembers = false, logger = new Logger(SILENT, 'peer') }: PeerOptions,
     manager: DownloadManager,
     discovery: Discovery,
     listeners: Set<(event: PeerEvent) => void>,
@@ -102,7 +102,7 @@ export class Peer {
     this.keys = keys;
     const warned = ({ sha1, name }: PeerContent, message: string) =>
       this.#tell({ type: 'tracker warning', sha1, name, message });
-    const sources = { cluster, trackers, neighbours, places: keys, warned };
+    const sources = { cluster, trackers, neighbours, pathKeys: keys, warned };
     this.contents = new ContentList(manager, sources);
     const { peerId, transport } = manager;
     const member = { peerId, port: this.port, transport, identity: dataFolder, random: Math.random };

@@ -22,12 +22,12 @@ export interface ServedContent {
   details(): Promise<ServedDetails | undefined>;
 }
 
-/** Modes and times by `ServedFile.place`, and all folders and links. Their paths lack the name of the content. */
+/** Modes and times by `ServedFile.index`, and all folders and links. Their paths lack the name of the content. */
 export type ServedDetails = Pick<Manifest, 'modes' | 'mtimesUs' | 'folders' | 'links'>;
 
 export interface ServedFile {
   /** Its index in the torrent. */
-  readonly place: number;
+  readonly index: number;
   /** With slashes, beginning with the name of the content. Names that are unsafe to unpack are changed. */
   readonly path: string;
   readonly size: number;
@@ -63,10 +63,10 @@ function indexed(download: Download, metainfo: Uint8Array): ServedContent {
   const { name, isFolder, infoBytes, files: all } = info;
   const files: ServedFile[] = [];
   const byPath = new Map<string, ServedFile>();
-  for (const [place, { kind, path, torrentPath, offset, length, executable }] of all.entries()) {
+  for (const [index, { kind, path, torrentPath, offset, length, executable }] of all.entries()) {
     if (kind !== 'file') continue;
     const file: ServedFile = {
-      place,
+      index,
       path: path.join('/'),
       size: length,
       isExecutable: executable,

@@ -12,11 +12,11 @@ export const HAS_MODES = process.platform !== 'win32';
 
 /**
  * Gives an open file a mode and a time, as far as its disk can.
- * @param place its path
+ * @param fullPath its path
  * @returns the attributes that the disk did not keep
  * @throws the system's error
  */
-export function applyAttributes(fd: number, place: string, given: FileAttributes): AttributeName[] {
+export function applyAttributes(fd: number, fullPath: string, given: FileAttributes): AttributeName[] {
   const before = fstatSync(fd, { bigint: true });
   const wanted = given.staysClosed ? { ...given, mode: given.mode & ~deniedRights(Number(before.mode)) } : given;
   // Its other name may be in a snapshot of the user.
@@ -25,7 +25,7 @@ export function applyAttributes(fd: number, place: string, given: FileAttributes
   if (wanted.mtimeUs !== undefined && Number(before.mtimeNs / 1000n) !== wanted.mtimeUs) {
     const time = fileTime(wanted.mtimeUs);
     // By its path, because Windows refuses this for a file that is open only for reading.
-    unlessRefused(() => lutimesSync(place, time, time));
+    unlessRefused(() => lutimesSync(fullPath, time, time));
   }
   // Some disks report success and change nothing.
   return missingAttributes(fstatSync(fd, { bigint: true }), wanted);

@@ -2,32 +2,32 @@ import { systemReason } from '../../runtime/file-problem.ts';
 import { FileError, type FileErrorCode } from './file-layer.ts';
 
 /** Says what an error of the file system means for the user, and what to do. */
-export function fileError(place: string, error: unknown): FileError {
+export function fileError(fullPath: string, error: unknown): FileError {
   if (error instanceof FileError) return error;
   const { code } = error as NodeJS.ErrnoException;
   const [ours, advice] = MEANINGS[code ?? ''] ?? ['FILE_FAILED', 'check the disk'];
-  return new FileError(ours, place, `${place}: ${systemReason(error as Error)}; ${advice}`, { cause: error });
+  return new FileError(ours, fullPath, `${fullPath}: ${systemReason(error as Error)}; ${advice}`, { cause: error });
 }
 
-export function missing(place: string): FileError {
-  return new FileError('MISSING', place, `${place} no longer exists; put it back, or re-check the content`);
+export function missing(fullPath: string): FileError {
+  return new FileError('MISSING', fullPath, `${fullPath} no longer exists; put it back, or re-check the content`);
 }
 
 /** @throws {FileError} if it is a link, or no regular file */
-export function requireFile(place: string, stats: { isFile(): boolean; isSymbolicLink(): boolean }): void {
-  if (stats.isSymbolicLink()) throw leadsElsewhere(place);
-  if (!stats.isFile()) throw new FileError('NOT_A_FILE', place, `${place} is not a regular file; move it away`);
+export function requireFile(fullPath: string, stats: { isFile(): boolean; isSymbolicLink(): boolean }): void {
+  if (stats.isSymbolicLink()) throw leadsElsewhere(fullPath);
+  if (!stats.isFile()) throw new FileError('NOT_A_FILE', fullPath, `${fullPath} is not a regular file; move it away`);
 }
 
 /** @throws {FileError} if it is a link, or no folder */
-export function requireFolder(place: string, stats: { isDirectory(): boolean; isSymbolicLink(): boolean }): void {
-  if (stats.isSymbolicLink()) throw leadsElsewhere(place);
+export function requireFolder(fullPath: string, stats: { isDirectory(): boolean; isSymbolicLink(): boolean }): void {
+  if (stats.isSymbolicLink()) throw leadsElsewhere(fullPath);
   if (stats.isDirectory()) return;
-  throw new FileError('NOT_A_FILE', place, `${place} is in the way of a folder; move it away`);
+  throw new FileError('NOT_A_FILE', fullPath, `${fullPath} is in the way of a folder; move it away`);
 }
 
-export function leadsElsewhere(place: string): FileError {
-  return new FileError('LEADS_ELSEWHERE', place, `${place} is a link, which is not followed; move it away`);
+export function leadsElsewhere(fullPath: string): FileError {
+  return new FileError('LEADS_ELSEWHERE', fullPath, `${fullPath} is a link, which is not followed; move it away`);
 }
 
 const UNWRITABLE: [FileErrorCode, string] = ['UNWRITABLE', 'make the folder writable for this user, or choose another'];

@@ -319,22 +319,22 @@ describe('Files on a disk', () => {
   it('reveal a change even if the length and the modification time are as before', () => {
     const folder = temporaryFolder();
     const files = new DiskFiles({ folder });
-    const place = join(folder, 'a');
-    writeFileSync(place, 'abc');
-    utimesSync(place, 1, 1);
+    const fullPath = join(folder, 'a');
+    writeFileSync(fullPath, 'abc');
+    utimesSync(fullPath, 1, 1);
     const before = files.stat(['a']);
     assert.ok(isSameState(files.stat(['a']), before));
-    const { ctimeMs } = statSync(place);
+    const { ctimeMs } = statSync(fullPath);
     // Older kernels use a coarse clock for file times.
-    while (statSync(place).ctimeMs === ctimeMs) {
-      writeFileSync(place, 'xyz');
-      utimesSync(place, 1, 1);
+    while (statSync(fullPath).ctimeMs === ctimeMs) {
+      writeFileSync(fullPath, 'xyz');
+      utimesSync(fullPath, 1, 1);
     }
     assert.ok(!isSameState(files.stat(['a']), before));
     const changed = files.stat(['a']);
     writeFileSync(join(folder, 'other'), 'xyz');
     utimesSync(join(folder, 'other'), 1, 1);
-    renameSync(join(folder, 'other'), place);
+    renameSync(join(folder, 'other'), fullPath);
     assert.ok(!isSameState(files.stat(['a']), changed), 'another file of that name');
   });
 });

@@ -126,17 +126,17 @@ export class DiskFiles implements FileLayer {
 
   length(path: FilePath): number | undefined {
     const file = this.#locate(path);
-    const { place } = file;
-    return this.#guard(place, () => {
-      const stats = this.#folders.has(file) ? file.look(place, { throwIfNoEntry: false }) : undefined;
-      if (stats) requireFile(place, stats);
+    const { fullPath } = file;
+    return this.#guard(fullPath, () => {
+      const stats = this.#folders.has(file) ? file.look(fullPath, { throwIfNoEntry: false }) : undefined;
+      if (stats) requireFile(fullPath, stats);
       return stats?.size;
     });
   }
 
   identify(path: FilePath, kind: 'file' | 'folder' = 'file'): FileIdentity | undefined {
     const file = this.#locate(path);
-    return this.#guard(file.place, () => {
+    return this.#guard(file.fullPath, () => {
       const stats = this.#look(file, kind === 'file' ? requireFile : requireFolder);
       if (!stats) return undefined;
       const owner = Number(stats.uid);
@@ -148,20 +148,20 @@ export class DiskFiles implements FileLayer {
   remove(path: FilePath): void {
     const file = this.#locateToChange(path);
     if (!this.#look(file, requireFile)) return;
-    this.#guard(file.place, () => {
-      this.#forget(file.place);
-      unlinkSync(file.place);
+    this.#guard(file.fullPath, () => {
+      this.#forget(file.fullPath);
+      unlinkSync(file.fullPath);
       this.#changedFolders.add(file.folder);
     });
   }
 
   isUnused(path: FilePath): boolean {
-    const { place } = this.#locate(path);
-    return this.#guard(place, () => readdirSync(place).every((name) => name === 'lost+found'));
+    const { fullPath } = this.#locate(path);
+    return this.#guard(fullPath, () => readdirSync(fullPath).every((name) => name === 'lost+found'));
   }
 
   hasOnly(path: FilePath, paths: ReadonlySet<string>): boolean {
-    const { place } = this.#locate(path);
+    const { fullPath } = this.#locate(path);
     let hasFile = false;
     const isKnown = (folder: string, name: string): boolean =>
       readdirSync(folder, { withFileTypes: true }).every((entry) => {
@@ -170,7 +170,7 @@ export class DiskFiles implements FileLayer {
         return entry.isDirectory() ? isKnown(join(folder, entry.name), inner) : !entry.isFile() || paths.has(inner);
       });
     try {
-      return isKnown(place, path.join('/')) && hasFile;
+      return isKnown(fullPath, path.join('/')) && hasFile;
     } catch {
       // A folder that cannot be read may hold anything.
       return false;
@@ -179,23 +179,23 @@ export class DiskFiles implements FileLayer {
 
   removeFolder(path: FilePath): void {
     const file = this.#locateToChange(path);
-    const { place, folder } = file;
-    this.#guard(place, () => {
-      if (!this.#look(file)?.isDirectory() || readdirSync(place).length > 0) return;
+    const { fullPath, folder } = file;
+    this.#guard(fullPath, () => {
+      if (!this.#look(file)?.isDirectory() || readdirSync(fullPath).length > 0) return;
       this.#folders.forget();
-      rmdirSync(place);
+      rmdirSync(fullPath);
       this.#changedFolders.add(folder);
     });
   }
 
   create(path: FilePath, bytes: number, how = PLAIN_FILE): boolean {
     const file = this.#locateToChange(path);
-    return this.#guard(file.place, () => {
+    return this.#guard(file.fullPath, () => {
       this.#makeFolders(file, how);
-      const fd = openNew(file.place, how.mode);
+      const fd = openNew(file.fullPath, how.mode);
       if (fd === undefined) return false;
       this.#changedFolders.add(file.folder);
-      this.#keepOpen(file.place, { fd, isWritable: true });
+      this.#keepOpen(file.fullPath, { fd, isWritable: true });
       if (bytes > 0) setLength(fd, 0, bytes, how.holes ?? [], this.#calls.preallocate);
       return true;
     });
@@ -203,11 +203,11 @@ export class DiskFiles implements FileLayer {
 
   createWith(path: FilePath, bytes: Uint8Array, how: NewFile): WrittenFile | undefined {
     const file = this.#locateToChange(path);
-    return this.#guard(file.place, () => {
+    return this.#guard(file.fullPath, () => {
       this.#makeFolders(file, how);
-      this.#forget(file.place);
+      this.#forget(file.fullPath);
       this.#changedFolders.add(file.folder);
-      return writeNew(file.place, bytes, how);
+      return writeNew(file.fullPath, bytes, how);
     });
   }
 
@@ -219,7 +219,7 @@ export class DiskFiles implements FileLayer {
   resize(path: FilePath, bytes: number, how = PLAIN_FILE): void {
     if (this.length(path) === undefined && this.create(path, bytes, how)) return;
     const file = this.#locateToChange(path);
-    this.#guard(file.place, () => {
+    this.#guard(file.fullPath, () => {
       const fd = this.#descriptor(file, 'write');
       setLength(fd, fstatSync(fd).size, bytes, how.holes ?? [], this.#calls.preallocate);
     });
@@ -227,28 +227,28 @@ export class DiskFiles implements FileLayer {
 
   setAttributes(path: FilePath, attributes: FileAttributes): AttributeName[] {
     const file = this.#locateToChange(path);
-    this.#changedAttributes.add(file.place);
-    return this.#guard(file.place, () => applyAttributes(this.#descriptor(file, 'read'), file.place, attributes));
+    this.#changedAttributes.add(file.fullPath);
+    return this.#guard(file.fullPath, () => applyAttributes(this.#descriptor(file, 'read'), file.fullPath, attributes));
   }
 
   rename(fromPath: FilePath, toPath: FilePath, replaces: boolean): boolean {
     const [from, to] = [this.#locateToChange(fromPath), this.#locate(toPath)];
-    return this.#guard(to.place, () => {
-      if (!this.#folders.has(from)) throw missing(from.place);
-      this.#forget(from.place);
-      this.#forget(to.place);
+    return this.#guard(to.fullPath, () => {
+      if (!this.#folders.has(from)) throw missing(from.fullPath);
+      this.#forget(from.fullPath);
+      this.#forget(to.fullPath);
       this.#changedFolders.add(to.folder);
-      if (replaces) renamePatientlySync(from.place, to.place);
-      return replaces || renameIfFree(from.place, to.place, this.#calls.renameNoReplace);
+      if (replaces) renamePatientlySync(from.fullPath, to.fullPath);
+      return replaces || renameIfFree(from.fullPath, to.fullPath, this.#calls.renameNoReplace);
     });
   }
 
   open(path: FilePath): FileState | undefined {
     const file = this.#locate(path);
-    return this.#guard(file.place, () => {
-      if (this.#open.has(file.place) || !this.#folders.has(file)) return undefined;
+    return this.#guard(file.fullPath, () => {
+      if (this.#open.has(file.fullPath) || !this.#folders.has(file)) return undefined;
       const found = this.#openIfThere(file);
-      if (found) this.#keepOpen(file.place, found.opened);
+      if (found) this.#keepOpen(file.fullPath, found.opened);
       return found?.state;
     });
   }
@@ -260,22 +260,22 @@ export class DiskFiles implements FileLayer {
    */
   descriptor(path: FilePath): number {
     const file = this.#locate(path);
-    return this.#guard(file.place, () => this.#descriptor(file, 'read'));
+    return this.#guard(file.fullPath, () => this.#descriptor(file, 'read'));
   }
 
   read(path: FilePath, offset: number, into: Uint8Array): void {
     const file = this.#locate(path);
-    this.#guard(file.place, () => this.#fill(this.#descriptor(file, 'read'), file.place, offset, into));
+    this.#guard(file.fullPath, () => this.#fill(this.#descriptor(file, 'read'), file.fullPath, offset, into));
   }
 
   readOnce(path: FilePath, into: Uint8Array, accepts: (state: FileState) => boolean): boolean {
     const file = this.#locate(path);
-    return this.#guard(file.place, () => {
+    return this.#guard(file.fullPath, () => {
       const found = this.#folders.has(file) ? this.#openIfThere(file) : undefined;
       if (!found) return false;
       try {
         if (!accepts(found.state)) return false;
-        this.#fill(found.opened.fd, file.place, 0, into);
+        this.#fill(found.opened.fd, file.fullPath, 0, into);
         return true;
       } finally {
         closeSync(found.opened.fd);
@@ -283,15 +283,15 @@ export class DiskFiles implements FileLayer {
     });
   }
 
-  #fill(fd: number, place: string, offset: number, into: Uint8Array): void {
+  #fill(fd: number, fullPath: string, offset: number, into: Uint8Array): void {
     const read = this.#calls.read ?? readAnyway;
     for (let at = 0; at < into.length; ) {
       const count = read(fd, at === 0 ? into : into.subarray(at), offset + at);
       if (count === 0) {
         throw new FileError(
           'TOO_SHORT',
-          place,
-          `${place} ends before byte ${offset + into.length}; re-check the content`,
+          fullPath,
+          `${fullPath} ends before byte ${offset + into.length}; re-check the content`,
         );
       }
       at += count;
@@ -300,7 +300,7 @@ export class DiskFiles implements FileLayer {
 
   write(path: FilePath, offset: number, bytes: Uint8Array, identity?: string): void {
     const file = this.#locateToChange(path);
-    this.#guard(file.place, () => {
+    this.#guard(file.fullPath, () => {
       const fd = this.#descriptor(file, 'write', identity);
       writeWithHoles(fd, offset, bytes, this.#calls.punchHole);
       if (bytes.length >= START_WRITING_FROM_BYTES) this.#calls.startWriting?.(fd, offset, bytes.length);
@@ -316,10 +316,10 @@ export class DiskFiles implements FileLayer {
     else {
       for (const path of all) {
         const file = this.#locate(path);
-        this.#guard(file.place, () => {
+        this.#guard(file.fullPath, () => {
           const fd = this.#descriptor(file, 'read');
-          syncFile(fd, file.place);
-          if (this.#changedAttributes.delete(file.place)) unlessRefused(() => fsyncSync(fd));
+          syncFile(fd, file.fullPath);
+          if (this.#changedAttributes.delete(file.fullPath)) unlessRefused(() => fsyncSync(fd));
         });
       }
       for (const folder of this.#changedFolders) this.#guard(folder, () => syncFolder(folder));
@@ -351,44 +351,44 @@ export class DiskFiles implements FileLayer {
   }
 
   /** Returns undefined if nothing is there. @param check throws if it is of the wrong kind */
-  #look(file: Located, check?: (place: string, stats: BigIntStats) => void): BigIntStats | undefined {
-    return this.#guard(file.place, () => {
+  #look(file: Located, check?: (fullPath: string, stats: BigIntStats) => void): BigIntStats | undefined {
+    return this.#guard(file.fullPath, () => {
       if (!this.#folders.has(file)) return undefined;
-      const stats = file.look(file.place, { bigint: true, throwIfNoEntry: false });
-      if (stats) check?.(file.place, stats);
+      const stats = file.look(file.fullPath, { bigint: true, throwIfNoEntry: false });
+      if (stats) check?.(file.fullPath, stats);
       return stats;
     });
   }
 
   /** Opens for reading only if that is enough: the user may share files without permission to write them. */
   #descriptor(file: Located, purpose: Purpose, identity?: string): number {
-    const { place } = file;
-    const open = this.#open.get(place);
+    const { fullPath } = file;
+    const open = this.#open.get(fullPath);
     if (open) {
-      this.#open.delete(place);
+      this.#open.delete(fullPath);
       if (open.isWritable || purpose === 'read') {
         // Reinsert it at the end, as the most recently used one.
-        this.#open.set(place, open);
+        this.#open.set(fullPath, open);
         return open.fd;
       }
       closeSync(open.fd);
     }
     const { opened } = this.#openFile(file, purpose, identity);
-    this.#keepOpen(place, opened);
+    this.#keepOpen(fullPath, opened);
     return opened.fd;
   }
 
-  #forget(place: string): void {
+  #forget(fullPath: string): void {
     if (this.#open.size === 0) return;
-    const open = this.#open.get(place);
+    const open = this.#open.get(fullPath);
     if (open) closeSync(open.fd);
-    this.#open.delete(place);
+    this.#open.delete(fullPath);
   }
 
-  #keepOpen(place: string, opened: OpenFile): void {
+  #keepOpen(fullPath: string, opened: OpenFile): void {
     // Drop the descriptor of a former file at this path.
-    this.#forget(place);
-    this.#open.set(place, opened);
+    this.#forget(fullPath);
+    this.#open.set(fullPath, opened);
     if (this.#open.size > MAX_OPEN_FILES) this.#forget(this.#open.keys().next().value!);
   }
 
@@ -403,23 +403,23 @@ export class DiskFiles implements FileLayer {
 
   /** @param identity of the expected file; without it, any file is accepted */
   #openFile(file: Located, purpose: Purpose, identity?: string): { opened: OpenFile; state: FileState } {
-    const { place } = file;
-    if (!this.#folders.has(file)) throw missing(place);
+    const { fullPath } = file;
+    if (!this.#folders.has(file)) throw missing(fullPath);
     // Opening something else for reading does no harm, so reads save the first of the two checks.
     if (purpose !== 'read' || !NEVER_FOLLOWS) {
-      const there = file.look(place, { throwIfNoEntry: false });
-      if (!there) throw missing(place);
-      requireFile(place, there);
+      const there = file.look(fullPath, { throwIfNoEntry: false });
+      if (!there) throw missing(fullPath);
+      requireFile(fullPath, there);
     }
     const isWritable = purpose !== 'read' && !this.#readOnly;
     const access = isWritable ? constants.O_RDWR : constants.O_RDONLY;
-    const fd = openSync(place, access | (file.look === lstatSync ? SAFE_FLAGS : FOLLOWING_FLAGS));
+    const fd = openSync(fullPath, access | (file.look === lstatSync ? SAFE_FLAGS : FOLLOWING_FLAGS));
     try {
       // The file may have been replaced between the check and the opening.
       const stats = fstatSync(fd, { bigint: true });
-      requireFile(place, stats);
+      requireFile(fullPath, stats);
       if (identity !== undefined && identityOf(stats).identity !== identity) {
-        throw new FileError('FILE_EXISTS', place, `${place} was replaced by another program; move it away`);
+        throw new FileError('FILE_EXISTS', fullPath, `${fullPath} was replaced by another program; move it away`);
       }
       return { opened: { fd, isWritable }, state: stateOf(stats) };
     } catch (error) {
@@ -433,10 +433,10 @@ export class DiskFiles implements FileLayer {
     if (this.#last?.path === path) return this.#last;
     // Reuse the string: a Set finds one that it has seen before without reading it again.
     const folder = this.#last && areNeighbours(this.#last.path, path) ? this.#last.folder : this.#folderOf(path);
-    const place =
+    const fullPath =
       this.#copies?.get(path.join('/')) ?? (path.length > 1 ? folder + sep : this.#inside) + path[path.length - 1];
     const look = this.#folders.mayBeLink(path.length - 1) ? statSync : lstatSync;
-    this.#last = { path, place, look, folder };
+    this.#last = { path, fullPath, look, folder };
     return this.#last;
   }
 
@@ -448,16 +448,16 @@ export class DiskFiles implements FileLayer {
   #locateToChange(path: FilePath): Located {
     const file = this.#locate(path);
     if (!this.#hasLinks) return file;
-    const message = `${file.place} lies behind a link, and nothing is written through links; put it back, or else share it again or get it with --update`;
-    throw new FileError('LEADS_ELSEWHERE', file.place, message);
+    const message = `${file.fullPath} lies behind a link, and nothing is written through links; put it back, or else share it again or get it with --update`;
+    throw new FileError('LEADS_ELSEWHERE', file.fullPath, message);
   }
 
-  #guard<Result>(place: string, act: () => Result): Result {
+  #guard<Result>(fullPath: string, act: () => Result): Result {
     try {
       return act();
     } catch (error) {
       this.#folders.forget();
-      throw fileError(place, error);
+      throw fileError(fullPath, error);
     }
   }
 }
@@ -478,7 +478,7 @@ type Purpose = 'read' | 'write';
 /** A file of the content and its path on this system. */
 interface Located {
   readonly path: FilePath;
-  readonly place: string;
+  readonly fullPath: string;
   /** `statSync` if the file itself may be a link. */
   readonly look: typeof lstatSync;
   /** The folder that contains it. */

@@ -42,24 +42,24 @@ export function storablePaths(options: DiskNamesOptions): RenamedPaths {
   const { info, folder, savedAs, canHold } = options;
   const former = outsideWorkFolders(options);
   if (!info.isFolder) return former;
-  const places = placesOfFiles(info);
-  const pathOf = (place: number) => former.get(place) ?? info.files[place].path.slice(1);
-  const paths = places.map(pathOf);
+  const indexes = indexesOfFiles(info);
+  const pathOf = (index: number) => former.get(index) ?? info.files[index].path.slice(1);
+  const paths = indexes.map(pathOf);
   const rules = rulesOfDisk(folder, paths, canHold);
   if ((rules.caseSensitive && rules.windowsNames) || followsRules(paths, rules)) return former;
   const listings = new Listings(join(folder, savedAs));
   const changes = (order: readonly number[]) => {
     const repaired = repairedPaths(order.map(pathOf), rules);
     return new Map(
-      order.flatMap((place, at) => (isSamePath(repaired[at], pathOf(place)) ? [] : [[place, repaired[at]]])),
+      order.flatMap((index, at) => (isSamePath(repaired[at], pathOf(index)) ? [] : [[index, repaired[at]]])),
     );
   };
-  const isThere = (place: number) => listings.has(pathOf(place));
+  const isThere = (index: number) => listings.has(pathOf(index));
   // Of two files with the same name, the first keeps it. So those that would lose the name that they have must come first.
-  const first = new Set(changes(places).keys().filter(isThere));
+  const first = new Set(changes(indexes).keys().filter(isThere));
   const renamed = new Map(former);
-  for (const [place, path] of changes([...first, ...places.filter((place) => !first.has(place))])) {
-    if (!isThere(place)) renamed.set(place, path);
+  for (const [index, path] of changes([...first, ...indexes.filter((index) => !first.has(index))])) {
+    if (!isThere(index)) renamed.set(index, path);
   }
   return renamed;
 }
@@ -68,18 +68,18 @@ export function storablePaths(options: DiskNamesOptions): RenamedPaths {
 export function outsideWorkFolders({ info, folder, savedAs, former, isResumed }: DiskNamesOptions): RenamedPaths {
   if (!info.isFolder || !info.files.some(({ path }) => path.some(isLikeWorkFolder))) return former;
   const listings = new Listings(join(folder, savedAs));
-  const pathOf = (place: number) => former.get(place) ?? info.files[place].path.slice(1);
-  const mustMove = (place: number) =>
-    pathOf(place).some(isLikeWorkFolder) && !(isResumed && listings.has(pathOf(place)));
-  const { staying = [], moving = [] } = Object.groupBy(placesOfFiles(info), (place) =>
-    mustMove(place) ? 'moving' : 'staying',
+  const pathOf = (index: number) => former.get(index) ?? info.files[index].path.slice(1);
+  const mustMove = (index: number) =>
+    pathOf(index).some(isLikeWorkFolder) && !(isResumed && listings.has(pathOf(index)));
+  const { staying = [], moving = [] } = Object.groupBy(indexesOfFiles(info), (index) =>
+    mustMove(index) ? 'moving' : 'staying',
   );
   if (moving.length === 0) return former;
-  const paths = [...staying.map(pathOf), ...moving.map((place) => pathOf(place).map(unlikeWorkFolder))];
+  const paths = [...staying.map(pathOf), ...moving.map((index) => pathOf(index).map(unlikeWorkFolder))];
   const repaired = repairedPaths(paths, POSIX_PATHS);
   const renamed = new Map(former);
-  for (const [at, place] of [...staying, ...moving].entries()) {
-    if (!isSamePath(repaired[at], pathOf(place))) renamed.set(place, repaired[at]);
+  for (const [at, index] of [...staying, ...moving].entries()) {
+    if (!isSamePath(repaired[at], pathOf(index))) renamed.set(index, repaired[at]);
   }
   return renamed;
 }
@@ -87,12 +87,12 @@ export function outsideWorkFolders({ info, folder, savedAs, former, isResumed }:
 /** Returns the paths that releases before 0.3.0 used on macOS, where they followed the rules of Windows on every disk. */
 export function pathsOfWindows(info: TorrentInfo): RenamedPaths {
   const { files } = parseInfo(info.infoBytes, () => info.infoHash, PORTABLE_PATHS);
-  const paths = files.map(({ path }, place) => [place, path.slice(1)] as const);
-  return new Map(paths.filter(([place, path]) => !isSamePath(path, info.files[place].path.slice(1))));
+  const paths = files.map(({ path }, index) => [index, path.slice(1)] as const);
+  return new Map(paths.filter(([index, path]) => !isSamePath(path, info.files[index].path.slice(1))));
 }
 
-function placesOfFiles({ files }: ContentLayout): number[] {
-  return [...files.keys()].filter((place) => files[place].kind === 'file');
+function indexesOfFiles({ files }: ContentLayout): number[] {
+  return [...files.keys()].filter((index) => files[index].kind === 'file');
 }
 
 function isSamePath(one: FilePath, other: FilePath): boolean {

@@ -16,9 +16,9 @@ const PREALLOCATE_FROM_BYTES = 64 * 1024;
 export type Preallocate = (fd: number, offset: number, bytes: number) => boolean;
 
 /** Creates a file and opens it. It cannot be an existing file or a link. @returns undefined if the path exists already */
-export function openNew(place: string, mode: number): number | undefined {
+export function openNew(fullPath: string, mode: number): number | undefined {
   try {
-    return openSync(place, constants.O_RDWR | constants.O_CREAT | constants.O_EXCL | SAFE_FLAGS, mode);
+    return openSync(fullPath, constants.O_RDWR | constants.O_CREAT | constants.O_EXCL | SAFE_FLAGS, mode);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EEXIST') return undefined;
     throw error;
@@ -26,8 +26,8 @@ export function openNew(place: string, mode: number): number | undefined {
 }
 
 /** Creates a file with all its bytes and attributes. Leaves nothing if it fails. @returns undefined if the path exists already */
-export function writeNew(place: string, bytes: Uint8Array, attributes: FileAttributes): WrittenFile | undefined {
-  const fd = openNew(place, attributes.mode);
+export function writeNew(fullPath: string, bytes: Uint8Array, attributes: FileAttributes): WrittenFile | undefined {
+  const fd = openNew(fullPath, attributes.mode);
   if (fd === undefined) return undefined;
   try {
     writeAll(fd, bytes, 0);
@@ -39,7 +39,7 @@ export function writeNew(place: string, bytes: Uint8Array, attributes: FileAttri
     const hasAttributes = attributes.mtimeUs !== undefined && missingAttributes(stats, attributes).length === 0;
     return { state: stateOf(stats), identity: identityOf(stats).identity, hasAttributes };
   } catch (error) {
-    unlinkSync(place);
+    unlinkSync(fullPath);
     throw error;
   } finally {
     closeSync(fd);

@@ -1,7 +1,7 @@
 import type { Logger } from '../../runtime/logger.ts';
 import type { ContentList } from '../content/content-list.ts';
 import type { DownloadManager } from '../content/download-manager.ts';
-import type { PlaceKeys } from '../content/signing/place-keys.ts';
+import type { PathKeys } from '../content/signing/path-keys.ts';
 import type { OwnData } from '../disk/tree/own-data.ts';
 import type { HashMemory } from '../store/create-torrent/hash-memory.ts';
 import type { Jobs } from '../store/jobs.ts';
@@ -21,7 +21,7 @@ export interface PathParts {
   readonly manager: DownloadManager;
   readonly contents: ContentList;
   readonly versions: VersionNetwork;
-  readonly keys: PlaceKeys | undefined;
+  readonly keys: PathKeys | undefined;
   readonly publisher: Publisher | undefined;
   /** Saves hashing unchanged files when a path is shared again. */
   readonly hashes: HashMemory | undefined;

@@ -89,12 +89,12 @@ export class Paths {
    * @throws as `sharePath`
    */
   share(path: string, options: ShareOptions = {}): Promise<SharedPath> {
-    const { manager, contents, publisher, keys: places, hashes, own } = this.#parts;
+    const { manager, contents, publisher, keys: pathKeys, hashes, own } = this.#parts;
     const add = contents.add.bind(contents);
     const shared = sharePath(
       path,
       { own, createdBy: 'Swarmkeeper', ...options },
-      { manager, publisher, places, hashes, add, remove: this.#remove },
+      { manager, publisher, pathKeys, hashes, add, remove: this.#remove },
     );
     const ended: Promise<unknown> = shared.catch(ignore).then(() => this.#sharing.delete(ended));
     this.#sharing.add(ended);

@@ -9,7 +9,7 @@ import type { Version } from '../base/versions/version.ts';
 import type { PeerContentOptions } from '../content/content-options.ts';
 import type { DownloadManager } from '../content/download-manager.ts';
 import type { PeerContent } from '../content/peer-content.ts';
-import type { PlaceKeys } from '../content/signing/place-keys.ts';
+import type { PathKeys } from '../content/signing/path-keys.ts';
 import type { FileCopies } from '../disk/file-layer.ts';
 import { SourceError } from '../disk/tree/source.ts';
 import type { HashMemory } from '../store/create-torrent/hash-memory.ts';
@@ -23,7 +23,7 @@ import { readMetainfo } from '../store/local-metainfo.ts';
 import type { Publisher } from './versions/publisher.ts';
 
 export interface ShareOptions extends Omit<MakeTorrentOptions, 'sent' | 'isWatched'> {
-  /** The name of this machine, to make it a sent content (`PeerContent.sent`). Needs `PeerOptions.places`. */
+  /** The name of this machine, to make it a sent content (`PeerContent.sent`). Needs `PeerOptions.pathKeys`. */
   readonly sentBy?: string | undefined;
   /** See `AddOptions.areCopies`. */
   readonly areCopies?: boolean;
@@ -33,7 +33,7 @@ export interface SharedPath extends Pick<MadeTorrent, 'metainfo' | 'skipped' | '
   readonly content: PeerContent;
   /** The sha1s of the earlier versions that were removed. */
   readonly replaced: readonly string[];
-  /** Undefined without `PeerOptions.places`. */
+  /** Undefined without `PeerOptions.pathKeys`. */
   readonly version: Version | undefined;
 }
 
@@ -41,7 +41,7 @@ export interface SharedPath extends Pick<MadeTorrent, 'metainfo' | 'skipped' | '
 interface SharingPeer {
   readonly manager: Pick<DownloadManager, 'contents' | 'storage'>;
   readonly publisher: Publisher | undefined;
-  readonly places: PlaceKeys | undefined;
+  readonly pathKeys: PathKeys | undefined;
   readonly hashes: HashMemory | undefined;
   /** Starts a content, or returns the existing one. */
   add(options: PeerContentOptions): Promise<PeerContent>;
@@ -58,7 +58,7 @@ const copiesOf = new WeakMap<PeerContent, FileCopies>();
 export async function sharePath(path: string, options: ShareOptions, peer: SharingPeer): Promise<SharedPath> {
   const { manager, publisher } = peer;
   const { sentBy } = options;
-  const sent = sentBy === undefined ? undefined : (info: Uint8Array) => peer.places!.sent(sentBy, info);
+  const sent = sentBy === undefined ? undefined : (info: Uint8Array) => peer.pathKeys!.sent(sentBy, info);
   // Only a watcher brings a scan of its own.
   const isWatched = options.source !== undefined;
   const torrent = await makeTorrent(path, { ...options, sent, isWatched, memory: peer.hashes });
@@ -71,9 +71,9 @@ export async function sharePath(path: string, options: ShareOptions, peer: Shari
   if (listed?.taken.length) await peer.remove(listed.sha1);
   const { areCopies } = options;
   const audience = sent ? 'sent' : info.isPrivate ? 'private' : 'public';
-  const place = { path: join(folder, info.name), audience } as const;
-  const earlier = manager.contents.sharedFrom(place.path);
-  const version = await publisher?.number(place, formatInfoHash(infoHash), torrent.manifestHash, earlier);
+  const hashed = { path: join(folder, info.name), audience } as const;
+  const earlier = manager.contents.sharedFrom(hashed.path);
+  const version = await publisher?.number(hashed, formatInfoHash(infoHash), torrent.manifestHash, earlier);
   const copies = options.source?.copies;
   const same = earlier.find(({ sha1 }) => sha1 === formatInfoHash(infoHash));
   // The store learns only on opening a content where its bytes are.
@@ -106,7 +106,7 @@ export async function sharePath(path: string, options: ShareOptions, peer: Shari
   }
   // A download keeps the manifest of its publisher.
   if (!isNew && content.download?.isShared) await manager.storage.saveManifest(content.sha1, manifest);
-  if (version) publisher?.publish(place, version, content);
+  if (version) publisher?.publish(hashed, version, content);
   const replaced: string[] = [];
   for (const other of manager.contents.sharedFrom(content.sharedPath ?? '').filter((each) => each !== content)) {
     // The same data may be shared twice, for example as a private torrent too.

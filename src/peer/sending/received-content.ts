@@ -76,7 +76,7 @@ async function check(content: PeerContent, mayDownload: boolean): Promise<Checke
 /** Returns the first wanted file that is missing, and the first that is too long. */
 async function survey({ download, folder }: PeerContent) {
   const found: { missing?: string; longer?: string } = {};
-  const files = download?.info.files.filter(({ kind }, place) => kind === 'file' && !download.unwanted.has(place));
+  const files = download?.info.files.filter(({ kind }, index) => kind === 'file' && !download.unwanted.has(index));
   await forEachAtOnce(files ?? [], FILES_AT_ONCE, async ({ path, length }) => {
     const there = await stat(join(folder, ...path)).catch(() => undefined);
     if (there === undefined) found.missing ??= path.join('/');

@@ -4,7 +4,7 @@ import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { atOnce, type Steps } from '../../runtime/steps.ts';
 import type { Manifest } from '../base/manifest/manifest.ts';
 import { readManifest } from '../base/manifest/parse-manifest.ts';
-import { applyTree, removeTree, type TreePlace, unlockFolders } from '../disk/tree/apply-tree.ts';
+import { applyTree, removeTree, type TreeRoot, unlockFolders } from '../disk/tree/apply-tree.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
 import type { ChunkStore } from './chunk-store.ts';
 import type { Applied, PeerDatabase } from './database.ts';
@@ -83,7 +83,7 @@ export class AppliedManifest {
     if (!this.isDone) yield* this.load();
     this.#tellStore();
     if (this.isDone && !store.isUnfinished) return;
-    if (this.#applied && info.isFolder) yield* unlockFolders(yield* this.#treePlace());
+    if (this.#applied && info.isFolder) yield* unlockFolders(yield* this.#treeRoot());
     if (this.#applied?.hash !== this.#hash) store.applyAttributes();
     this.#save(false);
   }
@@ -96,7 +96,7 @@ export class AppliedManifest {
   /** The last step of a download, after `ChunkStore.finish`. @returns the folders and links that differ from their sources */
   *finish(): Steps<NotCopied[]> {
     if (this.isDone) return [];
-    const notCopied = this.#options.info.isFolder ? yield* applyTree(yield* this.#treePlace(), this.#former) : [];
+    const notCopied = this.#options.info.isFolder ? yield* applyTree(yield* this.#treeRoot(), this.#former) : [];
     this.#save(true);
     this.#former = undefined;
     this.#formerOfFiles = undefined;
@@ -106,10 +106,10 @@ export class AppliedManifest {
   /** Deletes the files that this peer created, and then its links and empty folders. */
   *deleteAll(): Steps {
     // Once the files are gone, nothing may show whose folder it is.
-    const place = this.#hash !== undefined && this.#options.info.isFolder ? yield* this.#treePlace() : undefined;
-    if (place) yield* unlockFolders(place);
+    const root = this.#hash !== undefined && this.#options.info.isFolder ? yield* this.#treeRoot() : undefined;
+    if (root) yield* unlockFolders(root);
     this.#options.store.deleteFiles();
-    if (place) yield* removeTree(place);
+    if (root) yield* removeTree(root);
   }
 
   /** Frees the memory of the manifest until it is needed again. */
@@ -140,7 +140,7 @@ export class AppliedManifest {
     return this.#loaded;
   }
 
-  *#treePlace(): Steps<TreePlace> {
+  *#treeRoot(): Steps<TreeRoot> {
     const { database, store, info, folder } = this.#options;
     const [sinceMs, { folderOwner }] = [database.added(this.#sha1), store];
     return {

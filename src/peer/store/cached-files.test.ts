@@ -20,10 +20,10 @@ describe('Cached files', { skip: process.platform !== 'linux' }, () => {
     const folder = temporaryFolder();
     const files = CachedFiles.open({ sha1, folder, metainfo })!;
     t.after(() => files.close());
-    const place = join(folder, info.name);
+    const fullPath = join(folder, info.name);
     const write = (bytes: Uint8Array) => {
-      writeFileSync(place, bytes);
-      keepCached(place);
+      writeFileSync(fullPath, bytes);
+      keepCached(fullPath);
     };
     write(content.bytes.subarray(0, 40_000));
     await CachedFiles.makeReady();
@@ -56,7 +56,7 @@ describe('Cached files', { skip: process.platform !== 'linux' }, () => {
     await CachedFiles.makeReady();
     const [a, b] = two.info.files.map(({ path }) => join(folder, ...path));
     mkdirSync(dirname(a), { recursive: true });
-    for (const [place, path] of [a, b].entries()) writeFileSync(path, two.file(place));
+    for (const [index, path] of [a, b].entries()) writeFileSync(path, two.file(index));
     const range = files.range(61_000, 30_000);
     if (range === undefined) return t.skip('this kernel cannot tell what is cached (needs cachestat, Linux 6.5)');
     assert.equal(range.offset, 1_000);

@@ -145,8 +145,8 @@ export class ChunkRows {
   }
 
   /** Deletes the saved states of files, by their indexes. */
-  dropStamps(places: readonly number[]): void {
-    if (places.length > 0) this.#database.change(this.#sha1, { removeFiles: places });
+  dropStamps(indexes: readonly number[]): void {
+    if (indexes.length > 0) this.#database.change(this.#sha1, { removeFiles: indexes });
   }
 
   /** Saves the states of files that have changed without a change of their chunks. */

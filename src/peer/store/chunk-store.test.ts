@@ -510,9 +510,9 @@ describe('The chunk store', () => {
               else if (what === 'flush') store.flush();
               else if (what === 'recheck') store.doubtAll();
               else if (what === 'damage') {
-                const place = info.files.findIndex(({ kind, length }) => kind === 'file' && length > 0);
+                const index = info.files.findIndex(({ kind, length }) => kind === 'file' && length > 0);
                 store.flush();
-                const path = store.names.path(place);
+                const path = store.names.path(index);
                 const bytes = files.content(path);
                 if (!bytes) continue;
                 // A file restored from a backup without its end, which its length reveals.
@@ -520,7 +520,7 @@ describe('The chunk store', () => {
                 store.close();
                 files.place(path, bytes.subarray(0, bytes.length - 1));
                 safe = new Set(
-                  [...safe].filter((one) => one * PIECE >= info.files[place].offset + info.files[place].length),
+                  [...safe].filter((one) => one * PIECE >= info.files[index].offset + info.files[index].length),
                 );
                 store = open();
               } else {
@@ -535,10 +535,10 @@ describe('The chunk store', () => {
             if (!(cause instanceof PowerCutError)) throw error;
           }
           files.restore(random);
-          for (const [place, { path }] of info.files.entries()) {
+          for (const [index, { path }] of info.files.entries()) {
             const named = files.content(path);
             if (named && !isDamaged)
-              assert.deepEqual(named, content.file(place), 'a file with its final name is complete');
+              assert.deepEqual(named, content.file(index), 'a file with its final name is complete');
           }
           const there = new Uint8Array(PIECE);
           const reader = ChunkStore.open({ database, files, info, groupBytes: 2 * PIECE });
@@ -558,8 +558,8 @@ describe('The chunk store', () => {
         last.flush();
         last.finish();
         last.close();
-        for (const [place, { path, kind, length }] of info.files.entries()) {
-          if (kind === 'file' && length > 0) assert.deepEqual(files.content(path), content.file(place));
+        for (const [index, { path, kind, length }] of info.files.entries()) {
+          if (kind === 'file' && length > 0) assert.deepEqual(files.content(path), content.file(index));
         }
         database.close();
       }),

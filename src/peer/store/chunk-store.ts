@@ -107,12 +107,12 @@ export class ChunkStore {
       own.save();
       return verified.takeUnsaved();
     });
-    const own = new OwnFiles({ database, files, info }, names, rows.have, (place) => verified.isEdited(place));
+    const own = new OwnFiles({ database, files, info }, names, rows.have, (index) => verified.isEdited(index));
     if (options.purpose === 'get') own.mayCreate = true;
     const known = { info, files, names, rows, own, verified };
     const edits = new FileEdits(known);
     const [finalNames, attributes] = [new FinalNames(known), new ModesAndTimes({ ...known, edits })];
-    const isWanted = (place: number) => !this.#unwanted.has(place);
+    const isWanted = (index: number) => !this.#unwanted.has(index);
     this.#parts = { ...known, edits, finalNames, attributes, isSequential, isWanted };
     this.#writer = new ChunkWriter(this.#parts);
     this.have = rows.have;
@@ -129,9 +129,9 @@ export class ChunkStore {
   choose(unwanted: Bitfield): void {
     this.#database.saveUnwanted(this.#sha1, unwanted.bytes);
     this.#unwanted = unwanted;
-    for (const place of unwanted) {
-      this.#parts.own.keep(place);
-      this.#parts.finalNames.keep(place);
+    for (const index of unwanted) {
+      this.#parts.own.keep(index);
+      this.#parts.finalNames.keep(index);
     }
   }
 
@@ -199,12 +199,12 @@ export class ChunkStore {
     edits.unfinish();
     if (overwrite) own.mayCreate = true;
     const lost = replaceFiles(this.#parts, this.#writer, replaced, dropped);
-    for (const place of ours) {
-      if (overwrite && isWanted(place)) edits.forget(place);
-      edits.overrule(place);
-      this.#writer.makeReady(place);
-      const isNamedNow = isSequential && isWanted(place) && this.names.isPart(place) && !finalNames.isGivenUp(place);
-      if (isNamedNow && !edits.lookAt(place)) finalNames.take(place);
+    for (const index of ours) {
+      if (overwrite && isWanted(index)) edits.forget(index);
+      edits.overrule(index);
+      this.#writer.makeReady(index);
+      const isNamedNow = isSequential && isWanted(index) && this.names.isPart(index) && !finalNames.isGivenUp(index);
+      if (isNamedNow && !edits.lookAt(index)) finalNames.take(index);
     }
     if (rows.groupBytes >= this.#groupBytes) this.flush();
     this.#restored = restored;
@@ -249,9 +249,9 @@ export class ChunkStore {
     // An open file may have been deleted and replaced.
     files.close();
     for (const piece of this.have) this.#writer.forgetChunk(piece);
-    for (const place of info.files.keys()) this.#writer.forgetFile(place);
+    for (const index of info.files.keys()) this.#writer.forgetFile(index);
     edits.beginRecheck();
-    for (const place of verified.places) finalNames.locate(place);
+    for (const index of verified.indexes) finalNames.locate(index);
     rows.doubtAll();
   }
 
@@ -266,7 +266,7 @@ export class ChunkStore {
     if (areCopies) own.areCopies();
     const unchanged: number[] = [];
     const changed = new Set<number>();
-    for (const index of verified.places) {
+    for (const index of verified.indexes) {
       if (verified.isCarried(index)) continue;
       const state = stateIn(hashed, index);
       if (state && isSameState(state, verified.stateOf(index))) unchanged.push(index);
@@ -307,15 +307,15 @@ export class ChunkStore {
     const { info, files, own, isWanted } = this.#parts;
     if (!own.mayCreate) return;
     const areTaken = new Set(taken?.files.map(({ index }) => index));
-    const missing = [...info.files.keys()].filter((place) => {
-      const { kind, length } = info.files[place];
-      const isDue = kind === 'file' && length === 0 && isWanted(place) && !areTaken.has(place);
-      return isDue && files.length(this.names.path(place)) === undefined;
+    const missing = [...info.files.keys()].filter((index) => {
+      const { kind, length } = info.files[index];
+      const isDue = kind === 'file' && length === 0 && isWanted(index) && !areTaken.has(index);
+      return isDue && files.length(this.names.path(index)) === undefined;
     });
     if (missing.length === 0) return;
     this.#writer.create(missing);
     own.save();
-    files.sync(missing.map((place) => this.names.path(place)));
+    files.sync(missing.map((index) => this.names.path(index)));
   }
 
   /**
@@ -344,7 +344,7 @@ export class ChunkStore {
     // The path may now lead to another file than the open one.
     files.close();
     for (const piece of pieces) for (const { file } of this.#writer.spansOf(piece)) this.#writer.forgetFile(file);
-    for (const place of verified.places) if (!this.#writer.isWhole(place)) verified.note(place);
+    for (const index of verified.indexes) if (!this.#writer.isWhole(index)) verified.note(index);
     return pieces;
   }
 
@@ -363,8 +363,8 @@ export class ChunkStore {
   deletable(): number[] {
     const { own, verified, edits } = this.#parts;
     // If all chunks are correct, the other program has changed only the times.
-    const isEdited = (place: number) =>
-      verified.wasChanged(place) || (edits.has(place) && !isComplete(this.#parts, place));
+    const isEdited = (index: number) =>
+      verified.wasChanged(index) || (edits.has(index) && !isComplete(this.#parts, index));
     return own.deletable(isEdited);
   }
 
@@ -408,20 +408,20 @@ export class ChunkStore {
     const isSource = purpose === 'share';
     const { info, rows, own, verified, edits, finalNames } = this.#parts;
     const indexes: number[] = [];
-    for (const index of verified.places) {
+    for (const index of verified.indexes) {
       if (verified.isCarried(index)) this.#writer.foundWhole(index);
       else indexes.push(index);
     }
-    const known = this.#database.knownFiles(this.#sha1, indexes.length < verified.places.length ? indexes : undefined);
+    const known = this.#database.knownFiles(this.#sha1, indexes.length < verified.indexes.length ? indexes : undefined);
     rows.begin(known.isClean, () => {
-      for (const place of own.isAbsent() ? [] : indexes) {
+      for (const index of own.isAbsent() ? [] : indexes) {
         // Renaming changes the state, so a part cannot have been saved with the state of the file that has its final name.
-        const stamp = known.stamps.get(place);
-        const state = stamp || isSource ? verified.note(place) : undefined;
+        const stamp = known.stamps.get(index);
+        const state = stamp || isSource ? verified.note(index) : undefined;
         if (!isSource && (!state || state.changed !== stamp?.changed || state.bytes !== stamp.bytes)) {
-          finalNames.locate(place);
+          finalNames.locate(index);
         }
-        if (verified.stateOf(place)?.bytes === info.files[place].length) this.#writer.foundWhole(place);
+        if (verified.stateOf(index)?.bytes === info.files[index].length) this.#writer.foundWhole(index);
       }
       verified.isFinished =
         !own.isShared &&

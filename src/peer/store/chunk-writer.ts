@@ -17,10 +17,10 @@ export interface StoreParts extends StoreFiles {
   readonly attributes: ModesAndTimes;
   /** Wanted files have their final names from the start. */
   readonly isSequential: boolean;
-  readonly isWanted: (place: number) => boolean;
+  readonly isWanted: (index: number) => boolean;
 }
 
-/** Creates the files of a content, and writes chunks to them. `place` is a file's index in the torrent. Methods throw `FileError`. */
+/** Creates the files of a content, and writes chunks to them. `index` is a file's index in the torrent. Methods throw `FileError`. */
 export class ChunkWriter {
   readonly #store: StoreParts;
   /** Files that were found to have their full length. */
@@ -45,12 +45,12 @@ export class ChunkWriter {
   }
 
   /** Takes note that a file has its full length. */
-  foundWhole(place: number): void {
-    this.#whole.add(place);
+  foundWhole(index: number): void {
+    this.#whole.add(index);
   }
 
-  isWhole(place: number): boolean {
-    return this.#whole.has(place);
+  isWhole(index: number): boolean {
+    return this.#whole.has(index);
   }
 
   /** Returns whether a correct chunk cannot have a row yet, because one of its files is too short. */
@@ -59,9 +59,9 @@ export class ChunkWriter {
   }
 
   /** Looks at a file again before its next use. */
-  forgetFile(place: number): void {
-    this.#whole.remove(place);
-    this.#ready.remove(place);
+  forgetFile(index: number): void {
+    this.#whole.remove(index);
+    this.#ready.remove(index);
   }
 
   /** Takes note that a chunk is no longer known to be correct. */
@@ -97,15 +97,15 @@ export class ChunkWriter {
   }
 
   /** Writes to a file that is ready. */
-  writeSpan(place: number, offset: number, bytes: Uint8Array): void {
+  writeSpan(index: number, offset: number, bytes: Uint8Array): void {
     const { files, names, own, edits, attributes, isWanted } = this.#store;
-    attributes.written(place);
-    edits.change(place, (wasChanged) => {
+    attributes.written(index);
+    edits.change(index, (wasChanged) => {
       if (wasChanged) {
-        this.requireLength(place);
-        own.requireGap(place, offset, bytes, isWanted(place));
-      } else attributes.unlock(place);
-      files.write(names.path(place), offset, bytes, own.identityOf(place));
+        this.requireLength(index);
+        own.requireGap(index, offset, bytes, isWanted(index));
+      } else attributes.unlock(index);
+      files.write(names.path(index), offset, bytes, own.identityOf(index));
     });
   }
 
@@ -126,22 +126,22 @@ export class ChunkWriter {
    * Creates new files.
    * @param filled all bytes of some of them. This takes a third of the system calls of writing them later
    */
-  create(places: readonly number[], filled?: ReadonlyMap<number, Uint8Array>): void {
+  create(indexes: readonly number[], filled?: ReadonlyMap<number, Uint8Array>): void {
     const { info, files, names, own, verified, edits, attributes } = this.#store;
-    if (!own.mayCreate) throw changeError(names.path(places[0]), undefined);
+    if (!own.mayCreate) throw changeError(names.path(indexes[0]), undefined);
     // A replacement is a part already.
-    for (const place of places) if (this.#needsPart(place)) names.setPart(place, true);
-    own.create(places, (place) => {
+    for (const index of indexes) if (this.#needsPart(index)) names.setPart(index, true);
+    own.create(indexes, (index) => {
       // An empty file must get its time now, because a later run would not know that it is due.
-      const bytes = info.files[place].length === 0 ? NO_BYTES : filled?.get(place);
-      const path = names.path(place);
-      const made = bytes && files.createWith(path, bytes, this.#completeFile(place));
-      if (bytes ? !made : !files.create(path, info.files[place].length, this.#newFile(place))) return undefined;
-      if (!made?.hasAttributes) attributes.written(place);
-      if (info.files[place].length > 0) verified.note(place, made?.state);
-      edits.forget(place);
-      this.#whole.add(place);
-      this.#ready.add(place);
+      const bytes = info.files[index].length === 0 ? NO_BYTES : filled?.get(index);
+      const path = names.path(index);
+      const made = bytes && files.createWith(path, bytes, this.#completeFile(index));
+      if (bytes ? !made : !files.create(path, info.files[index].length, this.#newFile(index))) return undefined;
+      if (!made?.hasAttributes) attributes.written(index);
+      if (info.files[index].length > 0) verified.note(index, made?.state);
+      edits.forget(index);
+      this.#whole.add(index);
+      this.#ready.add(index);
       return made?.identity ?? files.identify(path)?.identity;
     });
   }
@@ -151,33 +151,33 @@ export class ChunkWriter {
    * @returns false if there is no file
    * @throws {FileError} FILE_EXISTS if the file belongs to the user
    */
-  makeReady(place: number): boolean {
+  makeReady(index: number): boolean {
     const { info, files, names, rows, own, edits, attributes } = this.#store;
-    edits.lookAtNumbered(place);
-    const there = own.require(place);
+    edits.lookAtNumbered(index);
+    const there = own.require(index);
     if (!there) return false;
-    const { length } = info.files[place];
+    const { length } = info.files[index];
     // The user may have filled a file that the content leaves empty.
     if (there.bytes !== length && length > 0) {
       // The file had its full length when its chunks were verified.
-      if (this.#whole.has(place)) this.requireLength(place);
-      rows.drop(piecesOf(info, place));
-      attributes.written(place);
-      edits.change(place, () => {
-        attributes.unlock(place);
-        files.resize(names.path(place), length, this.#newFile(place));
+      if (this.#whole.has(index)) this.requireLength(index);
+      rows.drop(piecesOf(info, index));
+      attributes.written(index);
+      edits.change(index, () => {
+        attributes.unlock(index);
+        files.resize(names.path(index), length, this.#newFile(index));
       });
     }
-    if (length > 0) this.#whole.add(place);
-    this.#ready.add(place);
-    this.#joinEarly(place);
+    if (length > 0) this.#whole.add(index);
+    this.#ready.add(index);
+    this.#joinEarly(index);
     return true;
   }
 
   /** Adds the correct chunks of a file to the open group that waited for it to have its full length. */
-  #joinEarly(place: number): void {
+  #joinEarly(index: number): void {
     if (this.#early.size === 0) return;
-    for (const piece of piecesOf(this.#store.info, place)) {
+    for (const piece of piecesOf(this.#store.info, index)) {
       if (!this.#early.has(piece) || this.#compareLengths(piece) !== 'equal') continue;
       this.#early.delete(piece);
       this.#store.rows.join(piece);
@@ -185,9 +185,9 @@ export class ChunkWriter {
   }
 
   /** @throws {FileError} MISSING or CHANGED if a file no longer has its full length */
-  requireLength(place: number): void {
+  requireLength(index: number): void {
     const { info, files, names } = this.#store;
-    const [path, { length }] = [names.path(place), info.files[place]];
+    const [path, { length }] = [names.path(index), info.files[index]];
     const bytes = files.length(path) ?? 0;
     if (bytes === length) return;
     if (bytes > length) throw changeError(path, files.stat(path));
@@ -197,37 +197,37 @@ export class ChunkWriter {
   }
 
   /** A finished file may share a chunk with one that was lost. It keeps its time if it is left alone. */
-  #hasAlready(place: number, offset: number, bytes: Uint8Array): boolean {
+  #hasAlready(index: number, offset: number, bytes: Uint8Array): boolean {
     const { files, names, verified } = this.#store;
-    if (names.isPart(place) || verified.wasChanged(place)) return false;
+    if (names.isPart(index) || verified.wasChanged(index)) return false;
     const there = Buffer.allocUnsafe(bytes.length);
-    files.read(names.path(place), offset, there);
+    files.read(names.path(index), offset, there);
     return there.equals(bytes);
   }
 
   /** An empty file is complete from the start. */
-  #needsPart(place: number): boolean {
+  #needsPart(index: number): boolean {
     const { info, isSequential, isWanted } = this.#store;
-    return info.files[place].length > 0 && !(isSequential && isWanted(place));
+    return info.files[index].length > 0 && !(isSequential && isWanted(index));
   }
 
-  #newFile(place: number): NewFile {
+  #newFile(index: number): NewFile {
     const { info, attributes, isWanted } = this.#store;
-    const file = attributes.source?.newFile(place) ?? { mode: this.#defaultMode(place) };
+    const file = attributes.source?.newFile(index) ?? { mode: this.#defaultMode(index) };
     // Most of an unwanted file will never be written.
-    return isWanted(place) ? file : { ...file, holes: [{ start: 0, end: info.files[place].length }] };
+    return isWanted(index) ? file : { ...file, holes: [{ start: 0, end: info.files[index].length }] };
   }
 
-  #completeFile(place: number): NewFile {
+  #completeFile(index: number): NewFile {
     const { source } = this.#store.attributes;
-    if (!source) return { mode: this.#defaultMode(place) };
-    const { mode, mtimeUs } = source.complete(place);
-    return { mode, mtimeUs, folderMode: source.folderModes(place) };
+    if (!source) return { mode: this.#defaultMode(index) };
+    const { mode, mtimeUs } = source.complete(index);
+    return { mode, mtimeUs, folderMode: source.folderModes(index) };
   }
 
   /** BEP 47 has the attribute x. */
-  #defaultMode(place: number): number {
-    return this.#store.info.files[place].executable ? 0o777 : 0o666;
+  #defaultMode(index: number): number {
+    return this.#store.info.files[index].executable ? 0o777 : 0o666;
   }
 
   /** Compares the lengths of a chunk's files with the torrent. */

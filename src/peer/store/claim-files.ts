@@ -34,31 +34,31 @@ export function surveyFiles(store: StoreParts, wanted: Bitfield, overwrite: bool
   const survey: Survey = { ours: [], restored: [], replaced: [], dropped: [] };
   if (own.isAbsent()) return survey;
   const missing: FilePath[] = [];
-  for (const [place, { kind, path, length }] of info.files.entries()) {
+  for (const [index, { kind, path, length }] of info.files.entries()) {
     if (kind !== 'file') continue;
     // Opening the store finds only the parts that have bytes.
-    if (length === 0 && store.isWanted(place) && !names.isPart(place)) finalNames.locate(place);
-    const pieces = piecesOf(info, place);
-    const [isWanted, isPart] = [store.isWanted(place), names.isPart(place)];
+    if (length === 0 && store.isWanted(index) && !names.isPart(index)) finalNames.locate(index);
+    const pieces = piecesOf(info, index);
+    const [isWanted, isPart] = [store.isWanted(index), names.isPart(index)];
     if (!isWanted && !pieces.some((piece) => wanted.has(piece))) continue;
-    if (isPart && isWanted) finalNames.requireFree(place, overwrite);
-    if (length > 0 && pieces.every((piece) => rows.have.has(piece)) && !own.isGivenUp(place)) {
-      edits.judged(place);
+    if (isPart && isWanted) finalNames.requireFree(index, overwrite);
+    if (length > 0 && pieces.every((piece) => rows.have.has(piece)) && !own.isGivenUp(index)) {
+      edits.judged(index);
       continue;
     }
-    edits.lookAtNumbered(place);
-    const hasEdit = edits.hasOtherBytes(place);
-    const mayReplace = isWanted && (overwrite || (!isPart && finalNames.isGivenUp(place)));
-    if (hasEdit && (keepsEdits || (mayReplace && !isPart))) own.giveBack(place);
-    const found = own.survey(place, mayReplace, isWanted);
+    edits.lookAtNumbered(index);
+    const hasEdit = edits.hasOtherBytes(index);
+    const mayReplace = isWanted && (overwrite || (!isPart && finalNames.isGivenUp(index)));
+    if (hasEdit && (keepsEdits || (mayReplace && !isPart))) own.giveBack(index);
+    const found = own.survey(index, mayReplace, isWanted);
     if (found === 'free') missing.push(path);
-    else if (found === 'given up') (isPart ? survey.dropped : survey.replaced).push(place);
+    else if (found === 'given up') (isPart ? survey.dropped : survey.replaced).push(index);
     else {
-      if (hasEdit && !overwrite && edits.isFromThisRun(place)) {
-        throw changeError(names.path(place), files.stat(names.path(place)));
+      if (hasEdit && !overwrite && edits.isFromThisRun(index)) {
+        throw changeError(names.path(index), files.stat(names.path(index)));
       }
-      survey.ours.push(place);
-      if (hasEdit) survey.restored.push(place);
+      survey.ours.push(index);
+      if (hasEdit) survey.restored.push(index);
     }
   }
   own.requireOwnFolder(missing, (index) => info.files[index].kind === 'file' && store.isWanted(index));
@@ -77,9 +77,9 @@ export function replaceFiles(
   dropped: readonly number[],
 ): number[] {
   const { info, rows } = store;
-  const correct = (place: number) => piecesOf(info, place).filter((piece) => rows.have.has(piece));
+  const correct = (index: number) => piecesOf(info, index).filter((piece) => rows.have.has(piece));
   const lost = new Set(dropped.flatMap(correct));
-  const copies = replaced.map((place) => [place, correct(place)] as const);
+  const copies = replaced.map((index) => [index, correct(index)] as const);
   const all = [...new Set([...lost, ...copies.flatMap(([, chunks]) => chunks)])];
   // Otherwise the end of the group would write rows for these chunks.
   if (all.length > 0) endGroup(store, writer);
@@ -92,8 +92,8 @@ export function replaceFiles(
     writer.forgetChunk(piece);
   }
   try {
-    for (const [place, chunks] of copies) {
-      if (!beginReplacement(store, writer, place, chunks)) for (const piece of chunks) lost.add(piece);
+    for (const [index, chunks] of copies) {
+      if (!beginReplacement(store, writer, index, chunks)) for (const piece of chunks) lost.add(piece);
     }
   } catch (error) {
     throw new LostChunksError(all, error);
@@ -110,29 +110,29 @@ export function replaceFiles(
 function beginReplacement(
   { info, files, names, own, verified, edits, finalNames }: StoreParts,
   writer: ChunkWriter,
-  place: number,
+  index: number,
   chunks: readonly number[],
 ): boolean {
-  const { path, offset, length } = info.files[place];
-  const hashed = verified.stateOf(place);
-  finalNames.giveUp(place);
-  own.giveBack(place);
+  const { path, offset, length } = info.files[index];
+  const hashed = verified.stateOf(index);
+  finalNames.giveUp(index);
+  own.giveBack(index);
   // `FinalNames.locate` has ignored such a part.
-  if (own.isShared && files.stat(names.partPath(place))) files.remove(names.partPath(place));
-  names.setPart(place, true);
-  if (length > 0) verified.note(place);
-  edits.forget(place);
-  writer.forgetFile(place);
+  if (own.isShared && files.stat(names.partPath(index))) files.remove(names.partPath(index));
+  names.setPart(index, true);
+  if (length > 0) verified.note(index);
+  edits.forget(index);
+  writer.forgetFile(index);
   if (chunks.length === 0) return true;
   if (!isSameState(hashed, files.stat(path))) return false;
-  writer.create([place]);
+  writer.create([index]);
   const buffer = new Uint8Array(Math.min(COPY_BYTES, info.pieceLength, length));
   for (const piece of chunks) {
     const end = Math.min(length, (piece + 1) * info.pieceLength - offset);
     for (let at = Math.max(0, piece * info.pieceLength - offset); at < end; at += buffer.length) {
       const bytes = buffer.subarray(0, end - at);
       files.read(path, at, bytes);
-      writer.writeSpan(place, at, bytes);
+      writer.writeSpan(index, at, bytes);
     }
   }
   return isSameState(hashed, files.stat(path));

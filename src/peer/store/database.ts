@@ -187,7 +187,7 @@ export interface ContentChange {
   readonly removeTail?: Iterable<number>;
   readonly addTail?: Iterable<number>;
   /** Files that this peer created, as in `madeFiles`. An undefined identity removes the entry. */
-  readonly made?: Iterable<readonly [place: number, identity: string | undefined]>;
+  readonly made?: Iterable<readonly [index: number, identity: string | undefined]>;
   /** The states in which files were verified, by file index. */
   readonly files?: ReadonlyMap<number, FileStamp>;
   /** Indexes of files whose states no longer count. */
@@ -421,8 +421,8 @@ export class PeerDatabase {
    * Records files that are about to be created. The record survives a crash of the process immediately, but a power cut only
    * after the next `change`: a sync for each small file would take longer than its download.
    */
-  expectFiles(sha1: string, places: Iterable<number>): void {
-    this.withoutSyncs(() => this.change(sha1, { made: Iterator.from(places).map((place) => [place, '']) }));
+  expectFiles(sha1: string, indexes: Iterable<number>): void {
+    this.withoutSyncs(() => this.change(sha1, { made: Iterator.from(indexes).map((index) => [index, '']) }));
   }
 
   /** Makes changes that survive a power cut only after the next other change, or after `close`. Their order is kept. */

@@ -5,10 +5,10 @@ import type { ChunkWriter, StoreParts } from './chunk-writer.ts';
 import type { SourceAttributes } from './source-attributes.ts';
 import { unlessFileError } from './unless-file-error.ts';
 
-// Makes chunks durable, and gives complete files their attributes and their final names. `place` is a file's index in the torrent.
+// Makes chunks durable, and gives complete files their attributes and their final names. `index` is a file's index in the torrent.
 
-export function isComplete({ info, rows }: StoreParts, place: number): boolean {
-  return piecesOf(info, place).every((piece) => rows.have.has(piece));
+export function isComplete({ info, rows }: StoreParts, index: number): boolean {
+  return piecesOf(info, index).every((piece) => rows.have.has(piece));
 }
 
 /**
@@ -26,18 +26,18 @@ export function endGroup(store: StoreParts, writer: ChunkWriter, adopted?: reado
   const isSound = (piece: number) => rows.have.has(piece) && !rows.isSuspect(piece) && !writer.isEarly(piece);
   const finished: number[] = [];
   try {
-    const complete = new Set(written.filter((place) => piecesOf(info, place).every(isSound)));
-    for (const place of complete) attributes.complete(place);
+    const complete = new Set(written.filter((index) => piecesOf(info, index).every(isSound)));
+    for (const index of complete) attributes.complete(index);
     own.save();
-    files.sync(dirty.map((place) => names.path(place)));
-    for (const place of written) {
-      const isDue = complete.has(place) && names.isPart(place) && writer.isWhole(place) && !edits.isFromThisRun(place);
-      if (isDue && !verified.wasChanged(place)) finished.push(place);
+    files.sync(dirty.map((index) => names.path(index)));
+    for (const index of written) {
+      const isDue = complete.has(index) && names.isPart(index) && writer.isWhole(index) && !edits.isFromThisRun(index);
+      if (isDue && !verified.wasChanged(index)) finished.push(index);
       // Writing to a deleted file and syncing it still succeeds while it is open.
-      else writer.requireLength(place);
+      else writer.requireLength(index);
     }
     // Renaming changes the state again. After a crash in between, a small file without a state is only hashed once more.
-    const small = finished.filter((place) => info.files[place].length <= info.pieceLength);
+    const small = finished.filter((index) => info.files[index].length <= info.pieceLength);
     verified.withoutSaving(small, () => rows.commit(group));
   } catch (error) {
     // After a failed sync, the disk may hold anything. Reading the data back from the page cache would prove nothing.
@@ -47,7 +47,7 @@ export function endGroup(store: StoreParts, writer: ChunkWriter, adopted?: reado
   if (finished.length === 0) return;
   // The rows come first: after a crash, only they show that a change of a file under its final name is an edit.
   files.close();
-  for (const place of finished) tryRename(store, place);
+  for (const index of finished) tryRename(store, index);
   rows.saveStamps();
 }
 
@@ -59,13 +59,13 @@ export function beginAttributes(store: StoreParts, source: () => SourceAttribute
   const { info, names, rows, verified, edits, attributes, isWanted } = store;
   // A file with all its rows was finished before, even if its chunks are doubtful now.
   const isNewChunk = (piece: number) => !rows.have.has(piece) && !rows.saved.has(piece);
-  const isDue = (place: number) => {
-    const { kind, length } = info.files[place];
-    if (kind !== 'file' || (length > 0 && !verified.stateOf(place))) return false;
-    if (applied === 'nothing' && source().isNew(place)) return true;
-    if (!isWanted(place)) return false;
+  const isDue = (index: number) => {
+    const { kind, length } = info.files[index];
+    if (kind !== 'file' || (length > 0 && !verified.stateOf(index))) return false;
+    if (applied === 'nothing' && source().isNew(index)) return true;
+    if (!isWanted(index)) return false;
     // The user may have changed the mode of a finished file that only shares a chunk with a lost one.
-    return names.isPart(place) || (applied !== 'all' && !edits.has(place) && piecesOf(info, place).some(isNewChunk));
+    return names.isPart(index) || (applied !== 'all' && !edits.has(index) && piecesOf(info, index).some(isNewChunk));
   };
   attributes.begin(source, [...info.files.keys()].filter(isDue));
 }
@@ -73,11 +73,11 @@ export function beginAttributes(store: StoreParts, source: () => SourceAttribute
 /** Gives the existing files their attributes now, durably. No chunk may be doubtful. @throws {FileError} */
 export function applyAttributes(store: StoreParts): void {
   const { files, names, rows, attributes } = store;
-  const changed = attributes.due.filter((place) =>
-    isComplete(store, place) ? attributes.complete(place) : attributes.unfinished(place),
+  const changed = attributes.due.filter((index) =>
+    isComplete(store, index) ? attributes.complete(index) : attributes.unfinished(index),
   );
   if (changed.length === 0) return;
-  files.sync(changed.map((place) => names.path(place)));
+  files.sync(changed.map((index) => names.path(index)));
   rows.saveStamps();
 }
 
@@ -86,11 +86,11 @@ export function finishFiles(store: StoreParts): NotCopied[] {
   const { files, names, rows, edits, finalNames, attributes, isWanted } = store;
   applyAttributes(store);
   try {
-    for (const place of names.parts) {
-      if (!isComplete(store, place)) continue;
-      edits.lookAt(place);
-      if (isWanted(place)) finalNames.take(place);
-      else tryRename(store, place);
+    for (const index of names.parts) {
+      if (!isComplete(store, index)) continue;
+      edits.lookAt(index);
+      if (isWanted(index)) finalNames.take(index);
+      else tryRename(store, index);
     }
   } finally {
     files.sync([]);
@@ -100,15 +100,15 @@ export function finishFiles(store: StoreParts): NotCopied[] {
 }
 
 /** The other files can still arrive if this one stays a part. `finishFiles` tries again, and reports the reason. */
-function tryRename({ finalNames }: StoreParts, place: number): void {
-  unlessFileError(() => finalNames.take(place));
+function tryRename({ finalNames }: StoreParts, index: number): void {
+  unlessFileError(() => finalNames.take(index));
 }
 
 /** Returns the files that hold these chunks, in the order of the torrent. */
 function filesOf(writer: ChunkWriter, pieces: readonly number[]): number[] {
-  const places: number[] = [];
+  const indexes: number[] = [];
   for (const piece of pieces.toSorted((a, b) => a - b)) {
-    for (const { file } of writer.spansOf(piece)) if (file !== places.at(-1)) places.push(file);
+    for (const { file } of writer.spansOf(piece)) if (file !== indexes.at(-1)) indexes.push(file);
   }
-  return places;
+  return indexes;
 }

@@ -25,8 +25,8 @@ export function knownInfo({ sha1, metainfo, savedAs, renamed }: Omit<Content, 'f
 /** Returns the torrent's info with the paths that its files have on this disk. */
 export function infoSavedAs(info: TorrentInfo, savedAs = info.name, renamed?: RenamedPaths): TorrentInfo {
   if (savedAs === info.name && !renamed?.size) return info;
-  const files = info.files.map((file, place) => {
-    const inside = renamed?.get(place);
+  const files = info.files.map((file, index) => {
+    const inside = renamed?.get(index);
     if (!inside) return { ...file, path: [savedAs, ...file.path.slice(1)] };
     return { ...file, path: [savedAs, ...inside], torrentPath: file.torrentPath ?? file.path };
   });

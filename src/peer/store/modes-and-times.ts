@@ -40,39 +40,39 @@ export class ModesAndTimes {
   /** @param due existing files that may not have these attributes */
   begin(source: () => SourceAttributes, due: readonly number[]): void {
     this.#source = source;
-    for (const place of due) this.#due.add(place);
+    for (const index of due) this.#due.add(index);
   }
 
   /** Takes note that a file was created or written to, so that its time is the current one. */
-  written(place: number): void {
-    if (this.#source) this.#due.add(place);
+  written(index: number): void {
+    if (this.#source) this.#due.add(index);
   }
 
   /** Gives an unfinished file its mode, if that is known. @returns whether it tried */
-  unfinished(place: number): boolean {
-    return this.#source !== undefined && this.#apply(place, this.#source().unfinished(place)) !== undefined;
+  unfinished(index: number): boolean {
+    return this.#source !== undefined && this.#apply(index, this.#source().unfinished(index)) !== undefined;
   }
 
   /** Allows writing again to a file that got the mode of a read-only source. Call it within `FileEdits.change`. */
-  unlock(place: number): void {
+  unlock(index: number): void {
     const { files, names, own } = this.#store;
     const { source } = this;
-    if (source?.isReadOnly(place) && !own.isFound(place))
-      files.setAttributes(names.path(place), source.unfinished(place));
+    if (source?.isReadOnly(index) && !own.isFound(index))
+      files.setAttributes(names.path(index), source.unfinished(index));
   }
 
   /** Gives a complete file its mode and time, if it is due. @returns whether it tried */
-  complete(place: number): boolean {
-    if (!this.#source || !this.#due.has(place)) return false;
-    const missing = this.#apply(place, this.#source().complete(place));
+  complete(index: number): boolean {
+    if (!this.#source || !this.#due.has(index)) return false;
+    const missing = this.#apply(index, this.#source().complete(index));
     for (const what of missing ?? []) {
-      const { path } = this.#store.info.files[place];
-      const isLinked = (this.#store.files.identify(this.#store.names.path(place))?.links ?? 1) > 1;
+      const { path } = this.#store.info.files[index];
+      const isLinked = (this.#store.files.identify(this.#store.names.path(index))?.links ?? 1) > 1;
       const reason = isLinked ? LINKED : NOT_KEPT;
       this.#failures.push({ path: path.slice(path.length > 1 ? 1 : 0).join('/'), what, reason });
     }
     // A file that is hashed again may turn out to be unchanged.
-    if (missing) this.#due.delete(place);
+    if (missing) this.#due.delete(index);
     return missing !== undefined;
   }
 
@@ -86,14 +86,14 @@ export class ModesAndTimes {
   }
 
   /** @returns what the disk did not keep; undefined for a file of the user */
-  #apply(place: number, attributes: FileAttributes): AttributeName[] | undefined {
+  #apply(index: number, attributes: FileAttributes): AttributeName[] | undefined {
     const { info, files, names, own, edits } = this.#store;
-    edits.lookAtNumbered(place);
-    if (!own.isCreated(place)) return undefined;
-    const apply = () => files.setAttributes(names.path(place), attributes);
-    if (info.files[place].length === 0) return apply();
+    edits.lookAtNumbered(index);
+    if (!own.isCreated(index)) return undefined;
+    const apply = () => files.setAttributes(names.path(index), attributes);
+    if (info.files[index].length === 0) return apply();
     // An edit keeps its time.
-    if (edits.hasOtherBytes(place)) return undefined;
-    return edits.change(place, (wasChanged) => (wasChanged ? undefined : apply()));
+    if (edits.hasOtherBytes(index)) return undefined;
+    return edits.change(index, (wasChanged) => (wasChanged ? undefined : apply()));
   }
 }

@@ -38,7 +38,7 @@ const inTheWay = { code: 'FILE_EXISTS', message: /^tree(\/\w+)? (already exists|
 describe('Temporary names', () => {
   it('are never shared, and fit every disk even if the final names have 255 bytes and begin alike', () => {
     assert.equal(partName('big.iso', '01234567', 3), 'big.iso.01234567.swarmkeeper-part');
-    const names = ['a', 'b'].map((end, place) => partName('\u00e9'.repeat(127) + end, '01234567', place + 199_998));
+    const names = ['a', 'b'].map((end, index) => partName('\u00e9'.repeat(127) + end, '01234567', index + 199_998));
     assert.notEqual(names[0], names[1]);
     for (const name of names) assert.ok(Buffer.byteLength(name) <= 143 && isOwnName(name), name);
   });

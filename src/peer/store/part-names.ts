@@ -13,11 +13,11 @@ const KEPT_NAME_BYTES = 100;
 
 const [FINAL, PART, RENAMING] = [0, 1, 2];
 
-/** Returns the temporary name of a file. @param tag the first digits of the content's sha1 @param place the file's index */
-export function partName(name: string, tag: string, place: number): string {
+/** Returns the temporary name of a file. @param tag the first digits of the content's sha1 @param index the file's index */
+export function partName(name: string, tag: string, index: number): string {
   const short = name.length * 3 <= KEPT_NAME_BYTES ? name : shortened(name, KEPT_NAME_BYTES);
   // Long names may begin alike.
-  return `${short}.${tag}${short === name ? '' : `-${place}`}${PART_ENDING}`;
+  return `${short}.${tag}${short === name ? '' : `-${index}`}${PART_ENDING}`;
 }
 
 /** Returns the temporary name of a content that is a single file. */
@@ -49,7 +49,7 @@ export class PartNames {
   readonly #sha1: string;
   #tag: string | undefined;
   /** Several calls in a row usually ask for the same file, and `DiskFiles` is faster if it gets the same array. */
-  #last: { readonly place: number; readonly path: FilePath } | undefined;
+  #last: { readonly index: number; readonly path: FilePath } | undefined;
 
   /**
    * @param shared by default, all files have their final names
@@ -64,56 +64,56 @@ export class PartNames {
 
   /** Indexes of the files that have their temporary names. */
   get parts(): number[] {
-    const places: number[] = [];
-    for (let at = this.shared.indexOf(PART); at >= 0; at = this.shared.indexOf(PART, at + 1)) places.push(at);
-    return places;
+    const indexes: number[] = [];
+    for (let at = this.shared.indexOf(PART); at >= 0; at = this.shared.indexOf(PART, at + 1)) indexes.push(at);
+    return indexes;
   }
 
-  isPart(place: number): boolean {
-    return Atomics.load(this.shared, place) !== FINAL;
+  isPart(index: number): boolean {
+    return Atomics.load(this.shared, index) !== FINAL;
   }
 
   /** Returns where a file is now. Threads that do not rename files need `use` instead. */
-  path(place: number): FilePath {
-    return this.isPart(place) ? this.partPath(place) : this.#files[place].path;
+  path(index: number): FilePath {
+    return this.isPart(index) ? this.partPath(index) : this.#files[index].path;
   }
 
-  partPath(place: number): FilePath {
-    if (this.#last?.place === place) return this.#last.path;
+  partPath(index: number): FilePath {
+    if (this.#last?.index === index) return this.#last.path;
     this.#tag ??= partTag(this.#files, this.#sha1);
-    const path = this.#files[place].path.slice();
-    path[path.length - 1] = partName(path[path.length - 1], this.#tag, place);
-    this.#last = { place, path };
+    const path = this.#files[index].path.slice();
+    path[path.length - 1] = partName(path[path.length - 1], this.#tag, index);
+    this.#last = { index, path };
     return path;
   }
 
-  setPart(place: number, isPart: boolean): void {
-    Atomics.store(this.shared, place, isPart ? PART : FINAL);
+  setPart(index: number, isPart: boolean): void {
+    Atomics.store(this.shared, index, isPart ? PART : FINAL);
   }
 
   /** Gives a part its final name. @param move renames the file, or returns false @returns the result of `move` */
-  rename(place: number, move: (from: FilePath, to: FilePath) => boolean): boolean {
+  rename(index: number, move: (from: FilePath, to: FilePath) => boolean): boolean {
     let isMoved = false;
-    Atomics.store(this.shared, place, RENAMING);
+    Atomics.store(this.shared, index, RENAMING);
     try {
-      isMoved = move(this.partPath(place), this.#files[place].path);
+      isMoved = move(this.partPath(index), this.#files[index].path);
       return isMoved;
     } finally {
-      this.setPart(place, !isMoved);
+      this.setPart(index, !isMoved);
     }
   }
 
   /** Calls `act` with the path of a file, and again with its final path if the file has just been renamed. */
-  use<Result>(place: number, act: (path: FilePath) => Result): Result {
-    if (this.isPart(place)) {
+  use<Result>(index: number, act: (path: FilePath) => Result): Result {
+    if (this.isPart(index)) {
       try {
-        return act(this.partPath(place));
+        return act(this.partPath(index));
       } catch (error) {
         const isMissing = error instanceof FileError && error.code === 'MISSING';
         // Unless it was renamed, the file with its final name is the user's.
-        if (!isMissing || Atomics.load(this.shared, place) === PART) throw error;
+        if (!isMissing || Atomics.load(this.shared, index) === PART) throw error;
       }
     }
-    return act(this.#files[place].path);
+    return act(this.#files[index].path);
   }
 }

@@ -14,7 +14,7 @@ interface SavedContent {
   /** With the paths that the files have on this disk. */
   readonly info: ContentLayout;
   readonly savedAs: string;
-  readonly unwanted: { has(place: number): boolean };
+  readonly unwanted: { has(index: number): boolean };
 }
 
 /** Returns what the user must be told about: the content's own name if that was changed, and the wanted files. */
@@ -23,8 +23,8 @@ export function renamedFiles({ info, savedAs, unwanted }: SavedContent): Renamed
   const unasked = [info.name, repairedName(info.name, PORTABLE_PATHS), unlikeWorkFolder(info.name)];
   const isTopRenamed = savedAs !== top && unasked.includes(savedAs);
   const renamed: RenamedFile[] = isTopRenamed ? [{ path: [savedAs], torrentPath: [top] }] : [];
-  for (const [place, { path, torrentPath }] of info.files.entries()) {
-    if (!torrentPath || unwanted.has(place)) continue;
+  for (const [index, { path, torrentPath }] of info.files.entries()) {
+    if (!torrentPath || unwanted.has(index)) continue;
     if (path.slice(1).join('/') !== torrentPath.slice(1).join('/')) renamed.push({ path, torrentPath });
   }
   return renamed;

@@ -34,47 +34,47 @@ export class SourceAttributes {
   }
 
   /** Returns false if the former manifest gave a file the same mode and time. */
-  isNew(place: number): boolean {
+  isNew(index: number): boolean {
     const [{ modes, mtimesUs }, former] = [this.#manifest, this.#former];
-    return former?.modes[place] !== modes[place] || former.mtimesUs[place] !== mtimesUs[place];
+    return former?.modes[index] !== modes[index] || former.mtimesUs[index] !== mtimesUs[index];
   }
 
-  complete(place: number): FileAttributes {
+  complete(index: number): FileAttributes {
     const { modes, mtimesUs } = this.#manifest;
-    const staysClosed = !this.#former || this.#former.modes[place] === modes[place];
-    return { mode: modeOfCopy(modes[place], this.#umask), mtimeUs: mtimesUs[place], staysClosed };
+    const staysClosed = !this.#former || this.#former.modes[index] === modes[index];
+    return { mode: modeOfCopy(modes[index], this.#umask), mtimeUs: mtimesUs[index], staysClosed };
   }
 
   /** Others have no more rights than they will have, and the owner may write. */
-  unfinished(place: number): FileAttributes {
-    const { mode, staysClosed } = this.complete(place);
+  unfinished(index: number): FileAttributes {
+    const { mode, staysClosed } = this.complete(index);
     return { mode: mode | OWNER_WRITES, staysClosed };
   }
 
-  isReadOnly(place: number): boolean {
-    return (this.complete(place).mode & OWNER_WRITES) === 0;
+  isReadOnly(index: number): boolean {
+    return (this.complete(index).mode & OWNER_WRITES) === 0;
   }
 
   /** Returns how to create a file that will be written later. */
-  newFile(place: number): NewFile {
-    return { ...this.unfinished(place), holes: this.#holes(place), folderMode: this.folderModes(place) };
+  newFile(index: number): NewFile {
+    return { ...this.unfinished(index), holes: this.#holes(index), folderMode: this.folderModes(index) };
   }
 
   /** Returns the modes with which the folders of a file are created. */
-  folderModes(place: number): (depth: number) => number {
+  folderModes(index: number): (depth: number) => number {
     return (depth) => {
-      const path = sharedPathOf(this.#layout.files[place]).slice(0, depth);
+      const path = sharedPathOf(this.#layout.files[index]).slice(0, depth);
       return (this.#folderModes.get(path.join('/')) ?? MODE_BITS) | OWNER_DOES_ALL;
     };
   }
 
   /** These only save the reservation. If the manifest lies, the bytes are written there all the same. */
-  #holes(place: number): ByteRange[] {
+  #holes(index: number): ByteRange[] {
     const { first, offsets, lengths, hashes } = this.#manifest.chunks;
     const holes: ByteRange[] = [];
-    for (let chunk = first[place]; chunk < first[place + 1]; chunk++) {
+    for (let chunk = first[index]; chunk < first[index + 1]; chunk++) {
       if (lengths[chunk] < UNRESERVED_FROM_BYTES || hashes[chunk] !== ZEROS) continue;
-      const start = offsets[chunk] - this.#layout.files[place].offset;
+      const start = offsets[chunk] - this.#layout.files[index].offset;
       holes.push({ start, end: start + lengths[chunk] });
     }
     return holes;

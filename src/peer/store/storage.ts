@@ -324,7 +324,7 @@ export class Storage {
     if (!layout) return [];
     const { files, pieceLength } = layout;
     const ends = [piece * pieceLength, Math.min(layout.size, (piece + 1) * pieceLength) - 1];
-    return [...new Set(ends.map((offset) => fileAt(files, offset)))].filter((place) => files[place].kind === 'file');
+    return [...new Set(ends.map((offset) => fileAt(files, offset)))].filter((index) => files[index].kind === 'file');
   }
 
   /** Seals files as the writing thread left them. */
@@ -333,7 +333,7 @@ export class Storage {
     this.#reading.seal(sha1, states);
     if (edited.length === 0 || !this.#layouts.has(sha1)) return;
     this.#reopenForHashing(sha1);
-    this.#changedFiles(sha1).found(new Map(edited.map((place) => [place, states.get(place)])));
+    this.#changedFiles(sha1).found(new Map(edited.map((index) => [index, states.get(index)])));
   }
 
   /** Takes the states of files whose chunks the caller will hash again. */
@@ -358,11 +358,11 @@ export class Storage {
       files = new ChangedFiles({
         layout: this.#layouts.get(sha1)!,
         has: (piece) => this.#listeners.values().some((listener) => listener.has?.(sha1, piece)),
-        changed: async (places) => {
+        changed: async (indexes) => {
           // Close the open files first, because they may have been replaced.
           await this.#hashing.forgetFiles(sha1);
           const catchUp = async () => this.#learn(sha1, await this.#writing.call('news', sha1));
-          return await this.#reading.changed(sha1, places, catchUp);
+          return await this.#reading.changed(sha1, indexes, catchUp);
         },
         accept: (states) => this.#reading.seal(sha1, states),
         check: (piece) => this.#check(sha1, piece),

@@ -7,7 +7,7 @@ import type { PiecePicker } from './picking/piece-picker.ts';
 /** If a block takes longer than this, another peer may be asked for it too. */
 export const SLOW_BLOCK_MS = 4_000;
 /** If less than this is left of a block, copying it together with the next bytes is cheaper. */
-const LEAST_PLACED_BYTES = 32 * 1024;
+const LEAST_TARGET_BYTES = 32 * 1024;
 
 /** What `BlockArrival` needs from its download. */
 export interface ArrivalOwner {
@@ -17,7 +17,7 @@ export interface ArrivalOwner {
   isTooSlow(sender: PeerNumber): boolean;
 }
 
-/** Copies incoming blocks of one peer to their place in the piece, and drops blocks that are no longer needed. */
+/** Copies incoming blocks of one peer to their target in the piece, and drops blocks that are no longer needed. */
 export class BlockArrival {
   /** Bytes of blocks that we did not request, or that came too late. */
   unwantedBytes = 0;
@@ -44,9 +44,9 @@ export class BlockArrival {
   }
 
   /**
-   * Copies the next part of a block to its place.
+   * Copies the next part of a block to its target.
    * @param offset where the part begins in the block
-   * @returns see `placed`
+   * @returns see `filled`
    */
   take(nowMs: number, block: Block, offset: number, part: Uint8Array): readonly PeerNumber[] | undefined {
     if (offset === 0) this.#begin(nowMs, block);
@@ -54,21 +54,21 @@ export class BlockArrival {
     else if (!this.#isKept(block)) this.#target = undefined;
     if (this.#target) copyBytes(part, this.#target, block.begin + offset);
     else this.unwantedBytes += part.length;
-    return this.placed(nowMs, block, offset + part.length);
+    return this.filled(nowMs, block, offset + part.length);
   }
 
   /** Returns where the rest of a long block belongs, from `offset` on, so that the link can write it there directly. */
-  place(block: Block, offset: number): Uint8Array | undefined {
-    if (!this.#target || block.length - offset < LEAST_PLACED_BYTES || !this.#isKept(block)) return undefined;
+  target(block: Block, offset: number): Uint8Array | undefined {
+    if (!this.#target || block.length - offset < LEAST_TARGET_BYTES || !this.#isKept(block)) return undefined;
     return this.#target.subarray(block.begin + offset, block.begin + block.length);
   }
 
   /**
-   * Records that a part of a block is in its place.
+   * Records that a part of a block is in its target.
    * @param end where the part ends in the block
    * @returns once a needed block is complete, the other peers that were asked for it; undefined otherwise
    */
-  placed(nowMs: number, block: Block, end: number): readonly PeerNumber[] | undefined {
+  filled(nowMs: number, block: Block, end: number): readonly PeerNumber[] | undefined {
     const { pipeline } = this.#requests;
     // Otherwise, a peer could withhold what we requested for ever, and send a few other bytes now and then.
     const isRequested = pipeline.has(block);

@@ -14,7 +14,7 @@ export interface DownloadChoices {
   /** Allows replacing the user's files that are in the way. Otherwise such a file pauses the content, with the reason. */
   readonly overwrite?: boolean | undefined;
   /** Returns whether to download a file of the torrent, given its index and all files too. Default: as in an earlier run, or all files. */
-  readonly wants?: ((file: ContentFile, place: number, all: readonly ContentFile[]) => boolean) | undefined;
+  readonly wants?: ((file: ContentFile, index: number, all: readonly ContentFile[]) => boolean) | undefined;
   /** See `DownloadManagerOptions`, which has the default. */
   readonly keepsEdits?: boolean | undefined;
   /** Does not ask for the files that the user has taken from a finished download. */

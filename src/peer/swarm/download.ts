@@ -248,8 +248,8 @@ export class Download implements DownloadStatus {
 
   /** Returns the files that can be deleted with the content: this peer created them, and nobody changed them since. */
   async deletable(): Promise<ContentFile[]> {
-    const places = await this.#storage.deletable(this.sha1);
-    return places.map((place) => this.info.files[place]);
+    const indexes = await this.#storage.deletable(this.sha1);
+    return indexes.map((index) => this.info.files[index]);
   }
 
   /** Indexes of the files that the user does not want. */
@@ -263,7 +263,7 @@ export class Download implements DownloadStatus {
    * @throws {StoreError}
    */
   async choose(unwanted: Bitfield): Promise<void> {
-    const wantsMore = [...this.#unwanted].some((place) => !unwanted.has(place));
+    const wantsMore = [...this.#unwanted].some((index) => !unwanted.has(index));
     if (wantsMore) {
       this.#isAsked = true;
       // The user asks for other files, not for the ones that were moved away.
@@ -500,7 +500,7 @@ export class Download implements DownloadStatus {
       // An update that leaves edits does so whoever has asked for it.
       if (taken && !choices.leavesTaken) this.#isAsked = false;
       this.#setTaken(taken);
-      this.#restored = restored.map((place) => this.info.files[place]);
+      this.#restored = restored.map((index) => this.info.files[index]);
       // The user agreed to replace these files only, not any that appear later.
       this.#overwrite = false;
       if (lost.length > 0) this.#lost(lost);

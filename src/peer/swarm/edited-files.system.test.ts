@@ -138,7 +138,7 @@ describe('An edit to a file of an incomplete download', { concurrency: 8 }, () =
   });
 
   it('is not sent after the user has chosen more files', async (t) => {
-    const at = await scene(t, content, { choices: { wants: (_, place) => place === 0 } });
+    const at = await scene(t, content, { choices: { wants: (_, index) => index === 0 } });
     await deliver(at, [0, 1, 2]);
     await until('the chosen file is complete', () => at.download.state === 'seeding');
     await at.download.choose(new Bitfield(FILES.length));

@@ -55,8 +55,8 @@ export class IncomingHandshakes {
         if (session) session.chunk(held);
         else link.close();
       },
-      place: () => session?.place?.(),
-      placed: (count) => session?.placed?.(count),
+      target: () => session?.target?.(),
+      filled: (count) => session?.filled?.(count),
       drained: () => session?.drained(),
       closed: (error) => {
         leave();

@@ -5,10 +5,10 @@ import { HANDSHAKE_MS, type PeerSession } from './peer-session.ts';
 export const ROOM_NEEDED = 'other peers need the place, and this connection was of little use';
 
 /**
- * Chooses the session to end if there is no room for a new peer, so that silent connections cannot take all places: one from the
+ * Chooses the session to end if there is no room for a new peer, so that silent connections cannot take all slots: one from the
  * address with the most sessions, or else one in which neither side has wanted anything yet.
  * @param host address of the new peer
- * @returns undefined if every session deserves its place as much as the new peer
+ * @returns undefined if every session deserves its slot as much as the new peer
  */
 export function sessionToEnd(sessions: Iterable<PeerSession>, host: string, nowMs: number): PeerSession | undefined {
   const bySource = Map.groupBy(sessions, ({ link }) => sourceNetwork(link.remote.host));
@@ -20,7 +20,7 @@ export function sessionToEnd(sessions: Iterable<PeerSession>, host: string, nowM
 
 /**
  * Returns the sessions that a new peer may replace because of its priority: only those of addresses with at least as many sessions as
- * its own has. Otherwise, one address of high priority could take all places.
+ * its own has. Otherwise, one address of high priority could take all slots.
  * @param host address of the new peer
  */
 export function replaceable(sessions: Iterable<PeerSession>, host: string): PeerSession[] {

@@ -55,7 +55,7 @@ interface Attempt {
 }
 
 interface Talk {
-  /** Frees the place of the peer among those that are asked. */
+  /** Frees the slot of the peer among those that are asked. */
   readonly over: () => void;
   readonly timer: NodeJS.Timeout;
 }

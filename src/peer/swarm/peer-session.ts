@@ -279,17 +279,17 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   }
 
   /** The link writes the rest of a long block straight into its piece. */
-  place(): Uint8Array | undefined {
+  target(): Uint8Array | undefined {
     const { arriving } = this.#parser;
-    return arriving && !this.isClosed ? this.#arrival.place(arriving.block, arriving.offset) : undefined;
+    return arriving && !this.isClosed ? this.#arrival.target(arriving.block, arriving.offset) : undefined;
   }
 
-  placed(count: number): void {
+  filled(count: number): void {
     this.#hear(count, () => {
       const { block, offset } = this.#parser.arriving!;
       this.#parser.skip(count);
       this.downMeter.add(this.#heardMs, count);
-      const others = this.#arrival.placed(this.#heardMs, block, offset + count);
+      const others = this.#arrival.filled(this.#heardMs, block, offset + count);
       if (others) this.#blockArrived(block, others);
     });
   }

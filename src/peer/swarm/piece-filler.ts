@@ -220,7 +220,7 @@ export class PieceFiller implements LocalBytes {
   #beginOwn(): void {
     const { info, picker } = this.#owner.download;
     const endMs = performance.now() + TURN_MS;
-    // The last place stays free for a piece that a reader may wait for.
+    // The last slot stays free for a piece that a reader may wait for.
     const hasRoom = () => this.#own.size < FILLS_UNDER_WAY && (picker.room > 1 || picker.activeCount === 0);
     while (this.#recipes && this.#next < info.pieceCount && hasRoom()) {
       if (performance.now() > endMs) {

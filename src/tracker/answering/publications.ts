@@ -1,4 +1,4 @@
-import { PLACE_BYTES, PUBLICATION_SIGNATURE, publicationTime, signedText } from '../../bittorrent/publication.ts';
+import { PATH_KEY_BYTES, PUBLICATION_SIGNATURE, publicationTime, signedText } from '../../bittorrent/publication.ts';
 import { isSignedBy } from '../../runtime/ed25519.ts';
 import { CountingSketch } from '../swarms/counting-sketch.ts';
 import type { Announce } from './announce.ts';
@@ -33,7 +33,7 @@ export class Publications {
     // The tables store it as an integer.
     if (!Number.isSafeInteger(atMs) || atMs < 0 || atMs > Date.now() + MAX_AHEAD_MS) return undefined;
     const signature = publication.subarray(PUBLICATION_SIGNATURE);
-    const isGenuine = isSignedBy(publication.subarray(0, PLACE_BYTES), signedText(publication, infoHash), signature);
+    const isGenuine = isSignedBy(publication.subarray(0, PATH_KEY_BYTES), signedText(publication, infoHash), signature);
     return isGenuine ? publication : undefined;
   }
 

@@ -27,7 +27,7 @@
  * Sizes are float64 (exact to 2^53; `left` beyond that is clamped). Cutoffs are seconds of cluster time.
  */
 
-import { PLACE_BYTES, PUBLICATION_SIGNATURE } from '../../bittorrent/publication.ts';
+import { PATH_KEY_BYTES, PUBLICATION_SIGNATURE } from '../../bittorrent/publication.ts';
 
 export const BATCH_VERSION = 1;
 /** version 1, reserved 7 (zero), cluster time 8 (float64 milliseconds). */
@@ -64,7 +64,7 @@ export const SHARED_PUBLISHED = 2;
 /** Offsets of the fields of SHARED, from its code byte. */
 export const SHARED_FLAGS = 21;
 export const SHARED_PLACE = 22;
-export const SHARED_TIME = SHARED_PLACE + PLACE_BYTES;
+export const SHARED_TIME = SHARED_PLACE + PATH_KEY_BYTES;
 
 /** Offsets of the fields of a peer operation, from its code byte. */
 export const PEER_FLAGS = 1;

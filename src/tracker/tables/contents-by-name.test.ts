@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { type TestContext, test } from 'node:test';
-import { PLACE_BYTES, unsignedPublication } from '../../bittorrent/publication.ts';
+import { PATH_KEY_BYTES, unsignedPublication } from '../../bittorrent/publication.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { TrackerDatabase } from '../database.ts';
 import { ADMISSION_DENY, BatchWriter, OP_ADMISSION_ADD, OP_ANNOUNCE } from '../state/operations.ts';
@@ -64,7 +64,8 @@ test('finds a name however its accents are written', (t) => {
 test('leaves out older versions and denied contents, like the list', (t) => {
   const { apply, find } = stage(t, ['docs', 'docs', 'docs.zip']);
   apply((writer) => {
-    for (const i of [0, 1]) writer.shared(hashOf(i), 0, true, unsignedPublication(new Uint8Array(PLACE_BYTES), 1 + i));
+    for (const i of [0, 1])
+      writer.shared(hashOf(i), 0, true, unsignedPublication(new Uint8Array(PATH_KEY_BYTES), 1 + i));
   });
   assert.deepEqual(find('docs'), [1]);
   apply((writer) => {

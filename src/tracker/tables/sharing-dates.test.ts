@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { PLACE_BYTES, unsignedPublication } from '../../bittorrent/publication.ts';
+import { PATH_KEY_BYTES, unsignedPublication } from '../../bittorrent/publication.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { TrackerDatabase } from '../database.ts';
 import { ADMISSION_ALLOW, ADMISSION_DENY, BatchWriter, OP_ADMISSION_ADD, OP_ANNOUNCE } from '../state/operations.ts';
@@ -11,8 +11,8 @@ import { openForContents, preparePages } from './select-contents.ts';
 import { fromHex } from './testing/test-tables.ts';
 
 const [OLD, NEW, OTHER] = ['1', '2', '3'].map((digit) => digit.repeat(40));
-const PLACE = new Uint8Array(PLACE_BYTES).fill(1);
-const ELSEWHERE = new Uint8Array(PLACE_BYTES).fill(2);
+const PLACE = new Uint8Array(PATH_KEY_BYTES).fill(1);
+const ELSEWHERE = new Uint8Array(PATH_KEY_BYTES).fill(2);
 
 /** Tables to which a test applies one operation per second, and their list. */
 function stage(t: TestContext) {

@@ -1,5 +1,5 @@
 import type { DatabaseSync } from 'node:sqlite';
-import { PLACE_BYTES } from '../../bittorrent/publication.ts';
+import { PATH_KEY_BYTES } from '../../bittorrent/publication.ts';
 import { SHARED_FIRST, SHARED_FLAGS, SHARED_PLACE, SHARED_PUBLISHED, SHARED_TIME } from '../state/operations.ts';
 import { prepareWithBigInts } from './statement.ts';
 
@@ -44,7 +44,7 @@ export class SharingDates {
     const flags = batch[at + SHARED_FLAGS];
     insert.run(sha1, seen);
     if ((flags & SHARED_PUBLISHED) === 0) return;
-    const place = batch.subarray(at + SHARED_PLACE, at + SHARED_PLACE + PLACE_BYTES);
+    const place = batch.subarray(at + SHARED_PLACE, at + SHARED_PLACE + PATH_KEY_BYTES);
     const time = view.getFloat64(at + SHARED_TIME, true);
     if ((flags & SHARED_FIRST) !== 0 && settle.run(place, time, sha1).changes === 1n) return;
     if (publish.run(seen, time, sha1, place, time).changes === 0n) dispute.run(sha1, place);

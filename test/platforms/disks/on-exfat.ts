@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { cpSync, readdirSync, readFileSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { PLACE_BYTES } from '../../../src/bittorrent/publication.ts';
-import { PLACES_FILE, PlaceKeys } from '../../../src/peer/content/signing/place-keys.ts';
+import { PATH_KEY_BYTES } from '../../../src/bittorrent/publication.ts';
+import { PATH_KEYS_FILE, PathKeys } from '../../../src/peer/content/signing/path-keys.ts';
 import { listEntries, makeEntries } from '../../../src/peer/disk/tree/testing/disk-tree.ts';
 import { entriesOf, readEntries, writeEntries } from '../../../src/peer/store/stage/testing/random-trees.ts';
 import { currentPath, partPath } from '../../../src/peer/store/testing/part-path.ts';
@@ -120,9 +120,9 @@ for (const release of RELEASES) {
 test('the key of a place is kept on a disk without hard links', async (t) => {
   using drive = new ExfatDrive((await Stage.open(t)).path('drive'));
   const key = () =>
-    new PlaceKeys(join(drive.folder, PLACES_FILE), new Logger(SILENT)).publish('/a', new Uint8Array(20), 1);
-  assert.deepEqual(key().subarray(0, PLACE_BYTES), key().subarray(0, PLACE_BYTES));
-  assert.deepEqual(readdirSync(drive.folder), [PLACES_FILE]);
+    new PathKeys(join(drive.folder, PATH_KEYS_FILE), new Logger(SILENT)).publish('/a', new Uint8Array(20), 1);
+  assert.deepEqual(key().subarray(0, PATH_KEY_BYTES), key().subarray(0, PATH_KEY_BYTES));
+  assert.deepEqual(readdirSync(drive.folder), [PATH_KEYS_FILE]);
 });
 
 test('an update after a remount keeps a file of the user, follows a name that only changes its case, and can be undone', async (t) => {

@@ -58,8 +58,8 @@ function sendWhole(response: ServerResponse, status: number, headers: OutgoingHt
 }
 
 async function sendFile({ request, response, asked, content, signal }: Visit, file: ServedFile): Promise<void> {
-  const { size, place, path } = file;
-  const etag = `"${content.sha1}-${place}"`;
+  const { size, index, path } = file;
+  const etag = `"${content.sha1}-${index}"`;
   const { range: wanted, 'if-range': known = etag } = request.headers;
   const range = known === etag ? parseRange(wanted, size) : undefined;
   if (range === 'unsatisfiable') {

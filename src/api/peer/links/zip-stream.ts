@@ -49,9 +49,9 @@ function* entriesOf({ name, files, details }: Zipped, nowMs: number): ReturnType
     yield { path: whole, mode: FOLDER | (mode & UNPACKED_BITS), mtimeMs: mtimeUs / 1_000, size: undefined };
   }
   for (const file of files) {
-    const { place, path, size, isExecutable } = file;
-    const mode = REGULAR_FILE | ((details?.modes[place] ?? (isExecutable ? 0o755 : 0o644)) & UNPACKED_BITS);
-    yield { path: unpackable(path), mode, mtimeMs: details ? details.mtimesUs[place] / 1_000 : nowMs, size, file };
+    const { index, path, size, isExecutable } = file;
+    const mode = REGULAR_FILE | ((details?.modes[index] ?? (isExecutable ? 0o755 : 0o644)) & UNPACKED_BITS);
+    yield { path: unpackable(path), mode, mtimeMs: details ? details.mtimesUs[index] / 1_000 : nowMs, size, file };
   }
 }
 

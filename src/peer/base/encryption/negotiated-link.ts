@@ -58,8 +58,8 @@ export class NegotiatedLink implements PeerLink {
   #decrypt: Rc4 | undefined;
   /** See `Agreement`. */
   #encryptedBytes = 0;
-  /** The last result of `place`. */
-  #place: Uint8Array | undefined;
+  /** The last result of `target`. */
+  #target: Uint8Array | undefined;
 
   constructor(opening: Opening) {
     this.#opening = opening;
@@ -133,15 +133,15 @@ export class NegotiatedLink implements PeerLink {
         if (this.#negotiation) this.#negotiate(bytes);
         else this.#receive(bytes);
       },
-      place: () => {
-        // The encrypted start of a plaintext connection is short, and not worth a place.
+      target: () => {
+        // The encrypted start of a plaintext connection is short, and not worth a target.
         const isUniform = this.#encryptedBytes === 0 || this.#encryptedBytes === Number.POSITIVE_INFINITY;
-        this.#place = this.#isOpen && isUniform ? this.#events?.place?.() : undefined;
-        return this.#place;
+        this.#target = this.#isOpen && isUniform ? this.#events?.target?.() : undefined;
+        return this.#target;
       },
-      placed: (count) => {
-        this.#decrypt?.apply(this.#place!.subarray(0, count));
-        this.#events?.placed?.(count);
+      filled: (count) => {
+        this.#decrypt?.apply(this.#target!.subarray(0, count));
+        this.#events?.filled?.(count);
       },
       drained: () => this.#events?.drained(),
       closed: (error) => {

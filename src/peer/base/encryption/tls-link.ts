@@ -30,11 +30,11 @@ export class LinkStream extends Duplex {
   /** The caller passes the events of the link to these. */
   readonly events: PeerLinkEvents = {
     chunk: (bytes) => this.#receive(bytes),
-    place: () => {
+    target: () => {
       received ??= new Uint8Array(RECEIVED_BYTES);
       return received;
     },
-    placed: (count) => this.#receive(received!.subarray(0, count)),
+    filled: (count) => this.#receive(received!.subarray(0, count)),
     drained: () => this.onSent?.(),
     closed: (error) => {
       this.failure = error;

@@ -7,16 +7,16 @@ export class ChunkList {
   #hashes = new BigUint64Array(64);
   #count = 0;
   /** `#first` is final up to this index. */
-  #place = 0;
+  #index = 0;
 
   constructor(fileCount: number) {
     this.#first = new Uint32Array(fileCount + 1);
   }
 
   /** Appends a chunk to the last file that has any, or to a later one. Zeros that follow zeros extend them. */
-  add(place: number, length: number, hash: bigint): void {
-    this.#moveTo(place);
-    if (hash === ZEROS && this.#count > this.#first[place] && this.#hashes[this.#count - 1] === ZEROS) {
+  add(index: number, length: number, hash: bigint): void {
+    this.#moveTo(index);
+    if (hash === ZEROS && this.#count > this.#first[index] && this.#hashes[this.#count - 1] === ZEROS) {
       this.#lengths[this.#count - 1] += length;
       return;
     }
@@ -26,9 +26,9 @@ export class ChunkList {
   }
 
   /** Appends the chunks that the file `theirPlace` has in `other`. */
-  copy(place: number, other: ChunkColumns, theirPlace: number): void {
+  copy(index: number, other: ChunkColumns, theirIndex: number): void {
     const { first, lengths, hashes } = other;
-    for (let at = first[theirPlace]; at < first[theirPlace + 1]; at++) this.add(place, lengths[at], hashes[at]);
+    for (let at = first[theirIndex]; at < first[theirIndex + 1]; at++) this.add(index, lengths[at], hashes[at]);
   }
 
   finish(): ChunkColumns {
@@ -37,8 +37,8 @@ export class ChunkList {
     return { first: this.#first, lengths: this.#lengths.slice(0, count), hashes: this.#hashes.slice(0, count) };
   }
 
-  #moveTo(place: number): void {
-    while (this.#place < place) this.#first[++this.#place] = this.#count;
+  #moveTo(index: number): void {
+    while (this.#index < index) this.#first[++this.#index] = this.#count;
   }
 
   #grow(): void {

@@ -42,13 +42,13 @@ export function encodeManifest(info: ManifestInfo, parts: ManifestParts): Uint8A
   out.count(total);
   writeTree(out, parts);
   const { first, lengths, hashes } = parts.chunks;
-  for (let place = 0; place < info.files.length; place++) {
-    if (info.files[place].kind !== 'file') continue;
-    const { mode, mtimeUs } = parts.files[place] as Attributes;
+  for (let index = 0; index < info.files.length; index++) {
+    if (info.files[index].kind !== 'file') continue;
+    const { mode, mtimeUs } = parts.files[index] as Attributes;
     out.uint16(mode & MODE_BITS);
     out.time(mtimeUs);
-    out.count(counts[place]);
-    for (let chunk = first[place]; chunk < first[place] + counts[place]; chunk++) {
+    out.count(counts[index]);
+    for (let chunk = first[index]; chunk < first[index] + counts[index]; chunk++) {
       out.count(lengths[chunk]);
       out.uint64(hashes[chunk]);
     }

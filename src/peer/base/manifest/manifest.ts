@@ -46,7 +46,7 @@ export interface ManifestLink {
 
 /** The chunks of all files, in the order of the torrent. The chunks of a file cover all of it, or it has none. */
 export interface ChunkColumns {
-  /** The file with the index `place` has the chunks from `first[place]` up to, but not including, `first[place + 1]`. */
+  /** The file at `index` has the chunks from `first[index]` up to, but not including, `first[index + 1]`. */
   readonly first: Uint32Array;
   /** In bytes, at least 1. Only a run of zeros may be longer than the `max` of `chunkSizes`. */
   readonly lengths: Float64Array;

@@ -163,13 +163,13 @@ function* readFiles(
   const lengths = new Float64Array(chunkCount);
   const hashes = new BigUint64Array(chunkCount);
   let chunk = 0;
-  for (let place = 0; place < files.length; first[++place] = chunk) {
-    const { kind, path, offset, length, executable } = files[place];
-    if (endsStep(place)) yield;
+  for (let index = 0; index < files.length; first[++index] = chunk) {
+    const { kind, path, offset, length, executable } = files[index];
+    if (endsStep(index)) yield;
     if (kind !== 'file') continue;
-    modes[place] = readMode(fields);
-    if (((modes[place] & 0o100) !== 0) !== executable) throw disagrees(`only one makes ${show(path)} executable`);
-    mtimesUs[place] = fields.time();
+    modes[index] = readMode(fields);
+    if (((modes[index] & 0o100) !== 0) !== executable) throw disagrees(`only one makes ${show(path)} executable`);
+    mtimesUs[index] = fields.time();
     const end = chunk + fields.count();
     if (end > chunkCount) throw malformed('it has more chunks than it says');
     if (end === chunk) continue;

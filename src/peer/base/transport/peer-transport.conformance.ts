@@ -112,8 +112,8 @@ export function peerTransportConformance(
       const bytes = pattern(24 * BLOCK);
       const heard = Buffer.alloc(bytes.length);
       let at = 0;
-      // The first bytes of each block have no place, like the header of a message.
-      const place = () => (at % BLOCK < 100 ? undefined : heard.subarray(at, (Math.floor(at / BLOCK) + 1) * BLOCK));
+      // The first bytes of each block have no target, like the header of a message.
+      const target = () => (at % BLOCK < 100 ? undefined : heard.subarray(at, (Math.floor(at / BLOCK) + 1) * BLOCK));
       let pauses = 0;
       const taken = (count: number) => {
         at += count;
@@ -126,8 +126,8 @@ export function peerTransportConformance(
           heard.set(chunk, at);
           taken(chunk.length);
         },
-        place,
-        placed: taken,
+        target,
+        filled: taken,
         drained: () => {},
         closed: () => {},
       });

@@ -42,7 +42,7 @@ describe('A peer over TCP', { skip: !hasBatchedCalls }, () => {
     const transport = new TcpPeerTransport();
     const block = Buffer.alloc(8 * 1024 * 1024, 'bytes');
     const heard = Buffer.alloc(block.length);
-    let [at, placed] = [0, 0];
+    let [at, filled] = [0, 0];
     const listener = await transport.listen('127.0.0.1', 0, (link) => {
       t.after(() => link.close());
       link.start({
@@ -50,10 +50,10 @@ describe('A peer over TCP', { skip: !hasBatchedCalls }, () => {
           heard.set(bytes, at);
           at += bytes.length;
         },
-        place: () => (at === 0 ? undefined : heard.subarray(at)),
-        placed: (count) => {
+        target: () => (at === 0 ? undefined : heard.subarray(at)),
+        filled: (count) => {
           at += count;
-          placed += count;
+          filled += count;
         },
         drained: () => {},
         closed: () => {},
@@ -67,7 +67,7 @@ describe('A peer over TCP', { skip: !hasBatchedCalls }, () => {
     while (at < block.length) await new Promise((resolve) => setImmediate(resolve));
     assert.ok(heard.equals(block));
     // The native calls are loaded only after the first mebibyte, which Node reads.
-    assert.ok(placed > block.length / 2, `${placed} bytes`);
+    assert.ok(filled > block.length / 2, `${filled} bytes`);
   });
 });
 

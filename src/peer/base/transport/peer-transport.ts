@@ -57,11 +57,11 @@ export interface PeerLinkEvents {
   chunk(bytes: Uint8Array): void;
   /**
    * Returns where the next bytes belong, if that is known and worth it. A link that supports this writes them there and reports
-   * their number with `placed`. Other links pass them to `chunk`.
+   * their number with `filled`. Other links pass them to `chunk`.
    */
-  place?(): Uint8Array | undefined;
-  /** The next `count` bytes were written to the last result of `place`. */
-  placed?(count: number): void;
+  target?(): Uint8Array | undefined;
+  /** The next `count` bytes were written to the last result of `target`. */
+  filled?(count: number): void;
   /** The link has room again, after `unsentBytes` had reached WANTED_UNSENT_BYTES. */
   drained(): void;
   /** The link has closed, from either side. No callback follows. */

@@ -54,8 +54,8 @@ export class TcpPeerLink implements PeerLink {
   #events: PeerLinkEvents | undefined;
   #closed = false;
   #paused = false;
-  /** True if the previous bytes were written to their place, so that a header comes next. */
-  #wasPlaced = false;
+  /** True if the previous bytes were written to their target, so that a header comes next. */
+  #wasFilled = false;
   #movedBytes = 0;
   #error: Error | undefined;
 
@@ -156,13 +156,13 @@ export class TcpPeerLink implements PeerLink {
     if (!calls || fd === undefined || !this.#events) return;
     const events = this.#events;
     for (let bytes = 0; bytes < READ_TURN_BYTES && !this.#paused && !this.#closed && !this.socket.destroyed; ) {
-      const place = events.place?.();
-      const into = place ?? (this.#wasPlaced ? blockHead : sharedBuffer!);
+      const target = events.target?.();
+      const into = target ?? (this.#wasFilled ? blockHead : sharedBuffer!);
       const count = calls.receiveNow(fd, into);
       // Node detects the end of the stream and errors.
       if (count <= 0) return;
-      this.#wasPlaced = place !== undefined;
-      if (place) events.placed?.(count);
+      this.#wasFilled = target !== undefined;
+      if (target) events.filled?.(count);
       else events.chunk(into.subarray(0, count));
       if (count < into.length) return;
       bytes += count;

@@ -21,8 +21,8 @@ export class UtpPeerLink implements PeerLink {
   /** `unsentBytes` has reached WANTED_UNSENT_BYTES. */
   #wasFull = false;
   /** Where the next bytes of this burst belong, and how many are there already. */
-  #place: Uint8Array | undefined;
-  #placed = 0;
+  #target: Uint8Array | undefined;
+  #filled = 0;
 
   constructor(remote: PeerEndpoint, stream: UtpStream) {
     this.remote = remote;
@@ -40,7 +40,7 @@ export class UtpPeerLink implements PeerLink {
   start(events: PeerLinkEvents): void {
     this.#stream.start({
       data: (bytes, from, to) => this.#pass(events, bytes, from, to),
-      read: () => this.#endPlace(events),
+      read: () => this.#endTarget(events),
       flushed: () => {
         if (!this.#wasFull || this.unsentBytes > LOW_UNSENT_BYTES) return;
         this.#wasFull = false;
@@ -67,29 +67,29 @@ export class UtpPeerLink implements PeerLink {
     this.#stream.close();
   }
 
-  /** Copies bytes to the place where they belong, if the receiver knows it. */
+  /** Copies bytes to the target where they belong, if the receiver knows it. */
   #pass(events: PeerLinkEvents, bytes: Uint8Array, from: number, to: number): void {
     for (let at = from; at < to; ) {
-      this.#place ??= events.place?.();
-      if (!this.#place) {
+      this.#target ??= events.target?.();
+      if (!this.#target) {
         events.chunk(bytes.subarray(at, to));
         return;
       }
-      const count = Math.min(this.#place.length - this.#placed, to - at);
-      // The place is in shared memory: see `copyBytes`.
-      Buffer.prototype.copy.call(bytes, this.#place, this.#placed, at, at + count);
-      this.#placed += count;
+      const count = Math.min(this.#target.length - this.#filled, to - at);
+      // The target is in shared memory: see `copyBytes`.
+      Buffer.prototype.copy.call(bytes, this.#target, this.#filled, at, at + count);
+      this.#filled += count;
       at += count;
-      if (this.#placed === this.#place.length) this.#endPlace(events);
+      if (this.#filled === this.#target.length) this.#endTarget(events);
     }
   }
 
-  /** Reports the bytes in their place. The place is valid only until other links are handled, which could fill it too. */
-  #endPlace(events: PeerLinkEvents): void {
-    const count = this.#placed;
-    this.#place = undefined;
-    this.#placed = 0;
-    if (count > 0) events.placed?.(count);
+  /** Reports the bytes in their target. The target is valid only until other links are handled, which could fill it too. */
+  #endTarget(events: PeerLinkEvents): void {
+    const count = this.#filled;
+    this.#target = undefined;
+    this.#filled = 0;
+    if (count > 0) events.filled?.(count);
   }
 
   #errorFor(reason: NonNullable<Failure>): PeerTransportError {

@@ -1,4 +1,4 @@
-// A version is a publisher's signed statement: "number N of my place is this torrent with this manifest". Any peer may pass it on.
+// A version is a publisher's signed statement: "number N of my path is this torrent with this manifest". Any peer may pass it on.
 //
 //   format 1 | flags 1 | key 32 | number 4 | epoch 6 | sha1 20 | manifest 32 | signature 64        integers are big-endian
 
@@ -9,7 +9,7 @@ export const MAX_VERSION_NUMBER = 2 ** 32 - 1;
 
 /** Plain data. All texts are lowercase hexadecimal. */
 export interface Version {
-  /** The public key of the publisher's place (`PlaceKeys`), 64 digits. */
+  /** The public key of the publisher's path (`PathKeys`), 64 digits. */
   readonly key: string;
   /** From 1. Of two versions with one key, the one with the higher number is the newer one. */
   readonly number: number;

@@ -1,8 +1,8 @@
-// Trackers order the contents of a place by the time in their publications (bittorrent/publication.ts), and ignore a time that is more
-// than a day ahead of their own clock. A version's time is the epoch of its place plus its number, so later clocks have no say.
+// Trackers order the contents of a path by the time in their publications (bittorrent/publication.ts), and ignore a time that is more
+// than a day ahead of their own clock. A version's time is the epoch of its path plus its number, so later clocks have no say.
 
 import type { Version } from '../../base/versions/version.ts';
-import type { PlaceKeys } from './place-keys.ts';
+import type { PathKeys } from './path-keys.ts';
 import { EPOCH_LEAD_MS } from './version-counter.ts';
 
 interface SharedContent {
@@ -14,22 +14,22 @@ interface SharedContent {
   readonly version: Version | undefined;
 }
 
-export function publicationOf(content: SharedContent, places: PlaceKeys | undefined): Uint8Array | undefined {
+export function publicationOf(content: SharedContent, pathKeys: PathKeys | undefined): Uint8Array | undefined {
   const { infoHash, sharedPath, sharedAt = 0, version } = content;
   if (!sharedPath) return undefined;
-  return places?.publish(sharedPath, infoHash, version ? version.epochMs + version.number : sharedAt);
+  return pathKeys?.publish(sharedPath, infoHash, version ? version.epochMs + version.number : sharedAt);
 }
 
 /**
- * Returns a publication whose time is only the number. It orders the versions of a place whose epoch came from a clock that was far ahead.
+ * Returns a publication whose time is only the number. It orders the versions of a path whose epoch came from a clock that was far ahead.
  * A peer cannot know that its clock is wrong, so it sends this for every new share, but not for thousands of contents at each start.
  */
 export function fallbackPublicationOf(
   content: SharedContent,
-  places: PlaceKeys | undefined,
+  pathKeys: PathKeys | undefined,
   isNew: boolean,
 ): Uint8Array | undefined {
   const { infoHash, sharedPath, version } = content;
   if (!sharedPath || !version || (!isNew && version.epochMs <= Date.now() + EPOCH_LEAD_MS)) return undefined;
-  return places?.publish(sharedPath, infoHash, version.number);
+  return pathKeys?.publish(sharedPath, infoHash, version.number);
 }

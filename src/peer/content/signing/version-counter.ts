@@ -1,4 +1,4 @@
-// Gives each version of a place its number. All peers of a user share these files, without a lock: the last version of each key is in
+// Gives each version of a path its number. All peers of a user share these files, without a lock: the last version of each key is in
 // `ab/abcd...ef.NUMBER`. Creating that file fails if another process has taken the number.
 
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
@@ -21,7 +21,7 @@ import {
 /** The folder in the folder of the user's peers. */
 export const VERSIONS_FOLDER = 'versions';
 /**
- * Trackers order the contents of a place by a time, where release 0.2.0 put that of its clock. Now it is the place's epoch plus the
+ * Trackers order the contents of a path by a time, where release 0.2.0 put that of its clock. Now it is the path's epoch plus the
  * number. The epoch is fixed at the first version, this far ahead, so that it follows whatever a fast clock has published before.
  * Trackers accept twice as much.
  */
@@ -47,9 +47,9 @@ export class VersionCounter {
   }
 
   /**
-   * Returns the place's last version if it has this content, and otherwise the next one. If the disk fails, the number is only kept in
+   * Returns the path's last version if it has this content, and otherwise the next one. If the disk fails, the number is only kept in
    * memory, and the log says so.
-   * @param known a genuine version of the place from elsewhere, in case the files were lost or restored from a backup
+   * @param known a genuine version of the path from elsewhere, in case the files were lost or restored from a backup
    */
   async next(signer: SigningKey, content: VersionedContent, known?: Version): Promise<Version> {
     const key = Buffer.from(signer.publicKey).toString('hex');
@@ -97,7 +97,7 @@ export class VersionCounter {
     const file = this.#fileOf(key, number);
     const folder = dirname(file);
     for (const each of [this.#folder, folder]) await mkdir(each, PRIVATE_FOLDER).catch(unlessItExists);
-    // Most places never get a second version, and should not wait for the disk. A lost number is repaired like a lost counter.
+    // Most paths never get a second version, and should not wait for the disk. A lost number is repaired like a lost counter.
     const isSynced = number > 1;
     const options = { flag: 'wx', mode: PRIVATE_FILE, flush: isSynced };
     const isNew = await writeFile(file, encodeVersion(version), options).then(() => true, unlessItExists);
@@ -116,7 +116,7 @@ export class VersionCounter {
     return endings.filter((each) => /^[1-9]\d*$/.test(each) && Number(each) <= MAX_VERSION_NUMBER).map(Number);
   }
 
-  /** The subfolders keep each listing short for a user with thousands of places. */
+  /** The subfolders keep each listing short for a user with thousands of paths. */
   #fileOf(key: string, number: number): string {
     return join(this.#folder, key.slice(0, 2), `${key}.${number}`);
   }

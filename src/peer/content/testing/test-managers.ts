@@ -50,16 +50,16 @@ export async function peer(
 }
 
 export function writeFiles(folder: string, content: TestContent): void {
-  for (const [place, { path, kind }] of content.info.files.entries()) {
+  for (const [index, { path, kind }] of content.info.files.entries()) {
     if (kind !== 'file') continue;
     mkdirSync(join(folder, dirname(join(...path))), { recursive: true });
-    writeFileSync(join(folder, ...path), content.file(place));
+    writeFileSync(join(folder, ...path), content.file(index));
   }
 }
 
 export function assertFiles(folder: string, content: TestContent): void {
-  for (const [place, { path, kind }] of content.info.files.entries()) {
-    if (kind === 'file') assert.ok(readFileSync(join(folder, ...path)).equals(content.file(place)), path.join('/'));
+  for (const [index, { path, kind }] of content.info.files.entries()) {
+    if (kind === 'file') assert.ok(readFileSync(join(folder, ...path)).equals(content.file(index)), path.join('/'));
   }
 }
 

@@ -56,9 +56,9 @@ export class UploadFolder {
   async receiveInto(id: string, path: readonly string[], size: number, body: Readable, signal: AbortSignal) {
     checkNames(path);
     const part = await this.#write(path.join('/'), size, body, signal, () => {});
-    const place = join(this.#unfinished, id, ...path);
-    await mkdir(dirname(place), { recursive: true });
-    await renamePatiently(part, place);
+    const fullPath = join(this.#unfinished, id, ...path);
+    await mkdir(dirname(fullPath), { recursive: true });
+    await renamePatiently(part, fullPath);
   }
 
   /**

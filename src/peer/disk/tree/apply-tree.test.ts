@@ -8,18 +8,18 @@ import { atOnce } from '../../../runtime/steps.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { TEST_MTIME_US, type TestEntry, testManifest } from '../../base/manifest/testing/test-manifest.ts';
 import { infoSavedAs } from '../../store/known-info.ts';
-import type { TreePlace } from './apply-tree.ts';
+import type { TreeRoot } from './apply-tree.ts';
 import * as steps from './apply-tree.ts';
 import { judgeLinks, type PlannedEntry } from './judge-entries.ts';
-import { namesBelow, realPlace } from './source-links.ts';
+import { namesBelow, realPathOf } from './source-links.ts';
 import { asOrdinaryUser, attributesOf, listEntries, makeEntries } from './testing/disk-tree.ts';
 import type { NotCopied, Tree } from './tree.ts';
 
 process.umask(0o022);
 
-const applyTree = (place: TreePlace, former?: Tree) => atOnce(steps.applyTree(place, former));
-const unlockFolders = (place: TreePlace) => atOnce(steps.unlockFolders(place));
-const removeTree = (place: TreePlace) => atOnce(steps.removeTree(place));
+const applyTree = (root: TreeRoot, former?: Tree) => atOnce(steps.applyTree(root, former));
+const unlockFolders = (root: TreeRoot) => atOnce(steps.unlockFolders(root));
+const removeTree = (root: TreeRoot) => atOnce(steps.removeTree(root));
 
 const FOLDER = { isFolder: true } as const;
 const newTop = () => join(realpathSync(temporaryFolder()), 'tree');
@@ -27,14 +27,14 @@ const inWords = (notCopied: NotCopied[]) => notCopied.map(({ what, path }) => `$
 const link = (path: string, target: string) => ({ path: path.split('/'), target, mtimeUs: TEST_MTIME_US });
 
 /** Returns a download whose files have arrived. */
-function downloaded(entries: Record<string, TestEntry>, top = newTop()): TreePlace {
+function downloaded(entries: Record<string, TestEntry>, top = newTop()): TreeRoot {
   const { info, manifest } = testManifest(entries);
   makeEntries(top, ...info.files.map(({ path }) => path.slice(1).join('/')));
   return { top, tree: manifest, files: info.files, isOwnFolder: true };
 }
 
 test('creates folders and links with their modes and times, and a second call changes nothing', () => {
-  const place = downloaded({
+  const root = downloaded({
     '': { ...FOLDER, mode: 0o750, mtimeUs: 1_000_001 },
     'lib/z.so.1': 'z',
     'lib/z.so': { target: './z.so.1', mtimeUs: 1_234_567_890_123_457 },
@@ -44,60 +44,60 @@ test('creates folders and links with their modes and times, and a second call ch
     dangling: { target: 'not/there' },
   });
   for (const _ of [1, 2]) {
-    assert.deepEqual(applyTree(place), []);
-    assert.deepEqual(listEntries(place.top), [
+    assert.deepEqual(applyTree(root), []);
+    assert.deepEqual(listEntries(root.top), [
       ...['dangling -> not/there', 'lib/', 'lib/z.so -> ./z.so.1', 'lib/z.so.1'],
       ...['open/', 'open/empty/', 'private/', 'private/up -> ../lib/'],
     ]);
-    assert.deepEqual(attributesOf(place.top), { mode: 0o750, mtimeUs: 1_000_001 });
-    assert.deepEqual(attributesOf(place.top, 'private'), { mode: 0o700, mtimeUs: TEST_MTIME_US });
-    assert.deepEqual(attributesOf(place.top, 'open/empty'), { mode: 0o755, mtimeUs: -86_400_000_000 });
-    assert.equal(attributesOf(place.top, 'lib/z.so').mtimeUs, 1_234_567_890_123_457);
+    assert.deepEqual(attributesOf(root.top), { mode: 0o750, mtimeUs: 1_000_001 });
+    assert.deepEqual(attributesOf(root.top, 'private'), { mode: 0o700, mtimeUs: TEST_MTIME_US });
+    assert.deepEqual(attributesOf(root.top, 'open/empty'), { mode: 0o755, mtimeUs: -86_400_000_000 });
+    assert.equal(attributesOf(root.top, 'lib/z.so').mtimeUs, 1_234_567_890_123_457);
   }
 });
 
 test('a mode never has setuid or setgid, and never keeps the peer out', () => {
-  const place = downloaded({ file: 'x', a: FOLDER, b: FOLDER });
-  const folders = place.tree.folders.map((folder) => ({ ...folder, mode: folder.path[0] === 'b' ? 0 : 0o7777 }));
-  assert.deepEqual(applyTree({ ...place, tree: { folders, links: [] } }), []);
-  assert.deepEqual([attributesOf(place.top, 'a').mode, attributesOf(place.top, 'b').mode], [0o755, 0o500]);
+  const root = downloaded({ file: 'x', a: FOLDER, b: FOLDER });
+  const folders = root.tree.folders.map((folder) => ({ ...folder, mode: folder.path[0] === 'b' ? 0 : 0o7777 }));
+  assert.deepEqual(applyTree({ ...root, tree: { folders, links: [] } }), []);
+  assert.deepEqual([attributesOf(root.top, 'a').mode, attributesOf(root.top, 'b').mode], [0o755, 0o500]);
 });
 
 test('a read-only folder arrives read-only, and can still be completed and removed', () => {
   const top = newTop();
   chmodSync(dirname(top), 0o777);
   asOrdinaryUser(() => {
-    const place = downloaded({ a: { ...FOLDER, mode: 0o555 }, 'a/file': 'x', 'a/link': { target: 'file' } }, top);
-    assert.deepEqual(applyTree({ ...place, tree: { ...place.tree, links: [] } }), []);
-    assert.deepEqual([applyTree(place), attributesOf(top, 'a').mode], [[], 0o555]);
-    unlockFolders(place);
+    const root = downloaded({ a: { ...FOLDER, mode: 0o555 }, 'a/file': 'x', 'a/link': { target: 'file' } }, top);
+    assert.deepEqual(applyTree({ ...root, tree: { ...root.tree, links: [] } }), []);
+    assert.deepEqual([applyTree(root), attributesOf(top, 'a').mode], [[], 0o555]);
+    unlockFolders(root);
     rmSync(join(top, 'a/file'));
-    removeTree(place);
+    removeTree(root);
     assert.equal(existsSync(top), false);
   });
 });
 
 test('nothing of the user is replaced, and nothing is created or changed behind a link', () => {
-  const place = downloaded({ file: 'x', a: FOLDER, 'b/c': FOLDER, 'b/l': { target: 'c' }, d: { target: 'file' } });
-  const outside = makeEntries(join(dirname(place.top), 'outside'), 'secret');
-  makeEntries(place.top, 'a', 'b -> ../outside', 'd -> a');
-  const [before, attributes] = [listEntries(dirname(place.top)), attributesOf(outside)];
-  assert.deepEqual(inWords(applyTree(place)), ['folder a', 'folder b', 'folder b/c', 'link b/l', 'link d']);
-  removeTree(place);
-  assert.deepEqual([listEntries(dirname(place.top)), attributesOf(outside)], [before, attributes]);
+  const root = downloaded({ file: 'x', a: FOLDER, 'b/c': FOLDER, 'b/l': { target: 'c' }, d: { target: 'file' } });
+  const outside = makeEntries(join(dirname(root.top), 'outside'), 'secret');
+  makeEntries(root.top, 'a', 'b -> ../outside', 'd -> a');
+  const [before, attributes] = [listEntries(dirname(root.top)), attributesOf(outside)];
+  assert.deepEqual(inWords(applyTree(root)), ['folder a', 'folder b', 'folder b/c', 'link b/l', 'link d']);
+  removeTree(root);
+  assert.deepEqual([listEntries(dirname(root.top)), attributesOf(outside)], [before, attributes]);
 });
 
 test('a content whose own folder has become a link gets nothing', () => {
-  const place = downloaded({ file: 'x', a: FOLDER });
-  rmSync(place.top, { recursive: true });
-  makeEntries(dirname(place.top), 'outside/', 'tree -> outside');
-  assert.deepEqual(inWords(applyTree(place)), ['folder ', 'folder a']);
-  assert.deepEqual(listEntries(dirname(place.top)), ['outside/', 'tree -> outside']);
+  const root = downloaded({ file: 'x', a: FOLDER });
+  rmSync(root.top, { recursive: true });
+  makeEntries(dirname(root.top), 'outside/', 'tree -> outside');
+  assert.deepEqual(inWords(applyTree(root)), ['folder ', 'folder a']);
+  assert.deepEqual(listEntries(dirname(root.top)), ['outside/', 'tree -> outside']);
 });
 
 test("no link is created that leads outside, by itself or through the user's links", () => {
-  const place = downloaded({ 'sub/file': 'x' });
-  makeEntries(place.top, 'sub/mine -> ../..', 'sub/harmless -> ../sub/../sub');
+  const root = downloaded({ 'sub/file': 'x' });
+  makeEntries(root.top, 'sub/mine -> ../..', 'sub/harmless -> ../sub/../sub');
   const refused = [
     ...[link('a', 'later/mine/x'), link('b', '/etc'), link('c', '..'), link('d', 'sub/../..'), link('e', 'sub/mine')],
     ...[
@@ -111,9 +111,9 @@ test("no link is created that leads outside, by itself or through the user's lin
     ],
   ];
   const fine = [link('later', 'sub'), link('sub/up', '..'), link('via', 'sub/harmless/file'), link('self', 'self')];
-  const notCopied = applyTree({ ...place, tree: { ...place.tree, links: [...refused, ...fine] } });
+  const notCopied = applyTree({ ...root, tree: { ...root.tree, links: [...refused, ...fine] } });
   assert.deepEqual(inWords(notCopied).sort(), refused.map(({ path }) => `link ${path.join('/')}`).sort());
-  assert.deepEqual(listEntries(dirname(place.top)).filter((entry) => entry.includes('->')).length, fine.length + 2);
+  assert.deepEqual(listEntries(dirname(root.top)).filter((entry) => entry.includes('->')).length, fine.length + 2);
 });
 
 test('links are judged by what the copy will have, before any of them exists', () => {
@@ -126,7 +126,7 @@ test('links are judged by what the copy will have, before any of them exists', (
 });
 
 test('each link costs a few looks at the disk, however long its target and its chain are', (t) => {
-  const place = downloaded({ file: 'x' });
+  const root = downloaded({ file: 'x' });
   const links = Array.from({ length: 100 }, (_, at) => [
     link(`long${at}`, `${'a/'.repeat(400)}z`),
     link(`chain${at}`, `${'./'.repeat(400)}chain${at + 1}/a`),
@@ -138,12 +138,12 @@ test('each link costs a few looks at the disk, however long its target and its c
   ];
   syncBuiltinESMExports();
   const looks = () => calls.reduce((sum, { mock }) => sum + mock.callCount(), 0);
-  const applying = steps.applyTree({ ...place, tree: { ...place.tree, links } });
+  const applying = steps.applyTree({ ...root, tree: { ...root.tree, links } });
   for (let before = 0; !applying.next().done; before = looks()) assert.ok(looks() - before < 10, 'a step is short');
-  assert.equal(listEntries(place.top).length, links.length + 1);
+  assert.equal(listEntries(root.top).length, links.length + 1);
   assert.ok(looks() > links.length && looks() < 20 * links.length, `${looks()} looks`);
   const before = looks();
-  assert.equal(realPlace(join(place.top, 'long0')), join(place.top, links[0].target));
+  assert.equal(realPathOf(join(root.top, 'long0')), join(root.top, links[0].target));
   assert.ok(looks() - before < 50);
   t.mock.restoreAll();
   syncBuiltinESMExports();
@@ -171,7 +171,7 @@ test('whatever links two versions have, none leads outside', () => {
     applyTree({ top, tree: older, files: [], isOwnFolder: true });
     applyTree({ top, tree: newer, files: [], isOwnFolder: true }, isUpdate ? older : undefined);
     for (const entry of listEntries(room)) {
-      const end = realPlace(join(room, entry.split(' -> ')[0]));
+      const end = realPathOf(join(room, entry.split(' -> ')[0]));
       assert.ok(end === undefined || namesBelow(top, end), entry);
     }
   });
@@ -181,15 +181,15 @@ test('whatever links two versions have, none leads outside', () => {
 test("the user's folder keeps its modes and times, and gets nothing hidden", () => {
   const entries = { '': { ...FOLDER, mode: 0o700 }, 'old/file': 'x', new: { ...FOLDER, mode: 0o700 }, '.git': FOLDER };
   const links = { '.envrc': { target: 'old/file' }, notes: { target: '.ssh/config' }, fine: { target: 'old' } };
-  const place = { ...downloaded({ ...entries, ...links }), isOwnFolder: false, sinceMs: Date.now() + 60_000 };
-  const old = attributesOf(place.top, 'old');
+  const root = { ...downloaded({ ...entries, ...links }), isOwnFolder: false, sinceMs: Date.now() + 60_000 };
+  const old = attributesOf(root.top, 'old');
   const expected = ['folder .git', 'link .envrc', 'link notes', 'mode '];
-  assert.deepEqual(inWords(applyTree(place)).sort(), expected);
-  assert.deepEqual([attributesOf(place.top).mode, attributesOf(place.top, 'old')], [0o755, old]);
-  assert.deepEqual(attributesOf(place.top, 'new'), { mode: 0o700, mtimeUs: TEST_MTIME_US });
-  rmSync(join(place.top, 'old/file'));
-  removeTree(place);
-  assert.deepEqual(listEntries(place.top), ['fine -> old', 'new/', 'old/']);
+  assert.deepEqual(inWords(applyTree(root)).sort(), expected);
+  assert.deepEqual([attributesOf(root.top).mode, attributesOf(root.top, 'old')], [0o755, old]);
+  assert.deepEqual(attributesOf(root.top, 'new'), { mode: 0o700, mtimeUs: TEST_MTIME_US });
+  rmSync(join(root.top, 'old/file'));
+  removeTree(root);
+  assert.deepEqual(listEntries(root.top), ['fine -> old', 'new/', 'old/']);
 });
 
 test('another version replaces and removes what the former one had, unless the user has changed it', () => {
@@ -227,7 +227,7 @@ test('another version replaces and removes what the former one had, unless the u
 
 test('with only some files, links and empty folders arrive in the folders that are wanted whole', () => {
   const to = { target: 'file' };
-  const place = downloaded({
+  const root = downloaded({
     'a/b/file': 'x',
     'a/b/l': to,
     'a/b/e/l': to,
@@ -237,9 +237,9 @@ test('with only some files, links and empty folders arrive in the folders that a
     'c/e': FOLDER,
     e: FOLDER,
   });
-  for (const path of ['a/other', 'c']) rmSync(join(place.top, path), { recursive: true });
-  assert.deepEqual(applyTree({ ...place, unwanted: new Set([1, 2]) }), []);
-  assert.deepEqual(listEntries(place.top), ['a/', 'a/b/', 'a/b/e/', 'a/b/e/l -> file', 'a/b/file', 'a/b/l -> file']);
+  for (const path of ['a/other', 'c']) rmSync(join(root.top, path), { recursive: true });
+  assert.deepEqual(applyTree({ ...root, unwanted: new Set([1, 2]) }), []);
+  assert.deepEqual(listEntries(root.top), ['a/', 'a/b/', 'a/b/e/', 'a/b/e/l -> file', 'a/b/file', 'a/b/l -> file']);
 });
 
 test('links and folders follow the files that have other names on this disk', () => {
@@ -256,10 +256,10 @@ test('links and folders follow the files that have other names on this disk', ()
 });
 
 test('removing takes away our links and empty folders, and leaves what the user added', () => {
-  const place = downloaded({ 'a/file': 'x', 'a/b/c': FOLDER, 'd/l': { target: '../a' }, e: FOLDER });
-  applyTree(place);
-  rmSync(join(place.top, 'a/file'));
-  writeFileSync(join(place.top, 'e/mine'), '');
-  removeTree(place);
-  assert.deepEqual(listEntries(place.top), ['e/', 'e/mine']);
+  const root = downloaded({ 'a/file': 'x', 'a/b/c': FOLDER, 'd/l': { target: '../a' }, e: FOLDER });
+  applyTree(root);
+  rmSync(join(root.top, 'a/file'));
+  writeFileSync(join(root.top, 'e/mine'), '');
+  removeTree(root);
+  assert.deepEqual(listEntries(root.top), ['e/', 'e/mine']);
 });

@@ -11,12 +11,12 @@ import { type ManifestFolder, type ManifestLink, MODE_BITS } from '../../base/ma
 import { COARSEST_US, HAS_MODES } from '../disk-attributes.ts';
 import { fileError } from '../disk-errors.ts';
 import { codeOf } from '../system-errors.ts';
-import { CopyFolder, type Found, Refusal, setFolderMode, type TreePlace, targetOf } from './copy-folder.ts';
+import { CopyFolder, type Found, Refusal, setFolderMode, type TreeRoot, targetOf } from './copy-folder.ts';
 import { judgeLinks, judgeNames } from './judge-entries.ts';
 import type { NotCopied, Tree } from './tree.ts';
 import { keyOf, wantedTree } from './wanted-tree.ts';
 
-export type { TreePlace };
+export type { TreeRoot };
 
 type TreeEntry = ManifestFolder | ManifestLink;
 
@@ -40,35 +40,35 @@ const NOT_KEPT = 'this disk does not keep it';
  * @returns what the copy lacks
  * @throws {FileError} if the disk is full or fails
  */
-export function* applyTree(place: TreePlace, former: Tree = { folders: [], links: [] }): Steps<NotCopied[]> {
-  yield* unlockFolders({ ...place, tree: former });
-  yield* unlockFolders(place);
-  const [all, before] = [wantedTree(place.tree, place.files), wantedTree(former, place.files)];
-  const copy = new CopyFolder(place);
+export function* applyTree(root: TreeRoot, former: Tree = { folders: [], links: [] }): Steps<NotCopied[]> {
+  yield* unlockFolders({ ...root, tree: former });
+  yield* unlockFolders(root);
+  const [all, before] = [wantedTree(root.tree, root.files), wantedTree(former, root.files)];
+  const copy = new CopyFolder(root);
   const gone = { folders: yield* without(before.folders, all.folders), links: yield* without(before.links, all.links) };
   yield* remove(copy, gone);
-  return yield* new Applying(copy).run(wantedTree(place.tree, place.files, place.unwanted), before);
+  return yield* new Applying(copy).run(wantedTree(root.tree, root.files, root.unwanted), before);
 }
 
 /** Lets the owner write to this peer's folders that are read-only like their sources, until the next `applyTree`. */
-export function* unlockFolders(place: TreePlace): Steps {
-  const locked = place.tree.folders.filter(({ mode }) => (mode & OWNER_WRITES) === 0);
+export function* unlockFolders(root: TreeRoot): Steps {
+  const locked = root.tree.folders.filter(({ mode }) => (mode & OWNER_WRITES) === 0);
   if (locked.length === 0 || !HAS_MODES) return;
-  const copy = new CopyFolder(place);
-  for (const { path } of wantedTree({ folders: locked, links: [] }, place.files).folders) {
+  const copy = new CopyFolder(root);
+  for (const { path } of wantedTree({ folders: locked, links: [] }, root.files).folders) {
     // The next write to the folder reports the problem.
     yield ifPossible(() => {
       const found = copy.find(path);
       if (!found.stats?.isDirectory() || !copy.isOurs(found)) return;
-      setFolderMode(found.place, found.stats, modeOf(found) | OWNER_WRITES);
+      setFolderMode(found.fullPath, found.stats, modeOf(found) | OWNER_WRITES);
     });
   }
 }
 
 /** Removes this peer's links that still have their targets, and then its empty folders. Call it after the files are deleted. */
-export function* removeTree(place: TreePlace): Steps {
-  yield* unlockFolders(place);
-  yield* remove(new CopyFolder(place), wantedTree(place.tree, place.files));
+export function* removeTree(root: TreeRoot): Steps {
+  yield* unlockFolders(root);
+  yield* remove(new CopyFolder(root), wantedTree(root.tree, root.files));
 }
 
 function* remove(copy: CopyFolder, { folders, links }: Tree): Steps {
@@ -101,7 +101,7 @@ class Applying {
   *#makeLinks(tree: Tree, before: Tree): Steps<ManifestLink[]> {
     const former = yield* byPath(before.links);
     const formerTarget = ({ path }: ManifestLink) => former.get(keyOf(path))?.target;
-    const placed = yield* this.#tryAll(tree.links, 'link', (link) => this.#findPlace(link, formerTarget(link)));
+    const placed = yield* this.#tryAll(tree.links, 'link', (link) => this.#findFullPath(link, formerTarget(link)));
     const { top, allowsHidden } = this.#copy;
     const refused = yield* judgeLinks(placed, { top, allowsHidden, planned: placed });
     const linked = yield* this.#tryAll(placed, 'link', (link) => {
@@ -114,22 +114,22 @@ class Applying {
   }
 
   #makeFolder({ path, mode }: ManifestFolder): void {
-    const { place, stats } = this.#copy.find(path);
+    const { fullPath, stats } = this.#copy.find(path);
     if (stats?.isDirectory()) return;
     if (stats) throw new Refusal(IN_THE_WAY);
     const problem = judgeNames(path, this.#copy.allowsHidden);
     if (problem) throw new Refusal(problem);
     try {
-      mkdirSync(place, (mode & MODE_BITS) | OWNER_ENTERS | OWNER_WRITES);
+      mkdirSync(fullPath, (mode & MODE_BITS) | OWNER_ENTERS | OWNER_WRITES);
     } catch (cause) {
       if (!BAD_NAME.has(codeOf(cause))) throw cause;
       throw new Refusal('this disk does not allow its name', { cause });
     }
-    this.#copy.created(place);
+    this.#copy.created(fullPath);
   }
 
   /** @throws {Refusal} unless the place of a link is free, or has this link or the former one */
-  #findPlace({ path, target }: ManifestLink, formerTarget: string | undefined): Found {
+  #findFullPath({ path, target }: ManifestLink, formerTarget: string | undefined): Found {
     const found = this.#copy.find(path);
     const there = targetOf(found);
     const isFormer = there !== undefined && there === formerTarget && this.#copy.isOurs(found);
@@ -138,11 +138,11 @@ class Applying {
   }
 
   #makeLink(link: ManifestLink, formerTarget: string | undefined): void {
-    const found = this.#findPlace(link, formerTarget);
+    const found = this.#findFullPath(link, formerTarget);
     if (targetOf(found) === link.target) return;
-    if (found.stats) replaceLink(link.target, found.place);
-    else createLink(link.target, found.place);
-    this.#copy.created(found.place);
+    if (found.stats) replaceLink(link.target, found.fullPath);
+    else createLink(link.target, found.fullPath);
+    this.#copy.created(found.fullPath);
   }
 
   #removeIfRefused(link: ManifestLink, reason: string | undefined): void {
@@ -171,7 +171,7 @@ class Applying {
     const isAsApplied = formerMode !== undefined && now === (allowed(formerMode) | OWNER_WRITES);
     const wanted = isAsApplied ? allowed(mode) : now & (mode | OWNER_ENTERS);
     if (wanted === now) return;
-    ifPossible(() => setFolderMode(found.place, found.stats!, wanted));
+    ifPossible(() => setFolderMode(found.fullPath, found.stats!, wanted));
     // Some disks report success and change nothing.
     if (modeOf(this.#copy.find(path)) !== wanted) throw new Refusal(NOT_KEPT);
   }
@@ -180,7 +180,7 @@ class Applying {
     const found = this.#copy.find(path);
     const offUs = ({ stats }: Found) => (stats ? Math.abs(Number(stats.mtimeNs / 1_000n) - mtimeUs) : 0);
     if (offUs(found) === 0 || !this.#copy.isOurs(found)) return;
-    ifPossible(() => lutimesSync(found.place, fileTime(mtimeUs), fileTime(mtimeUs)));
+    ifPossible(() => lutimesSync(found.fullPath, fileTime(mtimeUs), fileTime(mtimeUs)));
     if (offUs(this.#copy.find(path)) > COARSEST_US) throw new Refusal(NOT_KEPT);
   }
 
@@ -224,9 +224,9 @@ class Applying {
   }
 }
 
-function createLink(target: string, place: string): void {
+function createLink(target: string, fullPath: string): void {
   try {
-    symlinkSync(target, place);
+    symlinkSync(target, fullPath);
   } catch (cause) {
     if (!NO_LINKS.has(codeOf(cause))) throw cause;
     const why = HAS_MODES ? 'this disk cannot store links' : 'Windows allows links only in Developer Mode, and on NTFS';
@@ -235,12 +235,12 @@ function createLink(target: string, place: string): void {
 }
 
 /** Programs see the former link or the new one at any moment. */
-function replaceLink(target: string, place: string): void {
-  const next = join(dirname(place), NEW_LINK);
+function replaceLink(target: string, fullPath: string): void {
+  const next = join(dirname(fullPath), NEW_LINK);
   if (lstatSync(next, { throwIfNoEntry: false })?.isSymbolicLink()) unlinkSync(next);
   createLink(target, next);
   try {
-    renameSync(next, place);
+    renameSync(next, fullPath);
   } catch (error) {
     unlinkSync(next);
     throw error;

@@ -16,12 +16,12 @@ import type { ManifestLink } from '../../base/manifest/manifest.ts';
 import { identityOf, isNumber } from '../file-identity.ts';
 import { LOCAL_PATHS } from '../local-paths.ts';
 import { RealFolders } from '../real-folders.ts';
-import { realPlace } from './source-links.ts';
+import { realPathOf } from './source-links.ts';
 import type { Tree } from './tree.ts';
 import type { FileSet } from './wanted-tree.ts';
 
 /** A copy of a shared folder on this machine. */
-export interface TreePlace {
+export interface TreeRoot {
   /** The absolute path of the content's folder. */
   readonly top: string;
   readonly tree: Tree;
@@ -39,7 +39,7 @@ export interface TreePlace {
 /** What is at a path of the copy. */
 export interface Found {
   /** Absolute. No link leads there. */
-  readonly place: string;
+  readonly fullPath: string;
   /** Undefined if nothing is there. */
   readonly stats: BigIntStats | undefined;
 }
@@ -54,19 +54,19 @@ export class Refusal extends Error {
 export class CopyFolder {
   /** Absolute, without links before its last name. */
   readonly top: string;
-  readonly #copy: TreePlace;
+  readonly #copy: TreeRoot;
   readonly #folders: RealFolders;
-  /** Places of the entries that were created through this object. */
+  /** Paths of the entries that were created through this object. */
   readonly #created = new Set<string>();
   /** Folders with entries that were added or removed through this object. */
   readonly changed = new Set<string>();
   /** Whether `#folders` may remember a folder as missing. */
   #wasMissing = false;
 
-  constructor(copy: TreePlace) {
+  constructor(copy: TreeRoot) {
     this.#copy = copy;
     // The download folder may be a link, since the user chose it.
-    const outer = realPlace(dirname(copy.top)) ?? dirname(copy.top);
+    const outer = realPathOf(dirname(copy.top)) ?? dirname(copy.top);
     this.top = join(outer, basename(copy.top));
     this.#folders = new RealFolders(outer);
   }
@@ -78,25 +78,25 @@ export class CopyFolder {
   /** @throws {Refusal} if its name is invalid here, or its folder is not a real one; the system's error */
   find(path: readonly string[]): Found {
     if (!path.every((name) => isStorable(name, LOCAL_PATHS))) throw new Refusal('this system does not allow its name');
-    const place = [this.top, ...path].join(sep);
-    if (!this.#hasFolderOf(path, place)) {
+    const fullPath = [this.top, ...path].join(sep);
+    if (!this.#hasFolderOf(path, fullPath)) {
       this.#wasMissing = true;
       throw new Refusal('its folder is missing, or is a link');
     }
-    return { place, stats: lstatSync(place, { bigint: true, throwIfNoEntry: false }) };
+    return { fullPath, stats: lstatSync(fullPath, { bigint: true, throwIfNoEntry: false }) };
   }
 
   /** Returns whether this peer created something that the tree has too. */
-  isOurs({ place, stats }: Found): boolean {
+  isOurs({ fullPath, stats }: Found): boolean {
     const { isOwnFolder, isLent, sinceMs } = this.#copy;
-    if (isOwnFolder || (isLent && place !== this.top) || this.#created.has(place)) return true;
+    if (isOwnFolder || (isLent && fullPath !== this.top) || this.#created.has(fullPath)) return true;
     const hasBirthTime = stats !== undefined && !isNumber(identityOf(stats).identity);
-    return place !== this.top && hasBirthTime && sinceMs !== undefined && stats.birthtimeMs >= sinceMs;
+    return fullPath !== this.top && hasBirthTime && sinceMs !== undefined && stats.birthtimeMs >= sinceMs;
   }
 
-  created(place: string): void {
-    this.#created.add(place);
-    this.changed.add(dirname(place));
+  created(fullPath: string): void {
+    this.#created.add(fullPath);
+    this.changed.add(dirname(fullPath));
     // Otherwise each new entry would cost a look at all folders above it.
     if (this.#wasMissing) this.#folders.forget();
     this.#wasMissing = false;
@@ -106,23 +106,23 @@ export class CopyFolder {
   removeLink({ path, target }: ManifestLink): void {
     const found = this.find(path);
     if (targetOf(found) !== target || !this.isOurs(found)) return;
-    unlinkSync(found.place);
-    this.changed.add(dirname(found.place));
+    unlinkSync(found.fullPath);
+    this.changed.add(dirname(found.fullPath));
   }
 
   /** Removes a folder if it is this peer's. @throws as `find`, also if it is not empty */
   removeFolder(path: readonly string[]): void {
     const found = this.find(path);
     if (!found.stats?.isDirectory() || !this.isOurs(found)) return;
-    rmdirSync(found.place);
-    this.changed.delete(found.place);
-    this.changed.add(dirname(found.place));
+    rmdirSync(found.fullPath);
+    this.changed.delete(found.fullPath);
+    this.changed.add(dirname(found.fullPath));
     this.#folders.forget();
   }
 
-  #hasFolderOf(path: readonly string[], place: string): boolean {
+  #hasFolderOf(path: readonly string[], fullPath: string): boolean {
     try {
-      return this.#folders.has({ path: [basename(this.top), ...path], folder: dirname(place) });
+      return this.#folders.has({ path: [basename(this.top), ...path], folder: dirname(fullPath) });
     } catch (error) {
       if ((error as Error).name === 'FileError') return false;
       throw error;
@@ -131,13 +131,13 @@ export class CopyFolder {
 }
 
 /** Returns the target of a link, with slashes; undefined for anything else. */
-export function targetOf({ place, stats }: Found): string | undefined {
-  return stats?.isSymbolicLink() ? readlinkSync(place).replaceAll(sep, '/') : undefined;
+export function targetOf({ fullPath, stats }: Found): string | undefined {
+  return stats?.isSymbolicLink() ? readlinkSync(fullPath).replaceAll(sep, '/') : undefined;
 }
 
 /** Sets the permissions of a folder, and never those behind a link. Keeps a setgid bit that it has from its parent. */
-export function setFolderMode(place: string, stats: BigIntStats, mode: number): void {
-  const fd = openSync(place, constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW);
+export function setFolderMode(fullPath: string, stats: BigIntStats, mode: number): void {
+  const fd = openSync(fullPath, constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW);
   try {
     fchmodSync(fd, (Number(stats.mode) & 0o7000) | mode);
   } finally {

@@ -20,7 +20,7 @@ interface Entry {
   readonly folder: Entry | undefined;
   readonly isInCopy: boolean;
   /** Its absolute path if it is a folder on the disk, where its other entries are looked up. */
-  place?: string | undefined;
+  fullPath?: string | undefined;
   /** Those that are known. */
   entries?: Map<string, Entry>;
   target?: string | undefined;
@@ -44,7 +44,7 @@ export class LinkEnds {
     const { root } = parse(top);
     const names = top.slice(root.length).split(sep);
     this.#top = names.reduce((folder, name, at) => {
-      const entry = { folder, isInCopy: at === names.length - 1, place: join(folder.place!, name) };
+      const entry = { folder, isInCopy: at === names.length - 1, fullPath: join(folder.fullPath!, name) };
       folder.entries = new Map([[name, entry]]);
       return entry;
     }, this.#root(root));
@@ -52,7 +52,7 @@ export class LinkEnds {
 
   /** Call this before the first question. */
   plan({ path, target }: PlannedEntry): void {
-    if (path.length > 0) Object.assign(this.#at(path), { place: undefined, target });
+    if (path.length > 0) Object.assign(this.#at(path), { fullPath: undefined, target });
   }
 
   /** Returns whether a link at this path would end outside the copy, even if nothing is there. A circle has no end. */
@@ -79,7 +79,7 @@ export class LinkEnds {
       if (name === '..') {
         if (missing > 0) missing--;
         else entry = entry.folder ?? entry;
-      } else if (missing > 0 || (entry.place === undefined && !entry.entries?.has(name))) missing++;
+      } else if (missing > 0 || (entry.fullPath === undefined && !entry.entries?.has(name))) missing++;
       else {
         entry = entryIn(entry, name);
         if (entry.target === undefined) continue;
@@ -95,9 +95,9 @@ export class LinkEnds {
     return path.reduce(entryIn, this.#top);
   }
 
-  #root(place: string): Entry {
-    if (!this.#roots.has(place)) this.#roots.set(place, { folder: undefined, isInCopy: false, place });
-    return this.#roots.get(place)!;
+  #root(fullPath: string): Entry {
+    if (!this.#roots.has(fullPath)) this.#roots.set(fullPath, { folder: undefined, isInCopy: false, fullPath });
+    return this.#roots.get(fullPath)!;
   }
 }
 
@@ -105,17 +105,17 @@ function entryIn(folder: Entry, name: string): Entry {
   folder.entries ??= new Map();
   let entry = folder.entries.get(name);
   if (!entry) {
-    entry = { folder, isInCopy: folder.isInCopy, ...(folder.place && lookAt(join(folder.place, name))) };
+    entry = { folder, isInCopy: folder.isInCopy, ...(folder.fullPath && lookAt(join(folder.fullPath, name))) };
     folder.entries.set(name, entry);
   }
   return entry;
 }
 
-function lookAt(place: string): Pick<Entry, 'place' | 'target'> {
+function lookAt(fullPath: string): Pick<Entry, 'fullPath' | 'target'> {
   try {
-    const stats = lstatSync(place, { throwIfNoEntry: false });
-    if (stats?.isSymbolicLink()) return { target: readlinkSync(place) };
-    return stats?.isDirectory() ? { place } : {};
+    const stats = lstatSync(fullPath, { throwIfNoEntry: false });
+    if (stats?.isSymbolicLink()) return { target: readlinkSync(fullPath) };
+    return stats?.isDirectory() ? { fullPath } : {};
   } catch {
     // The user's programs cannot get any further either.
     return {};

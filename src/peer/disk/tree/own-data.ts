@@ -16,7 +16,7 @@ const TEMPORARY_STATE = /^swarmkeeper-share-\w{6}$/;
 const OWN_ENTRY = /^(?:peer|get|versions|hashes|torrents|(?:trackers|machines)\.json|(?:tracker|log|etcd)\.db.*)$/;
 /** The files that those entries hold for the user. */
 const FOR_THE_USER = /^(?:peer\/(?:uploads|downloads)(?:\/|$)|torrents\/)/;
-const PLACES_KEY = { name: /^places\.key(?:\.|$)/, bytes: 32n };
+const PATH_KEYS = { name: /^places\.key(?:\.|$)/, bytes: 32n };
 /** The digits of a key, and a line end. */
 const BARE_KEY_BYTES = [64n, 65n, 66n];
 
@@ -28,7 +28,7 @@ export interface OwnData {
   readonly key?: MemberKey | null | undefined;
 }
 
-/** All places are absolute and without links. */
+/** All paths are absolute and without links. */
 export class OwnDataCheck {
   readonly #known: readonly BigIntStats[];
   readonly #key: OwnData['key'];
@@ -39,32 +39,32 @@ export class OwnDataCheck {
     this.#key = key;
   }
 
-  isSecretFile(place: string, stats: BigIntStats): boolean {
+  isSecretFile(fullPath: string, stats: BigIntStats): boolean {
     if (this.#isKnown(stats)) return true;
-    if (stats.size === PLACES_KEY.bytes) return PLACES_KEY.name.test(basename(place));
+    if (stats.size === PATH_KEYS.bytes) return PATH_KEYS.name.test(basename(fullPath));
     // The digits alone could be a checksum.
-    if (place.endsWith('.key')) return keyIn(place) !== undefined;
-    const isNamedKey = /key/i.test(basename(place));
-    const key = (isNamedKey || this.#key) && BARE_KEY_BYTES.includes(stats.size) ? keyIn(place) : undefined;
+    if (fullPath.endsWith('.key')) return keyIn(fullPath) !== undefined;
+    const isNamedKey = /key/i.test(basename(fullPath));
+    const key = (isNamedKey || this.#key) && BARE_KEY_BYTES.includes(stats.size) ? keyIn(fullPath) : undefined;
     return key !== undefined && (isNamedKey || key.equals(this.#key!));
   }
 
   /** @param names of its entries, if they are at hand */
-  isDataFolder(place: string, stats: BigIntStats, names?: readonly string[]): boolean {
-    if (this.#isKnown(stats) || TEMPORARY_STATE.test(basename(place))) return true;
+  isDataFolder(fullPath: string, stats: BigIntStats, names?: readonly string[]): boolean {
+    if (this.#isKnown(stats) || TEMPORARY_STATE.test(basename(fullPath))) return true;
     if (names && !names.some((name) => FIRST_NAMES.has(name))) return false;
-    return MARKS.some((paths) => paths.every((path) => existsSync(join(place, path))));
+    return MARKS.some((paths) => paths.every((path) => existsSync(join(fullPath, path))));
   }
 
-  /** Returns whether a place that a scan begins at, or jumps to by a link, is a secret or part of a data folder. */
-  covers(place: string): boolean {
-    const stats = statsOf(place);
-    if (stats?.isFile() && this.isSecretFile(place, stats)) return true;
-    for (let entry = place; dirname(entry) !== entry; entry = dirname(entry)) {
+  /** Returns whether a path that a scan begins at, or jumps to by a link, is a secret or part of a data folder. */
+  covers(fullPath: string): boolean {
+    const stats = statsOf(fullPath);
+    if (stats?.isFile() && this.isSecretFile(fullPath, stats)) return true;
+    for (let entry = fullPath; dirname(entry) !== entry; entry = dirname(entry)) {
       const folder = dirname(entry);
       const around = isOwnEntry(basename(entry)) ? statsOf(folder) : undefined;
       if (!around || !this.isDataFolder(folder, around)) continue;
-      if (!FOR_THE_USER.test(namesBelow(folder, place)!.join('/'))) return true;
+      if (!FOR_THE_USER.test(namesBelow(folder, fullPath)!.join('/'))) return true;
     }
     return false;
   }
@@ -83,6 +83,6 @@ function statsOf(path: string): BigIntStats | undefined {
   return orNothing(() => statSync(path, { bigint: true }));
 }
 
-function keyIn(place: string): MemberKey | undefined {
-  return orNothing(() => readMemberKey(place, {}));
+function keyIn(fullPath: string): MemberKey | undefined {
+  return orNothing(() => readMemberKey(fullPath, {}));
 }

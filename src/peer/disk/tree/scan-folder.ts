@@ -39,7 +39,7 @@ import {
   SHARE_LESS,
   SourceError,
 } from './source.ts';
-import { endOfLink, namesBelow, type Root, realPlace } from './source-links.ts';
+import { endOfLink, namesBelow, type Root, realPathOf } from './source-links.ts';
 import { secretPattern } from './well-known-secrets.ts';
 
 /** Bytes of a file's entry in a torrent, at least, without its names: `d6:lengthi0e4:pathlee`. */
@@ -140,7 +140,7 @@ class Scan {
   run(): ScannedFolder {
     const { path, exclude } = this.#scan;
     const whole = resolve(path);
-    const root = { place: realPlace(whole) ?? whole, path: [] };
+    const root = { fullPath: realPathOf(whole) ?? whole, path: [] };
     try {
       this.#enter(root, IgnoreRules.of(whole, exclude), [root]);
     } catch (cause) {
@@ -153,17 +153,20 @@ class Scan {
   }
 
   /** @throws the system's error if the folder itself cannot be read; {@link SourceError} */
-  #enter({ place, path }: Root, outer: IgnoreRules, roots: readonly Root[]): void {
+  #enter({ fullPath, path }: Root, outer: IgnoreRules, roots: readonly Root[]): void {
     if (path.length >= MAX_PATH_NAMES) {
-      throw new SourceError('TOO_DEEP', `${place} is more than ${MAX_PATH_NAMES} folders deep; share only part of it`);
+      throw new SourceError(
+        'TOO_DEEP',
+        `${fullPath} is more than ${MAX_PATH_NAMES} folders deep; share only part of it`,
+      );
     }
     // The dot needs the permission to enter the folder, which listing it does not.
-    const stats = statSync(`${place}${sep}.`, BIG);
-    const listed = list(place);
+    const stats = statSync(`${fullPath}${sep}.`, BIG);
+    const listed = list(fullPath);
     // It may have become a link since its parent was listed. Like any entry that is newer than that list, the link is not shared.
-    if (!lstatSync(place).isDirectory()) return;
+    if (!lstatSync(fullPath).isDirectory()) return;
     const names = listed.map(({ name }) => name.toString());
-    const isDataFolder = this.#own.isDataFolder(place, stats, names);
+    const isDataFolder = this.#own.isDataFolder(fullPath, stats, names);
     if (isDataFolder && path.length > 0) {
       this.#leaveOut(path, 'own-data');
       return;
@@ -172,10 +175,10 @@ class Scan {
     this.#found.folders.push(foundFolder(path, stats, this.#scan.beganNs));
     this.#requireRoom();
     const hasIgnoreFile = listed.some((each) => each.name.toString() === IGNORE_FILE && !each.isDirectory());
-    const text = hasIgnoreFile ? readIgnoreFile(join(place, IGNORE_FILE)) : undefined;
+    const text = hasIgnoreFile ? readIgnoreFile(join(fullPath, IGNORE_FILE)) : undefined;
     if (text !== undefined) this.#found.ignoreFiles.push({ folder: path, text });
     const room = MAX_PATH_BYTES - Buffer.byteLength([this.#name, ...path, ''].join('/'));
-    const folder = { place, path, roots, room, isDataFolder, rules: outer.inside(path, text) };
+    const folder = { fullPath, path, roots, room, isDataFolder, rules: outer.inside(path, text) };
     const [{ only }, prefix] = [this.#scan, [...path, ''].join('/')];
     const wanted = only ? listed.filter((_, index) => only.has(prefix + names[index])) : listed;
     const entries = wanted.flatMap((each) => this.#choose(each, folder) ?? []).sort((a, b) => compare(a.key, b.key));
@@ -194,7 +197,7 @@ class Scan {
   /** Returns the entry if it is a file or folder to share. Takes note of all others. */
   #choose(listed: Dirent<string | Buffer>, folder: Inside): Entry | undefined {
     const name = listed.name.toString();
-    const [path, place] = [[...folder.path, name], folder.place + sep + name];
+    const [path, fullPath] = [[...folder.path, name], folder.fullPath + sep + name];
     const isFolder = listed.isDirectory();
     const unwanted = folder.rules.test(path, isFolder);
     if (unwanted) return this.#leaveOut(path, unwanted);
@@ -202,54 +205,54 @@ class Scan {
     if (!isValid) return this.#leaveOut(path, 'invalid-name');
     if (isOwnName(name)) return this.#leaveOut(path, 'temporary');
     if (folder.isDataFolder && isOwnEntry(name)) return this.#leaveOut(path, 'own-data');
-    if (isFolder || listed.isFile()) return entryOf({ path, place }, isFolder, false);
+    if (isFolder || listed.isFile()) return entryOf({ path, fullPath }, isFolder, false);
     if (!listed.isSymbolicLink()) return this.#leaveOut(path, 'special-file');
     try {
-      return this.#chooseLink({ path, place }, folder);
+      return this.#chooseLink({ path, fullPath }, folder);
     } catch (error) {
-      return this.#failed({ path, place }, error);
+      return this.#failed({ path, fullPath }, error);
     }
   }
 
-  #chooseLink({ path, place }: Root, folder: Inside): Entry | undefined {
-    const target = readlinkSync(place, 'buffer');
+  #chooseLink({ path, fullPath }: Root, folder: Inside): Entry | undefined {
+    const target = readlinkSync(fullPath, 'buffer');
     if (!isText(target)) return this.#leaveOut(path, 'invalid-name');
     const end = endOfLink({ folder, target: target.toString(), roots: folder.roots });
     if (end.kind === 'loop') return this.#leaveOut(path, 'link-loop');
     if (end.kind === 'inside') {
       const isValid = end.target.split('/').every((name) => /^\.{0,2}$/.test(name) || isStorable(name, LOCAL_PATHS));
       if (!isValid || utf8Bytes(end.target) > MAX_LINK_TARGET_BYTES) return this.#leaveOut(path, 'invalid-name');
-      this.#found.links.push({ path, target: end.target, mtimeUs: mtimeUsOf(lstatSync(place, BIG)) });
+      this.#found.links.push({ path, target: end.target, mtimeUs: mtimeUsOf(lstatSync(fullPath, BIG)) });
       this.#requireRoom();
       return undefined;
     }
     if (!this.#scan.followLinks) return this.#leaveOut(path, 'outside-link');
-    const stats = statSync(end.place, { throwIfNoEntry: false });
+    const stats = statSync(end.fullPath, { throwIfNoEntry: false });
     if (!stats) return this.#leaveOut(path, 'broken-link');
     if (!stats.isFile() && !stats.isDirectory()) return this.#leaveOut(path, 'special-file');
-    if (folder.roots.some((root) => namesBelow(end.place, root.place))) return this.#leaveOut(path, 'link-loop');
+    if (folder.roots.some((root) => namesBelow(end.fullPath, root.fullPath))) return this.#leaveOut(path, 'link-loop');
     const unwanted = folder.rules.test(path, stats.isDirectory());
     if (unwanted) return this.#leaveOut(path, unwanted);
-    if (this.#own.covers(end.place)) return this.#leaveOut(path, 'own-data');
+    if (this.#own.covers(end.fullPath)) return this.#leaveOut(path, 'own-data');
     this.#found.hasFollowed = true;
-    return entryOf({ path, place: end.place }, stats.isDirectory(), true);
+    return entryOf({ path, fullPath: end.fullPath }, stats.isDirectory(), true);
   }
 
-  #addFile({ path, place }: Entry, folderBytes: number): void {
-    const stats = lstatSync(place, BIG);
+  #addFile({ path, fullPath }: Entry, folderBytes: number): void {
+    const stats = lstatSync(fullPath, BIG);
     if (!stats.isFile()) {
       this.#leaveOut(path, 'special-file');
       return;
     }
-    if (!this.#isOwnAndReadable(stats)) closeSync(openSync(place, constants.O_RDONLY | (constants.O_NONBLOCK ?? 0)));
-    if (this.#own.isSecretFile(place, stats)) {
+    if (!this.#isOwnAndReadable(stats)) closeSync(openSync(fullPath, constants.O_RDONLY | (constants.O_NONBLOCK ?? 0)));
+    if (this.#own.isSecretFile(fullPath, stats)) {
       this.#leaveOut(path, 'own-data');
       return;
     }
     this.#noteSecret(path);
     if (kindByName(path) === 'pad') {
       // No client stores such a file, and all take it for zeros. If it is zeros, it stays in the torrent, which so keeps its sha1.
-      const isZeros = stats.size <= LONGEST_CHOSEN_PIECE && readFileSync(place).every((byte) => byte === 0);
+      const isZeros = stats.size <= LONGEST_CHOSEN_PIECE && readFileSync(fullPath).every((byte) => byte === 0);
       this.#leaveOut(path, 'invalid-name');
       if (!isZeros) return;
     }
@@ -282,10 +285,10 @@ class Scan {
     throw new SourceError('TOO_MANY_FILES', message);
   }
 
-  #failed({ path, place }: Root, error: unknown): undefined {
+  #failed({ path, fullPath }: Root, error: unknown): undefined {
     const { code = '' } = error as NodeJS.ErrnoException;
     if (REFUSED.has(code)) return this.#leaveOut(path, 'unreadable');
-    if (!VANISHED.has(code)) throw notReadable(place, error);
+    if (!VANISHED.has(code)) throw notReadable(fullPath, error);
     return undefined;
   }
 
@@ -295,8 +298,8 @@ class Scan {
   }
 }
 
-function entryOf({ path, place }: Root, isFolder: boolean, isFollowed: boolean): Entry {
-  return { path, place, isFolder, isFollowed, key: path.at(-1) + (isFolder ? '/' : '') };
+function entryOf({ path, fullPath }: Root, isFolder: boolean, isFollowed: boolean): Entry {
+  return { path, fullPath, isFolder, isFollowed, key: path.at(-1) + (isFolder ? '/' : '') };
 }
 
 /** Names are bytes only if one of them may not be UTF-8, because bytes cost much more than text. */
@@ -311,19 +314,19 @@ function isText(name: string | Buffer): boolean {
 }
 
 /** Sharing without its patterns would expose what they hide, so any problem is an error. */
-function readIgnoreFile(place: string): string {
+function readIgnoreFile(fullPath: string): string {
   try {
-    if (!statSync(place).isFile()) throw new Error('it is not a regular file; remove it');
-    return readUserText(place, { isExact: true }).text;
+    if (!statSync(fullPath).isFile()) throw new Error('it is not a regular file; remove it');
+    return readUserText(fullPath, { isExact: true }).text;
   } catch (cause) {
     const problem = fileProblem(cause as Error);
-    throw new SourceError('NOT_READABLE', `the ignore file ${place} cannot be read: ${problem}`, { cause });
+    throw new SourceError('NOT_READABLE', `the ignore file ${fullPath} cannot be read: ${problem}`, { cause });
   }
 }
 
-function notReadable(place: string, cause: unknown): SourceError {
+function notReadable(fullPath: string, cause: unknown): SourceError {
   if (cause instanceof SourceError) return cause;
-  return new SourceError('NOT_READABLE', `${place} cannot be read: ${reasonOf(cause as Error)}`, { cause });
+  return new SourceError('NOT_READABLE', `${fullPath} cannot be read: ${reasonOf(cause as Error)}`, { cause });
 }
 
 /** Returns the length of a name in a torrent, where its length and a colon precede it. */

@@ -11,7 +11,7 @@ const MAX_HOPS = 40;
 /** A folder on the disk that is shared with everything in it: the content's own, or one behind a followed link. */
 export interface Root {
   /** Absolute, without links. */
-  readonly place: string;
+  readonly fullPath: string;
   /** Its names inside the content. */
   readonly path: readonly string[];
 }
@@ -28,42 +28,42 @@ export interface FoundLink {
 export type LinkEnd =
   /** The target has the form of link-target.ts. It may not exist. */
   | { readonly kind: 'inside'; readonly target: string }
-  | { readonly kind: 'outside'; readonly place: string }
+  | { readonly kind: 'outside'; readonly fullPath: string }
   /** It never ends, or it leads to a folder that contains it. */
   | { readonly kind: 'loop' };
 
 export function endOfLink({ folder, target, roots }: FoundLink): LinkEnd {
   const root = roots.at(-1)!;
-  const pathOf = (place: string) => {
-    const around = roots.find((each) => namesBelow(each.place, place));
-    return around && [...around.path, ...namesBelow(around.place, place)!];
+  const pathOf = (fullPath: string) => {
+    const around = roots.find((each) => namesBelow(each.fullPath, fullPath));
+    return around && [...around.path, ...namesBelow(around.fullPath, fullPath)!];
   };
   // Links on the way stay part of an absolute target too, so that the copy follows when one of them changes.
-  const isBelow = target.startsWith(root.place + sep) && !target.split(sep).includes('..');
+  const isBelow = target.startsWith(root.fullPath + sep) && !target.split(sep).includes('..');
   const text = isBelow ? targetBetween(folder.path, pathOf(target)!) : target.replaceAll(sep, '/');
   const plain = isAbsolute(text) ? undefined : plainTarget(text, folder.path.length - root.path.length);
-  if (plain && isWayInside(join(folder.place, '../'.repeat(plain.ups)), plain.names, pathOf)) {
+  if (plain && isWayInside(join(folder.fullPath, '../'.repeat(plain.ups)), plain.names, pathOf)) {
     return { kind: 'inside', target: text };
   }
-  const place = realPlace(from(folder.place, target));
-  if (place === undefined) return { kind: 'loop' };
-  const path = pathOf(place);
-  return path ? { kind: 'inside', target: targetBetween(folder.path, path) } : { kind: 'outside', place };
+  const fullPath = realPathOf(from(folder.fullPath, target));
+  if (fullPath === undefined) return { kind: 'loop' };
+  const path = pathOf(fullPath);
+  return path ? { kind: 'inside', target: targetBetween(folder.path, path) } : { kind: 'outside', fullPath };
 }
 
-/** Returns the names that lead from a folder to a place; undefined if it is not inside. */
-export function namesBelow(folder: string, place: string): string[] | undefined {
-  const way = relative(folder, place);
+/** Returns the names that lead from a folder to a path; undefined if it is not inside. */
+export function namesBelow(folder: string, fullPath: string): string[] | undefined {
+  const way = relative(folder, fullPath);
   const names = way === '' ? [] : way.split(sep);
   return names[0] === '..' || isAbsolute(way) ? undefined : names;
 }
 
 /** Resolves all links of an absolute path, even if its end does not exist. Returns undefined if they lead in a circle. */
-export function realPlace(place: string, hopsLeft = MAX_HOPS): string | undefined {
-  const whole = resolved(place);
+export function realPathOf(fullPath: string, hopsLeft = MAX_HOPS): string | undefined {
+  const whole = resolved(fullPath);
   if (whole !== undefined) return whole;
-  const { root } = parse(place);
-  const names = place.slice(root.length).split(sep);
+  const { root } = parse(fullPath);
+  const names = fullPath.slice(root.length).split(sep);
   let folder = root;
   // The disk is not asked about names below a missing one.
   const missing: string[] = [];
@@ -79,25 +79,25 @@ export function realPlace(place: string, hopsLeft = MAX_HOPS): string | undefine
     const target = entry && orNothing(() => readlinkSync(entry));
     if (target === undefined) missing.push(name);
     else if (hopsLeft === 0) return undefined;
-    else return realPlace([from(folder, target), ...names.slice(at + 1)].join(sep), hopsLeft - 1);
+    else return realPathOf([from(folder, target), ...names.slice(at + 1)].join(sep), hopsLeft - 1);
   }
   return join(folder, ...missing);
 }
 
 /** Returns whether each name of a way ends inside the content, until one is missing or leads in a circle. */
-function isWayInside(start: string, names: readonly string[], pathOf: (place: string) => unknown): boolean {
+function isWayInside(start: string, names: readonly string[], pathOf: (fullPath: string) => unknown): boolean {
   let end: string | undefined = start;
   for (const name of names) {
-    end = realPlace(join(end, name));
+    end = realPathOf(join(end, name));
     if (end !== undefined && !pathOf(end)) return false;
     if (end === undefined || !existsSync(end)) break;
   }
   return true;
 }
 
-function resolved(place: string): string | undefined {
+function resolved(fullPath: string): string | undefined {
   // The other variant removes `name/..` before it knows whether the name is a link.
-  return orNothing(() => realpathSync.native(place));
+  return orNothing(() => realpathSync.native(fullPath));
 }
 
 /** Unlike `resolve`, keeps each `..`. */

@@ -5,7 +5,7 @@ import type { Tree } from './tree.ts';
 
 /** Indexes of files in a torrent. */
 export interface FileSet {
-  has(place: number): boolean;
+  has(index: number): boolean;
 }
 
 /**
@@ -14,16 +14,16 @@ export interface FileSet {
  * @param files with the paths that they have on this disk (`infoSavedAs`)
  */
 export function wantedTree(tree: Tree, files: readonly ContentFile[], unwanted?: FileSet): Tree {
-  const isPartial = unwanted && files.some(({ kind }, place) => kind === 'file' && unwanted.has(place));
+  const isPartial = unwanted && files.some(({ kind }, index) => kind === 'file' && unwanted.has(index));
   return renamed(isPartial ? chosen(tree, files, unwanted) : tree, files);
 }
 
 function chosen({ folders, links }: Tree, files: readonly ContentFile[], unwanted: FileSet): Tree {
   // The folders that have wanted files somewhere below them, and those that have others.
   const [withWanted, withOthers] = [new Set<string>(), new Set<string>()];
-  for (const [place, file] of files.entries()) {
+  for (const [index, file] of files.entries()) {
     if (file.kind !== 'file') continue;
-    const found = unwanted.has(place) ? withOthers : withWanted;
+    const found = unwanted.has(index) ? withOthers : withWanted;
     const path = sharedPathOf(file);
     for (let depth = path.length - 1; depth >= 0 && !found.has(keyOf(path, depth)); depth--) {
       found.add(keyOf(path, depth));

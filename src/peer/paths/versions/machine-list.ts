@@ -30,7 +30,7 @@ interface Entry extends Pick<MachineReport, 'run' | 'serial' | 'isTracked'> {
   heardMs: number;
 }
 
-/** Which machine has which version of one place, as its publisher hears it. */
+/** Which machine has which version of one path, as its publisher hears it. */
 export class MachineList {
   /** The one that reported last comes last. */
   readonly #byId = new Map<string, Entry>();

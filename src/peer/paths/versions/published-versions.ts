@@ -3,12 +3,12 @@ import { versionSwarmOf } from '../../../bittorrent/version-swarm.ts';
 import { hiddenInfoHash } from '../../base/encryption/mse-keys.ts';
 import type { Version } from '../../base/versions/version.ts';
 
-/** The version that this peer shares in one of its places. */
+/** The version that this peer shares at one of its paths. */
 export interface Published {
   readonly version: Version;
   /** Nobody hears of the version while this is paused. */
   readonly content: { readonly state: string };
-  /** Returns a later version that another process of the user has published in the same place. Never rejects. */
+  /** Returns a later version that another process of the user has published at the same path. Never rejects. */
   readonly later?: ((version: Version) => Promise<Version | undefined>) | undefined;
   /**
    * Is called with a genuine version of this key that is at least as high as this one, and differs. Missing for a content of an
@@ -17,7 +17,7 @@ export interface Published {
   readonly outdone?: ((by: Version) => void) | undefined;
 }
 
-/** All that a place costs while nobody follows it: two entries in maps. */
+/** All that a path costs while nobody follows it: two entries in maps. */
 export class PublishedVersions {
   readonly #bySwarm = new Map<string, Published>();
   /** The swarms by `hiddenInfoHash`, which is all that an encrypted handshake tells. */
@@ -33,7 +33,7 @@ export class PublishedVersions {
     return this.#byHidden.get(formatInfoHash(hidden));
   }
 
-  /** @returns false if the place has a later version */
+  /** @returns false if the path has a later version */
   set(published: Published): boolean {
     const { key, number } = published.version;
     const swarm = versionSwarmOf(key);

@@ -3,7 +3,7 @@ import { chmodSync, copyFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
-import { PLACES_FILE } from '../../content/signing/place-keys.ts';
+import { PATH_KEYS_FILE } from '../../content/signing/path-keys.ts';
 import { VERSIONS_FOLDER } from '../../content/signing/version-counter.ts';
 import type { Peer } from '../../control/peer.ts';
 import { follow, testUsers } from './testing/test-users.ts';
@@ -121,7 +121,7 @@ test('two copies of one machine stop outdoing each other, and say so', async (t)
   const [teacher, clone] = [user(), user()];
   const one = await teacher.open();
   const first = await teacher.share(one, 'one');
-  copyFileSync(join(teacher.home, PLACES_FILE), join(clone.home, PLACES_FILE));
+  copyFileSync(join(teacher.home, PATH_KEYS_FILE), join(clone.home, PATH_KEYS_FILE));
   const other = await clone.open();
   await teacher.share(other, 'other');
   const warnings: string[] = [];

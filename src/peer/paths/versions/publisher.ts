@@ -1,6 +1,6 @@
 import type { SigningKey } from '../../../runtime/ed25519.ts';
 import type { Version } from '../../base/versions/version.ts';
-import type { Audience, PlaceKeys } from '../../content/signing/place-keys.ts';
+import type { Audience, PathKeys } from '../../content/signing/path-keys.ts';
 import type { VersionNetwork } from './version-network.ts';
 
 /** Two running copies of one machine would outdo each other forever. */
@@ -30,12 +30,12 @@ export interface HashedPath {
 
 /** Numbers what the user shares, and keeps its number above all that the followers know. */
 export class Publisher {
-  readonly #places: PlaceKeys;
+  readonly #pathKeys: PathKeys;
   readonly #network: VersionNetwork;
   readonly #warn: (warning: PublisherWarning) => void;
 
-  constructor(places: PlaceKeys, network: VersionNetwork, warn: (warning: PublisherWarning) => void) {
-    this.#places = places;
+  constructor(pathKeys: PathKeys, network: VersionNetwork, warn: (warning: PublisherWarning) => void) {
+    this.#pathKeys = pathKeys;
     this.#network = network;
     this.#warn = warn;
   }
@@ -52,7 +52,11 @@ export class Publisher {
     const [known] = earlier
       .flatMap(({ version }) => (version?.key === key ? version : []))
       .sort((a, b) => b.number - a.number);
-    return await this.#places.counter.next(signer, { sha1, manifest, isPrivate: hashed.audience !== 'public' }, known);
+    return await this.#pathKeys.counter.next(
+      signer,
+      { sha1, manifest, isPrivate: hashed.audience !== 'public' },
+      known,
+    );
   }
 
   /** Tells the followers of a version from `number`. */
@@ -73,7 +77,7 @@ export class Publisher {
     if (sharedPath && version) this.#network.publish({ version, content, later: this.#later });
   }
 
-  readonly #later = (version: Version) => this.#places.counter.later(version);
+  readonly #later = (version: Version) => this.#pathKeys.counter.later(version);
 
   /** The counter was lost or restored from a backup, unless another peer of the user has simply shared the path since. */
   async #renumber(
@@ -83,7 +87,7 @@ export class Publisher {
     by: Version,
     count: number,
   ): Promise<void> {
-    const { counter } = this.#places;
+    const { counter } = this.#pathKeys;
     if (await counter.later(own)) return;
     if (count >= MAX_RENUMBERINGS) {
       const message = `another machine publishes ${hashed.path} with the same key, and its followers have that one's version ${by.number}; if this machine is a copy of the other, delete its places.key and share again`;
@@ -95,6 +99,6 @@ export class Publisher {
   }
 
   #signer({ path, audience }: HashedPath): SigningKey {
-    return this.#places.keyOf(path, audience);
+    return this.#pathKeys.keyOf(path, audience);
   }
 }

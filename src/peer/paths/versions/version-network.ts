@@ -33,7 +33,7 @@ const TICK_MS = 500;
 const MAX_INCOMING = boundByDescriptors(500, 1 / 5);
 /** Swarms that strangers can make this peer join, and lists of machines that it keeps. */
 const MAX_JOINED_FOR_OTHERS = 200;
-/** Places for which the cluster is asked each time whether anybody follows them. They fit into one datagram. */
+/** Paths for which the cluster is asked each time whether anybody follows them. They fit into one datagram. */
 const OBSERVED_AT_ONCE = 64;
 
 export interface VersionNetworkOptions extends Omit<SwarmHost, 'incoming'>, MemberSources {

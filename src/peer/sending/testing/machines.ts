@@ -5,7 +5,7 @@ import { waitFor } from '../../../../test/harness/wait-for.ts';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { Logger, SILENT } from '../../../runtime/logger.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
-import { PLACES_FILE, PlaceKeys } from '../../content/signing/place-keys.ts';
+import { PATH_KEYS_FILE, PathKeys } from '../../content/signing/path-keys.ts';
 import { LocalPeer } from '../../control/local-peer.ts';
 import { Peer } from '../../control/peer.ts';
 import type { Delivery, MachineStatus } from '../../control/peer-control.ts';
@@ -38,8 +38,8 @@ export class Machines {
   async open(name: string, key: MemberKey | null = null): Promise<TestMachine> {
     const [dataFolder, downloads] = [this.path(`${name}-data`), this.path(name)];
     const [{ lan }, logger] = [this, new Logger(SILENT, 'peer')];
-    const places = new PlaceKeys(join(dataFolder, PLACES_FILE), logger);
-    const peer = await Peer.open({ dataFolder, places, remembers: true, cluster: lan, host: HOST });
+    const pathKeys = new PathKeys(join(dataFolder, PATH_KEYS_FILE), logger);
+    const peer = await Peer.open({ dataFolder, pathKeys, remembers: true, cluster: lan, host: HOST });
     const control = new LocalPeer(peer, { key, dataFolder, downloads });
     this.#t.after(() => control.close());
     const service = await control.serve({ uploadFolder: join(dataFolder, 'up'), machine: { name, labels: [] } });

@@ -12,10 +12,10 @@ export function noteFormerFiles({ database, files, info }: OwnFilesOptions): Sav
   const sha1 = formatInfoHash(info.infoHash);
   const isComplete = database.chunks(sha1).length >= info.pieceCount;
   if (isComplete) return { name: info.name, isShared: true };
-  const made: [place: number, identity: string][] = [];
-  for (const [place, { kind, path, length }] of info.files.entries()) {
+  const made: [index: number, identity: string][] = [];
+  for (const [index, { kind, path, length }] of info.files.entries()) {
     const there = kind === 'file' ? files.identify(path) : undefined;
-    if (there?.bytes === length) made.push([place, there.identity]);
+    if (there?.bytes === length) made.push([index, there.identity]);
   }
   const folder =
     info.isFolder && made.length > 0 ? files.identify(info.files[0].path.slice(0, 1), 'folder') : undefined;

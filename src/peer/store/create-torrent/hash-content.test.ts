@@ -30,10 +30,10 @@ import { findSource } from './source-files.ts';
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
-function chunksAt({ first, lengths, hashes }: ChunkColumns, place: number) {
-  return [...lengths.subarray(first[place], first[place + 1])].map((length, i) => ({
+function chunksAt({ first, lengths, hashes }: ChunkColumns, index: number) {
+  return [...lengths.subarray(first[index], first[index + 1])].map((length, i) => ({
     length,
-    hash: hashes[first[place] + i],
+    hash: hashes[first[index] + i],
   }));
 }
 
@@ -98,11 +98,11 @@ test('the chunks of a file do not depend on where the batches of the threads end
     Buffer.concat([noise(5), Buffer.alloc(16 * MIB), noise(100), Buffer.alloc(16 * MIB, 0xff)]),
     noise(10),
   ];
-  for (const [place, bytes] of files.entries()) writeFileSync(join(path, `${place}`), bytes);
+  for (const [index, bytes] of files.entries()) writeFileSync(join(path, `${index}`), bytes);
   const { info, manifest } = await made(path);
   assert.deepEqual(Buffer.from(info.pieceHashes), piecesOf(Buffer.concat(files), info.pieceLength));
   assert.deepEqual(
-    files.map((_, place) => chunksAt(manifest.chunks, place)),
+    files.map((_, index) => chunksAt(manifest.chunks, index)),
     files.map((bytes) => chunksOf(bytes)),
   );
 });
@@ -142,7 +142,7 @@ test('a file that every client takes for a pad file gets no chunks', async () =>
   for (const name of ['a', 'b']) writeFileSync(join(path, name), name);
   const { info, manifest } = await made(path);
   assert.deepEqual(
-    info.files.map((_, place) => chunksAt(manifest.chunks, place)),
+    info.files.map((_, index) => chunksAt(manifest.chunks, index)),
     [[], chunksOf(Buffer.from('a')), chunksOf(Buffer.from('b'))],
   );
 });

@@ -11,7 +11,7 @@ import type { ChunkColumns } from '../../base/manifest/manifest.ts';
 import { SourceError } from '../../disk/tree/source.ts';
 import { LONG_LIST } from '../collect-garbage.ts';
 import { endIdleThreads, type Lease, lease, MOST_THREADS, OWN_THREAD } from '../threads/thread-pool.ts';
-import type { Batch, HashedPlace } from './hashing-calls.ts';
+import type { Batch, HashedFolder } from './hashing-calls.ts';
 import type { TorrentPlan } from './torrent-plan.ts';
 
 /** Bytes that a thread hashes per request. */
@@ -32,14 +32,14 @@ type Thread = Lease<'torrents'>;
  */
 export async function hashContent(
   plan: TorrentPlan,
-  place: HashedPlace,
+  hashedFolder: HashedFolder,
   { onProgress, signal }: HashingOptions,
 ): Promise<ChunkColumns> {
   const { layout, known, hashes } = plan;
   const { pieceCount, pieceLength, size } = layout;
   const knownCount = known.reduce((sum, each) => sum + each, 0);
   const perBatch = Math.max(1, Math.floor(BATCH_BYTES / pieceLength));
-  const joined = new JoinedChunks(plan, place);
+  const joined = new JoinedChunks(plan, hashedFolder);
   let next = known.indexOf(0);
   let done = knownCount * pieceLength;
   /** Settles when all batches that have begun are joined. */
@@ -47,7 +47,7 @@ export async function hashContent(
   const hashBatch = async (thread: Thread, first: number, end: number, before: Promise<unknown>) => {
     const firstFile = fileAt(layout.files, first * pieceLength);
     const batch = batchOf(plan, firstFile, first * pieceLength, Math.min(size, end * pieceLength));
-    const hashed = await thread.call('hash', place, batch);
+    const hashed = await thread.call('hash', hashedFolder, batch);
     hashes.set(hashed.hashes, first * PIECE_HASH_BYTES);
     await before;
     await joined.add(thread, firstFile, batch, hashed.chunks);
@@ -89,11 +89,11 @@ function batchOf({ layout: { files }, sameAs }: TorrentPlan, firstFile: number, 
   const paths: string[] = [];
   const lengths: number[] = [];
   const needsChunks: boolean[] = [];
-  for (let place = firstFile; place < files.length && files[place].offset < to; place++) {
-    const { kind, path, length } = files[place];
+  for (let index = firstFile; index < files.length && files[index].offset < to; index++) {
+    const { kind, path, length } = files[index];
     paths.push(kind === 'file' ? path.join('/') : '');
     lengths.push(length);
-    needsChunks.push(kind === 'file' && sameAs[place] < 0);
+    needsChunks.push(kind === 'file' && sameAs[index] < 0);
   }
   return { start: from - files[firstFile].offset, bytes: to - from, paths, lengths, needsChunks };
 }
@@ -101,16 +101,16 @@ function batchOf({ layout: { files }, sameAs }: TorrentPlan, firstFile: number, 
 /** The chunks of all files, from the batches and from memory. */
 class JoinedChunks {
   readonly #plan: TorrentPlan;
-  readonly #place: HashedPlace;
+  readonly #hashedFolder: HashedFolder;
   readonly #list: ChunkList;
   /** The last file that has its remembered chunks, or some from a batch. */
   #file = -1;
   /** Where its last chunk from a batch ends. */
   #end = 0;
 
-  constructor(plan: TorrentPlan, place: HashedPlace) {
+  constructor(plan: TorrentPlan, hashedFolder: HashedFolder) {
     this.#plan = plan;
-    this.#place = place;
+    this.#hashedFolder = hashedFolder;
     this.#list = new ChunkList(plan.entries.length);
   }
 
@@ -137,7 +137,7 @@ class JoinedChunks {
     if (this.#end < to && !starts.includes(this.#end)) {
       const file = { paths: [paths[0]], lengths: [lengths[0]], needsChunks: [true] };
       const seam = { ...file, start: this.#end, bytes: to - this.#end, stops: new Set(starts) };
-      this.#take((await thread.call('hash', this.#place, seam)).chunks, 0);
+      this.#take((await thread.call('hash', this.#hashedFolder, seam)).chunks, 0);
     }
     const skipped = starts.indexOf(this.#end);
     if (skipped >= 0) this.#take(chunks, 0, skipped);

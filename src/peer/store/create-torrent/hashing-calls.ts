@@ -13,7 +13,7 @@ import { type OpenSource, READ_BYTES, readSpan } from './read-span.ts';
 const BLOCK_BYTES = 512;
 
 /** Where the files are, and how they are cut. */
-export interface HashedPlace extends Pick<Source, 'folder' | 'follows' | 'copies'> {
+export interface HashedFolder extends Pick<Source, 'folder' | 'follows' | 'copies'> {
   readonly pieceLength: number;
   readonly chunkScale: number;
 }
@@ -41,11 +41,14 @@ export interface HashedBatch {
 
 export const hashing = {
   /** @throws {FileError}; CHANGED if a file has another length */
-  async hash(place: HashedPlace, { start, bytes, paths, lengths, needsChunks, stops }: Batch): Promise<HashedBatch> {
-    const pieces = new PieceHasher(place.pieceLength, Math.ceil(bytes / place.pieceLength));
+  async hash(
+    hashedFolder: HashedFolder,
+    { start, bytes, paths, lengths, needsChunks, stops }: Batch,
+  ): Promise<HashedBatch> {
+    const pieces = new PieceHasher(hashedFolder.pieceLength, Math.ceil(bytes / hashedFolder.pieceLength));
     const chunks = new ChunkList(paths.length);
-    const sizes = chunkSizes(place.chunkScale);
-    const files = new DiskFiles({ ...place, readOnly: true });
+    const sizes = chunkSizes(hashedFolder.chunkScale);
+    const files = new DiskFiles({ ...hashedFolder, readOnly: true });
     try {
       for (let index = 0, left = bytes, from = start; index < paths.length; index++, from = 0) {
         const length = lengths[index];

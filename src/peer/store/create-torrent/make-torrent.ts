@@ -80,8 +80,8 @@ async function make(path: string, options: MakeTorrentOptions, mayPad = true): P
   // Hashing allocates so little that the garbage of the plan would stay until the end.
   if (layout.files.length >= LONG_LIST && known.includes(0)) await collectGarbage();
 
-  const place = { folder, follows, copies: source.copies, pieceLength: layout.pieceLength, chunkScale };
-  const chunks = await hashContent(plan, place, options).catch((cause) => {
+  const hashedFolder = { folder, follows, copies: source.copies, pieceLength: layout.pieceLength, chunkScale };
+  const chunks = await hashContent(plan, hashedFolder, options).catch((cause) => {
     throw CHANGES.has(cause.code) ? changedMeanwhile(path, cause) : cause;
   });
   // A watcher hears of changes by itself.

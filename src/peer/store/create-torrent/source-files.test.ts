@@ -120,8 +120,10 @@ describe('The scan of a folder', () => {
     const path = app('file', 'secret', 'lost+found/x', 'listed/x', `sub/${IGNORE_FILE}`);
     const modes = { '../..': 0o755, '..': 0o755, secret: 0o000, 'lost+found': 0o000, listed: 0o444 };
     for (const [name, mode] of Object.entries(modes)) chmodSync(join(path, name), mode);
-    const scan = (place: string) =>
-      asOrdinaryUser(() => scanFolder({ path: place, beganNs: nowNs(), onFile: () => {}, isCancelled: () => false }));
+    const scan = (fullPath: string) =>
+      asOrdinaryUser(() =>
+        scanFolder({ path: fullPath, beganNs: nowNs(), onFile: () => {}, isCancelled: () => false }),
+      );
     try {
       const scanned = scan(path);
       assert.deepEqual(leftOutOf(scanned), ['listed: unreadable', 'lost+found: unreadable', 'secret: unreadable']);

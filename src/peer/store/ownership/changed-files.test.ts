@@ -19,15 +19,15 @@ function setting(t: TestContext) {
   const checked: number[] = [];
   const failures: StoreError[] = [];
   let verified = 0;
-  const stateOf = (place: number): FileState | undefined =>
-    disk[place] === 0 ? undefined : { bytes: 4 * PIECE, changed: String(disk[place]), inode: '1' };
+  const stateOf = (index: number): FileState | undefined =>
+    disk[index] === 0 ? undefined : { bytes: 4 * PIECE, changed: String(disk[index]), inode: '1' };
   const files = new ChangedFiles({
     layout,
     has: () => true,
-    changed: async (places) =>
-      new Map(places.filter((place) => disk[place] !== accepted[place]).map((place) => [place, stateOf(place)])),
+    changed: async (indexes) =>
+      new Map(indexes.filter((index) => disk[index] !== accepted[index]).map((index) => [index, stateOf(index)])),
     accept: (states) => {
-      for (const place of states.keys()) accepted[place] = disk[place];
+      for (const index of states.keys()) accepted[index] = disk[index];
     },
     check: async (piece) => {
       await new Promise((resolve) => setTimeout(resolve, CHECK_MS));
@@ -42,8 +42,8 @@ function setting(t: TestContext) {
     sleep: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
   });
   t.after(() => files.close());
-  const touch = (place: number) => {
-    disk[place] = Math.max(disk[place], accepted[place]) + 1;
+  const touch = (index: number) => {
+    disk[index] = Math.max(disk[index], accepted[index]) + 1;
   };
   /** Advances the clock, and runs everything due in that time. */
   const pass = async (ms: number, step = CHECK_MS) => {

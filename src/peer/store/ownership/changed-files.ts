@@ -22,7 +22,7 @@ export interface ChangedFilesOptions {
   /** Returns whether a piece was verified on the disk. Others are not sent, so they need no proof. */
   readonly has: (piece: number) => boolean;
   /** Returns which of these files have changed since they were last accepted, by file index. */
-  readonly changed: (places: readonly number[]) => Promise<FileStates>;
+  readonly changed: (indexes: readonly number[]) => Promise<FileStates>;
   /** Allows reading files in these states. */
   readonly accept: (states: FileStates) => void;
   /** Hashes a piece on the disk and returns whether it is correct. */
@@ -95,8 +95,8 @@ export class ChangedFiles {
 
   async #look(offset: number, length: number): Promise<boolean> {
     const { layout } = this.#options;
-    const places = fileSpans(layout.files, offset, offset + length).map(({ file }) => file);
-    const changed = await this.#options.changed(places);
+    const indexes = fileSpans(layout.files, offset, offset + length).map(({ file }) => file);
+    const changed = await this.#options.changed(indexes);
     if (this.#stop.signal.aborted || changed.size === 0) return this.#stop.signal.aborted;
     this.found(changed);
     return true;
@@ -105,9 +105,9 @@ export class ChangedFiles {
   /** Takes files that another program has changed, with their new states. */
   found(changed: FileStates): void {
     const { layout, has, accept, now } = this.#options;
-    for (const [place, state] of changed) {
-      this.#states.set(place, state);
-      for (const piece of piecesOf(layout, place)) if (has(piece)) this.#unproven.add(piece);
+    for (const [index, state] of changed) {
+      this.#states.set(index, state);
+      for (const piece of piecesOf(layout, index)) if (has(piece)) this.#unproven.add(piece);
     }
     this.#looks++;
     this.#failure = undefined;
@@ -207,9 +207,9 @@ export class ChangedFiles {
   #errorOf(piece: number): StoreError {
     const { layout } = this.#options;
     const start = piece * layout.pieceLength;
-    const places = fileSpans(layout.files, start, start + pieceBytes(layout, piece)).map(({ file }) => file);
-    const changed = places.filter((place) => this.#states.has(place));
-    const place = changed.find((each) => this.#states.get(each) === undefined) ?? changed[0];
-    return new StoreError(changeError(layout.files[place].path, this.#states.get(place)));
+    const indexes = fileSpans(layout.files, start, start + pieceBytes(layout, piece)).map(({ file }) => file);
+    const changed = indexes.filter((index) => this.#states.has(index));
+    const index = changed.find((each) => this.#states.get(each) === undefined) ?? changed[0];
+    return new StoreError(changeError(layout.files[index].path, this.#states.get(index)));
   }
 }

@@ -42,17 +42,17 @@ export class FileEdits {
   }
 
   /** Returns whether another program changed a file, even if only its times. */
-  has(place: number): boolean {
-    return this.#edited.has(place);
+  has(index: number): boolean {
+    return this.#edited.has(index);
   }
 
-  isFromThisRun(place: number): boolean {
-    return this.#editedMeanwhile.has(place);
+  isFromThisRun(index: number): boolean {
+    return this.#editedMeanwhile.has(index);
   }
 
   /** Returns whether completing a file would replace bytes that another program wrote. */
-  hasOtherBytes(place: number): boolean {
-    return this.#edited.has(place) && (this.#spoiled.has(place) || this.#store.own.hasForeignData(place));
+  hasOtherBytes(index: number): boolean {
+    return this.#edited.has(index) && (this.#spoiled.has(index) || this.#store.own.hasForeignData(index));
   }
 
   /**
@@ -64,22 +64,22 @@ export class FileEdits {
     const { isFinished } = verified;
     const [torn, changed] = [new Bitfield(info.pieceCount), new Bitfield(info.pieceCount)];
     const [absent, strange] = [new Bitfield(info.pieceCount), new Bitfield(info.pieceCount)];
-    for (const place of indexes) {
-      const { length } = info.files[place];
-      const state = verified.stateOf(place);
-      const pieces = piecesOf(info, place);
+    for (const index of indexes) {
+      const { length } = info.files[index];
+      const state = verified.stateOf(index);
+      const pieces = piecesOf(info, index);
       // Before an unclean stop, this store may have written to a file after saving its state, but never to a complete file.
       const isComplete = pieces.every((piece) => rows.saved.has(piece));
-      const isAsVerified = verified.recall(place, stamps.get(place));
-      const wasEdited = verified.isEdited(place);
+      const isAsVerified = verified.recall(index, stamps.get(index));
+      const wasEdited = verified.isEdited(index);
       const isKnown = isClean || isComplete || wasEdited || isFinished;
       // The process may have been killed before it saved the first state of a file that it had just renamed.
-      const hadState = stamps.has(place) || isFinished || (isComplete && !own.isFound(place));
-      if (wasEdited || (isKnown && !isAsVerified && hadState)) this.#noteEdit(place);
-      own.recognize(place, isAsVerified && !wasEdited);
+      const hadState = stamps.has(index) || isFinished || (isComplete && !own.isFound(index));
+      if (wasEdited || (isKnown && !isAsVerified && hadState)) this.#noteEdit(index);
+      own.recognize(index, isAsVerified && !wasEdited);
       // Hashing it again at each start would show nothing new.
-      if (state && verified.wasTaken(place) && isAsVerified && !isAsked) continue;
-      const isOther = state && !isComplete && !own.isMade(place);
+      if (state && verified.wasTaken(index) && isAsVerified && !isAsked) continue;
+      const isOther = state && !isComplete && !own.isMade(index);
       // After a kill, such a file may also have chunks of ours without rows. They must not count as the user's data.
       const isStrange = isOther || (state && !isComplete && (state.bytes !== length || wasEdited));
       for (const piece of pieces) {
@@ -93,35 +93,35 @@ export class FileEdits {
   }
 
   /** Changes a file, and records its new state. If another program has changed it before, its chunks become suspect. */
-  change<Result>(place: number, act: (wasChanged: boolean) => Result): Result {
-    const wasChanged = this.lookAt(place);
+  change<Result>(index: number, act: (wasChanged: boolean) => Result): Result {
+    const wasChanged = this.lookAt(index);
     try {
       return act(wasChanged);
     } finally {
-      this.#store.verified.note(place);
+      this.#store.verified.note(index);
     }
   }
 
   /** Returns whether another program changed a file since its state was noted. Its chunks then become suspect. */
-  lookAt(place: number): boolean {
-    if (!this.#store.verified.wasChanged(place)) return false;
-    this.#suspect(place);
-    this.#untold.add(place);
+  lookAt(index: number): boolean {
+    if (!this.#store.verified.wasChanged(index)) return false;
+    this.#suspect(index);
+    this.#untold.add(index);
     // The file may have been replaced or deleted. Writing to the open one would still succeed.
     this.#store.files.close();
     return true;
   }
 
   /** Call this before asking whose a file is. If its identity is only a number, a replacement shows in its state alone. */
-  lookAtNumbered(place: number): void {
+  lookAtNumbered(index: number): void {
     const { own, verified } = this.#store;
-    if (own.hasNumber(place) && this.lookAt(place)) verified.note(place);
+    if (own.hasNumber(index) && this.lookAt(index)) verified.note(index);
   }
 
   /** Makes the chunks of all changed files suspect, for a caller that will have them hashed. @returns these files */
   suspectChanged(): number[] {
     const { own, verified } = this.#store;
-    const changed = verified.places.filter((index) => verified.wasChanged(index));
+    const changed = verified.indexes.filter((index) => verified.wasChanged(index));
     for (const index of changed) this.#suspect(index);
     own.hashedAgain();
     return changed;
@@ -131,38 +131,38 @@ export class FileEdits {
   beginRecheck(): void {
     const { own, verified } = this.#store;
     this.#editedMeanwhile.clear();
-    for (const place of verified.places) if (verified.wasChanged(place)) this.#noteChange(place);
+    for (const index of verified.indexes) if (verified.wasChanged(index)) this.#noteChange(index);
     own.hashedAgain();
   }
 
   /** Trusts changed files in these states, because uploads hashed them again and found them correct. */
   accept(states: FileStates): void {
     const { info, rows, own, verified } = this.#store;
-    for (const [place, state] of states) {
+    for (const [index, state] of states) {
       // A chunk that was lost with a taken neighbour has not been hashed.
-      if (verified.isFinished && piecesOf(info, place).some((piece) => !rows.have.has(piece))) continue;
+      if (verified.isFinished && piecesOf(info, index).some((piece) => !rows.have.has(piece))) continue;
       // The hashes say nothing about bytes that were appended. A state may also be from before the store renamed the file.
-      if (state?.bytes !== info.files[place].length || !verified.hasChangedTo(place, state)) continue;
-      own.changed(place, verified.hasSameTimes(place));
-      verified.accept(place, state);
+      if (state?.bytes !== info.files[index].length || !verified.hasChangedTo(index, state)) continue;
+      own.changed(index, verified.hasSameTimes(index));
+      verified.accept(index, state);
     }
   }
 
   /** A chunk of this file had a row, and is wrong now. */
-  lostChunk(place: number): void {
-    if (this.#edited.has(place)) this.#spoiled.add(place);
+  lostChunk(index: number): void {
+    if (this.#edited.has(index)) this.#spoiled.add(index);
   }
 
   /** A file turned out to be ours, edited or not. If some of its chunks are suspect, that is decided once they are hashed. */
-  judged(place: number): void {
-    if (!this.#store.rows.hasSuspects) this.#store.verified.setEdited(place, false);
+  judged(index: number): void {
+    if (!this.#store.rows.hasSuspects) this.#store.verified.setEdited(index, false);
   }
 
   /** The missing chunks of a file will be written, whatever another program has done to it. */
-  overrule(place: number): void {
-    this.#spoiled.delete(place);
-    this.#editedMeanwhile.delete(place);
-    this.judged(place);
+  overrule(index: number): void {
+    this.#spoiled.delete(index);
+    this.#editedMeanwhile.delete(index);
+    this.judged(index);
   }
 
   /** Ends the time in which the files belong to the user, because chunks are about to be written. */
@@ -177,11 +177,11 @@ export class FileEdits {
   }
 
   /** Another file takes the place of this one. */
-  forget(place: number): void {
-    this.#edited.delete(place);
-    this.#editedMeanwhile.delete(place);
-    this.#spoiled.delete(place);
-    this.#store.verified.setEdited(place, false);
+  forget(index: number): void {
+    this.#edited.delete(index);
+    this.#editedMeanwhile.delete(index);
+    this.#spoiled.delete(index);
+    this.#store.verified.setEdited(index, false);
   }
 
   /** Returns what threads that read the files must learn since the last call. */
@@ -191,20 +191,20 @@ export class FileEdits {
     return { states: this.#store.verified.takeNew(edited), edited };
   }
 
-  #suspect(place: number): void {
-    this.#noteChange(place);
-    this.#editedMeanwhile.add(place);
-    this.#store.rows.suspect(piecesOf(this.#store.info, place));
+  #suspect(index: number): void {
+    this.#noteChange(index);
+    this.#editedMeanwhile.add(index);
+    this.#store.rows.suspect(piecesOf(this.#store.info, index));
   }
 
   /** Takes note that a file has changed while the store was open. */
-  #noteChange(place: number): void {
-    this.#noteEdit(place);
-    this.#store.own.changed(place, this.#store.verified.hasSameTimes(place));
+  #noteChange(index: number): void {
+    this.#noteEdit(index);
+    this.#store.own.changed(index, this.#store.verified.hasSameTimes(index));
   }
 
-  #noteEdit(place: number): void {
-    this.#edited.add(place);
-    this.#store.verified.setEdited(place, true);
+  #noteEdit(index: number): void {
+    this.#edited.add(index);
+    this.#store.verified.setEdited(index, true);
   }
 }

@@ -27,18 +27,18 @@ export class FileEvidence {
     this.#have = have;
   }
 
-  hasChunk(place: number): boolean {
-    return piecesOf(this.#info, place).some((piece) => this.#have.has(piece));
+  hasChunk(index: number): boolean {
+    return piecesOf(this.#info, index).some((piece) => this.#have.has(piece));
   }
 
   /** Returns whether enough of a file is correct to rule out chance. */
-  isBegun(place: number): boolean {
+  isBegun(index: number): boolean {
     const bytes = new Uint8Array(PROOF_BYTES);
-    return piecesOf(this.#info, place).some((piece) => {
+    return piecesOf(this.#info, index).some((piece) => {
       if (!this.#have.has(piece)) return false;
-      const { start, end } = this.#part(place, piece);
+      const { start, end } = this.#part(index, piece);
       if (end - start < PROOF_BYTES) return false;
-      this.#files.read(this.#names.path(place), start, bytes);
+      this.#files.read(this.#names.path(index), start, bytes);
       // A run of one repeated byte, such as a hole, proves nothing: unrelated files contain those too.
       return bytes.some((byte) => byte !== bytes[0]);
     });
@@ -48,14 +48,14 @@ export class FileEvidence {
    * Returns whether a file is another version of the torrent's file: a wrong part of it has no gap.
    * @param isEdited false if a chunk that the file shares with others may be wrong because of them; `requireGap` compares it later
    */
-  hasOtherData(place: number, isEdited: boolean): boolean {
-    const length = this.#files.length(this.#names.path(place)) ?? 0;
-    return piecesOf(this.#info, place).some((piece) => {
+  hasOtherData(index: number, isEdited: boolean): boolean {
+    const length = this.#files.length(this.#names.path(index)) ?? 0;
+    return piecesOf(this.#info, index).some((piece) => {
       if (this.#have.has(piece)) return false;
-      const part = this.#part(place, piece);
+      const part = this.#part(index, piece);
       const isShared = part.end - part.start < pieceBytes(this.#info, piece);
       const mayBeRight = isShared && !isEdited && part.end <= length;
-      return !mayBeRight && !this.#hasGap(place, part, length);
+      return !mayBeRight && !this.#hasGap(index, part, length);
     });
   }
 
@@ -63,14 +63,14 @@ export class FileEvidence {
    * Finds the parts of a file that are neither verified nor empty. The file must have its full length.
    * @returns for each of them, whether it is a whole chunk. If not, its bytes may be right, and those of another file wrong
    */
-  *unknownParts(place: number): Generator<boolean> {
+  *unknownParts(index: number): Generator<boolean> {
     const [bytes, zeros] = [Buffer.allocUnsafe(SCAN_BYTES), Buffer.alloc(SCAN_BYTES)];
-    for (const piece of piecesOf(this.#info, place)) {
+    for (const piece of piecesOf(this.#info, index)) {
       if (this.#have.has(piece)) continue;
-      const { start, end } = this.#part(place, piece);
+      const { start, end } = this.#part(index, piece);
       for (let at = start; at < end; at += SCAN_BYTES) {
         const length = Math.min(SCAN_BYTES, end - at);
-        this.#files.read(this.#names.path(place), at, bytes.subarray(0, length));
+        this.#files.read(this.#names.path(index), at, bytes.subarray(0, length));
         if (bytes.compare(zeros, 0, length, 0, length) === 0) continue;
         yield end - start === pieceBytes(this.#info, piece);
         break;
@@ -79,21 +79,21 @@ export class FileEvidence {
   }
 
   /** Returns whether a block was never written. It consists of zeros, or lies behind the end of the file. */
-  #hasGap(place: number, { start, end }: ByteRange, length: number): boolean {
+  #hasGap(index: number, { start, end }: ByteRange, length: number): boolean {
     for (let at = start; at < end; at += BLOCK_BYTES) {
       if (at >= length) return true;
       const bytes = new Uint8Array(Math.min(BLOCK_BYTES, end - at));
       // Other clients write whole blocks, so the end of a file that ends inside one may be the user's work.
       if (at + bytes.length > length) return false;
-      this.#files.read(this.#names.path(place), at, bytes);
+      this.#files.read(this.#names.path(index), at, bytes);
       if (bytes.every((byte) => byte === 0)) return true;
     }
     return false;
   }
 
   /** Returns the part of a file that belongs to a chunk. */
-  #part(place: number, piece: number): ByteRange {
-    const { offset, length } = this.#info.files[place];
+  #part(index: number, piece: number): ByteRange {
+    const { offset, length } = this.#info.files[index];
     const start = piece * this.#info.pieceLength - offset;
     return { start: Math.max(0, start), end: Math.min(length, start + pieceBytes(this.#info, piece)) };
   }

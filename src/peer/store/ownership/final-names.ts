@@ -19,16 +19,16 @@ export class FinalNames {
   }
 
   /** Finds out whether a file is a part, and records its state. */
-  locate(place: number): void {
+  locate(index: number): void {
     const { info, files, names, own, verified } = this.#store;
-    const part = files.identify(names.partPath(place));
-    const isLeftOver = part?.links === 2 && isSameState(files.stat(names.partPath(place)), this.#stateAtName(place));
-    if (isLeftOver) files.remove(names.partPath(place));
+    const part = files.identify(names.partPath(index));
+    const isLeftOver = part?.links === 2 && isSameState(files.stat(names.partPath(index)), this.#stateAtName(index));
+    if (isLeftOver) files.remove(names.partPath(index));
     // An abandoned download must not hide the file that the user shares.
-    const isIgnored = part && own.isShared && this.#stateAtName(place) && !this.isGivenUp(place);
-    names.setPart(place, part !== undefined && !isLeftOver && !isIgnored);
-    if (names.isPart(place) && !part?.isOfStranger) own.foundPart(place);
-    if (info.files[place].length > 0) verified.note(place);
+    const isIgnored = part && own.isShared && this.#stateAtName(index) && !this.isGivenUp(index);
+    names.setPart(index, part !== undefined && !isLeftOver && !isIgnored);
+    if (names.isPart(index) && !part?.isOfStranger) own.foundPart(index);
+    if (info.files[index].length > 0) verified.note(index);
   }
 
   /**
@@ -36,45 +36,45 @@ export class FinalNames {
    * @param overwrite allows replacing the file that has the name now
    * @throws {FileError} FILE_EXISTS
    */
-  requireFree(place: number, overwrite: boolean): void {
-    if (overwrite) this.giveUp(place);
-    else if (this.#stateAtName(place) && !this.isGivenUp(place)) throw this.#taken(place);
+  requireFree(index: number, overwrite: boolean): void {
+    if (overwrite) this.giveUp(index);
+    else if (this.#stateAtName(index) && !this.isGivenUp(index)) throw this.#taken(index);
   }
 
   /** Allows replacing the file that has the final name now. */
-  giveUp(place: number): void {
-    const state = this.#stateAtName(place);
-    if (state) this.#givenUp.set(place, state);
+  giveUp(index: number): void {
+    const state = this.#stateAtName(index);
+    if (state) this.#givenUp.set(index, state);
   }
 
   /** Withdraws that permission. */
-  keep(place: number): void {
-    this.#givenUp.delete(place);
+  keep(index: number): void {
+    this.#givenUp.delete(index);
   }
 
-  isGivenUp(place: number): boolean {
-    const state = this.#givenUp.get(place);
-    return state !== undefined && isSameState(state, this.#stateAtName(place));
+  isGivenUp(index: number): boolean {
+    const state = this.#givenUp.get(index);
+    return state !== undefined && isSameState(state, this.#stateAtName(index));
   }
 
   /** Renames a part. The caller must have looked for edits, and must save the new state. @throws {FileError} FILE_EXISTS */
-  take(place: number): void {
+  take(index: number): void {
     const { info, files, names, own, verified } = this.#store;
-    const replaces = this.isGivenUp(place);
-    if (!names.rename(place, (from, to) => files.rename(from, to, replaces))) throw this.#taken(place);
-    this.#givenUp.delete(place);
-    own.renamed(place);
+    const replaces = this.isGivenUp(index);
+    if (!names.rename(index, (from, to) => files.rename(from, to, replaces))) throw this.#taken(index);
+    this.#givenUp.delete(index);
+    own.renamed(index);
     // Renaming changes the time of the last change.
-    if (info.files[place].length > 0) verified.note(place);
+    if (info.files[index].length > 0) verified.note(index);
   }
 
-  #stateAtName(place: number): FileState | undefined {
-    return this.#store.files.stat(this.#store.info.files[place].path);
+  #stateAtName(index: number): FileState | undefined {
+    return this.#store.files.stat(this.#store.info.files[index].path);
   }
 
-  #taken(place: number): FileError {
-    const name = this.#store.info.files[place].path.join('/');
-    const why = this.#givenUp.has(place) ? 'was changed after you allowed replacing it' : NOT_OURS;
+  #taken(index: number): FileError {
+    const name = this.#store.info.files[index].path.join('/');
+    const why = this.#givenUp.has(index) ? 'was changed after you allowed replacing it' : NOT_OURS;
     return new FileError('FILE_EXISTS', name, `${name} ${why}; move it away`);
   }
 }

@@ -236,8 +236,8 @@ describe('On a disk that numbers its files anew', () => {
     const { download } = begin(t, [2, 5]);
     download.store.close();
     download.restart((database) => {
-      const places = database.madeFiles(download.content.sha1).keys();
-      database.change(download.content.sha1, { made: places.map((place) => [place, 'born 1234567891']) });
+      const indexes = database.madeFiles(download.content.sha1).keys();
+      database.change(download.content.sha1, { made: indexes.map((index) => [index, 'born 1234567891']) });
     });
     download.store.claim();
     download.putAll();

@@ -40,7 +40,7 @@ export class OwnFiles {
   readonly #sha1: string;
   readonly #names: PartNames;
   readonly #evidence: FileEvidence;
-  readonly #isEdited: (place: number) => boolean;
+  readonly #isEdited: (index: number) => boolean;
   #records: LazyMap<number, MadeRecord> | undefined;
   /** Indexes of files with a number as identity that changed after their chunks were hashed, so that these prove nothing. */
   readonly #stale = new LazySet<number>();
@@ -63,7 +63,7 @@ export class OwnFiles {
     { database, files, info }: OwnFilesOptions,
     names: PartNames,
     have: Bitfield,
-    isEdited: (place: number) => boolean,
+    isEdited: (index: number) => boolean,
   ) {
     this.#database = database;
     this.#files = files;
@@ -91,57 +91,57 @@ export class OwnFiles {
   }
 
   /** Takes note of a part. The process may have been killed before it saved the record. */
-  foundPart(place: number): void {
-    if (!this.#made.has(place)) this.#made.set(place, madeAs(''));
+  foundPart(index: number): void {
+    if (!this.#made.has(index)) this.#made.set(index, madeAs(''));
   }
 
   /** Takes note that a part has its final name, and perhaps another number. */
-  renamed(place: number): void {
-    const identity = this.hasNumber(place) ? this.#identify(place)?.identity : undefined;
-    if (identity !== undefined) this.#note(place, { ...this.#made.get(place)!, identity });
+  renamed(index: number): void {
+    const identity = this.hasNumber(index) ? this.#identify(index)?.identity : undefined;
+    if (identity !== undefined) this.#note(index, { ...this.#made.get(index)!, identity });
   }
 
   /** Returns whether a file is not known to have been created by this peer. */
-  isFound(place: number): boolean {
-    return (this.#record(place)?.origin ?? 'found') === 'found';
+  isFound(index: number): boolean {
+    return (this.#record(index)?.origin ?? 'found') === 'found';
   }
 
   /** Returns the identity of the file that this peer created or completes; undefined if there is none. */
-  identityOf(place: number): string | undefined {
-    return this.#record(place)?.identity;
+  identityOf(index: number): string | undefined {
+    return this.#record(index)?.identity;
   }
 
   /** Returns whether the existing file is known to be the one that this peer created or completes. */
-  isMade(place: number): boolean {
-    return this.#record(place) !== undefined && this.#isRecorded(place, this.#identify(place));
+  isMade(index: number): boolean {
+    return this.#record(index) !== undefined && this.#isRecorded(index, this.#identify(index));
   }
 
   /** Returns whether the identity of a file is only a number. The caller must then report each change of it to `changed`. */
-  hasNumber(place: number): boolean {
-    return isNumber(this.#made.get(place)?.identity ?? '');
+  hasNumber(index: number): boolean {
+    return isNumber(this.#made.get(index)?.identity ?? '');
   }
 
   /**
    * Looks at a file when its content is opened. Its number may have changed since the last run, so its times count instead.
    * @param isUntouched whether they are the ones that were last recorded
    */
-  recognize(place: number, isUntouched: boolean): void {
-    const record = this.#record(place);
+  recognize(index: number, isUntouched: boolean): void {
+    const record = this.#record(index);
     if (!record || (this.#hasBirthTimes && !isNumber(record.identity))) return;
-    const identity = this.#identify(place)?.identity;
+    const identity = this.#identify(index)?.identity;
     if (identity !== undefined && !isNumber(identity)) this.#hasBirthTimes = true;
     const now = recognized(record, identity, isUntouched);
-    if (now !== record) this.#note(place, now);
+    if (now !== record) this.#note(index, now);
   }
 
   /** Takes note that the state of a file changed while its content was open. @param hasSameTimes true if only its number did */
-  changed(place: number, hasSameTimes: boolean): void {
-    if (!this.hasNumber(place)) return;
-    const record = this.#made.get(place)!;
-    this.#stale.add(place);
-    const there = hasSameTimes ? this.#identify(place) : undefined;
+  changed(index: number, hasSameTimes: boolean): void {
+    if (!this.hasNumber(index)) return;
+    const record = this.#made.get(index)!;
+    this.#stale.add(index);
+    const there = hasSameTimes ? this.#identify(index) : undefined;
     // Times are too coarse on such disks to rule out another file, so only gaps are filled in both cases.
-    this.#note(place, there ? filledAs(there.identity, record, record.isUnproven) : { ...record, isUnproven: true });
+    this.#note(index, there ? filledAs(there.identity, record, record.isUnproven) : { ...record, isUnproven: true });
   }
 
   /** Takes note that all chunks of the changed files will be hashed again before they count. */
@@ -153,15 +153,15 @@ export class OwnFiles {
    * Returns the indexes of the files that are this peer's. Files that now lie behind a link are not among them.
    * @param isEdited returns whether another program has changed a file
    */
-  deletable(isEdited: (place: number) => boolean): number[] {
-    return [...this.#info.files.keys()].filter((place) => unlessFileError(() => this.isCreated(place, isEdited)));
+  deletable(isEdited: (index: number) => boolean): number[] {
+    return [...this.#info.files.keys()].filter((index) => unlessFileError(() => this.isCreated(index, isEdited)));
   }
 
   /** Records that this peer created all existing files: they are copies of what the user uploaded. @throws {FileError} */
   areCopies(): void {
     const { files, isFolder } = this.#info;
-    const places = [...files.keys()].filter((place) => files[place].kind === 'file');
-    for (const place of isFolder ? [TOP_FOLDER, ...places] : places) this.#noteAsMade(place);
+    const indexes = [...files.keys()].filter((index) => files[index].kind === 'file');
+    for (const index of isFolder ? [TOP_FOLDER, ...indexes] : indexes) this.#noteAsMade(index);
     this.save();
   }
 
@@ -169,11 +169,11 @@ export class OwnFiles {
    * Deletes files, and then their folders if these are empty and this peer created the top one.
    * @throws {FileError}
    */
-  delete(places: readonly number[]): void {
+  delete(indexes: readonly number[]): void {
     const isOwnFolder = this.#info.isFolder && this.folderOwner() === 'peer';
     const folders = new Map<string, FilePath>();
-    for (const place of places) {
-      const path = this.#path(place);
+    for (const index of indexes) {
+      const path = this.#path(index);
       this.#files.remove(path);
       for (let depth = path.length - 1; depth > 0; depth--) {
         const folder = path.slice(0, depth);
@@ -191,19 +191,19 @@ export class OwnFiles {
    * @returns the existing file that may be written to; undefined if there is none
    * @throws {FileError} FILE_EXISTS if the file must not be changed
    */
-  require(place: number, overwrite = false): FileIdentity | undefined {
-    const there = this.#identify(place);
+  require(index: number, overwrite = false): FileIdentity | undefined {
+    const there = this.#identify(index);
     if (!there) return undefined;
-    if (this.#givenUp.get(place) === there.identity) {
-      this.#files.remove(this.#path(place));
+    if (this.#givenUp.get(index) === there.identity) {
+      this.#files.remove(this.#path(index));
       return undefined;
     }
-    const obstacle = this.#obstacle(place, there, overwrite);
-    if (obstacle !== undefined) throw this.#exists(place, obstacle);
-    if (overwrite) this.#noteAsMade(place);
-    else if (!this.#isRecorded(place, there) && !this.#stale.has(place)) {
-      const record = this.#made.get(place);
-      this.#note(place, filledAs(there.identity, record?.isUnproven ? record : undefined));
+    const obstacle = this.#obstacle(index, there, overwrite);
+    if (obstacle !== undefined) throw this.#exists(index, obstacle);
+    if (overwrite) this.#noteAsMade(index);
+    else if (!this.#isRecorded(index, there) && !this.#stale.has(index)) {
+      const record = this.#made.get(index);
+      this.#note(index, filledAs(there.identity, record?.isUnproven ? record : undefined));
     }
     return there;
   }
@@ -214,12 +214,12 @@ export class OwnFiles {
    * @param isWanted as for `survey`
    * @throws {FileError} FILE_EXISTS or FOLDER_EXISTS
    */
-  requireGap(place: number, offset: number, bytes: Uint8Array, isWanted: boolean): void {
-    if (!this.#made.has(place) || this.#isWrittenFreely(place)) return;
+  requireGap(index: number, offset: number, bytes: Uint8Array, isWanted: boolean): void {
+    if (!this.#made.has(index) || this.#isWrittenFreely(index)) return;
     const there = new Uint8Array(bytes.length);
-    this.#files.read(this.#path(place), offset, there);
+    this.#files.read(this.#path(index), offset, there);
     if (there.every((byte, at) => byte === 0 || byte === bytes[at])) return;
-    throw isWanted ? this.#exists(place, OTHER_DATA) : this.#notChosen(place);
+    throw isWanted ? this.#exists(index, OTHER_DATA) : this.#notChosen(index);
   }
 
   /**
@@ -228,45 +228,45 @@ export class OwnFiles {
    * @param isWanted false for a file that the user did not choose. It is never replaced, because most of the new file would be empty
    * @throws {FileError} as `require`; FOLDER_EXISTS if the file must not be replaced
    */
-  survey(place: number, overwrite: boolean, isWanted: boolean): 'free' | 'ours' | 'given up' {
-    if (this.isGivenUp(place)) return 'given up';
-    const isPart = this.#names.isPart(place);
+  survey(index: number, overwrite: boolean, isWanted: boolean): 'free' | 'ours' | 'given up' {
+    if (this.isGivenUp(index)) return 'given up';
+    const isPart = this.#names.isPart(index);
     try {
-      const there = this.require(place, overwrite && isPart);
+      const there = this.require(index, overwrite && isPart);
       if (!there) return 'free';
       // Filling the gaps of a file is not enough if the user wants it replaced.
-      return overwrite && !isPart && there.bytes > 0 && !this.#isWrittenFreely(place) ? 'given up' : 'ours';
+      return overwrite && !isPart && there.bytes > 0 && !this.#isWrittenFreely(index) ? 'given up' : 'ours';
     } catch (error) {
-      const there = error instanceof FileError && error.code === 'FILE_EXISTS' ? this.#identify(place) : undefined;
-      if (there && !isWanted) throw this.#notChosen(place);
+      const there = error instanceof FileError && error.code === 'FILE_EXISTS' ? this.#identify(index) : undefined;
+      if (there && !isWanted) throw this.#notChosen(index);
       if (!overwrite || !there) throw error;
-      if (isPart) this.#givenUp.set(place, there.identity);
+      if (isPart) this.#givenUp.set(index, there.identity);
       return 'given up';
     }
   }
 
   /** Returns whether a file has bytes where its chunks are missing, so that completing it would replace them. */
-  hasForeignData(place: number): boolean {
-    return this.#evidence.hasOtherData(place, true);
+  hasForeignData(index: number): boolean {
+    return this.#evidence.hasOtherData(index, true);
   }
 
   /** From now on, treats a file that another program changed as the user's. */
-  giveBack(place: number): void {
-    if (!this.#made.has(place)) return;
-    this.#note(place, undefined);
+  giveBack(index: number): void {
+    if (!this.#made.has(index)) return;
+    this.#note(index, undefined);
     // A part without a record would count as ours again.
-    if (this.#names.isPart(place)) this.#note(place, GIVEN_BACK);
+    if (this.#names.isPart(index)) this.#note(index, GIVEN_BACK);
     this.save();
   }
 
   /** Withdraws the permission to replace the user's file. */
-  keep(place: number): void {
-    this.#givenUp.delete(place);
+  keep(index: number): void {
+    this.#givenUp.delete(index);
   }
 
-  isGivenUp(place: number): boolean {
-    const identity = this.#givenUp.get(place);
-    return identity !== undefined && identity === this.#identify(place)?.identity;
+  isGivenUp(index: number): boolean {
+    const identity = this.#givenUp.get(index);
+    return identity !== undefined && identity === this.#identify(index)?.identity;
   }
 
   /**
@@ -274,23 +274,23 @@ export class OwnFiles {
    * @param make creates a file and returns its identity; undefined if the path exists
    * @throws {FileError} FILE_EXISTS if another program has created a file there meanwhile
    */
-  create(places: readonly number[], make: (place: number) => string | undefined): void {
+  create(indexes: readonly number[], make: (index: number) => string | undefined): void {
     const top = this.#info.isFolder && !this.#identify(TOP_FOLDER) ? [TOP_FOLDER] : [];
     // Record them first. Then a file is known to be ours even if the process is killed right after creating it.
-    const needsRecord = (place: number) =>
-      !this.#names.isPart(place) || this.#made.has(place) || this.#unsaved.has(place);
-    const expected = [...top, ...places.filter(needsRecord)];
+    const needsRecord = (index: number) =>
+      !this.#names.isPart(index) || this.#made.has(index) || this.#unsaved.has(index);
+    const expected = [...top, ...indexes.filter(needsRecord)];
     if (expected.length > 0) this.#database.expectFiles(this.#sha1, expected);
-    for (const place of [...top, ...places]) this.#made.set(place, madeAs(''));
-    for (const place of places) {
-      const identity = make(place);
-      this.#stale.delete(place);
-      this.#note(place, identity === undefined ? undefined : madeAs(identity));
+    for (const index of [...top, ...indexes]) this.#made.set(index, madeAs(''));
+    for (const index of indexes) {
+      const identity = make(index);
+      this.#stale.delete(index);
+      this.#note(index, identity === undefined ? undefined : madeAs(identity));
       if (identity !== undefined) continue;
       this.save();
-      throw this.#exists(place, NOT_OURS);
+      throw this.#exists(index, NOT_OURS);
     }
-    for (const place of top) this.#noteAsMade(place);
+    for (const index of top) this.#noteAsMade(index);
   }
 
   /**
@@ -326,53 +326,53 @@ export class OwnFiles {
   save(): void {
     if (this.#unsaved.size === 0) return;
     this.#database.change(this.#sha1, {
-      made: [...this.#unsaved].map((place) => {
-        const record = this.#made.get(place);
-        return [place, record && formatRecord(record)] as const;
+      made: [...this.#unsaved].map((index) => {
+        const record = this.#made.get(index);
+        return [index, record && formatRecord(record)] as const;
       }),
     });
     this.#unsaved.clear();
   }
 
-  #record(place: number): MadeRecord | undefined {
-    const record = this.#made.get(place);
+  #record(index: number): MadeRecord | undefined {
+    const record = this.#made.get(index);
     if (record?.identity !== '') return record;
     // The process was killed, or the disk was full, while it created this file.
-    const there = this.#identify(place);
-    const isNew = there && (place === TOP_FOLDER || this.#hasNewLength(place, there.bytes));
-    const isUnproven = isNew && place !== TOP_FOLDER && there.bytes > 0 && isNumber(there.identity);
-    this.#note(place, isNew ? { ...madeAs(there.identity), isUnproven: isUnproven === true } : undefined);
-    return this.#made.get(place);
+    const there = this.#identify(index);
+    const isNew = there && (index === TOP_FOLDER || this.#hasNewLength(index, there.bytes));
+    const isUnproven = isNew && index !== TOP_FOLDER && there.bytes > 0 && isNumber(there.identity);
+    this.#note(index, isNew ? { ...madeAs(there.identity), isUnproven: isUnproven === true } : undefined);
+    return this.#made.get(index);
   }
 
   /** Returns whether more than the gaps of a file may be written. */
-  #isWrittenFreely(place: number): boolean {
-    const record = this.#made.get(place);
+  #isWrittenFreely(index: number): boolean {
+    const record = this.#made.get(index);
     return record?.origin === 'made' && !record.isUnproven;
   }
 
   /** Returns whether an existing file is known to be the one in the record. */
-  #isRecorded(place: number, there: FileIdentity | undefined): boolean {
-    const record = this.#record(place);
-    return !!record && !!there && isRecordedFile(record, there.identity, this.#info.files[place].length === 0);
+  #isRecorded(index: number, there: FileIdentity | undefined): boolean {
+    const record = this.#record(index);
+    return !!record && !!there && isRecordedFile(record, there.identity, this.#info.files[index].length === 0);
   }
 
   /** Returns whether a file is this peer's (`ownerOf`). @param isEdited by default, the caller looks for edits itself */
-  isCreated(place: number, isEdited = (_: number) => false): boolean {
-    const there = this.isFound(place) ? undefined : this.#identify(place);
+  isCreated(index: number, isEdited = (_: number) => false): boolean {
+    const there = this.isFound(index) ? undefined : this.#identify(index);
     if (!there) return false;
-    const { length } = this.#info.files[place];
-    const isUntouched = !isEdited(place);
-    const isBegunPart = () => this.#names.isPart(place) && this.#hasNewLength(place, there.bytes);
-    const isVerified = () => !this.#stale.has(place) && this.#evidence.unknownParts(place).next().done === true;
+    const { length } = this.#info.files[index];
+    const isUntouched = !isEdited(index);
+    const isBegunPart = () => this.#names.isPart(index) && this.#hasNewLength(index, there.bytes);
+    const isVerified = () => !this.#stale.has(index) && this.#evidence.unknownParts(index).next().done === true;
     const owner = ownerOf({
-      record: this.#record(place),
+      record: this.#record(index),
       identity: there.identity,
       isEmpty: length === 0,
       hasLength: there.bytes === length || isBegunPart(),
       isUntouched,
       hasOnlyPublishedBytes: () =>
-        isUntouched && (there.bytes === length ? isVerified() : this.#isRecorded(place, there)),
+        isUntouched && (there.bytes === length ? isVerified() : this.#isRecorded(index, there)),
     });
     return owner === 'peer';
   }
@@ -382,10 +382,10 @@ export class OwnFiles {
     const there = record && this.#identify(TOP_FOLDER);
     if (!there) return 'user';
     return ownerOfFolder(record, there.identity, () => {
-      const hasFile = this.#info.files.some(({ length }, place) => {
+      const hasFile = this.#info.files.some(({ length }, index) => {
         if (length === 0) return false;
-        const isResumed = this.#made.get(place)?.origin === 'resumed' && this.isMade(place);
-        return (isResumed && this.#evidence.isBegun(place)) || this.isCreated(place);
+        const isResumed = this.#made.get(index)?.origin === 'resumed' && this.isMade(index);
+        return (isResumed && this.#evidence.isBegun(index)) || this.isCreated(index);
       });
       // Otherwise the first file that this peer creates in the user's folder would make that folder its own.
       if (!hasFile) this.#note(TOP_FOLDER, undefined);
@@ -394,83 +394,83 @@ export class OwnFiles {
   }
 
   /** Returns why an existing file must not be written to; undefined if it may be. */
-  #obstacle(place: number, there: FileIdentity, overwrite: boolean): string | undefined {
-    const { length } = this.#info.files[place];
-    const isMade = this.#isRecorded(place, there);
+  #obstacle(index: number, there: FileIdentity, overwrite: boolean): string | undefined {
+    const { length } = this.#info.files[index];
+    const isMade = this.#isRecorded(index, there);
     // The content writes nothing to an empty file, so it does no harm if the user has filled it.
     if (length === 0 && isMade) return undefined;
     if (there.bytes > length) return "already exists and is larger than the torrent's file";
-    if (this.isShared && !this.#names.isPart(place)) return 'was changed since this peer began to share it';
-    const isOurs = isMade ? this.#isAsMade(place, there.bytes) : length === 0 || this.#isPartial(place, there);
+    if (this.isShared && !this.#names.isPart(index)) return 'was changed since this peer began to share it';
+    const isOurs = isMade ? this.#isAsMade(index, there.bytes) : length === 0 || this.#isPartial(index, there);
     if (!isOurs) return NOT_OURS;
-    const mayDiffer = !isMade && !overwrite && !this.#isCutOff(place, there.bytes);
-    if (mayDiffer && this.#evidence.hasOtherData(place, false)) return OTHER_DATA;
+    const mayDiffer = !isMade && !overwrite && !this.#isCutOff(index, there.bytes);
+    if (mayDiffer && this.#evidence.hasOtherData(index, false)) return OTHER_DATA;
     return there.links > 1
       ? 'has a second name on this disk (a hard link), so writing to it would change both'
       : undefined;
   }
 
   /** Detects edits by the file's length, which most edits of a short text change. */
-  #isAsMade(place: number, bytes: number): boolean {
-    return this.#hasNewLength(place, bytes) || this.#evidence.hasChunk(place);
+  #isAsMade(index: number, bytes: number): boolean {
+    return this.#hasNewLength(index, bytes) || this.#evidence.hasChunk(index);
   }
 
   /** After a crash or with a full disk, a new file may be empty. */
-  #hasNewLength(place: number, bytes: number): boolean {
-    return bytes === 0 || bytes === this.#info.files[place].length || this.#isCutOff(place, bytes);
+  #hasNewLength(index: number, bytes: number): boolean {
+    return bytes === 0 || bytes === this.#info.files[index].length || this.#isCutOff(index, bytes);
   }
 
   /** A small part is written in one go, without setting its length first. A crash may then end it anywhere. */
-  #isCutOff(place: number, bytes: number): boolean {
-    const { length } = this.#info.files[place];
-    return bytes < length && length <= this.#info.pieceLength && this.#names.isPart(place) && !this.#isEdited(place);
+  #isCutOff(index: number, bytes: number): boolean {
+    const { length } = this.#info.files[index];
+    return bytes < length && length <= this.#info.pieceLength && this.#names.isPart(index) && !this.#isEdited(index);
   }
 
   /** Returns whether a file that its identity does not vouch for is a partial download, of this peer or of another program. */
-  #isPartial(place: number, { identity, bytes }: FileIdentity): boolean {
-    const record = this.#record(place);
-    const { length } = this.#info.files[place];
-    if (record && this.#stale.has(place)) return record.identity === identity && bytes === length;
-    if (this.#evidence.isBegun(place)) return true;
+  #isPartial(index: number, { identity, bytes }: FileIdentity): boolean {
+    const record = this.#record(index);
+    const { length } = this.#info.files[index];
+    if (record && this.#stale.has(index)) return record.identity === identity && bytes === length;
+    if (this.#evidence.isBegun(index)) return true;
     if (!record?.isUnproven || record.origin === 'found') return false;
     // This peer created a file here, so less proof is needed: the file must look as this peer may have left it.
     const wholeUnknown = (limit: number) =>
-      this.#evidence.unknownParts(place).filter(Boolean).take(limit).toArray().length;
-    if (this.#isEdited(place)) return bytes === length && this.#evidence.hasChunk(place) && wholeUnknown(1) === 0;
+      this.#evidence.unknownParts(index).filter(Boolean).take(limit).toArray().length;
+    if (this.#isEdited(index)) return bytes === length && this.#evidence.hasChunk(index) && wholeUnknown(1) === 0;
     // A run that was killed may have written none of its chunks, and a part of one.
-    return bytes === 0 || this.#isCutOff(place, bytes) || (bytes === length && wholeUnknown(2) <= 1);
+    return bytes === 0 || this.#isCutOff(index, bytes) || (bytes === length && wholeUnknown(2) <= 1);
   }
 
-  #note(place: number, record: MadeRecord | undefined): void {
+  #note(index: number, record: MadeRecord | undefined): void {
     if (record === undefined) {
-      this.#made.delete(place);
-      this.#stale.delete(place);
-    } else this.#made.set(place, record);
-    this.#unsaved.add(place);
+      this.#made.delete(index);
+      this.#stale.delete(index);
+    } else this.#made.set(index, record);
+    this.#unsaved.add(index);
   }
 
-  #noteAsMade(place: number): void {
-    const there = this.#identify(place);
-    this.#stale.delete(place);
-    this.#note(place, there && madeAs(there.identity));
+  #noteAsMade(index: number): void {
+    const there = this.#identify(index);
+    this.#stale.delete(index);
+    this.#note(index, there && madeAs(there.identity));
   }
 
-  #identify(place: number): FileIdentity | undefined {
-    return this.#files.identify(this.#path(place), place === TOP_FOLDER ? 'folder' : 'file');
+  #identify(index: number): FileIdentity | undefined {
+    return this.#files.identify(this.#path(index), index === TOP_FOLDER ? 'folder' : 'file');
   }
 
-  #path(place: number): FilePath {
-    return place === TOP_FOLDER ? this.#info.files[0].path.slice(0, 1) : this.#names.path(place);
+  #path(index: number): FilePath {
+    return index === TOP_FOLDER ? this.#info.files[0].path.slice(0, 1) : this.#names.path(index);
   }
 
-  #notChosen(place: number): FileError {
-    const name = this.#path(place).join('/');
+  #notChosen(index: number): FileError {
+    const name = this.#path(index).join('/');
     const why = 'already exists, and a file that you chose shares a piece with it, which would overwrite a part of it';
     return new FileError('FOLDER_EXISTS', name, `${name} ${why}; move it away`);
   }
 
-  #exists(place: number, why: string): FileError {
-    const name = this.#path(place).join('/');
+  #exists(index: number, why: string): FileError {
+    const name = this.#path(index).join('/');
     return new FileError('FILE_EXISTS', name, `${name} ${why}; move it away`);
   }
 }

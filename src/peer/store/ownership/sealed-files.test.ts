@@ -21,7 +21,7 @@ function setting() {
   const all = [file('a', 3), file('b', 3), file('empty', 0)];
   let now = 0;
   const files = new SealedFiles(all, layer, FINAL_NAMES, () => now);
-  const read = (place = 0) => files.read(all[place].path, 0, new Uint8Array(3));
+  const read = (index = 0) => files.read(all[index].path, 0, new Uint8Array(3));
   const wait = () => {
     now += LOOK_MS;
   };
@@ -49,9 +49,9 @@ describe('Files read for uploads', () => {
     t.after(() => layer.close());
     const files = new SealedFiles(all, layer, new PartNames(all, '0'.repeat(40)), () => 0);
     files.seal(statesOf({ files: all }, layer).entries());
-    const read = (place: number, offset = 0) => {
+    const read = (index: number, offset = 0) => {
       const into = Buffer.alloc(3 - offset);
-      files.read(all[place].path, offset, into);
+      files.read(all[index].path, offset, into);
       return into.toString();
     };
     assert.deepEqual([read(0), read(1), read(2, 1)], ['abc', 'abc', 'bc']);
@@ -82,8 +82,8 @@ describe('Files read for uploads', () => {
 
   it('are read again once their new state is accepted', (t) => {
     const folder = temporaryFolder();
-    const [place, other] = [join(folder, 'a'), join(folder, 'other')];
-    writeFileSync(place, 'abc');
+    const [fullPath, other] = [join(folder, 'a'), join(folder, 'other')];
+    writeFileSync(fullPath, 'abc');
     const layer = new DiskFiles({ folder, readOnly: true });
     t.after(() => layer.close());
     let now = 0;
@@ -94,12 +94,12 @@ describe('Files read for uploads', () => {
       return Buffer.from(into).toString();
     };
     files.seal([[0, layer.stat(['a'])]]);
-    renameSync(place, other);
-    writeFileSync(place, 'xyz');
+    renameSync(fullPath, other);
+    writeFileSync(fullPath, 'xyz');
     // Set a time that differs even on a file system with a coarse clock.
-    utimesSync(place, 1, 1);
+    utimesSync(fullPath, 1, 1);
     assert.throws(read, refusal('CHANGED'));
-    renameSync(other, place);
+    renameSync(other, fullPath);
     now += LOOK_MS;
     assert.throws(read, refusal('CHANGED'), 'moving a file away and back changes its state');
     const changed = files.changed([0]);
@@ -107,23 +107,23 @@ describe('Files read for uploads', () => {
     files.seal(changed);
     assert.deepEqual(files.changed([0]), new Map());
     assert.equal(read(), 'abc');
-    writeFileSync(place, 'other');
+    writeFileSync(fullPath, 'other');
     now += LOOK_MS;
     assert.throws(read, refusal('CHANGED'));
   });
 
   it('are read in their current state once they are sealed again, even if former files were open', (t) => {
     const folder = temporaryFolder();
-    const place = join(folder, 'a');
-    writeFileSync(place, 'abc');
+    const fullPath = join(folder, 'a');
+    writeFileSync(fullPath, 'abc');
     const layer = new DiskFiles({ folder, readOnly: true });
     t.after(() => layer.close());
     const files = new SealedFiles([file('a', 3)], layer, FINAL_NAMES);
     const into = new Uint8Array(3);
     files.seal([[0, layer.stat(['a'])]]);
     files.read(['a'], 0, into);
-    renameSync(place, join(folder, 'other'));
-    writeFileSync(place, 'xyz');
+    renameSync(fullPath, join(folder, 'other'));
+    writeFileSync(fullPath, 'xyz');
     files.seal([[0, layer.stat(['a'])]]);
     files.read(['a'], 0, into);
     assert.equal(Buffer.from(into).toString(), 'xyz');

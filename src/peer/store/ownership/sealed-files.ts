@@ -19,7 +19,7 @@ const NEVER = Number.NEGATIVE_INFINITY;
 
 interface Sealed {
   /** The file's index. */
-  readonly place: number;
+  readonly index: number;
   state: FileState | undefined;
   isWritten: boolean;
   lookedAtMs: number;
@@ -47,8 +47,8 @@ export class SealedFiles {
 
   /** From now on, reads these files only in these states. @param seals by file index */
   seal(seals: Iterable<readonly [number, Seal]>): void {
-    for (const [place, seal] of seals) {
-      const sealed = this.#sealed.get(this.all[place].path) ?? this.#add(place);
+    for (const [index, seal] of seals) {
+      const sealed = this.#sealed.get(this.all[index].path) ?? this.#add(index);
       sealed.isWritten = seal === 'writing';
       if (seal === 'writing') continue;
       if (sealed.state && sealed.state.inode !== seal?.inode) {
@@ -60,15 +60,15 @@ export class SealedFiles {
     }
   }
 
-  /** Returns the files at `places` whose state has changed, with the new state. @throws {FileError} */
-  changed(places: readonly number[]): FileStates {
+  /** Returns the files at `indexes` whose state has changed, with the new state. @throws {FileError} */
+  changed(indexes: readonly number[]): FileStates {
     const changed = new Map<number, FileState | undefined>();
-    for (const place of places) {
-      const { path } = this.all[place];
+    for (const index of indexes) {
+      const { path } = this.all[index];
       const sealed = this.#sealed.get(path);
       if (!sealed || sealed.isWritten) continue;
-      const state = this.#layer.stat(this.#names.path(place));
-      if (!isSameState(state, sealed.state)) changed.set(place, state);
+      const state = this.#layer.stat(this.#names.path(index));
+      if (!isSameState(state, sealed.state)) changed.set(index, state);
     }
     return changed;
   }
@@ -86,7 +86,7 @@ export class SealedFiles {
   use<Result>(path: FilePath, act: (now: FilePath) => Result): Result {
     const sealed = this.#sealed.get(path);
     if (!sealed) return act(path);
-    return this.#names.use(sealed.place, (now) => {
+    return this.#names.use(sealed.index, (now) => {
       if (!sealed.isWritten) this.#look(now, sealed);
       return act(now);
     });
@@ -99,13 +99,13 @@ export class SealedFiles {
   /** Reads a finished, unchanged file if all of it is wanted. @returns false if it is any other case */
   #readWhole(path: FilePath, into: Uint8Array): boolean {
     const sealed = this.#sealed.get(path);
-    if (sealed?.state?.bytes !== into.length || sealed.isWritten || this.#names.isPart(sealed.place)) return false;
+    if (sealed?.state?.bytes !== into.length || sealed.isWritten || this.#names.isPart(sealed.index)) return false;
     return this.#layer.readOnce?.(path, into, (state) => isSameState(state, sealed.state)) ?? false;
   }
 
-  #add(place: number): Sealed {
-    const sealed: Sealed = { place, state: undefined, isWritten: false, lookedAtMs: NEVER };
-    this.#sealed.set(this.all[place].path, sealed);
+  #add(index: number): Sealed {
+    const sealed: Sealed = { index, state: undefined, isWritten: false, lookedAtMs: NEVER };
+    this.#sealed.set(this.all[index].path, sealed);
     return sealed;
   }
 

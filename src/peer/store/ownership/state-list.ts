@@ -14,15 +14,15 @@ export interface StateList {
 }
 
 /** @param stateOf is called once for each file, in order. It returns undefined for a missing file, and null for a file that is not in the list */
-export function listStates(count: number, stateOf: (place: number) => FileState | undefined | null): StateList {
+export function listStates(count: number, stateOf: (index: number) => FileState | undefined | null): StateList {
   const ends = new Uint32Array(count);
   const parts: string[] = [];
   const entries: string[] = [];
-  for (let place = 0, end = 0; place < count; place++) {
-    const state = stateOf(place);
+  for (let index = 0, end = 0; index < count; index++) {
+    const state = stateOf(index);
     const entry = entryOf(state);
     end += entry.length;
-    ends[place] = end;
+    ends[index] = end;
     if (entries.push(entry) === JOINED_TOGETHER) parts.push(entries.splice(0).join(''));
   }
   return { text: [...parts, ...entries].join(''), ends };

@@ -13,7 +13,7 @@ import { entryIn, entryOf, filterStates, listStates, type StateList, stateIn } f
  */
 export class VerifiedFiles {
   /** Indexes in the torrent of the files with bytes on disk. */
-  readonly places: readonly number[];
+  readonly indexes: readonly number[];
   readonly #names: PartNames;
   readonly #layer: Pick<FileLayer, 'stat'>;
   /** See `ChunkStoreOptions`. */
@@ -35,7 +35,7 @@ export class VerifiedFiles {
     this.#names = names;
     this.#states = all.map(() => null);
     this.#layer = layer;
-    this.places = [...all.keys()].filter((place) => all[place].kind === 'file' && all[place].length > 0);
+    this.indexes = [...all.keys()].filter((index) => all[index].kind === 'file' && all[index].length > 0);
   }
 
   /** True from the end of a download until something is downloaded again. Edited files are saved as taken meanwhile. */
@@ -54,8 +54,8 @@ export class VerifiedFiles {
   }
 
   /** Returns the latest recorded state. */
-  stateOf(place: number): FileState | undefined {
-    return this.#recorded(place) ?? undefined;
+  stateOf(index: number): FileState | undefined {
+    return this.#recorded(index) ?? undefined;
   }
 
   /** Returns whether a file came with its state, and was not looked at when the content was opened. */
@@ -78,11 +78,11 @@ export class VerifiedFiles {
     return state === null && this.#carried ? stateIn(this.#carried, index) : state;
   }
 
-  /** Returns the states that were recorded since the last call, and those of the files at `places`. */
-  takeNew(places: readonly number[]): FileStates {
-    for (const place of places) this.#untold.add(place);
+  /** Returns the states that were recorded since the last call, and those of the files at `indexes`. */
+  takeNew(indexes: readonly number[]): FileStates {
+    for (const index of indexes) this.#untold.add(index);
     const states = new Map<number, FileState | undefined>();
-    for (const place of this.#untold) states.set(place, this.stateOf(place));
+    for (const index of this.#untold) states.set(index, this.stateOf(index));
     this.#untold.clear();
     return states;
   }
@@ -90,39 +90,39 @@ export class VerifiedFiles {
   /** Returns the states of most files after the content was opened. `takeNew` has the others. */
   takeList(): StateList {
     if (this.#carried) return this.#carried;
-    const list = listStates(this.#states.length, (place) => (this.#untold.has(place) ? this.stateOf(place) : null));
+    const list = listStates(this.#states.length, (index) => (this.#untold.has(index) ? this.stateOf(index) : null));
     this.#untold.clear();
     return list;
   }
 
   /** Records the state of a file that will be hashed now, or was just written. @throws {FileError} */
-  note(place: number, state = this.#stat(place)): FileState | undefined {
-    this.#set(place, state);
+  note(index: number, state = this.#stat(index)): FileState | undefined {
+    this.#set(index, state);
     return state;
   }
 
   /** Records the state in which another thread verified the file. */
-  accept(place: number, state: FileState): void {
-    this.#set(place, state);
+  accept(index: number, state: FileState): void {
+    this.#set(index, state);
     // That thread may know a newer state by the time of the next reply.
-    this.#untold.delete(place);
+    this.#untold.delete(index);
   }
 
-  #set(place: number, state: FileState | undefined): void {
-    if (this.#recorded(place) !== null && isSameState(this.stateOf(place), state)) return;
-    this.#states[place] = state;
-    this.#untold.add(place);
-    this.#unsaved.add(place);
+  #set(index: number, state: FileState | undefined): void {
+    if (this.#recorded(index) !== null && isSameState(this.stateOf(index), state)) return;
+    this.#states[index] = state;
+    this.#untold.add(index);
+    this.#unsaved.add(index);
   }
 
   /** Compares the recorded state with the one in the database. @returns whether they are the same */
-  recall(place: number, saved: FileStamp | undefined): boolean {
+  recall(index: number, saved: FileStamp | undefined): boolean {
     const mark = markIn(saved?.changed);
-    if (mark) this.#edited.add(place);
-    if (mark === TAKEN) this.#takenBefore.add(place);
-    if (compareStamp(saved?.changed, this.stateOf(place)?.changed) === 'changed') return false;
-    if (mark === EDITED && this.#isFinished) this.#unsaved.add(place);
-    else this.#unsaved.delete(place);
+    if (mark) this.#edited.add(index);
+    if (mark === TAKEN) this.#takenBefore.add(index);
+    if (compareStamp(saved?.changed, this.stateOf(index)?.changed) === 'changed') return false;
+    if (mark === EDITED && this.#isFinished) this.#unsaved.add(index);
+    else this.#unsaved.delete(index);
     return true;
   }
 
@@ -130,59 +130,59 @@ export class VerifiedFiles {
     return this.#takenBefore.has(index);
   }
 
-  isEdited(place: number): boolean {
-    return this.#edited.has(place);
+  isEdited(index: number): boolean {
+    return this.#edited.has(index);
   }
 
   /** Remembers an edited file, even across restarts: its new state alone would not show the edit. */
-  setEdited(place: number, isEdited: boolean): void {
-    if (isEdited === this.#edited.has(place)) return;
-    if (isEdited) this.#edited.add(place);
-    else for (const set of [this.#edited, this.#takenBefore]) set.delete(place);
-    this.#unsaved.add(place);
+  setEdited(index: number, isEdited: boolean): void {
+    if (isEdited === this.#edited.has(index)) return;
+    if (isEdited) this.#edited.add(index);
+    else for (const set of [this.#edited, this.#takenBefore]) set.delete(index);
+    this.#unsaved.add(index);
   }
 
   /** Returns whether an existing file has changed since its state was recorded. @throws {FileError} */
-  wasChanged(place: number): boolean {
-    const state = this.stateOf(place);
-    return state !== undefined && !isSameState(state, this.#stat(place));
+  wasChanged(index: number): boolean {
+    const state = this.stateOf(index);
+    return state !== undefined && !isSameState(state, this.#stat(index));
   }
 
   /** Returns whether a file is in this state now, which is not the recorded one. @throws {FileError} */
-  hasChangedTo(place: number, state: FileState): boolean {
-    return !isSameState(state, this.stateOf(place)) && isSameState(state, this.#stat(place));
+  hasChangedTo(index: number, state: FileState): boolean {
+    return !isSameState(state, this.stateOf(index)) && isSameState(state, this.#stat(index));
   }
 
   /** Returns whether a file has its recorded length and times, whatever its inode. @throws {FileError} */
-  hasSameTimes(place: number): boolean {
-    const [state, now] = [this.stateOf(place), this.#stat(place)];
+  hasSameTimes(index: number): boolean {
+    const [state, now] = [this.stateOf(index), this.#stat(index)];
     return state?.bytes === now?.bytes && state?.changed === now?.changed;
   }
 
   /** Leaves the states of these files out of `takeUnsaved` while `act` runs. */
-  withoutSaving(places: readonly number[], act: () => void): void {
-    const unsaved = places.filter((place) => this.#unsaved.delete(place));
+  withoutSaving(indexes: readonly number[], act: () => void): void {
+    const unsaved = indexes.filter((index) => this.#unsaved.delete(index));
     try {
       act();
     } finally {
-      for (const place of unsaved) this.#unsaved.add(place);
+      for (const index of unsaved) this.#unsaved.add(index);
     }
   }
 
   /** Returns the states that are not in the database yet. The caller must save them. */
   takeUnsaved(): Map<number, FileStamp> {
     const stamps = new Map<number, FileStamp>();
-    for (const place of this.#unsaved) {
-      const state = this.stateOf(place);
-      const mark = !this.#edited.has(place) ? '' : this.#isFinished ? TAKEN : EDITED;
+    for (const index of this.#unsaved) {
+      const state = this.stateOf(index);
+      const mark = !this.#edited.has(index) ? '' : this.#isFinished ? TAKEN : EDITED;
       if (state || mark === TAKEN)
-        stamps.set(place, { bytes: state?.bytes ?? 0, changed: mark + (state?.changed ?? '') });
+        stamps.set(index, { bytes: state?.bytes ?? 0, changed: mark + (state?.changed ?? '') });
     }
     this.#unsaved.clear();
     return stamps;
   }
 
-  #stat(place: number): FileState | undefined {
-    return this.#layer.stat(this.#names.path(place));
+  #stat(index: number): FileState | undefined {
+    return this.#layer.stat(this.#names.path(index));
   }
 }

@@ -62,7 +62,7 @@ export class EarlierVersions {
         {
           chunks: { lengths, hashes },
           chunkScale: index?.chunkScale ?? 0,
-          paths: guessed.map((place) => sharedPathOf(info.files[place]).join('/')),
+          paths: guessed.map((index) => sharedPathOf(info.files[index]).join('/')),
           maxChunkedBytes: isNewest ? Math.max(LEAST_CHUNKED_BYTES, MOST_CHUNKED_COPIES * info.size) : 0,
           audience: audienceOf(info),
           isSuccessor,
@@ -97,9 +97,9 @@ export class EarlierVersions {
 /** Returns the indexes of the files whose chunks, if they have any, may not tell which of their pieces are unchanged. */
 function filesToGuess({ files, pieceLength }: TorrentInfo, index: ChunkIndex | undefined): number[] {
   const first = index?.chunks.first;
-  return [...files.keys()].filter((place) => {
-    const { kind, length } = files[place];
-    const hasChunks = first !== undefined && first[place + 1] > first[place];
+  return [...files.keys()].filter((index) => {
+    const { kind, length } = files[index];
+    const hasChunks = first !== undefined && first[index + 1] > first[index];
     return kind === 'file' && length > (hasChunks ? pieceLength : 0);
   });
 }

@@ -27,8 +27,8 @@ export function* storedIndex(manifest: Uint8Array | undefined, info: ManifestInf
 /** The chunker makes a short chunk only at the end of a file or before a run of zeros, so never two in a row before the end. */
 function hasCrumbs({ first, lengths }: ManifestChunks): boolean {
   const { min } = chunkSizes();
-  for (let place = 0; place + 1 < first.length; place++) {
-    for (let chunk = first[place] + 2; chunk < first[place + 1]; chunk++) {
+  for (let index = 0; index + 1 < first.length; index++) {
+    for (let chunk = first[index] + 2; chunk < first[index + 1]; chunk++) {
       if (lengths[chunk - 2] < min && lengths[chunk - 1] < min) return true;
     }
   }

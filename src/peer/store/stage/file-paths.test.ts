@@ -33,8 +33,8 @@ test('versions share their paths only if they have the same files', () => {
     const found = filePathsOf(files);
     assert.deepEqual(found.paths, paths);
     assert.deepEqual(
-      [...found.places],
-      paths.flatMap((path, place) => (path === '' ? [] : [[path, place]])),
+      [...found.indexes],
+      paths.flatMap((path, index) => (path === '' ? [] : [[path, index]])),
     );
   }
 });

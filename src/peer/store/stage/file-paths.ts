@@ -5,7 +5,7 @@ export interface FilePaths {
   /** By file index; '' for what is not stored on the disk. */
   readonly paths: readonly string[];
   /** The index of each path. */
-  readonly places: ReadonlyMap<string, number>;
+  readonly indexes: ReadonlyMap<string, number>;
 }
 
 type Names = ContentFile['path'];
@@ -19,8 +19,8 @@ export function filePathsOf(files: readonly ContentFile[]): FilePaths {
   const earlier = first && known.get(first);
   if (earlier?.names.length === names.length && names.every((each, at) => each === earlier.names[at])) return earlier;
   const paths = names.map((each) => each?.join('/') ?? '');
-  const places = new Map<string, number>();
-  for (const [place, path] of paths.entries()) if (path !== '') places.set(path, place);
-  if (first) known.set(first, { paths, places, names });
-  return { paths, places };
+  const indexes = new Map<string, number>();
+  for (const [index, path] of paths.entries()) if (path !== '') indexes.set(path, index);
+  if (first) known.set(first, { paths, indexes, names });
+  return { paths, indexes };
 }

@@ -17,10 +17,10 @@ export function findMoves(old: LocalVersion, next: LocalVersion): Map<number, st
   const sumOf = old.manifest && next.manifest ? chunkSum : () => 0n;
   const contentOf: Describe = (version, index) => `${version.info.files[index].length} ${sumOf(version, index)}`;
   const onlyIn = (one: LocalVersion, other: LocalVersion) =>
-    [...one.places].filter((index) => {
+    [...one.indexes].filter((index) => {
       const [path, { length }] = [one.paths[index], one.info.files[index]];
       // Most files keep their index, which spares a search.
-      const namesake = other.paths[index] === path ? index : other.placeOf(path);
+      const namesake = other.paths[index] === path ? index : other.indexOf(path);
       if (namesake === undefined || other.info.files[namesake].length !== length) return length > 0;
       return sumOf(one, index) !== sumOf(other, namesake);
     });

@@ -144,7 +144,7 @@ function madeFolderOf({ isOwnFolder, isLent, isCopied }: StoredVersion, identity
 /** FAT stores times in steps of two seconds. */
 const COARSEST_US = 2_000_000;
 
-function hasTime(mtimeUs: number, { manifest }: LocalVersion, place: number): boolean {
-  const offUs = mtimeUs - (manifest?.mtimesUs[place] ?? Number.NaN);
+function hasTime(mtimeUs: number, { manifest }: LocalVersion, index: number): boolean {
+  const offUs = mtimeUs - (manifest?.mtimesUs[index] ?? Number.NaN);
   return offUs === 0 || (mtimeUs % 10_000 === 0 && Math.abs(offUs) <= COARSEST_US);
 }

@@ -43,12 +43,12 @@ export class LiveVersion extends LocalVersion {
     const { madeFolder } = this.record;
     const there = this.#live.seen(this.savedAs);
     const record = madeFolder === undefined ? undefined : parseRecord(madeFolder);
-    const isPeers = (place: number) => {
-      if (this.info.files[place].length === 0 || !this.hasMade(place)) return false;
-      const seen = this.#live.seen(this.paths[place]);
-      return seen ? this.ownerOf(place, seen) === 'peer' : this.#live.seen(this.partPath(place)) !== undefined;
+    const isPeers = (index: number) => {
+      if (this.info.files[index].length === 0 || !this.hasMade(index)) return false;
+      const seen = this.#live.seen(this.paths[index]);
+      return seen ? this.ownerOf(index, seen) === 'peer' : this.#live.seen(this.partPath(index)) !== undefined;
     };
-    return there?.kind !== 'folder' ? 'peer' : ownerOfFolder(record, there.identity, () => this.places.some(isPeers));
+    return there?.kind !== 'folder' ? 'peer' : ownerOfFolder(record, there.identity, () => this.indexes.some(isPeers));
   }
 
   get isComplete(): boolean {
@@ -56,43 +56,43 @@ export class LiveVersion extends LocalVersion {
   }
 
   /** Returns whether this peer has created a file with this index. */
-  hasMade(place: number): boolean {
-    const made = this.record.made[place];
+  hasMade(index: number): boolean {
+    const made = this.record.made[index];
     return made !== undefined && parseRecord(made).origin !== 'found';
   }
 
   /** Returns whether the user has put a file at a path of the next version, rather than changed one of this version. */
   isAdded(path: string): boolean {
-    const place = this.placeOf(path);
-    return place === undefined || (this.unwanted.has(place) && !this.hasMade(place));
+    const index = this.indexOf(path);
+    return index === undefined || (this.unwanted.has(index) && !this.hasMade(index));
   }
 
   /** Returns whether a file stays the user's even if it has the published bytes. */
   isBrought(path: string): boolean {
-    const made = this.record.made[this.placeOf(path) ?? -1];
+    const made = this.record.made[this.indexOf(path) ?? -1];
     return this.isAdded(path) || (made !== undefined && isGivenBack(parseRecord(made)));
   }
 
   /** Returns whether the user has edited a file of the next version, and the publisher has not. */
   hasOnlyOwnEdit(next: LocalVersion, index: number): boolean {
-    const own = this.placeOf(next.paths[index]);
+    const own = this.indexOf(next.paths[index]);
     const seen = own === undefined ? undefined : this.#live.seen(next.paths[index]);
     if (own === undefined || seen?.kind !== 'file' || this.#isAsVerified(own, seen)) return false;
     return this.ownerOf(own, seen) === 'edited' && this.#isRepublished(own, next, index);
   }
 
   /** Judges what is at the path of a file. Only a file with other times than those that were recorded is read. */
-  ownerOf(place: number, seen: Seen): Owner {
-    if (this.isAdded(this.paths[place])) return 'user';
-    const [made, { length }] = [this.record.made[place], this.info.files[place]];
-    const isUntouched = this.#isAsVerified(place, seen);
+  ownerOf(index: number, seen: Seen): Owner {
+    if (this.isAdded(this.paths[index])) return 'user';
+    const [made, { length }] = [this.record.made[index], this.info.files[index]];
+    const isUntouched = this.#isAsVerified(index, seen);
     return ownerOf({
       record: made === undefined ? undefined : recognized(parseRecord(made), seen.identity, isUntouched),
       identity: seen.identity,
       isEmpty: length === 0,
       hasLength: seen.kind === 'file' && seen.bytes === length,
       isUntouched,
-      hasOnlyPublishedBytes: () => this.#hasRightBytes(place, seen),
+      hasOnlyPublishedBytes: () => this.#hasRightBytes(index, seen),
     });
   }
 
@@ -103,7 +103,7 @@ export class LiveVersion extends LocalVersion {
   vouchesFor(next: LocalVersion, staged: StagedFiles, piece: number, isIgnored?: (index: number) => boolean): boolean {
     const spans = spansOf(next.info, piece);
     const { file: anchor } = spans.find(({ file }) => next.info.files[file].kind === 'file') ?? spans[0];
-    const first = this.placeOf(staged.originOf(anchor));
+    const first = this.indexOf(staged.originOf(anchor));
     if (first === undefined) return false;
     const own = piece + (this.info.files[first].offset - next.info.files[anchor].offset) / this.info.pieceLength;
     if (!Number.isInteger(own) || own < 0 || own >= this.info.pieceCount) return false;
@@ -130,7 +130,7 @@ export class LiveVersion extends LocalVersion {
 
   /** Some disks find `readme` as `README`. It would pass for a file of the next version, and then leave with this one. */
   #isRespelled(path: string): boolean {
-    if (path === '' || path === this.savedAs || this.placeOf(path) !== undefined) return false;
+    if (path === '' || path === this.savedAs || this.indexOf(path) !== undefined) return false;
     this.#tree ??= this.tree;
     const { folders, links } = this.#tree;
     if (folders.has(path) || links.has(path)) return false;
@@ -140,9 +140,9 @@ export class LiveVersion extends LocalVersion {
     return this.#foldedPaths.has(foldCase(path)) || this.#isRespelled(parentOf(path));
   }
 
-  #isAsVerified(place: number, seen: Seen): boolean {
-    const isSame = compareStamp(this.record.stamps[place], seen.changed) === 'same';
-    return isSame && seen.bytes === this.info.files[place].length;
+  #isAsVerified(index: number, seen: Seen): boolean {
+    const isSame = compareStamp(this.record.stamps[index], seen.changed) === 'same';
+    return isSame && seen.bytes === this.info.files[index].length;
   }
 
   /** The old bytes are gone, so only the manifests can tell. A mistake costs no data: the edit stays, or is kept under another name. */
@@ -157,24 +157,24 @@ export class LiveVersion extends LocalVersion {
     return this.info.files[own].length === 0 || before.mtimesUs[own] === after.mtimesUs[index];
   }
 
-  #hasRightBytes(place: number, seen: Seen): boolean {
+  #hasRightBytes(index: number, seen: Seen): boolean {
     const read = (file: number, offset: number, into: Uint8Array) => {
       const there = this.#live.seen(this.paths[file]);
       return there !== undefined && this.#live.read(this.paths[file], there, offset, into);
     };
     // A piece also fails if the user has edited a neighbour.
     return (
-      piecesOf(this.info, place).every((piece) => isPieceRight(this.info, piece, read)) || this.#hasChunks(place, seen)
+      piecesOf(this.info, index).every((piece) => isPieceRight(this.info, piece, read)) || this.#hasChunks(index, seen)
     );
   }
 
   /** The author of a manifest could only make an edit pass that it knew beforehand, byte for byte. */
-  #hasChunks(place: number, seen: Seen): boolean {
+  #hasChunks(index: number, seen: Seen): boolean {
     if (!this.manifest) return false;
     const { first, offsets, lengths, hashes } = this.manifest.chunks;
-    const start = this.info.files[place].offset;
-    const read = (offset: number, into: Uint8Array) => this.#live.read(this.paths[place], seen, offset, into);
-    for (let chunk = first[place]; chunk < first[place + 1]; chunk++) {
+    const start = this.info.files[index].offset;
+    const read = (offset: number, into: Uint8Array) => this.#live.read(this.paths[index], seen, offset, into);
+    for (let chunk = first[index]; chunk < first[index + 1]; chunk++) {
       const offset = offsets[chunk] - start;
       if (hashes[chunk] === ZEROS) {
         if (!inSteps(offset, lengths[chunk], (at, bytes) => read(at, bytes) && bytes.every((byte) => byte === 0)))
@@ -184,6 +184,6 @@ export class LiveVersion extends LocalVersion {
         if (!read(offset, bytes) || hashChunk(bytes) !== hashes[chunk]) return false;
       }
     }
-    return first[place + 1] > first[place];
+    return first[index + 1] > first[index];
   }
 }

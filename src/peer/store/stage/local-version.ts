@@ -21,7 +21,7 @@ export class LocalVersion {
   readonly paths: readonly string[];
   /** Indexes of the files that the user does not want. */
   unwanted: Bitfield;
-  readonly #places: ReadonlyMap<string, number>;
+  readonly #indexes: ReadonlyMap<string, number>;
   readonly #parts: PartNames;
   #manifestBytes: Uint8Array | undefined;
   #manifest: Manifest | undefined;
@@ -35,7 +35,7 @@ export class LocalVersion {
     this.renamed = renamed;
     this.info = info ?? knownInfo({ sha1, metainfo, savedAs, renamed });
     const { files } = this.info;
-    ({ paths: this.paths, places: this.#places } = filePathsOf(files));
+    ({ paths: this.paths, indexes: this.#indexes } = filePathsOf(files));
     this.unwanted = unwanted ? Bitfield.fromWire(unwanted, files.length) : new Bitfield(files.length);
     this.#parts = new PartNames(files, sha1);
     this.#manifestBytes = record.manifest;
@@ -57,12 +57,12 @@ export class LocalVersion {
   }
 
   /** Indexes of the files that are stored on the disk. */
-  get places(): MapIterator<number> {
-    return this.#places.values();
+  get indexes(): MapIterator<number> {
+    return this.#indexes.values();
   }
 
-  placeOf(path: string): number | undefined {
-    return this.#places.get(path);
+  indexOf(path: string): number | undefined {
+    return this.#indexes.get(path);
   }
 
   /** The wanted folders and links of its manifest, by their paths as in a `Change`. */
@@ -74,7 +74,7 @@ export class LocalVersion {
   }
 
   /** Returns the path of a file while it is unfinished. */
-  partPath(place: number): string {
-    return this.#parts.partPath(place).join('/');
+  partPath(index: number): string {
+    return this.#parts.partPath(index).join('/');
   }
 }

@@ -4,7 +4,7 @@ import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import { hashOfPiece } from '../piece-hash.ts';
 
 /** Fills `into` from a file, given by its index. Returns false if it cannot. */
-export type ReadFile = (place: number, offset: number, into: Uint8Array) => boolean;
+export type ReadFile = (index: number, offset: number, into: Uint8Array) => boolean;
 
 /** Longer ranges are read in several steps. */
 const STEP_BYTES = 4 * 1024 * 1024;

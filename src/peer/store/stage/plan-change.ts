@@ -64,13 +64,13 @@ export class ChangePlan {
     const files: TouchedFile[] = [];
     /** The files and links of the next version. */
     const claimed = new Set(links.keys());
-    for (const place of next.places) {
-      if (whereabouts[place] === undefined) continue;
-      const path = whereabouts[place] === 'partial' ? next.partPath(place) : next.paths[place];
+    for (const index of next.indexes) {
+      if (whereabouts[index] === undefined) continue;
+      const path = whereabouts[index] === 'partial' ? next.partPath(index) : next.paths[index];
       claimed.add(path);
-      if (whereabouts[place] === 'live') files.push(...this.#retouched(place));
-      if (whereabouts[place] === 'live' && this.#options.files.originOf(place) === path) continue;
-      arriving.push({ ...this.#displaced(path), staged: this.#options.files.nameOf(place) });
+      if (whereabouts[index] === 'live') files.push(...this.#retouched(index));
+      if (whereabouts[index] === 'live' && this.#options.files.originOf(index) === path) continue;
+      arriving.push({ ...this.#displaced(path), staged: this.#options.files.nameOf(index) });
     }
     for (const [path, staged] of links) if (staged !== undefined) arriving.push({ ...this.#displaced(path), staged });
     const needed = withParents([...wanted.keys(), ...new Set(claimed.values().map(parentOf))]);
@@ -101,7 +101,7 @@ export class ChangePlan {
     const whereIs = (index: number) =>
       whereabouts[index] === 'live' ? live.at(files.originOf(index)) : files.pathOf(index);
     const entries = [
-      ...next.places.map((index) => [next.paths[index], whereIs(index)] as const),
+      ...next.indexes.map((index) => [next.paths[index], whereIs(index)] as const),
       ...[...tree.links].map(([path, name]) => [path, name ? stagedPath(path, name) : live.at(path)] as const),
     ];
     const paths = parentsFirst(withParents([...tree.folders.keys(), ...entries.map(([path]) => parentOf(path))]));
@@ -109,39 +109,39 @@ export class ChangePlan {
   }
 
   /** Returns whether a file that has the right bytes must be replaced anyway: a new mode or time would reach its other names. */
-  needsCopy(place: number): boolean {
+  needsCopy(index: number): boolean {
     const { live, old, next, files, isAtomic } = this.#options;
-    const origin = files.originOf(place);
-    const [seen, oldPlace] = [live.seen(origin)!, old.placeOf(origin)];
+    const origin = files.originOf(index);
+    const [seen, oldIndex] = [live.seen(origin)!, old.indexOf(origin)];
     // A part has neither its final mode nor a place in the previous version.
-    if (oldPlace === undefined && origin !== next.paths[place]) return true;
+    if (oldIndex === undefined && origin !== next.paths[index]) return true;
     // Versions share only the publisher's files.
-    if (isAtomic && (oldPlace === undefined || !isPublishers(old.ownerOf(oldPlace, seen)))) return true;
-    return (isAtomic || seen.links > 1) && this.#retouched(place).length > 0;
+    if (isAtomic && (oldIndex === undefined || !isPublishers(old.ownerOf(oldIndex, seen)))) return true;
+    return (isAtomic || seen.links > 1) && this.#retouched(index).length > 0;
   }
 
   /** Returns what a staged file must have. Without a manifest, it keeps the mode of the file that it replaces. */
-  attributesOf(place: number): Attributes & { readonly mode: number } {
+  attributesOf(index: number): Attributes & { readonly mode: number } {
     const { live, next, isAtomic } = this.#options;
     const { manifest } = next;
     const umask = isAtomic ? this.#umask | WRITE_BITS : this.#umask;
-    if (manifest) return { mode: modeOfCopy(manifest.modes[place], umask), mtimeUs: manifest.mtimesUs[place] };
-    const there = live.seen(next.paths[place]);
+    if (manifest) return { mode: modeOfCopy(manifest.modes[index], umask), mtimeUs: manifest.mtimesUs[index] };
+    const there = live.seen(next.paths[index]);
     const mode = (there?.kind === 'file' ? there.mode : 0o666) & ~EXECUTE_BITS;
-    return { mode: modeOfCopy(next.info.files[place].executable ? mode | ((mode & 0o444) >> 2) : mode, umask) };
+    return { mode: modeOfCopy(next.info.files[index].executable ? mode | ((mode & 0o444) >> 2) : mode, umask) };
   }
 
   /** Returns whether this peer wrote a file of the next version that is at its path already. */
-  isMade(place: number): boolean {
+  isMade(index: number): boolean {
     const { old, files } = this.#options;
-    const oldPlace = old.placeOf(files.originOf(place));
-    return oldPlace !== undefined && old.hasMade(oldPlace);
+    const oldIndex = old.indexOf(files.originOf(index));
+    return oldIndex !== undefined && old.hasMade(oldIndex);
   }
 
   #moves(whereabouts: readonly Whereabouts[]): Map<string, Displaced> {
     const { live, next, files } = this.#options;
     const moves = new Map<string, Displaced>();
-    for (const index of next.places) {
+    for (const index of next.indexes) {
       const path = files.originOf(index);
       if (whereabouts[index] !== 'live' || path === next.paths[index]) continue;
       moves.set(path, { path, mark: live.seen(path)!.mark, why: 'edited', becomes: files.nameOf(index) });
@@ -151,12 +151,12 @@ export class ChangePlan {
 
   #displaced(path: string): Displaced {
     const { live, old, leavesEdits } = this.#options;
-    const [place, link] = [old.placeOf(path), this.#oldLinks.get(path)];
+    const [index, link] = [old.indexOf(path), this.#oldLinks.get(path)];
     if (link) return { path, mark: linkMark(link.target), why: 'edited' };
     // The last look may be seconds old, and a mark does not show an edit that keeps the length and the time.
-    const seen = place === undefined || this.#moving.has(path) ? undefined : live.lookAgain(path);
-    if (place === undefined || !seen) return { path, why: 'added' };
-    const owner = old.ownerOf(place, seen);
+    const seen = index === undefined || this.#moving.has(path) ? undefined : live.lookAgain(path);
+    if (index === undefined || !seen) return { path, why: 'added' };
+    const owner = old.ownerOf(index, seen);
     const isCache = leavesEdits && owner === 'edited' && isProgramCache(live, path, seen);
     if (isCache) this.caches.push(path);
     const mark = (isCache || isPublishers(owner)) && { mark: seen.mark };
@@ -167,19 +167,19 @@ export class ChangePlan {
     const { live, old, next } = this.#options;
     const leaving: Displaced[] = [];
     const consider = (path: string) => {
-      if (claimed.has(path) || left.has(next.placeOf(path) ?? -1) || (live.seen(path)?.kind ?? 'folder') === 'folder')
+      if (claimed.has(path) || left.has(next.indexOf(path) ?? -1) || (live.seen(path)?.kind ?? 'folder') === 'folder')
         return;
       const displaced = this.#displaced(path);
       // What the user brought stays as it is. So does an edit of a file that the next version has, but does not bring.
-      const isGone = displaced.why === 'edited' && next.placeOf(path) === undefined;
+      const isGone = displaced.why === 'edited' && next.indexOf(path) === undefined;
       if (displaced.mark !== undefined || isGone) leaving.push(displaced);
     };
     const mayHaveParts = !old.isComplete || old.unwanted.count > 0;
-    for (const place of old.places) {
-      consider(old.paths[place]);
-      const part = mayHaveParts && old.hasMade(place) ? live.seen(old.partPath(place)) : undefined;
-      if (part?.kind === 'file' && !claimed.has(old.partPath(place))) {
-        leaving.push({ path: old.partPath(place), mark: part.mark, why: 'edited' });
+    for (const index of old.indexes) {
+      consider(old.paths[index]);
+      const part = mayHaveParts && old.hasMade(index) ? live.seen(old.partPath(index)) : undefined;
+      if (part?.kind === 'file' && !claimed.has(old.partPath(index))) {
+        leaving.push({ path: old.partPath(index), mark: part.mark, why: 'edited' });
       }
     }
     if (next.manifest) for (const path of this.#oldLinks.keys()) consider(path);
@@ -187,18 +187,18 @@ export class ChangePlan {
   }
 
   /** Only what the publisher has changed is set, so that a mode that the user has chosen stays. */
-  #retouched(place: number): TouchedFile[] {
+  #retouched(index: number): TouchedFile[] {
     const { live, old, next, files } = this.#options;
-    const [path, origin] = [next.paths[place], files.originOf(place)];
+    const [path, origin] = [next.paths[index], files.originOf(index)];
     if (old.isBrought(origin)) return [];
-    const oldPlace = old.placeOf(origin)!;
+    const oldIndex = old.indexOf(origin)!;
     const [before, after] = [old.record.isApplied ? old.manifest : undefined, next.manifest];
     const hasOtherMode = after
-      ? before?.modes[oldPlace] !== after.modes[place]
-      : old.info.files[oldPlace].executable !== next.info.files[place].executable;
-    const hasOtherTime = after !== undefined && before?.mtimesUs[oldPlace] !== after.mtimesUs[place];
+      ? before?.modes[oldIndex] !== after.modes[index]
+      : old.info.files[oldIndex].executable !== next.info.files[index].executable;
+    const hasOtherTime = after !== undefined && before?.mtimesUs[oldIndex] !== after.mtimesUs[index];
     if (!hasOtherMode && !hasOtherTime) return [];
-    const [seen, wanted] = [live.seen(origin)!, this.attributesOf(place)];
+    const [seen, wanted] = [live.seen(origin)!, this.attributesOf(index)];
     const mode = hasOtherMode && seen.mode !== wanted.mode ? wanted.mode : undefined;
     const mtimeUs = hasOtherTime && seen.mtimeUs !== wanted.mtimeUs ? wanted.mtimeUs : undefined;
     return mode === undefined && mtimeUs === undefined ? [] : [{ path, mark: seen.mark, mode, mtimeUs }];

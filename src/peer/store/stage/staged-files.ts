@@ -16,7 +16,7 @@ import { inSteps, isPieceRight, spansOf } from './piece-check.ts';
 const GAP = Buffer.alloc(4);
 
 export interface StagedFilesOptions {
-  readonly version: Pick<LocalVersion, 'info' | 'paths' | 'places' | 'placeOf'>;
+  readonly version: Pick<LocalVersion, 'info' | 'paths' | 'indexes' | 'indexOf'>;
   readonly live: LiveFiles;
   readonly disks: WorkDisks;
   /** Returns whether the file at a path of the live folder may stand for the one with this index. */
@@ -56,8 +56,8 @@ export class StagedFiles {
   }
 
   /** Returns the name of a file among the staged ones. */
-  nameOf(place: number): string {
-    return hash('sha1', this.#options.version.paths[place]);
+  nameOf(index: number): string {
+    return hash('sha1', this.#options.version.paths[index]);
   }
 
   /** Returns the path of the live folder at which a file is borrowed, if it is. */
@@ -69,7 +69,7 @@ export class StagedFiles {
   borrowFrom(index: number, origin: string): void {
     const { version, mayBorrow } = this.#options;
     if (this.isStaged(index) || this.originOf(index) === origin || !mayBorrow(index, origin)) return;
-    const former = this.#borrowers.get(origin) ?? version.placeOf(origin);
+    const former = this.#borrowers.get(origin) ?? version.indexOf(origin);
     if (this.#borrowers.get(this.originOf(index)) === index) this.#borrowers.delete(this.originOf(index));
     this.#origins.set(index, origin);
     this.#borrowers.set(origin, index);
@@ -77,17 +77,17 @@ export class StagedFiles {
     if (former !== undefined && this.borrowed(former) && this.originOf(former) === origin) this.#changed(former);
   }
 
-  pathOf(place: number): string {
-    return this.#options.disks.stagedPath(this.#options.version.paths[place], this.nameOf(place));
+  pathOf(index: number): string {
+    return this.#options.disks.stagedPath(this.#options.version.paths[index], this.nameOf(index));
   }
 
-  isStaged(place: number): boolean {
-    return this.#sources[place] === 'staged';
+  isStaged(index: number): boolean {
+    return this.#sources[index] === 'staged';
   }
 
   /** Returns undefined unless the file is borrowed. */
-  borrowed(place: number): Seen | undefined {
-    const source = this.#sources[place];
+  borrowed(index: number): Seen | undefined {
+    const source = this.#sources[index];
     return source === 'staged' ? undefined : source;
   }
 
@@ -102,7 +102,7 @@ export class StagedFiles {
   /** Hashes a piece in its files. */
   check(piece: number): boolean {
     // `takeLost` notices if a file has changed meanwhile.
-    const read = (place: number, offset: number, into: Uint8Array) => this.#readFile(place, offset, into, false);
+    const read = (index: number, offset: number, into: Uint8Array) => this.#readFile(index, offset, into, false);
     const isRight =
       this.have.has(piece) || (this.mayHave(piece) && isPieceRight(this.#options.version.info, piece, read));
     if (isRight) this.#got(piece);
@@ -144,8 +144,8 @@ export class StagedFiles {
    * @returns what these pieces seem to lack
    */
   gaps(): Map<number, PieceSpan> {
-    const { info, places } = this.#options.version;
-    const begun = places.filter((index) => this.#inherited.has(index) || this.#isPart(index));
+    const { info, indexes } = this.#options.version;
+    const begun = indexes.filter((index) => this.#inherited.has(index) || this.#isPart(index));
     const gaps = new Map<number, PieceSpan>();
     let buffer: Buffer | undefined;
     for (const piece of new Set(begun.flatMap((index) => piecesOf(info, index)))) {
@@ -174,31 +174,31 @@ export class StagedFiles {
   }
 
   /** Gives a file a staged copy, unless it has one. The copy has the verified pieces, and zeros elsewhere. */
-  stage(place: number): void {
-    if (this.isStaged(place)) return;
+  stage(index: number): void {
+    if (this.isStaged(index)) return;
     const { version, disks } = this.#options;
-    const { length } = version.info.files[place];
-    disks.create(version.paths[place], this.nameOf(place), (at) => closeSync(openSync(at, 'wx', PRIVATE_FILE)));
+    const { length } = version.info.files[index];
+    disks.create(version.paths[index], this.nameOf(index), (at) => closeSync(openSync(at, 'wx', PRIVATE_FILE)));
     try {
-      this.#write(place, (fd) => {
+      this.#write(index, (fd) => {
         ftruncateSync(fd, length);
-        if (this.borrowed(place) && !this.#copyVerified(place, fd)) ftruncateSync(fd, 0);
+        if (this.borrowed(index) && !this.#copyVerified(index, fd)) ftruncateSync(fd, 0);
         ftruncateSync(fd, length);
       });
     } catch (error) {
       // A full disk gets its space back.
-      rmSync(this.pathOf(place), { force: true });
+      rmSync(this.pathOf(index), { force: true });
       throw error;
     }
-    if (this.#isPart(place)) this.#inherited.add(place);
-    this.#sources[place] = 'staged';
+    if (this.#isPart(index)) this.#inherited.add(index);
+    this.#sources[index] = 'staged';
   }
 
   /** Lets the caller create a staged file. */
-  adopt(place: number, create: (path: string) => void): void {
-    rmSync(this.pathOf(place), { force: true });
-    create(this.pathOf(place));
-    this.#sources[place] = 'staged';
+  adopt(index: number, create: (path: string) => void): void {
+    rmSync(this.pathOf(index), { force: true });
+    create(this.pathOf(index));
+    this.#sources[index] = 'staged';
   }
 
   /** Forgets all pieces. */
@@ -216,10 +216,10 @@ export class StagedFiles {
     const { live, version, disks } = this.#options;
     if (!mayBeStale || this.#origins.size > 0) live.forget();
     disks.forget();
-    for (const [place, source] of this.#sources.entries()) {
+    for (const [index, source] of this.#sources.entries()) {
       if (source === 'staged') {
-        if (Number(look(this.pathOf(place))?.size) !== version.info.files[place].length) this.#changed(place);
-      } else if (source && !isUnchanged(source, live.seen(this.originOf(place)))) this.#changed(place);
+        if (Number(look(this.pathOf(index))?.size) !== version.info.files[index].length) this.#changed(index);
+      } else if (source && !isUnchanged(source, live.seen(this.originOf(index)))) this.#changed(index);
     }
     const lost = [...this.#lost];
     this.#lost.clear();
@@ -244,9 +244,9 @@ export class StagedFiles {
       this.#inherited.add(index);
     };
     const names = new Set(left.values().map((path) => basename(path)));
-    for (const index of version.places) if (names.has(this.nameOf(index))) take(index, this.pathOf(index));
+    for (const index of version.indexes) if (names.has(this.nameOf(index))) take(index, this.pathOf(index));
     const alike = Map.groupBy(left, (path) => `${look(path)?.size} ${dirname(path)}`);
-    for (const index of version.places.filter((each) => left.size > 0 && !this.#sources[each])) {
+    for (const index of version.indexes.filter((each) => left.size > 0 && !this.#sources[each])) {
       take(index, alike.get(`${version.info.files[index].length} ${dirname(this.pathOf(index))}`)?.pop());
     }
     for (const path of left) rmSync(path);
@@ -264,62 +264,62 @@ export class StagedFiles {
     this.#lost.delete(piece);
   }
 
-  #borrow(place: number): Seen | undefined {
+  #borrow(index: number): Seen | undefined {
     const { live, version, mayBorrow } = this.#options;
-    const origin = this.originOf(place);
-    const isFree = (this.#borrowers.get(origin) ?? place) === place;
-    const seen = isFree && mayBorrow(place, origin) ? live.seen(origin) : undefined;
-    return seen?.kind === 'file' && seen.bytes === version.info.files[place].length ? seen : undefined;
+    const origin = this.originOf(index);
+    const isFree = (this.#borrowers.get(origin) ?? index) === index;
+    const seen = isFree && mayBorrow(index, origin) ? live.seen(origin) : undefined;
+    return seen?.kind === 'file' && seen.bytes === version.info.files[index].length ? seen : undefined;
   }
 
-  #changed(place: number): void {
+  #changed(index: number): void {
     const { live, version } = this.#options;
-    for (const piece of piecesOf(version.info, place)) if (this.have.remove(piece)) this.#lost.add(piece);
-    live.lookAgain(this.originOf(place));
-    this.#sources[place] = this.#borrow(place);
+    for (const piece of piecesOf(version.info, index)) if (this.have.remove(piece)) this.#lost.add(piece);
+    live.lookAgain(this.originOf(index));
+    this.#sources[index] = this.#borrow(index);
   }
 
-  #readFile(place: number, offset: number, into: Uint8Array, mustBeAsSeen = true): boolean {
+  #readFile(index: number, offset: number, into: Uint8Array, mustBeAsSeen = true): boolean {
     const { live } = this.#options;
-    const source = this.#sources[place];
+    const source = this.#sources[index];
     if (source === undefined) return false;
     const isRead =
       source === 'staged'
-        ? look(this.pathOf(place)) !== undefined && withOpen(this.pathOf(place), (fd) => readAll(fd, offset, into))
-        : live.read(this.originOf(place), mustBeAsSeen ? source : undefined, offset, into);
-    if (!isRead) this.#changed(place);
+        ? look(this.pathOf(index)) !== undefined && withOpen(this.pathOf(index), (fd) => readAll(fd, offset, into))
+        : live.read(this.originOf(index), mustBeAsSeen ? source : undefined, offset, into);
+    if (!isRead) this.#changed(index);
     return isRead;
   }
 
-  #isBorrowedAs(place: number, offset: number, bytes: Uint8Array): boolean {
-    if (!this.borrowed(place)) return false;
+  #isBorrowedAs(index: number, offset: number, bytes: Uint8Array): boolean {
+    if (!this.borrowed(index)) return false;
     return inSteps(
       offset,
       bytes.length,
       (at, there) =>
-        this.#readFile(place, at, there) && there.equals(bytes.subarray(at - offset, at - offset + there.length)),
+        this.#readFile(index, at, there) && there.equals(bytes.subarray(at - offset, at - offset + there.length)),
     );
   }
 
   /** @returns false if the borrowed file has changed */
-  #copyVerified(place: number, fd: number): boolean {
+  #copyVerified(index: number, fd: number): boolean {
     const { version, punchHole } = this.#options;
     const { files, pieceLength } = version.info;
-    const { offset, length } = files[place];
-    return piecesOf(version.info, place).every((piece) => {
-      if (!this.have.has(piece) && !this.#isPart(place)) return true;
+    const { offset, length } = files[index];
+    return piecesOf(version.info, index).every((piece) => {
+      if (!this.have.has(piece) && !this.#isPart(index)) return true;
       const start = Math.max(0, piece * pieceLength - offset);
       const end = Math.min(length, (piece + 1) * pieceLength - offset);
       return inSteps(start, end - start, (at, bytes) => {
-        const isRead = this.#readFile(place, at, bytes);
+        const isRead = this.#readFile(index, at, bytes);
         if (isRead) writeWithHoles(fd, at, bytes, punchHole);
         return isRead;
       });
     });
   }
 
-  #write(place: number, act: (fd: number) => void): void {
-    const fd = openSync(this.pathOf(place), 'r+');
+  #write(index: number, act: (fd: number) => void): void {
+    const fd = openSync(this.pathOf(index), 'r+');
     try {
       act(fd);
     } finally {

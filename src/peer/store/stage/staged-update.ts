@@ -118,7 +118,7 @@ export class StagedUpdate {
     const { next, files } = this;
     const canTell = next.manifestBytes !== undefined || next.sha1 === this.#old.sha1;
     const left =
-      this.#leavesEdits && canTell ? [...next.places].filter((index) => this.#old.hasOnlyOwnEdit(next, index)) : [];
+      this.#leavesEdits && canTell ? [...next.indexes].filter((index) => this.#old.hasOnlyOwnEdit(next, index)) : [];
     this.#left = new Set(left);
     const isIgnored = (index: number) =>
       this.#left.has(index) || next.unwanted.has(index) || next.info.files[index].kind !== 'file';
@@ -140,9 +140,9 @@ export class StagedUpdate {
     const { info, unwanted } = this.next;
     const { files } = this;
     this.#requireUpdatable();
-    const [plan, whereabouts] = [this.#plan(), () => info.files.map((_, place) => this.#whereaboutsOf(place))];
-    for (const [place, where] of whereabouts().entries()) {
-      if (where && (where !== 'live' || plan.needsCopy(place))) files.stage(place);
+    const [plan, whereabouts] = [this.#plan(), () => info.files.map((_, index) => this.#whereaboutsOf(index))];
+    for (const [index, where] of whereabouts().entries()) {
+      if (where && (where !== 'live' || plan.needsCopy(index))) files.stage(index);
     }
     const lost = new Set(files.takeLost(this.#leavesEdits && performance.now() - this.#beganMs < FRESH_LOOK_MS));
     const spared = new Set(this.taken().pieces);
@@ -150,7 +150,7 @@ export class StagedUpdate {
     if (lost.size > 0) return { lost: [...lost] };
     // An empty file has no piece that could be lost.
     const all = whereabouts();
-    for (const [place, where] of all.entries()) if (where === 'staged') files.stage(place);
+    for (const [index, where] of all.entries()) if (where === 'staged') files.stage(index);
     return await this.#switch(plan, all, version, true);
   }
 
@@ -162,26 +162,26 @@ export class StagedUpdate {
     const { info, paths, unwanted } = this.next;
     const [retired, wasLacking, plan] = [new Map(previous.retired), new Set(previous.lacking), this.#plan()];
     const moved = new Map(previous.moved);
-    for (const [path, now] of moved) this.files.borrowFrom(this.next.placeOf(path)!, now);
-    const stageRetired = (place: number, path: string) => this.#stageRetired(place, previous, path, retired.get(path)!);
-    const whereabouts = info.files.map(({ kind, length }, place): Whereabouts => {
-      const [path, part] = [paths[place], kind === 'file' && unwanted.has(place) ? this.next.partPath(place) : ''];
+    for (const [path, now] of moved) this.files.borrowFrom(this.next.indexOf(path)!, now);
+    const stageRetired = (index: number, path: string) => this.#stageRetired(index, previous, path, retired.get(path)!);
+    const whereabouts = info.files.map(({ kind, length }, index): Whereabouts => {
+      const [path, part] = [paths[index], kind === 'file' && unwanted.has(index) ? this.next.partPath(index) : ''];
       if (kind !== 'file' || wasLacking.has(path)) return undefined;
-      if (retired.has(part)) return stageRetired(place, part) ? 'partial' : undefined;
-      if (retired.has(path)) return stageRetired(place, path) ? 'staged' : undefined;
-      const origin = this.files.originOf(place);
+      if (retired.has(part)) return stageRetired(index, part) ? 'partial' : undefined;
+      if (retired.has(path)) return stageRetired(index, path) ? 'staged' : undefined;
+      const origin = this.files.originOf(index);
       if (moved.has(path) && origin === path) return undefined;
-      const [seen, oldPlace] = [this.#live.seen(origin), this.#old.placeOf(origin)];
+      const [seen, oldIndex] = [this.#live.seen(origin), this.#old.indexOf(origin)];
       if (seen?.kind !== 'file' || seen.bytes !== length) return undefined;
-      if (oldPlace !== undefined && this.#old.ownerOf(oldPlace, seen) === 'edited') return undefined;
-      if (!plan.needsCopy(place)) return 'live';
-      this.files.adopt(place, (to) => copyEntry(this.#live.at(origin), look(this.#live.at(origin))!, to));
+      if (oldIndex !== undefined && this.#old.ownerOf(oldIndex, seen) === 'edited') return undefined;
+      if (!plan.needsCopy(index)) return 'live';
+      this.files.adopt(index, (to) => copyEntry(this.#live.at(origin), look(this.#live.at(origin))!, to));
       return 'staged';
     });
-    const missing = [...this.next.places].filter((place) => whereabouts[place] === undefined);
+    const missing = [...this.next.indexes].filter((index) => whereabouts[index] === undefined);
     this.files.have.addAll();
-    for (const place of missing) for (const piece of piecesOf(info, place)) this.files.have.remove(piece);
-    const lacking = missing.filter((place) => !unwanted.has(place)).map((place) => paths[place]);
+    for (const index of missing) for (const piece of piecesOf(info, index)) this.files.have.remove(piece);
+    const lacking = missing.filter((index) => !unwanted.has(index)).map((index) => paths[index]);
     if (this.#isAtomic && lacking.length > 0) {
       const message = `the previous version of ${pathOfPlace(this.#options.place)} is not whole, because ${lacking[0]} was edited or deleted`;
       throw new UpdateError('NO_PREVIOUS', message);
@@ -192,8 +192,8 @@ export class StagedUpdate {
   /** What an unfinished download has fetched of a file counts for the next version. */
   #borrowParts(): void {
     const [old, next] = [this.#old, this.next];
-    for (const index of old.isComplete ? [] : next.places) {
-      const oldIndex = old.placeOf(next.paths[index]);
+    for (const index of old.isComplete ? [] : next.indexes) {
+      const oldIndex = old.indexOf(next.paths[index]);
       const part = oldIndex === undefined || this.files.borrowed(index) ? undefined : old.partPath(oldIndex);
       if (part !== undefined && this.#live.seen(part)) this.files.borrowFrom(index, part);
     }
@@ -207,7 +207,7 @@ export class StagedUpdate {
 
   #mayBorrow(index: number, origin: string): boolean {
     const [old, live, path] = [this.#old, this.#live, this.next.paths[index]];
-    const [oldIndex, isWanted] = [old.placeOf(origin), !this.next.unwanted.has(index)];
+    const [oldIndex, isWanted] = [old.indexOf(origin), !this.next.unwanted.has(index)];
     if (origin === path) return isWanted || (oldIndex !== undefined && old.hasMade(oldIndex));
     if (!isWanted || oldIndex === undefined) return isWanted;
     // Only the publisher's file is renamed, within its disk, and not over one of the user, which may be just as good.
@@ -245,9 +245,9 @@ export class StagedUpdate {
     const top = join(realpathSync.native(place.folder), relative(place.folder, live.at(place.savedAs)));
     const tree = stageTree(old, next, live, disks, top);
     const planned = plan.change(whereabouts, tree, this.#left);
-    const placesThat = (test: (where: Whereabouts) => boolean) =>
-      [...next.places].filter((at) => test(whereabouts[at]));
-    const staged = placesThat((where) => where === 'staged' || where === 'partial');
+    const indexesThat = (test: (where: Whereabouts) => boolean) =>
+      [...next.indexes].filter((at) => test(whereabouts[at]));
+    const staged = indexesThat((where) => where === 'staged' || where === 'partial');
     const refused: Record<AttributeName, string[]> = { mode: [], time: [] };
     for (const at of staged) {
       const { mode, mtimeUs } = plan.attributesOf(at);
@@ -272,7 +272,7 @@ export class StagedUpdate {
     const isNewFolder = this.#isAtomic && (!isRepair || changedPaths(planned).length > 0);
     const retired = former === undefined ? retiredBy(change) : (versions.marksOf(former) ?? []);
     const keptIn = this.#options.next.keepsReplaced && retiredBy(change).length > 0 ? work.visiblePath() : undefined;
-    const foreign = placesThat((where) => where === 'live').filter((at) => !plan.isMade(at));
+    const foreign = indexesThat((where) => where === 'live').filter((at) => !plan.isMade(at));
     const journal = {
       ...{ from: old.sha1, change, isRepair, keptIn },
       shown: isNewFolder ? versions.build(whole(), calls) : undefined,
@@ -281,13 +281,13 @@ export class StagedUpdate {
         marks,
         foreign,
         added: foreign.filter((index) => old.isBrought(files.originOf(index))),
-        partial: placesThat((where) => where === 'partial'),
+        partial: indexesThat((where) => where === 'partial'),
         have: textOf(files.have.bytes),
       },
     };
     const lacking = [...planned.leaving, ...planned.arriving].filter(({ mark }) => mark === undefined);
     const moved = new Map(
-      placesThat((where) => where === 'live')
+      indexesThat((where) => where === 'live')
         .map((at) => [files.originOf(at), next.paths[at]] as const)
         .filter(([from, to]) => from !== to),
     );
@@ -297,7 +297,7 @@ export class StagedUpdate {
       moved: this.#isAtomic ? [] : [...moved],
       at: former === undefined ? keptIn : versions.targetOf(former),
       lacking: [...lacking.map(({ path }) => path), ...plan.caches].filter(
-        (path) => old.placeOf(path) !== undefined && !moved.has(path),
+        (path) => old.indexOf(path) !== undefined && !moved.has(path),
       ),
     });
     const handOver = handOverOf(place, switched, isProven ? { next, live } : undefined);
@@ -305,24 +305,24 @@ export class StagedUpdate {
     return { ...handOver, notCopied: condensed([...tree.notCopied, ...unkept, ...handOver.notCopied]) };
   }
 
-  #whereaboutsOf(place: number): Whereabouts {
+  #whereaboutsOf(index: number): Whereabouts {
     const { info, unwanted } = this.next;
-    if (info.files[place].kind !== 'file' || this.#left.has(place)) return undefined;
-    const isBorrowed = this.files.borrowed(place) !== undefined;
-    if (!unwanted.has(place)) return isBorrowed ? 'live' : 'staged';
-    const verified = piecesOf(info, place).map((piece) => this.files.have.has(piece));
+    if (info.files[index].kind !== 'file' || this.#left.has(index)) return undefined;
+    const isBorrowed = this.files.borrowed(index) !== undefined;
+    if (!unwanted.has(index)) return isBorrowed ? 'live' : 'staged';
+    const verified = piecesOf(info, index).map((piece) => this.files.have.has(piece));
     if (isBorrowed && verified.every(Boolean)) return 'live';
     return verified.some(Boolean) ? 'partial' : undefined;
   }
 
   /** The retired file keeps its name until the switch is over. @returns false if it is missing or was changed */
-  #stageRetired(place: number, previous: PreviousVersion, path: string, mark: string): boolean {
+  #stageRetired(index: number, previous: PreviousVersion, path: string, mark: string): boolean {
     const tree = this.#options.work.previousTree(previous, path);
     const [from, there] = [tree.at(path), tree.look(path)];
     if (!there?.isFile() || markOf(from, there) !== mark) return false;
     // A file in a visible folder belongs to the user.
     const mayLink = this.#isAtomic || previous.at === undefined;
-    this.files.adopt(place, (to) => (mayLink && tryLink(from, to)) || copyEntry(from, there, to));
+    this.files.adopt(index, (to) => (mayLink && tryLink(from, to)) || copyEntry(from, there, to));
     return true;
   }
 
@@ -330,7 +330,7 @@ export class StagedUpdate {
     const old = this.#old;
     // Most versions bring no new name, and trying all names on the disk takes time.
     const areKnown = ({ paths }: FilePaths) =>
-      paths === old.paths || paths.every((path) => path === '' || old.placeOf(path) !== undefined);
+      paths === old.paths || paths.every((path) => path === '' || old.indexOf(path) !== undefined);
     const isPlain = this.#options.old && old.renamed.size === 0 && torrent.name === old.savedAs;
     // Release 0.3.0 has stored such names as they are.
     const posesAsOurs = () => torrent.files.some(({ path }) => path.some(isLikeWorkFolder));
@@ -343,15 +343,15 @@ export class StagedUpdate {
     const old = this.#old;
     if (old.unwanted.count === 0) return;
     const hasWanted = new Map<string, boolean>();
-    for (const place of old.places) {
-      for (let path = old.paths[place]; path !== ''; path = parentOf(path)) {
-        hasWanted.set(path, hasWanted.get(path) || !old.unwanted.has(place));
+    for (const index of old.indexes) {
+      for (let path = old.paths[index]; path !== ''; path = parentOf(path)) {
+        hasWanted.set(path, hasWanted.get(path) || !old.unwanted.has(index));
       }
     }
-    for (const place of this.next.places) {
-      let path = this.next.paths[place];
+    for (const index of this.next.indexes) {
+      let path = this.next.paths[index];
       while (path !== '' && !hasWanted.has(path)) path = parentOf(path);
-      if (hasWanted.get(path) === false) this.next.unwanted.add(place);
+      if (hasWanted.get(path) === false) this.next.unwanted.add(index);
     }
   }
 
@@ -361,7 +361,7 @@ export class StagedUpdate {
       throw new FileError('UNWRITABLE', path, `${path} has only whole versions, so its files cannot be chosen`);
     if (this.#old.folderOwner !== 'user') return;
     const hidden = this.next.paths.find(
-      (each, at) => each.includes('/.') && !this.next.unwanted.has(at) && this.#old.placeOf(each) === undefined,
+      (each, at) => each.includes('/.') && !this.next.unwanted.has(at) && this.#old.indexOf(each) === undefined,
     );
     if (hidden === undefined) return;
     const message = `hidden files such as ${hidden} are only written to a folder that was new or empty, and ${path} is yours; move it away`;

@@ -15,7 +15,7 @@ export interface TestContent {
   readonly bytes: Uint8Array;
   piece(piece: number): Uint8Array;
   /** Returns the bytes of one file. */
-  file(place: number): Uint8Array;
+  file(index: number): Uint8Array;
 }
 
 /** Returns the current states of the files, for sealing them. */
@@ -63,7 +63,7 @@ export function testContent(
     metainfo: encodeMetainfo(infoBytes),
     bytes,
     piece,
-    file: (place) =>
-      bytes.subarray(layout.files[place].offset, layout.files[place].offset + layout.files[place].length),
+    file: (index) =>
+      bytes.subarray(layout.files[index].offset, layout.files[index].offset + layout.files[index].length),
   };
 }

@@ -114,9 +114,9 @@ export class Download {
   }
 
   assertComplete(): void {
-    for (const [place, { path }] of this.content.info.files.entries()) {
+    for (const [index, { path }] of this.content.info.files.entries()) {
       const there = readFileSync(join(this.folder, ...path));
-      assert.ok(there.equals(this.content.file(place)), path.join('/'));
+      assert.ok(there.equals(this.content.file(index)), path.join('/'));
     }
   }
 

@@ -11,7 +11,7 @@ export const MAX_KNOWN_FILES = 128;
 
 /** A file's index, the file, and its seal: false if it is sealed as missing, and null if it is not sealed. */
 type Row = readonly [
-  place: number,
+  index: number,
   path: ContentFile['path'],
   offset: number,
   length: number,
@@ -22,14 +22,14 @@ type Row = readonly [
 /** Returns some files of a content as JSON, which passes between threads faster than objects. @param sealOf null if there is none */
 export function packFiles(
   all: readonly ContentFile[],
-  places: readonly number[],
-  sealOf: (place: number) => Seal | null,
+  indexes: readonly number[],
+  sealOf: (index: number) => Seal | null,
 ): string {
   return JSON.stringify(
-    places.map((place): Row => {
-      const { path, offset, length, kind } = all[place];
-      const seal = sealOf(place);
-      return [place, path, offset, length, kind, seal === undefined ? false : seal];
+    indexes.map((index): Row => {
+      const { path, offset, length, kind } = all[index];
+      const seal = sealOf(index);
+      return [index, path, offset, length, kind, seal === undefined ? false : seal];
     }),
   );
 }
@@ -51,18 +51,18 @@ export class FilesToRead {
   }
 
   /** Returns the files of `packFiles`, and their reader, which is valid until the next call. */
-  unpack(packed: string): { places: number[]; files: ContentFile[]; sealed: SealedFiles } {
+  unpack(packed: string): { indexes: number[]; files: ContentFile[]; sealed: SealedFiles } {
     if (this.#known.length > MAX_KNOWN_FILES) this.#forget();
-    const places: number[] = [];
+    const indexes: number[] = [];
     const seals: [number, Seal][] = [];
-    for (const [place, path, offset, length, kind, seal] of JSON.parse(packed) as Row[]) {
-      if (!this.#all[place]) this.#known.push(place);
-      this.#all[place] ??= { path, offset, length, kind, executable: false };
-      places.push(place);
-      if (seal !== null) seals.push([place, seal || undefined]);
+    for (const [index, path, offset, length, kind, seal] of JSON.parse(packed) as Row[]) {
+      if (!this.#all[index]) this.#known.push(index);
+      this.#all[index] ??= { path, offset, length, kind, executable: false };
+      indexes.push(index);
+      if (seal !== null) seals.push([index, seal || undefined]);
     }
     this.#sealed.seal(seals);
-    return { places, files: places.map((place) => this.#all[place]), sealed: this.#sealed };
+    return { indexes, files: indexes.map((index) => this.#all[index]), sealed: this.#sealed };
   }
 
   close(): void {
@@ -72,7 +72,7 @@ export class FilesToRead {
   #forget(): void {
     // Without its seal, nothing would show that an open file has been replaced.
     this.close();
-    for (const place of this.#known) delete this.#all[place];
+    for (const index of this.#known) delete this.#all[index];
     this.#known = [];
     this.#sealed = new SealedFiles(this.#all, this.#layer, this.#names);
   }

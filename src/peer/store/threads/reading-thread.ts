@@ -34,8 +34,8 @@ answerCalls<ReadingCalls>({
     if (ms > SLOW_MS) logger.info({ sha1, ms }, `a read for an upload took ${ms} ms: the disk is busy or slow`);
   },
   changed(sha1, packed) {
-    const { places, sealed } = filesOf(sha1).unpack(packed);
-    const changed = sealed.changed(places);
+    const { indexes, sealed } = filesOf(sha1).unpack(packed);
+    const changed = sealed.changed(indexes);
     if (changed.size > 0) {
       logger.info({ sha1, files: changed.size }, `${changed.size} shared files have changed and are hashed again`);
     }

@@ -36,8 +36,8 @@ describe('Data read for uploads', () => {
 
   function setting(t: { after(act: () => Promise<void>): void }) {
     const folder = temporaryFolder();
-    const place = join(folder, info.name);
-    writeFileSync(place, bytes);
+    const fullPath = join(folder, info.name);
+    writeFileSync(fullPath, bytes);
     const reading = new Reading();
     t.after(() => reading.end());
     reading.open({ sha1, folder, metainfo });
@@ -48,41 +48,41 @@ describe('Data read for uploads', () => {
       return Buffer.from(into);
     };
     const seal = () => reading.seal(sha1, new Map(statesOf(info, new DiskFiles({ folder })).entries()));
-    return { folder, place, reading, read, seal };
+    return { folder, fullPath, reading, read, seal };
   }
 
   it('needs no thread while it is in the page cache', { skip: process.platform !== 'linux' }, async (t) => {
     const started = threadsStarted(t);
-    const { place, reading, read, seal } = setting(t);
-    keepCached(place);
+    const { fullPath, reading, read, seal } = setting(t);
+    keepCached(fullPath);
     assert.deepEqual(await read(5, PIECE), Buffer.from(bytes.subarray(5, 5 + PIECE)));
     seal();
     assert.deepEqual(await read(0, SIZE), Buffer.from(bytes));
     assert.equal(started(), 0);
-    writeFileSync(place, bytes.subarray(0, PIECE));
+    writeFileSync(fullPath, bytes.subarray(0, PIECE));
     reading.beginWrite(sha1, [0]);
     await assert.rejects(read(0, SIZE), code('TOO_SHORT'));
     assert.equal(started(), 1);
   });
 
   it('never comes from a file that changed after it was sealed, even if the thread started after the change', async (t) => {
-    const { place, reading, read, seal } = setting(t);
+    const { fullPath, reading, read, seal } = setting(t);
     seal();
-    writeFileSync(place, bytes.subarray(1));
+    writeFileSync(fullPath, bytes.subarray(1));
     await assert.rejects(read(0, PIECE), code('CHANGED'));
     const endWrite = reading.beginWrite(sha1, [0]);
     assert.deepEqual(await read(0, PIECE), Buffer.from(bytes.subarray(1, 1 + PIECE)));
     seal();
     endWrite();
-    writeFileSync(place, bytes);
+    writeFileSync(fullPath, bytes);
     await sleep(LOOK_MS + 1);
     await assert.rejects(read(0, PIECE), code('CHANGED'));
   });
 
   it('does not take a write of this peer for a change, even if it begins while the thread looks', async (t) => {
-    const { place, reading, seal } = setting(t);
+    const { fullPath, reading, seal } = setting(t);
     seal();
-    writeFileSync(place, bytes.subarray(1));
+    writeFileSync(fullPath, bytes.subarray(1));
     assert.deepEqual([...(await reading.changed(sha1, [0])).keys()], [0]);
     const changed = reading.changed(sha1, [0]);
     // The call is on its way after these turns, and its reply cannot arrive before the next one of the event loop.
@@ -105,11 +105,11 @@ describe('Data read for uploads', () => {
     const folder = temporaryFolder();
     const names = new PartNames(files, content.sha1);
     names.setPart(1, true);
-    const placeOf = (place: number) => join(folder, 'saved', ...names.path(place).slice(1));
-    mkdirSync(dirname(placeOf(0)), { recursive: true });
-    for (const [place, { offset }] of files.entries())
-      writeFileSync(placeOf(place), content.bytes.subarray(offset, offset + 10));
-    const stateAt = (place: number) => stateOf(statSync(placeOf(place), { bigint: true }));
+    const fullPathOf = (index: number) => join(folder, 'saved', ...names.path(index).slice(1));
+    mkdirSync(dirname(fullPathOf(0)), { recursive: true });
+    for (const [index, { offset }] of files.entries())
+      writeFileSync(fullPathOf(index), content.bytes.subarray(offset, offset + 10));
+    const stateAt = (index: number) => stateOf(statSync(fullPathOf(index), { bigint: true }));
     const reading = new Reading();
     t.after(() => reading.end());
     const { sha1, metainfo } = content;
@@ -130,14 +130,14 @@ describe('Data read for uploads', () => {
     };
     await readFrom(5);
     writeFileSync(join(folder, 'new'), 'abcdefghij');
-    renameSync(join(folder, 'new'), placeOf(0));
+    renameSync(join(folder, 'new'), fullPathOf(0));
     await assert.rejects(read(5, 10), code('CHANGED'));
     const changed = await reading.changed(sha1, [0, 1, 2]);
     assert.deepEqual(changed, new Map([[0, stateAt(0)]]));
     reading.seal(sha1, changed);
     await readFrom(10);
     assert.equal((await read(5, 10)).toString(), 'fghij');
-    assert.deepEqual(reading.sealed(sha1), new Map(files.map((_, place) => [place, stateAt(place)])));
+    assert.deepEqual(reading.sealed(sha1), new Map(files.map((_, index) => [index, stateAt(index)])));
   });
 
   it('is available as soon as its folder exists', async (t) => {
@@ -150,9 +150,9 @@ describe('Data read for uploads', () => {
     const into = new Uint8Array(new SharedArrayBuffer(30));
     await assert.rejects(reading.read(content.sha1, 5, into), StoreError);
     for (const { path, offset, length } of content.info.files) {
-      const place = join(folder, ...path);
-      mkdirSync(dirname(place), { recursive: true });
-      writeFileSync(place, content.bytes.subarray(offset, offset + length));
+      const fullPath = join(folder, ...path);
+      mkdirSync(dirname(fullPath), { recursive: true });
+      writeFileSync(fullPath, content.bytes.subarray(offset, offset + length));
     }
     await reading.read(content.sha1, 5, into);
     assert.deepEqual(Buffer.from(into), Buffer.from(content.bytes.subarray(5, 35)));

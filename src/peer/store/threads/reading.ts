@@ -90,15 +90,15 @@ export class Reading {
       if (cached.read(offset, into)) return;
     }
     await this.#openOnThread(readable);
-    const places = fileSpans(filesOf(readable), offset, offset + into.length).map(({ file }) => file);
-    await this.#thread.call('read', sha1, packed(readable, places), offset, into);
+    const indexes = fileSpans(filesOf(readable), offset, offset + into.length).map(({ file }) => file);
+    await this.#thread.call('read', sha1, packed(readable, indexes), offset, into);
   }
 
   /** From now on, reads these files only while they have these states. */
   seal(sha1: string, states: FileStates): void {
     const readable = this.#contents.get(sha1);
     if (!readable) return;
-    for (const [place, state] of states) readable.states.set(place, state);
+    for (const [index, state] of states) readable.states.set(index, state);
     updateSeals(readable, states.keys());
   }
 
@@ -106,16 +106,16 @@ export class Reading {
    * Lets files change while this peer writes to them.
    * @returns a function to call after the write, once their new states are sealed
    */
-  beginWrite(sha1: string, places: readonly number[]): () => void {
+  beginWrite(sha1: string, indexes: readonly number[]): () => void {
     const readable = this.#contents.get(sha1);
     if (!readable) return () => {};
     const count = (step: number) => {
-      for (const place of places) {
-        const writes = (readable.writes.get(place) ?? 0) + step;
-        if (writes > 0) readable.writes.set(place, writes);
-        else readable.writes.delete(place);
+      for (const index of indexes) {
+        const writes = (readable.writes.get(index) ?? 0) + step;
+        if (writes > 0) readable.writes.set(index, writes);
+        else readable.writes.delete(index);
       }
-      updateSeals(readable, places);
+      updateSeals(readable, indexes);
     };
     count(1);
     return () => count(-1);
@@ -125,7 +125,7 @@ export class Reading {
   sealed(sha1: string): FileStates {
     const readable = this.#contents.get(sha1);
     const states = new Map<number, FileState | undefined>();
-    for (const [place, seal] of readable ? sealsOf(readable) : []) if (seal !== 'writing') states.set(place, seal);
+    for (const [index, seal] of readable ? sealsOf(readable) : []) if (seal !== 'writing') states.set(index, seal);
     return states;
   }
 
@@ -134,17 +134,17 @@ export class Reading {
    * @param catchUp seals the files that this peer has changed by now without a write, for example by renaming them
    * @throws {StoreError}
    */
-  async changed(sha1: string, places: readonly number[], catchUp?: () => Promise<void>): Promise<FileStates> {
+  async changed(sha1: string, indexes: readonly number[], catchUp?: () => Promise<void>): Promise<FileStates> {
     const readable = this.#contents.get(sha1);
     if (!readable) throw notOpen(sha1);
     await this.#openOnThread(readable);
-    const laterSeal = (place: number) =>
-      readable.writes.has(place) ? 'writing' : readable.states.has(place) ? readable.states.get(place) : 'as found';
-    const before = new Map(places.map((place) => [place, laterSeal(place)]));
-    const changed = await this.#thread.call('changed', sha1, packed(readable, places));
+    const laterSeal = (index: number) =>
+      readable.writes.has(index) ? 'writing' : readable.states.has(index) ? readable.states.get(index) : 'as found';
+    const before = new Map(indexes.map((index) => [index, laterSeal(index)]));
+    const changed = await this.#thread.call('changed', sha1, packed(readable, indexes));
     await catchUp?.();
     // The thread may have seen a write of this peer that began meanwhile.
-    return new Map(changed.entries().filter(([place]) => laterSeal(place) === before.get(place)));
+    return new Map(changed.entries().filter(([index]) => laterSeal(index) === before.get(index)));
   }
 
   /** Closes the files of a content until its next read. @throws {StoreError} */
@@ -190,24 +190,24 @@ function cachedFiles(readable: Readable | undefined): CachedFiles | undefined {
 }
 
 /** Returns null if the file was never sealed. */
-function stateOf({ found, states }: Readable, place: number): FileState | undefined | null {
-  return states.has(place) ? states.get(place) : stateIn(found, place);
+function stateOf({ found, states }: Readable, index: number): FileState | undefined | null {
+  return states.has(index) ? states.get(index) : stateIn(found, index);
 }
 
-function sealOf(readable: Readable, place: number): Seal | null {
-  return readable.writes.has(place) ? 'writing' : stateOf(readable, place);
+function sealOf(readable: Readable, index: number): Seal | null {
+  return readable.writes.has(index) ? 'writing' : stateOf(readable, index);
 }
 
 function* sealsOf(readable: Readable): Generator<[number, Seal]> {
-  for (const place of readMetainfo(readable.content.metainfo).info.files.keys()) {
-    const seal = sealOf(readable, place);
-    if (seal !== null) yield [place, seal];
+  for (const index of readMetainfo(readable.content.metainfo).info.files.keys()) {
+    const seal = sealOf(readable, index);
+    if (seal !== null) yield [index, seal];
   }
 }
 
-function updateSeals(readable: Readable, places: Iterable<number>): void {
+function updateSeals(readable: Readable, indexes: Iterable<number>): void {
   if (!readable.cached) return;
-  for (const place of places) readable.cached.seal([[place, sealOf(readable, place) ?? undefined]]);
+  for (const index of indexes) readable.cached.seal([[index, sealOf(readable, index) ?? undefined]]);
 }
 
 function filesOf(readable: Readable): readonly ContentFile[] {
@@ -222,6 +222,6 @@ function contentToRead(readable: Readable): ContentToRead {
   return { sha1, folder, follows, copies, parts, fileCount: files.length, partTag: partTag(files, sha1) };
 }
 
-function packed(readable: Readable, places: readonly number[]): string {
-  return packFiles(filesOf(readable), places, (place) => sealOf(readable, place));
+function packed(readable: Readable, indexes: readonly number[]): string {
+  return packFiles(filesOf(readable), indexes, (index) => sealOf(readable, index));
 }

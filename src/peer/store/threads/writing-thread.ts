@@ -52,8 +52,8 @@ interface OpenContent {
   readonly isAtomic: boolean;
   /** @throws {FileError} UNMOUNTED */
   readonly requireDisks: () => void;
-  /** See `placeOf`. */
-  readonly place: string;
+  /** See `fullPathOf`. */
+  readonly fullPath: string;
   groupTimer?: NodeJS.Timeout | undefined;
   /** The error of a group that ended between requests. The next request reports it. */
   failure?: unknown;
@@ -71,7 +71,7 @@ const open = new Map<string, OpenContent>();
 const places = new Map<string, readonly ChunkStore[]>();
 
 /** Returns the same text for all names that some file system takes for the same. */
-function placeOf(folder: string, name: string): string {
+function fullPathOf(folder: string, name: string): string {
   return `${folder}/${foldCase(name)}`;
 }
 
@@ -89,7 +89,7 @@ function openContent(wanted: ContentToOpen): OpenedContent {
   const plain = new DiskFiles({ folder, calls, createsFolder: !isSource, beforeCreating: () => requireDisks() });
   const former = isOfFirstRelease ? noteFormerFiles({ database, files: plain, info: torrent }) : saved;
   const isOpen = (other: string) => open.has(other);
-  const mayBeOpen = (name: string) => places.has(placeOf(folder, name));
+  const mayBeOpen = (name: string) => places.has(fullPathOf(folder, name));
   // Choosing names may create trial files.
   const known = isShared ? placedAs(torrent.name, new Map()) : isSource ? placedAsBefore(database, sha1) : undefined;
   const { name, firstChoice, renamed } =
@@ -114,8 +114,8 @@ function openContent(wanted: ContentToOpen): OpenedContent {
   const requireDisks = diskGuard(mounts ?? [], join(folder, name));
   if (manifest) database.withoutSyncs(() => atOnce(saveManifest(sha1, info, manifest)));
   const purpose = isShared ? 'share' : isRequested ? 'get' : 'resume';
-  const place = placeOf(folder, name);
-  const others = places.get(place) ?? [];
+  const fullPath = fullPathOf(folder, name);
+  const others = places.get(fullPath) ?? [];
   const carried = hashed && !former ? others.at(-1)?.carry(sha1, hashed.states) : wanted.carried;
   const store = ChunkStore.open({ database, files, info, purpose, isSequential, carried });
   try {
@@ -130,8 +130,8 @@ function openContent(wanted: ContentToOpen): OpenedContent {
   const earlier = store.have.isFull
     ? []
     : earlierVersions({ info: torrent, sha1, savedAs: name, wanted: firstChoice, folder, database });
-  places.set(place, [...others, store]);
-  open.set(sha1, { store, info, files, applied, isAtomic, requireDisks, place });
+  places.set(fullPath, [...others, store]);
+  open.set(sha1, { store, info, files, applied, isAtomic, requireDisks, fullPath });
   if (renamed.size > 0) logger.info({ sha1 }, `${renamed.size} files of ${name} have other names on this disk`);
   if (isShared && info.files.length >= LONG_LIST) setImmediate(collectGarbage);
   const { have, doubtful } = store;
@@ -202,9 +202,9 @@ function closeContent(sha1: string, last = (store: ChunkStore) => store.close())
   const content = contentOf(sha1);
   clearTimeout(content.groupTimer);
   open.delete(sha1);
-  const others = places.get(content.place)!.filter((store) => store !== content.store);
-  if (others.length > 0) places.set(content.place, others);
-  else places.delete(content.place);
+  const others = places.get(content.fullPath)!.filter((store) => store !== content.store);
+  if (others.length > 0) places.set(content.fullPath, others);
+  else places.delete(content.fullPath);
   try {
     last(content.store);
   } finally {

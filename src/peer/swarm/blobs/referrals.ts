@@ -23,12 +23,12 @@ export class Referrals {
       this.#crowd = [];
       this.#sinceMs = nowMs;
     }
-    let place = this.#crowd.findIndex(({ host, port }) => host === asker.host && port === asker.port);
-    if (place < 0) place = this.#crowd.push(asker) - 1;
+    let index = this.#crowd.findIndex(({ host, port }) => host === asker.host && port === asker.port);
+    if (index < 0) index = this.#crowd.push(asker) - 1;
     const peers: PeerEndpoint[] = [];
-    while (place > 0 && peers.length < MAX_REFERRED_PEERS) {
-      place = Math.floor((place - 1) / FAN_OUT);
-      peers.push(this.#crowd[place]);
+    while (index > 0 && peers.length < MAX_REFERRED_PEERS) {
+      index = Math.floor((index - 1) / FAN_OUT);
+      peers.push(this.#crowd[index]);
     }
     return peers;
   }

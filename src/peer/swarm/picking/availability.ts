@@ -17,7 +17,7 @@ export class Availability {
   /** Number of peers that have each piece, without seeders. */
   readonly #peers: Uint32Array;
   /** The index of each piece in its bucket; NO_PIECE if the piece is not open. */
-  readonly #place: Int32Array;
+  readonly #index: Int32Array;
   /** Open pieces by their number of peers. */
   readonly #buckets: number[][] = [[]];
   #open = 0;
@@ -26,7 +26,7 @@ export class Availability {
   constructor(pieceCount: number, random: Random) {
     this.#random = random;
     this.#peers = new Uint32Array(pieceCount);
-    this.#place = new Int32Array(pieceCount).fill(NO_PIECE);
+    this.#index = new Int32Array(pieceCount).fill(NO_PIECE);
   }
 
   /** Number of open pieces. */
@@ -40,7 +40,7 @@ export class Availability {
   }
 
   isOpen(piece: number): boolean {
-    return this.#place[piece] !== NO_PIECE;
+    return this.#index[piece] !== NO_PIECE;
   }
 
   open(piece: number): void {
@@ -94,22 +94,22 @@ export class Availability {
     const peers = this.#peers[piece];
     while (this.#buckets.length <= peers) this.#buckets.push([]);
     const bucket = this.#buckets[peers];
-    const place = Math.floor(this.#random() * (bucket.length + 1));
+    const index = Math.floor(this.#random() * (bucket.length + 1));
     bucket.push(piece);
-    this.#put(bucket, bucket.length - 1, bucket[place]);
-    this.#put(bucket, place, piece);
+    this.#put(bucket, bucket.length - 1, bucket[index]);
+    this.#put(bucket, index, piece);
   }
 
   #leave(piece: number): void {
     const bucket = this.#buckets[this.#peers[piece]];
     const last = bucket.pop() as number;
-    const place = this.#place[piece];
-    if (last !== piece) this.#put(bucket, place, last);
-    this.#place[piece] = NO_PIECE;
+    const index = this.#index[piece];
+    if (last !== piece) this.#put(bucket, index, last);
+    this.#index[piece] = NO_PIECE;
   }
 
-  #put(bucket: number[], place: number, piece: number): void {
-    bucket[place] = piece;
-    this.#place[piece] = place;
+  #put(bucket: number[], index: number, piece: number): void {
+    bucket[index] = piece;
+    this.#index[piece] = index;
   }
 }

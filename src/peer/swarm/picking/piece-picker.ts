@@ -145,7 +145,7 @@ export class PiecePicker {
     const take = (block: Block | undefined): boolean => {
       if (!block) return false;
       blocks.push(block);
-      // A few bytes take a place in the peer's queue as a whole block does.
+      // A few bytes take a slot in the peer's queue as a whole block does.
       bytes -= Math.max(block.length, BLOCK_BYTES);
       if (run) run.last = block.piece;
       return true;

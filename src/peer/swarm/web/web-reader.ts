@@ -98,7 +98,7 @@ export class WebReader {
     const { client } = this.#owner;
     const request = { signal: this.#stop.signal, range, mayDowngrade: true };
     if (this.#shortcut?.file === file) {
-      // The place may have been valid only for a while. Then ask the seed again, and report what it says.
+      // The target may have been valid only for a while. Then ask the seed again, and report what it says.
       const reply = await client.get(this.#shortcut.target, request).catch(() => undefined);
       if (reply?.response.statusCode === 200 || reply?.response.statusCode === 206) return reply;
       reply?.response.destroy();

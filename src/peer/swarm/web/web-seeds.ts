@@ -133,7 +133,7 @@ export class WebSeeds {
     this.#paths = undefined;
   }
 
-  /** Closes the sessions that have nothing for us, and fills their places. */
+  /** Closes the sessions that have nothing for us, and fills their slots. */
   #review(nowMs: number): void {
     if (this.#owner.download.state !== 'downloading' || !this.#owner.acceptsPeers) {
       this.disconnectAll();

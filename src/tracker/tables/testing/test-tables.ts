@@ -1,6 +1,6 @@
 import { DatabaseSync } from 'node:sqlite';
 import fc from 'fast-check';
-import { PLACE_BYTES, unsignedPublication } from '../../../bittorrent/publication.ts';
+import { PATH_KEY_BYTES, unsignedPublication } from '../../../bittorrent/publication.ts';
 import type { IndexedBatch } from '../../database.ts';
 import {
   BatchWriter,
@@ -44,7 +44,7 @@ const address = fc.constantFrom(...PEERS).map(fromHex);
 const left = fc.constantFrom(0, 0, 1, 5_000_000_000, 2 ** 53, Number.MAX_VALUE);
 const publication = fc
   .tuple(fc.nat(2), fc.nat(3))
-  .map(([place, atMs]) => unsignedPublication(new Uint8Array(PLACE_BYTES).fill(place), atMs));
+  .map(([place, atMs]) => unsignedPublication(new Uint8Array(PATH_KEY_BYTES).fill(place), atMs));
 const operation: fc.Arbitrary<Write> = fc.oneof(
   {
     weight: 8,

@@ -4,9 +4,9 @@ const ZEROS = Buffer.alloc(1024 * 1024);
 
 /** Returns files of zeros with these sizes. They need no disk. */
 export function filesOf(sizes: readonly number[], folder = 'folder'): ServedFile[] {
-  return sizes.map((size, place) => ({
-    place,
-    path: `${folder}/${place}`,
+  return sizes.map((size, index) => ({
+    index,
+    path: `${folder}/${index}`,
     size,
     isExecutable: false,
     async *read() {

@@ -63,7 +63,7 @@ export function testManifest(
   const { info } = readMetainfo(metainfo);
   const byFile = files.map(({ bytes }) => chunksOf(bytes));
   const first = new Uint32Array(files.length + 1);
-  for (const [place, { length }] of byFile.entries()) first[place + 1] = first[place] + length;
+  for (const [index, { length }] of byFile.entries()) first[index + 1] = first[index] + length;
   const chunks = {
     first,
     lengths: Float64Array.from(byFile.flat(), (chunk) => chunk.length),

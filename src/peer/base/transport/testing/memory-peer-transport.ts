@@ -166,11 +166,11 @@ class MemoryPeerLink implements PeerLink {
 
   /** @returns the number of bytes taken */
   #take(bytes: Uint8Array, events: PeerLinkEvents): number {
-    const place = events.place?.();
-    const count = Math.min(bytes.length, place?.length ?? LARGEST_CHUNK_BYTES);
-    if (place) {
-      place.set(bytes.subarray(0, count));
-      events.placed?.(count);
+    const target = events.target?.();
+    const count = Math.min(bytes.length, target?.length ?? LARGEST_CHUNK_BYTES);
+    if (target) {
+      target.set(bytes.subarray(0, count));
+      events.filled?.(count);
     } else events.chunk(bytes.subarray(0, count));
     return count;
   }

@@ -5,10 +5,10 @@ import { dirname, join } from 'node:path';
 export function makeEntries(folder: string, ...entries: readonly string[]): string {
   for (const entry of entries) {
     const [path, target] = entry.split(' -> ');
-    const place = join(folder, path);
-    mkdirSync(path.endsWith('/') ? place : dirname(place), { recursive: true });
-    if (target !== undefined) symlinkSync(target, place);
-    else if (!path.endsWith('/')) writeFileSync(place, path);
+    const fullPath = join(folder, path);
+    mkdirSync(path.endsWith('/') ? fullPath : dirname(fullPath), { recursive: true });
+    if (target !== undefined) symlinkSync(target, fullPath);
+    else if (!path.endsWith('/')) writeFileSync(fullPath, path);
   }
   return folder;
 }

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { testNetwork } from '../../../../../test/harness/test-network.ts';
 import { waitFor } from '../../../../../test/harness/wait-for.ts';
 import { Logger, SILENT } from '../../../../runtime/logger.ts';
-import { PlaceKeys } from '../../../content/signing/place-keys.ts';
+import { PathKeys } from '../../../content/signing/path-keys.ts';
 import { Peer } from '../../../control/peer.ts';
 import { HashMemory } from '../../../store/create-torrent/hash-memory.ts';
 import type { ShareOptions } from '../../share-path.ts';
@@ -33,7 +33,7 @@ export class WatchingPeer implements AsyncDisposable {
     const peer = await Peer.open({
       hashes,
       dataFolder: join(root, 'peer'),
-      places: new PlaceKeys(join(root, 'places.key'), new Logger(SILENT, 'peer')),
+      pathKeys: new PathKeys(join(root, 'places.key'), new Logger(SILENT, 'peer')),
       cluster: { group: testNetwork().group, interfaces: ['127.0.0.1'] },
       host: '127.0.0.1',
       localDiscovery: false,

@@ -7,7 +7,7 @@ import { Logger, SILENT } from '../../../../runtime/logger.ts';
 import { temporaryFolder } from '../../../../runtime/testing/storage-faults.ts';
 import type { Version } from '../../../base/versions/version.ts';
 import type { GetOptions } from '../../../content/get-options.ts';
-import { PLACES_FILE, PlaceKeys } from '../../../content/signing/place-keys.ts';
+import { PATH_KEYS_FILE, PathKeys } from '../../../content/signing/path-keys.ts';
 import { findWanted } from '../../../content/wanted-content.ts';
 import { Peer, type PeerOptions } from '../../../control/peer.ts';
 
@@ -24,9 +24,9 @@ export function testUsers(t: TestContext, shared: Partial<PeerOptions> = {}) {
     const lesson = join(home, 'lesson');
     mkdirSync(lesson);
     const open = async (options: Partial<PeerOptions> = {}) => {
-      const places = new PlaceKeys(join(home, PLACES_FILE), new Logger(SILENT));
+      const pathKeys = new PathKeys(join(home, PATH_KEYS_FILE), new Logger(SILENT));
       const dataFolder = options.remembers ? join(home, 'peer') : temporaryFolder();
-      const peer = await Peer.open({ dataFolder, cluster, host: '127.0.0.1', places, ...shared, ...options });
+      const peer = await Peer.open({ dataFolder, cluster, host: '127.0.0.1', pathKeys, ...shared, ...options });
       peers.push(peer);
       return peer;
     };

@@ -97,7 +97,7 @@ async function share(manager: DownloadManager, tree: TestTree, manifest: Uint8Ar
   }
   const files = new DiskFiles({ folder, readOnly: true });
   const states = statesOf(info, files);
-  const hashedStates = listStates(states.length, (place) => states[place]);
+  const hashedStates = listStates(states.length, (index) => states[index]);
   files.close();
   const download = await manager.add({ metainfo, folder, manifest, hashedStates });
   await waitFor('the share', () => download.state === 'seeding');

@@ -10,14 +10,14 @@ import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../runtime/private-files.ts'
 import { VERSIONS_FOLDER, VersionCounter } from './version-counter.ts';
 
 /** The file in the folder of the user's peers. All of them use it. */
-export const PLACES_FILE = 'places.key';
+export const PATH_KEYS_FILE = 'places.key';
 const SECRET_BYTES = 32;
 
-/** Who may get a content. A place has a key for each, so that public versions reveal nothing of the others. */
+/** Who may get a content. A path has a key for each, so that public versions reveal nothing of the others. */
 export type Audience = 'public' | 'private' | 'sent';
 
-/** Signs publications and versions. The key of a place follows from its path and a secret of the user, so that it is the same in every run. */
-export class PlaceKeys {
+/** Signs publications and versions. The key of a shared path follows from that path and a secret of the user, so that it is the same in every run. */
+export class PathKeys {
   /** The numbers of the versions. They are kept beside the secret, because they belong to its keys. */
   readonly counter: VersionCounter;
   readonly #path: string;
@@ -31,21 +31,21 @@ export class PlaceKeys {
     this.counter = new VersionCounter(join(dirname(path), VERSIONS_FOLDER), logger);
   }
 
-  /** @param place the path of a file or folder */
-  keyOf(place: string, audience: Audience): SigningKey {
+  /** @param path of a file or folder */
+  keyOf(path: string, audience: Audience): SigningKey {
     this.#secret ??= readOrCreate(this.#path, this.#logger);
     // No path contains a zero byte.
-    const name = audience === 'public' ? place : `${place}\0${audience}`;
+    const name = audience === 'public' ? path : `${path}\0${audience}`;
     return signingKey(createHmac('sha256', this.#secret).update(name).digest());
   }
 
   /**
-   * States that this content is shared in a place from a time on.
-   * @param place the path of its file or folder
-   * @param atMs orders the contents of the place; trackers take it for a Unix time in milliseconds
+   * States that this content is shared at a path from a time on.
+   * @param path of its file or folder
+   * @param atMs orders the contents of the path; trackers take it for a Unix time in milliseconds
    */
-  publish(place: string, infoHash: Uint8Array, atMs: number): Uint8Array {
-    const key = this.keyOf(place, 'public');
+  publish(path: string, infoHash: Uint8Array, atMs: number): Uint8Array {
+    const key = this.keyOf(path, 'public');
     const publication = unsignedPublication(key.publicKey, atMs);
     publication.set(key.sign(signedText(publication, infoHash)), PUBLICATION_SIGNATURE);
     return publication;
@@ -59,7 +59,7 @@ export class PlaceKeys {
    */
   sent(from: string, info: Uint8Array): Sent {
     this.#secret ??= readOrCreate(this.#path, this.#logger);
-    // No path begins with a zero byte, so no place has the same key.
+    // No path begins with a zero byte, so no path has the same key.
     return { from, secret: createHmac('sha256', this.#secret).update(`\0${from}\0`).update(info).digest() };
   }
 }

@@ -105,7 +105,9 @@ export class RequestPlanner {
     const share = peers === 1 ? missing : Math.max(requestBytes, missing / (2 * peers));
     const spared = sparedBytes(source, this.#sources.values()) - requests.pipeline.bytes;
     const allowance = this.#judge.allowance(source, this.#sources);
-    const allowed = allowance * info.pieceLength - requests.pipeline.bytes;
+    // Otherwise a suspect could send any amount before the first verdict.
+    const unverified = Number.isFinite(allowance) ? picker.unverifiedOf(source.number) : 0;
+    const allowed = (allowance - unverified) * info.pieceLength - requests.pipeline.bytes;
     const bytes = Math.min(source.room(now, Math.min(budget.bytes, share, spared), requestBytes), allowed);
     if (bytes <= 0) return;
     const wanted = {

@@ -110,6 +110,11 @@ export class PiecePicker {
     return this.#active.get(piece);
   }
 
+  /** Returns how many pieces with blocks of this peer wait for their hash. */
+  unverifiedOf(peer: PeerNumber): number {
+    return [...this.#active.values()].filter((each) => each.isComplete && each.senders().includes(peer)).length;
+  }
+
   /** Returns whether the piece is wanted and missing. */
   needs(piece: number): boolean {
     return this.availability.isOpen(piece) || this.#active.has(piece);

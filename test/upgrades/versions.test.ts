@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
+import { findWanted } from '../../src/peer/content/wanted-content.ts';
 import { follow, testUsers } from '../../src/peer/paths/versions/testing/test-users.ts';
 import { SWARMKEEPER, SwarmkeeperProcess, startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
@@ -68,7 +69,10 @@ for (const age of ['old', 'new'] as const) {
     await share(upgraded, 'three', -10_000);
     const rolledBack = await share(upgraded, 'one', 0);
     assert.deepEqual([rolledBack.number, rolledBack.sha1], [4, first.sha1]);
-    assert.equal((await peers[0].find('lesson')).listedKey, age === 'new' ? first.key : undefined);
+    assert.equal(
+      (await findWanted('lesson', peers[0].discovery.directory)).listedKey,
+      age === 'new' ? first.key : undefined,
+    );
 
     const { heard } = follow(peers[0], first);
     await waitFor('the report of the follower', () => peers.at(-1)!.versions.machines(first.key).length > 0);

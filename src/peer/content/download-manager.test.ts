@@ -87,7 +87,7 @@ describe('The download manager', { concurrency: 4 }, () => {
     const download = await manager.add({ metainfo: content.metainfo, folder });
     await reached(download, 'downloading');
     const source = await seeder(t, content);
-    source.manager.addPeers(source.download, [manager.address!]);
+    source.manager.contents.get(source.download.sha1)!.addPeers([manager.address!]);
     await reached(download, 'seeding');
     assertFiles(folder, content);
   });
@@ -95,7 +95,7 @@ describe('The download manager', { concurrency: 4 }, () => {
   it('forgets another seeder as soon as it recognizes one', async (t) => {
     const content = testContent([{ path: [], length: 500_000 }], { pieceLength: 64 * KIB });
     const [one, other] = [await seeder(t, content), await seeder(t, content)];
-    one.manager.addPeers(one.download, [other.manager.address!]);
+    one.manager.contents.get(one.download.sha1)!.addPeers([other.manager.address!]);
     assert.equal(one.download.connections.candidates.size, 1);
     await waitFor('it is forgotten', () => one.download.connections.candidates.size === 0);
     await waitFor('they part', () => [one, other].every(({ download }) => download.connections.sessions.size === 0));
@@ -124,13 +124,13 @@ describe('The download manager', { concurrency: 4 }, () => {
     const rest = await second.manager.add({ metainfo: content.metainfo, folder: first.folder });
     await reached(rest, 'downloading');
     assert.ok(rest.have.count >= before);
-    second.manager.addPeers(rest, [source.manager.address!]);
+    second.manager.contents.get(rest.sha1)!.addPeers([source.manager.address!]);
     await reached(rest, 'seeding');
     assertFiles(first.folder, content);
     assert.ok(rest.connections.downMeter.total <= content.info.size - bytesBefore);
   });
 
-  it('finds damage in a re-check, and downloads only the damaged pieces again', async (t) => {
+  it('finds an edit in a re-check, and downloads only its pieces again when it is asked to', async (t) => {
     const content = testContent([{ path: [], length: 1_000_000 }], { pieceLength: 64 * KIB });
     const source = await seeder(t, content);
     const { manager, folder } = await peer(t);
@@ -140,10 +140,11 @@ describe('The download manager', { concurrency: 4 }, () => {
     const bytes = readFileSync(join(folder, 'content'));
     bytes[300_000] ^= 0xff;
     writeFileSync(join(folder, 'content'), bytes);
-    const checked = download.recheck();
-    await checked;
-    assert.equal(download.state, 'downloading');
+    await download.recheck();
+    assert.deepEqual([download.state, download.taken.length], ['seeding', 1]);
     assert.equal(download.have.count, content.info.pieceCount - 1);
+    await download.restore(true);
+    assert.equal(download.state, 'downloading');
     manager.contents.get(download.sha1)!.addPeers([source.manager.address!]);
     await reached(download, 'seeding');
     assertFiles(folder, content);

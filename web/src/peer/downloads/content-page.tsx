@@ -223,7 +223,9 @@ function Trouble({ content }: { content: ReadonlySignal<PeerContentView> }) {
 
 function Numbers({ content }: { content: ReadonlySignal<PeerContentView> }) {
   const view = content.value;
-  const { downSpeed, upSpeed, downloaded, uploaded, reused, peers, state } = view;
+  const { downSpeed, upSpeed, downloaded, uploaded, reused, peers, state, following } = view;
+  // Each version counts its bytes from zero.
+  const since = following ? 'for this version' : 'since this peer started';
   const progress = progressOf(view);
   const others = otherPeers(view);
   return (
@@ -237,13 +239,9 @@ function Numbers({ content }: { content: ReadonlySignal<PeerContentView> }) {
         <StatTile
           label="Receiving"
           value={formatRate(downSpeed)}
-          detail={`${formatBytes(downloaded)} since this peer started${reused ? `, and ${formatBytes(reused)} reused` : ''}`}
+          detail={`${formatBytes(downloaded)} ${since}${reused ? `, and ${formatBytes(reused)} reused` : ''}`}
         />
-        <StatTile
-          label="Sending"
-          value={formatRate(upSpeed)}
-          detail={`${formatBytes(uploaded)} since this peer started`}
-        />
+        <StatTile label="Sending" value={formatRate(upSpeed)} detail={`${formatBytes(uploaded)} ${since}`} />
         <StatTile
           label="Peers connected"
           value={formatCount(peers)}
@@ -281,7 +279,7 @@ function progressDetail(view: PeerContentView): string {
   const { size, bytesDone, bytesLeft, state } = view;
   if (size === null) return 'size unknown';
   if (bytesDone === size) return `all ${formatBytes(size)}`;
-  if (view.taken) return `the files that are unchanged, ${formatBytes(bytesDone)} of ${formatBytes(size)}`;
+  if (view.taken) return `${formatBytes(bytesDone)} of ${formatBytes(size)} still shared`;
   if (state === 'seeding') return `the files that you chose, ${formatBytes(bytesDone)} of ${formatBytes(size)}`;
   const left = timeLeft(view);
   return `${formatBytes(bytesDone)} of ${formatBytes(bytesDone + (bytesLeft ?? 0))}${left === undefined ? '' : `, ${left} left`}`;

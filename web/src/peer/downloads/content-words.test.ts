@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { FollowingView } from '../../../../src/api/peer/following-schemas.ts';
 import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
 import {
   isEndangered,
@@ -9,6 +10,7 @@ import {
   progressOf,
   stateOf,
   timeLeft,
+  troubleOf,
   wrongPieces,
 } from './content-words.ts';
 
@@ -52,6 +54,22 @@ test('progress is unknown without metadata, and complete for a shared content', 
   assert.equal(progressOf(content({ size: null })), undefined);
   assert.equal(progressOf(content({ size: 0 })), 1);
   assert.equal(progressOf(content({ state: 'seeding' })), 1);
+});
+
+const TAKEN = { count: 1, files: [{ path: '/film', why: 'missing' as const }], isNew: false };
+
+test('nothing of a moved download counts as complete', () => {
+  const moved = content({ state: 'paused', bytesLeft: 0, taken: TAKEN });
+  assert.deepEqual([stateOf(moved).label, progressOf(moved)], ['Moved', 0]);
+});
+
+test('the row of a follower counts its edits, and quotes other problems', () => {
+  const follower = (code: string) => {
+    const following = { version: 2, newest: 2, problem: { code, message: 'a message' } } as FollowingView;
+    return content({ state: 'seeding', taken: TAKEN, following });
+  };
+  assert.equal(troubleOf(follower('EDITED')), 'version 2 · 1 file changed here');
+  assert.equal(troubleOf(follower('DISK_FULL')), 'a message');
 });
 
 test('estimates the time left from the current speed', () => {

@@ -5,7 +5,7 @@ import type { Tone } from '../../components/badge.tsx';
 import type { IconName } from '../../components/icon.tsx';
 import { formatDuration } from '../../formatting/durations.ts';
 import { formatPlural } from '../../formatting/numbers.ts';
-import { followingLook } from '../following/following-words.ts';
+import { followingLook, versionText } from '../following/following-words.ts';
 
 export interface StateWords {
   readonly label: string;
@@ -17,6 +17,11 @@ export interface StateWords {
 export function isUndecided({ state, reason, size, bytesDone, bytesLeft, following, taken }: PeerContentView): boolean {
   if (following?.version || taken) return false;
   return state === 'paused' && reason === null && bytesLeft !== null && bytesDone === 0 && size !== 0;
+}
+
+/** Returns whether the user has moved, deleted or edited all of a finished download. */
+export function isGone({ state, taken, bytesDone }: PeerContentView): boolean {
+  return state === 'paused' && taken !== undefined && bytesDone === 0;
 }
 
 /** Returns whether a peer is connected or a web seed is in use. */
@@ -48,17 +53,26 @@ export function stateOf(content: PeerContentView): StateWords {
       return { label: 'Sharing', icon: 'share', tone: 'ok' };
     case 'paused':
       if (reason !== null) return { label: 'Stopped', icon: 'error', tone: 'danger' };
-      if (content.taken && content.bytesDone === 0) return { label: 'Moved', icon: 'contents', tone: 'neutral' };
+      if (isGone(content)) return { label: 'Moved', icon: 'contents', tone: 'neutral' };
       if (isUndecided(content)) return { label: 'Not started', icon: 'contents', tone: 'neutral' };
       return { label: 'Paused', icon: 'pause', tone: 'neutral' };
   }
 }
 
 /** Returns the progress from 0 to 1; undefined while unknown. */
-export function progressOf({ bytesDone, bytesLeft, state }: PeerContentView): number | undefined {
+export function progressOf(content: PeerContentView): number | undefined {
+  const { bytesDone, bytesLeft, state } = content;
+  if (isGone(content)) return 0;
   if (state === 'seeding') return 1;
   if (bytesLeft === null || state === 'metadata') return undefined;
   return bytesLeft === 0 ? 1 : bytesDone / (bytesDone + bytesLeft);
+}
+
+/** Returns what is wrong with a content, for its row. The message about edits begins with a path that would fill the row. */
+export function troubleOf({ following, reason, taken }: PeerContentView): string | null {
+  if (!following) return reason;
+  if (following.problem?.code !== 'EDITED' || !taken) return following.problem?.message ?? null;
+  return `${versionText(following)} · ${formatPlural(taken.count, 'file')} changed here`;
 }
 
 /** Estimates the time left at the current speed; undefined if the content is not being downloaded. */

@@ -11,7 +11,7 @@ import { formatCount, formatPercent } from '../../formatting/numbers.ts';
 import { versionText } from '../following/following-words.ts';
 import { idOf } from '../live/peer-state.ts';
 import { pause, resume } from '../peer-actions.ts';
-import { progressOf, stateOf, timeLeft } from './content-words.ts';
+import { isGone, progressOf, stateOf, timeLeft, troubleOf } from './content-words.ts';
 import { useRowsInView } from './rows-in-view.ts';
 import { select, selected } from './selection.tsx';
 
@@ -91,7 +91,7 @@ function Space({ rows }: { rows: number }) {
 function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; index: number }) {
   const view = content.value;
   const { sha1, name, state, downSpeed, upSpeed, peers, added, sentBy, following } = view;
-  const reason = following ? (following.problem?.message ?? null) : view.reason;
+  const reason = troubleOf(view);
   const { label, icon, tone } = stateOf(view);
   const progress = progressOf(view);
   const called = name ?? sha1;
@@ -170,8 +170,10 @@ function Nothing() {
   return <span class="faint">–</span>;
 }
 
-function sizeText({ size, bytesDone, bytesLeft, state, uploaded }: PeerContentView): string {
+function sizeText(view: PeerContentView): string {
+  const { size, bytesDone, bytesLeft, state, uploaded } = view;
   if (size === null) return 'size unknown';
+  if (isGone(view)) return formatBytes(size);
   if (state === 'seeding')
     return uploaded > 0 ? `${formatBytes(bytesDone)}, ${formatBytes(uploaded)} sent` : formatBytes(bytesDone);
   return `${formatBytes(bytesDone)} of ${formatBytes(bytesLeft === null ? size : bytesDone + bytesLeft)}`;

@@ -37,6 +37,7 @@ export function FilesCard({ content }: { content: ReadonlySignal<PeerContentView
   // Once everything is there, nothing is left to choose.
   const isWhole = useComputed(() => content.value.bytesDone === content.value.size).value;
   const hasBegun = useComputed(() => !isUndecided(content.value)).value;
+  const hasChanged = useComputed(() => content.value.taken !== undefined && content.value.bytesLeft === 0).value;
   // Reload in steps rather than for every change, because the table can be long.
   const version = useComputed(() => {
     const { bytesDone, size } = content.value;
@@ -86,7 +87,7 @@ export function FilesCard({ content }: { content: ReadonlySignal<PeerContentView
       <TallBox label="List of files">
         <DataTable
           caption="Files"
-          columns={columnsOf({ open, choose: isWhole ? undefined : choose, hasBegun, file })}
+          columns={columnsOf({ open, choose: isWhole ? undefined : choose, hasBegun, hasChanged, file })}
           rows={entries}
           rowKey={({ path }) => path}
           totalRows={total}
@@ -126,10 +127,12 @@ function columnsOf(actions: {
   /** Undefined if there is nothing to choose. */
   choose: ((path: string, isWanted: boolean) => void) | undefined;
   hasBegun: boolean;
+  /** True if bytes are missing only because the user has moved or edited files, so that no progress is to come. */
+  hasChanged: boolean;
   /** Renders the buttons of a file. */
   file: (entry: Entry) => ComponentChildren;
 }): TableColumn<Entry>[] {
-  const { open, choose, hasBegun, file } = actions;
+  const { open, choose, hasBegun, hasChanged, file } = actions;
   const columns: TableColumn<Entry>[] = [
     {
       key: 'name',
@@ -168,6 +171,8 @@ function columnsOf(actions: {
       cell: ({ name, size, bytesDone, wanted }) =>
         wanted === 0 && bytesDone < size ? (
           <span class="faint">not chosen</span>
+        ) : hasChanged && bytesDone < size ? (
+          <span class="faint">{bytesDone === 0 ? 'not shared' : 'partly shared'}</span>
         ) : (
           <div class="files-progress">
             <ProgressBar

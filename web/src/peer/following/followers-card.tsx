@@ -79,6 +79,7 @@ function State({ follower, newest }: { follower: FollowerView; newest: number | 
         </span>
       ) : (
         problem !== null &&
+        problem !== 'REPLACED' &&
         label !== 'Edited' && <span class="cell-sub">{problem.toLowerCase().replaceAll('_', ' ')}</span>
       )}
     </>

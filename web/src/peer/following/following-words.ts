@@ -38,6 +38,7 @@ export function followerLook({ state, version, problem }: FollowerView, newest: 
   if (state === 'updating') return { label: 'Updating', icon: 'download', tone: 'info' };
   // A follower of release 0.3.0 reports an edit as a failure.
   if (problem === 'EDITED' && version === newest) return { label: 'Edited', icon: 'file', tone: 'warning' };
+  if (problem === 'REPLACED') return { label: 'Behind by choice', icon: 'clock', tone: 'info' };
   if (state === 'failed' && problem !== 'EDITED') return { label: 'Has a problem', icon: 'error', tone: 'danger' };
   if (version === newest) return { label: 'Up to date', icon: 'check', tone: 'ok' };
   return { label: 'Behind', icon: 'clock', tone: 'info' };

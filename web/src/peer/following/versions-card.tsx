@@ -10,6 +10,7 @@ import { follow, resume, stopFollowing } from '../peer-actions.ts';
 
 /** Enough to compare two keys by eye. */
 const KEY_DIGITS = 16;
+const BUSY = 'busy; its changes wait until it is quiet';
 
 /** Shows the version of a content, and starts or stops following it. */
 export function VersionsCard({ content }: { content: ReadonlySignal<PeerContentView> }) {
@@ -73,7 +74,9 @@ function Versions({ following: { role, version, newest, key, kept, leftOut } }: 
         <Fact label="Not published">
           <Paths
             label="Not published"
-            paths={leftOut.map(({ path, reason }) => `${path} (${reason.replace('-', ' ')})`)}
+            paths={leftOut.map(
+              ({ path, reason }) => `${path} (${reason === 'busy' ? BUSY : reason.replace('-', ' ')})`,
+            )}
           />
         </Fact>
       )}

@@ -24,6 +24,7 @@ describe('Commands in several terminals', { concurrency: true }, () => {
     const both = /following .* get \(process \d+\) .*in.lesson\n.* watching .* share \(process \d+\) /;
     await waitFor('both in the list', async () => both.test((await control('list')).stdout));
     assert.match((await control('list', '--json')).stdout, /NO_PEER/);
+    assert.match((await control('resume', stage.path('in/lesson'))).stderr, /`swarmkeeper get` \(process \d+\) has /);
 
     follower.kill('SIGKILL');
     await follower.ended();

@@ -19,7 +19,7 @@ export interface LeftOutGroup {
 const WHY: Readonly<Record<LeftOutReason, string>> = {
   'own-data': 'these are keys, tokens or data folders of Swarmkeeper, which are never shared or sent',
   unreadable: 'you have no permission to read them; make them readable, or share them as another user',
-  busy: 'programs keep writing to them; until they are quiet, followers keep their last quiet state, if there was one',
+  busy: 'programs keep writing to these files, so their changes are published once they are quiet',
   'invalid-name':
     'rename them, because a torrent cannot contain names that are not UTF-8 or have backslashes, very long paths, or files named like padding',
   'outside-link': 'these links lead outside the folder; --follow-links shares what is behind them',

@@ -31,6 +31,11 @@ test('says who is away, edited or behind, before those that are up to date', () 
   assert.equal(lines.at(-1), '4 of 5 followers have version 3 of lesson; 1 away; 2 edited');
 });
 
+test('a follower that has gone back to its previous version has no problem', () => {
+  const lines = followerLines('lesson', [follower('a', null, { state: 'failed', problem: 'REPLACED' })], 3, 10);
+  assert.match(lines[1], /behind by choice$/);
+});
+
 test('never takes more rows than there are', () => {
   for (const rows of [1, 2, 3, 4, 5]) assert.ok(followerLines('lesson', FOLLOWERS, 3, rows).length <= rows);
   assert.equal(followerLines('lesson', FOLLOWERS, 3, 4)[2], 'and 2 more');

@@ -39,6 +39,7 @@ function stateText({ state, version, problem }: FollowerStatus, newest: number |
   if (state !== 'current' && state !== 'failed') return state;
   // A follower of release 0.3.0 reports an edit as a failure.
   if (problem === 'EDITED') return version === newest ? 'edited' : 'behind, edited';
+  if (problem === 'REPLACED') return 'behind by choice';
   if (state === 'current') return version === newest ? UP_TO_DATE : 'behind';
   return `has a problem${problem === null ? '' : `: ${problem.toLowerCase().replaceAll('_', ' ')}`}`;
 }

@@ -20,16 +20,19 @@ export async function followingLines(peer: PeerControl, contents: readonly Conte
   for (const content of contents) {
     const { sha1, following } = content;
     if (!following) continue;
-    const { role, version, problem, kept, leftOut } = following;
+    const { role, version, problem, kept } = following;
     // `list` itself advises on a download that needs the user.
     if (problem && !(hasFailed(content) && endsTheWait(following))) lines.push(problem.message);
     for (const file of kept) lines.push(keptNews(file).line);
-    const busy = leftOut.filter(({ reason }) => reason === 'busy').map(({ path }) => path);
-    if (busy.length > 0)
-      lines.push(
-        `${shownPath(pathOf(content))} is published without the changes of these busy files: ${firstPaths(busy)}`,
-      );
+    lines.push(...busyLines(content));
     if (role === 'watch') lines.push(followerCount(shownPath(pathOf(content)), await peer.followers(sha1), version));
   }
   return lines;
+}
+
+/** Returns the line that names the busy files of a watched path, if it has any. */
+export function busyLines(content: ContentStatus): string[] {
+  const busy = content.following?.leftOut.filter(({ reason }) => reason === 'busy').map(({ path }) => path) ?? [];
+  if (busy.length === 0) return [];
+  return [`${shownPath(pathOf(content))} is published without the changes of these busy files: ${firstPaths(busy)}`];
 }

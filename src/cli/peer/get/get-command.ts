@@ -198,11 +198,13 @@ async function getOne(
   signal: AbortSignal,
   versions: FollowingView | undefined,
 ): Promise<void> {
-  const startedMs = performance.now();
+  let startedMs = performance.now();
   const onWarning = (message: string) => view.warn(message);
   const onFound = (message: string) => watchedTerminal() && view.hint(message);
   const patiently = options.follow
-    ? waitsForPublisher(text, options, view, signal)
+    ? waitsForPublisher(text, options, view, signal, () => {
+        startedMs = performance.now();
+      })
     : <Result>(act: () => Result) => act();
   let request: GetRequest = { ...choicesOf(options), text };
   let content: CompleteContent | undefined;
@@ -237,8 +239,17 @@ async function getOne(
   tellDone(content, performance.now() - startedMs, options, view);
 }
 
-/** Returns a function that repeats a call for as long as nobody shares the content. It says so once. */
-function waitsForPublisher(text: string, { output }: GetOptions, view: TransferView, signal: AbortSignal) {
+/**
+ * Returns a function that repeats a call for as long as nobody shares the content. It says so once.
+ * @param onRetry lets the caller leave the wait out of the time and speed that it reports
+ */
+function waitsForPublisher(
+  text: string,
+  { output }: GetOptions,
+  view: TransferView,
+  signal: AbortSignal,
+  onRetry: () => void,
+) {
   let isTold = false;
   return async <Result>(act: () => Promise<Result>): Promise<Result> => {
     for (;;) {
@@ -249,6 +260,7 @@ function waitsForPublisher(text: string, { output }: GetOptions, view: TransferV
         if (!isTold) tellWaiting(`Nobody shares ${text} yet; waiting for its publisher`, text, output, view);
         isTold = true;
         await sleep(RETRY_MS, undefined, { signal }).catch(() => signal.throwIfAborted());
+        onRetry();
       }
     }
   };

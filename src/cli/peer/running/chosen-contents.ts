@@ -25,15 +25,19 @@ export function stillPaused({ sha1, name, reason, reasonCode }: ContentStatus): 
   return new CommandError('PAUSED', `${name ?? sha1} is paused: ${reason}${advice}`);
 }
 
-function chosenContent(all: readonly ContentStatus[], text: string): ContentStatus {
-  const [wanted, path, digits] = [text.normalize(), resolve(text), text.toLowerCase()];
-  const found = all.filter(
-    (content) =>
-      content.name?.normalize() === wanted ||
-      content.savedAs?.normalize() === wanted ||
-      pathOf(content) === path ||
-      (digits.length >= SHORTEST_SHA1 && content.sha1.startsWith(digits)),
+/** Returns whether a text is the name, the path or the beginning of the sha1 of a content. */
+export function isMeant(content: ContentStatus, text: string): boolean {
+  const [wanted, digits] = [text.normalize(), text.toLowerCase()];
+  return (
+    content.name?.normalize() === wanted ||
+    content.savedAs?.normalize() === wanted ||
+    pathOf(content) === resolve(text) ||
+    (digits.length >= SHORTEST_SHA1 && content.sha1.startsWith(digits))
   );
+}
+
+function chosenContent(all: readonly ContentStatus[], text: string): ContentStatus {
+  const found = all.filter((content) => isMeant(content, text));
   if (found.length === 1) return found[0];
   const shown = JSON.stringify(text);
   if (found.length === 0) {

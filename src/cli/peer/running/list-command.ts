@@ -7,7 +7,7 @@ import { peerFolder } from '../../../peer/control/peer-folder.ts';
 import { type RunningCommand, runningCommands } from '../../../peer/control/running-commands.ts';
 import { printError, printJson, printLine, shownPath } from '../../terminal/output.ts';
 import { type Column, formatBytes, tableLines } from '../../terminal/table.ts';
-import { followingLines, followingState } from '../following/listed-following.ts';
+import { busyLines, followingLines, followingState } from '../following/listed-following.ts';
 import { keptNews } from '../view/kept-lines.ts';
 import { takenNews } from '../view/taken-lines.ts';
 import { stillPaused } from './chosen-contents.ts';
@@ -46,6 +46,7 @@ export function listCommand() {
           ...(peer ? await followingLines(peer, own) : []),
           ...awaited.map(awaitedLine),
           ...commands.flatMap(commandLines),
+          ...others.flatMap(busyLines),
         ];
         if (all.length + notes.length > 0) printContents(all, own, notes);
         else printError('The peer has no contents. Add one with `swarmkeeper share --background PATH`.');

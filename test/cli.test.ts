@@ -25,33 +25,6 @@ import { TrackerApi } from './harness/tracker-api.ts';
 import { newInfoHash, UdpClient } from './harness/udp-client.ts';
 import { waitFor } from './harness/wait-for.ts';
 
-const COMMANDS = [
-  'up',
-  'tracker',
-  'share',
-  'get',
-  'send',
-  'accept',
-  'list',
-  'pause',
-  'resume',
-  'remove',
-  'peer',
-  'status',
-  'events',
-  'contents',
-  'machines',
-  'service',
-  'password',
-  'step-down',
-  'admission',
-  'site',
-  'users',
-  'backup',
-  'restore',
-  'keygen',
-  'completion',
-];
 const sha1Of = (n: number) => n.toString(16).padStart(40, '0');
 
 /** Serves the API with a tracker in memory, for tests that need only its replies. Returns HOST:PORT. */
@@ -113,25 +86,6 @@ test('wrong usage exits with 2 and says what is wrong', async () => {
     }
   };
   await Promise.all(Array.from({ length: availableParallelism() }, worker));
-});
-
-test('without a command, the program prints its help and exits with 2', async () => {
-  const { code, stdout, stderr } = await runSwarmkeeper([]);
-  assert.equal(code, 2);
-  assert.equal(stdout, '');
-  for (const command of COMMANDS) assert.match(stderr, new RegExp(`^ {2}${command} `, 'm'));
-});
-
-test('the help of every command has a valid example', async () => {
-  for (const args of [[], ...COMMANDS.map((command) => [command])]) {
-    const { code, stdout, stderr } = await runSwarmkeeper([...args, '--help']);
-    assert.equal(code, 0);
-    assert.equal(stderr, '');
-    const [, example] = /\nExample:\n {2}swarmkeeper (.*)\n/.exec(stdout) ?? [];
-    assert.ok(example?.startsWith(args.join(' ')), stdout);
-    const checked = await runSwarmkeeper([...example.split(' '), '--help']);
-    assert.equal(checked.code, 0, `${example}: ${checked.stderr}`);
-  }
 });
 
 test('--version prints the version of the package', async () => {

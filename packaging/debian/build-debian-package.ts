@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFile
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { completionScript } from '../../src/cli/completion/completion-command.ts';
-import { COMMANDS, createProgram } from '../../src/cli/program.ts';
+import { createProgram } from '../../src/cli/program.ts';
 import { programVersion } from '../../src/runtime/program-version.ts';
 import { manPage } from '../man-page.ts';
 import { nodeOf } from '../node-of.ts';
@@ -39,7 +39,7 @@ export async function buildDebianPackage(platform: Platform, output: string, scr
   mkdirSync(join(scratch, 'usr/bin'));
   symlinkSync('../lib/swarmkeeper/bin/swarmkeeper', join(scratch, 'usr/bin/swarmkeeper'));
 
-  const program = await createProgram(Object.entries(COMMANDS));
+  const program = await createProgram();
   add('usr/share/bash-completion/completions/swarmkeeper', completionScript('bash', program));
   add('usr/share/zsh/vendor-completions/_swarmkeeper', completionScript('zsh', program));
   add('usr/share/fish/vendor_completions.d/swarmkeeper.fish', completionScript('fish', program));

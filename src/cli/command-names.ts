@@ -1,30 +1,37 @@
-/** The names of all commands, in the order in which the help lists them. Each may have a table in the configuration file. */
+/**
+ * The names of all commands, in the order of `commands.ts`. Each may have a table in the configuration file. They stand apart because
+ * commands read that file, and so cannot import the table that imports them.
+ */
 export const COMMAND_NAMES = [
-  'up',
-  'tracker',
-  'status',
-  'events',
-  'contents',
-  'machines',
   'share',
   'get',
   'send',
+  'contents',
+  'machines',
   'accept',
+  'peer',
+  'status',
   'list',
   'pause',
   'resume',
   'remove',
-  'peer',
   'service',
+  'keygen',
   'password',
+  'up',
+  'tracker',
+  'events',
   'step-down',
   'admission',
   'site',
   'users',
   'backup',
   'restore',
-  'keygen',
   'completion',
 ] as const;
 
 export type CommandName = (typeof COMMAND_NAMES)[number];
+
+export function isCommandName(word: string | undefined): word is CommandName {
+  return COMMAND_NAMES.some((name) => name === word);
+}

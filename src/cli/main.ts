@@ -2,7 +2,7 @@ import { CommanderError, type CommandUnknownOpts } from '@commander-js/extra-typ
 import { fileProblem } from '../runtime/file-problem.ts';
 import { CommandError, EXIT_DONE, EXIT_FAILED, EXIT_WRONG_USAGE } from './command-error.ts';
 import { allArguments, CONFIG_VARIABLE, variableOf } from './options/configuration.ts';
-import { COMMANDS, createProgram } from './program.ts';
+import { calledCommand, createProgram } from './program.ts';
 import { START_ENVIRONMENT } from './start-environment.ts';
 import { errorLines, printError, printJson } from './terminal/output.ts';
 
@@ -28,9 +28,9 @@ if (code !== EXIT_DONE) process.exitCode = code;
 async function run(argv: readonly string[]): Promise<number> {
   let all = argv;
   try {
-    const called = Object.entries(COMMANDS).filter(([name]) => name === argv[2]);
-    const main = await createProgram(called.length > 0 ? called : Object.entries(COMMANDS));
-    if (called.length > 0) all = await withSettings(main.commands[0], argv);
+    const called = calledCommand(argv.slice(2));
+    const main = await createProgram(called === undefined ? [] : [called]);
+    if (called !== undefined && called === argv[2]) all = await withSettings(main.commands[0], argv);
     await main.parseAsync(all);
     return EXIT_DONE;
   } catch (error) {

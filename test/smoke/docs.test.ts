@@ -5,7 +5,7 @@ import { existsSync, globSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'smol-toml';
-import { COMMANDS, createProgram } from '../../src/cli/program.ts';
+import { createProgram } from '../../src/cli/program.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const FOLDERS = '{bench,docs,fuzz,packaging,sim,src,test,web}';
@@ -17,11 +17,11 @@ const pages = filesOf('*.md', `${FOLDERS}/**/*.md`);
 /** The pages for users. The others also name options of benchmarks and tests. */
 const manual = pages.filter((page) => /^(README|CHANGELOG|docs\/(?!CONTRIBUTING).*)\.md$/.test(page));
 
-const program = await createProgram(Object.entries(COMMANDS));
+const program = await createProgram();
 const optionsOf = new Map(
   program.commands.map((command) => [
     command.name(),
-    new Set([command, ...command.commands].flatMap(({ options }) => options.map(({ long }) => long)).concat('--help')),
+    new Set([...command.options.map(({ long }) => long), '--help', '--help-all']),
   ]),
 );
 

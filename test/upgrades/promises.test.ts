@@ -78,7 +78,8 @@ async function commandLinesOf(program: string): Promise<string[]> {
     ...command.options.flatMap(({ short, long }) => [short, long].filter(Boolean).map((flag) => `${name} ${flag}`)),
     ...command.commands.flatMap((inner) => linesOf(inner, `${name} ${inner.name()}`)),
   ];
-  return linesOf(await createProgram(Object.entries(COMMANDS)), 'swarmkeeper');
+  // Up to release 0.3.0, that file had the table of commands, and the caller passed it in.
+  return linesOf(await createProgram(COMMANDS && Object.entries(COMMANDS)), 'swarmkeeper');
 }
 
 /** Returns a line for each route of an API, and for each parameter, field and named value in its requests and replies. */

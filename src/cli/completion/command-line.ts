@@ -31,7 +31,7 @@ export function completedCommands(program: CommandUnknownOpts): CompletedCommand
     const [argument] = command.registeredArguments;
     return {
       name: command.name(),
-      summary: summaryOf(command.description()),
+      summary: command.summary(),
       options: [...command.createHelp().visibleOptions(command)].map(completedOption),
       // Every argument without choices may be a file: `share` takes files, and `get` torrents.
       argument: argument && { name: argument.name(), kind: 'file', choices: argument.argChoices ?? [] },

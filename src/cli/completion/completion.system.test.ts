@@ -6,13 +6,13 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { missingPrograms } from '../../../test/harness/programs.ts';
 import { DEADLINE_MS } from '../../../test/harness/wait-for.ts';
-import { COMMANDS, createProgram } from '../program.ts';
+import { createProgram } from '../program.ts';
 import { completionScript, type Shell } from './completion-command.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'swarmkeeper-completion-'));
 after(() => rmSync(folder, { recursive: true }));
 writeFileSync(join(folder, 'films.key'), '');
-const program = await createProgram(Object.entries(COMMANDS));
+const program = await createProgram();
 
 /** Runs commands of a shell that has loaded the completion, in a folder with one file. Returns the lines of the output. */
 function run(shell: Shell, options: readonly string[], commands: string): string[] {

@@ -1,7 +1,7 @@
 import { fileProblem } from '../../runtime/file-problem.ts';
 import { readUserText, UNDECODABLE } from '../../runtime/user-text.ts';
 import { CommandError } from '../command-error.ts';
-import { COMMAND_NAMES } from '../command-names.ts';
+import { isCommandName } from '../command-names.ts';
 
 /** Anything much longer is some other file. */
 const LONGEST_FILE_BYTES = 1 << 20;
@@ -57,7 +57,7 @@ export async function readConfigurationFile(path: string, example: string): Prom
     if (typeof table !== 'object' || Array.isArray(table) || table instanceof Date) {
       throw badConfig(placeOf(name), `${name} must be in the table of a command, such as [${example}]`);
     }
-    if (!COMMAND_NAMES.some((each) => each === name)) {
+    if (!isCommandName(name)) {
       throw badConfig(
         placeOf(name),
         `there is no command for the table [${name}]; name it after one, such as [${example}]`,

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { Command } from '@commander-js/extra-typings';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import type { CommandName } from '../command-names.ts';
-import { COMMANDS } from '../program.ts';
+import { COMMANDS } from '../commands.ts';
 import { allArguments, settingsOf, withConfigOption } from './configuration.ts';
 
 const command = new Command('tracker')
@@ -54,7 +54,7 @@ test('commands take what they need from the table of the instance, unless their 
   const path = join(temporaryFolder(), 'swarmkeeper.toml');
   const settings = async (name: CommandName, file: string) => {
     writeFileSync(path, file);
-    return (await settingsOf(await COMMANDS[name](), ['--config', path], {})).flatMap(({ args }) => args);
+    return (await settingsOf(await COMMANDS[name].load(), ['--config', path], {})).flatMap(({ args }) => args);
   };
   const instance = 'cluster = "films"\ndata = "/srv/films"\ngroup = "239.1.2.3:7000"\njson = true\n';
   for (const file of [`[tracker]\n${instance}`, `[up]\n${instance}`, `[up]\ndata = "/other"\n[tracker]\n${instance}`]) {
@@ -108,7 +108,7 @@ test('names the line of every mistake, whatever the line ends are', async () => 
 test('names the line of a value that its option refuses', async () => {
   const path = join(temporaryFolder(), 'swarmkeeper.toml');
   writeFileSync(path, '[tracker]\n\ninterval = 0\n');
-  const tracker = withConfigOption(await COMMANDS.tracker());
+  const tracker = withConfigOption(await COMMANDS.tracker.load());
   tracker.exitOverride().configureOutput({ outputError() {} });
   const args = await allArguments(tracker, ['--config', path], {});
   assert.throws(() => tracker.parseOptions([...args]), /Set by .*toml, line 3\. Give a whole number/);

@@ -1,4 +1,5 @@
 import { type CommandUnknownOpts, InvalidArgumentError, type Option } from '@commander-js/extra-typings';
+import { nearestName } from '../../runtime/nearest-name.ts';
 import type { CommandName } from '../command-names.ts';
 import { START_ENVIRONMENT } from '../start-environment.ts';
 import { badConfig, misreadValue, readConfigurationFile } from './configuration-file.ts';
@@ -123,7 +124,7 @@ export async function instanceSettings(config: string | undefined): Promise<Inst
 export function withConfigOption<Declared extends CommandUnknownOpts>(command: Declared): Declared {
   command.option(
     `${CONFIG_OPTION} <file>`,
-    'TOML file with options of this command, in a table with its name; see docs/operating/configuration.md',
+    `TOML file with options in a table [${command.name()}]; see docs/operating/configuration.md`,
   );
   return command;
 }
@@ -220,13 +221,12 @@ async function readTable(path: string, command: CommandUnknownOpts): Promise<Rea
       ([key, value]) => [key, { value, source: () => placeOf(table, key) }] as const,
     );
   const own = entriesOf(name);
-  const known = new Set(command.options.map(keyOf));
-  const [unknown] = own.find(([key]) => !known.has(key) || `--${key}` === CONFIG_OPTION) ?? [];
+  const known = command.options.filter(({ long }) => long !== CONFIG_OPTION).map(keyOf);
+  const [unknown] = own.find(([key]) => !known.includes(key)) ?? [];
   if (unknown !== undefined) {
-    throw badConfig(
-      placeOf(name, unknown),
-      `the table [${name}] has the unknown option ${unknown}; see \`swarmkeeper ${name} --help\``,
-    );
+    const meant = nearestName(unknown, known);
+    const advice = meant === undefined ? `see \`swarmkeeper ${name} --help-all\`` : `did you mean ${meant}?`;
+    throw badConfig(placeOf(name, unknown), `the table [${name}] has the unknown option ${unknown}; ${advice}`);
   }
   const instance = INSTANCE_COMMANDS.find((each) => each in tables);
   const inherited = instance === undefined ? [] : entriesOf(instance).filter(([key]) => INHERITED[name]?.includes(key));

@@ -1,0 +1,150 @@
+import type { CommandUnknownOpts } from '@commander-js/extra-typings';
+import type { CommandName } from './command-names.ts';
+
+/** What is known about a command without its code. */
+export interface CommandEntry {
+  /** The top help lists the command under this heading. */
+  readonly heading: string;
+  /** Its line in the top help and in the completion of shells. */
+  readonly summary: string;
+  /**
+   * Imports the command, and returns its declaration.
+   * @param program creates the program with all commands, for a command that describes the others
+   */
+  load(program: () => Promise<CommandUnknownOpts>): Promise<CommandUnknownOpts>;
+}
+
+const COPY = 'Copy files';
+const FIND = 'Find and receive';
+const YOUR_PEER = 'Your peer, which keeps sharing and receives what others send';
+const TRACKER = 'Run a tracker, for several networks or for BitTorrent clients';
+const OTHER = 'Other';
+
+/** The commands, in the order in which the help lists them. Import commands only in `load`: every start pays for a static import. */
+export const COMMANDS = {
+  share: {
+    heading: COPY,
+    summary: 'Offer files and folders to everybody in the network',
+    load: async () => (await import('./peer/share/share-command.ts')).shareCommand(),
+  },
+  get: {
+    heading: COPY,
+    summary: 'Download what somebody shares',
+    load: async () => (await import('./peer/get/get-command.ts')).getCommand(),
+  },
+  send: {
+    heading: COPY,
+    summary: 'Give files privately to the machines that you name',
+    load: async () => (await import('./peer/send/send-command.ts')).sendCommand(),
+  },
+  contents: {
+    heading: FIND,
+    summary: 'List what is shared, and by whom',
+    load: async () => (await import('./peer/contents-command.ts')).contentsCommand(),
+  },
+  machines: {
+    heading: FIND,
+    summary: 'List the machines that you can send to',
+    load: async () => (await import('./peer/send/machines-command.ts')).machinesCommand(),
+  },
+  accept: {
+    heading: FIND,
+    summary: 'List, accept or decline what others send to you',
+    load: async () => (await import('./peer/send/accept-command.ts')).acceptCommand(),
+  },
+  peer: {
+    heading: YOUR_PEER,
+    summary: 'Start your peer, with its pages for the browser',
+    load: async () => (await import('./peer/serve/peer-command.ts')).peerCommand(),
+  },
+  status: {
+    heading: YOUR_PEER,
+    summary: 'Describe your peer, and the tracker if there is one',
+    load: async () => (await import('./admin/status-command.ts')).statusCommand(),
+  },
+  list: {
+    heading: YOUR_PEER,
+    summary: 'List what you share and download',
+    load: async () => (await import('./peer/running/list-command.ts')).listCommand(),
+  },
+  pause: {
+    heading: YOUR_PEER,
+    summary: 'Stop sharing or downloading something for now',
+    load: async () => (await import('./peer/running/change-commands.ts')).pauseCommand(),
+  },
+  resume: {
+    heading: YOUR_PEER,
+    summary: 'Continue what is paused',
+    load: async () => (await import('./peer/running/change-commands.ts')).resumeCommand(),
+  },
+  remove: {
+    heading: YOUR_PEER,
+    summary: 'Take something off the list, and keep its files',
+    load: async () => (await import('./peer/running/change-commands.ts')).removeCommand(),
+  },
+  service: {
+    heading: YOUR_PEER,
+    summary: 'Start your peer at every login or boot',
+    load: async () => (await import('./service/service-command.ts')).serviceCommand(),
+  },
+  keygen: {
+    heading: YOUR_PEER,
+    summary: 'Make a key for your machines, or for a tracker',
+    load: async () => (await import('./admin/keygen-command.ts')).keygenCommand(),
+  },
+  password: {
+    heading: YOUR_PEER,
+    summary: 'Set the password for using the pages from other machines',
+    load: async () => (await import('./peer/serve/password-command.ts')).passwordCommand(),
+  },
+  up: {
+    heading: TRACKER,
+    summary: 'Run a cluster of tracker instances on this machine',
+    load: async () => (await import('./instance/up-command.ts')).upCommand(),
+  },
+  tracker: {
+    heading: TRACKER,
+    summary: 'Run one instance',
+    load: async () => (await import('./instance/tracker-command.ts')).trackerCommand(),
+  },
+  events: {
+    heading: TRACKER,
+    summary: 'Show what happened to the cluster',
+    load: async () => (await import('./admin/events-command.ts')).eventsCommand(),
+  },
+  'step-down': {
+    heading: TRACKER,
+    summary: 'Make the master hand over to another instance',
+    load: async () => (await import('./admin/step-down-command.ts')).stepDownCommand(),
+  },
+  admission: {
+    heading: TRACKER,
+    summary: 'Choose which contents the tracker serves',
+    load: async () => (await import('./admin/admission-command.ts')).admissionCommand(),
+  },
+  site: {
+    heading: TRACKER,
+    summary: 'Show or change the rules of a private tracker',
+    load: async () => (await import('./admin/private/site-command.ts')).siteCommand(),
+  },
+  users: {
+    heading: TRACKER,
+    summary: 'Manage the users of a private tracker',
+    load: async () => (await import('./admin/private/users-command.ts')).usersCommand(),
+  },
+  backup: {
+    heading: TRACKER,
+    summary: 'Save all data of the cluster in one file',
+    load: async () => (await import('./admin/backup-command.ts')).backupCommand(),
+  },
+  restore: {
+    heading: TRACKER,
+    summary: 'Make a new cluster from a backup',
+    load: async () => (await import('./admin/restore-command.ts')).restoreCommand(),
+  },
+  completion: {
+    heading: OTHER,
+    summary: 'Print a script that lets your shell complete commands',
+    load: async (program) => (await import('./completion/completion-command.ts')).completionCommand(program),
+  },
+} satisfies Record<CommandName, CommandEntry>;

@@ -1,0 +1,126 @@
+import type { CommandName } from '../command-names.ts';
+
+/** What `--help` shows for a command with many options. It fits into 30 lines of 80 columns, and its lines are not wrapped. */
+export interface ShortPage {
+  readonly about: readonly string[];
+  /** The most common use comes first. */
+  readonly examples: readonly (readonly [args: string, comment: string])[];
+  /** The options that most people need, by their long flags. */
+  readonly options: Readonly<Record<string, string>>;
+}
+
+export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
+  share: {
+    about: [
+      'Offer files and folders to everybody in the network, until Ctrl-C. Others fetch',
+      'them with `swarmkeeper get NAME`. For private files, use `swarmkeeper send`.',
+    ],
+    examples: [
+      ['share big.iso photos', 'a file and a folder'],
+      ['share lesson --watch', 'also publish each correction'],
+      ['share lesson --watch --to room-7', 'and deliver it to that room'],
+      ['share big.iso --to all --wait', 'exit when every machine has it'],
+      ['share photos --link', 'show a QR code for phones'],
+    ],
+    options: {
+      '--watch': 'Publish each change, for `get --follow` and --to',
+      '--to': 'Offer it to a machine, a label or `all`; may be repeated',
+      '--wait': 'Exit when all machines of --to have everything',
+      '--link': 'Also serve it to browsers, at a secret address',
+      '--exclude': 'Leave out what matches, such as "*.tmp"',
+      '--background': 'Let your peer share it, so you can close the terminal',
+    },
+  },
+  get: {
+    about: [
+      'Download what somebody shares, then pass it on to others until Ctrl-C. Give a',
+      'name that `swarmkeeper contents` lists, a sha1, a link or a torrent file.',
+      'If the download is interrupted, run the same command again to resume.',
+    ],
+    examples: [
+      ['get lesson', 'into the current folder'],
+      ['get big.iso -o ~/isos --no-seed', 'into that folder, then exit'],
+      ['get lesson --follow', 'also fetch each correction'],
+      ["get photos --files '*.jpg'", 'only some files of a folder'],
+    ],
+    options: {
+      '--output': 'Download folder (default: the current one)',
+      '--no-seed': 'Exit when the download is complete',
+      '--follow': 'Keep it at the newest version; your edits are kept',
+      '--update': 'Bring an earlier download to the newest version, once',
+      '--files': 'Download only these files and folders of it',
+      '--background': 'Let your peer get it, so you can close the terminal',
+    },
+  },
+  send: {
+    about: [
+      'Give files and folders to the machines that you name, encrypted, and wait until',
+      'all have them. Each must run `swarmkeeper peer`; `swarmkeeper machines` lists',
+      'those that do.',
+      '',
+      'Both sides show a code, and the recipient accepts if it is the same. Machines',
+      'that have your key accept without asking. Any machine can claim a name, so use',
+      'a key or --confirm for secrets.',
+    ],
+    examples: [
+      ['send answer.txt --to teacher', 'to one machine'],
+      ['send exam --to room-7', 'to all with this label'],
+      ['send marks.ods --to pc-7 --confirm', 'compare the code first'],
+    ],
+    options: {
+      '--to': 'A name, an address, a label or `all`; may be repeated',
+      '--key-file': 'Key for sending, made by `swarmkeeper keygen`',
+      '--confirm': 'Without a key: send only after you confirm the code',
+      '--exclude': 'Leave out what matches, such as "*.tmp"',
+      '--background': 'Let your peer send it, so you can close the terminal',
+    },
+  },
+  peer: {
+    about: [
+      'Start your peer. It receives what other machines send, and prints the address',
+      'of pages where you share and download in the browser. Everything resumes after',
+      'a restart. `swarmkeeper service install` starts it at every login.',
+    ],
+    examples: [
+      ['peer', 'run until Ctrl-C'],
+      ['peer --label room-7', 'also receive `--to room-7`'],
+      ['peer --key-file lab.key', 'accept from holders of this key'],
+    ],
+    options: {
+      '--label': 'Join a group, such as a room; may be repeated',
+      '--key-file': 'Key for sending; without one, you accept each offer',
+      '--downloads': 'Where files arrive (default: your Downloads folder)',
+      '--api-port': 'Port of the pages',
+    },
+  },
+  contents: {
+    about: [
+      'List the files and folders that are shared in this network, and by whom.',
+      'Fetch one with `swarmkeeper get NAME`.',
+    ],
+    examples: [
+      ['contents', 'everything in this network'],
+      ['contents --tracker 192.0.2.1', 'only what this tracker knows'],
+    ],
+    options: {
+      '--limit': 'Print at most this many',
+      '--tracker': 'Ask this tracker, such as one in another network',
+      '--json': 'Print one JSON object for each content',
+    },
+  },
+  machines: {
+    about: [
+      'List the other machines that run `swarmkeeper peer`. Their names and labels are',
+      'what `send --to` and `share --to` take.',
+    ],
+    examples: [
+      ['machines', 'see who is switched on'],
+      ['machines --forget pc-7', 'pc-7 will not return'],
+    ],
+    options: {
+      '--key-file': 'Show which machines have this key for sending',
+      '--forget': 'Stop expecting it when you send to a label or `all`',
+      '--json': 'Print one JSON object for each machine',
+    },
+  },
+};

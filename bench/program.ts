@@ -58,6 +58,9 @@ export async function startProgram<Ready>(
   // taskset replaces itself with the program, so the process ID is that of the program.
   const [program, ...args] = cpus === undefined ? command : ['taskset', '-c', cpus.join(','), ...command];
   const child = spawn(program!, args, { cwd, stdio: ['ignore', 'pipe', 'pipe'] });
+  await once(child, 'spawn').catch((error) => {
+    throw new ProgramFailedError(`cannot start ${program} (${error.code}); is it installed?`);
+  });
   running.add(child);
   let stderr = '';
   child.stderr.on('data', (chunk) => {

@@ -88,8 +88,8 @@ export class LocalPeer implements PeerControl {
       const content = peer.contents.get(sha1);
       if (this.#closing.signal.aborted) return;
       this.sentOffers.changed(sha1);
-      // The user's next command may come as soon as this one has said that it is done.
-      if (content?.state === 'seeding') this.#memory?.publish();
+      // The user's next command may come as soon as this one has said that it is done, or has failed.
+      if (!content || content.state === 'seeding' || content.state === 'paused') this.#memory?.publish();
       if (content) this.#events.update(this.#statusOf(content));
       else this.#events.remove(sha1);
     };

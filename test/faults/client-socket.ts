@@ -1,6 +1,7 @@
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { parseReply, type TrackerReply } from '../../src/bittorrent/bep15.ts';
+import { freePorts } from '../harness/free-ports.ts';
 
 /** With the system's default, the kernel drops replies while this process is busy. */
 const RECEIVE_BUFFER_BYTES = 4 << 20;
@@ -18,7 +19,8 @@ export class ClientSocket {
   /** @param host address of the local interface to use */
   static async open(host: string): Promise<ClientSocket> {
     const socket = createSocket({ type: 'udp4', recvBufferSize: RECEIVE_BUFFER_BYTES });
-    socket.bind(0, host);
+    // A port that the system chooses may also be the number of a member's TCP port, to which the other members send their datagrams.
+    socket.bind(freePorts(1)[0], host);
     await once(socket, 'listening');
     socket.setMulticastInterface(host);
     return new ClientSocket(socket);

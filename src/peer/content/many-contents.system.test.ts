@@ -96,7 +96,8 @@ it('a restart takes one call and no write for each unchanged content', async (t)
   calls.mock.resetCalls();
   const second = await openPeer(t, data);
   await waitFor('all to seed', () => second.contents.all.filter(({ state }) => state === 'seeding').length === COUNT);
-  assert.equal(calls.mock.callCount(), 1 + COUNT);
+  const names = calls.mock.calls.map(({ arguments: [name] }) => name);
+  assert.deepEqual(names.sort(), ['contents', 'jobs', 'jobs', 'jobs', ...Array(COUNT).fill('open')]);
   await second.close();
   assert.equal(written(), before);
 });

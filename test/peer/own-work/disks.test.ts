@@ -52,6 +52,7 @@ const download = async (stage: UserStage, ...args: string[]) => doneOf(await sta
 async function follow(stage: UserStage): Promise<RunningProcess> {
   const follower = stage.get(['--follow']);
   await printed(follower, 'updated', { version: stage.newestVersion });
+  await printed(follower, 'done');
   return follower;
 }
 

@@ -57,6 +57,11 @@ export const COMMANDS = {
     summary: 'Start your peer, with its pages for the browser',
     load: async () => (await import('./peer/serve/peer-command.ts')).peerCommand(),
   },
+  stop: {
+    heading: YOUR_PEER,
+    summary: 'End your peer',
+    load: async () => (await import('./peer/running/stop-command.ts')).stopCommand(),
+  },
   status: {
     heading: YOUR_PEER,
     summary: 'Describe your peer, and the tracker if there is one',
@@ -86,6 +91,11 @@ export const COMMANDS = {
     heading: YOUR_PEER,
     summary: 'Start your peer at every login or boot',
     load: async () => (await import('./service/service-command.ts')).serviceCommand(),
+  },
+  key: {
+    heading: YOUR_PEER,
+    summary: 'Save the key of your machines, so that nobody is asked',
+    load: async () => (await import('./peer/send/key-command.ts')).keyCommand(),
   },
   keygen: {
     heading: YOUR_PEER,

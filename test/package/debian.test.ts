@@ -101,8 +101,9 @@ test('the package runs a peer once it is enabled, with downloads that all users 
   booted.run(...inside, 'setpriv', '--reuid=swarmkeeper-peer', 'touch', '/srv/swarmkeeper/film');
   assert.equal(asAnn('ls', '/srv/swarmkeeper'), 'film\n');
   assert.throws(() => booted.run('swarmkeeper', 'service', 'uninstall'), /not installed by this command/);
-  booted.run('systemctl', 'stop', PEER_SERVICE);
-  assert.equal(show(PEER_SERVICE, 'Result'), 'success');
+  assert.match(asAnn('swarmkeeper', 'stop'), /not running\.\n.*sudo swarmkeeper stop/);
+  booted.run('swarmkeeper', 'stop');
+  assert.deepEqual([show(PEER_SERVICE, 'ActiveState'), show(PEER_SERVICE, 'Result')], ['inactive', 'success']);
 });
 
 test('`service` runs a peer at login, and never claims to if it does not', { skip }, () => {
@@ -120,6 +121,8 @@ test('`service` runs a peer at login, and never claims to if it does not', { ski
   assert.ok(has('home/ann/dropped'));
   assert.ok(has('home/ann/Downloads'));
   assert.ok(has('home/ann/.config/systemd/user/default.target.wants'));
+  assert.match(asAnn('swarmkeeper', 'stop'), /has ended .*\n.*starts again at the next login/);
+  assert.throws(() => service('status'), { status: 1, stdout: /is not running\. It starts at login/ });
   assert.match(service('uninstall'), /stopped and uninstalled/);
   assert.throws(() => service('status'), { status: 1, stdout: /You have no service/ });
   assert.ok(!has(unit) && has('home/ann/.local/share/swarmkeeper-peer'));

@@ -116,8 +116,9 @@ export async function runEveryCommand({ program, env = process.env, folder }: In
   await tell('accept', String((await eventOf(peer, 'offer')).code), '-o', path('in'));
   await outputOf(sender);
   assert.ok(film.equals(readFileSync(path('in/answer'))));
-  peer.kill('SIGTERM');
+  await tell('stop');
   await outputOf(peer);
+  await tell('key', path('key'));
 
   await ask('admission', 'mode', 'deny');
   assert.equal((await api.admission('deny')).mode, 'deny');

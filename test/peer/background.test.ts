@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { encode } from '../../src/bittorrent/bencode.ts';
+import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
 import { serve } from '../../src/peer/swarm/web/testing/test-web-seed.ts';
 import { isRunning } from '../harness/processes.ts';
 import { runSwarmkeeper, SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
@@ -62,6 +63,51 @@ test('commands hand their work to one peer, which outlives them and a crash', as
   const remains = Object.fromEntries(removed.lines.map(({ name, filesRemain }) => [name, filesRemain]));
   assert.deepEqual(remains, { film: false, 'a.bin': true });
   assert.deepEqual([existsSync(stage.path('in/film')), existsSync(stage.path('a.bin'))], [false, true]);
+});
+
+test('a peer keeps its labels, folders and key when it is stopped and started again', async (t) => {
+  // Before the hook of the stage, which deletes the peer's folder.
+  t.after(() => run('stop'));
+  const stage = await Stage.open(t);
+  const run = async (...args: string[]) => {
+    const { code, stdout, stderr } = await runSwarmkeeper([...args, '--json', '--data', stage.path('data')], { env });
+    return { code, stderr, lines: linesOf(stdout), last: linesOf(stdout).at(-1) };
+  };
+  const described = async () => (await run('status', '--peer-only')).last.peer;
+  const key = formatMemberKey(generateMemberKey());
+  writeFileSync(stage.path('lab.key'), key);
+  await stage.write('task', 100);
+  const own = ['--label', 'room-7', '--downloads', stage.path('my files'), '--key-file', stage.path('lab.key')];
+  const started = await run('peer', '--background', ...stage.args, ...own);
+  assert.deepEqual([started.code, started.last.event], [0, 'peer-started'], started.stderr);
+  const first = await described();
+  assert.deepEqual([first.pid, first.labels], [started.last.pid, ['room-7']]);
+  assert.ok(first.key && !key.includes(first.key));
+  assert.equal((await run('peer', '--background', '--label', 'room-8')).last.code, 'OTHER_OPTIONS');
+  const keyless = await run('send', stage.path('task'), '--to', 'all', '--background', '--without-key');
+  assert.equal(keyless.last.code, 'OTHER_OPTIONS');
+
+  // Another command finds the key without being told.
+  rmSync(stage.path('lab.key'));
+  const sent = await stage.run('send', stage.path('task'), '--to', 'room-7').ended();
+  assert.equal(sent.code, 0, sent.stderr);
+
+  const { process: terminal } = await stage.share(stage.path('task'));
+  const commands = [{ name: 'share', pid: terminal.pid }];
+  await waitFor('the command in the list', async () => (await run('list', '--all')).lines.some((each) => each.command));
+  assert.deepEqual((await run('stop')).last, { event: 'stopped', wasRunning: true, pid: first.pid, commands });
+  assert.equal(await described(), null);
+
+  assert.equal((await run('share', stage.path('task'), '--background')).code, 0);
+  const second = await described();
+  assert.deepEqual([second.labels, second.key], [first.labels, first.key]);
+  const { downloads } = await (await fetch(`${second.url}api/v1/peer`)).json();
+  assert.equal(downloads, stage.path('my files'));
+
+  await run('stop');
+  await run('peer', '--background', '--fresh', '--without-key', ...stage.args);
+  const third = await described();
+  assert.deepEqual([third.labels, third.key], [[], null]);
 });
 
 test('the terminal of a peer says when an offer waits, and when a file has arrived', async (t) => {

@@ -159,7 +159,10 @@ test('a daemon refuses a folder or port that is in use, and a damaged list of co
   const second = stage.run('peer', '--data', stage.path('daemon'), '--api-port', '0');
   const { code, stderr } = await second.ended();
   assert.equal(code, 1);
-  assert.match(stderr, /another peer uses .*choose another folder with --data/);
+  assert.match(
+    stderr,
+    /running already \(process \d+\); end it with `swarmkeeper stop --data .*choose another folder with --data/,
+  );
   const { port } = new URL(daemon.url);
   const third = stage.run('peer', '--data', stage.path('third'), '--api-port', port);
   assert.match((await third.ended()).stderr, /choose another with --api-port/);

@@ -115,8 +115,17 @@ test('each command does its job', async (t) => {
     async remove() {
       await tell('remove', 'lesson', '--delete-files');
       assert.deepEqual([await tell('list', '--json'), await readdir(stage.path('in'))], ['', []]);
-      peer.kill('SIGTERM');
+    },
+    async stop() {
+      assert.match(await tell('stop'), new RegExp(`^Your peer has ended \\(process ${peer.pid}\\)`));
       assert.equal((await peer.ended()).code, 0);
+    },
+    async key() {
+      await run('keygen', '--out', stage.path('lab.key'));
+      const saved = await tell('key', stage.path('lab.key'));
+      assert.match(saved, /fingerprint [0-9a-f]{8}\./);
+      assert.equal(await tell('key'), saved);
+      assert.match(await tell('key', '--forget'), /^No key is saved/);
     },
     async service() {
       const unit = await run('service', 'install', '--print', '--run-as', 'nobody', '--label', 'room-7');

@@ -38,6 +38,16 @@ for (const release of releasesFrom('0.3.0').filter(({ version }) => version === 
       await stage.assertSame('lesson', 'in/lesson');
     });
 
+    test('`stop` ends the peer of that release', async (t) => {
+      await using peers = await mixedPeers(t, release);
+      const peer = peers.run('old', 'peer', '--api-port', '0');
+      await peer.until('its start', () => peer.stdout.includes('"listening"'));
+      peers.upgrade();
+      const { code, stdout } = await peers.control('old', 'stop').ended();
+      assert.deepEqual([code, (await peer.ended()).code], [0, 0]);
+      assert.match(stdout, /give its labels and key again/);
+    });
+
     test('a machine with that release ignores an offer to follow, and the sender says so', async (t) => {
       await using peers = await mixedPeers(t, release);
       const { stage } = peers;

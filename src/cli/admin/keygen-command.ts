@@ -31,7 +31,7 @@ export function keygenCommand() {
       else {
         printLine(`The key is in ${out}. Next: copy it to each machine, and use it for one of these:`);
         printLine(`  a cluster      start every instance with --key-file ${out}`);
-        printLine(`  sending files  run \`swarmkeeper peer\` and \`swarmkeeper send\` with --key-file ${out}`);
+        printLine(`  sending files  run \`swarmkeeper key ${out}\` once; all commands then use it`);
         if (!/key/i.test(basename(out)))
           printLine('Put "key" into its name, so that `swarmkeeper share` recognises it and leaves it out.');
       }

@@ -1,7 +1,12 @@
 import { type Cluster, ClusterSchema } from '../../api/schemas.ts';
 import { authority } from '../../net/address.ts';
+import { type CommandError, EXIT_FAILED } from '../command-error.ts';
 import { trackerClientCommand, trackerToAsk } from '../instance/tracker-options.ts';
-import { printJson, printLine } from '../terminal/output.ts';
+import type { TrackerAddress } from '../options/option-values.ts';
+import type { OptionsOf } from '../options/options-of.ts';
+import { dataOfPeer, type WhichPeer } from '../peer/running/peer-data.ts';
+import { describeRunningPeer, type PeerDescription, peerLines } from '../peer/running/peer-description.ts';
+import { printError, printJson, printLine, watchedTerminal } from '../terminal/output.ts';
 import { askApi } from './api-client.ts';
 import { pastEvents } from './cluster-events.ts';
 import { clusterLines, clusterWarnings } from './cluster-lines.ts';
@@ -18,29 +23,82 @@ const COLUMNS = `Columns:
   CHECKSUM of its data; instances with the same APPLIED must have the same
   LINK     how the instance that was asked is connected to it, and the time of a round trip`;
 
-export function statusCommand() {
+/** How long the user's peer may take to answer. */
+const PEER_MS = 5_000;
+const NO_PEER = 'Your peer is not running. `swarmkeeper peer --background` starts it.';
+
+function declare() {
   return trackerClientCommand('status')
-    .description('Show the instances of the cluster and what is wrong with them')
+    .description('Show your peer, the instances of the cluster, and what is wrong with them')
+    .option('--peer-only', 'Show only your peer, and exit with 0 if it runs')
     .option('--why', 'Explain the last change of the master step by step, as the asked instance saw it')
+    .option('--data <folder>', 'The data folder of your peer (default: ~/.local/share/swarmkeeper-peer)')
     .option('--json', 'Print one JSON object instead of a table')
-    .addHelpText('after', `\n${COLUMNS}\n\nExample:\n  swarmkeeper status --tracker 127.0.0.1:6969`)
-    .action(async ({ why, json, ...options }) => {
-      const tracker = await trackerToAsk(options);
-      const cluster = await askApi(tracker, '/api/v1/cluster', ClusterSchema);
-      const warnings = clusterWarnings(cluster);
-      const events = why ? await pastEvents(tracker) : [];
-      const change = lastMasterChange(events);
-      const stalls = stallAdvice(events, Date.now());
-      if (json) {
-        printJson({ ...cluster, warnings, ...(why && { why: change ? change.steps : [], stalls: stalls ?? null }) });
-        return;
-      }
-      for (const line of clusterLines(cluster)) printLine(line);
-      if (warnings.length > 0) printLine();
-      for (const warning of warnings) printLine(`warning: ${warning}`);
-      if (why) for (const line of explanation(cluster, change)) printLine(line);
-      if (stalls) for (const line of ['', ...adviceLines(stalls)]) printLine(line);
+    .addHelpText(
+      'after',
+      `\nWithout --peer-only, the exit code is 0 if a tracker answers.\n\n${COLUMNS}\n\nExample:\n  swarmkeeper status\n  swarmkeeper status --tracker 127.0.0.1:6969`,
+    );
+}
+
+type StatusOptions = OptionsOf<typeof declare>;
+
+export function statusCommand() {
+  return declare().action(async (options) => {
+    if (options.peerOnly) return await showOnlyPeer(options);
+    // A user who names a cluster asks only about that.
+    if (options.tracker || options.cluster) return await showCluster(options, await trackerToAsk(options));
+    // The peer must not decide what a script learns about the cluster.
+    const peer = await ownPeer(options).catch((error: Error) => void printError(`swarmkeeper: ${error.message}`));
+    const lines = peer && !options.json ? peerLines(peer) : [];
+    // People should not wait for a tracker that they do not have, but scripts expect the cluster in the first lines.
+    const isPeerFirst = lines.length > 0 && watchedTerminal() !== undefined;
+    if (isPeerFirst) for (const line of [...lines, '']) printLine(line);
+    const tracker = await trackerToAsk(options).catch((error: CommandError) => {
+      if (error.code !== 'NO_TRACKER') throw error;
+      if (!isPeerFirst && !options.json) for (const line of peer ? lines : [NO_PEER]) printLine(line);
+      if (!peer) throw error;
+      if (options.json) printJson({ event: 'error', code: error.code, message: error.message, peer });
+      else printError('No tracker answers. A peer in a local network needs none.');
+      process.exitCode = EXIT_FAILED;
     });
+    if (!tracker) return;
+    await showCluster(options, tracker, { peer: peer ?? null });
+    if (!isPeerFirst && lines.length > 0) for (const line of ['', ...lines]) printLine(line);
+  });
+}
+
+async function ownPeer(which: WhichPeer): Promise<PeerDescription | undefined> {
+  return await describeRunningPeer(await dataOfPeer(which), PEER_MS);
+}
+
+async function showOnlyPeer(options: StatusOptions): Promise<void> {
+  const peer = await ownPeer(options);
+  if (options.json) printJson({ peer: peer ?? null });
+  else for (const line of peer ? peerLines(peer) : [NO_PEER]) printLine(line);
+  if (!peer) process.exitCode = EXIT_FAILED;
+}
+
+/** @param more further fields of the JSON object */
+async function showCluster({ why, json }: StatusOptions, tracker: TrackerAddress, more: object = {}): Promise<void> {
+  const cluster = await askApi(tracker, '/api/v1/cluster', ClusterSchema);
+  const warnings = clusterWarnings(cluster);
+  const events = why ? await pastEvents(tracker) : [];
+  const change = lastMasterChange(events);
+  const stalls = stallAdvice(events, Date.now());
+  if (json) {
+    printJson({
+      ...cluster,
+      warnings,
+      ...(why && { why: change ? change.steps : [], stalls: stalls ?? null }),
+      ...more,
+    });
+    return;
+  }
+  for (const line of clusterLines(cluster)) printLine(line);
+  if (warnings.length > 0) printLine();
+  for (const warning of warnings) printLine(`warning: ${warning}`);
+  if (why) for (const line of explanation(cluster, change)) printLine(line);
+  if (stalls) for (const line of ['', ...adviceLines(stalls)]) printLine(line);
 }
 
 function explanation({ self, members }: Cluster, change: MasterChange | undefined): string[] {

@@ -43,6 +43,7 @@ export function launchd(): ServiceManager {
       // Unlike RunAtLoad, this has started the process when it returns.
       runTool('launchctl', 'kickstart', job);
     },
+    stop,
     remove(deleteFile) {
       stop();
       deleteFile();

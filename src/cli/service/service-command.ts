@@ -2,18 +2,15 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Argument, Command, InvalidArgumentError } from '@commander-js/extra-typings';
-import { pagesAddress } from '../../api/access/local-token.ts';
 import { makeFolder } from '../../runtime/make-folder.ts';
 import { replaceFileSync } from '../../runtime/replace-file.ts';
 import { CommandError, EXIT_FAILED } from '../command-error.ts';
 import { folderList, machineNames } from '../options/option-values.ts';
 import { dataOfPeer, type WhichPeer } from '../peer/running/peer-data.ts';
 import { printJson, printLine, printLines } from '../terminal/output.ts';
-import { launchd } from './launchd.ts';
+import { managerOf } from './manager-of.ts';
 import { MARK, type ServiceManager, type ServiceState } from './service-manager.ts';
 import { planService } from './service-plan.ts';
-import { systemd } from './systemd.ts';
-import { windowsTask } from './windows-task.ts';
 
 /** How long a peer may take to answer, where the service manager does not wait for that. */
 const START_MS = 60_000;
@@ -63,11 +60,6 @@ export function serviceCommand() {
     });
 }
 
-function managerOf(isSystem: boolean): ServiceManager {
-  if (process.platform === 'darwin') return launchd();
-  return process.platform === 'win32' ? windowsTask() : systemd(isSystem);
-}
-
 async function install(manager: ServiceManager, which: WhichPeer, isSystem: boolean, text: string, json: boolean) {
   const { file, encoding } = manager;
   refuseForeignFile(manager);
@@ -77,7 +69,7 @@ async function install(manager: ServiceManager, which: WhichPeer, isSystem: bool
   if (other !== undefined) {
     throw new CommandError(
       'IN_USE',
-      `your peer is running already (process ${other.pid}); stop it, then run this again`,
+      `your peer is running already (process ${other.pid}); run \`swarmkeeper stop\`, then run this again`,
     );
   }
   makeFolder(dirname(file));
@@ -134,12 +126,8 @@ async function stateOf(manager: ServiceManager, which: WhichPeer): Promise<Servi
 
 /** Looks for this user's peer, whoever started it. */
 async function runningPeer(which: WhichPeer): Promise<{ pid: number; url: string } | undefined> {
-  const { findPeer } = await import('../../api/peer/client/find-peer.ts');
-  const running = await findPeer(await dataOfPeer(which));
-  if (running === undefined) return undefined;
-  await running.peer.close();
-  const { pid, port, token } = running.note;
-  return { pid, url: pagesAddress(`http://127.0.0.1:${port}/`, token) };
+  const { describeRunningPeer } = await import('../peer/running/peer-description.ts');
+  return await describeRunningPeer(await dataOfPeer(which));
 }
 
 function printState(event: string, state: ServiceState, isSystem: boolean, json: boolean): void {

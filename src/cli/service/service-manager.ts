@@ -21,6 +21,8 @@ export interface ServiceState {
   /** Whether it starts at the next boot or login. */
   readonly enabled: boolean;
   readonly running: boolean;
+  /** Whether its peer is starting, or will be started again after a failure. */
+  readonly isStarting?: boolean;
   /** URL of the peer's pages, if the service manager knows it. */
   readonly url?: string | undefined;
 }
@@ -37,6 +39,8 @@ export interface ServiceManager {
   state(): ServiceState;
   /** Enables the service that the file defines, and starts it, or restarts it if it runs. The state tells whether the start succeeded. */
   start(): void;
+  /** Ends the peer, and waits for that. The service starts again at the next login or boot. */
+  stop(): void;
   /** Stops and disables the service, and calls `deleteFile` at the right moment. */
   remove(deleteFile: () => void): void;
 }

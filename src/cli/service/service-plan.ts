@@ -1,10 +1,11 @@
-import { delimiter, dirname, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { isSea } from 'node:sea';
 import { KEY_VARIABLE, readMemberKey } from '../../cluster/transport/member-key.ts';
 import { CommandError } from '../command-error.ts';
 import { allArguments } from '../options/configuration.ts';
 import { LAUNCHER, ownCommand } from '../own-program.ts';
 import { configurationPath } from '../peer/running/peer-data.ts';
+import { lastingPath, lastingProgram } from './lasting-paths.ts';
 import { type ServicePlan, tryTool } from './service-manager.ts';
 
 export interface ServiceChoices {
@@ -18,7 +19,6 @@ export interface ServiceChoices {
 
 /** These say where a user's peer has its folders. The service must be the same peer as the one that the user's commands see. */
 const FOLDER_VARIABLES = ['XDG_DATA_HOME', 'XDG_CONFIG_HOME'];
-const SYSTEM_PATH = ['/usr/local/bin', '/usr/bin', '/bin'];
 
 /**
  * Returns what the service runs, after checking what can be checked now: nobody watches a service start.
@@ -35,6 +35,9 @@ export async function planService(choices: ServiceChoices): Promise<ServicePlan>
   ];
   const { peerCommand } = await import('../peer/serve/peer-command.ts');
   const all = await allArguments(peerCommand(), args, {});
+  if (all.includes('--background')) {
+    throw new CommandError('BAD_CONFIG', `a service is in the background already; remove that option from ${config}`);
+  }
   readMemberKey(keyFile, {});
   if (process.env[KEY_VARIABLE] && !all.some((arg) => arg.startsWith('--key-file='))) {
     const message = `a service does not get ${KEY_VARIABLE}; save the key in a file, and name that with --key-file`;
@@ -44,21 +47,22 @@ export async function planService(choices: ServiceChoices): Promise<ServicePlan>
     throw new CommandError('NO_USER', `this machine has no user ${account}; create it, or name another with --run-as`);
   }
   const folder = config === undefined ? undefined : process.cwd();
-  const plan = { command: commandOf(['peer', ...args]), environment: environmentOf(account), folder, account };
+  const plan = { command: commandOf(['peer', ...args], account), environment: environmentOf(account), folder, account };
   const odd = [...plan.command, folder ?? '', ...Object.values(plan.environment)].find((text) => /\p{Cc}/u.test(text));
   if (odd === undefined) return plan;
   throw new CommandError('BAD_TEXT', `${odd} contains a control character, such as a line break; choose another path`);
 }
 
-function commandOf(words: readonly string[]): string[] {
+function commandOf(words: readonly string[], account: string | undefined): string[] {
   // The launcher stays valid when an upgrade changes the program or its Node. But Windows cannot start it without npm's batch file.
-  return process.platform === 'win32' ? ownCommand(words).flat() : [LAUNCHER, ...words];
+  if (process.platform === 'win32') return ownCommand(words).flat();
+  return [lastingProgram(LAUNCHER, process.env.PATH ?? '', account !== undefined), ...words];
 }
 
 function environmentOf(account: string | undefined): Record<string, string> {
   const environment: Record<string, string> = {};
   // The launcher may need the Node of a version manager, which only the user's shell finds.
-  if (!isSea()) environment.PATH = [...new Set([dirname(process.execPath), ...SYSTEM_PATH])].join(delimiter);
+  if (!isSea()) environment.PATH = lastingPath(process.execPath, process.env.PATH ?? '');
   for (const name of account === undefined ? FOLDER_VARIABLES : []) {
     const value = process.env[name];
     if (value) environment[name] = value;

@@ -29,6 +29,7 @@ export function systemd(isSystem: boolean): ServiceManager {
         file: property('FragmentPath') || null,
         enabled: property('UnitFileState') === 'enabled',
         running: property('ActiveState') === 'active',
+        isStarting: property('ActiveState') === 'activating',
         url: /http:\S+/.exec(property('StatusText'))?.[0],
       };
     },
@@ -38,6 +39,7 @@ export function systemd(isSystem: boolean): ServiceManager {
       // This waits until the peer is ready.
       tryTool('systemctl', ...scope, 'restart', UNIT);
     },
+    stop: () => void systemctl('stop', UNIT),
     remove(deleteFile) {
       systemctl('disable', '--now', UNIT);
       deleteFile();

@@ -27,6 +27,7 @@ export function windowsTask(): ServiceManager {
       runTool('schtasks', '/Create', '/TN', name, '/XML', file, '/F');
       runTool('schtasks', '/Run', '/TN', name);
     },
+    stop: () => void runTool('schtasks', '/End', '/TN', name),
     remove(deleteFile) {
       tryTool('schtasks', '/End', '/TN', name);
       if (exists()) runTool('schtasks', '/Delete', '/TN', name, '/F');

@@ -13,14 +13,15 @@ export interface RunningPeer {
 /**
  * Connects to the peer that `swarmkeeper peer` runs with a data folder; undefined if there is none.
  * @param data as `--data`
+ * @param patienceMs how long it may take to answer; by default, as long as for any request
  * @throws {PeerError} NO_ANSWER if it hangs
  */
-export async function findPeer(data: string | undefined): Promise<RunningPeer | undefined> {
+export async function findPeer(data: string | undefined, patienceMs?: number): Promise<RunningPeer | undefined> {
   const note = await readNote(lastingFolder(data));
   if (note === undefined) return undefined;
   const connection = new PeerConnection(note.port, note.token);
   try {
-    const { run } = await connection.json('GET', '/identity', PeerIdentitySchema);
+    const { run } = await connection.json('GET', '/identity', PeerIdentitySchema, { silenceMs: patienceMs });
     if (run === note.run) return { peer: new ConnectedPeer(connection), note };
   } catch (error) {
     if (!(error instanceof PeerError) || error.code === 'NO_ANSWER') {
@@ -39,6 +40,6 @@ export async function connectPeer(data: string | undefined): Promise<ConnectedPe
   if (running) return running.peer;
   throw new PeerError(
     'NO_PEER',
-    `no peer is running with the data folder ${peerFolder(data)}; start one with \`swarmkeeper peer\`, or name its folder with --data`,
+    `no peer is running with the data folder ${peerFolder(data)}; start one with \`swarmkeeper peer --background\`, or name its folder with --data`,
   );
 }

@@ -20,6 +20,8 @@ export interface Asking {
   readonly signal?: AbortSignal | undefined;
   /** The peer may take any time to reply. */
   readonly isSlow?: boolean;
+  /** Otherwise, how long it may be silent. */
+  readonly silenceMs?: number | undefined;
 }
 
 /** Requests to the API of a peer on this machine. They throw {PeerError} with the peer's code, or CLOSED, NO_ANSWER or BAD_REPLY. */
@@ -89,7 +91,7 @@ export class PeerConnection {
   async #open(
     method: string,
     path: string,
-    { body, file, isSlow }: Asking,
+    { body, file, isSlow, silenceMs = SILENCE_MS }: Asking,
     signal: AbortSignal,
   ): Promise<IncomingMessage> {
     signal.throwIfAborted();
@@ -102,8 +104,8 @@ export class PeerConnection {
     const target = { host: '127.0.0.1', port: this.#port, path: `/api/v1${path}` };
     const reply = await new Promise<IncomingMessage>((resolve, reject) => {
       const asked = request({ ...target, method, headers, agent: this.#agent, signal }, resolve);
-      asked.setTimeout(isSlow ? 0 : SILENCE_MS, () => {
-        const message = `the peer on port ${this.#port} has not answered for ${SILENCE_MS / 1_000} seconds; restart it`;
+      asked.setTimeout(isSlow ? 0 : silenceMs, () => {
+        const message = `the peer on port ${this.#port} has not answered for ${silenceMs / 1_000} seconds; restart it`;
         asked.destroy(new PeerError('NO_ANSWER', message));
       });
       asked.on('error', reject);

@@ -18,6 +18,8 @@ const PeerNoteSchema = z.object({
   token: z.string().optional(),
   /** The options that it was started with, by their flags. */
   settings: z.record(z.string(), z.string()),
+  /** What it tells other machines. Missing in release 0.3.0. */
+  machine: z.object({ name: z.string(), labels: z.array(z.string()) }).optional(),
 });
 export type PeerNote = z.infer<typeof PeerNoteSchema>;
 

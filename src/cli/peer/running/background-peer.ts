@@ -3,18 +3,21 @@ import { once } from 'node:events';
 import { open, readFile, rename, rm } from 'node:fs/promises';
 import { join, parse, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { pagesAddress } from '../../../api/access/local-token.ts';
 import type { ConnectedPeer } from '../../../api/peer/client/connected-peer.ts';
 import { findPeer, type RunningPeer } from '../../../api/peer/client/find-peer.ts';
+import { KEY_VARIABLE } from '../../../cluster/transport/member-key.ts';
 import { lastingFolder, peerFolder } from '../../../peer/control/peer-folder.ts';
 import { makeFolder } from '../../../runtime/make-folder.ts';
 import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
 import { CommandError } from '../../command-error.ts';
-import { howItEnded } from '../../instance/child-command.ts';
+import { formatCommand, howItEnded } from '../../instance/child-command.ts';
 import { ownCommand } from '../../own-program.ts';
-import { type PeerSettings, settingArguments } from '../peer-settings.ts';
+import { KEY_FLAG, type PeerSettings, settingArguments } from '../peer-settings.ts';
+import { KEY_IS_SAVED, type KeyOptions } from '../sending-key.ts';
 import { TransferView } from '../view/transfer-view.ts';
-import { configurationPath, dataOfPeer, type WhichPeer } from './peer-data.ts';
+import { type KeptOptions, NOTHING_KEPT, readKeptOptions, stillKept } from './kept-options.ts';
+import { configurationPath, dataOfPeer } from './peer-data.ts';
+import { describePeer } from './peer-description.ts';
 
 /** The output of a peer that was started in the background, in its own folder. */
 const LOG_FILE = 'peer.log';
@@ -23,15 +26,24 @@ const LOOK_MS = 100;
 const IN_USE_MS = 30_000;
 const IN_USE_PAUSE_MS = 1_000;
 
-interface BackgroundOptions extends WhichPeer {
+/** Set for a peer that this file starts. */
+export const DETACHED_VARIABLE = 'SWARMKEEPER_DETACHED';
+
+interface BackgroundOptions extends KeyOptions {
   readonly json?: boolean | undefined;
-  readonly keyFile?: string | undefined;
+  /** Whether to ignore the kept options. */
+  readonly fresh?: boolean | undefined;
+}
+
+/** The user's peer. `kept` is set only if it was not running before. */
+interface BackgroundPeer extends RunningPeer {
+  readonly kept?: KeptOptions;
 }
 
 /**
  * Connects to the user's peer, and starts it first if necessary. Runs `work`, and leaves the peer running.
  * @param wanted the options about the peer that the user gave
- * @throws {CommandError} OTHER_OPTIONS if the peer runs with other options; the error of a peer that cannot start
+ * @throws as `backgroundPeer`
  */
 export async function withBackgroundPeer(
   options: BackgroundOptions,
@@ -41,51 +53,111 @@ export async function withBackgroundPeer(
   const view = new TransferView(options.json === true);
   let running: RunningPeer | undefined;
   try {
-    const data = await dataOfPeer(options);
-    running = (await findPeer(data)) ?? (await startPeer({ ...options, data }, wanted, view));
-    const { settings, pid, peerPort } = running.note;
-    // Ignoring such an option could share with a network or a cluster that the user has ruled out.
-    const others = Object.keys(wanted).filter((flag) => wanted[flag] !== settings[flag]);
-    if (others.length > 0) {
-      throw new CommandError(
-        'OTHER_OPTIONS',
-        `the running peer (process ${pid}) was not started with the same ${others.join(', ')}; leave that out, or stop the peer first`,
-      );
-    }
-    await work(running.peer, view, peerPort);
+    running = await backgroundPeer(options, wanted, view);
+    await work(running.peer, view, running.note.peerPort);
   } finally {
     await running?.peer.close();
     view.close();
   }
 }
 
-async function startPeer(options: BackgroundOptions, wanted: PeerSettings, view: TransferView): Promise<RunningPeer> {
-  const config = configurationPath(options);
+/**
+ * Connects to the user's peer, and starts it first if necessary.
+ * @throws {CommandError} OTHER_OPTIONS if the peer runs with other options; the error of a peer that cannot start
+ */
+export async function backgroundPeer(
+  options: BackgroundOptions,
+  wanted: PeerSettings,
+  view: TransferView,
+): Promise<BackgroundPeer> {
+  const data = await dataOfPeer(options);
+  const running: BackgroundPeer = (await findPeer(data)) ?? (await startPeer({ ...options, data }, wanted, view));
+  const { settings, pid } = running.note;
+  // Ignoring such an option could share with a network or a cluster that the user has ruled out.
+  const others = Object.keys(wanted).filter((flag) => wanted[flag].join(' ') !== (settings[flag] ?? ''));
+  if (others.length === 0) return running;
+  await running.peer.close();
+  const names = others.map((flag) => (flag === KEY_FLAG ? 'key' : flag)).join(', ');
+  const isKeyless = others.includes(KEY_FLAG) && !settings[KEY_FLAG] && options.keyFile === undefined;
+  const advice = `${isKeyless ? 'add --without-key' : 'leave that out'}, or run \`${stopCall(data)}\` first`;
+  const message = `the running peer (process ${pid}) was not started with the same ${names}; ${advice}`;
+  throw new CommandError('OTHER_OPTIONS', message);
+}
+
+/** Returns the command that ends the peer of a data folder. */
+export function stopCall(data: string | undefined): string {
+  return formatCommand(['swarmkeeper', 'stop', ...(data === undefined ? [] : ['--data', data])]);
+}
+
+async function startPeer(
+  options: BackgroundOptions,
+  wanted: PeerSettings,
+  view: TransferView,
+): Promise<BackgroundPeer> {
+  const { data, keyFile, withoutKey } = options;
+  const kept = options.fresh ? NOTHING_KEPT : await readKeptOptions(data);
+  const file = configurationPath(options);
+  const config = file ? { file: resolve(file), folder: process.cwd() } : kept.config;
+  const configArgs = config ? [`--config=${config.file}`] : [];
+  const keptArgs = settingArguments(stillKept(kept, wanted));
+  const earlier = formatCommand([...keptArgs, ...(file ? [] : configArgs)]);
+  // The peer finds a saved key itself, and inherits one that is in the environment.
   const args = [
-    ...settingArguments(wanted, options.keyFile),
-    ...(options.data === undefined ? [] : [`--data=${peerFolder(options.data)}`]),
-    ...(config ? [`--config=${resolve(config)}`] : []),
+    ...keptArgs,
+    ...settingArguments(wanted),
+    ...(keyFile === undefined ? [] : [`${KEY_FLAG}=${resolve(keyFile)}`]),
+    ...(withoutKey ? ['--without-key'] : []),
+    ...(data === undefined ? [] : [`--data=${peerFolder(data)}`]),
+    ...configArgs,
   ];
   // The peer must not keep the current folder busy. But paths in a configuration file start there.
-  const cwd = config ? process.cwd() : parse(process.cwd()).root;
+  const cwd = config?.folder ?? parse(process.cwd()).root;
+  const launching = { args, cwd, data, view, needsItsPort: '--api-port' in wanted };
+  const running = await launchPatiently(launching).catch((cause: CommandError) => {
+    if (earlier === '') throw cause;
+    const advice = `It had its earlier options, ${earlier}; \`swarmkeeper peer --background --fresh\` drops them`;
+    throw new CommandError(cause.code, `${cause.message}. ${advice}`, { cause });
+  });
+  if (!running.isNew) return running;
+  if (earlier !== '')
+    view.say([`It keeps its earlier options: ${earlier}`], { event: 'options-kept', options: earlier });
+  if (keyFile !== undefined) view.hint(KEY_IS_SAVED);
+  else if (kept.hadKeyVariable && !process.env[KEY_VARIABLE] && !withoutKey) {
+    view.warn(`your peer no longer has the key that it got from ${KEY_VARIABLE}; \`swarmkeeper key FILE\` saves a key`);
+  }
+  return { ...running, kept };
+}
+
+interface Launching {
+  readonly args: readonly string[];
+  readonly cwd: string;
+  readonly data: string | undefined;
+  readonly view: TransferView;
+  /** Whether this command named the port of the pages. Otherwise any port will do, because commands find the peer there. */
+  readonly needsItsPort: boolean;
+}
+
+/** `isNew` is false if another command was faster. */
+type Launched = RunningPeer & { readonly isNew?: true };
+
+async function launchPatiently(launching: Launching): Promise<Launched> {
   const endMs = performance.now() + IN_USE_MS;
   for (let port: string[] = []; ; ) {
     try {
-      return await launch([...args, ...port], cwd, options.data, view);
+      return await launch({ ...launching, args: [...launching.args, ...port] });
     } catch (error) {
       const { code } = error as CommandError;
-      // Commands find the peer on any port.
-      if (code === 'EADDRINUSE' && port.length === 0) port = ['--api-port=0'];
+      if (code === 'EADDRINUSE' && port.length === 0 && !launching.needsItsPort) port = ['--api-port=0'];
       else if (code === 'IN_USE' && performance.now() < endMs) await sleep(IN_USE_PAUSE_MS);
       else throw error;
     }
-    const other = await findPeer(options.data);
+    const other = await findPeer(launching.data);
     if (other) return other;
   }
 }
 
 /** Starts `swarmkeeper peer` in a session of its own, so that it outlives this command and its terminal. */
-async function launch(args: readonly string[], cwd: string, data: string | undefined, view: TransferView) {
+async function launch({ args, cwd, data, view }: Launching): Promise<Launched> {
   makeFolder(lastingFolder(data), PRIVATE_FOLDER);
   const log = join(lastingFolder(data), LOG_FILE);
   // Another command may be starting a peer too. Only the one that runs gets the name of the log.
@@ -95,6 +167,7 @@ async function launch(args: readonly string[], cwd: string, data: string | undef
     const [file, words] = ownCommand(['peer', ...args, '--json']);
     const child = spawn(file, words, {
       cwd,
+      env: { ...process.env, [DETACHED_VARIABLE]: '1' },
       stdio: ['ignore', output.fd, output.fd],
       detached: true,
       windowsHide: true,
@@ -116,9 +189,10 @@ async function launch(args: readonly string[], cwd: string, data: string | undef
         return running;
       }
       await rename(attempt, log);
-      const url = pagesAddress(`http://127.0.0.1:${running.note.port}/`, running.note.token);
+      const { url } = describePeer(running.note);
       view.say([`Started a peer in the background (process ${pid}): ${url}`], { event: 'peer-started', pid, url, log });
-      return running;
+      view.hint(`\`${stopCall(data)}\` ends it.`);
+      return { ...running, isNew: true };
     }
   } finally {
     await output.close();

@@ -1,4 +1,4 @@
-import { KEY_VARIABLE, readMemberKey } from '../../../cluster/transport/member-key.ts';
+import { KEY_VARIABLE } from '../../../cluster/transport/member-key.ts';
 import { openPeer } from '../../../peer/control/open-peer.ts';
 import type { NearbyMachine } from '../../../peer/control/peer-control.ts';
 import { peerFolder } from '../../../peer/control/peer-folder.ts';
@@ -8,6 +8,7 @@ import { clusterChoice, trackerClientCommand } from '../../instance/tracker-opti
 import { printError, printJson, printLine } from '../../terminal/output.ts';
 import { type Column, tableLines } from '../../terminal/table.ts';
 import { hostAddress } from '../peer-options.ts';
+import { sendingKey, withoutKeyOption } from '../sending-key.ts';
 import { machineTargets } from './machine-targets.ts';
 
 export function machinesCommand() {
@@ -15,6 +16,7 @@ export function machinesCommand() {
     .description('List the other machines that run `swarmkeeper peer`, so that you can send to them')
     .option('--host <address>', 'IP address of this machine from which to ask (default: all)', hostAddress)
     .option('--key-file <file>', `Key for sending (or set ${KEY_VARIABLE}), to see which machines have the same`)
+    .addOption(withoutKeyOption())
     .option(
       '--forget <machine>',
       'Stop missing a machine that will not return, when you send to `all` or a label: a name, a label or `all`; may be repeated',
@@ -27,7 +29,7 @@ export function machinesCommand() {
       const { forget, json = false, tracker, host } = options;
       const data = peerFolder(options.data);
       if (forget) return await forgetAll(data, forget, json);
-      const key = readMemberKey(options.keyFile, process.env) ?? null;
+      const key = await sendingKey(options);
       const cluster = { ...clusterChoice(options), instances: tracker && [tracker] };
       const peer = await openPeer({ data, keeps: 'nothing', downloads: '.', cluster, host, key });
       const machines = await peer.machines().finally(() => peer.close());

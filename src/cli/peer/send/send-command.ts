@@ -12,6 +12,7 @@ import { allOrReport } from '../all-or-report.ts';
 import { nothingIsShared } from '../nothing-is-shared.ts';
 import { peerRunningCommand } from '../peer-options.ts';
 import { peerSettings } from '../peer-settings.ts';
+import { sendingKey, withoutKeyOption } from '../sending-key.ts';
 import { excludeOption, followLinksOption } from '../share/source-options.ts';
 import { tellLeftOut } from '../view/left-out-lines.ts';
 import type { TransferView } from '../view/transfer-view.ts';
@@ -35,6 +36,7 @@ function declare() {
       '--key-file <file>',
       `Key for sending (or set ${KEY_VARIABLE}): machines with the same key accept without asking. Make it with \`swarmkeeper keygen\`, and do not use the key of the tracker`,
     )
+    .addOption(withoutKeyOption())
     .addOption(
       new Option('--confirm', 'Without a key: give no machine a byte until you have confirmed its code').conflicts(
         'background',
@@ -71,7 +73,8 @@ interface Sending<Peer extends PeerControl = PeerControl> {
 
 export function sendCommand() {
   return declare().action(async (paths, options, command) => {
-    const key = readMemberKey(options.keyFile, process.env) ?? null;
+    // Codes are for machines without a key, so --confirm rules out the saved one.
+    const key = options.confirm ? (readMemberKey(options.keyFile, process.env) ?? null) : await sendingKey(options);
     if (options.confirm && key) command.error('error: with a key there is no code to confirm; leave out --confirm');
     const signalled = stopSignal();
     const resolved = [...new Set(paths.map((path) => resolve(path)))];

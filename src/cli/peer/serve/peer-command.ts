@@ -1,10 +1,11 @@
 import { homedir, hostname } from 'node:os';
 import { join, resolve } from 'node:path';
-import { newToken, pagesAddress, publishToken } from '../../../api/access/local-token.ts';
-import { leaveNote } from '../../../api/peer/client/peer-note.ts';
-import { startPeerApi } from '../../../api/peer/peer-server.ts';
+import type { CommandUnknownOpts } from '@commander-js/extra-typings';
+import { newToken, publishToken } from '../../../api/access/local-token.ts';
+import { leaveNote, type PeerNote } from '../../../api/peer/client/peer-note.ts';
+import { type PeerApi, startPeerApi } from '../../../api/peer/peer-server.ts';
 import type { RemoteOptions } from '../../../api/peer/remote/remote-listener.ts';
-import { KEY_VARIABLE, readMemberKey } from '../../../cluster/transport/member-key.ts';
+import { KEY_VARIABLE, type MemberKey } from '../../../cluster/transport/member-key.ts';
 import { authority } from '../../../net/address.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import { openPeer } from '../../../peer/control/open-peer.ts';
@@ -29,18 +30,33 @@ import { stopSignal } from '../../stop-signal.ts';
 import { openLog } from '../../terminal/log.ts';
 import { printJson, printLine } from '../../terminal/output.ts';
 import { DEFAULT_API_PORT, LINK_PORT, peerOptionsOf, peerRunningCommand } from '../peer-options.ts';
-import { type PeerSettings, peerSettings } from '../peer-settings.ts';
+import { notedSettings, peerSettings } from '../peer-settings.ts';
+import { backgroundPeer, DETACHED_VARIABLE, stopCall } from '../running/background-peer.ts';
+import { keepOptions } from '../running/kept-options.ts';
+import { describePeer, describeRunningPeer, identityLines, peerLines } from '../running/peer-description.ts';
 import { secretPaths } from '../secret-paths.ts';
+import { KEY_IS_SAVED, saveKey, sendingKey, withoutKeyOption } from '../sending-key.ts';
 import { renamedLines, warningOf } from '../view/peer-warning.ts';
+import { TransferView } from '../view/transfer-view.ts';
 import { defaultDownloadFolders } from './download-folders.ts';
 import { PeerNews } from './peer-news.ts';
 import { remotePagesOf } from './remote-pages.ts';
 import { returnSpareMemory } from './spare-memory.ts';
 
+/** How long a peer that has the folder may take to tell its process. */
+const ANSWER_MS = 2_000;
+
 function declare() {
   return peerRunningCommand('peer')
     .description('Share and download files in the browser or through an API; everything resumes after a restart')
-    .option('--api-port <n>', 'Port of the pages and the API on 127.0.0.1; 0 picks a free one', port, DEFAULT_API_PORT)
+    .option('--background', 'Start the peer and return; it keeps the options of its last start')
+    .option('--fresh', 'Forget the options that --background keeps')
+    .option(
+      '--api-port <n>',
+      'Port of the pages and the API on 127.0.0.1; 0 picks a free one, and so does the default if it is taken',
+      port,
+      DEFAULT_API_PORT,
+    )
     .option(
       '--api-host <address>',
       'Also serve the pages to other machines, by HTTPS at this IP address and after a login; may be repeated; 0.0.0.0 stands for all IPv4 addresses, including later ones. First set a password with `swarmkeeper password`',
@@ -68,8 +84,9 @@ function declare() {
     )
     .option(
       '--key-file <file>',
-      `Key for sending (or set ${KEY_VARIABLE}), not the key of the tracker: accept what its holders send with \`send\` or \`share --to\`. Without one, you are asked`,
+      `Key for sending (or set ${KEY_VARIABLE}), not the key of the tracker: accept what its holders send with \`send\` or \`share --to\`. Without one, you are asked. It is saved for all commands`,
     )
+    .addOption(withoutKeyOption())
     .option('--link-port <n>', LINK_PORT, port)
     .option('--allow-host <name>', ALLOW_HOST, hostNames)
     .option('--log-level <level>', `One of ${LOG_LEVELS.join(', ')}; the log goes to stderr`, logLevel, 'warn')
@@ -80,7 +97,10 @@ type DaemonOptions = OptionsOf<typeof declare>;
 
 export function peerCommand() {
   return declare().action(async (options, command) => {
-    const key = readMemberKey(options.keyFile, process.env) ?? null;
+    // Otherwise a command has started this peer, and its options are not the user's.
+    const isByUser = process.env[DETACHED_VARIABLE] === undefined && process.send === undefined;
+    const key = await sendingKey(options);
+    if (options.background && isByUser) return await startInBackground(options, command, key);
     const signalled = stopSignal();
     returnSpareMemory();
     const logger = openLog(options.logLevel, 'peer');
@@ -95,7 +115,9 @@ export function peerCommand() {
         secretPaths: await secretPaths(options),
         logging: logger.settings,
       }),
-    );
+    ).catch(async (error) => {
+      throw error.code === 'IN_USE' ? await alreadyRunning(error, options.data) : error;
+    });
     peer.onNotice((notice) => {
       const warning = warningOf(notice);
       if (warning && options.json) printJson(warning.json);
@@ -103,26 +125,67 @@ export function peerCommand() {
       else logger.info({ ...notice }, notice.type);
     });
     try {
-      const settings = peerSettings(command, key, 'all');
-      await serve(peer, options, { otherFolders, remote: await remotePages?.(), settings, logger, signalled });
+      const remote = await remotePages?.();
+      // Other machines and their firewalls know only the usual port.
+      const takesAnyPort = command.getOptionValueSource('apiPort') === 'default' && remote === undefined;
+      const settings = notedSettings(peerSettings(command, key, 'all'));
+      const remember = async () => {
+        if (options.keyFile !== undefined) saveKey(options.data, key);
+        if (isByUser) await keepOptions(command, options);
+      };
+      await serve(peer, options, { otherFolders, remote, takesAnyPort, settings, remember, logger, signalled });
     } finally {
       await peer.close();
     }
   });
 }
 
+async function startInBackground(options: DaemonOptions, command: CommandUnknownOpts, key: MemberKey | null) {
+  const view = new TransferView(options.json === true);
+  try {
+    const { peer, note, kept } = await backgroundPeer(options, peerSettings(command, key, 'given'), view);
+    await peer.close();
+    const description = describePeer(note);
+    if (kept === undefined) {
+      if (options.fresh) throw runsAlready(note.pid, options.data);
+      if (options.keyFile !== undefined) saveKey(options.data, key);
+      view.say(peerLines(description), { event: 'peer-running', ...description });
+      return;
+    }
+    await keepOptions(command, options, kept);
+    if (!options.json) for (const line of ['', ...identityLines(description)]) printLine(line);
+  } finally {
+    view.close();
+  }
+}
+
+/** Returns a better error, if the user's own peer has the folder. */
+async function alreadyRunning(inUse: Error, data: string | undefined): Promise<Error> {
+  const other = await describeRunningPeer(data, ANSWER_MS).catch(() => undefined);
+  return other ? runsAlready(other.pid, data) : inUse;
+}
+
+function runsAlready(pid: number, data: string | undefined): CommandError {
+  const advice = `end it with \`${stopCall(data)}\`, or choose another folder with --data`;
+  return new CommandError('IN_USE', `your peer is running already (process ${pid}); ${advice}`);
+}
+
 interface Serving {
   /** The download folders besides the default one. */
   readonly otherFolders: readonly string[];
   readonly remote: RemoteOptions | undefined;
-  readonly settings: PeerSettings;
+  /** Whether the pages move to a free port if theirs is taken, for example by the peer of another user. */
+  readonly takesAnyPort: boolean;
+  readonly settings: PeerNote['settings'];
+  /** Saves what later commands should find. A peer that cannot start must not change that. */
+  readonly remember: () => Promise<void>;
   readonly logger: Logger;
   readonly signalled: Promise<undefined>;
 }
 
 /** Serves the pages and the API until the signal arrives. */
 async function serve(peer: LocalPeer, options: DaemonOptions, serving: Serving): Promise<void> {
-  const { otherFolders, remote, settings, logger, signalled } = serving;
+  const { otherFolders, remote, takesAnyPort, settings, remember, logger, signalled } = serving;
   const { apiPort, shareFolder, allowHost: allowHosts, label: labels = [], json = false } = options;
   const data = lastingFolder(options.data);
   const news = new PeerNews(json);
@@ -137,36 +200,43 @@ async function serve(peer: LocalPeer, options: DaemonOptions, serving: Serving):
     warnOfRenamed(peer, event.content.sha1, logger, json);
     news.hasArrived(event.content);
   });
+  const machine = { name: hostname(), labels };
   const service = await peer.serve({
     otherFolders,
     uploadFolder: resolve(options.uploadFolder ?? join(data, 'uploads')),
     shareFolder: shareFolder === undefined ? undefined : resolve(shareFolder),
     homeFolder: homedir(),
     surroundings: { host: options.host, interfaces: options.interface, localDiscovery: options.localDiscovery },
-    machine: { name: hostname(), labels },
+    machine,
     onOffer: (offer) => news.offerWaits(offer),
   });
   const { downloads, uploads } = service.status;
   const token = newToken();
   const links = { host: options.host, port: options.linkPort, file: join(data, 'links.json') };
-  const api = await startPeerApi(peer, service, { port: apiPort, token, allowHosts, remote, links, logger }).catch(
-    (cause: NodeJS.ErrnoException) => {
+  const listen = (port: number): Promise<PeerApi> =>
+    startPeerApi(peer, service, { port, token, allowHosts, remote, links, logger }).catch((cause) => {
       if (cause.code !== 'EADDRINUSE') throw cause;
-      const message = `port ${apiPort} is already in use by another program or peer; choose another with --api-port (0 picks a free one)`;
+      if (takesAnyPort && port !== 0) return listen(0);
+      const message = `port ${port} is already in use by another program or peer; choose another with --api-port (0 picks a free one)`;
       throw new CommandError('EADDRINUSE', message, { cause });
-    },
-  );
+    });
+  const api = await listen(apiPort);
   const withdrawToken = publishToken(token, [api.host], api.port);
   const report = await serviceReporter(logger);
   let withdrawNote: (() => Promise<void>) | undefined;
   try {
-    const note = { port: api.port, peerPort: peer.port, run: api.run, token, settings };
+    const isRemembered = await remember().then(
+      () => true,
+      (error: Error) => void logger.warn(`cannot save the key and the options for later commands: ${error.message}`),
+    );
+    const note = { port: api.port, peerPort: peer.port, run: api.run, token, settings, machine };
     withdrawNote = await leaveNote(data, note).catch((error: Error) => {
       // On a full disk, the user needs the pages to remove contents.
       logger.warn(`\`swarmkeeper list\` and other commands will not find this peer: ${error.message}`);
       return undefined;
     });
-    const url = pagesAddress(`http://${api.host}:${api.port}/`);
+    const description = describePeer({ ...note, version: 1, pid: process.pid });
+    const { url } = description;
     const remoteUrls = api.remoteHosts.map((host) => `https://${authority(host, api.port)}/`);
     const fingerprint = remote?.certificate.fingerprint ?? null;
     if (json) {
@@ -193,9 +263,11 @@ async function serve(peer: LocalPeer, options: DaemonOptions, serving: Serving):
         printLine('If the browser warns you there, compare the SHA-256 fingerprint of the certificate:');
         printLine(`  ${fingerprint}`);
       }
+      for (const line of identityLines(description)) printLine(line);
       printLine(`Downloads folder:   ${downloads}`);
       printLine(`Data folder:        ${data}`);
       printLine();
+      if (isRemembered && options.keyFile !== undefined) printLine(KEY_IS_SAVED);
       printLine('Press Ctrl-C to stop.');
     }
     news.begin(url);

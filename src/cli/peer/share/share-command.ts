@@ -4,7 +4,7 @@ import { type CommandUnknownOpts, Option } from '@commander-js/extra-typings';
 import type { LinkView } from '../../../api/peer/links/link-schemas.ts';
 import { parseInfoHash } from '../../../bittorrent/info-hash.ts';
 import { formatMagnet, parseMagnet } from '../../../bittorrent/magnet.ts';
-import { KEY_VARIABLE, readMemberKey } from '../../../cluster/transport/member-key.ts';
+import { KEY_VARIABLE } from '../../../cluster/transport/member-key.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import type {
   ContentStatus,
@@ -33,6 +33,7 @@ import { peerSettings } from '../peer-settings.ts';
 import { withPrivateFolder } from '../private-folder.ts';
 import { machineTargets } from '../send/machine-targets.ts';
 import { interrupted, SendToMachines } from '../send/send-to-machines.ts';
+import { sendingKey, withoutKeyOption } from '../sending-key.ts';
 import { PIPE, pipeName, saveStandardInput } from '../standard-input.ts';
 import { tellLeftOut } from '../view/left-out-lines.ts';
 import type { TransferView } from '../view/transfer-view.ts';
@@ -76,6 +77,7 @@ function declare() {
       '--key-file <file>',
       `Key for sending (or set ${KEY_VARIABLE}), not the key of the tracker: machines with the same key accept what --to sends without asking`,
     )
+    .addOption(withoutKeyOption())
     .addOption(
       new Option(
         '--background',
@@ -141,7 +143,7 @@ async function run(
   options: ShareOptions,
   command: CommandUnknownOpts,
 ): Promise<void> {
-  const key = options.to === undefined ? null : (readMemberKey(options.keyFile, process.env) ?? null);
+  const key = options.to === undefined ? null : await sendingKey(options);
   const signalled = stopSignal();
   const resolved = [...new Set(paths.map((path) => (path === PIPE ? piped! : resolve(path))))];
   const stop = new AbortController();

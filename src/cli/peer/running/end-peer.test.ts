@@ -1,0 +1,51 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { lastingFolder } from '../../../peer/control/peer-folder.ts';
+import { lockFolder } from '../../../peer/disk/folder-lock.ts';
+import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
+import { endPeer, peerToEnd } from './end-peer.ts';
+
+/** Runs code in a process that stays alive, and leaves a note that names it as the peer. */
+async function noted(t: TestContext, data: string, code: string) {
+  const child = spawn(process.execPath, ['-e', `${code}; console.log('ready'); setInterval(() => {}, 1000)`]);
+  t.after(() => child.kill('SIGKILL'));
+  await once(child.stdout, 'data');
+  const note = { version: 1, port: 1, peerPort: 1, pid: child.pid, run: 'a', settings: {} };
+  writeFileSync(join(lastingFolder(data), 'api.json'), JSON.stringify(note));
+  return child;
+}
+
+function locking(data: string): string {
+  const module = import.meta.resolve('../../../peer/disk/folder-lock.ts');
+  return `globalThis.lock = (await import(${JSON.stringify(module)})).lockFolder(${JSON.stringify(lastingFolder(data))})`;
+}
+
+test('a process that only has the id in a note is never taken for the peer', async (t) => {
+  const data = temporaryFolder();
+  assert.equal(await peerToEnd(data), undefined);
+  const lock = lockFolder(lastingFolder(data));
+  await noted(t, data, '');
+  await assert.rejects(peerToEnd(data, 0), { code: 'IN_USE' });
+  lock.release();
+  assert.equal(await peerToEnd(data), undefined);
+});
+
+test('a suspended peer is found and ended', async (t) => {
+  const data = temporaryFolder();
+  const child = await noted(t, data, `${locking(data)}; process.on('SIGTERM', () => process.exit(0))`);
+  const exit = once(child, 'exit');
+  child.kill('SIGSTOP');
+  await endPeer((await peerToEnd(data))!);
+  assert.equal(await peerToEnd(data), undefined);
+  assert.deepEqual(await exit, [0, null]);
+});
+
+test('a peer that does not end is a failure', async (t) => {
+  const data = temporaryFolder();
+  await noted(t, data, `${locking(data)}; process.on('SIGTERM', () => {})`);
+  await assert.rejects(endPeer((await peerToEnd(data))!, 100), { code: 'NOT_STOPPED' });
+});

@@ -1,0 +1,66 @@
+import { readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { findPeer } from '../../../api/peer/client/find-peer.ts';
+import { type PeerNote, readNote } from '../../../api/peer/client/peer-note.ts';
+import { lastingFolder } from '../../../peer/control/peer-folder.ts';
+import { holdsPeerFolder, isPeerFolderInUse } from '../../../peer/control/peer-holder.ts';
+import { CommandError } from '../../command-error.ts';
+
+/** How long a peer may take to start, or to end. */
+const PATIENCE_MS = 30_000;
+const LOOK_MS = 50;
+
+/**
+ * Returns the note of the peer that runs with a data folder, once it is certain that the note names its process; undefined if none runs.
+ * @throws {CommandError} IN_USE if something else has the folder
+ */
+export async function peerToEnd(data: string | undefined, patienceMs = PATIENCE_MS): Promise<PeerNote | undefined> {
+  // A peer has no note while it starts or ends.
+  for (const endMs = performance.now() + patienceMs; isPeerFolderInUse(data); await sleep(LOOK_MS)) {
+    const note = await readNote(lastingFolder(data));
+    // The note may be that of a killed peer, or of one in a container, which has process ids of its own.
+    if (note && (holdsPeerFolder(note.pid, data) ?? (await answers(note, data)))) return note;
+    if (performance.now() < endMs) continue;
+    const problem = `a process uses ${lastingFolder(data)}, but this command cannot tell which`;
+    throw new CommandError('IN_USE', `${problem}; it may be in a container or another program, so end it there`);
+  }
+  return undefined;
+}
+
+/** Asks a peer to end, as Ctrl-C does, and waits until its process is gone. @throws {CommandError} NOT_STOPPED */
+export async function endPeer({ pid }: PeerNote, patienceMs = PATIENCE_MS): Promise<void> {
+  signal(pid, 'SIGTERM');
+  // After Ctrl-Z, a process handles no signal until it continues.
+  if (process.platform !== 'win32') signal(pid, 'SIGCONT');
+  for (const endMs = performance.now() + patienceMs; isAlive(pid); await sleep(LOOK_MS)) {
+    if (performance.now() < endMs) continue;
+    const problem = `your peer (process ${pid}) has not ended after ${patienceMs / 1_000} seconds`;
+    throw new CommandError('NOT_STOPPED', `${problem}; it may be waiting for a disk. \`kill -9 ${pid}\` forces it`);
+  }
+}
+
+async function answers({ run }: PeerNote, data: string | undefined): Promise<boolean> {
+  const running = await findPeer(data);
+  await running?.peer.close();
+  return running?.note.run === run;
+}
+
+/** @returns false if there is no such process */
+function signal(pid: number, name: NodeJS.Signals | 0): boolean {
+  try {
+    return process.kill(pid, name);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ESRCH') return false;
+    throw error;
+  }
+}
+
+function isAlive(pid: number): boolean {
+  try {
+    // A process that has ended keeps its id until its parent notices, which in a container may be never.
+    const status = readFileSync(`/proc/${pid}/status`, 'latin1');
+    return !/^State:\s+Z/m.test(status) || !/^Threads:\s+1$/m.test(status);
+  } catch {
+    return signal(pid, 0);
+  }
+}

@@ -1,0 +1,81 @@
+// What the user last gave to `swarmkeeper peer`. A peer that `--background` starts gets it again, so that the machine keeps its labels,
+// its folders and its limits.
+
+import { readFile } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import type { CommandUnknownOpts } from '@commander-js/extra-typings';
+import { z } from 'zod';
+import { KEY_VARIABLE } from '../../../cluster/transport/member-key.ts';
+import { lastingFolder } from '../../../peer/control/peer-folder.ts';
+import { replaceFile } from '../../../runtime/replace-file.ts';
+import { CommandError } from '../../command-error.ts';
+import { CONFIG_VARIABLE, settingsOf, variableFor } from '../../options/configuration.ts';
+import { START_ENVIRONMENT } from '../../start-environment.ts';
+import { KEY_FLAG, type PeerSettings, peerSettings } from '../peer-settings.ts';
+import type { KeyOptions } from '../sending-key.ts';
+import { configurationPath } from './peer-data.ts';
+
+const KeptOptionsSchema = z.object({
+  version: z.literal(1),
+  settings: z.record(z.string(), z.array(z.string()).readonly()),
+  /** The configuration file, and the folder in which its relative paths start. */
+  config: z.object({ file: z.string(), folder: z.string() }).optional(),
+  /** The key came from SWARMKEEPER_KEY. Such a key is never saved, because it may be that of a tracker. */
+  hadKeyVariable: z.boolean(),
+});
+export type KeptOptions = z.infer<typeof KeptOptionsSchema>;
+
+export const NOTHING_KEPT: KeptOptions = { version: 1, settings: {}, hadKeyVariable: false };
+/** A peer may have only one of these. */
+const ALTERNATIVES = ['--tracker', '--cluster'];
+
+/** @throws {CommandError} BAD_OPTIONS, because the peer might share with more machines without them */
+export async function readKeptOptions(data: string | undefined): Promise<KeptOptions> {
+  try {
+    return KeptOptionsSchema.parse(JSON.parse(await readFile(fileOf(data), 'utf8')));
+  } catch (cause) {
+    if (['ENOENT', 'ENOTDIR'].includes((cause as NodeJS.ErrnoException).code ?? '')) return NOTHING_KEPT;
+    const advice = 'start it with `swarmkeeper peer --background --fresh` and the options that it needs';
+    throw new CommandError('BAD_OPTIONS', `cannot read the peer's options in ${fileOf(data)}; ${advice}`, { cause });
+  }
+}
+
+/** Returns the kept settings that neither the present command nor the environment replaces. */
+export function stillKept({ settings }: KeptOptions, given: PeerSettings): PeerSettings {
+  const isSet = (flag: string) =>
+    flag in given || Boolean(START_ENVIRONMENT[variableFor(flag.replace(/^--(no-)?/, ''))]);
+  const isReplaced = (flag: string) => (ALTERNATIVES.includes(flag) ? ALTERNATIVES : [flag]).some(isSet);
+  return Object.fromEntries(Object.entries(settings).filter(([flag]) => !isReplaced(flag)));
+}
+
+/**
+ * Saves the options of a `peer` command whose peer has started. One without any options leaves the earlier ones, unless it has `--fresh`.
+ * @param earlier those that the peer got too
+ * @throws the system's error
+ */
+export async function keepOptions(
+  command: CommandUnknownOpts,
+  options: KeyOptions & { readonly fresh?: boolean | undefined },
+  earlier = NOTHING_KEPT,
+): Promise<void> {
+  const given = peerSettings(command, null, 'given');
+  const file = configurationPath(options);
+  // The file is read again at each start, so that the user's changes to it count.
+  const configured = await settingsOf(command, process.argv.slice(3), { [CONFIG_VARIABLE]: file });
+  const leftOut = [KEY_FLAG, ...configured.map(({ option }) => option.long)];
+  const typed = Object.entries(given).filter(([flag]) => !leftOut.includes(flag));
+  const hadKeyVariable = Boolean(process.env[KEY_VARIABLE]) && options.keyFile === undefined && !options.withoutKey;
+  const hasNews = typed.length > 0 || file !== undefined || hadKeyVariable || earlier.hadKeyVariable;
+  if (!hasNews && !options.fresh) return;
+  const kept: KeptOptions = {
+    version: 1,
+    settings: { ...stillKept(earlier, given), ...Object.fromEntries(typed) },
+    config: file === undefined ? earlier.config : { file: resolve(file), folder: process.cwd() },
+    hadKeyVariable,
+  };
+  await replaceFile(fileOf(options.data), JSON.stringify(kept), { hasOtherWriters: true });
+}
+
+function fileOf(data: string | undefined): string {
+  return join(lastingFolder(data), 'options.json');
+}

@@ -1,0 +1,51 @@
+import { hostname } from 'node:os';
+import { pagesAddress } from '../../../api/access/local-token.ts';
+import { findPeer } from '../../../api/peer/client/find-peer.ts';
+import type { PeerNote } from '../../../api/peer/client/peer-note.ts';
+import { KEY_FLAG } from '../peer-settings.ts';
+import { shortFingerprint } from '../sending-key.ts';
+
+/** What commands say about the user's running peer. */
+export interface PeerDescription {
+  readonly pid: number;
+  /** Of its pages. */
+  readonly url: string;
+  /** The name under which other machines see it. */
+  readonly name: string;
+  /** Null for a peer of release 0.3.0, which does not tell them. */
+  readonly labels: readonly string[] | null;
+  /** The start of the fingerprint of its key; null if it has none. */
+  readonly key: string | null;
+}
+
+/** Looks for the user's peer, whoever started it. @throws as `findPeer` */
+export async function describeRunningPeer(
+  data: string | undefined,
+  patienceMs?: number,
+): Promise<PeerDescription | undefined> {
+  const running = await findPeer(data, patienceMs);
+  await running?.peer.close();
+  return running && describePeer(running.note);
+}
+
+export function describePeer({ pid, port, token, machine, settings }: PeerNote): PeerDescription {
+  return {
+    pid,
+    url: pagesAddress(`http://127.0.0.1:${port}/`, token),
+    name: machine?.name ?? hostname(),
+    labels: machine?.labels ?? null,
+    key: settings[KEY_FLAG] ? shortFingerprint(settings[KEY_FLAG]) : null,
+  };
+}
+
+export function peerLines(peer: PeerDescription): string[] {
+  return [`Your peer is running (process ${peer.pid}).`, `Share and download: ${peer.url}`, ...identityLines(peer)];
+}
+
+export function identityLines({ name, labels, key }: PeerDescription): string[] {
+  return [
+    `Machine name:       ${name}`,
+    `Labels:             ${labels === null ? 'not known, because it runs an earlier release' : labels.join(', ') || 'none'}`,
+    `Key:                ${key === null ? 'none, so it asks before it accepts files' : `fingerprint ${key}; it accepts files from its holders`}`,
+  ];
+}

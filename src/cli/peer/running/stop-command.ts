@@ -1,0 +1,77 @@
+import { existsSync } from 'node:fs';
+import { Command } from '@commander-js/extra-typings';
+import { peerFolder } from '../../../peer/control/peer-folder.ts';
+import { runningCommands } from '../../../peer/control/running-commands.ts';
+import { CommandError } from '../../command-error.ts';
+import { managerOf } from '../../service/manager-of.ts';
+import type { ServiceManager } from '../../service/service-manager.ts';
+import { printJson, printLine } from '../../terminal/output.ts';
+import { endPeer, peerToEnd } from './end-peer.ts';
+import { dataOfPeer } from './peer-data.ts';
+
+export function stopCommand() {
+  return new Command('stop')
+    .description('End your peer; it resumes everything at its next start')
+    .option('--data <folder>', 'The data folder of that peer (default: ~/.local/share/swarmkeeper-peer)')
+    .option('--json', 'Print one JSON object')
+    .addHelpText('after', '\nThe exit code is 0 if your peer no longer runs.\n\nExample:\n  swarmkeeper stop')
+    .action(async ({ json, ...which }) => {
+      const data = await dataOfPeer(which);
+      const note = await peerToEnd(data);
+      if (note) await endPeer(note);
+      // A service may have another data folder, or start its peer again. A user who names a folder means only that peer.
+      const own = data === undefined ? activeService(false) : undefined;
+      const system = data === undefined && !note && !own ? activeService(true) : undefined;
+      const service = own ?? (process.getuid?.() === 0 ? system : undefined);
+      service?.stop();
+      const next = await peerToEnd(data);
+      if (next) {
+        const message = `something has started your peer again (process ${next.pid}); turn off the service or script that does it`;
+        throw new CommandError('NOT_STOPPED', message);
+      }
+      const commands = [...new Set([data, which.data].map(peerFolder))].flatMap(runningCommands);
+      if (json) {
+        const others = commands.map(({ name, pid }) => ({ name, pid }));
+        printJson({ event: 'stopped', wasRunning: Boolean(note ?? service), pid: note?.pid ?? null, commands: others });
+        return;
+      }
+      if (note) printLine(`Your peer has ended (process ${note.pid}).`);
+      else printLine(service ? 'The service of the peer has ended.' : 'Your peer is not running.');
+      if (note && !note.machine)
+        printLine('It ran an earlier release, so give its labels and key again at the next start.');
+      if (service || (note && data === undefined && isInstalled())) {
+        printLine('An installed service starts again at the next login or boot.');
+      }
+      if (system && !service) printLine('The system runs a peer of its own; `sudo swarmkeeper stop` ends that one.');
+      if (commands.length > 0)
+        printLine('These commands still run, and share what they have. Press Ctrl-C in their terminals:');
+      for (const { name, pid, contents } of commands) {
+        const names = contents.map((content) => content.name ?? content.sha1);
+        printLine(`  swarmkeeper ${name} (process ${pid})${names.length > 0 ? `: ${someOf(names)}` : ''}`);
+      }
+    });
+}
+
+/** Returns the manager of the service, if that runs or is about to start its peer again. */
+function activeService(isSystem: boolean): ServiceManager | undefined {
+  if (isSystem && process.platform !== 'linux') return undefined;
+  const manager = managerOf(isSystem);
+  // The unit of the Debian package is not in that file.
+  if (!isSystem && !existsSync(manager.file)) return undefined;
+  try {
+    const { running, isStarting } = manager.state();
+    return running || isStarting ? manager : undefined;
+  } catch (error) {
+    // Containers and `su` have no service manager.
+    if (error instanceof CommandError) return undefined;
+    throw error;
+  }
+}
+
+function someOf([first, ...others]: readonly string[]): string {
+  return others.length === 0 ? first : `${first} and ${others.length} more`;
+}
+
+function isInstalled(): boolean {
+  return [false, true].some((isSystem) => existsSync(managerOf(isSystem).file));
+}

@@ -1,0 +1,43 @@
+import { Command } from '@commander-js/extra-typings';
+import { KEY_VARIABLE, readMemberKey } from '../../../cluster/transport/member-key.ts';
+import { printError, printJson, printLine } from '../../terminal/output.ts';
+import { dataOfPeer } from '../running/peer-data.ts';
+import { describeRunningPeer } from '../running/peer-description.ts';
+import { fingerprintOf, savedKey, savedKeyFile, saveKey, shortFingerprint } from '../sending-key.ts';
+
+export function keyCommand() {
+  return new Command('key')
+    .description('Save the key for sending, so that all commands find it, or show which one is saved')
+    .argument('[file]', 'File from `swarmkeeper keygen`; not the key of a tracker')
+    .option('--forget', 'Delete the saved copy of the key')
+    .option('--data <folder>', "Folder for the peer's own data (default: ~/.local/share/swarmkeeper-peer)")
+    .option('--json', 'Print one JSON object')
+    .addHelpText(
+      'after',
+      '\nMachines with the same key accept files from each other without asking.\n' +
+        '`peer --key-file` saves its key too. `--without-key` leaves it out once.\n' +
+        '\nExample:\n  swarmkeeper key lab.key',
+    )
+    .action(async (file, { forget, json, ...which }, command) => {
+      if (forget && file !== undefined) command.error('error: --forget takes no file; give only one of them');
+      const data = await dataOfPeer(which);
+      if (forget) saveKey(data, null);
+      else if (file !== undefined) saveKey(data, readMemberKey(file, {})!);
+      const saved = savedKey(data);
+      const key = saved && shortFingerprint(fingerprintOf(saved));
+      if (json) printJson({ event: 'saved-key', key, file: saved && savedKeyFile(data) });
+      else if (key === null) printLine('No key is saved. `swarmkeeper key FILE` saves one.');
+      else {
+        printLine(`Your commands use the key with the fingerprint ${key}.`);
+        printLine(`It is saved in ${savedKeyFile(data)}`);
+      }
+      if (process.env[KEY_VARIABLE]) printError(`But ${KEY_VARIABLE} is set here, and takes precedence.`);
+      const peer = await describeRunningPeer(data);
+      if (peer === undefined || peer.key === key) return;
+      printError(
+        `Your running peer still has ${peer.key === null ? 'no key' : `the key ${peer.key}`}. To change that, run:`,
+      );
+      printError('  swarmkeeper stop && swarmkeeper peer --background');
+      if (peer.key !== null) printError('If a service or a configuration file gives it --key-file, change that too.');
+    });
+}

@@ -1,0 +1,69 @@
+// The key for sending. A user names it once, and all commands then find a copy in the data folder.
+
+import { existsSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { Option } from '@commander-js/extra-typings';
+import { deriveKey, formatMemberKey, type MemberKey, readMemberKey } from '../../cluster/transport/member-key.ts';
+import { peerFolder } from '../../peer/control/peer-folder.ts';
+import { makeFolder } from '../../runtime/make-folder.ts';
+import { PRIVATE_FOLDER } from '../../runtime/private-files.ts';
+import { replaceFileSync } from '../../runtime/replace-file.ts';
+import { CommandError } from '../command-error.ts';
+import { dataOfPeer, type WhichPeer } from './running/peer-data.ts';
+
+/** The copy is an ordinary key file, in which this is a comment. */
+const HEADING = '# Key for sending, format 1. `swarmkeeper key` changes it.\n';
+/** Enough for people to tell keys apart. */
+const SHOWN_DIGITS = 8;
+
+export const KEY_IS_SAVED = 'The key is saved, so your commands no longer need --key-file.';
+
+export interface KeyOptions extends WhichPeer {
+  readonly keyFile?: string | undefined;
+  readonly withoutKey?: boolean | undefined;
+}
+
+/** It is not called `--no-key`, because the variable for that option would be SWARMKEEPER_KEY. */
+export function withoutKeyOption() {
+  return new Option('--without-key', 'Do not use your saved key this time').conflicts('keyFile');
+}
+
+/** Returns the key of `--key-file`, or else that of SWARMKEEPER_KEY, or else the saved one. @throws BAD_KEY, BAD_CONFIG */
+export async function sendingKey(options: KeyOptions): Promise<MemberKey | null> {
+  if (options.withoutKey) return null;
+  return readMemberKey(options.keyFile, process.env) ?? savedKey(await dataOfPeer(options));
+}
+
+/** @param data as `--data` @throws {CommandError} BAD_KEY, because going without it would send to machines that the user does not trust */
+export function savedKey(data: string | undefined): MemberKey | null {
+  const file = savedKeyFile(data);
+  try {
+    return existsSync(file) ? readMemberKey(file, {})! : null;
+  } catch (cause) {
+    const advice = 'save it again with `swarmkeeper key FILE`, or run `swarmkeeper key --forget`';
+    throw new CommandError('BAD_KEY', `your saved key ${file} is damaged or unreadable; ${advice}`, { cause });
+  }
+}
+
+/** @param key null forgets the saved one @throws the system's error */
+export function saveKey(data: string | undefined, key: MemberKey | null): void {
+  if (key === null) {
+    rmSync(savedKeyFile(data), { force: true });
+    return;
+  }
+  makeFolder(peerFolder(data), PRIVATE_FOLDER);
+  replaceFileSync(savedKeyFile(data), HEADING + formatMemberKey(key), { hasOtherWriters: true });
+}
+
+export function savedKeyFile(data: string | undefined): string {
+  return join(peerFolder(data), 'sending.key');
+}
+
+/** Identifies a key without revealing it. */
+export function fingerprintOf(key: MemberKey): string {
+  return deriveKey(key, '', 'fingerprint').toString('hex');
+}
+
+export function shortFingerprint(fingerprint: string): string {
+  return fingerprint.slice(0, SHOWN_DIGITS);
+}

@@ -50,7 +50,7 @@ export async function buildDebianPackage(platform: Platform, output: string, scr
     'OPERATING.md',
     'SECURITY.md',
     'USING.md',
-    ...['using', 'operating', 'monitoring', 'postgresql'].flatMap((folder) =>
+    ...['using', 'reference', 'operating', 'monitoring', 'postgresql'].flatMap((folder) =>
       readdirSync(join(ROOT, 'docs', folder)).map((name) => `${folder}/${name}`),
     ),
   ];

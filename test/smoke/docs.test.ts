@@ -9,9 +9,10 @@ import { createProgram } from '../../src/cli/program.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const FOLDERS = '{bench,docs,fuzz,packaging,sim,src,test,web}';
+const MAX_GUIDE_WORDS = 5000;
 const CODE_BLOCK = /^ *```(\w*)\n(.*?)^ *```/gms;
 /** Options of other programs that the manual names without their command. */
-const FOREIGN_OPTIONS = new Set(['--bt-enable-lpd', '--file', '--network', '--quota-backend-bytes']);
+const FOREIGN_OPTIONS = new Set(['--allow-scripts', '--bt-enable-lpd', '--network', '--quota-backend-bytes']);
 
 const pages = filesOf('*.md', `${FOLDERS}/**/*.md`);
 /** The pages for users. The others also name options of benchmarks and tests. */
@@ -36,10 +37,16 @@ test('every relative link leads to a file, and to a heading if it names one', ()
   assert.deepEqual(broken, []);
 });
 
-test('the entry page for operators links to each of their pages', () => {
-  const linked = linksOf('docs/OPERATING.md').map((link) => `docs/${link}`);
-  const missing = filesOf('docs/operating/*.md').filter((page) => !linked.includes(page));
-  assert.deepEqual(missing, []);
+test('the entry pages for users and operators link to each of their pages', () => {
+  const unlinked = (entry: string, pattern: string) =>
+    filesOf(pattern).filter((page) => !linksOf(entry).some((link) => `docs/${link}` === page));
+  assert.deepEqual(unlinked('docs/USING.md', 'docs/{using,reference}/*.md'), []);
+  assert.deepEqual(unlinked('docs/OPERATING.md', 'docs/operating/*.md'), []);
+});
+
+test('the guide for users stays short', () => {
+  const words = filesOf('docs/USING.md', 'docs/using/*.md').flatMap((page) => matches(read(page), /\S+/g)).length;
+  assert.ok(words <= MAX_GUIDE_WORDS, `it has ${words} words; move rare cases to docs/reference/`);
 });
 
 test('every page that a message or a comment names exists', () => {

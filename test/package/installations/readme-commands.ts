@@ -37,9 +37,11 @@ export function testReadmeCommands(tools: { npm: string; node: string }): void {
   });
 }
 
-/** Returns the README's command that matches. Wherever the README repeats it, it must be the same. */
+/** Returns the one command that matches, in the README or on the page to which it refers for other ways to install. */
 function readmeCommand(pattern: RegExp): string {
-  const commands = [...new Set(readFileSync(join(ROOT, 'README.md'), 'utf8').match(pattern))];
+  const commands = ['README.md', 'docs/reference/platforms.md'].flatMap(
+    (page) => readFileSync(join(ROOT, page), 'utf8').match(pattern) ?? [],
+  );
   assert.equal(commands.length, 1, commands.join('\n'));
   return commands[0];
 }

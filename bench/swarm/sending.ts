@@ -6,7 +6,7 @@ import { basename, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
-import { folderOfSender } from '../../src/peer/sending/private/visit.ts';
+import { folderOfSender } from '../../src/peer/sending/sender-folder.ts';
 import { programSeconds } from '../cpu-use.ts';
 import { type Program, startProgram } from '../program.ts';
 import { announced } from '../transfer/events.ts';

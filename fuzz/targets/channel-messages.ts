@@ -6,7 +6,7 @@ import {
   encodeChannelMessage,
   NONCE_BYTES,
 } from '../../src/peer/sending/private/channel-messages.ts';
-import { folderOfSender } from '../../src/peer/sending/private/visit.ts';
+import { folderOfSender } from '../../src/peer/sending/sender-folder.ts';
 import { anyBytes, anyList, anyText, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 

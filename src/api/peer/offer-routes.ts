@@ -56,7 +56,7 @@ export function offerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugi
         const named = request.body?.folder;
         const folder =
           named === undefined ? undefined : await service.folders.toWrite(named, () => isOwnProgram(request));
-        const accepted = await service.acceptOffer(sha1, folder, request.query.id).catch(refuse);
+        const accepted = await service.acceptOffer(sha1, folder, request.query.id, request.body?.inBulk).catch(refuse);
         return reply.status(201).send(await peer.status(accepted));
       },
     });

@@ -185,7 +185,15 @@ export const OfferQuerySchema = z.object({
   }),
 });
 
-export const AcceptOfferSchema = z.strictObject({ folder: newFolder }).nullish();
+export const AcceptOfferSchema = z
+  .strictObject({
+    folder: newFolder,
+    inBulk: z.boolean().optional().meta({
+      description:
+        'The user accepts many offers together. Each is saved in a folder `from-MACHINE` inside `folder`, with the address if machines share a name. An offer with `isMirror` or `isFollowed` is refused with NOT_IN_BULK, and keeps waiting',
+    }),
+  })
+  .nullish();
 
 export const MachinesSchema = z
   .object({

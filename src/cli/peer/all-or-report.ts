@@ -1,4 +1,5 @@
 import { CommandError } from '../command-error.ts';
+import { printError, printJson } from '../terminal/output.ts';
 
 /**
  * Runs all jobs and waits for them. If one of several fails, its error is reported immediately and the others continue.
@@ -23,4 +24,10 @@ export async function allOrReport(
   };
   await Promise.all(Array.from({ length: together }, work));
   if (failed > 0) throw new CommandError('SOME_FAILED', `${failed} of ${jobs.length} failed; see the messages above`);
+}
+
+/** Reports the failure of one of several jobs. */
+export function printFailure({ code = 'INTERNAL', message }: Error & { code?: string }, json: boolean): void {
+  printError(`swarmkeeper: ${message}`);
+  if (json) printJson({ event: 'error', code, message });
 }

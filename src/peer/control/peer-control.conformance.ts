@@ -11,7 +11,7 @@ import { testNetwork } from '../../../test/harness/test-network.ts';
 import { waitFor } from '../../../test/harness/wait-for.ts';
 import { parseMagnet } from '../../bittorrent/magnet.ts';
 import { makeEntries } from '../disk/tree/testing/disk-tree.ts';
-import { folderOfSender } from '../sending/private/visit.ts';
+import { folderOfSender } from '../sending/sender-folder.ts';
 import type { LocalPeer } from './local-peer.ts';
 import { openPeer } from './open-peer.ts';
 import type { GetOptions, PeerControl, PeerEvent } from './peer-control.ts';

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { join } from 'node:path';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { requireAsOffered } from '../content/offered-as.ts';
@@ -11,6 +12,7 @@ import { PrivateReceiver } from './private/private-receiver.ts';
 import { SigningSenders } from './private/signing-senders.ts';
 import type { Visit } from './private/visit.ts';
 import { checkAgain, NOTHING, type Progress, progressOf, replacedBy } from './received-content.ts';
+import { folderAmong } from './sender-folder.ts';
 import type { SendingPeer } from './sending-peer.ts';
 import { answersTo, isAddress } from './targets.ts';
 
@@ -26,6 +28,8 @@ const EXPIRED_MS = 10_000;
 const LEAST_REPORT_GAP_MS = 300;
 /** For this long after a direct offer, reports take the same path, which is known to pass the sender's firewall. */
 const DIRECT_MS = 2_500;
+/** After this time, a known name at another address is more likely the same machine than a second one. */
+const NAMESAKE_MS = 3_600_000;
 
 export interface ReceivedOffersOptions extends Omit<OfferListenerOptions, 'port' | 'onOffer' | 'discovery'> {
   readonly peer: SendingPeer;
@@ -136,10 +140,11 @@ export class ReceivedOffers {
    * Downloads an offered content.
    * @param folder where to save it, an absolute path; the default folder for downloads if omitted
    * @param id of the offer that the user has seen
+   * @param inBulk true if the user has not looked at this offer by itself. It is then saved in a folder of its sender, inside `folder`
    * @returns undefined if there is no such offer
    * @throws {OfferError}; as `ContentList.download`
    */
-  async accept(sha1: string, folder?: string, id?: string): Promise<PeerContent | undefined> {
+  async accept(sha1: string, folder?: string, id?: string, inBulk = false): Promise<PeerContent | undefined> {
     const [first, ...others] = this.#meant(sha1, id);
     if (first === undefined) return undefined;
     // A program that gives no id is older than such offers, and has not told its user.
@@ -149,8 +154,9 @@ export class ReceivedOffers {
         'this offer will keep changing; accept it with `swarmkeeper accept`, or give its id',
       );
     }
-    const content = await this.#take(first, folder);
-    for (const other of others) this.#take(other, folder).catch(() => {});
+    const place = inBulk ? this.#placeInBulk(first, folder) : folder;
+    const content = await this.#take(first, place);
+    for (const other of others) this.#take(other, place).catch(() => {});
     return content;
   }
 
@@ -169,6 +175,19 @@ export class ReceivedOffers {
   close(): void {
     this.#listener.close();
     this.#invitations.close();
+  }
+
+  /** @throws {OfferError} NOT_IN_BULK if accepting does more than add files once */
+  #placeInBulk(received: Received, folder = this.#options.downloads): string {
+    const { isMirror, follow } = received.offer;
+    if (isMirror || follow) {
+      const why = isMirror ? 'it is a mirror, which may delete files' : 'it will keep changing';
+      throw new OfferError('NOT_IN_BULK', `${why}, so it must be accepted by itself`);
+    }
+    const recent = [...this.#offers.values()].filter(
+      ({ decision, heardAtMs }) => decision !== 'declined' && performance.now() - heardAtMs < NAMESAKE_MS,
+    );
+    return join(folder, folderAmong(shown(received), recent.map(shown)));
   }
 
   /** Takes the offer of a private content, which came through an encrypted connection. */

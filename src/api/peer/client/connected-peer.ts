@@ -34,6 +34,7 @@ import { NearbyMachinesSchema } from '../machine-schemas.ts';
 import {
   AddedContentSchema,
   MachinesSchema,
+  type MachinesView,
   OffersSchema,
   type OfferView,
   PeerChangesSchema,
@@ -226,8 +227,8 @@ export class ConnectedPeer implements PeerControl {
   }
 
   /** Resolves when the download has begun. The sender's user may have to confirm the code first. */
-  async accept(sha1: string, folder?: string, id?: string): Promise<ContentStatus> {
-    const body = { folder: folder === undefined ? undefined : resolve(folder) };
+  async accept(sha1: string, folder?: string, id?: string, inBulk?: true): Promise<ContentStatus> {
+    const body = { folder: folder === undefined ? undefined : resolve(folder), inBulk };
     return await this.#json('POST', `/offers/${sha1}/accept${offerQuery(id)}`, PeerContentSchema, {
       body,
       isSlow: true,
@@ -238,9 +239,14 @@ export class ConnectedPeer implements PeerControl {
     await this.#bytes('POST', `/offers/${sha1}/decline${offerQuery(id)}`);
   }
 
+  /** Returns whom a content is offered to, and how far the machines are. */
+  async offeredTo(sha1: string): Promise<MachinesView> {
+    return await this.#json('GET', `${at(sha1)}/machines`, MachinesSchema);
+  }
+
   #delivery(sha1: string): Delivery {
     return delivery(async () => {
-      const offered = await this.#json('GET', `${at(sha1)}/machines`, MachinesSchema);
+      const offered = await this.offeredTo(sha1);
       // The offer has ended, perhaps because the content was removed.
       if (offered.to.length === 0) await this.status(sha1);
       return offered.machines;

@@ -9,8 +9,9 @@ import { peerFolder } from '../../../peer/control/peer-folder.ts';
 import { runningCommands } from '../../../peer/control/running-commands.ts';
 import { CommandError } from '../../command-error.ts';
 import { printError, printJson, printLine, shownPath } from '../../terminal/output.ts';
-import { allOrReport } from '../all-or-report.ts';
+import { allOrReport, printFailure } from '../all-or-report.ts';
 import { chosenContents, isMeant, stillPaused } from './chosen-contents.ts';
+import { finishedContents } from './finished-contents.ts';
 import type { WhichPeer } from './peer-data.ts';
 import { runningPeerCommand, withRunningPeer } from './with-running-peer.ts';
 
@@ -19,6 +20,7 @@ const CONTENT = 'Name or path of a content, or its sha1 as `swarmkeeper list` sh
 interface ChangeOptions extends WhichPeer {
   readonly json?: boolean | undefined;
   readonly all?: boolean | undefined;
+  readonly finished?: boolean | undefined;
 }
 
 /** What a change has done: a text for people, and an event with further fields for programs. */
@@ -61,9 +63,15 @@ export function resumeCommand() {
 export function removeCommand() {
   return runningPeerCommand('remove')
     .description('Remove contents from the running peer; their files stay')
-    .argument('<content...>', CONTENT)
+    .argument('[content...]', CONTENT)
+    .addOption(
+      new Option(
+        '--finished',
+        'Remove all complete downloads and deliveries; what you share, watch or follow stays',
+      ).conflicts('deleteFiles'),
+    )
     .option('--delete-files', 'Also delete the files that the peer downloaded, unless they were changed since')
-    .addHelpText('after', '\nExample:\n  swarmkeeper remove big.iso')
+    .addHelpText('after', '\nExample:\n  swarmkeeper remove big.iso\n  swarmkeeper remove --finished')
     .action((texts, { deleteFiles, ...options }, command) =>
       changeEach(texts, options, command, async (peer, content) => {
         await peer.remove(content.sha1, { deleteFiles });
@@ -81,11 +89,13 @@ export function removeCommand() {
 /** Changes nothing unless every text means exactly one content. */
 async function changeEach(
   texts: readonly string[],
-  { json, all = false, ...which }: ChangeOptions,
+  { json = false, all = false, finished = false, ...which }: ChangeOptions,
   command: CommandUnknownOpts,
   change: (peer: PeerControl, content: ContentStatus) => Promise<Outcome>,
 ): Promise<void> {
-  if (all ? texts.length > 0 : texts.length === 0) command.error('error: either name the contents, or give --all');
+  if (all || finished ? texts.length > 0 : texts.length === 0) {
+    command.error(`error: either name the contents, or give ${command.name() === 'remove' ? '--finished' : '--all'}`);
+  }
   await withRunningPeer(which, async (peer) => {
     const contents = await peer.list();
     const awaited = command.name() === 'remove' ? await peer.awaitedNames() : [];
@@ -95,7 +105,12 @@ async function changeEach(
     // `resume --all` does not ask for the files that the user has moved away or edited.
     const isLeft = (each: ContentStatus) =>
       command.name() === 'resume' && each.taken && (isGone(each) || (each.following?.state ?? each.state) !== 'paused');
-    const chosen = all ? presentVersions(contents).filter((each) => !isLeft(each)) : chosenContents(contents, others);
+    const chosen = finished
+      ? await finishedContents(peer, contents)
+      : all
+        ? presentVersions(contents).filter((each) => !isLeft(each))
+        : chosenContents(contents, others, awaited);
+    if (finished && chosen.length === 0 && !json) printError('Nothing is finished, so nothing was removed.');
     for (const { id, name, folder } of new Set(texts.flatMap(awaitedAs))) {
       await peer.stopAwaiting(id);
       const path = join(folder, name);
@@ -108,10 +123,7 @@ async function changeEach(
       if (json) printJson({ event, sha1: content.sha1, name: content.name, path, ...more });
       else printLine(`${shownPath(path)}  ${text}`);
     });
-    await allOrReport(jobs, ({ code = 'INTERNAL', message }) => {
-      printError(`swarmkeeper: ${message}`);
-      if (json) printJson({ event: 'error', code, message });
-    });
+    await allOrReport(jobs, (error) => printFailure(error, json));
   }).catch((error) => {
     throw withTerminalAdvice(error, texts, which);
   });

@@ -18,3 +18,9 @@ test('never guesses', () => {
   for (const text of ['notes', 'abcdef']) assert.throws(() => chosen(text), { code: 'AMBIGUOUS_NAME' });
   for (const text of ['', 'caf', '111', '/a']) assert.throws(() => chosen('café', text), { code: 'NO_SUCH_CONTENT' });
 });
+
+test('names the nearest content, but does not take it', () => {
+  for (const text of ['Notes', 'ntoes', '/b/notes']) assert.throws(() => chosen(text), /did you mean "notes"\?$/);
+  assert.throws(() => chosenContents(all, ['latre'], [{ name: 'later' }]), /did you mean "later"/);
+  assert.throws(() => chosen('film'), /swarmkeeper list/);
+});

@@ -1,19 +1,27 @@
-import { resolve } from 'node:path';
+import { basename, resolve } from 'node:path';
 import { pathOf, presentVersions } from '../../../peer/control/completion.ts';
 import type { ContentStatus } from '../../../peer/control/peer-control.ts';
+import { didYouMean } from '../../../runtime/did-you-mean.ts';
 import { CommandError } from '../../command-error.ts';
 
 /** A shorter text is more likely a mistyped name than the beginning of a sha1. */
 const SHORTEST_SHA1 = 6;
 const MAX_CANDIDATES = 10;
 
+type Named = Pick<ContentStatus, 'name'>;
+
 /**
  * Returns the contents that the user means, each once. The beginning of a name is not enough, because files may be deleted.
  * @param texts each a name, the path of a content, or a sha1 or its beginning
+ * @param others what else the user may have meant
  * @throws {CommandError} NO_SUCH_CONTENT, AMBIGUOUS_NAME
  */
-export function chosenContents(all: readonly ContentStatus[], texts: readonly string[]): ContentStatus[] {
-  return [...new Set(texts.map((text) => chosenContent(presentVersions(all), text)))];
+export function chosenContents(
+  all: readonly ContentStatus[],
+  texts: readonly string[],
+  others: readonly Named[] = [],
+): ContentStatus[] {
+  return [...new Set(texts.map((text) => chosenContent(presentVersions(all), text, others)))];
 }
 
 /** Returns the error for a content that a problem keeps paused. */
@@ -36,15 +44,18 @@ export function isMeant(content: ContentStatus, text: string): boolean {
   );
 }
 
-function chosenContent(all: readonly ContentStatus[], text: string): ContentStatus {
+function chosenContent(all: readonly ContentStatus[], text: string, others: readonly Named[]): ContentStatus {
   const found = all.filter((content) => isMeant(content, text));
   if (found.length === 1) return found[0];
   const shown = JSON.stringify(text);
   if (found.length === 0) {
-    throw new CommandError(
-      'NO_SUCH_CONTENT',
-      `the peer has no content ${shown}; \`swarmkeeper list\` shows what it has`,
+    const names = [...all.map(({ savedAs, name }) => savedAs ?? name), ...others.map(({ name }) => name)];
+    const guess = didYouMean(
+      basename(text),
+      names.filter((name) => name !== null),
     );
+    const advice = guess ?? '`swarmkeeper list` shows what it has';
+    throw new CommandError('NO_SUCH_CONTENT', `the peer has no content ${shown}; ${advice}`);
   }
   const candidates = found.slice(0, MAX_CANDIDATES).map((content) => `${content.sha1} ${pathOf(content)}`);
   if (found.length > MAX_CANDIDATES) candidates.push(`... and ${found.length - MAX_CANDIDATES} more`);

@@ -1,71 +1,113 @@
 import { Option } from '@commander-js/extra-typings';
-import { connectPeer } from '../../../api/peer/client/find-peer.ts';
+import type { ConnectedPeer } from '../../../api/peer/client/connected-peer.ts';
 import type { OfferView } from '../../../api/peer/peer-schemas.ts';
 import { shownName } from '../../../runtime/visible-text.ts';
 import { CommandError } from '../../command-error.ts';
 import { printError, printJson, printLine, shownPath } from '../../terminal/output.ts';
 import { type Column, formatBytes, tableLines } from '../../terminal/table.ts';
-import { dataOfPeer } from '../running/peer-data.ts';
-import { runningPeerCommand } from '../running/with-running-peer.ts';
-import { FOLLOW_WARNING, MIRROR_WARNING } from './offer-lines.ts';
+import { allOrReport, printFailure } from '../all-or-report.ts';
+import { runningPeerCommand, withRunningPeer } from '../running/with-running-peer.ts';
+import { chosenOffers } from './chosen-offers.ts';
+import { codeText, FOLLOW_WARNING, MIRROR_WARNING } from './offer-lines.ts';
 
 const SHA1_DIGITS = 10;
-const SHORTEST_SHA1 = 6;
+/** An answer that takes longer probably waits for the user of `send --confirm`. */
+const PROMPT_MS = 1_500;
+
+interface Deciding {
+  readonly peer: ConnectedPeer;
+  readonly json: boolean;
+  readonly output: string | undefined;
+}
 
 export function acceptCommand() {
   return runningPeerCommand('accept')
-    .description('Accept what another machine sends to the running peer; without an argument, list what waits')
-    .argument('[offer...]', "The code that the sender's screen shows, or else the name or sha1 of the offer")
+    .description('Accept what other machines send to you; without an argument, list what waits')
+    .argument('[offer...]', "The code on the sender's screen, a machine, or the name or sha1 of an offer")
+    .option('--all', 'Accept all that wait, or all of that name, into a folder for each machine')
     .option('-o, --output <folder>', 'Folder to save it in (default: the download folder of the peer)')
     .addOption(new Option('--decline', 'Decline it instead; the sender is told').conflicts('output'))
-    .addHelpText('after', '\nExample:\n  swarmkeeper accept 1234 5678')
-    .action(async (words, { json, output, decline, ...which }, command) => {
-      if (words.length === 0 && (decline || output !== undefined)) command.error('error: say which offer you mean');
-      const peer = await connectPeer(await dataOfPeer(which));
-      try {
-        const offers = await peer.offers();
-        if (words.length === 0) return printOffers(offers, json === true);
-        const offer = chosenOffer(offers, words.join(' '));
-        const [name, from] = [offer.name, offer.from].map(shownName);
-        if (decline) {
-          await peer.decline(offer.sha1, offer.id);
-          return json ? printJson({ event: 'declined', ...offer }) : printLine(`Declined ${name} from ${from}`);
-        }
-        const { folder } = await peer.accept(offer.sha1, output, offer.id);
-        if (json) printJson({ event: 'accepted', ...offer, folder });
-        else printLine(`Accepted ${name} from ${from}; the peer downloads it to ${shownPath(folder)}`);
-        if (offer.isFollowed && !json) printLine(FOLLOW_WARNING);
-      } finally {
-        await peer.close();
-      }
+    .addHelpText(
+      'after',
+      '\nOnly the code proves who sends: any machine can claim a name.\n' +
+        '\nExample:\n  swarmkeeper accept 1234 5678\n  swarmkeeper accept pc-7\n  swarmkeeper accept --all -o answers',
+    )
+    .action(async (words, { json = false, all, output, decline, ...which }, command) => {
+      const isList = words.length === 0 && !all;
+      if (isList && (decline || output !== undefined))
+        command.error('error: name an offer or a machine, or give --all');
+      await withRunningPeer(which, async (peer) => {
+        const waiting = await peer.offers();
+        if (isList || (words.length === 0 && waiting.length === 0)) return printOffers(waiting, json);
+        const { offers, inBulk } =
+          words.length === 0 ? { offers: waiting, inBulk: true } : chosenOffers(waiting, words.join(' '), all);
+        const deciding = { peer, json, output };
+        if (decline) await eachOffer(offers, json, (offer) => declineOne(offer, deciding));
+        else if (inBulk) await acceptInBulk(offers, deciding);
+        else await acceptOne(offers[0], deciding);
+      });
     });
 }
 
-/**
- * Returns the offer that the user means. A text that looks like a code matches only a code, or else a machine in the middle could
- * give its offer the sender's code as a name.
- * @throws {CommandError} NO_SUCH_OFFER, AMBIGUOUS_NAME
- */
-export function chosenOffer(offers: readonly OfferView[], text: string): OfferView {
-  const digits = text.replace(/[\s-]/g, '');
-  const isCode = /^\d{8}$/.test(digits);
-  const found = offers.filter(({ code, name, sha1 }) =>
-    isCode
-      ? code?.replace(' ', '') === digits
-      : name.normalize() === text.normalize() || (text.length >= SHORTEST_SHA1 && sha1.startsWith(text.toLowerCase())),
-  );
-  if (found.length === 1) return found[0];
-  const shown = JSON.stringify(text);
-  if (found.length > 1) {
-    const message = `${found.length} offers match ${shown}; give the code or the sha1 of one, as \`swarmkeeper accept\` lists them`;
-    throw new CommandError('AMBIGUOUS_NAME', message);
+async function declineOne(offer: OfferView, { peer, json }: Deciding): Promise<void> {
+  await peer.decline(offer.sha1, offer.id);
+  if (json) printJson({ event: 'declined', ...offer });
+  else printLine(`Declined ${called(offer)}`);
+}
+
+async function acceptOne(offer: OfferView, { peer, json, output }: Deciding): Promise<void> {
+  const { folder } = await withCode(offer, peer.accept(offer.sha1, output, offer.id));
+  if (json) return printJson({ event: 'accepted', ...offer, folder });
+  printLine(`Accepted ${called(offer)}; the peer downloads it to ${shownPath(folder)}`);
+  if (offer.isFollowed) printLine(FOLLOW_WARNING);
+}
+
+/** Nobody has compared the codes, so they are printed: the users can still do that. */
+async function acceptInBulk(offers: readonly OfferView[], { peer, json, output }: Deciding): Promise<void> {
+  let count = 0;
+  try {
+    await eachOffer(offers, json, async (offer) => {
+      const { folder } = await withCode(offer, peer.accept(offer.sha1, output, offer.id, true)).catch((error) => {
+        throw notAccepted(offer, error);
+      });
+      count++;
+      if (json) printJson({ event: 'accepted', ...offer, folder });
+      else printLine(`${codeText(offer.code)}: ${called(offer)} goes to ${shownPath(folder)}`);
+    });
+  } finally {
+    if (count > 0 && !json) {
+      printLine(`Accepted ${count} ${count === 1 ? 'offer' : 'offers'}; \`swarmkeeper list\` shows what has arrived.`);
+      printLine("Any machine can claim a name. If in doubt, compare the code with the sender's.");
+    }
   }
-  throw new CommandError(
-    'NO_SUCH_OFFER',
-    isCode
-      ? `no offer has the code ${text}. If the sender shows this code now, it is talking to another machine: stop it there, and accept nothing`
-      : `nobody offers ${shown} now; \`swarmkeeper accept\` lists what waits`,
+}
+
+function notAccepted(offer: OfferView, { code, message }: CommandError): CommandError {
+  const advice: Readonly<Record<string, string>> = {
+    NOT_IN_BULK: `${message}: run \`swarmkeeper accept ${offer.code ?? offer.sha1.slice(0, SHA1_DIGITS)}\``,
+    BAD_REQUEST: `${message}; if the peer runs an earlier release, restart it`,
+  };
+  return new CommandError(code ?? 'INTERNAL', `${called(offer)} is not accepted: ${advice[code] ?? message}`);
+}
+
+/** Shows the code if the answer is late. An accepted offer is no longer listed, and the sender's user may need it. */
+async function withCode<Result>(offer: OfferView, accepted: Promise<Result>): Promise<Result> {
+  const tell = () =>
+    printError(`${codeText(offer.code)}: waiting for ${shownName(offer.from)}, whose user may have to confirm it`);
+  const timer = offer.code === undefined ? undefined : setTimeout(tell, PROMPT_MS);
+  return await accepted.finally(() => clearTimeout(timer));
+}
+
+/** @throws as `allOrReport` */
+function eachOffer(offers: readonly OfferView[], json: boolean, decide: (offer: OfferView) => Promise<void>) {
+  return allOrReport(
+    offers.map((offer) => () => decide(offer)),
+    (error) => printFailure(error, json),
   );
+}
+
+function called({ name, from }: OfferView): string {
+  return `${shownName(name)} from ${shownName(from)}`;
 }
 
 function printOffers(offers: readonly OfferView[], json: boolean): void {

@@ -9,13 +9,16 @@ export const MIRROR_WARNING = 'It is a mirror: files that it replaces or deletes
 export const FOLLOW_WARNING =
   'It will keep changing: your peer downloads each new version from this sender, until you remove it.';
 
+export function codeText(code: string | undefined): string {
+  return code === undefined ? 'Public offer, no code' : `Code ${code}`;
+}
+
 /** For the recipient. @param url of the peer's pages */
 export function offerLine({ name, size, from, host, code, isMirror, isFollowed }: UndecidedOffer, url: string): string {
   const offers = `${shownName(from)} (${host}) offers ${shownName(name)} (${formatBytes(size)}).`;
   return [
-    code === undefined
-      ? `Public offer, no code: ${offers}`
-      : `Code ${code}: ${offers} The sender must show the same code.`,
+    `${codeText(code)}: ${offers}`,
+    ...(code === undefined ? [] : ['The sender must show the same code.']),
     ...(isMirror ? [MIRROR_WARNING] : []),
     ...(isFollowed ? [FOLLOW_WARNING] : []),
     `Accept or decline it at ${url} or with \`swarmkeeper accept\``,

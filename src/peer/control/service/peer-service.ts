@@ -181,8 +181,8 @@ export class PeerService {
   }
 
   /** Downloads an offered content, and returns its sha1. @throws {PeerError} NOT_FOUND; as `ReceivedOffers.accept` */
-  async acceptOffer(sha1: string, folder?: string, id?: string): Promise<string> {
-    const content = await this.#received?.accept(sha1, folder, id);
+  async acceptOffer(sha1: string, folder?: string, id?: string, inBulk?: boolean): Promise<string> {
+    const content = await this.#received?.accept(sha1, folder, id, inBulk);
     if (content === undefined) throw noOffer(sha1);
     return content.sha1;
   }

@@ -8,10 +8,10 @@ import { describe, type TestContext, test } from 'node:test';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { generateMemberKey, type MemberKey } from '../../../cluster/transport/member-key.ts';
 import type { SendOptions } from '../../control/peer-control.ts';
+import { folderOfSender } from '../sender-folder.ts';
 import { acceptNext, Machines, rowOf } from '../testing/machines.ts';
 import { Channel } from './channel.ts';
 import type { ChannelMessage } from './channel-messages.ts';
-import { folderOfSender } from './visit.ts';
 
 async function office(t: TestContext, key: MemberKey | null) {
   const machines = new Machines(t);

@@ -12,13 +12,12 @@ import type { PeerContent } from '../../content/peer-content.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
 import { OfferError } from '../offer-error.ts';
 import { decodeMessage, encodeMessage, type Message, type Offer, offeredAs, type Report } from '../offer-messages.ts';
+import { folderOfSender } from '../sender-folder.ts';
 import type { SendingPeer } from '../sending-peer.ts';
 import type { Channel } from './channel.ts';
 import { ChannelError, type Terms } from './channel-messages.ts';
 import { hasSignedChannel, keyOfPass, keyOfSecret, proofOfKey, provesKey } from './proofs.ts';
 import type { SigningSenders } from './signing-senders.ts';
-
-const MAX_SENDER_CHARACTERS = 50;
 
 /** The places of the updates that were begun as a mirror. No update of a sent content outlives the process. */
 const mirrors = new WeakMap<PeerContent, Place>();
@@ -290,11 +289,4 @@ export class Visit {
     // Earlier failures say nothing about this run.
     content.addPeers(peers.map((each) => ({ ...each, isWaiting: true })));
   }
-}
-
-/** Returns the folder for what a machine sends, so that files of equal names show where they come from. A stranger chose the name. */
-export function folderOfSender(name: string): string {
-  const harmless = [...name.replace(/[^\p{L}\p{N}._-]/gu, '_')].slice(0, MAX_SENDER_CHARACTERS).join('');
-  // Windows drops a dot at the end.
-  return `from-${harmless.replace(/\.$/, '_')}`;
 }

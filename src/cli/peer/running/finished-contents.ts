@@ -1,0 +1,32 @@
+import type { ConnectedPeer } from '../../../api/peer/client/connected-peer.ts';
+import { hasFailed, isGone } from '../../../peer/control/completion.ts';
+import type { ContentStatus } from '../../../peer/control/peer-control.ts';
+
+/**
+ * Returns the complete downloads, and what was sent and has arrived everywhere. Sharing, watching and following never finish.
+ * @param all every content of the peer, also the older version of a path that is being updated
+ */
+export async function finishedContents(
+  peer: Pick<ConnectedPeer, 'offeredTo'>,
+  all: readonly ContentStatus[],
+): Promise<ContentStatus[]> {
+  const updating = new Set(
+    all.flatMap(({ sha1, update }) => (update?.state === 'updating' ? [sha1, update.from] : [])),
+  );
+  const finished: ContentStatus[] = [];
+  for (const content of all) {
+    const { sha1, following, version, sentBy } = content;
+    const isShared = version?.isOwn && sentBy === undefined;
+    if (following || isShared || updating.has(sha1) || !isComplete(content)) continue;
+    const { to, machines } = await peer.offeredTo(sha1);
+    const isEverywhere = machines.length > 0 && machines.every(({ state }) => state === 'done');
+    if (to.length === 0 || isEverywhere) finished.push(content);
+  }
+  return finished;
+}
+
+function isComplete(content: ContentStatus): boolean {
+  const { state, bytesDone, bytesLeft, isManifestMissing } = content;
+  if (isManifestMissing || hasFailed(content)) return false;
+  return state === 'seeding' || isGone(content) || (state === 'paused' && bytesLeft === 0 && bytesDone > 0);
+}

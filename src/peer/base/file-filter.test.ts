@@ -47,3 +47,16 @@ test('both Unicode forms of a name select it', () => {
   assert.deepEqual(among(`m/${decomposed}`, 'm/cafe.txt')(composed), [decomposed]);
   assert.deepEqual(among(`m/${composed}`, 'm/cafe.txt')('cafe\u0301*'), [composed]);
 });
+
+test('patterns match hidden names like any others', () => {
+  const chosen = among('m/.a.json', 'm/b.json', 'm/conf/.env', 'm/.git/x/.c1.json', 'm/xenv');
+  for (const pattern of ['*.json', '**/*.json', '*.{json,yaml}']) {
+    assert.deepEqual(chosen(pattern), ['.a.json', 'b.json', '.git/x/.c1.json'], pattern);
+  }
+  for (const pattern of ['conf/*', 'conf/**', '*/?env', '.e*', '[.]env', 'm/conf/*']) {
+    assert.deepEqual(chosen(pattern), ['conf/.env'], pattern);
+  }
+  assert.deepEqual(chosen('**/*{1..3}.json'), ['.git/x/.c1.json']);
+  assert.deepEqual(chosen('[!.]env'), ['xenv']);
+  assert.equal(chosen('*').length, 5);
+});

@@ -13,6 +13,8 @@ export interface UserTextOptions {
   readonly maxBytes?: number;
   /** Refuse undecodable bytes, as a password needs. Otherwise each becomes UNDECODABLE, which does no harm in a comment. */
   readonly isExact?: boolean;
+  /** Leave each CR as it is, for a format in which it can be part of a line. */
+  readonly keepsLineEnds?: boolean;
 }
 
 export interface UserText {
@@ -70,14 +72,13 @@ export async function receiveUserText(
 
 /** Returns the text of a file, as in `UserText`. */
 export function decodeUserText(bytes: Uint8Array): string {
-  return (
-    new TextDecoder(encodingOf(bytes))
-      .decode(bytes)
-      // A file that was converted for Windows twice has CR CR LF.
-      .replace(/\r(?:\r?\n)?/g, '\n')
-      // Joining files leaves the mark of each at the start of a line.
-      .replace(/^\ufeff+/gm, '')
-  );
+  // A file that was converted for Windows twice has CR CR LF.
+  return decode(bytes).replace(/\r(?:\r?\n)?/g, '\n');
+}
+
+function decode(bytes: Uint8Array): string {
+  // Joining files leaves the mark of each at the start of a line.
+  return new TextDecoder(encodingOf(bytes)).decode(bytes).replace(/^\ufeff+/gm, '');
 }
 
 /** Without a byte-order mark, UTF-16 shows in the zero byte of its first character, which is ASCII in all our formats. */
@@ -114,7 +115,7 @@ class Chunks {
 
   whole(): UserText {
     const bytes = this.bytes();
-    const text = decodeUserText(bytes);
+    const text = this.#options.keepsLineEnds ? decode(bytes) : decodeUserText(bytes);
     if (this.#options.isExact && text.includes(UNDECODABLE)) {
       throw new UserTextError('NOT_UNICODE', 'it is neither UTF-8 nor UTF-16; save it as UTF-8');
     }

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import ignore, { type Ignore } from 'ignore';
+import { GitPatterns } from './git-patterns.ts';
 import { isOwnName } from './own-names.ts';
 import type { Source } from './source.ts';
 import { meaningsOf, nameIn } from './typed-patterns.ts';
@@ -7,15 +7,12 @@ import { meaningsOf, nameIn } from './typed-patterns.ts';
 /** Lists what is not shared of its folder, in the syntax of `.gitignore`. */
 export const IGNORE_FILE = '.swarmkeeperignore';
 
-/** As git does by default on these systems. */
-const IGNORES_CASE = process.platform === 'win32' || process.platform === 'darwin';
-
 /** The patterns of `--exclude`, or those of one ignore file. */
 interface Level {
   readonly reason: 'excluded' | 'ignored';
   /** The number of names in the path of the folder that the patterns are relative to. */
   readonly depth: number;
-  readonly patterns: Ignore;
+  readonly patterns: GitPatterns;
 }
 
 /** The patterns that hold in one folder. As in git, those of the command line decide first, and then the nearest ignore file. */
@@ -26,7 +23,7 @@ export class IgnoreRules {
   /** Returns the rules of a shared folder before its ignore file is read. @param root its absolute path */
   static of(root: string, exclude: readonly string[] = []): IgnoreRules {
     if (exclude.length === 0) return new IgnoreRules([]);
-    const patterns = compile(exclude.flatMap((pattern) => meaningsOf(pattern, root)));
+    const patterns = GitPatterns.of(exclude.flatMap((pattern) => meaningsOf(pattern, root)));
     return new IgnoreRules([{ reason: 'excluded', depth: 0, patterns }]);
   }
 
@@ -37,23 +34,22 @@ export class IgnoreRules {
   /** Returns why an entry of this folder is left out; undefined if it is not. @param path inside the shared folder */
   test(path: readonly string[], isFolder: boolean): Level['reason'] | undefined {
     for (const level of this.#levels) {
-      const { ignored, unignored } = level.patterns.test(textOf(path, level, isFolder));
-      if (ignored) return level.reason;
-      if (unignored) break;
+      const isIgnored = level.patterns.ignores(textOf(path, level, isFolder));
+      if (isIgnored !== undefined) return isIgnored ? level.reason : undefined;
     }
     return undefined;
   }
 
-  /** Returns the rules inside a folder that is not left out. @param text of its ignore file, if it has one */
-  inside(folder: readonly string[], text: string | undefined): IgnoreRules {
+  /** Returns the rules inside a folder that is not left out. @param listed the patterns of its ignore file, if it has one */
+  inside(folder: readonly string[], listed: readonly string[] | undefined): IgnoreRules {
     const levels = this.#levels.map((level) => {
       const path = textOf(folder, level, true);
-      if (folder.length === level.depth || !level.patterns.test(path).ignored) return level;
+      if (folder.length === level.depth || !level.patterns.ignores(path)) return level;
       // Other patterns have brought the folder back. These would still ignore everything in it.
-      return { ...level, patterns: compile([level.patterns, `!/${literal(path)}`]) };
+      return { ...level, patterns: level.patterns.sparing(path) };
     });
-    if (text !== undefined) {
-      const patterns = compile(text.normalize('NFC').split('\n'));
+    if (listed !== undefined) {
+      const patterns = GitPatterns.of(listed);
       levels.splice(levels[0]?.reason === 'excluded' ? 1 : 0, 0, { reason: 'ignored', depth: folder.length, patterns });
     }
     return new IgnoreRules(levels);
@@ -64,7 +60,7 @@ export class IgnoreRules {
 export function ignoreRules(
   source: Pick<Source, 'folder' | 'name' | 'choices' | 'ignoreFiles' | 'leftOut'>,
 ): (path: readonly string[], isFolder: boolean) => boolean {
-  const texts = new Map(source.ignoreFiles.map(({ folder, text }) => [folder.join('/'), text]));
+  const listed = new Map(source.ignoreFiles.map(({ folder, patterns }) => [folder.join('/'), patterns]));
   const top = IgnoreRules.of(join(source.folder, source.name), source.choices.exclude);
   const known = new Map<string, IgnoreRules>();
   // A data folder changes all the time.
@@ -75,7 +71,7 @@ export function ignoreRules(
       const folder = path.slice(0, depth);
       const key = folder.join('/');
       if (own.has(key)) return true;
-      rules = known.get(key) ?? rules.inside(folder, texts.get(key));
+      rules = known.get(key) ?? rules.inside(folder, listed.get(key));
       known.set(key, rules);
       return isOwnName(name) || rules.test([...folder, name], isFolder || depth < path.length - 1) !== undefined;
     });
@@ -96,14 +92,6 @@ export function excludesItself(
   return name !== '' && IgnoreRules.of('', names).test([name], isFolder) !== undefined;
 }
 
-function compile(patterns: readonly (string | Ignore)[]): Ignore {
-  return ignore({ ignoreCase: IGNORES_CASE, allowRelativePaths: true }).add(patterns);
-}
-
 function textOf(path: readonly string[], { depth }: Level, isFolder: boolean): string {
-  return path.slice(depth).join('/').normalize('NFC') + (isFolder ? '/' : '');
-}
-
-function literal(path: string): string {
-  return path.replace(/[\\*?[\]]/g, '\\$&');
+  return path.slice(depth).join('/') + (isFolder ? '/' : '');
 }

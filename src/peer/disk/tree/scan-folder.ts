@@ -19,11 +19,10 @@ import { MAX_METAINFO_BYTES } from '../../../bittorrent/metainfo.ts';
 import { LONGEST_CHOSEN_PIECE } from '../../../bittorrent/metainfo-create.ts';
 import { kindByName } from '../../../bittorrent/plain-file-entries.ts';
 import { isStorable, MAX_PATH_BYTES, MAX_PATH_NAMES, utf8Bytes } from '../../../bittorrent/torrent-paths.ts';
-import { fileProblem } from '../../../runtime/file-problem.ts';
-import { readUserText } from '../../../runtime/user-text.ts';
 import { MAX_LINK_TARGET_BYTES, MAX_TREE_ENTRIES, type ManifestLink } from '../../base/manifest/manifest.ts';
 import { LOCAL_PATHS } from '../local-paths.ts';
 import { foundFile, foundFolder, mtimeUsOf, stampOf } from './found-entries.ts';
+import { readIgnoreFile } from './ignore-file.ts';
 import { IGNORE_FILE, IgnoreRules } from './ignore-rules.ts';
 import { isOwnEntry, OwnDataCheck } from './own-data.ts';
 import { isOwnName } from './own-names.ts';
@@ -175,10 +174,10 @@ class Scan {
     this.#found.folders.push(foundFolder(path, stats, this.#scan.beganNs));
     this.#requireRoom();
     const hasIgnoreFile = listed.some((each) => each.name.toString() === IGNORE_FILE && !each.isDirectory());
-    const text = hasIgnoreFile ? readIgnoreFile(join(fullPath, IGNORE_FILE)) : undefined;
-    if (text !== undefined) this.#found.ignoreFiles.push({ folder: path, text });
+    const patterns = hasIgnoreFile ? readIgnoreFile(join(fullPath, IGNORE_FILE)) : undefined;
+    if (patterns) this.#found.ignoreFiles.push({ folder: path, patterns });
     const room = MAX_PATH_BYTES - Buffer.byteLength([this.#name, ...path, ''].join('/'));
-    const folder = { fullPath, path, roots, room, isDataFolder, rules: outer.inside(path, text) };
+    const folder = { fullPath, path, roots, room, isDataFolder, rules: outer.inside(path, patterns) };
     const [{ only }, prefix] = [this.#scan, [...path, ''].join('/')];
     const wanted = only ? listed.filter((_, index) => only.has(prefix + names[index])) : listed;
     const entries = wanted.flatMap((each) => this.#choose(each, folder) ?? []).sort((a, b) => compare(a.key, b.key));
@@ -311,17 +310,6 @@ function list(folder: string): Dirent<string | Buffer>[] {
 
 function isText(name: string | Buffer): boolean {
   return typeof name === 'string' || isUtf8(name);
-}
-
-/** Sharing without its patterns would expose what they hide, so any problem is an error. */
-function readIgnoreFile(fullPath: string): string {
-  try {
-    if (!statSync(fullPath).isFile()) throw new Error('it is not a regular file; remove it');
-    return readUserText(fullPath, { isExact: true }).text;
-  } catch (cause) {
-    const problem = fileProblem(cause as Error);
-    throw new SourceError('NOT_READABLE', `the ignore file ${fullPath} cannot be read: ${problem}`, { cause });
-  }
 }
 
 function notReadable(fullPath: string, cause: unknown): SourceError {

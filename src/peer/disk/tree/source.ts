@@ -83,7 +83,7 @@ export interface FoundFolder extends ManifestFolder {
 export interface IgnoreFile {
   /** The path of its folder inside the content. */
   readonly folder: readonly string[];
-  readonly text: string;
+  readonly patterns: readonly string[];
 }
 
 export type SourceErrorCode =

@@ -270,5 +270,48 @@ describe('Patterns', () => {
     }
     writeFileSync(join(path, IGNORE_FILE), Buffer.from('b\u00e4', 'latin1'));
     await assert.rejects(findSource(path), { code: 'NOT_READABLE', message: /save it as UTF-8/ });
+    writeFileSync(join(path, IGNORE_FILE), Buffer.from('# f\u00fcr alle\na', 'latin1'));
+    assert.deepEqual(await shared(path), ['b\u00e4', 'c']);
+  });
+
+  it('that were appended in another encoding are an error', async () => {
+    const path = app('a', 'bb', 'c');
+    const [narrow, wide] = [Buffer.from('bb\r\n'), Buffer.from('\ufeffa\r\n', 'utf16le')];
+    for (const parts of [
+      [narrow, wide.subarray(2)],
+      [wide, narrow],
+    ]) {
+      writeFileSync(join(path, IGNORE_FILE), Buffer.concat(parts));
+      await assert.rejects(findSource(path), { code: 'NOT_READABLE', message: /mixes encodings/ });
+    }
+  });
+
+  it('have any line end, but the lines for the icons of macOS keep their carriage return', async () => {
+    const path = app('Icon/x', 'Icon\r', 'a', 'b');
+    const ignored = async (text: string) => {
+      writeFileSync(join(path, IGNORE_FILE), text);
+      return (await findSource(path)).leftOut.filter(({ reason }) => reason === 'ignored').map((each) => each.path);
+    };
+    for (const icon of ['Icon\r\r\n', 'Icon\r\r', '**/Icon\r\r\n\r\r\n', 'Icon[\r]\n', 'Icon[\r]\r\n', 'Icon?']) {
+      assert.deepEqual(await ignored(`a\n${icon}`), ['Icon\r', 'a'], JSON.stringify(icon));
+    }
+    for (const end of ['\n', '\r\n', '\r', '\r\r\n']) {
+      assert.deepEqual(await ignored(['# a list', 'a', 'Icon', ''].join(end)), ['Icon', 'a'], JSON.stringify(end));
+    }
+  });
+
+  it('with two readings leave out what either of them ignores', async () => {
+    const left = async (text: string, ...entries: string[]) => {
+      const path = app('kept', ...entries);
+      writeFileSync(join(path, IGNORE_FILE), text);
+      return (await shared(path)).filter((each) => each !== 'kept');
+    };
+    assert.deepEqual(await left('d**/a', 'da', 'd/a', 'dx/y/a', 'dx/ya', 'x/d/a'), ['dx/ya', 'x/d/a']);
+    assert.deepEqual(await left('**\\/a', 'x/y/a'), []);
+    assert.deepEqual(await left('a\n!d**/a', 'dx/a', 'dx/y/a'), ['dx/a']);
+    assert.deepEqual(await left('?.a\n??.b\n[\u00e4\u00f6].c', '\u00e4.a', '\u00e4.b', '\u00e4.c', '\u00fc.c'), [
+      '\u00fc.c',
+    ]);
+    assert.deepEqual(await left('**/a\nb/**', 'x\u2028y/a', 'b/x\u2028y'), []);
   });
 });

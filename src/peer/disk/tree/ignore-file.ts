@@ -1,0 +1,43 @@
+// The text of an ignore file. Git reads bytes and ends a line only at LF, so in a file that was saved in another way it silently ignores
+// nothing. Here that would publish what the user has listed, so such a file is either understood or refused.
+
+import { statSync } from 'node:fs';
+import { fileProblem } from '../../../runtime/file-problem.ts';
+import { readUserText, UNDECODABLE } from '../../../runtime/user-text.ts';
+import { SourceError } from './source.ts';
+
+/** macOS keeps the icon of a folder in a file whose name ends with CR. Newer lists write `Icon[\r]`. */
+const ICON_LINE = /(?:^|[!/])Icon\r+$/;
+/** Any CR but one in brackets. */
+const LINE_END = /\r(?!\r*\])/;
+/** Appending with `>>` on Windows mixes encodings. UTF-16 read as UTF-8 has zeros, and CR LF read as UTF-16 is U+0A0D. */
+const MIXED = ['\0', '\u0a0d'];
+
+/** Returns the patterns of an ignore file. @throws {SourceError} for any problem: sharing without them would expose what they hide */
+export function readIgnoreFile(fullPath: string): string[] {
+  try {
+    if (!statSync(fullPath).isFile()) throw new Error('it is not a regular file; remove it');
+    const { text } = readUserText(fullPath, { keepsLineEnds: true });
+    if (MIXED.some((sign) => text.includes(sign))) {
+      throw new Error('it mixes encodings, or is not text; check its last lines, and save it as UTF-8');
+    }
+    const patterns = linesOf(text).filter((line) => line !== '' && !line.startsWith('#'));
+    if (patterns.some((pattern) => pattern.includes(UNDECODABLE))) {
+      throw new Error('it is neither UTF-8 nor UTF-16; save it as UTF-8');
+    }
+    return patterns;
+  } catch (cause) {
+    const problem = fileProblem(cause as Error);
+    throw new SourceError('NOT_READABLE', `the ignore file ${fullPath} cannot be read: ${problem}`, { cause });
+  }
+}
+
+function linesOf(text: string): string[] {
+  const lines = text.split(/\r?\n|\r$/);
+  // A file that was converted for Windows twice ends all lines with CR CR LF. Then `Icon` is a name like any other.
+  const endsLinesWithReturn = lines.some(
+    (line) => LINE_END.test(line) && !ICON_LINE.test(line) && !/^#[^\r]*\r+$|^\r+$/.test(line),
+  );
+  if (endsLinesWithReturn) return lines.flatMap((line) => line.split(LINE_END));
+  return lines.map((line) => (ICON_LINE.test(line) ? line.replaceAll('\r', '[\r]') : line));
+}

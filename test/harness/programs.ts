@@ -5,6 +5,7 @@ import { delimiter, join } from 'node:path';
 /** External programs that the tests run, each with its Debian package. */
 const PACKAGES = {
   aria2c: 'aria2',
+  bsdtar: 'libarchive-tools',
   cc: 'gcc',
   chromium: 'chromium',
   curl: 'curl',

@@ -82,6 +82,31 @@ test('a link serves browsers, `get` and other clients until `share` ends', async
     assert.match(await (await fetch(folder.url)).text(), /lack the folder's symbolic links: <bdi>best<\/bdi>/);
   });
 
+  await t.test(
+    'Java and libarchive unpack it from a pipe',
+    { skip: missingPrograms('curl', 'java', 'bsdtar') },
+    async () => {
+      const readers = { java: 'java -m jdk.jartool/sun.tools.jar.Main x', bsdtar: 'bsdtar xf -' };
+      for (const [name, reader] of Object.entries(readers)) {
+        const line = `mkdir ${name}; cd ${name}; curl -sSf ${folder.url}photos.zip | LC_ALL=C.UTF-8 ${reader}`;
+        const { code, stderr } = await shell(t, stage, line).ended();
+        assert.equal(code, 0, stderr);
+        await stage.assertSame('photos', `${name}/photos`);
+      }
+      assert.deepEqual(attributesOf(stage.path('bsdtar/photos/7')), { mode: 0o600, mtimeUs: 1e15 });
+    },
+  );
+
+  await t.test('`curl -OJ` saves a file under its name', { skip: missingPrograms('curl') }, async () => {
+    const name = '100% #1 grüße+.txt';
+    await shell(
+      t,
+      stage,
+      `mkdir curl; cd curl; curl -OJ ${folder.url}photos/a%20b/${encodeURIComponent(name)}`,
+    ).ended();
+    assert.deepEqual(readdirSync(stage.path('curl')), [name]);
+  });
+
   await t.test('`get -o -` exits with 0 only if it has written the whole file', async () => {
     const get = (rest: string) => shell(t, stage, rest).ended();
     const whole = await get(`sk get ${file.url} -o - | cat > piped`);

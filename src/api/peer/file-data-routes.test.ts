@@ -13,6 +13,7 @@ test('sends files with their types and names, whole or in ranges, and keeps page
   const film = await peer.write('shared/a film, 100% "good".mp4', 700_000);
   await peer.write('shared/page.html', 100);
   await peer.write('shared/empty.txt', 0);
+  await peer.write('shared/\u8bfe.txt', 10);
   for (const script of ['a.js', 'b.MJS', 'c.ecma']) await peer.write(`shared/${script}`, 10);
   const { content } = await peer.peer.paths.share(peer.path('shared'));
   const get = (name: string, headers: Record<string, string> = {}, method = 'GET') =>
@@ -49,6 +50,10 @@ test('sends files with their types and names, whole or in ranges, and keeps page
   }
   const head = await get(name, {}, 'HEAD');
   assert.deepEqual([head.status, head.headers.get('content-length')], [200, '700000']);
+  for (const method of ['GET', 'HEAD']) {
+    const header = (await get('\u8bfe.txt', {}, method)).headers.get('content-disposition');
+    assert.equal(header, `inline; filename="\xe8\xaf\xbe.txt"; filename*=UTF-8''%E8%AF%BE.txt`);
+  }
   const saved = await fetch(`${peer.url}/contents/${content.sha1}/data/shared/page.html?save`);
   assert.match(saved.headers.get('content-disposition')!, /^attachment/);
   for (const path of ['shared', 'page.html', 'shared%2f..%2fshared%2fpage.html', '..%2f..%2fetc%2fpasswd']) {

@@ -1,4 +1,4 @@
-import { create as contentDisposition } from 'content-disposition';
+import { encodeExtended, format } from 'content-disposition';
 import mime from 'mime';
 
 /**
@@ -10,9 +10,12 @@ const UNTRUSTED = "sandbox; default-src 'none'; img-src data:; style-src 'unsafe
 const HARMLESS =
   "default-src 'none'; img-src 'self'; media-src 'self'; object-src 'self'; style-src 'unsafe-inline'; frame-ancestors 'none'";
 const HARMLESS_TYPE = /^(audio\/|video\/|image\/(?!svg)|application\/pdf$)/;
+/** curl cuts a name at a quote or backslash, and the others would disguise it in a terminal. */
+const UNFIT = /["\\\p{Cc}\p{Bidi_Control}\p{Zl}\p{Zp}]/gu;
 
 /**
  * Returns the headers with which a browser shows or saves a file of a content, without giving it any rights.
+ * Set `content-length` after them: Node rewrites a `content-disposition` that follows the length.
  * @param path with slashes
  */
 export function fileHeaders(path: string, type: 'inline' | 'attachment'): Record<string, string> {
@@ -22,9 +25,22 @@ export function fileHeaders(path: string, type: 'inline' | 'attachment'): Record
   const media = /(java|ecma)script$/.test(found) ? 'text/plain' : found;
   return {
     'content-type': media === 'text/plain' ? 'text/plain; charset=utf-8' : media,
-    'content-disposition': contentDisposition(name, { type }),
+    'content-disposition': disposition(name, type),
     'content-security-policy': HARMLESS_TYPE.test(media) ? HARMLESS : UNTRUSTED,
     'cross-origin-resource-policy': 'same-origin',
     'referrer-policy': 'no-referrer',
   };
+}
+
+/**
+ * Browsers take the exact name from `filename*` (RFC 6266). `curl -OJ` reads only `filename`, and saves its bytes as they are. They are
+ * UTF-8 here, because most scripts have no likeness in ASCII.
+ */
+function disposition(name: string, type: string): string {
+  // Node sends each character of a header as one byte.
+  const filename = Buffer.from(name.replace(UNFIT, '_')).toString('latin1');
+  // Browsers would decode a percent sign in `filename`.
+  const isExact = filename === name && !name.includes('%');
+  const parameters = { filename, ...(!isExact && { 'filename*': encodeExtended(name) }) };
+  return format({ type, parameters });
 }

@@ -68,15 +68,14 @@ async function sendFile({ request, response, asked, content, signal }: Visit, fi
   }
   const { start, end } = range ?? { start: 0, end: size };
   response.writeHead(range ? 206 : 200, {
-    // Node rewrites a Content-Disposition that follows the length, so the length comes last.
     ...fileHeaders(path, asked.saves ? 'attachment' : 'inline'),
     ...(range && { 'content-range': `bytes ${start}-${end - 1}/${size}` }),
     'accept-ranges': 'bytes',
     etag,
     'content-length': end - start,
   });
-  // The first bytes may wait for the rate limit.
-  response.flushHeaders();
+  // The first bytes may wait for the rate limit. `flushHeaders` would encode the file's name a second time.
+  response.write(Buffer.alloc(0));
   if (request.method === 'HEAD') response.end();
   else await pipeline(file.read(start, end, signal), response);
 }

@@ -5,10 +5,12 @@ import { get, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { test } from 'node:test';
+import { decodeExtended, parse } from 'content-disposition';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { Room } from '../../../peer/control/testing/room.ts';
 import { readMetainfo } from '../../../peer/store/local-metainfo.ts';
 import { TestPeerApi } from '../testing/test-peer-api.ts';
+import { formatLinkPath } from './link-path.ts';
 import { LINK_LIMITS } from './link-server.ts';
 import { Links } from './links.ts';
 
@@ -79,6 +81,27 @@ test('links', async (t) => {
     assert.match(replies[1].headers.get('content-security-policy')!, /^sandbox; default-src 'none'/);
     assert.match(replies[1].headers.get('content-disposition')!, /^inline; [ -~]+$/);
     assert.equal(replies[1].headers.get('referrer-policy'), 'no-referrer');
+  });
+
+  await t.test('both names in a header are readable, for browsers and for curl', async () => {
+    for (const name of ['\u00dcbung 1', '\u8bfe\u7a0b; \u0443\u0440\u043e\u043a \u{1f600}', '100%25']) {
+      const { url } = await link(await peer.write(name, 10));
+      for (const [ending, method] of ['', '.zip', '.torrent'].flatMap((each) => [
+        [each, 'GET'],
+        [each, 'HEAD'],
+      ])) {
+        const reply = await fetch(new URL(formatLinkPath(new URL(url).pathname.split('/')[1], name + ending), url), {
+          method,
+        });
+        await reply.bytes();
+        const header = Buffer.from(reply.headers.get('content-disposition')!, 'latin1').toString();
+        const { parameters } = parse(header, { extended: false });
+        assert.deepEqual(
+          [parameters.filename, decodeExtended(parameters['filename*'])],
+          [name + ending, name + ending],
+        );
+      }
+    }
   });
 
   await t.test('its torrent names it as the only web seed', async () => {

@@ -3,7 +3,15 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
 import type { ServedDetails, ServedFile } from '../../../peer/control/served-content.ts';
 import { inTurns, type Steps } from '../../../runtime/steps.ts';
-import { descriptor, directoryRecord, endRecords, localHeader, type ZipEntry } from './zip-records.ts';
+import {
+  descriptor,
+  directoryRecord,
+  endRecords,
+  inBlocks,
+  localHeader,
+  packedSize,
+  type ZipEntry,
+} from './zip-records.ts';
 
 export interface ZipStream {
   /** The exact number of bytes, so that a browser shows the progress and notices a download that broke off. */
@@ -46,7 +54,7 @@ export async function zipStream(zipped: Zipped, signal: AbortSignal): Promise<Zi
 function* entriesOf({ name, files, details }: Zipped, nowMs: number): ReturnType<Entries> {
   for (const { path, mode, mtimeUs } of details?.folders ?? []) {
     const whole = unpackable([name, ...path, ''].join('/'));
-    yield { path: whole, mode: FOLDER | (mode & UNPACKED_BITS), mtimeMs: mtimeUs / 1_000, size: undefined };
+    yield { path: whole, mode: FOLDER | (mode & UNPACKED_BITS), mtimeMs: mtimeUs / 1_000, size: 0 };
   }
   for (const file of files) {
     const { index, path, size, isExecutable } = file;
@@ -60,7 +68,7 @@ function* sizeOf(entries: Entries, comment: string): Steps<number> {
   for (const entry of entries()) {
     count++;
     directoryBytes += directoryRecord(entry, 0, offset).length;
-    offset += localHeader(entry).length + (entry.size ?? 0) + descriptor(entry, 0).length;
+    offset += localHeader(entry).length + packedSize(entry.size) + descriptor(entry, 0).length;
     yield;
   }
   return offset + directoryBytes + endRecords(count, offset, directoryBytes, comment).length;
@@ -70,20 +78,20 @@ async function* partsOf(entries: Entries, comment: string, signal: AbortSignal):
   const written: { crc: number; offset: number }[] = [];
   let offset = 0;
   for (const entry of entries()) {
-    const { path, size = 0, file } = entry;
+    const { path, size, file } = entry;
     const header = localHeader(entry);
     yield header;
     let [crc, read] = [0, 0];
     for await (const part of file?.read(0, size, signal) ?? []) {
       crc = crc32(part, crc);
+      yield inBlocks(entry, read, part);
       read += part.length;
-      yield part;
     }
     if (read !== size) throw new Error(`${path} has another number of bytes than its torrent says`);
     const end = descriptor(entry, crc);
     yield end;
     written.push({ crc, offset });
-    offset += header.length + size + end.length;
+    offset += header.length + packedSize(size) + end.length;
   }
   let [count, directoryBytes] = [0, 0];
   for (const entry of entries()) {

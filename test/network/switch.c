@@ -8,12 +8,12 @@
  *
  * Each pair of ports has one path in each direction. Lines on stdin set the paths:
  *
- *   path FROM TO nothing|groups|everything LOSS DUPLICATES DELAY JITTER RATE QUEUE
+ *   path FROM TO nothing|groups|everything LOSS DUPLICATES DELAY JITTER RATE QUEUE FLOODED
  *
  * The word after TO says which frames to block. `groups` means multicast but not broadcast, which hosts need to find each other.
  * LOSS and DUPLICATES are frames per thousand. DELAY and JITTER are microseconds: each frame takes DELAY plus a random time up to
  * JITTER, so frames can overtake each other. RATE is the speed of a slow link in kbit/s, or 0. Frames wait up to QUEUE microseconds for
- * it; the others are lost.
+ * it; the others are lost. If FLOODED is 1, only multicast and broadcast frames are lost, duplicated and delayed, as at an access point.
  *
  * `counts` prints the counters of each path. Every line on stdout is JSON, and each command is answered with {"done":N}, counted
  * from 1. The switch exits at the end of stdin.
@@ -55,7 +55,7 @@ static const char *const BLOCKS[] = {"nothing", "groups", "everything"};
 
 struct path {
   enum block block;
-  unsigned loss, duplicates, delay_us, jitter_us, rate_kbit, queue_us;
+  unsigned loss, duplicates, delay_us, jitter_us, rate_kbit, queue_us, only_flooded;
   uint64_t seed, random;
   uint64_t forwarded, blocked, lost, duplicated, overtaken, overflowed;
   /* When the last frame that arrived is due. */
@@ -187,6 +187,11 @@ static void forward(int from, int to, const uint8_t *frame, unsigned bytes) {
     path->blocked++;
     return;
   }
+  if (path->only_flooded && (frame[0] & 1) == 0) {
+    path->forwarded++;
+    transmit(to, frame, bytes);
+    return;
+  }
   if (happens(path, path->loss)) {
     path->lost++;
     return;
@@ -236,10 +241,10 @@ static int port_named(const char *name) {
 static void set_path(const char *line) {
   char from[32], to[32], block[32];
   struct path set;
-  int fields = sscanf(line, "path %31s %31s %31s %u %u %u %u %u %u", from, to, block, &set.loss, &set.duplicates, &set.delay_us,
-                      &set.jitter_us, &set.rate_kbit, &set.queue_us);
+  int fields = sscanf(line, "path %31s %31s %31s %u %u %u %u %u %u %u", from, to, block, &set.loss, &set.duplicates, &set.delay_us,
+                      &set.jitter_us, &set.rate_kbit, &set.queue_us, &set.only_flooded);
   for (set.block = BLOCK_NOTHING; set.block <= BLOCK_EVERYTHING; set.block++) {
-    if (fields == 9 && strcmp(block, BLOCKS[set.block]) == 0) break;
+    if (fields == 10 && strcmp(block, BLOCKS[set.block]) == 0) break;
   }
   if (set.block > BLOCK_EVERYTHING) {
     fprintf(stderr, "switch: cannot parse the command: %s\n", line);
@@ -253,6 +258,7 @@ static void set_path(const char *line) {
   path->jitter_us = set.jitter_us;
   path->rate_kbit = set.rate_kbit;
   path->queue_us = set.queue_us;
+  path->only_flooded = set.only_flooded;
   path->random = path->seed;
 }
 

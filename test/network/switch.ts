@@ -20,7 +20,12 @@ export interface Path {
   /** Speed of a slow link on the path. Frames wait up to `queueMs` for it, 100 by default. */
   readonly mbits?: number;
   readonly queueMs?: number;
+  /** If true, the faults concern only multicast and broadcast. */
+  readonly onlyFlooded?: boolean;
 }
+
+/** An access point holds multicast and broadcast for stations that sleep, and nobody acknowledges them (RFC 9119, section 3.1). */
+export const ACCESS_POINT: Path = { onlyFlooded: true, delayMs: 300, loss: 0.1 };
 
 export interface PathCounts {
   readonly from: string;
@@ -70,7 +75,7 @@ export class Switch implements AsyncDisposable {
     const lines = paths.map(({ from, to, path }) => {
       const { block = 'nothing', loss = 0, duplicates = 0, delayMs = 0, jitterMs = 0, mbits = 0, queueMs = 100 } = path;
       const numbers = [loss, duplicates, delayMs, jitterMs, mbits, queueMs].map((each) => Math.round(each * 1_000));
-      return ['path', from, to, block, ...numbers].join(' ');
+      return ['path', from, to, block, ...numbers, Number(path.onlyFlooded ?? false)].join(' ');
     });
     await this.#tell(lines);
   }

@@ -1,5 +1,7 @@
 import type { ClusterLookup } from '../discovery/cluster/cluster-sockets.ts';
+import { servesNetwork } from '../discovery/directory.ts';
 import { listNearby } from '../discovery/local/lists.ts';
+import { Roll } from '../discovery/local/roll.ts';
 import { besideCluster } from '../discovery/merged-list.ts';
 import { Network } from '../discovery/network/network.ts';
 import { PeerInfoRequester } from '../discovery/peer-info-requester.ts';
@@ -15,16 +17,12 @@ const WIDE_SEARCH_MS = 2_000;
 export async function surveyNetwork(lookup: ClusterLookup) {
   const network = new Network(lookup);
   const requester = new PeerInfoRequester(network, lookup);
+  const roll = new Roll(network.mdns, false);
   try {
     await requester.open();
     const wide = requester.answersNow(WIDE_SEARCH_MS).catch(() => false);
-    const list = () => listNearby(network, new AbortController().signal);
-    const startedAtMs = performance.now();
-    let { found, incomplete } = await list();
-    // An empty list is probably not what the user expects, so busy machines get more time.
-    while (found.size === 0 && !requester.tracker && performance.now() - startedAtMs < WIDE_SEARCH_MS) {
-      ({ found, incomplete } = await list());
-    }
+    const { signal } = new AbortController();
+    const { found, incomplete } = await listNearby(network, roll, signal, () => servesNetwork(requester));
     const contents = found.all.sort((a, b) => (a.sha1 < b.sha1 ? -1 : 1));
     const mayBeElsewhere = contents.length === 0 || (lookup.memory?.trackers.length ?? 0) > 0;
     await (mayBeElsewhere ? wide : requester.answersNow());
@@ -36,6 +34,7 @@ export async function surveyNetwork(lookup: ClusterLookup) {
     if (notice !== undefined) warnings.push(notice);
     return { tracker, warnings, contents, ...besideCluster(contents) };
   } finally {
+    roll.close();
     await requester.close();
     network.close();
   }

@@ -5,6 +5,7 @@ import { testVersion } from '../base/versions/testing/test-versions.ts';
 import { encodeVersion } from '../base/versions/version.ts';
 import type { ContentsQuery, ListedContent } from './cluster/cluster-api.ts';
 import { COLLECT_MS, Directory } from './directory.ts';
+import { ALONE_MS } from './local/roll.ts';
 import { sha1Of, TestNetwork } from './local/testing/test-network.ts';
 import { mergedPage } from './merged-list.ts';
 import type { PeerInfoRequester } from './peer-info-requester.ts';
@@ -15,9 +16,10 @@ const listed = (name: string, seed = name, seeders = 1): ListedContent => {
 };
 
 /** @param list of the cluster; undefined if there is none */
-function open(t: TestContext, list?: readonly ListedContent[]) {
+async function open(t: TestContext, list?: readonly ListedContent[]) {
   const network = new TestNetwork(t);
   const [one, two, asker] = [network.machine(), network.machine(), network.machine()];
+  await network.pass(ALONE_MS);
   const silence = () =>
     new Promise((_, reject) => setTimeout(reject, 5_000, new TrackerError('NO_TRACKER', 'no tracker answers')));
   const cluster = {
@@ -33,23 +35,23 @@ function open(t: TestContext, list?: readonly ListedContent[]) {
 }
 
 test('finds a name, its beginning or another form of it without waiting for a tracker', async (t) => {
-  const { one, two, find } = open(t);
+  const { one, two, find } = await open(t);
   one.add('cafe\u0301');
   two.add('café au lait');
   assert.equal((await find('café')).origin, 'shared by pc-1 (192.0.2.1)');
   assert.equal((await find('café a')).name, 'café au lait');
-  assert.equal(Date.now(), 2 * COLLECT_MS);
+  assert.equal(Date.now(), ALONE_MS + 2 * COLLECT_MS);
   await assert.rejects(find('tea'), { code: 'NO_TRACKER', message: /no machine in this network shares "tea".*5353/ });
 });
 
 test('a beginning that many names have does not stand for the only one that fits into an answer', async (t) => {
-  const { one, find } = open(t);
+  const { one, find } = await open(t);
   for (const end of 'ab') one.add('x'.repeat(254) + end);
   await assert.rejects(find('x'.repeat(254)), { code: 'AMBIGUOUS_NAME' });
 });
 
 test('of two contents with one name, neither wins, even if the first question to one of them is lost', async (t) => {
-  const { network, one, two, find } = open(t);
+  const { network, one, two, find } = await open(t);
   one.add('film');
   two.add('film', { seed: 'another' });
   await network.pass(0);
@@ -62,7 +64,7 @@ test('of two contents with one name, neither wins, even if the first question to
 });
 
 test('of two versions with one name, the higher number wins, whenever they were shared', async (t) => {
-  const { network, one, two, find, warnings } = open(t);
+  const { network, one, two, find, warnings } = await open(t);
   const [older, newer] = [testVersion(1), testVersion(2)];
   one.add('lesson', { seed: 'version 1', sharedAt: 9_000, encodedVersion: encodeVersion(older) });
   two.add('lesson', { seed: 'version 2', sharedAt: 1_000, encodedVersion: encodeVersion(newer) });
@@ -75,14 +77,14 @@ test('of two versions with one name, the higher number wins, whenever they were 
 });
 
 test('copies with a higher number do not hide what the publisher shares, because it may have lost its counter', async (t) => {
-  const { one, two, find } = open(t);
+  const { one, two, find } = await open(t);
   one.add('lesson', { seed: 'version 1', encodedVersion: encodeVersion(testVersion(1)) });
   two.add('lesson', { seed: 'version 2', sharedAt: undefined, encodedVersion: encodeVersion(testVersion(2)) });
   await assert.rejects(find('lesson'), { code: 'AMBIGUOUS_NAME' });
 });
 
 test('a content of the same name that turns up after the choice is reported', async (t) => {
-  const { network, one, two, find, warnings } = open(t);
+  const { network, one, two, find, warnings } = await open(t);
   one.add('film');
   await find('film');
   two.add('film', { seed: 'another' });
@@ -95,7 +97,7 @@ test('a content of the same name that turns up after the choice is reported', as
 });
 
 test('the list of the cluster and the local answers count together', async (t) => {
-  const { one, two, find } = open(t, [
+  const { one, two, find } = await open(t, [
     listed('far'),
     listed('both'),
     listed('rival'),

@@ -1,4 +1,5 @@
 import { parseInfoHash } from '../../bittorrent/info-hash.ts';
+import { isLoopback } from '../../net/address.ts';
 import type { Version } from '../base/versions/version.ts';
 import type { ContentsPage, ContentsQuery, ListedContent } from './cluster/cluster-api.ts';
 import {
@@ -8,6 +9,7 @@ import {
   MAX_CANDIDATES,
   type NameMatch,
 } from './cluster/find-content.ts';
+import type { NearbyList } from './local/lists.ts';
 import type { NameSearch } from './local/names.ts';
 import type { NearbyContent } from './local/nearby-contents.ts';
 import type { Neighbourhood } from './local/neighbourhood.ts';
@@ -17,7 +19,7 @@ import { ConcurrencyLimit } from './trackers/concurrency-limit.ts';
 import { TrackerError } from './trackers/tracker-error.ts';
 import { pause, withTimeout } from './trackers/with-timeout.ts';
 
-/** Answers are collected this long, so that the quickest does not decide what a name means. */
+/** Answers are collected at least this long, so that the quickest does not decide what a name means. */
 export const COLLECT_MS = 200;
 /** How long a name that the cluster does not know is looked for. */
 export const UNLISTED_MS = 2_000;
@@ -48,6 +50,19 @@ export interface NamedFind extends FoundContent {
   readonly versions?: readonly Version[];
 }
 
+export interface NearbyNames {
+  /** Of all contents in this network, including those of this peer. */
+  readonly names: string[];
+  /** Whether any other peer has answered, even without contents. */
+  readonly isAnswered: boolean;
+}
+
+interface KeptList {
+  readonly nearby: Promise<NearbyList>;
+  untilMs: number;
+  unlisted?: Promise<readonly NearbyContent[]>;
+}
+
 /** Knows which contents exist, from the cluster's list and from the peers of this network together. It waits for neither if one has the answer. */
 export class Directory {
   readonly #cluster: PeerInfoRequester;
@@ -55,13 +70,7 @@ export class Directory {
   readonly #warn: (news: LateNamesake) => void;
   readonly #searches = new ConcurrencyLimit(MAX_SEARCHES);
   readonly #closing = new AbortController();
-  #list:
-    | {
-        readonly nearby: Promise<readonly NearbyContent[]>;
-        untilMs: number;
-        unlisted?: Promise<readonly NearbyContent[]>;
-      }
-    | undefined;
+  #list: KeptList | undefined;
 
   /** @param neighbours undefined if only the cluster counts */
   constructor(cluster: PeerInfoRequester, neighbours: Neighbourhood | undefined, warn: (news: LateNamesake) => void) {
@@ -90,13 +99,24 @@ export class Directory {
       });
       return search;
     });
+    const counts = (each: ListedContent) => match === 'start' || each.name?.normalize() === name.normalize();
+    // The cluster's list has only the newest version, however slow multicast is.
+    let isListed = false;
+    void listed.then((all) => {
+      isListed = Array.isArray(all) && all.some((each) => counts(each) && each.seeders > 0);
+    });
     try {
+      const isProven = search.hasPublisher;
       if (search.found.size === 0) {
         const first = await withTimeout(Number.POSITIVE_INFINITY, signal, Promise.race([listed, answered.promise]));
-        const counts = (each: ListedContent) => match === 'start' || each.name?.normalize() === name.normalize();
         if (Array.isArray(first) && !first.some(counts)) await withTimeout(UNLISTED_MS, signal, answered.promise);
+        // A cluster that fails immediately must not cut the search short.
+        if (first instanceof Error && !(first instanceof AmbiguousNameError))
+          await search.hearAll(() => search.found.size > 0, signal);
         if (search.found.size > 0) await pause(COLLECT_MS, signal);
       }
+      // Without a prompt answer of the publisher, the network is slow or the publisher is away. Any peer may have a later version then.
+      if (!isProven && search.found.size > 0) await search.hearAll(() => isListed, signal);
       // If several contents match, the cluster's list may tell which of them is current.
       const alone = await choose(name, match, [], search).catch(() => undefined);
       const found =
@@ -114,13 +134,8 @@ export class Directory {
   async search(query: ContentsQuery): Promise<ContentsPage> {
     const neighbours = this.#neighbours;
     if (!neighbours) return await this.#cluster.search(query);
-    if (!this.#list || performance.now() > this.#list.untilMs) {
-      const nearby = neighbours.list(this.#closing.signal).then(({ found }) => found.all);
-      this.#list = { nearby, untilMs: Number.POSITIVE_INFINITY };
-    }
-    const list = this.#list;
-    const nearby = await list.nearby;
-    list.untilMs = Math.min(list.untilMs, performance.now() + LIST_KEPT_MS);
+    const list = await this.#listOf(neighbours);
+    const nearby = (await list.nearby).found.all;
     // During an election, the cluster's part of the list must not vanish.
     const hasCluster = await this.#cluster.answersNow(ELECTION_MS - this.#cluster.aloneMs);
     if (!hasCluster) return await mergedPage(query, nearby, nearby, undefined);
@@ -128,8 +143,26 @@ export class Directory {
     return await mergedPage(query, nearby, await list.unlisted, (part) => this.#cluster.search(part));
   }
 
+  /** Returns undefined if only the cluster counts. @throws {TrackerError} STOPPED */
+  async nearbyNames(): Promise<NearbyNames | undefined> {
+    if (!this.#neighbours) return undefined;
+    const { found, isAnswered } = await (await this.#listOf(this.#neighbours)).nearby;
+    return { names: [...new Set(found.all.flatMap(({ name }) => name ?? []))], isAnswered };
+  }
+
   close(): void {
     this.#closing.abort(new TrackerError('STOPPED', 'the peer was closed'));
+  }
+
+  async #listOf(neighbours: Neighbourhood): Promise<KeptList> {
+    if (!this.#list || performance.now() > this.#list.untilMs) {
+      const nearby = neighbours.list(this.#closing.signal, () => servesNetwork(this.#cluster));
+      this.#list = { nearby, untilMs: Number.POSITIVE_INFINITY };
+    }
+    const list = this.#list;
+    await list.nearby;
+    list.untilMs = Math.min(list.untilMs, performance.now() + LIST_KEPT_MS);
+    return list;
   }
 
   /** The cluster's list decides about every content that has peers there. It leaves out older versions on purpose. */
@@ -163,6 +196,11 @@ export class Directory {
       search.end();
     }
   }
+}
+
+/** Returns whether a tracker answers that the other peers of this network use too. */
+export function servesNetwork({ tracker }: PeerInfoRequester): boolean {
+  return tracker !== undefined && !isLoopback(tracker.host);
 }
 
 type Listed = ListedContent[] | Error;

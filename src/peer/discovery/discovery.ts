@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isLoopback } from '../../net/address.ts';
 import type { PeerTransport } from '../base/transport/peer-transport.ts';
 import type { LinkEvent } from './cluster/cluster-link.ts';
@@ -54,6 +55,13 @@ export class Discovery {
   async close(): Promise<void> {
     this.directory.close();
     this.neighbours?.close();
-    await Promise.all([this.trackers.close(), this.cluster.close()]).finally(() => this.network.close());
+    try {
+      await Promise.all([this.trackers.close(), this.cluster.close()]);
+    } finally {
+      this.neighbours?.roll.close();
+      // Its last datagrams must leave before the sockets close.
+      await nextTurn();
+      this.network.close();
+    }
   }
 }

@@ -14,6 +14,11 @@ import { answersTo, isAddress, isSameAddress } from './targets.ts';
 /** The first ticks all ask who is there, because datagrams get lost. Later, only one in EVERY_TICKS does. */
 const EAGER_TICKS = 4;
 const EVERY_TICKS = 5;
+/**
+ * The very first question is repeated at these times, because an access point loses multicast. Even at 300 ms each way, the answer to the
+ * last one is in time for the list of machines.
+ */
+const ASK_AGAIN_AT_MS = [110, 220, 330, 440, 550, 660, 770, 880];
 /** A machine that has not answered for this long is not listed. It is still called until it is forgotten. */
 const PRESENT_MS = 12_000;
 const FORGOTTEN_MS = 120_000;
@@ -59,6 +64,7 @@ export class MachineSearch {
   #mailbox: RequestSocket | undefined;
   #seekings: readonly Seeking[] = [];
   #ticks = 0;
+  #repeats: readonly NodeJS.Timeout[] = [];
 
   constructor(options: MachineSearchOptions, events: SearchEvents) {
     this.#options = options;
@@ -115,6 +121,9 @@ export class MachineSearch {
     for (const host of addresses) this.#meet({ host, port: MACHINE_PORT });
     this.#toGroup(this.#call());
     for (const seeking of this.#seekings) seeking.ask();
+    if (ticks > 0) return;
+    this.#endRepeats();
+    this.#repeats = ASK_AGAIN_AT_MS.map((ms) => setTimeout(() => this.#askAgain(), ms));
   }
 
   /** Makes the next ticks ask who is there, as the first ones do. */
@@ -125,6 +134,7 @@ export class MachineSearch {
   /** Leaves the meetings until the next tick. */
   rest(): void {
     this.hurry();
+    this.#endRepeats();
     for (const seeking of this.#seekings) seeking.rest();
   }
 
@@ -139,6 +149,14 @@ export class MachineSearch {
     this.rest();
     this.#sockets.close();
     this.#mailbox?.close();
+  }
+
+  #askAgain(): void {
+    for (const seeking of this.#seekings) seeking.askAgain?.();
+  }
+
+  #endRepeats(): void {
+    for (const timer of this.#repeats) clearTimeout(timer);
   }
 
   #toGroup(datagram: Uint8Array): void {

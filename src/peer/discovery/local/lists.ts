@@ -9,33 +9,36 @@ import { pause, withTimeout } from '../trackers/with-timeout.ts';
 import { Allowance } from './allowance.ts';
 import { NearbyContents } from './nearby-contents.ts';
 import {
+  addressed,
   encodeNeighbourMessage,
   firstThatFit,
-  MAX_KNOWN,
   type NeighbourMessage,
   parseNeighbourMessage,
 } from './neighbour-messages.ts';
 import type { OwnContents } from './own-contents.ts';
+import { ASK_AT_MS, type Roll } from './roll.ts';
 
 // The list of all contents in the network. Each peer that has any answers once by multicast, with its first page. Multicast is slow in
 // wireless networks and disturbs everybody, so further pages are fetched by unicast. The question and the answer each name a port for
 // that, and both sides send to the other's port, which opens their firewalls.
 
 const TOPIC = 'list';
-/** How long to listen after each question. The second one is for those that missed the first. */
-export const LISTEN_MS = [100, 400];
+/** The list takes at least this long, for peers that the roll does not have. */
+export const LISTEN_MS = 500;
 /** How long to wait for a page after each request. */
 const PAGE_MS = [100, 200, 400, 800, 1_500];
 /** A slow or hostile peer cannot delay the list for longer. */
 const LONGEST_LIST_MS = 10_000;
 const LISTED_PEERS = { total: 1_000, perSource: 50 };
-export const LIST_ANSWERS = { burst: 20, perSecond: 2 };
+export const LIST_ANSWERS = { burst: 20, perSecond: 5 };
 const PAGES = { burst: 4_000, perSecond: 2_000 };
 
 export interface NearbyList {
   readonly found: NearbyContents;
   /** For the user: the machines whose lists are incomplete. */
   readonly incomplete: readonly string[];
+  /** Whether any other peer has answered, even without contents. */
+  readonly isAnswered: boolean;
 }
 
 /** Answers other peers' questions for the list. Its port is opened only when a list needs more than one page. */
@@ -50,9 +53,10 @@ export function serveList(network: Network, own: OwnContents, machine: string): 
     socket.send(encodeNeighbourMessage({ token, after, ...firstThatFit(own.after(after)) }), from);
   });
   const answerFirstPage = async ({ data, host, answer }: Heard) => {
-    const { port, port6, known = [] } = parseNeighbourMessage(data) ?? {};
+    const { port, port6, known = [], called = [] } = parseNeighbourMessage(data) ?? {};
     const page = firstThatFit(own.after(''));
-    if (page.contents.length === 0 || known.includes(mdns.sender) || !answers.take()) return;
+    const isAsked = page.contents.length > 0 ? !known.includes(mdns.sender) : called.includes(mdns.sender);
+    if (!isAsked || !answers.take()) return;
     const theirs = familyOf(host) === 4 ? port : port6;
     const socket = page.hasMore && theirs !== undefined ? await towards(host, sockets, network) : undefined;
     if (theirs !== undefined) socket?.send(new Uint8Array(1), { host, port: theirs });
@@ -61,8 +65,17 @@ export function serveList(network: Network, own: OwnContents, machine: string): 
   mdns.on(TOPIC, (heard) => heard.kind === 'question' && void answerFirstPage(heard));
 }
 
-/** Asks all peers of the network for their contents. @throws {TrackerError} STOPPED */
-export async function listNearby(network: Network, signal: AbortSignal): Promise<NearbyList> {
+/**
+ * Asks all peers of the network for their contents.
+ * @param hasTracker returns true if the network has a tracker. Its list makes a long wait for unknown peers needless
+ * @throws {TrackerError} STOPPED
+ */
+export async function listNearby(
+  network: Network,
+  roll: Roll,
+  signal: AbortSignal,
+  hasTracker = () => false,
+): Promise<NearbyList> {
   const { mdns } = network;
   const found = new NearbyContents();
   const incomplete: string[] = [];
@@ -111,18 +124,24 @@ export async function listNearby(network: Network, signal: AbortSignal): Promise
     const fetched = fetchList(host, first).catch(() => {});
     lists.set(sender, fetched);
   });
-  try {
-    for (const ms of LISTEN_MS) {
-      const known = [...lists.keys()].slice(0, MAX_KNOWN);
-      mdns.ask(TOPIC, encodeNeighbourMessage({ port: ipv4?.port, port6: ipv6?.port, known }));
-      await pause(ms, signal);
-    }
+  const ports = { port: ipv4?.port, port6: ipv6?.port };
+  const ask = () =>
+    mdns.ask(TOPIC, encodeNeighbourMessage({ ...ports, ...addressed(roll.toCall(lists), lists.keys()) }));
+  const timers = ASK_AT_MS.slice(1).map((ms) => setTimeout(ask, ms));
+  const stop = () => {
+    for (const timer of timers) clearTimeout(timer);
     stopListening();
+  };
+  try {
+    ask();
+    await pause(LISTEN_MS, signal);
+    await roll.waitFor({ answered: lists, ageMs: LISTEN_MS, isForAll: true, needsOnlyMembers: hasTracker }, signal);
+    stop();
     await Promise.all(lists.values());
     await pause(0, signal);
-    return { found, incomplete };
+    return { found, incomplete, isAnswered: lists.size > 0 };
   } finally {
-    stopListening();
+    stop();
     sockets.close();
   }
 }

@@ -9,7 +9,7 @@ const TOPIC = 'sha1';
 /** Contents that are added within this time share a question. The first one does not wait. */
 export const GATHER_MS = 50;
 /** A new download that nobody has answered for asks again after each of these times, because multicast is easily lost. */
-export const REPEAT_AFTER_MS = [250, 750, 2_000];
+export const REPEAT_AFTER_MS = [250, 250, 250, 250, 500, 500, 1_000];
 /** Questions for which no user waits: for complete contents, and for downloads that have been without peers for a while. */
 export const SLOW_QUESTIONS = { burst: 10, perSecond: 0.2 };
 export const ANSWERS = { burst: 60, perSecond: 5 };

@@ -1,15 +1,19 @@
 import type { Heard, MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
 import { Quota } from '../../../runtime/quota.ts';
+import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { NameMatch } from '../cluster/find-content.ts';
 import { Allowance } from './allowance.ts';
 import { NearbyContents } from './nearby-contents.ts';
-import { encodeNeighbourMessage, firstThatFit, MAX_KNOWN, parseNeighbourMessage } from './neighbour-messages.ts';
+import { addressed, encodeNeighbourMessage, firstThatFit, parseNeighbourMessage } from './neighbour-messages.ts';
 import { comparable, type OwnContents } from './own-contents.ts';
+import { ANSWER_GAP_MS, ASK_AT_MS, type Roll } from './roll.ts';
 
 const TOPIC = 'name';
-/** When a question is sent, in milliseconds from the start. Peers that have answered ignore the repeats. */
-export const ASK_AT_MS = [0, 100, 600, 1_500, 3_000, 4_500];
+/** These further questions find a `share` that starts after the search. */
+const ASK_LATE_AT_MS = [3_000, 4_500];
 export const NAME_ANSWERS = { burst: 100, perSecond: 40 };
+/** Answers that say "not here". They have their own limit, so that they never crowd out the others. */
+const DENIALS = { burst: 200, perSecond: 100 };
 /** Peers whose answers count in one search. Anybody can pose as any number of them, so one address gets only a part. */
 const ANSWERING = { total: 2_000, perSource: 50 };
 
@@ -21,19 +25,31 @@ export interface NameSearch {
   readonly hasMore: boolean;
   /** Resolves when the first question is sent. */
   readonly asked: Promise<void>;
+  /** Whether a peer's user shares something of exactly this name. A publisher proves what is newest; a copy may be of any version. */
+  readonly hasPublisher: boolean;
+  /**
+   * Waits until every peer of the network has said what it has of this name, or until `isDecided` returns true.
+   * @throws {TrackerError} STOPPED
+   */
+  hearAll(isDecided: () => boolean, signal: AbortSignal): Promise<void>;
   /** Stops asking, but keeps listening. */
   quiet(): void;
   end(): void;
 }
 
-/** Asks the peers of this network for a name, and answers their questions. A peer without such a content stays silent. */
+/** Asks the peers of this network for a name, and answers their questions. A peer without such a content answers only if it is called. */
 export class Names {
   readonly #mdns: MdnsSocket;
   readonly #own: OwnContents;
   readonly #machine: string;
+  readonly #roll: Roll;
   readonly #allowance = new Allowance(NAME_ANSWERS);
+  readonly #denials = new Allowance(DENIALS);
+  /** By name. */
+  readonly #deniedAtMs = new RecentMap<string, number>(DENIALS.burst);
 
-  constructor(mdns: MdnsSocket, own: OwnContents, machine: string) {
+  constructor(mdns: MdnsSocket, own: OwnContents, machine: string, roll: Roll) {
+    this.#roll = roll;
     this.#mdns = mdns;
     this.#own = own;
     this.#machine = machine;
@@ -47,41 +63,66 @@ export class Names {
       match === 'start' ? comparable(each.name).startsWith(name) : comparable(each.name) === name;
     const found = new NearbyContents();
     found.add({ machine: this.#machine, host: undefined }, [...this.#own.named(name)].filter(counts));
-    const [answered, quota] = [new Set<string>(), new Quota(ANSWERING)];
+    // A peer that had nothing is not among the holders, so it answers again once it has.
+    const [answered, holders, quota] = [new Set<string>(), new Set<string>(), new Quota(ANSWERING)];
     const stopListening = this.#mdns.on(TOPIC, ({ kind, data, host, sender }) => {
-      const answer = kind === 'answer' && !answered.has(sender) ? parseNeighbourMessage(data) : undefined;
-      if (answer?.name !== name || !quota.take(host)) return;
+      const answer = kind === 'answer' && !holders.has(sender) ? parseNeighbourMessage(data) : undefined;
+      if (answer?.name !== name || (!answered.has(sender) && !quota.take(host))) return;
       answered.add(sender);
       const { machine = host, contents = [], hasMore = false } = answer;
+      if (contents.length > 0) holders.add(sender);
       const matches = contents.filter(counts);
       found.add({ machine, host }, matches);
       search.hasMore ||= hasMore;
       if (matches.length > 0) onAnswer();
     });
-    const ask = () => this.#mdns.ask(TOPIC, encodeNeighbourMessage({ name, known: [...answered].slice(0, MAX_KNOWN) }));
+    const shared = () => found.all.filter(({ sharedAt }) => sharedAt !== null);
+    const ask = (called: readonly string[]) =>
+      this.#mdns.ask(TOPIC, encodeNeighbourMessage({ name, ...addressed(called, holders) }));
+    let [isHearingAll, askedAtMs] = [false, 0];
+    const askAgain = () => ask(isHearingAll || !search.hasPublisher ? this.#roll.toCall(answered) : []);
     let timers: NodeJS.Timeout[] | undefined = [];
     const quiet = () => {
       for (const timer of timers ?? []) clearTimeout(timer);
       timers = undefined;
     };
     const asked = this.#mdns.ready.then(() => {
-      if (timers) ask();
-      timers &&= ASK_AT_MS.slice(1).map((ms) => setTimeout(ask, ms));
+      askedAtMs = performance.now();
+      if (timers) ask([]);
+      timers &&= [...ASK_AT_MS.slice(1), ...ASK_LATE_AT_MS].map((ms) => setTimeout(askAgain, ms));
     });
     const end = () => {
       quiet();
       stopListening();
     };
-    const search = { found, hasMore: false, asked, quiet, end };
+    const hearAll = (isDecided: () => boolean, signal: AbortSignal) => {
+      isHearingAll = true;
+      const [ageMs, needsOnlyMembers] = [performance.now() - askedAtMs, () => shared().length > 0];
+      return this.#roll.waitFor({ answered, ageMs, isForAll: false, needsOnlyMembers, isDecided }, signal);
+    };
+    const search = {
+      ...{ found, hasMore: false, asked, hearAll, quiet, end },
+      get hasPublisher() {
+        return shared().some((each) => comparable(each.name!) === name);
+      },
+    };
     return search;
   }
 
   #answer({ data, answer }: Heard): void {
-    const { name, known = [] } = parseNeighbourMessage(data) ?? {};
+    const { name, known = [], called = [] } = parseNeighbourMessage(data) ?? {};
     if (name === undefined || known.includes(this.#mdns.sender) || this.#allowance.waitMs > 0) return;
     const page = firstThatFit(this.#own.named(name), Buffer.byteLength(name));
-    if (page.contents.length === 0) return;
-    this.#allowance.take();
-    answer(encodeNeighbourMessage({ machine: this.#machine, name, ...page }));
+    if (page.contents.length > 0) {
+      this.#allowance.take();
+      answer(encodeNeighbourMessage({ machine: this.#machine, name, ...page }));
+    } else if (called.includes(this.#mdns.sender) && this.#mayDeny(name)) answer(encodeNeighbourMessage({ name }));
+  }
+
+  #mayDeny(name: string): boolean {
+    const deniedAtMs = this.#deniedAtMs.get(name) ?? Number.NEGATIVE_INFINITY;
+    if (performance.now() - deniedAtMs < ANSWER_GAP_MS || !this.#denials.take()) return false;
+    this.#deniedAtMs.set(name, performance.now());
+    return true;
   }
 }

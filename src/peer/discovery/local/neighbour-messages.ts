@@ -16,6 +16,7 @@ import { MAX_NOTICE_BYTES, SENDER_BYTES } from '../../../net/discovery/mdns-noti
 /** Info-hashes, and senders that are known, which fit into one message with everything else. */
 export const MAX_HASHES = 44;
 export const MAX_KNOWN = 60;
+const MAX_ADDRESSED = 85;
 export const MAX_MACHINE_BYTES = 63;
 /** The room for contents in a message. The other fields take less than the rest. */
 const CONTENTS_BYTES = MAX_NOTICE_BYTES - 200;
@@ -45,8 +46,13 @@ export interface NeighbourMessage {
   readonly port6?: number | undefined;
   /** The name that is looked for. */
   readonly name?: string | undefined;
-  /** Senders that need not answer, because they have. */
+  /** Senders that need not answer, because they have. In the roll: its members. */
   readonly known?: readonly string[] | undefined;
+  /** Senders that must answer even if they have nothing. */
+  readonly called?: readonly string[] | undefined;
+  /** In the roll: the peers that do not know it, and those that have left. */
+  readonly older?: readonly string[] | undefined;
+  readonly gone?: readonly string[] | undefined;
   readonly contents?: readonly NamedContent[] | undefined;
   /** The sha1s of what the sender has completely, and of what it still wants. */
   readonly has?: readonly string[] | undefined;
@@ -80,6 +86,9 @@ export function encodeNeighbourMessage(message: NeighbourMessage): Uint8Array {
     q: port6,
     n: name,
     k: joined(known),
+    e: joined(message.called),
+    b: joined(message.older),
+    g: joined(message.gone),
     c: contents?.map(rowOf),
     h: joined(has),
     w: joined(wants),
@@ -109,6 +118,9 @@ export function parseNeighbourMessage(bytes: Uint8Array): NeighbourMessage | und
     port6: within(fields.get('q'), 1, 65_535),
     name: textOf(fields.get('n'), MAX_CONTENT_NAME_BYTES),
     known: hexOf(fields.get('k'), SENDER_BYTES),
+    called: hexOf(fields.get('e'), SENDER_BYTES),
+    older: hexOf(fields.get('b'), SENDER_BYTES),
+    gone: hexOf(fields.get('g'), SENDER_BYTES),
     contents: Array.isArray(rows) ? rows.flatMap((row) => contentOf(row) ?? []) : undefined,
     has: hexOf(fields.get('h'), INFO_HASH_BYTES),
     wants: hexOf(fields.get('w'), INFO_HASH_BYTES),
@@ -133,6 +145,11 @@ export function firstThatFit(all: Iterable<NamedContent>, besides = 0): { conten
     contents.push(content);
   }
   return { contents, hasMore: false };
+}
+
+/** Returns as many senders as fit into a question beside a name. */
+export function addressed(called: readonly string[], known: Iterable<string>) {
+  return { called, known: [...known].slice(0, Math.min(MAX_KNOWN, MAX_ADDRESSED - called.length)) };
 }
 
 /** Keeps the whole characters that fit into this number of bytes. */

@@ -141,10 +141,11 @@ test('thirty peers with a thousand contents each do not flood the network', asyn
     for (const [p, { add }] of peers.entries()) times(1_000, (i) => add(`${p}-${i}.iso`));
     return network.pass(2 * MINUTE_MS, 250);
   });
-  assert.ok(start <= 30 * 25);
+  assert.ok(start <= 30 * (25 + 10));
   assert.equal(await packetsOf('an idle hour', () => network.pass(60 * MINUTE_MS, MINUTE_MS)), 0);
 
   const asker = network.machine();
+  assert.ok((await packetsOf('a new peer', () => network.pass(5_000, 1))) <= 15);
   const get = await packetsOf('get NAME', async () => {
     const search = asker.neighbours.names.search('7-123.iso', () => {});
     await network.pass(200);
@@ -158,7 +159,7 @@ test('thirty peers with a thousand contents each do not flood the network', asyn
     const { found, incomplete } = await network.until(asker.neighbours.list(NEVER));
     assert.deepEqual([found.size, incomplete], [30_000, []]);
   });
-  assert.equal(list, 30 + 2);
+  assert.equal(list, 30 + 4);
 
   // The worst case: all of them want the same three contents, which nobody has.
   const hungry = peers.flatMap(({ add }) => times(3, (i) => add(`missing ${i}`, WANTED)));

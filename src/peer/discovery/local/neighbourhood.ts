@@ -11,6 +11,7 @@ import { LocalDiscovery } from './local-discovery.ts';
 import { Meetings } from './meetings.ts';
 import { Names } from './names.ts';
 import { learnName, type OwnContent, OwnContents } from './own-contents.ts';
+import { Roll } from './roll.ts';
 
 export interface NeighbourhoodOptions {
   readonly network: Network;
@@ -25,6 +26,8 @@ export interface NeighbourhoodOptions {
 /** All that a peer does in its own network without a tracker. */
 export class Neighbourhood {
   readonly names: Names;
+  /** Close it last: a peer that has left it must not answer any more. */
+  readonly roll: Roll;
   readonly #options: NeighbourhoodOptions;
   readonly #machine: string;
   readonly #own = new OwnContents();
@@ -37,7 +40,9 @@ export class Neighbourhood {
     const [{ mdns }, own] = [network, this.#own];
     this.#machine = machine;
     this.#options = options;
-    this.names = new Names(mdns, own, machine);
+    this.roll = new Roll(mdns);
+    network.onMoved(() => this.roll.begin());
+    this.names = new Names(mdns, own, machine, this.roll);
     this.#meetings = new Meetings(mdns, own, (endpoint) => this.admit(endpoint));
     serveList(network, own, machine);
     const linked = (host: string) => this.#meetings.linked(host);
@@ -69,8 +74,8 @@ export class Neighbourhood {
   }
 
   /** Lists the contents of all peers in this network, including this one. @throws {TrackerError} STOPPED */
-  async list(signal: AbortSignal): Promise<NearbyList> {
-    const list = await listNearby(this.#options.network, signal);
+  async list(signal: AbortSignal, hasTracker?: () => boolean): Promise<NearbyList> {
+    const list = await listNearby(this.#options.network, this.roll, signal, hasTracker);
     list.found.add({ machine: this.#machine, host: undefined }, this.#own.after(''));
     return list;
   }

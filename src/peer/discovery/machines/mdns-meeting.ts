@@ -1,9 +1,14 @@
 import type { MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
+import { RecentMap } from '../../../runtime/recent-map.ts';
+import { ANSWER_GAP_MS } from '../local/roll.ts';
+import { MAX_MACHINES } from '../machine-ids.ts';
 import type { Meeting } from './meeting.ts';
 
 const TOPIC = 'machines';
-/** Every seeker hears every answer, so one is enough for all that ask within this time. */
-const LEAST_ANSWER_GAP_MS = 500;
+/** A later first answer has passed an access point. */
+const PROMPT_MS = 250;
+/** An access point also holds and loses the ARP requests that come before a call, and they are repeated only once a second. */
+const WIRELESS_MS = 1_500;
 
 /**
  * A meeting by multicast DNS, which default firewalls admit. The question and the answer each hold the port of a mailbox in two bytes.
@@ -12,22 +17,40 @@ const LEAST_ANSWER_GAP_MS = 500;
 export function mdnsMeeting(mdns: Pick<MdnsSocket, 'on' | 'ask'>): Meeting {
   return {
     seek(port, onMachine) {
-      let stopListening = () => {};
-      const ask = () => {
-        stopListening();
-        stopListening = mdns.on(TOPIC, ({ kind, data, host }) => {
-          if (kind === 'answer' && portOf(data) > 0) onMachine({ host, port: portOf(data) });
+      let stopListening: (() => void) | undefined;
+      let slownessMs = 0;
+      const listen = () => {
+        const [sinceMs, prompt] = [performance.now(), new RecentMap<string, true>(MAX_MACHINES)];
+        slownessMs = 0;
+        return mdns.on(TOPIC, ({ kind, data, host, sender }) => {
+          if (kind !== 'answer' || portOf(data) === 0) return;
+          if (performance.now() - sinceMs < PROMPT_MS) prompt.set(sender, true);
+          else if (!prompt.has(sender)) slownessMs = WIRELESS_MS;
+          onMachine({ host, port: portOf(data) });
         });
+      };
+      const ask = () => {
+        stopListening ??= listen();
         mdns.ask(TOPIC, bytesOf(port));
       };
-      return { slownessMs: 0, ask, rest: () => stopListening() };
+      return {
+        get slownessMs() {
+          return slownessMs;
+        },
+        ask,
+        askAgain: ask,
+        rest() {
+          stopListening?.();
+          stopListening = undefined;
+        },
+      };
     },
     wait(port, onSeeker) {
       let answeredAtMs = Number.NEGATIVE_INFINITY;
       return mdns.on(TOPIC, ({ kind, data, host, answer }) => {
         const theirs = portOf(data);
         if (kind !== 'question' || theirs === 0 || !onSeeker({ host, port: theirs })) return;
-        if (performance.now() - answeredAtMs < LEAST_ANSWER_GAP_MS) return;
+        if (performance.now() - answeredAtMs < ANSWER_GAP_MS) return;
         answeredAtMs = performance.now();
         answer(bytesOf(port));
       });

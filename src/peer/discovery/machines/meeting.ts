@@ -16,6 +16,8 @@ export interface Seeking {
   /** Milliseconds until all machines have heard of a new seeker. */
   readonly slownessMs: number;
   ask(): void;
+  /** Repeats the last `ask`. Only a way that can lose it needs this. */
+  askAgain?(): void;
   /** Stops until the next `ask`, and leaves nothing open. */
   rest(): void;
 }

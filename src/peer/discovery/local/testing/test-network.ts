@@ -12,7 +12,7 @@ import type { RequestSocket, RequestSocketOptions } from '../../network/request-
 import { Neighbourhood } from '../neighbourhood.ts';
 
 export const PEER_PORT = 6881;
-const STEP_MS = 50;
+export const STEP_MS = 50;
 
 export function sha1Of(text: string): string {
   return createHash('sha1').update(text).digest('hex');
@@ -27,6 +27,8 @@ export class TestNetwork {
   unicasts = 0;
   /** Returns true for datagrams that get lost. */
   loses = (_from: string, _kind: 'multicast' | 'unicast') => false;
+  /** Returns how long multicast takes from one address to another, in milliseconds; undefined if it does not arrive there. */
+  holds = (_from: string, _to: string): number | undefined => 0;
   readonly #t: TestContext;
   readonly #members = new Set<MulticastSocketOptions>();
   readonly #sockets = new Map<string, (datagram: Uint8Array, from: PeerEndpoint) => void>();
@@ -38,6 +40,8 @@ export class TestNetwork {
   constructor(t: TestContext) {
     this.#t = t;
     t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
+    // An interval in real time would see the clock jump, and tell the peers that they have slept.
+    t.mock.method(globalThis, 'setInterval', () => ({ unref() {} }));
     // Not `mock.method`, which would record a million calls.
     performance.now = Date.now;
     t.after(() => Reflect.deleteProperty(performance, 'now'));
@@ -111,7 +115,7 @@ export class TestNetwork {
       const events = { peers: ([peer]: readonly PeerEndpoint[]) => void peers.add(formatEndpoint(peer)) };
       return { peers, announcing: neighbours.announce(content, events) };
     };
-    return { neighbours, mdns: network.mdns, admitted, add, endpoint: `${host}:${PEER_PORT}` };
+    return { neighbours, host, mdns: network.mdns, admitted, add, endpoint: `${host}:${PEER_PORT}` };
   }
 
   #join(host: string, member: MulticastSocketOptions) {
@@ -119,9 +123,12 @@ export class TestNetwork {
     const send = (datagram: Uint8Array) => {
       this.multicasts++;
       if (this.loses(host, 'multicast')) return;
-      queueMicrotask(() => {
-        for (const { onDatagram } of this.#members) onDatagram(datagram, host, member.port);
-      });
+      for (const other of this.#members) {
+        const arrive = () => this.#members.has(other) && other.onDatagram(datagram, host, member.port);
+        const ms = this.holds(host, other.host);
+        if (ms === 0) queueMicrotask(arrive);
+        else if (ms !== undefined) setTimeout(arrive, ms);
+      }
     };
     return { group: member.group, port: member.port, unsent: 0, send, close: () => void this.#members.delete(member) };
   }

@@ -1,0 +1,132 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { testVersion } from '../../base/versions/testing/test-versions.ts';
+import { encodeVersion } from '../../base/versions/version.ts';
+import { COLLECT_MS, Directory } from '../directory.ts';
+import type { PeerInfoRequester } from '../peer-info-requester.ts';
+import { LISTEN_MS } from './lists.ts';
+import { encodeNeighbourMessage } from './neighbour-messages.ts';
+import { ALONE_MS, GONE_MS, MAX_ROLL } from './roll.ts';
+import { STEP_MS, sha1Of, TestNetwork } from './testing/test-network.ts';
+
+type Machine = ReturnType<TestNetwork['machine']>;
+
+/** A list ends with a pause of no length, which takes one step of the test's clock. */
+const LIST_MS = LISTEN_MS + STEP_MS;
+const NO_CLUSTER = { answersNow: async () => false, named: () => Promise.reject(new Error('no tracker')) };
+const [PUBLISHER, OLD_COPY, NEW_COPY, ASKER] = [1, 2, 3, 4].map((i) => `192.0.2.${i}`);
+
+/** @param wireless addresses whose multicast takes 300 ms each way, and loses a tenth */
+function open(t: TestContext, wireless: readonly string[] = []) {
+  const network = new TestNetwork(t);
+  let draws = 0;
+  network.holds = (from, to) => {
+    if (from === to || !(wireless.includes(from) || wireless.includes(to))) return 0;
+    return Number.parseInt(sha1Of(`${draws++}`).slice(0, 6), 16) % 10 === 0 ? undefined : 300;
+  };
+  const start = async (host: string) => {
+    const machine = network.machine(host);
+    await network.pass(3_000);
+    return machine;
+  };
+  const stop = async ({ neighbours, mdns }: Machine) => {
+    neighbours.roll.close();
+    await network.pass(0);
+    mdns.close();
+  };
+  /** Runs a new peer for one question, as a command does. */
+  const ask = async <Result>(question: (directory: Directory) => Promise<Result>) => {
+    const [asker, startedMs] = [network.machine(ASKER), Date.now()];
+    const directory = new Directory(NO_CLUSTER as unknown as PeerInfoRequester, asker.neighbours, () => {});
+    const result = await network.until(question(directory));
+    const ms = Date.now() - startedMs;
+    directory.close();
+    await stop(asker);
+    await network.pass(500);
+    return { ...result, ms };
+  };
+  const find = () => ask((directory) => directory.find('lesson'));
+  return { network, start, stop, find, list: () => ask((directory) => directory.nearbyNames()) };
+}
+
+function give(machine: Machine, number: number, sharedAt?: number): void {
+  machine.add('lesson', { seed: `version ${number}`, sharedAt, encodedVersion: encodeVersion(testVersion(number)) });
+}
+
+for (const [who, wireless] of Object.entries({
+  everybody: [PUBLISHER, OLD_COPY, NEW_COPY, ASKER],
+  'only the holders of the new version': [PUBLISHER, NEW_COPY],
+  'the asker and the holders of the new version': [PUBLISHER, NEW_COPY, ASKER],
+})) {
+  test(`the newest version and every peer are found with Wi-Fi for ${who}, with and without the publisher`, async (t) => {
+    const { start, stop, find, list } = open(t, wireless);
+    const machines = [await start(PUBLISHER), await start(NEW_COPY), await start(OLD_COPY)];
+    const [publisher, newCopy, oldCopy] = machines;
+    for (const { add, host } of machines) add(host);
+    give(oldCopy, 1);
+    give(publisher, 2, 1);
+    for (let run = 0; run < 20; run++) {
+      assert.equal((await find()).sha1, testVersion(2).sha1);
+      assert.deepEqual((await list()).names?.sort(), [PUBLISHER, OLD_COPY, NEW_COPY, 'lesson']);
+    }
+    give(newCopy, 2);
+    await stop(publisher);
+    for (let run = 0; run < 20; run++) assert.equal((await find()).sha1, testVersion(2).sha1);
+  });
+}
+
+test('a quick peer on the same machine does not hide those behind the access point', async (t) => {
+  const { start, list } = open(t, [PUBLISHER, ASKER]);
+  (await start(PUBLISHER)).add('far');
+  (await start(ASKER)).add('near');
+  assert.deepEqual((await list()).names?.sort(), ['far', 'near']);
+});
+
+test('on cables nothing waits longer, even without the publisher, and a crash delays one search', async (t) => {
+  const { start, stop, find, list } = open(t);
+  const [publisher, copy, idle] = [await start(PUBLISHER), await start(OLD_COPY), await start(NEW_COPY)];
+  const times = async () => [(await find()).ms, (await list()).ms];
+  give(publisher, 1, 1);
+  give(copy, 1);
+  assert.deepEqual(await times(), [COLLECT_MS, LIST_MS]);
+  await stop(publisher);
+  assert.deepEqual(await times(), [COLLECT_MS, LIST_MS]);
+  idle.mdns.close();
+  assert.deepEqual(await times(), [GONE_MS, LIST_MS]);
+  assert.deepEqual(await times(), [COLLECT_MS, LIST_MS]);
+});
+
+test('an idle peer counts as an answer', async (t) => {
+  const { start, list } = open(t);
+  assert.deepEqual(await list(), { names: [], isAnswered: false, ms: ALONE_MS + STEP_MS });
+  await start(PUBLISHER);
+  assert.deepEqual(await list(), { names: [], isAnswered: true, ms: LIST_MS });
+});
+
+test('a peer that does not know the roll is waited for too, although it started first', async (t) => {
+  const { network, start, find, list } = open(t, [PUBLISHER]);
+  const older = network.machine(PUBLISHER);
+  older.neighbours.roll.close();
+  older.add('far');
+  give(older, 2, 1);
+  await network.pass(3_000);
+  give(await start(OLD_COPY), 1);
+  assert.equal((await find()).sha1, testVersion(2).sha1);
+  assert.deepEqual((await list()).names?.sort(), ['far', 'lesson']);
+});
+
+test('a peer that was taken for gone objects, and the roll has a bound', async (t) => {
+  const { network, start } = open(t);
+  const [one, two, stranger] = [await start(PUBLISHER), await start(OLD_COPY), await start(NEW_COPY)];
+  stranger.mdns.tell('roll', encodeNeighbourMessage({ gone: [one.mdns.sender] }));
+  await network.pass(500);
+  assert.equal(two.neighbours.roll.size, 2);
+  for (const round of 'ab') {
+    const known = Array.from({ length: MAX_ROLL }, (_, i) => sha1Of(round + i).slice(0, 16));
+    stranger.mdns.ask('roll', encodeNeighbourMessage({ known }));
+  }
+  await network.pass(500);
+  assert.equal(two.neighbours.roll.size, MAX_ROLL);
+  await network.until(two.neighbours.list(new AbortController().signal));
+  assert.equal(two.neighbours.roll.size, 2);
+});

@@ -14,7 +14,7 @@ export function keygenCommand() {
     .description('Make a key for a cluster on several machines, or for sending files')
     .option('--out <file>', 'Write the key to a new file that only you can read, instead of printing it')
     .option('--json', 'Print one JSON object')
-    .addHelpText('after', '\nExample:\n  swarmkeeper keygen --out films.key')
+    .addHelpText('after', '\nExample:\n  swarmkeeper keygen --out lab.key')
     .action(async ({ out, json }) => {
       const key = formatMemberKey(generateMemberKey());
       if (out === undefined) {

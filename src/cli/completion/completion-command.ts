@@ -20,9 +20,9 @@ export function completionCommand(allCommands: () => Promise<CommandUnknownOpts>
     .addArgument(new Argument('<shell>', 'Your shell').choices(Object.keys(SHELLS) as Shell[]))
     .addHelpText(
       'after',
-      '\nThe Debian package installs these scripts. Otherwise, put this line into ~/.bashrc or ~/.zshrc:\n' +
+      '\nThe Debian package installs these scripts. Otherwise, put this line into\n~/.bashrc or ~/.zshrc:\n' +
         '  source <(swarmkeeper completion bash)\n\n' +
-        'Fish reads ~/.config/fish/completions/swarmkeeper.fish, where you can save the output.\n\n' +
+        'Fish reads ~/.config/fish/completions/swarmkeeper.fish, where you can save the\noutput.\n\n' +
         'Example:\n  swarmkeeper completion bash',
     )
     .action(async (shell) => printLines(completionScript(shell, await allCommands())));

@@ -60,7 +60,7 @@ function visibleOptions(command: CommandUnknownOpts): Option[] {
 
 function shortHelp(command: CommandUnknownOpts, { about, examples, options }: ShortPage): string {
   const declared = visibleOptions(command);
-  const shown = Object.entries({ ...options, '--help-all': 'Show every option' });
+  const shown = Object.entries({ ...options, '--help-all': 'Show every option, and the details' });
   return [
     `Usage: swarmkeeper ${command.name()} ${command.usage()}`,
     '',

@@ -52,11 +52,14 @@ test('the top help begins with share, get and send, and lists every command once
   assert.deepEqual(await answerTo(t, ''), { stdout: '', stderr: help, hasFailed: true });
 });
 
-test('a short page fits into 30 lines of 80 columns, however it is asked for', async (t) => {
-  for (const name of new Set(['share', 'get', 'send', 'peer', ...Object.keys(SHORT_PAGES)])) {
+test("the help of a peer's command fits into 80 columns, and a short page into 30 lines", async (t) => {
+  for (const name of COMMAND_NAMES.filter((each) => COMMANDS[each].heading !== COMMANDS.tracker.heading)) {
     const help = await helpOf(t, `${name} --help`);
-    assert.ok(help.trimEnd().split('\n').length <= 30, help);
+    if (['share', 'get', 'send', 'peer'].includes(name) || name in SHORT_PAGES) {
+      assert.ok(help.trimEnd().split('\n').length <= 30, help);
+    }
     assert.deepEqual(tooWide(help), []);
+    assert.doesNotMatch(help, /^Network options:/m);
     assert.match(help, /^ {2}--help-all /m);
     for (const line of [`${name} -h`, `help ${name}`, `${name} --nonsense --help`]) {
       assert.equal(await helpOf(t, line), help);

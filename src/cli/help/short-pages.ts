@@ -58,9 +58,10 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
       'all have them. Each must run `swarmkeeper peer`; `swarmkeeper machines` lists',
       'those that do.',
       '',
-      'Both sides show a code, and the recipient accepts if it is the same. Machines',
-      'that have your key accept without asking. Any machine can claim a name, so use',
-      'a key or --confirm for secrets.',
+      'Both sides show a code. If it is the same, the recipient accepts, on the pages',
+      'or with `swarmkeeper accept`. Machines that have your key accept without asking;',
+      'see `swarmkeeper key --help`. Any machine can claim a name, so use a key or',
+      '--confirm for secrets.',
     ],
     examples: [
       ['send answer.txt --to teacher', 'to one machine'],
@@ -69,7 +70,7 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
     ],
     options: {
       '--to': 'A name, an address, a label or `all`; may be repeated',
-      '--key-file': 'Key for sending, made by `swarmkeeper keygen`',
+      '--key-file': 'Use this key instead of your saved one',
       '--confirm': 'Without a key: send only after you confirm the code',
       '--exclude': 'Leave out what matches, such as "*.tmp"',
       '--background': 'Let your peer send it, so you can close the terminal',
@@ -79,18 +80,20 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
     about: [
       'Start your peer. It receives what other machines send, and prints the address',
       'of pages where you share and download in the browser. Everything resumes after',
-      'a restart. `swarmkeeper service install` starts it at every login.',
+      'a restart. `swarmkeeper status` describes your peer, `swarmkeeper stop` ends',
+      'it, and `swarmkeeper service install` starts it at every login.',
     ],
     examples: [
       ['peer', 'run until Ctrl-C'],
-      ['peer --label room-7', 'also receive `--to room-7`'],
-      ['peer --key-file lab.key', 'accept from holders of this key'],
+      ['peer --background', 'run until `swarmkeeper stop`'],
+      ['peer --background --label room-7', 'also receive `--to room-7`'],
+      ['peer --key-file lab.key', 'trust holders of this key'],
     ],
     options: {
+      '--background': 'Start it and return, with the options of its last start',
       '--label': 'Join a group, such as a room; may be repeated',
-      '--key-file': 'Key for sending; without one, you accept each offer',
+      '--key-file': 'Key from `swarmkeeper keygen`; saved for all commands',
       '--downloads': 'Where files arrive (default: your Downloads folder)',
-      '--api-port': 'Port of the pages',
     },
   },
   contents: {
@@ -118,9 +121,25 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
       ['machines --forget pc-7', 'pc-7 will not return'],
     ],
     options: {
-      '--key-file': 'Show which machines have this key for sending',
       '--forget': 'Stop expecting it when you send to a label or `all`',
       '--json': 'Print one JSON object for each machine',
+    },
+  },
+  status: {
+    about: [
+      'Describe your peer: its process, pages, machine name, labels and key. If there',
+      'is a tracker, also show its instances and what is wrong with them.',
+      'Without --peer-only, the exit code is 0 if a tracker answers.',
+    ],
+    examples: [
+      ['status', 'your peer, and any tracker nearby'],
+      ['status --tracker 192.0.2.1', 'only this tracker'],
+    ],
+    options: {
+      '--peer-only': 'Show only your peer, and exit with 0 if it runs',
+      '--tracker': 'Ask this instance, such as one in another network',
+      '--why': "Explain the last change of the tracker's master",
+      '--json': 'Print one JSON object',
     },
   },
 };

@@ -13,7 +13,7 @@ ${Array.from(groups, ([heading, commands]) => `${heading}:\n${commands.join('\n'
 Examples:
   swarmkeeper share lesson                  # on the machine that has it
   swarmkeeper get lesson                    # on every machine that wants it
-  swarmkeeper peer                          # on a machine that should receive
+  swarmkeeper peer --background             # on a machine that should receive
   swarmkeeper send answer.txt --to teacher  # only that machine gets it
 
 \`swarmkeeper <command> --help\` explains a command, and --help-all shows all its

@@ -35,9 +35,9 @@ export function serviceCommand() {
     .option('--json', 'Print one JSON object')
     .addHelpText(
       'after',
-      '\nThe service also reads the table [peer] of the file that you name with --config, so it can have every option of `peer`.\n' +
+      '\nThe service also reads the table [peer] of the file that you name with --config,\nso it can have every option of `peer`.\n' +
         '`status` exits with 1 unless the service runs.\n' +
-        '\nExample:\n  swarmkeeper service install --label room-7 --key-file films.key',
+        '\nExample:\n  swarmkeeper service install --label room-7 --key-file lab.key',
     )
     .action(async (action, { system = false, print = false, json = false, ...options }, command) => {
       const isLinux = process.platform === 'linux';

@@ -129,10 +129,9 @@ test('contents prints all contents, or as many as requested', async (t) => {
 
   const table = (await list()).stdout.trimEnd().split('\n');
   assert.equal(table.length, total + 1, 'the column titles must appear only once');
-  assert.match(table[0], /^SHA1 +SIZE +SEEDERS +LEECHERS +COMPLETED +SHARED +NAME$/);
-  assert.match(table[1], /^0{40} +1\.5 KiB +0 +0 +0 +- +content 0$/);
-  const columnOfName = table.map((line, n) => line.indexOf(n === 0 ? 'NAME' : 'content'));
-  assert.equal(new Set(columnOfName).size, 1, 'the columns of all pages must line up');
+  assert.match(table[0], /^NAME +SIZE +SEEDERS +LEECHERS +COMPLETED +SHARED$/);
+  assert.match(table[1], /^content 0 +1\.5 KiB +0 +0 +0 +-$/);
+  assert.equal(new Set(table.map((line) => line.length)).size, 1, 'the columns of all pages must line up');
 });
 
 test('an empty list is a success', async (t) => {

@@ -97,7 +97,7 @@ export async function runEveryCommand({ program, env = process.env, folder }: In
   const { sha1 } = await eventOf(start('share', path('from/film'), ...asPeer), 'seeding');
   await run('get', String(sha1), '-o', path('got'), '--no-seed', ...asPeer);
   assert.ok(film.equals(readFileSync(path('got/film'))));
-  assert.match(await ask('contents', '--limit', '1'), /^[0-9a-f]{40} /m);
+  assert.match(await ask('contents', '--limit', '1'), /^NAME .*\n\S/);
 
   const typing = ['-c', 'echo a-long-enough-password | "$0" password --data "$1"', program, path('peers')];
   called.add('password');
@@ -108,7 +108,7 @@ export async function runEveryCommand({ program, env = process.env, folder }: In
   await run('machines', ...asPeer);
   await tell('share', path('from/film'), '--background');
   assert.match(await tell('pause', 'film'), /paused/);
-  assert.match(await tell('list'), /paused .*film$/m);
+  assert.match(await tell('list'), /^film +paused /m);
   await tell('resume', 'film');
   await tell('remove', 'film');
   writeFileSync(path('from/answer'), film);

@@ -53,7 +53,7 @@ test('commands hand their work to one peer, which outlives them and a crash', as
     const { stdout } = await run('list');
     return stdout.includes('--overwrite') && stdout;
   });
-  assert.match(listed, /^\w{10} +sharing +100 % +48\.8 KiB .*a\.bin$/m);
+  assert.match(listed, /^a\.bin +sharing +100 % +48\.8 KiB /m);
   assert.equal((await run('resume', 'film', '--overwrite')).code, 0);
   await waitFor('the download', () => readFileSync(stage.path('mine/peer/peer.log'), 'utf8').includes('"arrived"'));
   await stage.assertSame('theirs/film', 'in/film');

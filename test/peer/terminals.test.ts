@@ -21,7 +21,7 @@ describe('Commands in several terminals', { concurrency: true }, () => {
     await stage.share(stage.path('lesson'), '--watch');
     await said(follower, 'done');
     assert.equal(eventsOf(follower, 'waiting').length, 1);
-    const both = /following .* get \(process \d+\) .*in.lesson\n.* watching .* share \(process \d+\) /;
+    const both = /^lesson +following .* get \(process \d+\)\s+\S*in\nlesson +watching .* share \(process \d+\)\s/m;
     await waitFor('both in the list', async () => both.test((await control('list')).stdout));
     assert.match((await control('list', '--json')).stdout, /NO_PEER/);
     assert.match((await control('resume', stage.path('in/lesson'))).stderr, /`swarmkeeper get` \(process \d+\) has /);

@@ -29,7 +29,7 @@ test('without a tracker, the pages and `contents` list what is shared and by who
   assert.deepEqual([code, stderr], [0, '']);
   assert.match(
     stdout,
-    new RegExp(`^SHA1 .* SHARED BY +NAME\\n${sha1} .* ${RegExp.escape(hostname())} +film.\\.mkv\\n$`),
+    new RegExp(`^NAME .* SHARED BY\\nfilm.\\.mkv +${sha1}\\s.* ${RegExp.escape(hostname())}\\n$`, 's'),
   );
   assert.ok(!stdout.includes('\u202e'));
 });

@@ -47,8 +47,8 @@ test('an operator manages clients, totals and rules with `users` and `site`', as
       downloadFactor: 1,
     });
     const shown = await succeed('users', 'show', 'ann');
-    assert.match(shown, /IMPLAUSIBLE.*\nann .* up\n/);
-    assert.match(shown, RegExp(`${SHA1} +Transmission 4.0.6 +127.0.0.1:7 +1 B .* ${PEER_ID.toString('hex')}\n`));
+    assert.match(shown, /^ann .*\n {2}implausible: .* up\n/m);
+    assert.match(shown, RegExp(`${SHA1}\n +Transmission 4.0.6 +127.0.0.1:7 +1 B .*\n.* ${PEER_ID.toString('hex')}\n`));
   });
 
   await t.test('a viewer gets the totals, and is told that the clients are missing', async () => {

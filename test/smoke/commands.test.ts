@@ -61,7 +61,7 @@ test('each command does its job', async (t) => {
       assert.match(await ask('events'), /instance-\d became the master/);
     },
     async contents() {
-      assert.match(await ask('contents'), new RegExp(`^${sha1} .* a film$`, 'm'));
+      assert.match(await ask('contents'), /^a film +\d/m);
     },
     async share() {
       await stage.write('lesson/task.txt', 100_000);
@@ -97,7 +97,7 @@ test('each command does its job', async (t) => {
     },
     async accept() {
       const code = String(sender.jsonLines.findLast(({ code }) => code)!.code);
-      assert.match(await tell('accept'), new RegExp(` ${code} .* answer\\.txt$`, 'm'));
+      assert.match(await tell('accept'), new RegExp(`^answer\\.txt +${code} `, 'm'));
       await tell('accept', code, '-o', stage.path('in'));
       assert.equal((await sender.ended()).code, 0);
       await stage.assertSame('answer.txt', 'in/answer.txt');
@@ -107,7 +107,7 @@ test('each command does its job', async (t) => {
       assert.match(await tell('pause', 'lesson'), /lesson {2}paused\n$/);
     },
     async list() {
-      assert.match(await tell('list'), /^\w+ +paused +100 % .*lesson$/m);
+      assert.match(await tell('list'), /^lesson +paused +100 % /m);
     },
     async resume() {
       assert.equal(JSON.parse(await tell('resume', '--all', '--json')).state, 'seeding');
@@ -160,7 +160,7 @@ test('each command does its job', async (t) => {
     },
     async users() {
       assert.match(await ask('users', 'add', 'ann', '--may-leech', 'no'), /^The passkey of ann is [0-9a-f]{32}\./);
-      assert.match(await ask('users', 'list'), /^ann +0 B .* may only seed$/m);
+      assert.match(await ask('users', 'list'), /^ann +0 B .*\s+(rules: )?may only seed$/m);
     },
     async 'step-down'() {
       const before = await cluster.master();

@@ -40,11 +40,11 @@ test('lists the members by name, each with its last reported state', () => {
   assert.deepEqual(lines, [
     'cluster test  master one  election term 1  changes 0  feature level 4',
     '',
-    'NAME     ROLE     VOTES  ALIVE  ADDRESS               HEARD  APPLIED  LAG  CHECKSUM  LINK',
-    'four\ufffd日  slave    yes    yes    127.0.0.1:6970   60 min ago        0    0  -         multicast 0.2 ms',
-    'id-1     learner  no     DEAD   -               never heard        0    0  -         -',
-    'one      master   yes    yes    127.0.0.1:6969     0 ms ago        0    0  -         -',
-    'ten      slave    yes    yes    127.0.0.1:6970     12 s ago        7    3  01234567  unicast 41 ms',
+    'NAME     ROLE     VOTES  ALIVE  ADDRESS         LAG  LINK',
+    'four\ufffd日  slave    yes    yes    127.0.0.1:6970    0  multicast 0.2 ms',
+    'id-1     learner  no     DEAD   -                 0  -',
+    'one      master   yes    yes    127.0.0.1:6969    0  -',
+    'ten      slave    yes    yes    127.0.0.1:6970    3  unicast 41 ms',
   ]);
 });
 

@@ -1,7 +1,8 @@
 import type { Cluster, Member } from '../../api/schemas.ts';
 import { waitingText } from '../../cluster/waiting-text.ts';
 import { authority } from '../../net/address.ts';
-import { type Column, tableLines } from '../terminal/table.ts';
+import { type Column, tableLines, tableRoom } from '../terminal/table.ts';
+import { textWidth, wrapped } from '../terminal/text-width.ts';
 
 /** Hexadecimal digits of a state hash in tables: enough to see that two differ. */
 const SHORT_HASH = 8;
@@ -15,11 +16,15 @@ export function clusterLines<Row extends Member>(
   extraColumns: readonly Column<Row>[] = [],
 ): string[] {
   const master = cluster.members.find(({ id }) => id === cluster.master);
+  const parts = [
+    `cluster ${cluster.cluster}  master ${master === undefined ? 'none' : nameOf(master)}`,
+    `election term ${cluster.term}  changes ${cluster.commitIndex}  feature level ${cluster.featureLevel}`,
+  ];
+  const [summary, room] = [parts.join('  '), tableRoom()];
   return [
-    `cluster ${cluster.cluster}  master ${master === undefined ? 'none' : nameOf(master)}  ` +
-      `election term ${cluster.term}  changes ${cluster.commitIndex}  feature level ${cluster.featureLevel}`,
+    ...(textWidth(summary) <= room ? [summary] : parts.flatMap((part) => wrapped(part, room))),
     '',
-    ...tableLines<Row>([...MEMBER_COLUMNS, ...extraColumns], cluster.members.toSorted(byName)),
+    ...tableLines<Row>([...MEMBER_COLUMNS, { ...LINK, isSpare: extraColumns.length > 0 }, ...extraColumns], cluster.members.toSorted(byName)),
   ];
 }
 
@@ -142,12 +147,13 @@ const MEMBER_COLUMNS: readonly Column<Member>[] = [
     align: 'left',
     cell: ({ address, clientPort }) => (address === '' ? '-' : authority(address, clientPort)),
   },
-  { title: 'HEARD', align: 'right', cell: heard },
-  { title: 'APPLIED', align: 'right', cell: ({ appliedIndex }) => String(appliedIndex) },
+  { title: 'HEARD', align: 'right', cell: heard, isSpare: true },
+  { title: 'APPLIED', align: 'right', cell: ({ appliedIndex }) => String(appliedIndex), isSpare: true },
   { title: 'LAG', align: 'right', cell: ({ lag }) => String(lag) },
-  { title: 'CHECKSUM', align: 'left', cell: shortHash },
-  { title: 'LINK', align: 'left', cell: linkOf },
+  { title: 'CHECKSUM', align: 'left', cell: shortHash, isSpare: true },
 ];
+
+const LINK: Column<Member> = { title: 'LINK', align: 'left', cell: linkOf };
 
 function byName(a: Member, b: Member): number {
   return nameOf(a).localeCompare(nameOf(b), 'en', { numeric: true });

@@ -21,7 +21,8 @@ const COLUMNS = `Columns:
   APPLIED  number of the last change that the instance has applied
   LAG      number of changes that it is behind the master
   CHECKSUM of its data; instances with the same APPLIED must have the same
-  LINK     how the instance that was asked is connected to it, and the time of a round trip`;
+  LINK     how the instance that was asked is connected to it, and the time of a round trip
+A narrow terminal leaves out CHECKSUM, APPLIED and HEARD; --json has them.`;
 
 /** How long the user's peer may take to answer. */
 const PEER_MS = 5_000;

@@ -1,12 +1,14 @@
 import { type Contents, ContentsSchema, MAX_PAGE } from '../../api/schemas.ts';
 import { defaultPeerFolder, trackerMemory } from '../../peer/control/peer-folder.ts';
-import { localMinute } from '../../runtime/local-time.ts';
-import { CONTENT_NUMBERS, type Content, contentNumbers } from '../../tracker/content.ts';
+import type { Content } from '../../tracker/content.ts';
 import { askApi } from '../admin/api-client.ts';
 import { clusterChoice, type TrackerOptions, trackerClientCommand, trackerToAsk } from '../instance/tracker-options.ts';
 import { positiveCount, type TrackerAddress } from '../options/option-values.ts';
 import { printError, printJson, printLine } from '../terminal/output.ts';
-import { type Column, formatBytes, tableLines } from '../terminal/table.ts';
+import { CONTENT_COLUMNS, contentLines, type Listed } from './content-lines.ts';
+
+/** A longer list is printed as several tables, so that it needs little memory and begins soon. */
+const MAX_TABLE_ROWS = 10_000;
 
 export function contentsCommand() {
   return trackerClientCommand('contents')
@@ -16,7 +18,7 @@ export function contentsCommand() {
     .option('--json', 'Print one JSON object per line, one for each content')
     .addHelpText(
       'after',
-      `\nColumns:\n${[...NUMBERS, SHARED_BY].map(({ title, description }) => `  ${title.padEnd(11)}${description}`).join('\n')}\n` +
+      `\nColumns:\n${CONTENT_COLUMNS.map(({ title, description }) => `  ${title.padEnd(11)}${description}`).join('\n')}\n` +
         '\nExample:\n  swarmkeeper contents\n  swarmkeeper contents --tracker 127.0.0.1:6969 --limit 20',
     )
     .action(async ({ limit = Number.POSITIVE_INFINITY, json, localDiscovery, ...options }) => {
@@ -24,28 +26,26 @@ export function contentsCommand() {
         localDiscovery && !options.tracker
           ? await survey(options)
           : { tracker: await trackerToAsk(options), nearby: undefined };
-      const columns = columnsFor(nearby?.contents ?? []);
       let printed = 0;
+      const rows: Listed[] = [];
+      const printTable = () => {
+        for (const line of rows.length > 0 ? contentLines(rows.splice(0)) : []) printLine(line);
+      };
       const print = (contents: readonly Listed[]) => {
-        if (json) for (const { origin: _, ...content } of contents) printJson(content);
-        // Print the column titles only once, above the first page.
-        else for (const line of tableLines(columns, contents).slice(printed === 0 ? 0 : 1)) printLine(line);
+        for (const { origin: _, ...content } of contents) json ? printJson(content) : rows.push(content);
+        if (rows.length >= MAX_TABLE_ROWS) printTable();
         printed += contents.length;
       };
-      if (tracker)
-        for await (const contents of contentPages(tracker, limit)) {
-          if (contents.length > 0 || !nearby?.contents.length)
-            print(nearby ? contents.map(nearby.annotated) : contents);
-        }
-      const rest = nearby?.rest().slice(0, limit - printed) ?? [];
-      if (rest.length > 0) print(rest);
+      for await (const contents of tracker ? contentPages(tracker, limit) : []) {
+        print(nearby ? contents.map(nearby.annotated) : contents);
+      }
+      print(nearby?.rest().slice(0, limit - printed) ?? []);
+      printTable();
       if (printed === 0 && !json) {
         printError('Nothing is shared yet. Share something with `swarmkeeper share PATH` on any machine.');
       }
     });
 }
-
-type Listed = Content & { readonly sharedBy?: readonly string[]; readonly origin?: string };
 
 /** Asks the machines of this network, and finds the tracker if there is one. @throws as `trackerToAsk` */
 async function survey(options: TrackerOptions) {
@@ -74,38 +74,3 @@ async function* contentPages(tracker: TrackerAddress, limit: number): AsyncGener
   } while (next !== null && left > 0);
 }
 
-/** How to show the values of each unit, and how wide they may get. */
-const UNITS = {
-  bytes: { width: 10, format: formatBytes },
-  count: { width: 0, format: String },
-  time: { width: 16, format: (at: number | null) => (at === null ? '-' : localMinute(at)) },
-};
-
-const NUMBERS = contentNumbers.map((name) => {
-  const { title, unit, description } = CONTENT_NUMBERS[name];
-  const { width, format } = UNITS[unit] as { width: number; format: (value: number | null) => string };
-  const cell = (content: Content) => format(content[name]);
-  return { title: title.toUpperCase(), description, align: 'right' as const, width, cell };
-});
-
-const SHARED_BY = {
-  title: 'SHARED BY',
-  description: 'Machines in this network whose users shared it, as they call themselves',
-};
-const WIDEST_SHARED_BY = 24;
-
-/** Fixed widths keep the pages aligned. The name can be long, so it comes last. */
-function columnsFor(nearby: readonly Listed[]): Column<Listed>[] {
-  const cell = ({ sharedBy = [] }: Listed) =>
-    sharedBy.length > 1 ? `${sharedBy[0]} +${sharedBy.length - 1}` : (sharedBy[0] ?? '-');
-  const width = Math.min(
-    WIDEST_SHARED_BY,
-    nearby.reduce((most, each) => Math.max(most, cell(each).length), 0),
-  );
-  return [
-    { title: 'SHA1', align: 'left', width: 40, cell: ({ sha1 }) => sha1 },
-    ...NUMBERS,
-    ...(nearby.length > 0 ? [{ title: SHARED_BY.title, align: 'left' as const, width, cell }] : []),
-    { title: 'NAME', align: 'left', cell: ({ name }) => name ?? '-' },
-  ];
-}

@@ -2,11 +2,10 @@ import type { WriteStream } from 'node:tty';
 import { clusterLines, clusterWarnings } from '../admin/cluster-lines.ts';
 import type { ClusterView, MemberRow } from '../instance/cluster-watch.ts';
 import { printLine } from './output.ts';
-import type { Column } from './table.ts';
+import { type Column, DEFAULT_COLUMNS } from './table.ts';
 import { textWidth } from './text-width.ts';
 
 const DEFAULT_ROWS = 24;
-const DEFAULT_COLUMNS = 80;
 
 /** An instance that has ended, and the command line that restarts it. */
 export interface DeadInstance {

@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { formatBytes, tableLines } from './table.ts';
+import fc from 'fast-check';
+import { type Column, formatBytes, tableLines } from './table.ts';
+import { textWidth } from './text-width.ts';
 
 test('makes columns as wide as their widest cell, without trailing spaces', () => {
   const lines = tableLines<[string, number]>(
     [
       { title: 'NAME', align: 'left', cell: ([name]) => name },
-      { title: 'N', align: 'right', width: 4, cell: ([, n]) => String(n) },
+      { title: 'N', align: 'right', cell: ([, n]) => String(n) },
       { title: 'AGAIN', align: 'left', cell: ([name]) => name },
     ],
     [
@@ -19,6 +21,45 @@ test('makes columns as wide as their widest cell, without trailing spaces', () =
     'a           1  a',
     'longer  12345  longer',
   ]);
+});
+
+const column = (i: number, more: Partial<Column<string[]>> = {}): Column<string[]> => ({
+  title: `T${i}`,
+  align: 'left',
+  cell: (row) => row[i],
+  ...more,
+});
+
+test('leaves out spare columns first, and gives long ends a line of their own', () => {
+  const columns = [column(0), column(1, { isSpare: true }), column(2, { align: 'right' }), column(3)];
+  const rows = [
+    ['a', 'spare', '1', 'fine'],
+    ['a name that is much too long', 'spare', '2', 'a reason that is much too long as well'],
+  ];
+  assert.deepEqual(tableLines(columns, rows, 32), [
+    'T0  T2  T3',
+    'a    1  fine',
+    'a name that is much too long',
+    '     2',
+    '  a reason that is much too long',
+    '  as well',
+  ]);
+});
+
+test('no line is too wide, and no character is lost, whatever the cells are', () => {
+  const text = fc.string({ unit: fc.constantFrom('x', ' ', '日', '😀', 'e\u0301'), maxLength: 120, size: 'max' });
+  const cell = fc.oneof(text, fc.constantFrom('', 'x', 'xxxxxxxx'));
+  const aligns = fc.array(fc.constantFrom('left', 'right'), { minLength: 1, maxLength: 8 });
+  const rows = fc.array(fc.array(cell, { minLength: 8, maxLength: 8 }), { maxLength: 4 });
+  const letters = (texts: string[]) => texts.join('').match(/[x日😀e]/gu)?.sort() ?? [];
+  fc.assert(
+    fc.property(aligns, rows, fc.integer({ min: 20, max: 120 }), (aligns, rows, room) => {
+      const lines = tableLines(aligns.map((align, i) => column(i, { align })), rows, room);
+      for (const line of lines) assert.ok(textWidth(line) <= room, line);
+      assert.deepEqual(letters(lines), letters(rows.flatMap((row) => row.slice(0, aligns.length))));
+    }),
+    { seed: 1 },
+  );
 });
 
 test('formats sizes in the largest unit that gives at least 1', () => {

@@ -23,6 +23,31 @@ export function toWidth(text: string, columns: number): string {
   return toWidth(`${cut.replace(/[\u200c\u200d]$/, '')}…`, columns);
 }
 
+/** Divides a text into lines of at most `columns` columns, at blanks where possible. */
+export function wrapped(text: string, columns: number): string[] {
+  const lines: string[] = [];
+  let [line, width] = ['', 0];
+  for (const character of visibleText(text)) {
+    const more = characterWidth(character);
+    while (width + more > columns && line !== '') {
+      const blank = character === ' ' ? -1 : line.lastIndexOf(' ');
+      const end = blank > 0 ? blank + 1 : line.length;
+      lines.push(line.slice(0, end).trimEnd());
+      line = line.slice(end);
+      width = textWidth(line);
+    }
+    if (character === ' ' && line === '' && lines.length > 0) continue;
+    line += character;
+    width += more;
+  }
+  return line === '' ? lines : [...lines, line];
+}
+
+/** Returns whether a user can copy a name from one line of a table. */
+export function canBeCopied(name: string, columns: number): boolean {
+  return visibleText(name) === name && name.trim() === name && textWidth(name) <= columns;
+}
+
 function characterWidth(character: string): number {
   if (ZERO_WIDTH.test(character)) return 0;
   return WIDE.test(character) ? 2 : 1;

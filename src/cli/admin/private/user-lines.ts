@@ -1,7 +1,7 @@
 import type { Client, Totals, User } from '../../../api/private-schemas.ts';
 import { UNKNOWN_LEFT } from '../../../bittorrent/http-query.ts';
 import { authority } from '../../../net/address.ts';
-import { type Column, formatBytes, tableLines } from '../../terminal/table.ts';
+import { type Column, formatBytes, tableLines, unlessEmpty } from '../../terminal/table.ts';
 
 type Amounts = Omit<Totals, 'user' | 'sha1' | keyof Factors>;
 type Factors = Pick<Totals, 'uploadFactor' | 'downloadFactor'>;
@@ -14,6 +14,9 @@ const AMOUNTS: readonly Column<Amounts>[] = [
   { title: 'SEEDED', align: 'right', cell: ({ seedingSeconds }) => `${(seedingSeconds / 3_600).toFixed(1)} h` },
   { title: 'COMPLETED', align: 'right', cell: ({ completions }) => String(completions) },
 ];
+
+/** The first amounts, which even a narrow list of users has. */
+const LISTED_AMOUNTS = 2;
 
 const SHA1: Column<{ sha1: string }> = { title: 'SHA1', align: 'left', cell: ({ sha1 }) => sha1 };
 const IMPLAUSIBLE: Column<Amounts> = { title: 'IMPLAUSIBLE', align: 'left', cell: implausibleOf };
@@ -39,8 +42,10 @@ const CLIENTS: readonly Column<Client>[] = [
 
 export function userLines(users: readonly User[]): string[] {
   const id: Column<User> = { title: 'USER', align: 'left', cell: (user) => user.id };
+  // `users show` has what a list leaves out.
+  const amounts = AMOUNTS.map((column, i) => ({ ...column, isSpare: users.length > 1 && i >= LISTED_AMOUNTS }));
   return tableLines<User>(
-    [id, ...AMOUNTS, ...unlessEmpty([IMPLAUSIBLE], users), { title: 'RULES', align: 'left', cell: rulesOf }],
+    [id, ...amounts, ...unlessEmpty([IMPLAUSIBLE], users), { title: 'RULES', align: 'left', cell: rulesOf }],
     users,
   );
 }
@@ -75,8 +80,4 @@ export function rulesOf(user: User): string {
 
 function factorsOf({ uploadFactor: up = 1, downloadFactor: down = 1 }: Factors): string {
   return [up !== 1 && `upload x${up}`, down !== 1 && `download x${down}`].filter(Boolean).join(', ');
-}
-
-function unlessEmpty<Row>(columns: readonly Column<Row>[], rows: readonly Row[]): Column<Row>[] {
-  return columns.filter(({ cell }) => rows.some((row) => cell(row) !== ''));
 }

@@ -1,5 +1,5 @@
 import type { FollowerStatus } from '../../../peer/control/peer-control.ts';
-import { type Column, tableLines } from '../../terminal/table.ts';
+import { type Column, shortTableLines } from '../../terminal/table.ts';
 
 const UP_TO_DATE = 'up to date';
 
@@ -18,11 +18,7 @@ export function followerLines(
   ];
   const rank = (each: FollowerStatus) => (each.version ?? 0) + Number(stateText(each, newest) === UP_TO_DATE);
   const sorted = followers.toSorted((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name));
-  const room = rows - 2;
-  const shown = sorted.length <= room ? sorted : sorted.slice(0, Math.max(0, room - 1));
-  const rest = sorted.length - shown.length;
-  const table = shown.length === 0 ? [] : [...tableLines(columns, shown), ...(rest > 0 ? [`and ${rest} more`] : [])];
-  return [...table, followerCount(name, followers, newest)];
+  return [...shortTableLines(columns, sorted, rows - 1), followerCount(name, followers, newest)];
 }
 
 export function followerCount(name: string, followers: readonly FollowerStatus[], newest: number | null): string {

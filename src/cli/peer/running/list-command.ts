@@ -2,11 +2,13 @@ import { join } from 'node:path';
 import { connectPeer, findPeer } from '../../../api/peer/client/find-peer.ts';
 import type { AwaitedNameView } from '../../../api/peer/following-schemas.ts';
 import { endsTheWait, hasFailed, isGone, pathOf, presentVersions } from '../../../peer/control/completion.ts';
-import type { ContentState, ContentStatus } from '../../../peer/control/peer-control.ts';
+import type { ContentStatus } from '../../../peer/control/peer-control.ts';
 import { peerFolder } from '../../../peer/control/peer-folder.ts';
 import { type RunningCommand, runningCommands } from '../../../peer/control/running-commands.ts';
 import { printError, printJson, printLine, shownPath } from '../../terminal/output.ts';
-import { type Column, formatBytes, tableLines } from '../../terminal/table.ts';
+import { type Column, formatBytes, tableLines, tableRoom, unlessEmpty } from '../../terminal/table.ts';
+import { canBeCopied } from '../../terminal/text-width.ts';
+import { stateWord } from '../view/transfer-lines.ts';
 import { busyLines, followingLines, followingState } from '../following/listed-following.ts';
 import { keptNews } from '../view/kept-lines.ts';
 import { takenNews } from '../view/taken-lines.ts';
@@ -73,12 +75,7 @@ function shownCommand({ name, pid }: RunningCommand): string {
 
 /** @param contents those of the background peer, which alone can be resumed */
 function printContents(all: readonly Listed[], contents: readonly ContentStatus[], notes: readonly string[]): void {
-  const columns = COLUMNS.filter(
-    (column) =>
-      (column !== VERSION || all.some(({ following }) => following)) &&
-      (column !== COMMAND || all.some(({ command }) => command)),
-  );
-  if (all.length > 0) for (const line of tableLines(columns, all)) printLine(line);
+  if (all.length > 0) for (const line of tableLines(columnsFor(all), all)) printLine(line);
   const isStopped = (each: ContentStatus) => hasFailed(each) && (!each.following || endsTheWait(each.following));
   const problems = new Set([
     ...notes,
@@ -91,16 +88,29 @@ function printContents(all: readonly Listed[], contents: readonly ContentStatus[
   for (const problem of problems) printLine(problem);
 }
 
-const STATES: Readonly<Record<ContentState, string>> = {
-  metadata: 'looking for peers',
-  checking: 'checking',
-  downloading: 'downloading',
-  seeding: 'sharing',
-  paused: 'paused',
-};
-
 function stateOf(content: ContentStatus): string {
-  return isGone(content) ? 'moved' : STATES[content.state];
+  return followingState(content) ?? (isGone(content) ? 'moved' : stateWord(content));
+}
+
+function nameOf({ savedAs, name, sha1 }: ContentStatus): string {
+  return savedAs ?? name ?? sha1;
+}
+
+/** The name, or else the folder with the name, is what `pause` and `remove` need. */
+function columnsFor(all: readonly Listed[]): Column<Listed>[] {
+  const hasPlainNames = all.every((content) => canBeCopied(nameOf(content), tableRoom()));
+  return [
+    { title: 'NAME', align: 'left', cell: nameOf },
+    { title: 'STATE', align: 'left', cell: stateOf },
+    ...(all.some(({ following }) => following) ? [VERSION] : []),
+    { title: 'DONE', align: 'right', cell: percentDone },
+    { title: 'SIZE', align: 'right', cell: ({ size }) => formatBytes(size), isSpare: true },
+    ...unlessEmpty(SPEEDS, all),
+    { title: 'PEERS', align: 'right', cell: ({ peers }) => String(peers), isSpare: true },
+    { title: 'SHA1', align: 'left', cell: ({ sha1 }) => sha1.slice(0, SHA1_DIGITS), isSpare: hasPlainNames },
+    ...(all.some(({ command }) => command) ? [COMMAND] : []),
+    { title: 'FOLDER', align: 'left', cell: ({ folder }) => shownPath(folder) },
+  ];
 }
 
 const VERSION: Column<ContentStatus> = {
@@ -109,25 +119,16 @@ const VERSION: Column<ContentStatus> = {
   cell: ({ following, version }) => String((following ? following.version : version?.number) ?? '-'),
 };
 
+const SPEEDS: readonly Column<ContentStatus>[] = [
+  { title: 'DOWN', align: 'right', cell: ({ state, downSpeed }) => speed(state === 'downloading' ? downSpeed : 0) },
+  { title: 'UP', align: 'right', cell: ({ upSpeed }) => speed(upSpeed), isSpare: true },
+];
+
 const COMMAND: Column<Listed> = {
   title: 'COMMAND',
   align: 'left',
   cell: ({ command }) => (command ? shownCommand(command) : 'background'),
 };
-
-/** The path can be long, so it comes last. */
-const COLUMNS: readonly Column<Listed>[] = [
-  { title: 'SHA1', align: 'left', cell: ({ sha1 }) => sha1.slice(0, SHA1_DIGITS) },
-  { title: 'STATE', align: 'left', cell: (content) => followingState(content) ?? stateOf(content) },
-  VERSION,
-  { title: 'DONE', align: 'right', cell: percentDone },
-  { title: 'SIZE', align: 'right', cell: ({ size }) => formatBytes(size) },
-  { title: 'DOWN', align: 'right', cell: ({ state, downSpeed }) => speed(state === 'downloading' ? downSpeed : 0) },
-  { title: 'UP', align: 'right', cell: ({ upSpeed }) => speed(upSpeed) },
-  { title: 'PEERS', align: 'right', cell: ({ peers }) => String(peers) },
-  COMMAND,
-  { title: 'PATH', align: 'left', cell: (content) => shownPath(pathOf(content)) },
-];
 
 function percentDone(content: ContentStatus): string {
   const { bytesDone, bytesLeft } = content;

@@ -114,18 +114,22 @@ function printOffers(offers: readonly OfferView[], json: boolean): void {
   if (json) for (const offer of offers) printJson(offer);
   else if (offers.length === 0) printError('No offer is waiting.');
   else {
-    for (const line of tableLines(COLUMNS, offers)) printLine(line);
+    for (const line of tableLines(columnsFor(offers), offers)) printLine(line);
     for (const { name, isMirror } of offers) if (isMirror) printLine(`${shownName(name)}: ${MIRROR_WARNING}`);
     for (const { name, isFollowed } of offers) if (isFollowed) printLine(`${shownName(name)}: ${FOLLOW_WARNING}`);
+    printError('Accept with `swarmkeeper accept CODE`, `accept MACHINE` or `accept --all`.');
   }
 }
 
-/** The name can be long, so it comes last. */
-const COLUMNS: readonly Column<OfferView>[] = [
-  { title: 'SHA1', align: 'left', cell: ({ sha1 }) => sha1.slice(0, SHA1_DIGITS) },
-  { title: 'CODE', align: 'left', cell: ({ code }) => code ?? '-' },
-  { title: 'ADDRESS', align: 'left', cell: ({ host }) => host },
-  { title: 'FROM', align: 'left', cell: ({ from }) => shownName(from) },
-  { title: 'SIZE', align: 'right', cell: ({ size }) => formatBytes(size) },
-  { title: 'NAME', align: 'left', cell: ({ name }) => shownName(name) },
-];
+/** No two texts of strangers are neighbours, because together they could look like a code. */
+function columnsFor(offers: readonly OfferView[]): Column<OfferView>[] {
+  const hasCodes = offers.every(({ code }) => code !== undefined);
+  return [
+    { title: 'NAME', align: 'left', cell: ({ name }) => shownName(name) },
+    { title: 'CODE', align: 'left', cell: ({ code }) => code ?? '-' },
+    { title: 'SIZE', align: 'right', cell: ({ size }) => formatBytes(size) },
+    { title: 'SHA1', align: 'left', cell: ({ sha1 }) => sha1.slice(0, SHA1_DIGITS), isSpare: hasCodes },
+    { title: 'ADDRESS', align: 'left', cell: ({ host }) => host },
+    { title: 'FROM', align: 'left', cell: ({ from }) => shownName(from) },
+  ];
+}

@@ -1,6 +1,6 @@
 import type { MachineStatus, SharedContent } from '../../../peer/control/peer-control.ts';
 import { shownName, withoutCodes } from '../../../runtime/visible-text.ts';
-import { type Column, formatBytes, tableLines } from '../../terminal/table.ts';
+import { type Column, formatBytes, shortTableLines } from '../../terminal/table.ts';
 import { formatSeconds } from '../view/transfer-lines.ts';
 import { replacedFiles } from './offer-lines.ts';
 
@@ -65,12 +65,8 @@ export function machineRows(downloads: readonly MachineDownload[]): MachineRow[]
 /** Formats the machines as a table that ends with a count. @param rows maximum number of lines */
 export function machineLines(machines: readonly MachineRow[], rows = Number.POSITIVE_INFINITY): string[] {
   if (machines.length === 0) return ['no other machine has answered yet'];
-  const room = Math.max(0, rows - 2);
-  const sorted = [...machines].sort((a, b) => RANKS[a.state] - RANKS[b.state]);
-  const shown = machines.length <= room ? machines : sorted.slice(0, Math.max(0, room - 1));
-  const rest = machines.length - shown.length;
-  const table = shown.length === 0 ? [] : tableLines(COLUMNS, shown);
-  return [...table, ...(rest > 0 ? [`and ${rest} more`] : []), countLine(machines)];
+  const urgent = machines.toSorted((a, b) => RANKS[a.state] - RANKS[b.state]);
+  return [...shortTableLines(COLUMNS, machines, rows - 1, urgent), countLine(machines)];
 }
 
 /** Returns one sentence for each machine and a count, for files and pipes. */

@@ -43,7 +43,7 @@ const COLUMNS: readonly Column<NearbyMachine>[] = [
   { title: 'NAME', align: 'left', cell: ({ name }) => name },
   { title: 'ADDRESS', align: 'left', cell: ({ host }) => host },
   { title: 'LABELS', align: 'left', cell: ({ labels }) => labels.join(',') || '-' },
-  { title: 'VERSION', align: 'left', cell: ({ version }) => version },
+  { title: 'VERSION', align: 'left', cell: ({ version }) => version, isSpare: true },
   { title: 'ACCEPTS', align: 'left', cell: acceptance },
 ];
 

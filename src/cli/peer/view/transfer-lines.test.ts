@@ -90,3 +90,11 @@ test('shortens long names so that no line is wider than the terminal', () => {
 test('removes escape sequences from names', () => {
   assert.ok(!transferLines([transfer({ name: '\u001b[2Jname' })], 100, 10)[0].includes('\u001b'));
 });
+
+test('a private content is never called `sharing`', () => {
+  const speeds = { downSpeed: 0, upSpeed: 0, sent: 0, peers: 0 };
+  const sent = { name: 'exam', state: 'seeding', reason: undefined, done: 1, total: 1, isPrivate: true, ...speeds } as const;
+  const lines = transferLines([sent, sent], 80, 10);
+  assert.match(lines[0], /^exam +private /);
+  assert.equal(lines[2], '2 in total: 2 private');
+});

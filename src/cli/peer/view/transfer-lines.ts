@@ -29,6 +29,7 @@ export interface Transfer {
   readonly peers: number;
   /** Web seeds in use. Default: 0. */
   readonly webSeeds?: number;
+  readonly isPrivate?: boolean;
 }
 
 /**
@@ -65,7 +66,7 @@ function transferText(transfer: Transfer): string {
   const peers = `${transfer.peers} ${transfer.peers === 1 ? 'peer' : 'peers'}${web}`;
   if (state === 'paused') return reason === undefined ? 'paused' : `paused: ${reason}`;
   if (state === 'metadata') return 'looking for peers';
-  if (state === 'seeding') return `sharing  ${rate(upSpeed)}  ${peers}  ${formatBytes(sent)} sent`;
+  if (state === 'seeding') return `${stateWord(transfer)}  ${rate(upSpeed)}  ${peers}  ${formatBytes(sent)} sent`;
   if (state === 'hashing' && total === 0) return 'listing files';
   const begin = `${bar(done, total)}  ${formatBytes(total).padStart(10)}`;
   if (state === 'hashing') return `${begin}  hashing  ${rate(downSpeed)}  ${leftText(total - done, downSpeed)}`;
@@ -79,8 +80,10 @@ function transferText(transfer: Transfer): string {
 function summaryLine(transfers: readonly Transfer[]): string {
   const counts = new Map<string, number>();
   let [down, reuse, up, left] = [0, 0, 0, 0];
-  for (const { state, done, total, downSpeed, reuseSpeed = 0, upSpeed } of transfers) {
-    counts.set(WORDS[state], (counts.get(WORDS[state]) ?? 0) + 1);
+  for (const transfer of transfers) {
+    const { state, done, total, downSpeed, reuseSpeed = 0, upSpeed } = transfer;
+    const word = stateWord(transfer);
+    counts.set(word, (counts.get(word) ?? 0) + 1);
     if (state === 'downloading') {
       down += downSpeed;
       reuse += reuseSpeed;
@@ -104,6 +107,11 @@ const WORDS: Readonly<Record<Transfer['state'], string>> = {
   seeding: 'sharing',
   paused: 'paused',
 };
+
+/** `sharing` means that everybody can get it. */
+export function stateWord({ state, isPrivate }: Pick<Transfer, 'state' | 'isPrivate'>): string {
+  return state === 'seeding' && isPrivate ? 'private' : WORDS[state];
+}
 
 function bar(done: number, total: number): string {
   const share = total === 0 ? 1 : done / total;

@@ -6,6 +6,7 @@ import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import type { ContentStatus } from '../../../peer/control/peer-control.ts';
 import { LiveView } from '../../terminal/live-view.ts';
 import { printError, printJson, printLine, shownPath, watchedTerminal } from '../../terminal/output.ts';
+import { DEFAULT_COLUMNS } from '../../terminal/table.ts';
 import { renamedLines, warningOf } from './peer-warning.ts';
 import { takenNews } from './taken-lines.ts';
 import { averageRate, type Transfer, transferLines } from './transfer-lines.ts';
@@ -16,7 +17,6 @@ const REPORT_MS = 1_000;
 const MAX_FAULTS_TOLD = 10;
 /** Trackers may give a different reason each time. */
 const MAX_REFUSALS_TOLD = 5;
-const DEFAULT_COLUMNS = 80;
 const DEFAULT_ROWS = 24;
 /** With fewer rows left, additional lines are not worth showing. */
 const LEAST_MORE_ROWS = 3;
@@ -150,10 +150,10 @@ export class TransferView {
     this.#watched.add(sha1);
   }
 
-  #tellUnshared({ sha1, name, reason, following }: ContentStatus): void {
+  #tellUnshared({ sha1, name, reason, following, sentBy }: ContentStatus): void {
     if (!this.#watched.has(sha1) || following) return;
     if (this.#json) printJson({ event: 'paused', sha1, reason });
-    this.warn(`${name ?? sha1} is no longer shared: ${reason}; then run this command again`);
+    this.warn(`${name ?? sha1} is no longer ${sentBy === undefined ? 'shared' : 'sent'}: ${reason}; then run this command again`);
   }
 
   #tellRenamed(sha1: string, { files }: ContentNotice & { type: 'renamed' }): void {
@@ -270,7 +270,7 @@ type PeerKinds = Pick<Activity, 'utpPeers' | 'encryptedPeers'>;
 const NOTHING = { reason: undefined, done: 0, total: 0, downSpeed: 0, upSpeed: 0, sent: 0, peers: 0 } as const;
 
 function transferOf({ status, activity }: LocalContent): Transfer & PeerKinds {
-  const { sha1, name, state, reason, uploaded: sent, peers } = status;
+  const { sha1, name, state, reason, uploaded: sent, peers, isPrivate } = status;
   const webSeeds = status.webSeeds?.filter((each) => each.state === 'active').length ?? 0;
-  return { ...activity, name: name ?? sha1, state, reason: reason ?? undefined, sent, peers, webSeeds };
+  return { ...activity, name: name ?? sha1, state, reason: reason ?? undefined, sent, peers, webSeeds, isPrivate };
 }

@@ -21,7 +21,6 @@ test('each command does its job', async (t) => {
   await using cluster = await startCluster();
   const stage = await Stage.open(t, cluster);
   const film = { infoHash: newInfoHash(), name: 'a film', size: 7 };
-  const sha1 = Buffer.from(film.infoHash).toString('hex');
 
   /** Runs a command that must succeed, and returns its output. */
   const run = async (...args) => {

@@ -20,7 +20,7 @@ export class NotEverywhereError<Machine extends MachineStatus = MachineStatus> e
     super(
       'NOT_EVERYWHERE',
       total === 0
-        ? 'no other machine answered: run `swarmkeeper peer` on the machines that should get it, in the same network and with the same key'
+        ? 'no other machine answered; is `swarmkeeper peer` running there, or is a firewall in the way?'
         : `${missing.length} of ${total} downloads are not complete: ${names}`,
     );
     this.missing = missing;
@@ -78,7 +78,8 @@ export class DeliveryWait {
     const answering = all.filter(({ host }) => host !== null).length;
     if (answering !== this.#answering) this.#latestAtMs = nowMs;
     this.#answering = answering;
-    const silent = all.filter(({ state }) => state === 'silent');
+    if (all.length > 0 && all.every(({ mistake }) => mistake)) return true;
+    const silent = all.filter(({ state, mistake }) => state === 'silent' && !mistake);
     this.#silentAtMs = new Map(silent.map(({ id }) => [id, this.#silentAtMs.get(id) ?? nowMs]));
     if (all.some(({ state }) => state === 'asked' || state === 'downloading')) return false;
     const waitingSince = all.length === 0 ? [this.#startedAtMs] : [...this.#silentAtMs.values()];

@@ -426,6 +426,8 @@ export interface MachineStatus {
   readonly bytesPerSecond: number;
   /** Why it does not continue. */
   readonly reason: string | null;
+  /** Only if it is `silent`, and waiting will not help: the keys differ, or the name is mistyped. `reason` says more. */
+  readonly mistake?: 'key' | 'name' | undefined;
   /** For both users to compare, if the content is sent privately and there is no key. */
   readonly code?: string | undefined;
   /** The name of a folder beside the delivered one, where it keeps the files that this delivery has replaced or deleted. */

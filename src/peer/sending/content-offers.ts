@@ -9,7 +9,8 @@ import { type FoundMachine, MachineSearch, type MachineSearchOptions } from './m
 import { ENTRY_BYTES } from './message-fields.ts';
 import { MAX_TARGETS_BYTES, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
 import type { PrivateSender } from './private/private-sender.ts';
-import { type KnownMachine, Recipients } from './recipients.ts';
+import { Recipients } from './recipients.ts';
+import type { KnownMachine } from './silent-targets.ts';
 import { SeenMachines } from './seen-machines.ts';
 import { isAddress, sentAs } from './targets.ts';
 
@@ -98,7 +99,7 @@ export class ContentOffers {
       },
     });
     const seen = seenFile === undefined ? undefined : new SeenMachines(seenFile, circleOf(options));
-    this.#roll = new MachineRoll({ search: this.#search, seen, tracker });
+    this.#roll = new MachineRoll({ search: this.#search, seen, tracker, hasKey: options.key !== null });
     this.#timer = setInterval(() => this.#repeat(), REPEAT_MS);
   }
 
@@ -111,7 +112,9 @@ export class ContentOffers {
     const sha1 = formatInfoHash(content.infoHash);
     if (this.#offered.get(sha1)?.carrier !== carrier) this.withdraw(sha1);
     const known = () => (content.latest ? this.#roll.known.map(asFollower) : this.#roll.known);
-    const recipients = new Recipients(to, { ids: this.#roll.ids, known });
+    const offeredAtMs = performance.now();
+    const searchedMs = (nowMs: number) => nowMs - offeredAtMs - this.#search.slownessMs;
+    const recipients = new Recipients(to, { ids: this.#roll.ids, known, searchedMs });
     const [run, targets] = [randomBytes(TOKEN_BYTES), [...new Set(to.map(sentAs))]];
     const offered = { content, to: targets, run, recipients, carrier, stalledAtMs: new Map() };
     this.#offered.set(sha1, offered);

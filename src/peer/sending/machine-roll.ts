@@ -2,7 +2,8 @@ import { localMinute } from '../../runtime/local-time.ts';
 import { MAX_MACHINES, MachineIds } from '../discovery/machine-ids.ts';
 import type { FoundMachine, MachineSearch } from './machine-search.ts';
 import type { Report } from './offer-messages.ts';
-import { BY_NAME, type KnownMachine } from './recipients.ts';
+import { BY_NAME } from './recipients.ts';
+import type { KnownMachine } from './silent-targets.ts';
 import { absentOf, labelsFrom, type SeenMachine, type SeenMachines } from './seen-machines.ts';
 
 /** The file of seen machines is written at most this often, unless the search ends. */
@@ -26,6 +27,8 @@ export interface MachineRollOptions {
   readonly seen: SeenMachines | undefined;
   /** Returns the host of the tracker, if one answers. */
   readonly tracker: () => string | undefined;
+  /** Whether this peer has a key for sending. */
+  readonly hasKey: boolean;
 }
 
 /** Who is there, and who was there before and is missing now. */
@@ -121,10 +124,10 @@ export class MachineRoll {
   }
 
   #collect(): KnownMachine[] {
-    const { search, tracker } = this.#options;
+    const { search, tracker, hasKey } = this.#options;
     const present = this.listed.map(({ id, name, host, labels, version, key, accepts }) => {
-      const reason = accepts ? undefined : key === 'none' ? NO_KEY : OTHER_KEY;
-      return { id, name, host, labels, version, reason, isExpected: accepts };
+      const reason = accepts ? undefined : key === 'none' ? NO_KEY : hasKey ? OTHER_KEY : NEEDS_KEY;
+      return { id, name, host, labels, version, reason, refuses: !accepts, isExpected: accepts };
     });
     // A laptop in another network does not miss the machines of the first.
     const isHere = (each: SeenMachine) => (each.tracker ? each.tracker === tracker() : search.isOnLink(each.host));
@@ -133,11 +136,12 @@ export class MachineRoll {
       const refuses = present.find((each) => each.id === machine && each.host === host)?.reason;
       const reason = refuses ?? `it was last seen at ${localMinute(seenAt)}`;
       // `isRemembered` recognizes this form.
-      return { id: `${machine}@${host}`, name, host, labels, reason, isExpected: true };
+      return { id: `${machine}@${host}`, name, host, labels, reason, refuses: refuses !== undefined, isExpected: true };
     });
     return [...present, ...missed];
   }
 }
 
-const NO_KEY = 'it runs without a key, so it ignores what is sent with one';
-const OTHER_KEY = 'it accepts only what is sent with its key; give that key with --key-file';
+const NEEDS_KEY = 'it needs its key; run `swarmkeeper key FILE` once, or add --key-file FILE';
+const OTHER_KEY = 'it has another key than yours; compare `swarmkeeper key` on both machines';
+const NO_KEY = 'it has no key, but you have one; add --without-key, or give it your key';

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Report } from './offer-messages.ts';
 import { MAX_RECIPIENTS, Recipients, SILENT_MS } from './recipients.ts';
+import { ANSWERED_MS, GROUP_ANSWERED_MS, type KnownMachine } from './silent-targets.ts';
 
 const report = (name: string, told: Partial<Report> = {}): Report => ({
   kind: 'report',
@@ -81,4 +82,33 @@ test('clones of release 0.2.0 are different machines, and what they had before i
     recipients.at(0).map(({ reason }) => reason !== undefined),
     [true, false],
   );
+});
+
+const TEACHER = { id: 't', name: 'teacher.lab', host: '192.0.2.9', labels: ['room-7'], version: '0.4.0' };
+const WILLING = { ...TEACHER, reason: undefined, isExpected: true };
+const REFUSING = { ...TEACHER, reason: 'key', refuses: true, isExpected: false };
+const rowsOf = (to: string, known: KnownMachine[], atMs: number) =>
+  new Recipients([to], { known: () => known, searchedMs: (nowMs) => nowMs }).at(atMs);
+
+test('a wrong key is a mistake once the right machines have had time to answer', () => {
+  const mistakes = (to: string, atMs: number) => rowsOf(to, [REFUSING], atMs).flatMap(({ mistake }) => mistake ?? []);
+  for (const [to, ms] of [['teacher', ANSWERED_MS], ['192.0.2.9', ANSWERED_MS], ['room-7', GROUP_ANSWERED_MS], ['all', GROUP_ANSWERED_MS]] as const) {
+    assert.deepEqual([mistakes(to, ms - 1), mistakes(to, ms)], [[], ['key']], to);
+    assert.equal(rowsOf(to, [REFUSING], ANSWERED_MS)[0].reason, 'key');
+  }
+  const mixed = rowsOf('room-7', [REFUSING, { ...WILLING, id: 'w' }], GROUP_ANSWERED_MS);
+  assert.deepEqual(mixed.map(({ id, mistake }) => [id, mistake]), [['w', undefined]]);
+});
+
+test('an unknown target gets the nearest name, and firewalls are blamed only if nobody answers', () => {
+  const said = (to: string, known: KnownMachine[] = [WILLING]) => {
+    const [{ mistake = 'waits', reason }] = rowsOf(to, known, ANSWERED_MS);
+    return `${mistake}: ${reason}`;
+  };
+  assert.equal(rowsOf('techer', [WILLING], ANSWERED_MS - 1)[0].reason, undefined);
+  assert.match(said('techer.local'), /^name: .*did you mean "teacher"\?$/);
+  assert.match(said('room7'), /^name: .*did you mean "room-7"\?$/);
+  assert.match(said('room-8'), /^waits: .*did you mean "room-7"\?$/, 'its machines may be starting');
+  for (const to of ['printer', '192.0.2.8']) assert.match(said(to), /^waits: (?!.*(firewall|did you mean))/);
+  assert.match(said('teacher', []), /^waits: .*firewall/);
 });

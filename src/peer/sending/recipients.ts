@@ -1,9 +1,10 @@
 import { MachineIds } from '../discovery/machine-ids.ts';
-import { ALL_MACHINES, type Report, type ReportState } from './offer-messages.ts';
-import { answersTo, isAddress, isSameAddress, type Named, sentAs } from './targets.ts';
+import type { Report, ReportState } from './offer-messages.ts';
+import { ANSWERED_MS, includes, isAll, type KnownMachine, type Silence, silenceOf, unknownTarget } from './silent-targets.ts';
+import { answersTo, sentAs } from './targets.ts';
 
 /** A machine that was offered a content. */
-export interface Recipient {
+export interface Recipient extends Pick<Silence, 'mistake'> {
   /** Distinguishes machines of the same name, and several peers on one machine. */
   readonly id: string;
   /** The machine's name. If nothing has answered yet, the name that the user gave. */
@@ -21,22 +22,12 @@ export interface Recipient {
   readonly replaced?: { readonly folder: string; readonly files: number };
 }
 
-/** A machine that is known from elsewhere than its reports. */
-export interface KnownMachine extends Named {
-  readonly id: string;
-  readonly host: string;
-  /** Of its program, if it answers. */
-  readonly version?: string;
-  /** Why it may not report. */
-  readonly reason: string | undefined;
-  /** Whether it must get the content if `all` or a label includes it. Otherwise it only explains why a target is silent. */
-  readonly isExpected: boolean;
-}
-
 export interface RecipientsOptions {
   /** Shared by all contents, so that a machine has the same id in each. */
   readonly ids?: MachineIds;
   readonly known?: () => readonly KnownMachine[];
+  /** Returns how long even the slowest way has carried the offer. */
+  readonly searchedMs?: (nowMs: number) => number;
 }
 
 /** A machine that reported nothing for this long counts as silent. It reports every second. */
@@ -59,16 +50,18 @@ export class Recipients {
   /** Release 0.2.0 does not name its process. Its challenge serves instead, which differs for each content. */
   readonly #oldIds = new MachineIds();
   readonly #known: () => readonly KnownMachine[];
+  readonly #searchedMs: (nowMs: number) => number;
   readonly #answered = new Map<string, Answered>();
   /** The targets that no machine has answered to. */
   readonly #unanswered: Set<string>;
 
   /** @param to names of machines, labels, addresses, or ALL_MACHINES */
-  constructor(to: readonly string[], { ids = new MachineIds(), known = () => [] }: RecipientsOptions = {}) {
+  constructor(to: readonly string[], { ids = new MachineIds(), known = () => [], searchedMs = () => 0 }: RecipientsOptions = {}) {
     this.#to = to;
     this.#ids = ids;
     this.#known = known;
-    this.#unanswered = new Set(to.filter((target) => target.toLowerCase() !== ALL_MACHINES));
+    this.#searchedMs = searchedMs;
+    this.#unanswered = new Set(to.filter((target) => !isAll(target)));
   }
 
   /** @returns the machine's id; undefined if there are too many machines */
@@ -96,24 +89,31 @@ export class Recipients {
       const isSilent = recipient.state !== 'done' && nowMs - atMs > SILENT_MS;
       return isSilent ? { ...recipient, state: 'silent', bytesPerSecond: 0, reason: undefined } : recipient;
     });
-    const others = this.#known().filter(({ id }) => !this.#answered.has(id));
-    const absent = others.filter(
-      (machine) => machine.isExpected && this.#to.some((target) => answersTo(machine, sentAs(target))),
-    );
-    for (const { id, name, reason } of absent) rows.push({ id, name, ...SILENT, reason });
-    for (const target of this.#unanswered) {
+    const [known, searchedMs] = [this.#known(), this.#searchedMs(nowMs)];
+    const others = known.filter(({ id }) => !this.#answered.has(id));
+    const absent = others.flatMap((machine) => {
+      const target = machine.isExpected ? this.#to.find((each) => answersTo(machine, sentAs(each))) : undefined;
+      if (target === undefined) return [];
+      rows.push({ id: machine.id, name: machine.name, ...SILENT, ...silenceOf(target, [machine], searchedMs) });
+      return machine;
+    });
+    const isLate = searchedMs >= ANSWERED_MS;
+    const isAnswered = this.#answered.size > 0 || known.some(({ version }) => version !== undefined);
+    // `all` needs a row only to say that every machine has another key.
+    const all = isLate && rows.length === 0 && others.length > 0 ? this.#to.filter(isAll).slice(0, 1) : [];
+    for (const target of [...this.#unanswered, ...all]) {
       if (absent.some((machine) => answersTo(machine, sentAs(target)))) continue;
-      const meant = others.find((each) =>
-        isAddress(target) ? isSameAddress(each.host, target) : answersTo(each, sentAs(target)),
-      );
-      rows.push({ id: target, name: target, ...SILENT, reason: meant?.reason });
+      const meant = others.filter((machine) => includes(target, machine));
+      const isUnknown = isLate && !known.some((machine) => includes(target, machine));
+      const silence = meant.length > 0 ? silenceOf(target, meant, searchedMs) : isUnknown && unknownTarget(target, known, isAnswered);
+      rows.push({ id: target, name: target, ...SILENT, reason: undefined, ...silence });
     }
     return rows.sort((a, b) => BY_NAME.compare(a.name, b.name));
   }
 
   /** The machines that a target would include if they had the sender's key. `at` explains a target that nobody answers to. */
   get leftOut(): readonly KnownMachine[] {
-    const answered = this.#to.filter((target) => !this.#unanswered.has(target));
+    const answered = this.#answered.size === 0 ? [] : this.#to.filter((target) => !this.#unanswered.has(target));
     return this.#known().filter(
       (machine) => !machine.isExpected && answered.some((target) => answersTo(machine, sentAs(target))),
     );

@@ -1,3 +1,4 @@
+import { isRemembered } from '../../../peer/control/delivery.ts';
 import type { MachineStatus, SharedContent } from '../../../peer/control/peer-control.ts';
 import { shownName, withoutCodes } from '../../../runtime/visible-text.ts';
 import { type Column, formatBytes, shortTableLines } from '../../terminal/table.ts';
@@ -94,7 +95,8 @@ export function stateText(machine: MachineStatus, size: number): string {
   const reason = machine.reason === null ? null : withoutCodes(machine.reason);
   switch (state) {
     case 'silent':
-      return reason === null ? 'no answer; is `swarmkeeper peer` running there?' : `no answer; ${reason}`;
+      if (reason === null) return 'no answer; is `swarmkeeper peer` running there?';
+      return isRemembered(machine) && !machine.mistake ? `no answer; ${reason}` : reason;
     case 'asked':
       return `its user has not accepted yet${code === undefined ? '' : `; the code is ${code}`}`;
     case 'declined':

@@ -20,6 +20,7 @@ import { withPeer } from '../with-peer.ts';
 import { CodeQuestions } from './code-questions.ts';
 import { machineTargets } from './machine-targets.ts';
 import { SendToMachines } from './send-to-machines.ts';
+import { warnOfSilence } from './silent-machines.ts';
 
 function declare() {
   return peerRunningCommand('send')
@@ -103,6 +104,7 @@ async function deliver(
   const { peer, view, options, signal } = sending;
   const machines = new SendToMachines(peer, options.to, view, options.json === true);
   const questions = options.confirm && new CodeQuestions(view);
+  machines.showsCodes = !questions;
   let isSending = false;
   const jobs = paths.map((path) => async () => {
     const content = await send(path, sending, questions?.ask);
@@ -126,11 +128,15 @@ async function deliver(
 
 /** Lets the user's peer send the paths, and resolves once it does. @throws {CommandError} INTERRUPTED; as `allOrReport` */
 async function handOver(paths: readonly string[], sending: Sending): Promise<void> {
-  const jobs = paths.map((path) => async () => void (await send(path, sending)));
+  let last: SentContent | undefined;
+  const jobs = paths.map((path) => async () => {
+    last = await send(path, sending);
+  });
   await allOrReport(jobs, (error) => report(error, sending), HANDED_OVER_TOGETHER).catch((error) => {
     if (!sending.signal.aborted) throw error;
     throw new CommandError('INTERRUPTED', 'not everything is being sent; `swarmkeeper list` shows what is');
   });
+  if (last) await warnOfSilence(last, sending.view);
   sending.view.hint('Your peer sends it now. Its pages show how far each machine is, and the codes to compare.');
   sending.view.hint('If it was still sending the same files to other machines, that has stopped.');
 }

@@ -16,8 +16,11 @@ import {
   stateText,
 } from './machine-lines.ts';
 import { askedLine } from './offer-lines.ts';
+import { silentLine } from './silent-machines.ts';
 
 const LOOK_MS = 200;
+/** A likely cause of silence is told after this time. Earlier, a lost datagram could suggest a wrong one. */
+const EXPLAINED_MS = 1_000;
 /** A machine that has not answered after this time is named, although the wait continues. */
 const MISSED_MS = 5_000;
 
@@ -36,6 +39,8 @@ interface Sent {
 
 /** Offers shared contents to other machines, and tells the user how far they are. */
 export class SendToMachines {
+  /** False if the user is asked about each code, and so sees it anyway. */
+  showsCodes = true;
   readonly #peer: LocalPeer;
   readonly #to: readonly string[];
   readonly #view: TransferView;
@@ -51,6 +56,8 @@ export class SendToMachines {
   readonly #unshared = new Set<string>();
   readonly #timer: NodeJS.Timeout;
   readonly #closing = new AbortController();
+  /** True if a mistake has ended the wait before anything was sent. Its error says all. */
+  #isMistake = false;
 
   /**
    * @param to names of machines, labels, addresses, or `all`
@@ -94,7 +101,9 @@ export class SendToMachines {
       await Promise.race([waited, signalled.then(() => Promise.reject(interrupted()))]);
       process.off('exit', failAtExit);
     } catch (error) {
-      throw error instanceof NotEverywhereError && error.total > 0 ? withLines(error) : error;
+      if (!(error instanceof NotEverywhereError) || error.total === 0) throw error;
+      this.#isMistake = error.missing.length === error.total && error.missing.every(({ mistake }) => mistake);
+      throw this.#isMistake ? mistaken(error) : withLines(error);
     } finally {
       this.close();
     }
@@ -107,7 +116,7 @@ export class SendToMachines {
     this.#closing.abort();
     this.#report();
     const rows = machineRows(this.#downloads());
-    if (rows.length === 0 || this.#purpose === 'follow') return;
+    if (rows.length === 0 || this.#purpose === 'follow' || (this.#isMistake && !this.#json)) return;
     const complete = rows.filter(({ state }) => state === 'done').length;
     const lines = watchedTerminal() ? ['', ...machineLines(rows)] : finalLines(rows);
     this.#view.say([...lines, ...keptLines(rows)], { event: 'machines', machines: rows.length, complete });
@@ -135,13 +144,14 @@ export class SendToMachines {
   /** Reports each change of state. Programs also get the progress. */
   #report(): void {
     for (const sent of this.#sent.values()) {
-      const isLate = performance.now() - sent.sinceMs > MISSED_MS;
+      const waitedMs = performance.now() - sent.sinceMs;
+      const isLate = waitedMs > MISSED_MS;
       for (const machine of this.#machines(sent.content)) {
         if (isRemembered(machine) && !isLate && !this.#closing.signal.aborted) continue;
         const news = this.#json ? JSON.stringify(machine) : `${machine.state} ${machine.reason} ${machine.code}`;
         if (sent.told.get(machine.id) !== news) this.#tell(sent.content, machine);
         sent.told.set(machine.id, news);
-        if (isLate) this.#tellIfMissed(machine);
+        if (isLate || (waitedMs > EXPLAINED_MS && machine.reason !== null)) this.#tellIfMissed(machine);
       }
       if (isLate || this.#closing.signal.aborted) this.#tellLeftOut(sent.content);
     }
@@ -159,12 +169,12 @@ export class SendToMachines {
   }
 
   #tell({ sha1, name, size }: SentContent, machine: MachineStatus): void {
-    const { state, host, bytesDone, bytesPerSecond, reason, code, replaced } = machine;
+    const { state, host, bytesDone, bytesPerSecond, reason, mistake, code, replaced } = machine;
     const called = shownName(machine.name);
     const about = { event: 'machine', machine: machine.id, sha1, name: machine.name, host: host ?? undefined };
     const json = { ...about, state, bytes: bytesDone, size, bytesPerSecond, reason: reason ?? undefined, code };
-    if (this.#json) printJson({ ...json, replaced });
-    else if (state === 'asked') this.#view.hint(askedLine(machine.name, name, code));
+    if (this.#json) printJson({ ...json, mistake, replaced });
+    else if (state === 'asked' && this.showsCodes) this.#view.hint(askedLine(machine.name, name, code));
     else if (this.#purpose === 'wait') return;
     else if (state === 'done') this.#view.hint(`${called} ${this.#purpose === 'follow' ? 'follows' : 'has'} ${name}`);
     else if (state === 'paused' || state === 'declined') {
@@ -175,12 +185,15 @@ export class SendToMachines {
   }
 
   /** A terminal shows this in its table. */
-  #tellIfMissed({ id, name, state, reason }: MachineStatus): void {
+  #tellIfMissed(machine: MachineStatus): void {
+    const { id, state, reason, mistake } = machine;
+    // The wait ends with this mistake, unless other machines keep it going.
+    if (mistake && this.#purpose === 'wait' && this.#downloads().every((each) => each.mistake)) return;
     const isInTable = watchedTerminal() && !this.#json && this.#purpose !== 'follow';
     const isUnexplained = reason === null && this.#purpose !== 'follow';
     if (state !== 'silent' || isUnexplained || this.#missed.has(id) || isInTable) return;
     this.#missed.add(id);
-    this.#view.warn(`${shownName(name)} does not answer${reason === null ? '' : `; ${reason}`}`);
+    this.#view.warn(silentLine(machine));
   }
 }
 
@@ -198,6 +211,11 @@ export function interrupted(): CommandError {
     'INTERRUPTED',
     'stopped before every machine was known to have everything; send again to resume',
   );
+}
+
+function mistaken({ missing, code }: NotEverywhereError): CommandError {
+  const lines = [...new Set(missing.map(silentLine))];
+  return Object.assign(new CommandError(code, lines.join(' ')), { lines });
 }
 
 /** Returns an error with one line for each download that is not complete. */

@@ -7,6 +7,7 @@ import { formatMagnet, parseMagnet } from '../../../bittorrent/magnet.ts';
 import { KEY_VARIABLE } from '../../../cluster/transport/member-key.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import type {
+  Delivery,
   ContentStatus,
   PeerControl,
   SharedContent,
@@ -33,6 +34,7 @@ import { peerSettings } from '../peer-settings.ts';
 import { withPrivateFolder } from '../private-folder.ts';
 import { machineTargets } from '../send/machine-targets.ts';
 import { interrupted, SendToMachines } from '../send/send-to-machines.ts';
+import { warnOfSilence } from '../send/silent-machines.ts';
 import { sendingKey, withoutKeyOption } from '../sending-key.ts';
 import { PIPE, pipeName, saveStandardInput } from '../standard-input.ts';
 import { tellLeftOut } from '../view/left-out-lines.ts';
@@ -252,6 +254,7 @@ async function shareAll(
 /** Lets the user's peer share the paths, and resolves once it does. @throws {CommandError} INTERRUPTED; as `allOrReport` */
 async function handOver(paths: readonly string[], sharing: Sharing): Promise<void> {
   const { peer, view, options, signal } = sharing;
+  let delivery: Delivery | undefined;
   let first: SharedContent | undefined;
   const jobs = paths.map((path) => async () => {
     const content = await hash(path, sharing);
@@ -262,13 +265,14 @@ async function handOver(paths: readonly string[], sharing: Sharing): Promise<voi
         `the peer already had ${content.name} without the trackers of --announce; remove it first to change them`,
       );
     }
-    if (options.to) await peer.offer(content.sha1, options.to, { follow: options.watch });
+    if (options.to) delivery = await peer.offer(content.sha1, options.to, { follow: options.watch });
     first ??= content;
   });
   await allOrReport(jobs, (error) => report(error, sharing), HANDED_OVER_TOGETHER).catch((error) => {
     if (!signal.aborted) throw error;
     throw new CommandError('INTERRUPTED', 'not everything is shared; `swarmkeeper list` shows what is');
   });
+  if (delivery) await warnOfSilence(delivery, view);
   if (first && !options.private) view.hint(options.to ? PUBLIC_HINT : getHint(first, options));
 }
 

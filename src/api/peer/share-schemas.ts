@@ -210,7 +210,8 @@ export const MachinesSchema = z
         bytesPerSecond: bytes,
         reason: z.string().nullable().meta({ description: 'Why it does not continue' }),
         mistake: z.enum(['key', 'name']).optional().meta({
- description: 'Only if it is `silent`, and waiting will not help: the keys differ, or the name is mistyped' }),
+          description: 'Only if it is `silent`, and waiting will not help: the keys differ, or the name is mistyped',
+        }),
         code: z
           .string()
           .optional()

@@ -24,7 +24,10 @@ export function clusterLines<Row extends Member>(
   return [
     ...(textWidth(summary) <= room ? [summary] : parts.flatMap((part) => wrapped(part, room))),
     '',
-    ...tableLines<Row>([...MEMBER_COLUMNS, { ...LINK, isSpare: extraColumns.length > 0 }, ...extraColumns], cluster.members.toSorted(byName)),
+    ...tableLines<Row>(
+      [...MEMBER_COLUMNS, { ...LINK, isSpare: extraColumns.length > 0 }, ...extraColumns],
+      cluster.members.toSorted(byName),
+    ),
   ];
 }
 

@@ -73,4 +73,3 @@ async function* contentPages(tracker: TrackerAddress, limit: number): AsyncGener
     next = page.next;
   } while (next !== null && left > 0);
 }
-

@@ -51,10 +51,18 @@ test('no line is too wide, and no character is lost, whatever the cells are', ()
   const cell = fc.oneof(text, fc.constantFrom('', 'x', 'xxxxxxxx'));
   const aligns = fc.array(fc.constantFrom('left', 'right'), { minLength: 1, maxLength: 8 });
   const rows = fc.array(fc.array(cell, { minLength: 8, maxLength: 8 }), { maxLength: 4 });
-  const letters = (texts: string[]) => texts.join('').match(/[x日😀e]/gu)?.sort() ?? [];
+  const letters = (texts: string[]) =>
+    texts
+      .join('')
+      .match(/[x日😀e]/gu)
+      ?.sort() ?? [];
   fc.assert(
     fc.property(aligns, rows, fc.integer({ min: 20, max: 120 }), (aligns, rows, room) => {
-      const lines = tableLines(aligns.map((align, i) => column(i, { align })), rows, room);
+      const lines = tableLines(
+        aligns.map((align, i) => column(i, { align })),
+        rows,
+        room,
+      );
       for (const line of lines) assert.ok(textWidth(line) <= room, line);
       assert.deepEqual(letters(lines), letters(rows.flatMap((row) => row.slice(0, aligns.length))));
     }),

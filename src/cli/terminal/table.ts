@@ -33,13 +33,18 @@ export function tableLines<Row>(columns: readonly Column<Row>[], rows: readonly 
     return { ...column, texts, width: widest(column.title, texts) };
   });
   while (widthOf(kept, WANTED_WIDTH) > room && kept.some(({ isSpare }) => isSpare)) {
-    kept.splice(kept.findLastIndex(({ isSpare }) => isSpare), 1);
+    kept.splice(
+      kept.findLastIndex(({ isSpare }) => isSpare),
+      1,
+    );
   }
   const below: Measured<Row>[] = [];
   while (widthOf(kept, LEAST_WIDTH) > room && kept.length > 1) below.unshift(kept.pop()!);
   const widths = fittedWidths(kept, room);
   const moved = (row: number) =>
-    below.flatMap(({ title, texts }) => (texts[row] === '' ? [] : indented(`${title.toLowerCase()}: ${texts[row]}`, room)));
+    below.flatMap(({ title, texts }) =>
+      texts[row] === '' ? [] : indented(`${title.toLowerCase()}: ${texts[row]}`, room),
+    );
   const linesOf = (textOf: (column: Measured<Row>) => string) => rowLines(kept, widths, kept.map(textOf), room);
   return [
     ...linesOf(({ title }) => title),
@@ -56,7 +61,8 @@ export function shortTableLines<Row>(
 ): string[] {
   for (let count = Math.min(rows.length, most - 1); count > 0; count--) {
     const rest = rows.length - count;
-    const lines = rest === 0 ? tableLines(columns, rows) : [...tableLines(columns, urgent.slice(0, count)), `and ${rest} more`];
+    const lines =
+      rest === 0 ? tableLines(columns, rows) : [...tableLines(columns, urgent.slice(0, count)), `and ${rest} more`];
     if (lines.length <= most) return lines;
   }
   return [];
@@ -82,7 +88,9 @@ function isFlexible<Row>(columns: readonly Measured<Row>[], index: number): bool
 }
 
 function cappedWidths<Row>(columns: readonly Measured<Row>[], cap: number): number[] {
-  return columns.map(({ title, width }, i) => (isFlexible(columns, i) ? Math.min(width, Math.max(cap, title.length)) : width));
+  return columns.map(({ title, width }, i) =>
+    isFlexible(columns, i) ? Math.min(width, Math.max(cap, title.length)) : width,
+  );
 }
 
 function widthOf<Row>(columns: readonly Measured<Row>[], cap: number): number {
@@ -92,14 +100,22 @@ function widthOf<Row>(columns: readonly Measured<Row>[], cap: number): number {
 function fittedWidths<Row>(columns: readonly Measured<Row>[], room: number): number[] {
   let cap = room;
   while (cap > 0 && widthOf(columns, cap) > room) cap--;
-  const widths = columns.map(({ title, texts, width }, i) => (isFlexible(columns, i) ? widest(title, texts, cap) : width));
+  const widths = columns.map(({ title, texts, width }, i) =>
+    isFlexible(columns, i) ? widest(title, texts, cap) : width,
+  );
   // The last column gets what the first does not need.
   const last = columns.length - 1;
-  if (isFlexible(columns, last)) widths[last] = widths.slice(0, last).reduce((left, width) => left - width - GAP.length, room);
+  if (isFlexible(columns, last))
+    widths[last] = widths.slice(0, last).reduce((left, width) => left - width - GAP.length, room);
   return widths;
 }
 
-function rowLines<Row>(columns: readonly Column<Row>[], widths: readonly number[], texts: readonly string[], room: number): string[] {
+function rowLines<Row>(
+  columns: readonly Column<Row>[],
+  widths: readonly number[],
+  texts: readonly string[],
+  room: number,
+): string[] {
   const fits = texts.map((text, i) => textWidth(text) <= widths[i]);
   const cells = texts.map((whole, i) => {
     const text = fits[i] ? whole : '';

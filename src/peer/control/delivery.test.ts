@@ -41,6 +41,10 @@ test('a mistake is not waited for, but the other machines are', () => {
   const mistaken = { ...about, id: 'a', host: null, state: 'silent', mistake: 'key' } as const;
   assert.equal(new DeliveryWait(0).isOver([mistaken], 0), true);
   const wait = new DeliveryWait(0);
-  const isOver = (state: 'downloading' | 'done', atMs: number) => wait.isOver([mistaken, { ...about, id: 'b', host: '192.0.2.1', state }], atMs);
-  assert.deepEqual([isOver('downloading', 0), isOver('downloading', LATECOMERS_MS), isOver('done', LATECOMERS_MS)], [false, false, true]);
+  const isOver = (state: 'downloading' | 'done', atMs: number) =>
+    wait.isOver([mistaken, { ...about, id: 'b', host: '192.0.2.1', state }], atMs);
+  assert.deepEqual(
+    [isOver('downloading', 0), isOver('downloading', LATECOMERS_MS), isOver('done', LATECOMERS_MS)],
+    [false, false, true],
+  );
 });

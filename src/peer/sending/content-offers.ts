@@ -10,8 +10,8 @@ import { ENTRY_BYTES } from './message-fields.ts';
 import { MAX_TARGETS_BYTES, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
 import type { PrivateSender } from './private/private-sender.ts';
 import { Recipients } from './recipients.ts';
-import type { KnownMachine } from './silent-targets.ts';
 import { SeenMachines } from './seen-machines.ts';
+import type { KnownMachine } from './silent-targets.ts';
 import { isAddress, sentAs } from './targets.ts';
 
 /** How often an offer is repeated. Each repetition asks the machines for a report, and reaches those that were just started. */

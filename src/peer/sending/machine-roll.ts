@@ -3,8 +3,8 @@ import { MAX_MACHINES, MachineIds } from '../discovery/machine-ids.ts';
 import type { FoundMachine, MachineSearch } from './machine-search.ts';
 import type { Report } from './offer-messages.ts';
 import { BY_NAME } from './recipients.ts';
-import type { KnownMachine } from './silent-targets.ts';
 import { absentOf, labelsFrom, type SeenMachine, type SeenMachines } from './seen-machines.ts';
+import type { KnownMachine } from './silent-targets.ts';
 
 /** The file of seen machines is written at most this often, unless the search ends. */
 const SAVE_MS = 5_000;

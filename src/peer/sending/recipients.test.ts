@@ -92,12 +92,20 @@ const rowsOf = (to: string, known: KnownMachine[], atMs: number) =>
 
 test('a wrong key is a mistake once the right machines have had time to answer', () => {
   const mistakes = (to: string, atMs: number) => rowsOf(to, [REFUSING], atMs).flatMap(({ mistake }) => mistake ?? []);
-  for (const [to, ms] of [['teacher', ANSWERED_MS], ['192.0.2.9', ANSWERED_MS], ['room-7', GROUP_ANSWERED_MS], ['all', GROUP_ANSWERED_MS]] as const) {
+  for (const [to, ms] of [
+    ['teacher', ANSWERED_MS],
+    ['192.0.2.9', ANSWERED_MS],
+    ['room-7', GROUP_ANSWERED_MS],
+    ['all', GROUP_ANSWERED_MS],
+  ] as const) {
     assert.deepEqual([mistakes(to, ms - 1), mistakes(to, ms)], [[], ['key']], to);
     assert.equal(rowsOf(to, [REFUSING], ANSWERED_MS)[0].reason, 'key');
   }
   const mixed = rowsOf('room-7', [REFUSING, { ...WILLING, id: 'w' }], GROUP_ANSWERED_MS);
-  assert.deepEqual(mixed.map(({ id, mistake }) => [id, mistake]), [['w', undefined]]);
+  assert.deepEqual(
+    mixed.map(({ id, mistake }) => [id, mistake]),
+    [['w', undefined]],
+  );
 });
 
 test('an unknown target gets the nearest name, and firewalls are blamed only if nobody answers', () => {

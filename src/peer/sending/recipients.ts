@@ -1,6 +1,14 @@
 import { MachineIds } from '../discovery/machine-ids.ts';
 import type { Report, ReportState } from './offer-messages.ts';
-import { ANSWERED_MS, includes, isAll, type KnownMachine, type Silence, silenceOf, unknownTarget } from './silent-targets.ts';
+import {
+  ANSWERED_MS,
+  includes,
+  isAll,
+  type KnownMachine,
+  type Silence,
+  silenceOf,
+  unknownTarget,
+} from './silent-targets.ts';
 import { answersTo, sentAs } from './targets.ts';
 
 /** A machine that was offered a content. */
@@ -56,7 +64,10 @@ export class Recipients {
   readonly #unanswered: Set<string>;
 
   /** @param to names of machines, labels, addresses, or ALL_MACHINES */
-  constructor(to: readonly string[], { ids = new MachineIds(), known = () => [], searchedMs = () => 0 }: RecipientsOptions = {}) {
+  constructor(
+    to: readonly string[],
+    { ids = new MachineIds(), known = () => [], searchedMs = () => 0 }: RecipientsOptions = {},
+  ) {
     this.#to = to;
     this.#ids = ids;
     this.#known = known;
@@ -105,7 +116,8 @@ export class Recipients {
       if (absent.some((machine) => answersTo(machine, sentAs(target)))) continue;
       const meant = others.filter((machine) => includes(target, machine));
       const isUnknown = isLate && !known.some((machine) => includes(target, machine));
-      const silence = meant.length > 0 ? silenceOf(target, meant, searchedMs) : isUnknown && unknownTarget(target, known, isAnswered);
+      const silence =
+        meant.length > 0 ? silenceOf(target, meant, searchedMs) : isUnknown && unknownTarget(target, known, isAnswered);
       rows.push({ id: target, name: target, ...SILENT, reason: undefined, ...silence });
     }
     return rows.sort((a, b) => BY_NAME.compare(a.name, b.name));

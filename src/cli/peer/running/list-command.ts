@@ -8,10 +8,10 @@ import { type RunningCommand, runningCommands } from '../../../peer/control/runn
 import { printError, printJson, printLine, shownPath } from '../../terminal/output.ts';
 import { type Column, formatBytes, tableLines, tableRoom, unlessEmpty } from '../../terminal/table.ts';
 import { canBeCopied } from '../../terminal/text-width.ts';
-import { stateWord } from '../view/transfer-lines.ts';
 import { busyLines, followingLines, followingState } from '../following/listed-following.ts';
 import { keptNews } from '../view/kept-lines.ts';
 import { takenNews } from '../view/taken-lines.ts';
+import { stateWord } from '../view/transfer-lines.ts';
 import { stillPaused } from './chosen-contents.ts';
 import { dataOfPeer } from './peer-data.ts';
 import { runningPeerCommand } from './with-running-peer.ts';

@@ -54,5 +54,5 @@ function noOffer(waiting: readonly OfferView[], text: string): string {
   const nearest = text.toLowerCase() === 'all' ? '--all' : nearestName(text, names);
   const advice =
     nearest === undefined ? '`swarmkeeper accept` lists what waits' : `did you mean ${shownName(nearest)}?`;
-  return `no waiting offer or its machine is called ${shown}; ${advice}`;
+  return `no offer or sender is called ${shown}; ${advice}`;
 }

@@ -103,7 +103,7 @@ export class SendToMachines {
     } catch (error) {
       if (!(error instanceof NotEverywhereError) || error.total === 0) throw error;
       this.#isMistake = error.missing.length === error.total && error.missing.every(({ mistake }) => mistake);
-      throw this.#isMistake ? mistaken(error) : withLines(error);
+      throw this.#isMistake ? mistaken(error, this.#missed) : withLines(error);
     } finally {
       this.close();
     }
@@ -213,9 +213,11 @@ export function interrupted(): CommandError {
   );
 }
 
-function mistaken({ missing, code }: NotEverywhereError): CommandError {
+/** @param told the ids of the machines that a warning has named already */
+function mistaken({ missing, code }: NotEverywhereError, told: ReadonlySet<string>): CommandError {
   const lines = [...new Set(missing.map(silentLine))];
-  return Object.assign(new CommandError(code, lines.join(' ')), { lines });
+  const isTold = missing.every(({ id }) => told.has(id));
+  return Object.assign(new CommandError(code, lines.join('; ')), { lines: isTold ? ['nothing was sent'] : lines });
 }
 
 /** Returns an error with one line for each download that is not complete. */

@@ -7,8 +7,8 @@ import { formatMagnet, parseMagnet } from '../../../bittorrent/magnet.ts';
 import { KEY_VARIABLE } from '../../../cluster/transport/member-key.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import type {
-  Delivery,
   ContentStatus,
+  Delivery,
   PeerControl,
   SharedContent,
   ShareOptions as TorrentOptions,

@@ -93,7 +93,15 @@ test('removes escape sequences from names', () => {
 
 test('a private content is never called `sharing`', () => {
   const speeds = { downSpeed: 0, upSpeed: 0, sent: 0, peers: 0 };
-  const sent = { name: 'exam', state: 'seeding', reason: undefined, done: 1, total: 1, isPrivate: true, ...speeds } as const;
+  const sent = {
+    name: 'exam',
+    state: 'seeding',
+    reason: undefined,
+    done: 1,
+    total: 1,
+    isPrivate: true,
+    ...speeds,
+  } as const;
   const lines = transferLines([sent, sent], 80, 10);
   assert.match(lines[0], /^exam +private /);
   assert.equal(lines[2], '2 in total: 2 private');

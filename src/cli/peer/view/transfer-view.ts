@@ -153,7 +153,9 @@ export class TransferView {
   #tellUnshared({ sha1, name, reason, following, sentBy }: ContentStatus): void {
     if (!this.#watched.has(sha1) || following) return;
     if (this.#json) printJson({ event: 'paused', sha1, reason });
-    this.warn(`${name ?? sha1} is no longer ${sentBy === undefined ? 'shared' : 'sent'}: ${reason}; then run this command again`);
+    this.warn(
+      `${name ?? sha1} is no longer ${sentBy === undefined ? 'shared' : 'sent'}: ${reason}; then run this command again`,
+    );
   }
 
   #tellRenamed(sha1: string, { files }: ContentNotice & { type: 'renamed' }): void {

@@ -7,6 +7,7 @@ import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/
 import { serve } from '../../src/peer/swarm/web/testing/test-web-seed.ts';
 import { isRunning } from '../harness/processes.ts';
 import { runSwarmkeeper, SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
+import { asking } from '../harness/test-network.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { Stage } from './stage.ts';
 
@@ -108,6 +109,23 @@ test('a peer keeps its labels, folders and key when it is stopped and started ag
   await run('peer', '--background', '--fresh', '--without-key', ...stage.args);
   const third = await described();
   assert.deepEqual([third.labels, third.key], [[], null]);
+});
+
+test('two peers that want the usual port both run, but neither makes `status` succeed without a tracker', async (t) => {
+  const stage = await Stage.open(t);
+  const peers = ['ann', 'bob'].map((user) => stage.run('peer', '--data', stage.path(user)));
+  const [ann, bob] = await Promise.all(
+    peers.map((peer) => peer.until('its start', () => peer.jsonLines.find(({ event }) => event === 'listening'))),
+  );
+  assert.notEqual(ann.url, bob.url);
+  const { code, stdout } = await runSwarmkeeper([
+    'status',
+    ...asking(stage.network),
+    '--data',
+    stage.path('bob'),
+    '--json',
+  ]);
+  assert.deepEqual([code, JSON.parse(stdout).code, JSON.parse(stdout).peer.url], [1, 'NO_TRACKER', bob.url]);
 });
 
 test('the terminal of a peer says when an offer waits, and when a file has arrived', async (t) => {

@@ -116,6 +116,8 @@ test('each command does its job', async (t) => {
       assert.deepEqual([await tell('list', '--json'), await readdir(stage.path('in'))], ['', []]);
     },
     async stop() {
+      const status = JSON.parse(await ask('status', '--json', '--data', stage.path('peer')));
+      assert.deepEqual([status.peer.pid, status.members.length > 0], [peer.pid, true]);
       assert.match(await tell('stop'), new RegExp(`^Your peer has ended \\(process ${peer.pid}\\)`));
       assert.equal((await peer.ended()).code, 0);
     },

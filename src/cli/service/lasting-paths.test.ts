@@ -35,11 +35,11 @@ for (const [installer, real, others, lasting] of NODES) {
 }
 
 const PNPM_10 = 'global/5/.pnpm/swarmkeeper@0.4.0/node_modules/swarmkeeper/bin/swarmkeeper';
-const PNPM_11 = 'global/v11/2bd754/node_modules/swarmkeeper/bin/swarmkeeper';
+const PNPM_11 = 'global/v11/2bd 754/node_modules/swarmkeeper/bin/swarmkeeper';
 const KEG = 'Cellar/swarmkeeper/0.4.0/bin/swarmkeeper';
 const PROGRAMS = [
   ['pnpm 10', PNPM_10, 'swarmkeeper', script(PNPM_10)],
-  ['pnpm 11', PNPM_11, 'bin/swarmkeeper', script(`../${PNPM_11}`)],
+  ['pnpm 11', PNPM_11, 'bin/swarmkeeper', `#!/bin/sh\n  exec /bin/sh  "$basedir_abs"/'../${PNPM_11}' "$@"\n`],
   ['Homebrew', KEG, 'bin/swarmkeeper', `-> ../${KEG}`],
 ];
 

@@ -4,7 +4,7 @@
 //   Homebrew    PREFIX/Cellar/node@24/24.9.0/bin/node                     PREFIX/opt/node@24/bin/node
 //   snap        /snap/node/11560/bin/node                                 /snap/node/current/bin/node
 //   pnpm 10     HOME/global/5/.pnpm/swarmkeeper@0.4.0/.../swarmkeeper     the script HOME/swarmkeeper
-//   pnpm 11     HOME/global/v11/HASH/.../swarmkeeper                      the script HOME/bin/swarmkeeper
+//   pnpm 11, 12 HOME/store/v11/links/@/swarmkeeper/0.4.0/.../swarmkeeper  the script HOME/bin/swarmkeeper
 
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { delimiter, dirname, isAbsolute, join } from 'node:path';
@@ -14,6 +14,8 @@ const SYSTEM_PATH = ['/usr/local/bin', '/usr/bin', '/bin'];
 const TEMPORARY_FOLDER = /\/fnm_multishells\//;
 /** Anything longer is not a script that starts another program. */
 const LONGEST_SCRIPT_BYTES = 64 * 1024;
+/** Finds the program in `exec sh "$basedir/PATH" "$@"`. Since pnpm 11, the word is `"$basedir_abs"/'PATH'`. */
+const EXEC_LINE = /^\s*exec .* ("[^"\n]+"(?:\/'[^'\n]+')?) "\$@"$/gm;
 const OTHERS_MAY_ENTER = 0o001;
 
 /**
@@ -55,19 +57,15 @@ function installerLinks(file: string): string[] {
   return [file.replace(/\/Cellar\/([^/]+)\/[^/]+\//, '/opt/$1/'), ...current];
 }
 
-/** Returns whether a command is a script of pnpm that starts the launcher. It names that by a quoted path. */
+/** Returns whether a command is a script of pnpm that starts the launcher. */
 function isScriptFor(command: string, launcher: string): boolean {
   try {
     const stats = statSync(command);
     if (!stats.isFile() || stats.size > LONGEST_SCRIPT_BYTES) return false;
-    const paths = readFileSync(command, 'utf8').matchAll(/^\s*exec .*"([^"]+)" "\$@"$/gm);
     const folder = dirname(realpathSync(command));
-    return paths.some(([, path]) =>
-      isSameFile(
-        path.replace(/^\$basedir\w*/, () => folder),
-        launcher,
-      ),
-    );
+    const pathOf = (word: string) => word.replace(/["']/g, '').replace(/^\$basedir\w*/, () => folder);
+    const calls = readFileSync(command, 'utf8').matchAll(EXEC_LINE);
+    return calls.some(([, word]) => isSameFile(pathOf(word), launcher));
   } catch {
     return false;
   }

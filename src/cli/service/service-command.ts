@@ -7,6 +7,7 @@ import { replaceFileSync } from '../../runtime/replace-file.ts';
 import { CommandError, EXIT_FAILED } from '../command-error.ts';
 import { folderList, machineNames } from '../options/option-values.ts';
 import { dataOfPeer, type WhichPeer } from '../peer/running/peer-data.ts';
+import { describeRunningPeer, identityLines, type PeerDescription } from '../peer/running/peer-description.ts';
 import { printJson, printLine, printLines } from '../terminal/output.ts';
 import { managerOf } from './manager-of.ts';
 import { MARK, type ServiceManager, type ServiceState } from './service-manager.ts';
@@ -85,7 +86,11 @@ async function install(manager: ServiceManager, which: WhichPeer, isSystem: bool
     throw new CommandError('NOT_STARTED', message);
   }
   printState('installed', state, isSystem, json);
-  if (json || isSystem || process.platform !== 'linux') return;
+  if (json || isSystem) return;
+  // The service has only the options of this command, which may be fewer than the user's peer had before.
+  const peer = await runningPeer(which);
+  for (const line of peer ? identityLines(peer) : []) printLine(line);
+  if (process.platform !== 'linux') return;
   printLine('To let it start at boot and continue after you log out, run `loginctl enable-linger`.');
 }
 
@@ -125,8 +130,7 @@ async function stateOf(manager: ServiceManager, which: WhichPeer): Promise<Servi
 }
 
 /** Looks for this user's peer, whoever started it. */
-async function runningPeer(which: WhichPeer): Promise<{ pid: number; url: string } | undefined> {
-  const { describeRunningPeer } = await import('../peer/running/peer-description.ts');
+async function runningPeer(which: WhichPeer): Promise<PeerDescription | undefined> {
   return await describeRunningPeer(await dataOfPeer(which));
 }
 

@@ -195,5 +195,8 @@ async function lockBackground(folder: string, path: string): Promise<{ release()
 }
 
 function inBackground(path: string): PeerError {
-  return new PeerError('IN_BACKGROUND', `your background peer has ${path}; add --background, or stop that peer`);
+  return new PeerError(
+    'IN_BACKGROUND',
+    `your background peer has ${path}; add --background, or run \`swarmkeeper stop\``,
+  );
 }

@@ -44,9 +44,9 @@ export class GitPatterns {
   }
 }
 
-/** Before an escaped slash, the package would take `**` for `*` and ignore too little. */
+/** Next to an escaped slash, the package would take `**` for `*` and ignore too little. */
 function withPlainSlashes(pattern: string): string {
-  return pattern.startsWith('!') ? pattern : pattern.replace(/\*\*\\\/(?! *$)/g, '**/');
+  return pattern.startsWith('!') ? pattern : pattern.replace(/\\./gs, (pair) => (pair === '\\/' ? '/' : pair));
 }
 
 // Git's manual says that `d**/a` means `d*/a`. Before release 2.52, git also matches `da` and `dx/y/a`, and users' files may rely on that.

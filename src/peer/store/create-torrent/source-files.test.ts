@@ -307,7 +307,7 @@ describe('Patterns', () => {
       return (await shared(path)).filter((each) => each !== 'kept');
     };
     assert.deepEqual(await left('d**/a', 'da', 'd/a', 'dx/y/a', 'dx/ya', 'x/d/a'), ['dx/ya', 'x/d/a']);
-    assert.deepEqual(await left('**\\/a', 'x/y/a'), []);
+    assert.deepEqual(await left('**\\/a\nb\\/**/c', 'x/y/a', 'b/c'), []);
     assert.deepEqual(await left('a\n!d**/a', 'dx/a', 'dx/y/a'), ['dx/a']);
     assert.deepEqual(await left('?.a\n??.b\n[\u00e4\u00f6].c', '\u00e4.a', '\u00e4.b', '\u00e4.c', '\u00fc.c'), [
       '\u00fc.c',

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import dns, { type Answer, type RecordType } from 'dns-packet';
 import { parseServices, ServiceResponder } from '../../src/net/discovery/service-discovery.ts';
+import { ServiceResolver } from '../../src/net/discovery/service-resolver.ts';
 import { anyList, anyText, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
@@ -14,7 +15,7 @@ const LONGEST_REPLY = 512;
 /** Messages of multicast DNS. */
 export const serviceRecords: Target = {
   name: 'service-records',
-  covers: ['net/discovery/service-discovery.ts'],
+  covers: ['net/discovery/service-discovery.ts', 'net/discovery/service-resolver.ts'],
   refusals: [],
   sample: (random) => {
     const record = () => {
@@ -40,7 +41,8 @@ export const serviceRecords: Target = {
     });
   },
   check(input) {
-    for (const { port, name, text } of parseServices(input, TYPE)) {
+    const resolved = new ServiceResolver(TYPE, () => {}).hear(input, '192.0.2.1');
+    for (const { port, name, text } of [...parseServices(input, TYPE), ...resolved]) {
       assert.ok(port > 0 && port <= 65_535);
       assert.ok([name, ...text].every((each) => typeof each === 'string'));
     }

@@ -5,14 +5,17 @@ import { delimiter, join } from 'node:path';
 /** External programs that the tests run, each with its Debian package. */
 const PACKAGES = {
   aria2c: 'aria2',
+  'avahi-daemon': 'avahi-daemon',
   bsdtar: 'libarchive-tools',
   cc: 'gcc',
   chromium: 'chromium',
   curl: 'curl',
+  'dbus-daemon': 'dbus-daemon',
   deluged: 'deluged',
   'dpkg-deb': 'dpkg',
   epmd: 'rabbitmq-server',
   etcd: 'etcd-server',
+  firewalld: 'firewalld',
   fish: 'fish',
   git: 'git',
   groff: 'groff-base',
@@ -40,6 +43,7 @@ const PACKAGES = {
   'transmission-cli': 'transmission-cli',
   'transmission-create': 'transmission-cli',
   'transmission-daemon': 'transmission-daemon',
+  ufw: 'ufw',
   unzip: 'unzip',
   zsh: 'zsh',
 } as const;

@@ -1,79 +1,20 @@
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { type TestContext, test } from 'node:test';
-import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { test } from 'node:test';
 import { missingPrograms } from '../harness/programs.ts';
-import type { RunningProcess } from '../harness/running-process.ts';
-import { SWARMKEEPER, temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { DESKTOP, NO_UDP, REJECTING, setFirewall } from './firewall.ts';
-import { Lan, missingForLan } from './lan.ts';
+import { missingForLan } from './lan.ts';
+import { openMachines, said } from './two-machines.ts';
 
 // `share` on the machine a and `get` on the machine b, as the README has them: with no option that concerns the network.
 
 const skip = missingForLan() || missingPrograms('nft');
-type Firewalls = Partial<Record<'a' | 'b', readonly string[]>>;
-
-async function open(t: TestContext, firewalls: Firewalls) {
-  const [lan, folder] = [await Lan.open(['a', 'b', 'c']), await temporaryFolder()];
-  const started: RunningProcess[] = [];
-  t.after(async () => {
-    for (const each of [...started, lan, folder]) await each[Symbol.asyncDispose]();
-  });
-  for (const [name, rules] of Object.entries(firewalls)) lan.host(name).namespace.within(() => setFirewall(rules));
-  const path = (...names: string[]) => join(folder.path, ...names);
-  const run = (host: string, ...args: string[]) => {
-    started.push(lan.run(host, 'env', [`XDG_DATA_HOME=${path(host)}`, SWARMKEEPER, ...args, '--json']));
-    return started.at(-1)!;
-  };
-  const bytes = randomBytes(300_000);
-  await writeFile(path('big.iso'), bytes);
-  await writeFile(path('key'), formatMemberKey(generateMemberKey()), { mode: 0o600 });
-  let downloads = 0;
-  return {
-    lan,
-    path,
-    run,
-    async share(...args: string[]) {
-      const process = run('a', 'share', path('big.iso'), ...args);
-      const isIt = ({ event, name }: Record<string, unknown>) => event === 'seeding' && name === 'big.iso';
-      const { sha1, port } = await process.until('it shares', () => process.jsonLines.find(isIt));
-      return { process, sha1: String(sha1), port };
-    },
-    /** Expects the file, and no warning. */
-    async gets(...args: string[]) {
-      const output = path(`got-${downloads++}`);
-      const { code, stderr } = await run('b', 'get', ...args, '-o', output, '--no-seed').ended();
-      assert.deepEqual([code, stderr], [0, '']);
-      assert.deepEqual(await readFile(join(output, 'big.iso')), bytes);
-    },
-    async tracker(host: string, ...args: string[]) {
-      const process = run(host, 'tracker', '--key-file', path('key'), '--data', path(`tracker-${host}`), ...args);
-      await said(process, 'listening');
-    },
-    /** Leaves the machines only these IPv6 addresses, with their numbers at the end. */
-    onlyIpv6(...prefixes: string[]) {
-      for (const [i, name] of lan.names.entries()) {
-        lan.ip(
-          name,
-          'addr flush dev eth0',
-          ...prefixes.map((prefix) => `addr add ${prefix}${i + 1}/64 dev eth0 nodad`),
-        );
-      }
-    },
-  };
-}
-
-function said(process: RunningProcess, wanted: string) {
-  return process.until(`it says ${wanted}`, () => process.jsonLines.find(({ event }) => event === wanted));
-}
 
 for (const family of ['IPv4', 'link-local IPv6']) {
   test(`names, sha1s and the list pass two firewalls without a tracker, over ${family}`, { skip }, async (t) => {
     const rules = family === 'IPv4' ? REJECTING : DESKTOP;
-    const place = await open(t, { a: rules, b: rules });
+    const place = await openMachines(t, { a: rules, b: rules });
     if (family !== 'IPv4') place.onlyIpv6('fe80::');
     // More than one datagram holds.
     const others = Array.from({ length: 8 }, (_, i) => `${'long name '.repeat(20)}${i}`);
@@ -91,13 +32,13 @@ for (const family of ['IPv4', 'link-local IPv6']) {
 }
 
 test('a sharer behind a firewall connects outwards, and sends the metadata that way too', { skip }, async (t) => {
-  const place = await open(t, { a: NO_UDP });
+  const place = await openMachines(t, { a: NO_UDP });
   await place.share('--host', '0.0.0.0');
   await place.gets('big.iso', '--encryption', 'require');
 });
 
 test('if nothing gets through, both users learn which machine blocks, and which port to open', { skip }, async (t) => {
-  const place = await open(t, { a: NO_UDP, b: DESKTOP });
+  const place = await openMachines(t, { a: NO_UDP, b: DESKTOP });
   const { process, port } = await place.share();
   const get = place.run('b', 'get', 'big.iso', '-o', place.path('got'), '--no-seed');
   const [there, here] = [await said(get, 'blocked'), await said(process, 'blocked')];
@@ -111,7 +52,7 @@ test('if nothing gets through, both users learn which machine blocks, and which 
 });
 
 test('a tracker in a network with only IPv6 starts, and is found through a firewall', { skip }, async (t) => {
-  const place = await open(t, { b: DESKTOP });
+  const place = await openMachines(t, { b: DESKTOP });
   place.onlyIpv6('fe80::', 'fd00:69::');
   await place.tracker('c', '--host', 'fd00:69::3');
   await place.share('--no-local-discovery');
@@ -122,7 +63,7 @@ test('a tracker in a network with only IPv6 starts, and is found through a firew
 });
 
 test('a share that uses a tracker on loopback moves to the tracker of the network', { skip }, async (t) => {
-  const place = await open(t, {});
+  const place = await openMachines(t);
   await place.tracker('a');
   const { process } = await place.share();
   const lists = async (on: string, tracker: string) => {
@@ -132,8 +73,5 @@ test('a share that uses a tracker on loopback moves to the tracker of the networ
   const { address } = place.lan.host('c');
   await place.tracker('c', '--host', address);
   assert.equal((await said(process, 'cluster-adopted')).tracker, `${address}:6969`);
-  await waitFor('the tracker of the network to list it', async () => {
-    const reply = await fetch(`http://${address}:6969/api/v1/contents`);
-    return (await reply.text()).includes('big.iso');
-  });
+  await place.trackerLists(address);
 });

@@ -10,7 +10,8 @@ import { encodeConnectRequest, parseReply } from '../../src/bittorrent/bep15.ts'
 import { TRACKER_SERVICE } from '../../src/bittorrent/tracker-service.ts';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
 import { authority } from '../../src/net/address.ts';
-import { encodeServiceQuery, MDNS_GROUP, parseServices } from '../../src/net/discovery/service-discovery.ts';
+import { MDNS_GROUP } from '../../src/net/discovery/dns-message.ts';
+import { encodeServiceQuery, parseServices } from '../../src/net/discovery/service-discovery.ts';
 import { SPARE_ADDRESSES } from '../../src/net/udp/socket-set.ts';
 import { RunningProcess } from '../harness/running-process.ts';
 import {

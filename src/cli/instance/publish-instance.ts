@@ -3,6 +3,7 @@ import { groupText, TRACKER_SERVICE } from '../../bittorrent/tracker-service.ts'
 import { isLoopback } from '../../net/address.ts';
 import { type Closable, SocketSet } from '../../net/udp/socket-set.ts';
 import { FOLLOW_MS } from '../../net/wildcard-hosts.ts';
+import type { Logger } from '../../runtime/logger.ts';
 import type { MulticastGroup, Tracker } from '../../tracker/tracker.ts';
 import { formatGroup } from '../options/option-values.ts';
 
@@ -11,7 +12,12 @@ import { formatGroup } from '../options/option-values.ts';
  * this user, and lets peers find the instance by multicast DNS if its own multicast group does not reach them.
  * @returns once the tokens for the present addresses are stored
  */
-export async function publishInstance(tracker: Tracker, group: MulticastGroup, token: string): Promise<Closable> {
+export async function publishInstance(
+  tracker: Tracker,
+  group: MulticastGroup,
+  token: string,
+  logger: Logger,
+): Promise<Closable> {
   const { clientPort: port, settings } = tracker;
   const service = { type: TRACKER_SERVICE, name: settings.name, port, text: [groupText(group)] };
   const tokens = new SocketSet((host) => {
@@ -26,7 +32,7 @@ export async function publishInstance(tracker: Tracker, group: MulticastGroup, t
   });
   const services = new SocketSet(async (host) => {
     const { advertise } = await import('../../net/discovery/service-discovery.ts');
-    return await advertise(service, [host]);
+    return await advertise(service, [host], ({ message }) => logger.warn({ host }, message));
   });
   let timer: NodeJS.Timeout | undefined;
   let isClosed = false;

@@ -116,7 +116,7 @@ export async function runInstance(
     trustedProxies: options.trustedProxy,
   });
   await operatorFiles.begin(tracker, logger);
-  const published = await publishInstance(tracker, group, localToken);
+  const published = await publishInstance(tracker, group, localToken, logger);
   serves = true;
   reload.begin({ logger, tracker, api }, files);
   show({ tracker, cluster, name, dataDir, certificate, options });

@@ -19,7 +19,10 @@ export interface Notice {
   /** NOTICE_ID_BYTES bytes; the same in all copies that are sent over several links. */
   readonly id: Uint8Array;
   readonly data: Uint8Array;
-  /** The sender's IPv6 address, if it listens on only one. The datagram itself comes from its link-local address. */
+  /**
+   * The sender's IPv4 address, which exposes a copy that a router has reflected from another network. Release 0.3.0 sends none. Or its IPv6
+   * address, if it listens on only one: the datagram itself comes from its link-local address.
+   */
   readonly address?: string | undefined;
 }
 
@@ -31,7 +34,8 @@ export function encodeNotice({ kind, topic, id, data, address }: Notice, domain:
   const texts = [Buffer.from(id)];
   for (let at = 0; at < data.length; at += LONGEST_TEXT) texts.push(Buffer.from(data.subarray(at, at + LONGEST_TEXT)));
   const text: Answer = { type: 'TXT', name, ttl: TTL_SECONDS, data: texts };
-  const more: Answer[] = address === undefined ? [] : [{ type: 'AAAA', name: domain, ttl: TTL_SECONDS, data: address }];
+  const type = address?.includes(':') ? 'AAAA' : 'A';
+  const more: Answer[] = address === undefined ? [] : [{ type, name: domain, ttl: TTL_SECONDS, data: address }];
   return kind === 'question'
     ? dns.encode({ type: 'query', questions: [{ type: 'TXT', name }], additionals: [text, ...more] })
     : dns.encode({ type: 'response', flags: dns.AUTHORITATIVE_ANSWER, answers: [text], additionals: more });
@@ -47,6 +51,8 @@ export function parseNotice(
   const [id, ...parts] = text.data as Buffer[];
   const [topic, data] = [text.name.slice(0, -domain.length - 1), Buffer.concat(parts)];
   if (id?.length !== NOTICE_ID_BYTES || data.length > MAX_NOTICE_BYTES || topic.includes('.')) return undefined;
-  const [address] = additionals.flatMap((each) => (each.type === 'AAAA' && each.name === domain ? each.data : []));
+  const [address] = additionals.flatMap((each) =>
+    (each.type === 'A' || each.type === 'AAAA') && each.name === domain ? each.data : [],
+  );
   return { kind: type === 'query' ? 'question' : 'answer', topic, id, data, address };
 }

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { type TestContext, test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { MAX_NOTICE_BYTES } from './mdns-notice.ts';
 import { type Heard, MdnsSocket } from './mdns-socket.ts';
+import type { MulticastSocketOptions } from './multicast-socket.ts';
 import { advertise } from './service-discovery.ts';
 
 async function open(t: TestContext, domain: string) {
@@ -35,4 +37,48 @@ test('a .local name resolves to the address that its machine answers', async (t)
   const mdns = await open(t, newDomain());
   assert.deepEqual(await mdns.resolve('Swarmkeeper-127-0-0-1.local'), ['127.0.0.1']);
   assert.deepEqual(await mdns.resolve(newDomain(), AbortSignal.abort()), []);
+});
+
+/** A link with a /24 network, whose socket the test plays. */
+function playedLink(t: TestContext, address: string, failure?: { code: string | undefined }) {
+  const [sent, troubles]: [Uint8Array[], string[]] = [[], []];
+  let socket: MulticastSocketOptions;
+  const prefix = address.replace(/\d+$/, '');
+  const network = {
+    interfaces: () => [{ family: 'IPv4' as const, address, reaches: (host: string) => host.startsWith(prefix) }],
+    open: async (options: MulticastSocketOptions) => {
+      if (failure?.code) throw Object.assign(new Error('cannot join'), failure);
+      socket = options;
+      return { ...options, unsent: 0, send: (datagram: Uint8Array) => void sent.push(datagram), close() {} };
+    },
+  };
+  const mdns = new MdnsSocket({
+    domain: 'x.local',
+    network,
+    onTrouble: (trouble) => troubles.push(trouble?.cause ?? 'none'),
+  });
+  t.after(() => mdns.close());
+  return { mdns, sent, troubles, socket: () => socket };
+}
+
+test('a notice that a router reflects from another network is ignored', async (t) => {
+  const [here, near, far] = ['192.0.2.1', '192.0.2.2', '198.51.100.2'].map((address) => playedLink(t, address));
+  const heard: string[] = [];
+  here.mdns.on('hello', ({ host }) => heard.push(host));
+  for (const { mdns } of [near, far]) mdns.ask('hello', new Uint8Array());
+  await setImmediate();
+  here.socket().onDatagram(far.sent[0], '192.0.2.254', 5353);
+  here.socket().onDatagram(near.sent[0], '192.0.2.2', 5353);
+  assert.deepEqual(heard, ['192.0.2.2']);
+});
+
+test('reports a taken port and uses it once it is free; reports refusals, but not an interface that has gone', async (t) => {
+  const failure: { code: string | undefined } = { code: 'EADDRINUSE' };
+  const { mdns, troubles, socket } = playedLink(t, '192.0.2.1', failure);
+  await mdns.ready;
+  failure.code = undefined;
+  mdns.retry();
+  await mdns.ready;
+  for (const code of ['ENETUNREACH', 'ENODEV', 'EPERM']) socket().onSentToGroup!(Object.assign(new Error(), { code }));
+  assert.deepEqual(troubles, ['port-taken', 'none', 'refused']);
 });

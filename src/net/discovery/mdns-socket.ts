@@ -2,14 +2,18 @@ import { randomBytes } from 'node:crypto';
 import dns from 'dns-packet';
 import { Quota } from '../../runtime/quota.ts';
 import { RecentMap } from '../../runtime/recent-map.ts';
-import { familyOf, isWildcard, withoutZone } from '../address.ts';
+import { familyOf, isLoopback, isWildcard, withoutZone } from '../address.ts';
+import { lanAddresses } from '../lan-addresses.ts';
+import { bypassedAddresses } from './bypassed-cards.ts';
 import { isSameName, readDnsMessage } from './dns-message.ts';
 import { type InterfaceChoice, type LocalInterface, localInterfaces } from './local-interfaces.ts';
+import { MdnsMember, type MdnsMemberOptions } from './mdns-member.ts';
 import { encodeNotice, NOTICE_ID_BYTES, type Notice, parseNotice, SENDER_BYTES } from './mdns-notice.ts';
-import { type MulticastSocket, openMulticastSocket } from './multicast-socket.ts';
-import { MDNS_GROUP, MDNS_IPV6_GROUP } from './service-discovery.ts';
+import { troubleOf } from './mdns-trouble.ts';
+import type { openMulticastSocket } from './multicast-socket.ts';
 
-const GROUPS = { IPv4: MDNS_GROUP.host, IPv6: MDNS_IPV6_GROUP } as const;
+/** How often a machine with two cards in one network looks which of them its routes prefer. */
+const ROUTES_MS = 2_000;
 /** Datagrams that are read per second, of one address and of all; the rest are ignored. */
 const HEARD = { total: 2_000, perSource: 200, periodMs: 1_000 };
 /** Messages whose copies from other links are recognized. */
@@ -33,6 +37,8 @@ export interface Heard {
 export interface MdnsSocketOptions extends InterfaceChoice {
   /** For example `_swarmkeeper._udp.local`. Only sockets with the same domain hear each other. */
   readonly domain: string;
+  /** Is told, perhaps repeatedly, whether the machine's main link works. */
+  readonly onTrouble?: MdnsMemberOptions['onTrouble'];
   /** For tests: the links, and what opens their sockets. */
   readonly network?: { readonly interfaces: typeof localInterfaces; readonly open: typeof openMulticastSocket };
 }
@@ -42,11 +48,11 @@ export type ResponseListener = (datagram: Uint8Array, from: string, on: LocalInt
 
 interface Link {
   readonly on: LocalInterface;
-  readonly socket: MulticastSocket;
+  readonly socket: MdnsMember;
 }
 
 /**
- * Asks and answers in the local network by multicast DNS (RFC 6762), over IPv4 and IPv6. Default firewalls admit it. Everything goes
+ * Asks and answers in the local network by multicast DNS (RFC 6762), over IPv4 and IPv6. Most firewalls admit it. Everything goes
  * to the whole group, because only one of a machine's programs would receive a datagram to its port 5353. So keep it rare.
  *
  * ```ts
@@ -64,6 +70,8 @@ export class MdnsSocket {
   readonly #heard = new Quota(HEARD);
   #links: Link[] = [];
   #opening: Promise<void>;
+  #routesTimer: NodeJS.Timeout | undefined;
+  #lacksMainLink = false;
   #sent = 0;
   #isClosed = false;
 
@@ -95,19 +103,17 @@ export class MdnsSocket {
 
   /** Sends a question on all links. It may be lost. @throws {RangeError} if the data exceeds MAX_NOTICE_BYTES */
   ask(topic: string, data: Uint8Array): void {
-    this.send(this.#encode('question', topic, data));
+    this.#sendEach(this.#notice('question', topic, data));
   }
 
   /** Sends an answer on all links, without a question. @throws as `ask` */
   tell(topic: string, data: Uint8Array): void {
-    this.send(this.#encode('answer', topic, data));
+    this.#sendEach(this.#notice('answer', topic, data));
   }
 
   /** Sends any DNS message on all links. */
   send(datagram: Uint8Array): void {
-    void this.#opening.then(() => {
-      for (const { socket } of this.#links) socket.send(datagram);
-    });
+    this.#sendEach(() => datagram);
   }
 
   /** Calls the listener with every DNS response on the links. @returns a function that removes the listener */
@@ -158,6 +164,11 @@ export class MdnsSocket {
     });
   }
 
+  /** Tries again if the main link could not be opened. The program that had the port may have ended. */
+  retry(): void {
+    if (this.#lacksMainLink) this.moved();
+  }
+
   /** Can be called twice. */
   close(): void {
     this.#isClosed = true;
@@ -165,30 +176,62 @@ export class MdnsSocket {
   }
 
   async #open(): Promise<void> {
-    const { interfaces = localInterfaces, open = openMulticastSocket } = this.#options.network ?? {};
-    const opened = interfaces(this.#options).map(async (on) => {
+    const { network, onTrouble } = this.#options;
+    const usable = await this.#withoutBypassed((network?.interfaces ?? localInterfaces)(this.#options));
+    // Tunnels and the bridges of containers often refuse multicast, and the user does not care.
+    const main = onTrouble && mainOf(usable);
+    const opened = usable.map(async (on) => {
       let link: Link | undefined;
       const onDatagram = (datagram: Uint8Array, host: string) => link && this.#hear(datagram, host, link);
-      const options = { group: GROUPS[on.family], port: MDNS_GROUP.port, host: on.address, onDatagram };
-      const socket = await open(options).catch(() => undefined);
+      const options = { on, onDatagram, open: network?.open, onTrouble: on === main ? onTrouble : undefined };
+      const socket = await MdnsMember.open(options).catch((error: Error) => {
+        const trouble = troubleOf(error);
+        if (trouble) options.onTrouble?.(trouble);
+        return undefined;
+      });
       link = socket && { on, socket };
       return link ?? [];
     });
     // In the order of the interfaces, where IPv4 comes first. Receivers use the copy that arrives first.
     this.#links = (await Promise.all(opened)).flat();
+    const lacked = this.#lacksMainLink;
+    this.#lacksMainLink = main !== undefined && !this.#links.some(({ on }) => on === main);
+    if (lacked && !this.#lacksMainLink) onTrouble?.(undefined);
     if (this.#isClosed) this.#closeLinks();
   }
 
+  /** Leaves out the cards that the routes bypass, until the routes change. */
+  async #withoutBypassed(all: readonly LocalInterface[]): Promise<readonly LocalInterface[]> {
+    if (all.length < 2) return all;
+    const look = () => bypassedAddresses(all.map(({ address }) => address));
+    const bypassed = await look();
+    const follow = async () => {
+      if (String(await look()) !== String(bypassed)) this.moved();
+    };
+    if (bypassed.length > 0) this.#routesTimer = setInterval(follow, ROUTES_MS).unref();
+    return all.filter(({ address }) => !bypassed.includes(address));
+  }
+
   #closeLinks(): void {
+    clearInterval(this.#routesTimer);
     for (const { socket } of this.#links.splice(0)) socket.close();
   }
 
-  #encode(kind: Notice['kind'], topic: string, data: Uint8Array): Uint8Array {
+  #sendEach(datagramFor: (on: LocalInterface) => Uint8Array): void {
+    void this.#opening.then(() => {
+      for (const { on, socket } of this.#links) socket.send(datagramFor(on));
+    });
+  }
+
+  /** Returns a function that encodes the notice for a link. @throws as `ask` */
+  #notice(kind: Notice['kind'], topic: string, data: Uint8Array): (on: LocalInterface) => Uint8Array {
     const { domain, host = '::' } = this.#options;
     const id = Buffer.concat([this.#sender], NOTICE_ID_BYTES);
     id.writeUInt32BE(this.#sent++ >>> 0, SENDER_BYTES);
     const address = familyOf(host) === 6 && !isWildcard(host) ? withoutZone(host) : undefined;
-    return encodeNotice({ kind, topic, id, data, address }, domain);
+    const ofIpv6 = encodeNotice({ kind, topic, id, data, address }, domain);
+    return (on) =>
+      on.family === 'IPv6' ? ofIpv6 : encodeNotice({ kind, topic, id, data, address: on.address }, domain);
   }
 
   #hear(datagram: Uint8Array, from: string, link: Link): void {
@@ -205,8 +248,8 @@ export class MdnsSocket {
     const sender = id.subarray(0, SENDER_BYTES);
     if (sender.equals(this.#sender) || (address !== undefined && !link.on.reaches(address))) return;
     if (!this.#isNew(id.toString('hex'))) return;
-    const host = address === undefined ? from : withZoneOf(address, from);
-    const answer = (reply: Uint8Array) => link.socket.send(this.#encode('answer', topic, reply));
+    const host = address === undefined || link.on.family === 'IPv4' ? from : withZoneOf(address, from);
+    const answer = (reply: Uint8Array) => link.socket.send(this.#notice('answer', topic, reply)(link.on));
     for (const listener of listeners) listener({ kind, data, host, sender: sender.toString('hex'), answer });
   }
 
@@ -215,6 +258,12 @@ export class MdnsSocket {
     this.#seen.set(id, true);
     return true;
   }
+}
+
+/** Returns the link on which other machines most likely are; undefined if there is only loopback. */
+function mainOf(links: readonly LocalInterface[]): LocalInterface | undefined {
+  const ranked = lanAddresses().flatMap((address) => links.filter((link) => link.address === address));
+  return [...ranked, ...links].find(({ address }) => !isLoopback(address));
 }
 
 /** A link-local address in a message is on the same link as the sender of that message. */

@@ -35,6 +35,12 @@ export interface MulticastSocketOptions {
   readonly host: string | (() => string);
   /** @param host the address of the sender according to the datagram; it can be forged. The port is never 0 */
   readonly onDatagram: (datagram: Uint8Array, host: string, port: number) => void;
+  /** Is told of each datagram to the group, with the error if the system has refused it. */
+  readonly onSentToGroup?: (error: Error | null) => void;
+  /** The IP TTL of all datagrams. By default, no router forwards those to the group. */
+  readonly ttl?: number;
+  /** Default: MAX_UNSENT_DATAGRAMS. */
+  readonly maxUnsent?: number;
 }
 
 /** Datagrams that may wait for the kernel. Beyond that the newest is dropped, because waiting ones cannot be taken back. */
@@ -45,9 +51,9 @@ const TTL = 1;
 
 /** @throws {SocketError} if the group cannot be joined on that interface, or another socket uses the port without sharing it */
 export async function openMulticastSocket(options: MulticastSocketOptions): Promise<MulticastSocket> {
-  const { group, port, host, onDatagram } = options;
+  const { host } = options;
   const hostNow = typeof host === 'string' ? () => host : host;
-  return new DgramMulticastSocket(await joinGroup(group, port, hostNow()), group, hostNow, onDatagram);
+  return new DgramMulticastSocket(await joinGroup(options, hostNow()), options, hostNow);
 }
 
 /** A socket that has joined its group on the interface of `host`. */
@@ -59,7 +65,7 @@ interface Member {
   join(): void;
 }
 
-async function joinGroup(wanted: string, port: number, host: string): Promise<Member> {
+async function joinGroup({ group: wanted, port, ttl }: MulticastSocketOptions, host: string): Promise<Member> {
   const group = groupOn(host, wanted);
   const isV6 = isIPv6(group);
   const address = isV6 ? multicastScope(host, group) : multicastInterface(host, group);
@@ -74,7 +80,8 @@ async function joinGroup(wanted: string, port: number, host: string): Promise<Me
     socket.bind({ port, address: listeningAddress(group) + zone, exclusive: true });
     await once(socket, 'listening');
     join();
-    socket.setMulticastTTL(TTL);
+    socket.setMulticastTTL(ttl ?? TTL);
+    if (ttl !== undefined) socket.setTTL(ttl);
     socket.setMulticastLoopback(true);
   } catch (cause) {
     socket.close();
@@ -91,15 +98,15 @@ class DgramMulticastSocket implements MulticastSocket {
   readonly port: number;
   unsent = 0;
   #member: Member;
-  readonly #onDatagram: MulticastSocketOptions['onDatagram'];
+  readonly #options: MulticastSocketOptions;
   readonly #stopJoining: () => void;
   #underWay = 0;
   #closed = false;
 
-  constructor(member: Member, group: string, hostNow: () => string, onDatagram: MulticastSocketOptions['onDatagram']) {
+  constructor(member: Member, options: MulticastSocketOptions, hostNow: () => string) {
     this.#member = member;
-    this.#onDatagram = onDatagram;
-    this.group = group;
+    this.#options = options;
+    this.group = options.group;
     this.port = member.socket.address().port;
     this.#receive();
     const replace = () => this.#replace(hostNow());
@@ -107,7 +114,7 @@ class DgramMulticastSocket implements MulticastSocket {
   }
 
   send(datagram: Uint8Array, to = { host: this.#member.group, port: this.port }): void {
-    if (this.#closed || this.#underWay >= MAX_UNSENT_DATAGRAMS) {
+    if (this.#closed || this.#underWay >= (this.#options.maxUnsent ?? MAX_UNSENT_DATAGRAMS)) {
       this.unsent++;
       return;
     }
@@ -115,6 +122,7 @@ class DgramMulticastSocket implements MulticastSocket {
     this.#member.socket.send(datagram, to.port, to.host, (error) => {
       this.#underWay--;
       if (error) this.unsent++;
+      if (to.host === this.#member.group) this.#options.onSentToGroup?.(error);
     });
   }
 
@@ -129,13 +137,13 @@ class DgramMulticastSocket implements MulticastSocket {
     const accepts = senderFilter(this.#member.host);
     this.#member.socket.on('message', (datagram, { address, port }) => {
       // An answer to port 0 would be an error, which Node throws.
-      if (port !== 0 && accepts(address)) this.#onDatagram(datagram, address, port);
+      if (port !== 0 && accepts(address)) this.#options.onDatagram(datagram, address, port);
     });
   }
 
   /** Continues with a new socket. @throws {SocketError} and keeps the old one */
   async #replace(host: string): Promise<void> {
-    const next = await joinGroup(this.group, this.port, host);
+    const next = await joinGroup({ ...this.#options, port: this.port }, host);
     (this.#closed ? next : this.#member).socket.close();
     if (this.#closed) return;
     this.#member = next;

@@ -3,14 +3,8 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import dns, { type Packet, type RecordType } from 'dns-packet';
-import {
-  advertise,
-  encodeServiceQuery,
-  MDNS_GROUP,
-  parseServices,
-  REPEAT_MS,
-  ServiceResponder,
-} from './service-discovery.ts';
+import { MDNS_GROUP } from './dns-message.ts';
+import { advertise, encodeServiceQuery, parseServices, REPEAT_MS, ServiceResponder } from './service-discovery.ts';
 
 const LOOPBACK = '127.0.0.1';
 const TYPE = '_swarmkeeper-test._udp';
@@ -29,7 +23,9 @@ test('answers a query with the name, port and text of the service, and nothing e
     ask(encodeServiceQuery('_other._udp'));
     ask(encodeServiceQuery(TYPE));
     const [answer] = await answered;
-    assert.deepEqual(parseServices(answer, TYPE), [{ ...service, name: 'lab 7-local (first floor)' }]);
+    assert.deepEqual(parseServices(answer, TYPE), [
+      { ...service, name: 'lab 7-local (first floor)', address: LOOPBACK },
+    ]);
     assert.deepEqual(parseServices(answer, '_other._udp'), []);
     assert.deepEqual(parseServices(encodeServiceQuery(TYPE), TYPE), []);
   } finally {
@@ -93,5 +89,5 @@ test('shortens a long name to whole characters', () => {
 test('reads the reply of release 0.2.0', () => {
   const reply =
     'AACEAAABAAQAAAAAAl94BF91ZHAFbG9jYWwAAAwAAQJfeARfdWRwBWxvY2FsAAAMAAEAAAAKABEBYQJfeARfdWRwBWxvY2FsAAFhAl94BF91ZHAFbG9jYWwAACEAAQAAAAoADwAAAAAbOQFhBWxvY2FsAAFhAl94BF91ZHAFbG9jYWwAABAAAQAAAAoACAdncm91cD0xAWEFbG9jYWwAAAEAAQAAAAoABMAAAgE=';
-  assert.deepEqual(parseServices(Buffer.from(reply, 'base64'), SERVICE.type), [SERVICE]);
+  assert.deepEqual(parseServices(Buffer.from(reply, 'base64'), SERVICE.type), [{ ...SERVICE, address: '192.0.2.1' }]);
 });

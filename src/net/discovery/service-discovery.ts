@@ -1,12 +1,12 @@
 import dns, { type Answer, type Question } from 'dns-packet';
-import { isSameName, readDnsMessage } from './dns-message.ts';
-import { type MulticastSocket, openMulticastSocket } from './multicast-socket.ts';
+import { isSameName, MDNS_GROUP, readDnsMessage } from './dns-message.ts';
+import { localInterfaces } from './local-interfaces.ts';
+import { MdnsMember } from './mdns-member.ts';
+import { type MdnsTrouble, troubleOf } from './mdns-trouble.ts';
 
 // Announces and finds services in the local network by multicast DNS (RFC 6762, RFC 6763). Its group is link-local, so even switches
 // that drop other multicast forward it. A query from port 5353 is answered to the group, any other to its sender (section 6.7).
 
-export const MDNS_GROUP = { host: '224.0.0.251', port: 5353 };
-export const MDNS_IPV6_GROUP = 'ff02::fb';
 /** Seconds for which others may cache an answer (section 10), and one that was sent by unicast (section 6.7). */
 const TTL_SECONDS = 120;
 const UNICAST_TTL_SECONDS = 10;
@@ -24,7 +24,7 @@ export interface Service {
 }
 
 export interface FoundService extends Service {
-  /** Its IPv6 address, if it has one. The reply itself comes from a link-local address then. */
+  /** The address in its records. The reply may come from another: a link-local IPv6 address, or a router that reflects multicast DNS. */
   readonly address?: string;
 }
 
@@ -33,30 +33,46 @@ export function encodeServiceQuery(type: string): Uint8Array {
   return dns.encode({ type: 'query', questions: [{ type: 'PTR', name: `${type}.local` }] });
 }
 
-/** Returns the services of a type in a reply. They run on the machine that sent it. Any other datagram has none. */
+/** Returns the services of a type in a reply. Any other datagram has none. */
 export function parseServices(datagram: Uint8Array, type: string): FoundService[] {
+  return servicesIn(recordsOf(datagram), type);
+}
+
+/** Returns the records of a reply. Any other datagram has none. */
+export function recordsOf(datagram: Uint8Array): Answer[] {
   const message = readDnsMessage(datagram);
-  if (message?.type !== 'response') return [];
-  const records = [...(message.answers ?? []), ...(message.additionals ?? [])];
+  return message?.type === 'response' ? [...(message.answers ?? []), ...(message.additionals ?? [])] : [];
+}
+
+/** Returns the services of a type that these records describe. */
+export function servicesIn(records: readonly Answer[], type: string): FoundService[] {
   const suffix = `.${type}.local`;
   return records.flatMap((record) => {
     if (record.type !== 'SRV' || !record.name.endsWith(suffix) || record.data.port === 0) return [];
     const texts = records.find((each) => each.type === 'TXT' && each.name === record.name);
     const text = texts?.type === 'TXT' ? [texts.data].flat().map(String) : [];
     const { port, target } = record.data;
-    const [address] = records.flatMap((each) => (each.type === 'AAAA' && each.name === target ? each.data : []));
+    const [address] = records.flatMap((each) =>
+      (each.type === 'A' || each.type === 'AAAA') && isSameName(each.name, target) ? each.data : [],
+    );
     return [{ type, name: record.name.slice(0, -suffix.length), port, text, ...(address && { address }) }];
   });
 }
 
-/** Announces a service on the interfaces with these addresses, and answers queries for it. Interfaces without multicast are left out. */
-export async function advertise(service: Service, hosts: readonly string[]): Promise<{ close(): void }> {
+/**
+ * Announces a service on the interfaces with these addresses, and answers queries for it. Interfaces without multicast are left out.
+ * @param onTrouble is told if the port cannot be used
+ */
+export async function advertise(
+  service: Service,
+  hosts: readonly string[],
+  onTrouble?: (trouble: MdnsTrouble) => void,
+): Promise<{ close(): void }> {
   const opened = hosts.map(async (host) => {
     const responder = new ServiceResponder(service, host);
-    const socket: MulticastSocket = await openMulticastSocket({
-      group: host.includes(':') ? MDNS_IPV6_GROUP : MDNS_GROUP.host,
-      port: MDNS_GROUP.port,
-      host,
+    const [link] = localInterfaces({ host });
+    const socket: MdnsMember = await MdnsMember.open({
+      on: { address: host, reaches: (other) => link?.reaches(other) ?? false },
       onDatagram: (datagram, from, port) => {
         const isUnicast = port !== MDNS_GROUP.port;
         const answer = responder.answer(datagram, isUnicast, performance.now());
@@ -67,7 +83,10 @@ export async function advertise(service: Service, hosts: readonly string[]): Pro
     socket.send(new ServiceResponder(service, host).answer(encodeServiceQuery(service.type), false, 0)!);
     return socket;
   });
-  const sockets = (await Promise.allSettled(opened)).flatMap((each) => (each.status === 'fulfilled' ? each.value : []));
+  const results = await Promise.allSettled(opened);
+  const sockets = results.flatMap((each) => (each.status === 'fulfilled' ? each.value : []));
+  const [trouble] = results.flatMap((each) => (each.status === 'rejected' && troubleOf(each.reason)) || []);
+  if (trouble) onTrouble?.(trouble);
   return {
     close() {
       for (const socket of sockets) socket.close();

@@ -10,7 +10,7 @@ import { announceTo } from '../discovery/testing/announce-to.ts';
 import { TestContent } from '../discovery/testing/test-content.ts';
 import { TestUdpTracker } from '../discovery/trackers/testing/test-udp-tracker.ts';
 import { type AnnounceOptions, TrackerClient } from '../discovery/trackers/tracker-client.ts';
-import { clusterMayTellOf, mayTellOf, refusalToAsk, refusalToFetch } from './named-by-strangers.ts';
+import { clusterMayTellOf, mayAdvertise, mayTellOf, refusalToAsk, refusalToFetch } from './named-by-strangers.ts';
 
 // The private one is unlikely to be this machine's own.
 const [HERE, NEAR, FAR] = ['127.0.0.1', '192.168.213.77', '192.0.2.1'];
@@ -184,4 +184,11 @@ test('a web server may redirect only to places that are at least as far away as 
     const allowed = hosts.filter((to) => refusalToFetch(new URL('http://x/a?signature=1'), to, from) === undefined);
     assert.deepEqual(allowed, hosts.slice(i));
   }
+});
+
+test('a reflector of multicast DNS may name a tracker of its own site, and nothing else', () => {
+  const named = ['10.70.0.1', 'fd00::1', '127.0.0.1', '169.254.0.9', '224.0.0.1', '0.0.0.0', '203.0.113.1'];
+  const allowed = (sender: string) => named.filter((host) => mayAdvertise(host, sender));
+  assert.deepEqual(allowed('10.69.0.254'), ['10.70.0.1', 'fd00::1']);
+  assert.deepEqual(allowed('198.51.100.254'), ['10.70.0.1', 'fd00::1', '203.0.113.1']);
 });

@@ -88,6 +88,16 @@ export function clusterMayTellOf({ host, port }: PeerEndpoint, instance: string)
   return distance !== undefined && port !== 0 && (distance !== HERE || distanceOfSender(instance) === HERE);
 }
 
+/**
+ * Returns whether to look for the cluster at an address outside this machine's links, which a record of multicast DNS names. A reflector
+ * joins networks of one site, so a private network never names the internet, and neither names this machine or a link-local address.
+ */
+export function mayAdvertise(host: string, sender: string): boolean {
+  if (host === sender) return true;
+  const distance = distanceOf(host);
+  return !isIpv4LinkLocal(host) && (distance === NEAR || (distance === FAR && distanceOf(sender) === FAR));
+}
+
 const ANNOUNCE_PATHS = {
   [HERE]: /^\/announce(?:\?passkey=[\w-]+)?$/,
   // The key may contain no dot, so that it cannot be the name of a script.

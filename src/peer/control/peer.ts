@@ -118,8 +118,10 @@ export class Peer {
     return this.manager.address?.port ?? 0;
   }
 
-  /** @returns a function that removes the listener */
+  /** The listener also learns what blocks multicast DNS already. @returns a function that removes it */
   on(listener: (event: PeerEvent) => void): () => void {
+    const { blocked } = this.discovery.network;
+    if (blocked) listener(blocked);
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }

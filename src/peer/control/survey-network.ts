@@ -32,6 +32,7 @@ export async function surveyNetwork(lookup: ClusterLookup) {
     );
     const { tracker, notice } = requester;
     if (notice !== undefined) warnings.push(notice);
+    if (network.blocked) warnings.push(network.blocked.message);
     return { tracker, warnings, contents, ...besideCluster(contents) };
   } finally {
     roll.close();

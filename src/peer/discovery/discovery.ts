@@ -9,11 +9,11 @@ import { Neighbourhood } from './local/neighbourhood.ts';
 import { mdnsMeeting } from './machines/mdns-meeting.ts';
 import type { Meeting } from './machines/meeting.ts';
 import { trackerMeeting } from './machines/tracker-meeting.ts';
-import { Network } from './network/network.ts';
+import { type MdnsBlocked, Network } from './network/network.ts';
 import { PeerInfoRequester } from './peer-info-requester.ts';
 import { TrackerClient } from './trackers/tracker-client.ts';
 
-export type DiscoveryEvent = LinkEvent | Blockage | LateNamesake;
+export type DiscoveryEvent = LinkEvent | Blockage | MdnsBlocked | LateNamesake;
 
 export interface DiscoveryOptions {
   /** Where to find the cluster. */
@@ -40,7 +40,7 @@ export class Discovery {
   /** Call `cluster.open` next. */
   constructor(options: DiscoveryOptions, transport: PeerTransport, onEvent: (event: DiscoveryEvent) => void) {
     const { cluster, host, localDiscovery = true } = options;
-    const network = new Network({ group: cluster.group, interfaces: cluster.interfaces, host });
+    const network = new Network({ ...cluster, host, onBlocked: onEvent });
     const prefersNetwork = localDiscovery && !isLoopback(host ?? '');
     this.network = network;
     this.neighbours = localDiscovery ? new Neighbourhood({ network, transport, onBlockage: onEvent }) : undefined;

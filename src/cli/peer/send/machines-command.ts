@@ -32,6 +32,7 @@ export function machinesCommand() {
       const key = await sendingKey(options);
       const cluster = { ...clusterChoice(options), instances: tracker && [tracker] };
       const peer = await openPeer({ data, keeps: 'nothing', downloads: '.', cluster, host, key });
+      peer.onNotice((notice) => notice.type === 'mdns-blocked' && printError(`swarmkeeper: ${notice.message}`));
       const machines = await peer.machines().finally(() => peer.close());
       if (json) for (const machine of machines) printJson(machine);
       else if (machines.length > 0) for (const line of tableLines(COLUMNS, machines)) printLine(line);

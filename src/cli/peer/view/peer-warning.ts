@@ -18,7 +18,12 @@ export function warningOf(event: PeerNotice): PeerWarning | undefined {
     const { sha1, name = sha1, message } = event;
     return { text: `${name}: the tracker warns: ${message}`, json: { event: 'tracker-warning', sha1, message } };
   }
-  if (event.type === 'blocked' || event.type === 'namesake' || event.type === 'outdone') {
+  if (
+    event.type === 'blocked' ||
+    event.type === 'mdns-blocked' ||
+    event.type === 'namesake' ||
+    event.type === 'outdone'
+  ) {
     const { type, ...fields } = event;
     return { text: event.message, json: { event: type, ...fields } };
   }

@@ -2,7 +2,10 @@ import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { groupText, TRACKER_SERVICE } from '../../../bittorrent/tracker-service.ts';
 import { familyOf, isLoopback } from '../../../net/address.ts';
 import { isOwnAddress } from '../../../net/address-kind.ts';
-import { encodeServiceQuery, MDNS_GROUP, parseServices } from '../../../net/discovery/service-discovery.ts';
+import { MDNS_GROUP } from '../../../net/discovery/dns-message.ts';
+import { encodeServiceQuery } from '../../../net/discovery/service-discovery.ts';
+import { ServiceResolver } from '../../../net/discovery/service-resolver.ts';
+import { mayAdvertise } from '../../base/named-by-strangers.ts';
 import type { Network, Sockets } from '../network/network.ts';
 import { ANY_HOST, type OnDatagram, type RequestSocket } from '../network/request-socket.ts';
 import { addressesOf, LOOKUP_TIMEOUT_MS } from '../trackers/tracker-address.ts';
@@ -61,6 +64,8 @@ export class ClusterSockets {
   readonly #advertised = new Set<string>();
   #targets: readonly PeerEndpoint[] = [];
   #mdns: ReturnType<Network['borrowMdns']> | undefined;
+  /** What multicast DNS has said during this search. */
+  #services: ServiceResolver | undefined;
   #news = Promise.withResolvers<true>();
   /** Whether the search has become wide. Until then, a machine with IPv4 ignores IPv6 instances, which know only IPv6 peers. */
   #isWide = false;
@@ -153,24 +158,25 @@ export class ClusterSockets {
    */
   askByMdns(): void {
     if (this.#closed) return;
-    this.#mdns ??= this.#network.borrowMdns((datagram, from, on) => this.#hearService(datagram, from, on.reaches));
+    this.#mdns ??= this.#network.borrowMdns((datagram, from) => this.#hearService(datagram, from));
     this.#mdns.send(encodeServiceQuery(TRACKER_SERVICE));
   }
 
   endSearch(): void {
     this.#mdns?.close();
     this.#mdns = undefined;
+    this.#services = undefined;
     this.#isWide = false;
   }
 
-  /** @param mayName whether the sender may name this address instead of its own */
-  #hearService(datagram: Uint8Array, from: string, mayName = (_address: string) => false): void {
-    const isIpv6 = familyOf(from) === 6;
-    if (isIpv6 && !this.#isWide && this.#toGroup?.values().some((each) => !staysHere(each))) return;
+  /** The records say where an instance is (RFC 6763, section 5). Their sender may be a router that reflects them from another network. */
+  #hearService(datagram: Uint8Array, from: string): void {
+    const ignoresIpv6 = !this.#isWide && this.#toGroup?.values().some((each) => !staysHere(each));
     const group = groupText(this.#lookup.group);
-    for (const { port, text, address } of parseServices(datagram, TRACKER_SERVICE)) {
-      const host = isIpv6 ? address : from;
-      if (!text.includes(group) || host === undefined || (isIpv6 && !mayName(host))) continue;
+    this.#services ??= new ServiceResolver(TRACKER_SERVICE, (query) => this.#mdns?.send(query));
+    for (const { port, text, address: host } of this.#services.hear(datagram, from)) {
+      if (!text.includes(group) || (ignoresIpv6 && familyOf(host) === 6)) continue;
+      if (!this.#network.isOnLink(host) && !mayAdvertise(host, from)) continue;
       const key = endpointKey({ host, port });
       if (this.#advertised.has(key) || this.#advertised.size >= MAX_INSTANCES) continue;
       this.#advertised.add(key);

@@ -11,6 +11,7 @@ import {
   MAX_INTERFACES,
 } from '../../../net/discovery/local-interfaces.ts';
 import { MdnsSocket, type ResponseListener } from '../../../net/discovery/mdns-socket.ts';
+import type { MdnsTrouble } from '../../../net/discovery/mdns-trouble.ts';
 import { type MulticastSocket, openMulticastSocket } from '../../../net/discovery/multicast-socket.ts';
 import { type Closable, SocketSet } from '../../../net/udp/socket-set.ts';
 import { ANY_HOST, type OnDatagram, openRequestSocket, type RequestSocket } from './request-socket.ts';
@@ -32,7 +33,16 @@ export interface Interfaces {
   readonly addresses: readonly string[];
 }
 
+/** This machine cannot use multicast DNS as it should. */
+export interface MdnsBlocked extends MdnsTrouble {
+  readonly type: 'mdns-blocked';
+}
+
 export interface NetworkSettings extends InterfaceChoice {
+  /** The trackers that the user has named. Such a peer does not depend on multicast DNS, so it neither warns nor takes a detour. */
+  readonly instances?: readonly PeerEndpoint[] | undefined;
+  /** Is called when `Network.blocked` has a new cause. */
+  readonly onBlocked?: (blocked: MdnsBlocked) => void;
   /** The cluster's multicast group. Peers with different groups do not hear each other, as they do not find each other's clusters. */
   readonly group: PeerEndpoint;
   /** For tests: the links, and what opens their sockets. */
@@ -77,9 +87,10 @@ export class Network {
   readonly #sockets = new Set<Sockets<Closable>>();
   readonly #listeners = new Set<(added: readonly string[]) => void>();
   readonly #watch = new AddressWatch((added) => this.#moved(added));
-  readonly #timer = setInterval(() => this.#refresh(), REFRESH_MS).unref();
+  readonly #timer = setInterval(() => this.#tick(), REFRESH_MS).unref();
   #seen: Interfaces;
   #mdns: MdnsSocket | undefined;
+  #blocked: MdnsBlocked | undefined;
 
   constructor(settings: NetworkSettings) {
     this.settings = settings;
@@ -100,8 +111,14 @@ export class Network {
   get mdns(): MdnsSocket {
     const group = groupText(this.settings.group);
     const domain = group === groupText(DEFAULT_GROUP) ? DOMAIN : `${hash('sha1', group).slice(0, 12)}.${DOMAIN}`;
-    this.#mdns ??= new MdnsSocket({ ...this.settings, domain, network: this.#system });
+    const onTrouble = this.settings.instances ? undefined : this.#troubled;
+    this.#mdns ??= new MdnsSocket({ ...this.settings, domain, onTrouble, network: this.#system });
     return this.#mdns;
+  }
+
+  /** What is in the way of `mdns`, if anything. */
+  get blocked(): MdnsBlocked | undefined {
+    return this.#blocked;
   }
 
   /** Returns whether a machine with this address is on the link of a chosen interface. */
@@ -178,6 +195,12 @@ export class Network {
     for (const part of [this.#watch, this.#mdns, ...this.#sockets]) part?.close();
   }
 
+  readonly #troubled = (trouble: MdnsTrouble | undefined): void => {
+    if (trouble?.cause === this.#blocked?.cause) return;
+    this.#blocked = trouble && { type: 'mdns-blocked', ...trouble };
+    if (this.#blocked) this.settings.onBlocked?.(this.#blocked);
+  };
+
   /** Our groups are always IPv4. */
   #groupHosts(): readonly string[] {
     const all = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
@@ -190,6 +213,11 @@ export class Network {
     const { interfaces } = this.settings;
     const [chosen, listening] = [this.#system.interfaces({ interfaces }), this.#system.interfaces(this.settings)];
     return { chosen, listening, addresses: interfaces ?? reachableAddresses() };
+  }
+
+  #tick(): void {
+    this.#refresh();
+    this.#mdns?.retry();
   }
 
   #refresh(): void {

@@ -1,0 +1,111 @@
+import { MDNS_GROUP, MDNS_IP_TTL, MDNS_IPV6_GROUP } from './dns-message.ts';
+import type { LocalInterface } from './local-interfaces.ts';
+import { BEACON, DeafNeighbours, MAX_DEAF, openDetour } from './mdns-detour.ts';
+import { DEAF, type MdnsTrouble, troubleOf } from './mdns-trouble.ts';
+import {
+  MAX_UNSENT_DATAGRAMS,
+  type MulticastSocket,
+  type MulticastSocketOptions,
+  openMulticastSocket,
+} from './multicast-socket.ts';
+
+/** Linux passes a socket its own multicast immediately, through the firewall for incoming packets. This allows for a busy kernel. */
+const ECHO_MS = 200;
+
+export interface MdnsMemberOptions extends Pick<MulticastSocketOptions, 'onDatagram'> {
+  readonly on: Pick<LocalInterface, 'address' | 'reaches'>;
+  /**
+   * With this, the member reports when it cannot send or hear, and undefined when it can. If it cannot hear, it also takes the detour of
+   * `mdns-detour.ts`.
+   */
+  readonly onTrouble?: ((trouble: MdnsTrouble | undefined) => void) | undefined;
+  /** For tests. */
+  readonly open?: typeof openMulticastSocket | undefined;
+}
+
+/** A member of the group of multicast DNS, on one interface and in one address family. */
+export class MdnsMember {
+  readonly #options: MdnsMemberOptions;
+  readonly #isIpv6: boolean;
+  readonly #deafNeighbours = new DeafNeighbours((datagram, to) => this.send(datagram, to));
+  #socket: MulticastSocket | undefined;
+  /** Whether anything has arrived from the group since the last datagram was sent to it. */
+  #hasHeard = false;
+  /** Runs while the echo of a datagram is awaited. */
+  #echoTimer: NodeJS.Timeout | undefined;
+  #endDetour: (() => void) | undefined;
+
+  /** @throws {SocketError} as `openMulticastSocket` */
+  static async open(options: MdnsMemberOptions): Promise<MdnsMember> {
+    const { on, open = openMulticastSocket } = options;
+    const member = new MdnsMember(options);
+    member.#socket = await open({
+      group: member.#isIpv6 ? MDNS_IPV6_GROUP : MDNS_GROUP.host,
+      port: MDNS_GROUP.port,
+      host: on.address,
+      ttl: MDNS_IP_TTL,
+      maxUnsent: MAX_UNSENT_DATAGRAMS * (1 + MAX_DEAF),
+      onDatagram: (datagram, host, port) => member.#hear(datagram, host, port),
+      onSentToGroup: (error) => member.#sent(error),
+    });
+    return member;
+  }
+
+  private constructor(options: MdnsMemberOptions) {
+    this.#options = options;
+    this.#isIpv6 = options.on.address.includes(':');
+  }
+
+  /** As `MulticastSocket.send`. */
+  send(datagram: Uint8Array, to?: { readonly host: string; readonly port: number }): void {
+    this.#socket?.send(datagram, to);
+    if (to) return;
+    this.#hasHeard = false;
+    this.#deafNeighbours.copy(datagram);
+  }
+
+  /** Can be called twice. */
+  close(): void {
+    this.#socket?.close();
+    this.#socket = undefined;
+    this.#stopDoubting();
+  }
+
+  #hear(datagram: Uint8Array, host: string, port: number): void {
+    const { on, onDatagram, onTrouble } = this.#options;
+    if (host === on.address) onTrouble?.(undefined);
+    // The system passes datagrams of all interfaces to each socket of the group.
+    const isFromLink = on.reaches(host);
+    if (isFromLink || this.#isIpv6) {
+      this.#hasHeard = true;
+      this.#stopDoubting();
+    }
+    if (!BEACON.equals(datagram)) onDatagram(datagram, host, port);
+    else if (isFromLink) this.#deafNeighbours.heard({ host, port });
+  }
+
+  #sent(error: Error | null): void {
+    const { onTrouble } = this.#options;
+    if (!onTrouble || !this.#socket) return;
+    const trouble = error && troubleOf(error);
+    if (trouble) onTrouble(trouble);
+    if (error || this.#hasHeard || this.#echoTimer || this.#endDetour || process.platform !== 'linux') return;
+    // After a stall, the timer fires before the echo is read.
+    const timer = setTimeout(() => setImmediate(() => this.#echoTimer === timer && this.#takeDetour()), ECHO_MS);
+    this.#echoTimer = timer.unref();
+  }
+
+  /** The detour lasts until the firewall admits the group, and with it the echo of a beacon. */
+  #takeDetour(): void {
+    const { on, onDatagram, onTrouble } = this.#options;
+    if (!this.#isIpv6) this.#endDetour = openDetour({ host: on.address, reaches: on.reaches, onDatagram });
+    onTrouble?.(DEAF);
+  }
+
+  #stopDoubting(): void {
+    clearTimeout(this.#echoTimer);
+    this.#endDetour?.();
+    this.#echoTimer = undefined;
+    this.#endDetour = undefined;
+  }
+}

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
 import type { MachinesView, PeerSnapshot } from '../../src/api/peer/peer-schemas.ts';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
 import { RunningProcess } from '../harness/running-process.ts';
 import { listenTo } from '../harness/server-sent-events.ts';
 import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
-import { SWARMKEEPER, type SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
+import { runSwarmkeeper, SWARMKEEPER, type SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { SLOWLY, Stage } from './stage.ts';
 
@@ -173,4 +173,46 @@ test('a machine that was seen before is named, a signal ends the wait with 1, an
   assert.equal((await piped.ended()).code, 1, 'a closed pipe is no success');
   const forget = async () => (await stage.run('machines', '--forget', 'lab-a').ended()).code;
   assert.deepEqual([await forget(), await forget()], [0, 1]);
+});
+
+test('a missing key and a mistyped label end `send` with their cause', async (t) => {
+  const stage = await Stage.open(t, cluster);
+  await startPeer(stage, 'one', ...(await writeKey(stage, 'key')), '--label', 'library');
+  await stage.write('notes.txt', 1_000);
+  const causes = { library: /it needs its key/, libary: /did you mean "library"/, all: /it needs its key/ };
+  await Promise.all(
+    Object.entries(causes).map(async ([to, cause]) => {
+      const { code, stderr } = await stage.run('send', stage.path('notes.txt'), '--to', to).ended();
+      assert.equal(code, 1);
+      assert.match(stderr, cause);
+    }),
+  );
+});
+
+test('`accept --all` sorts by sender and leaves mirrors waiting, and `remove --finished` keeps the files', async (t) => {
+  const stage = await Stage.open(t, cluster);
+  await startPeer(stage, 'teacher');
+  const tell = (...args: string[]) => runSwarmkeeper([...args, '--data', stage.path('teacher'), '--json']);
+  const count = async (command: string) => (await tell(command)).stdout.split('\n').length - 1;
+  for (const path of ['answer.txt', 'public.txt', 'mirror/a']) await stage.write(path, 1_000);
+  const senders = [
+    stage.run('send', stage.path('answer.txt'), '--to', 'all'),
+    stage.run('share', stage.path('public.txt'), '--to', 'all', '--wait'),
+  ];
+  stage.run('send', stage.path('mirror'), '--to', 'all', '--mirror');
+  await waitFor('three offers', async () => (await count('accept')) === 3);
+  const { code, stderr } = await tell('accept', '--all', '-o', stage.path('answers'));
+  assert.equal(code, 1);
+  assert.match(stderr, /mirror from .* is not accepted: .*`swarmkeeper accept \d{4} \d{4}`/);
+  for (const sender of senders) assert.equal((await sender.ended()).code, 0);
+  assert.equal((await tell('remove', '--finished')).code, 0);
+  assert.deepEqual([await count('list'), await count('accept')], [0, 1]);
+  const files = await readdir(stage.path('answers'), { recursive: true });
+  assert.deepEqual(
+    files
+      .map((path) => path.replace(/^from-[^/]+\/?/, '/'))
+      .filter((path) => path !== '/')
+      .sort(),
+    ['/answer.txt', '/public.txt'],
+  );
 });

@@ -3,10 +3,15 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Jobs } from '../store/jobs.ts';
 import { isUnshared, RETRY_MS } from './completion.ts';
-import type { GetOptions, PeerControl } from './peer-control.ts';
+import type { GetOptions } from './peer-control.ts';
 import { PeerError } from './peer-error.ts';
+import type { LocalGetOptions } from './start-download.ts';
 
 const MAX_AWAITED = 100;
+
+interface Getter {
+  get(name: string, options: LocalGetOptions): Promise<unknown>;
+}
 
 /** A request to follow a name, with an absolute folder. */
 export interface Awaited extends Pick<GetOptions, 'peers' | 'files' | 'sequential' | 'atomic' | 'publisher'> {
@@ -22,11 +27,11 @@ export interface AwaitedName extends Pick<Awaited, 'name' | 'folder'> {
 
 /** The names that the peer will follow once somebody shares them, also after a restart. They have no sha1, so they are no contents. */
 export class AwaitedNames {
-  readonly #peer: Pick<PeerControl, 'get'>;
+  readonly #peer: Getter;
   readonly #jobs: Jobs<Awaited>;
   readonly #waits = new Map<string, { view: AwaitedName; stop: AbortController; ended: Promise<unknown> }>();
 
-  constructor(peer: Pick<PeerControl, 'get'>, jobs: Jobs<Awaited>) {
+  constructor(peer: Getter, jobs: Jobs<Awaited>) {
     this.#peer = peer;
     this.#jobs = jobs;
   }
@@ -72,7 +77,7 @@ export class AwaitedNames {
   async #wait(view: AwaitedName, { name, ...options }: Awaited, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       try {
-        await this.#peer.get(name, { ...options, follow: true, signal });
+        await this.#peer.get(name, { ...options, follow: true, isRepeated: true, signal });
         await this.#jobs.save(view.id, undefined);
         this.#waits.delete(view.id);
         return;

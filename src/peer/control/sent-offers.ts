@@ -173,6 +173,15 @@ export class SentOffers {
  * @throws the system's error
  */
 export async function forgetMachines(userFolder: string, target: string): Promise<string[]> {
+  return (await seenMachines(userFolder)).forget(target);
+}
+
+/** Returns the names and labels that `forgetMachines` takes. */
+export async function rememberedNames(userFolder: string): Promise<string[]> {
+  return (await seenMachines(userFolder)).names;
+}
+
+async function seenMachines(userFolder: string) {
   const { SeenMachines } = await import('../sending/seen-machines.ts');
-  return new SeenMachines(join(userFolder, SEEN_FILE), '').forget(target);
+  return new SeenMachines(join(userFolder, SEEN_FILE), '');
 }

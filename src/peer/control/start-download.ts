@@ -6,9 +6,10 @@ import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
 import { formatEndpoint } from '../../bittorrent/magnet.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
 import { fileFilter } from '../base/file-filter.ts';
+import { withAdvice, withGuesses } from '../content/missing-name.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import { checkedName, findWanted, type WantedContent, wantedTorrent } from '../content/wanted-content.ts';
-import { nobodyHas } from '../discovery/directory.ts';
+import { type Directory, nobodyHas } from '../discovery/directory.ts';
 import type { FollowedRequest } from '../paths/path-parts.ts';
 import { findUpdate, startUpdate } from '../paths/update/find-update.ts';
 import { visibleName } from '../store/ownership/saved-name.ts';
@@ -37,6 +38,10 @@ export interface LocalGetOptions extends GetOptions {
   readonly onWarning?: (message: string) => void;
   /** Is told which machine of this network has a content that was asked for by its name. */
   readonly onFound?: (message: string) => void;
+  /** Is told if nobody seems to have a name, while the search continues. */
+  readonly onWaiting?: (message: string) => void;
+  /** True if the caller keeps asking, and has heard before why the name is not found. */
+  readonly isRepeated?: boolean | undefined;
 }
 
 /** The content of a torrent file that is not on the disk. */
@@ -86,13 +91,15 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
   const isUpdate = request.update || isAtomic || isFollowed;
   // Updates run unattended. While the publisher is away, a longer name would be somebody else's content.
   const match = isUpdate ? 'whole' : 'start';
-  const lookUp = async () =>
+  const lookUpIn = async (directory: Pick<Directory, 'find'>) =>
     typeof what === 'string'
-      ? await untilAborted(findWanted(what, peer.discovery.directory, signal, match), signal)
+      ? await untilAborted(findWanted(what, directory, signal, match), signal)
       : wantedTorrent(what.bytes, what.called);
+  const lookUp = () => lookUpIn(peer.discovery.directory);
+  const guessing = withGuesses(peer.discovery, isUpdate ? undefined : request.onWaiting);
   let keepsEdits: true | undefined;
   const find = async () => {
-    const found = await lookUp();
+    const found = await (request.isRepeated ? lookUp() : lookUpIn(guessing));
     const name = saveAs ?? found.saveAs ?? (found.metainfo && visibleName(found.name!));
     const sha1 = formatInfoHash(found.infoHash);
     const isTaken = await request.take({ folder, sha1, savedAs: isUpdate ? name : undefined });
@@ -210,12 +217,13 @@ function requireOwnDownload(content: PeerContent, folder: string | undefined): v
 }
 
 async function clusterOrNeighbours(peer: Peer, content: PeerContent): Promise<void> {
-  await peer.discovery.cluster.locate().catch((error) => {
+  await peer.discovery.cluster.locate().catch(async (error) => {
     // The wait for a manifest ends by itself.
-    if (content.knownPeers > 0 || content.download?.picker.isDone) return;
-    throw error.code === 'NO_TRACKER' && peer.discovery.neighbours
-      ? nobodyHas(content.name ?? content.sha1, error)
-      : error;
+    const isHelped = () => content.knownPeers > 0 || content.download?.picker.isDone;
+    if (isHelped()) return;
+    if (error.code !== 'NO_TRACKER' || !peer.discovery.neighbours) throw error;
+    const advised = await withAdvice(peer.discovery, nobodyHas(content.name ?? content.sha1, error));
+    if (!isHelped()) throw advised;
   });
 }
 

@@ -41,7 +41,7 @@ test('finds a name, its beginning or another form of it without waiting for a tr
   assert.equal((await find('café')).origin, 'shared by pc-1 (192.0.2.1)');
   assert.equal((await find('café a')).name, 'café au lait');
   assert.equal(Date.now(), ALONE_MS + 2 * COLLECT_MS);
-  await assert.rejects(find('tea'), { code: 'NO_TRACKER', message: /no machine in this network shares "tea".*5353/ });
+  await assert.rejects(find('tea'), { code: 'NO_TRACKER', message: /no machine in this network shares "tea"/ });
 });
 
 test('a beginning that many names have does not stand for the only one that fits into an answer', async (t) => {

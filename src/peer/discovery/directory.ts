@@ -224,11 +224,5 @@ async function choose(name: string, match: NameMatch, listed: Listed, search: Na
 
 /** Returns the error for a content that no peer of this network has, while there is no cluster to ask. */
 export function nobodyHas(what: string, noTracker: Error): TrackerError {
-  const check =
-    '`swarmkeeper contents` lists what they share. Check that `swarmkeeper share` still runs, and that both firewalls admit multicast DNS (UDP port 5353)';
-  return new TrackerError(
-    'NO_TRACKER',
-    `no machine in this network shares ${what}; ${check}. Other networks need a tracker, but ${noTracker.message}`,
-    { cause: noTracker },
-  );
+  return new TrackerError('NO_TRACKER', `no machine in this network shares ${what}`, { cause: noTracker });
 }

@@ -68,6 +68,11 @@ export class SeenMachines {
     return names;
   }
 
+  /** The names and labels that `forget` takes. */
+  get names(): string[] {
+    return (this.#entries() ?? []).flatMap(({ name, labels }) => [name, ...labels]);
+  }
+
   /** Returns undefined if a newer release wrote the file. */
   #entries(): Entry[] | undefined {
     try {

@@ -201,16 +201,21 @@ async function getOne(
   let startedMs = performance.now();
   const onWarning = (message: string) => view.warn(message);
   const onFound = (message: string) => watchedTerminal() && view.hint(message);
+  const onWaiting = (message: string) => view.hint(message);
+  let isRepeated = false;
   const patiently = options.follow
     ? waitsForPublisher(text, options, view, signal, () => {
         startedMs = performance.now();
+        isRepeated = true;
       })
     : <Result>(act: () => Result) => act();
   let request: GetRequest = { ...choicesOf(options), text };
   let content: CompleteContent | undefined;
   while (!content) {
     const start = () =>
-      patiently(() => peer.get(request.text, { ...request, signal, givesUp: true, onWarning, onFound }));
+      patiently(() =>
+        peer.get(request.text, { ...request, signal, givesUp: true, onWarning, onFound, onWaiting, isRepeated }),
+      );
     const download = await (versions ? versions.whenMounted(start, signal) : start());
     for (const warning of download.warnings) view.warn(warning);
     if (versions) await versions.add(download.sha1);
@@ -257,6 +262,7 @@ function waitsForPublisher(
         return await act();
       } catch (error) {
         if (!isUnshared(error)) throw error;
+        if (!isTold) tellGuess(error as Error, view);
         if (!isTold) tellWaiting(`Nobody shares ${text} yet; waiting for its publisher`, text, output, view);
         isTold = true;
         await sleep(RETRY_MS, undefined, { signal }).catch(() => signal.throwIfAborted());
@@ -264,6 +270,11 @@ function waitsForPublisher(
       }
     }
   };
+}
+
+/** A follower would wait for a mistyped name forever. */
+function tellGuess({ message }: Error, view: TransferView): void {
+  if (message.includes('; did you mean ')) view.warn(message);
 }
 
 function tellWaiting(line: string, name: string, folder: string, view: TransferView): void {
@@ -341,6 +352,7 @@ async function getInBackground(
 async function addInBackground(peer: ConnectedPeer, text: string, options: GetOptions, view: TransferView) {
   const added = await handOver(peer, text, options, view).catch((error) => {
     if (!options.follow || !isUnshared(error)) throw error;
+    tellGuess(error, view);
   });
   if (!added) {
     await peer.awaitName({ ...choicesOf(options), name: text });

@@ -2,7 +2,8 @@ import { KEY_VARIABLE } from '../../../cluster/transport/member-key.ts';
 import { openPeer } from '../../../peer/control/open-peer.ts';
 import type { NearbyMachine } from '../../../peer/control/peer-control.ts';
 import { peerFolder } from '../../../peer/control/peer-folder.ts';
-import { forgetMachines } from '../../../peer/control/sent-offers.ts';
+import { forgetMachines, rememberedNames } from '../../../peer/control/sent-offers.ts';
+import { didYouMean } from '../../../runtime/did-you-mean.ts';
 import { CommandError } from '../../command-error.ts';
 import { clusterChoice, trackerClientCommand } from '../../instance/tracker-options.ts';
 import { printError, printJson, printLine } from '../../terminal/output.ts';
@@ -65,9 +66,7 @@ async function forgetAll(data: string, targets: readonly string[], json: boolean
     }
   }
   if (unknown.length > 0) {
-    throw new CommandError(
-      'NOT_FOUND',
-      `no machine is remembered as ${unknown.join(' or ')}; check the name and --data`,
-    );
+    const advice = didYouMean(unknown[0], await rememberedNames(data)) ?? 'check the name and --data';
+    throw new CommandError('NOT_FOUND', `no machine is remembered as ${unknown.join(' or ')}; ${advice}`);
   }
 }

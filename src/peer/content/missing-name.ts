@@ -1,0 +1,118 @@
+// What the user hears if nothing is shared under a name: the likely cause, and soon.
+
+import { areSiblings } from '../../runtime/did-you-mean.ts';
+import { nearestName } from '../../runtime/nearest-name.ts';
+import type { NameMatch } from '../discovery/cluster/find-content.ts';
+import type { Directory } from '../discovery/directory.ts';
+import type { PeerInfoRequester } from '../discovery/peer-info-requester.ts';
+import { TrackerError } from '../discovery/trackers/tracker-error.ts';
+
+/** Most names are found sooner, and then nobody is asked for a list. */
+const PROMPT_MS = 300;
+/** No search ends sooner because a similar name exists. */
+const TYPO_MS = 1_000;
+/** With more searches under way, they are slow because they wait for each other. */
+const MAX_WATCHED = 8;
+/** For each question to the cluster. */
+const MAX_SIMILAR = 200;
+
+export interface Sources {
+  readonly directory: Pick<Directory, 'find' | 'search' | 'nearbyNames'>;
+  readonly cluster: Pick<PeerInfoRequester, 'tracker' | 'notice'>;
+}
+
+interface Survey {
+  /** True if some list has the name after all. */
+  readonly isListed: boolean;
+  readonly nearest: string | undefined;
+}
+
+let searches = 0;
+
+/**
+ * Finds a name as `Directory.find` does. If nobody has it but somebody has nearly the same, it fails early and names that.
+ * @param onWaiting is told if nobody seems to have the name, while the search continues
+ */
+export function withGuesses(sources: Sources, onWaiting?: (message: string) => void): Pick<Directory, 'find'> {
+  return {
+    async find(name, match = 'start') {
+      const finding = sources.directory.find(name, match);
+      const nearest = await earlyGuess(sources, name, match, finding, onWaiting);
+      if (nearest !== undefined) throw mistyped(sources, name, nearest);
+      return await finding.catch(async (error: TrackerError) => {
+        if (error.code !== 'NO_SUCH_CONTENT' && error.code !== 'NO_TRACKER') throw error;
+        const nearest = (await surveyFor(sources, name, match))?.nearest;
+        throw nearest === undefined ? await withAdvice(sources, error) : mistyped(sources, name, nearest);
+      });
+    },
+  };
+}
+
+/** Returns the name that was meant, if that is clear before the search ends. */
+async function earlyGuess(
+  sources: Sources,
+  name: string,
+  match: NameMatch,
+  finding: Promise<unknown>,
+  onWaiting: ((message: string) => void) | undefined,
+): Promise<string | undefined> {
+  const ended = Promise.allSettled([finding]).then(() => undefined);
+  searches++;
+  void ended.then(() => searches--);
+  if (!(await Promise.race([ended, after(PROMPT_MS)])) || searches > MAX_WATCHED) return undefined;
+  const surveyed = Promise.all([surveyFor(sources, name, match), after(TYPO_MS - PROMPT_MS)]);
+  const [survey] = (await Promise.race([ended, surveyed])) ?? [];
+  if (!survey || survey.isListed) return undefined;
+  if (survey.nearest !== undefined && !areSiblings(name, survey.nearest)) return survey.nearest;
+  onWaiting?.(`Nobody seems to share ${JSON.stringify(name)}; still looking`);
+  return undefined;
+}
+
+function mistyped({ cluster }: Sources, name: string, nearest: string): TrackerError {
+  return new TrackerError(
+    cluster.tracker ? 'NO_SUCH_CONTENT' : 'NO_TRACKER',
+    `nothing shared is named ${JSON.stringify(name)}; did you mean ${JSON.stringify(nearest)}?`,
+  );
+}
+
+/** Completes the error of `nobodyHas`. Firewalls are to blame only if no machine has answered. */
+export async function withAdvice({ directory, cluster }: Sources, error: TrackerError): Promise<TrackerError> {
+  const nearby = error.code === 'NO_TRACKER' ? await directory.nearbyNames() : undefined;
+  if (!nearby) return error;
+  const advice = nearby.isAnswered
+    ? '; `swarmkeeper contents` lists what they share.'
+    : ', and none answers: is `swarmkeeper share` running, or does a firewall block UDP port 5353?';
+  // Where it was asked matters if nobody answers, or if another cluster does.
+  const where = (error.cause as Error | undefined)?.message.replace(/: start one .*/, '');
+  const tracker =
+    where && (cluster.notice || !nearby.isAnswered) ? `Also, ${where}; name one with` : 'For other networks, add';
+  return new TrackerError('NO_TRACKER', `${error.message}${advice} ${tracker} --tracker HOST:PORT`, { cause: error });
+}
+
+/** Returns undefined if the lists cannot be read. */
+async function surveyFor({ directory, cluster }: Sources, name: string, match: NameMatch): Promise<Survey | undefined> {
+  try {
+    const names = [...((await directory.nearbyNames())?.names ?? [])];
+    // A cluster's list may be huge. One mistake leaves the start or the end of a name intact.
+    const letters = [...name];
+    const third = Math.ceil(letters.length / 3);
+    const parts = [letters.slice(0, third), letters.slice(-third)].map((part) => ({ search: part.join('') }));
+    for (const query of cluster.tracker ? [{ name }, ...parts] : []) {
+      const { contents } = await directory.search({ ...query, limit: MAX_SIMILAR });
+      names.push(...contents.flatMap((content) => content.name ?? []));
+    }
+    const wanted = name.normalize();
+    const isListed = names.some((each) =>
+      match === 'start' ? each.normalize().startsWith(wanted) : each.normalize() === wanted,
+    );
+    return { isListed, nearest: isListed ? undefined : nearestName(name, names) };
+  } catch (error) {
+    if (error instanceof TrackerError) return undefined;
+    throw error;
+  }
+}
+
+/** It must not keep a command running that has found its content. */
+function after(ms: number): Promise<true> {
+  return new Promise((resolve) => setTimeout(resolve, ms, true).unref());
+}

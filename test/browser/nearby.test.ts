@@ -39,13 +39,18 @@ test('without a tracker, the pages send to a machine nearby, list what it shares
   await t.test('a file goes only to the chosen machine, and both sides show the same code', async () => {
     await browser.visit(mine.url, PHONE, async (page) => {
       await page.getByText('Only this machine can find what you share').waitFor();
-      const machine = page.getByRole('listitem').filter({ hasText: 'lab-a' });
-      await machine.getByText(/version \d/).waitFor();
+      const machine = page.getByRole('listitem').filter({ hasText: 'lab-a' }).getByRole('button');
+      await machine.waitFor();
       await drop(page, page.getByRole('heading', { name: 'Machines nearby' }), 'missed.txt');
       await page.getByText(/Nothing was sent/).waitFor();
 
       const chooser = page.waitForEvent('filechooser');
-      await machine.getByRole('button', { name: /^Send files to/ }).click();
+      await machine.click();
+      await page
+        .getByRole('dialog')
+        .getByText(/version \d/)
+        .waitFor();
+      await page.getByRole('button', { name: 'Choose files' }).click();
       await (await chooser).setFiles({ name: 'answer.txt', mimeType: 'text/plain', buffer: Buffer.from('42') });
       const code = await page.locator('.short-code').textContent();
       assert.match(code!, /^[\d ]{6,}$/);
@@ -53,17 +58,20 @@ test('without a tracker, the pages send to a machine nearby, list what it shares
       await browser.visit(theirs.url, PHONE, async (asked) => {
         assert.equal(await asked.locator('.short-code').textContent(), code);
         await assertAccessibleIn(asked, VIEWS);
-        await asked.getByRole('status').getByRole('button', { name: 'Download' }).click();
-        await asked.getByText(/private, from/).waitFor();
+        await asked.getByRole('button', { name: /^Accept answer/ }).click();
+        await asked.getByText('· Received').waitFor();
       });
-      await page.getByRole('region', { name: 'Sent from this page' }).getByText('Complete').waitFor();
+      await page.getByRole('region', { name: 'Recently sent' }).getByText('1 of 1 has it').waitFor();
       await drop(page, machine, 'dropped.txt');
       await page.locator('.short-code').waitFor();
+      await drop(page, page.getByRole('button', { name: 'Send to lab-a' }), 'for-the-lab.txt');
+      await page.locator('.short-code').nth(1).waitFor();
     });
     const sent = (await mine.contents()).map(({ name, sentBy }) => [name, sentBy !== undefined]);
     assert.deepEqual(sent.sort(), [
       ['answer.txt', true],
       ['dropped.txt', true],
+      ['for-the-lab.txt', true],
     ]);
     const [from] = readdirSync(stage.path('theirs-downloads'));
     assert.equal(readFileSync(stage.path('theirs-downloads', from, 'answer.txt'), 'utf8'), '42');

@@ -22,7 +22,7 @@ after(async () => {
   await cluster?.[Symbol.asyncDispose]();
 });
 
-test('a file can be sent to other machines from its page, whose users accept or decline it on theirs', {
+test('a file can be shared with other machines from its page, whose users accept or decline it on theirs', {
   skip: browserMissing,
 }, async (t) => {
   const stage = await Stage.open(t, cluster.network);
@@ -32,30 +32,32 @@ test('a file can be sent to other machines from its page, whose users accept or 
   );
   const sha1 = await sender.share(stage.path('talk.pdf'), 'talk.pdf');
   await browser.visit(`${sender.url}downloads/${sha1}`, {}, async (page) => {
-    await page.getByRole('textbox', { name: 'Machines' }).fill('willing, unwilling');
+    await page.getByRole('textbox', { name: 'Names of machines' }).fill('willing, unwilling');
     await assertAccessibleIn(page, VIEWS);
-    await page.getByRole('button', { name: 'Send to these' }).click();
-    const machines = page.getByRole('table', { name: 'Machines that should have this content' });
+    await page.getByRole('button', { name: 'Share with these' }).click();
+    const machines = page.getByRole('region', { name: 'Machines', exact: true });
     await machines.getByText('Not accepted yet').nth(1).waitFor();
 
     await browser.visit(unwilling.url, {}, async (asked) => {
-      await asked.getByText(/wants to send you talk\.pdf, 488 KiB/).waitFor();
+      await asked
+        .getByRole('listitem')
+        .filter({ hasText: /^Public.*talk\.pdf488 KiB/ })
+        .waitFor();
       await assertAccessibleIn(asked, VIEWS);
       await asked.getByRole('button', { name: 'Decline' }).click();
-      await asked.getByText(/wants to send you/).waitFor({ state: 'detached' });
+      await asked.getByText('Waiting for you').waitFor({ state: 'detached' });
     });
     await machines.getByText('Declined').waitFor();
     await browser.visit(willing.url, {}, async (asked) => {
-      await asked.getByText(/wants to send you/).waitFor();
-      await asked.getByRole('status').getByRole('button', { name: 'Download' }).click();
+      await asked.getByRole('button', { name: 'Accept talk.pdf' }).click();
       await asked.getByRole('link', { name: 'talk.pdf' }).waitFor();
       await asked.getByText('Sharing', { exact: true }).first().waitFor();
     });
-    await machines.getByText('Complete').waitFor();
-    await page.getByText('1 of 2 complete').waitFor();
+    await machines.getByText('Has it', { exact: true }).waitFor();
+    await page.getByText('1 of 2 has it').waitFor();
     await assertAccessibleIn(page, VIEWS);
-    await page.getByRole('button', { name: 'Stop sending' }).click();
-    await page.getByRole('button', { name: 'Send to all' }).waitFor();
+    await page.getByRole('button', { name: 'End the offer' }).click();
+    await page.getByRole('button', { name: 'Share with all' }).waitFor();
   });
   await stage.assertSame('talk.pdf', 'willing-downloads/talk.pdf');
   assert.deepEqual(await unwilling.contents(), []);
@@ -65,11 +67,8 @@ test('a file can be sent to other machines from its page, whose users accept or 
     const send = stage.run('send', stage.path('the code 1111 2222'), '--to', 'unwilling', '--mirror');
     const code = await send.until('a code', () => send.jsonLines.find((line) => line.code)?.code);
     await browser.visit(unwilling.url, {}, async (page) => {
-      const text = await page.getByRole('status').filter({ hasText: 'wants to send you' }).textContent();
-      assert.match(
-        text!,
-        new RegExp(`^Accept only if the sender shows the code ${code}.*"the code 1111_2222".*mirror`),
-      );
+      const text = await page.getByRole('region', { name: 'Waiting for you' }).getByRole('listitem').textContent();
+      assert.match(text!, new RegExp(`^${code}.*"the code 1111_2222".*mirror`));
     });
   });
 });

@@ -53,7 +53,8 @@ test('a file can be shared on one page and downloaded on another, with a pause',
     await page.getByText('Shared', { exact: true }).waitFor();
     await page.getByRole('link', { name: 'film.mkv' }).click();
     await page.getByRole('heading', { name: 'film.mkv' }).waitFor();
-    await page.getByRole('img', { name: /^Pieces of film\.mkv: all [\d,]+ complete/ }).waitFor();
+    await page.getByText(/[\d,]+ pieces of /).waitFor();
+    assert.equal(await page.getByRole('img', { name: /^Pieces of/ }).count(), 0, 'a finished content needs no map');
   });
 
   await browser.visit(leecher.url, {}, async (page) => {
@@ -79,7 +80,7 @@ test('a file can be shared on one page and downloaded on another, with a pause',
     await leecher.liftLimits();
     await page.getByRole('button', { name: 'Resume' }).click();
     await page.getByText('Sharing', { exact: true }).waitFor();
-    await waitFor('all of it to be shown as complete', async () => (await percentOf(page)) === 100);
+    await pieces.waitFor({ state: 'detached' });
     await page.getByRole('button', { name: 'Re-check' }).click();
     await page.getByText('Sharing', { exact: true }).waitFor();
 
@@ -140,7 +141,7 @@ test('dropped files are shared, whatever their names, and pages show names as te
     await page.getByRole('link', { name: names[0], exact: true }).click();
     await page.getByRole('heading', { name: names[0], exact: true }).waitFor();
     await assertAccessible(page);
-    await page.getByRole('link', { name: '← Downloads' }).click();
+    await page.getByRole('link', { name: '← Home' }).click();
     for (const name of names) await page.getByRole('link', { name, exact: true }).waitFor();
     await assertAccessible(page);
     await page.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name: 'Contents' }).click();
@@ -183,7 +184,9 @@ test('contents of the share folder can be chosen from a list, with only the keyb
   );
 });
 
-test('the page says when the peer is gone, and continues when it is back', { skip: browserMissing }, async (t) => {
+test('the page says when the peer is gone or was stopped there, and continues when it is back', {
+  skip: browserMissing,
+}, async (t) => {
   const stage = await Stage.open(t, cluster.network);
   await stage.write('kept', 100_000);
   const port = ['--api-port', String(freePorts(1)[0])];
@@ -195,10 +198,21 @@ test('the page says when the peer is gone, and continues when it is back', { ski
     await first.process.ended();
     await page.getByText('The peer is not responding').waitFor();
     await page.getByRole('link', { name: 'kept' }).waitFor();
-    await PeerDaemon.start(stage, 'daemon', ...port);
+    const second = await PeerDaemon.start(stage, 'daemon', ...port);
     await page.getByText('The peer is not responding').waitFor({ state: 'hidden' });
     await page.getByRole('button', { name: 'Pause kept' }).click();
     await page.getByRole('button', { name: 'Resume kept' }).waitFor();
+
+    await page.getByRole('button', { name: 'Stop the peer' }).click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Stop' }).click();
+    await page.getByText('The peer has stopped').waitFor();
+    assert.equal(await page.getByText('not responding').count(), 0);
+    assert.equal((await second.process.ended()).code, 0);
+    await assertAccessible(page);
+    const third = await PeerDaemon.start(stage, 'daemon', ...port);
+    await page.getByRole('button', { name: 'Resume kept' }).waitFor();
+    third.process.kill('SIGKILL');
+    await page.getByText('The peer is not responding').waitFor();
   });
 });
 
@@ -224,7 +238,7 @@ test('downloads can be added by name or torrent file, and errors appear next to 
     await page.keyboard.press('Enter');
     await page.getByRole('heading', { name: 'by-name' }).waitFor();
     await page.getByText('Sharing', { exact: true }).waitFor();
-    await page.getByRole('link', { name: '← Downloads' }).click();
+    await page.getByRole('link', { name: '← Home' }).click();
     await open();
     const chooser = page.waitForEvent('filechooser');
     await dialog.getByRole('button', { name: 'Choose torrent files' }).click();
@@ -251,7 +265,7 @@ test("the page names a user's file that is in the way of a download, and lets th
     await page.getByRole('link', { name: 'Stopped: show plans.txt' }).click();
     await page.getByText(reason).waitFor();
     await assertAccessible(page);
-    await page.getByRole('link', { name: '← Downloads' }).click();
+    await page.getByRole('link', { name: '← Home' }).click();
     await page.getByRole('row').getByText(reason).waitFor();
     await page.getByRole('link', { name: 'plans.txt' }).click();
     await page.getByRole('button', { name: 'Save elsewhere' }).click();
@@ -282,7 +296,7 @@ test('the page can set rate limits, and shows a chart of the received data', { s
   const stage = await Stage.open(t, cluster.network);
   const daemon = await PeerDaemon.start(stage, 'daemon');
   await browser.visit(`${daemon.url}transfer`, {}, async (page) => {
-    await page.getByRole('img', { name: /^Bytes per second\. Received: now 0 B\/s/ }).waitFor();
+    await page.getByRole('img', { name: /^Bytes per second\. Downloaded: now 0 B\/s/ }).waitFor();
     const field = page.getByLabel('Download limit (MiB/s)');
     await field.fill('much');
     await page.getByText('Enter a number of MiB per second').waitFor();

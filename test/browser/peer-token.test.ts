@@ -21,10 +21,10 @@ describe('a browser that the peer cannot identify', { skip: browserMissing }, ()
       await page.getByText('only the user who runs this peer may use it').waitFor();
       await page.goto('about:blank');
       await page.goto(`${url}#token=${TOKEN}`);
-      await page.getByText('Running without a tracker').waitFor();
+      await page.getByText('Running', { exact: true }).waitFor();
       assert.equal(page.url(), url);
       await page.reload();
-      await page.getByText('Running without a tracker').waitFor();
+      await page.getByText('Running', { exact: true }).waitFor();
       const other = await page.context().newPage();
       await other.goto(`${url}share`);
       await other.getByRole('heading', { name: 'Share' }).first().waitFor();

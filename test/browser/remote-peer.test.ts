@@ -45,7 +45,7 @@ test('a browser on another machine uses the pages after a login', { skip }, asyn
     await page.getByText('the password is wrong').waitFor();
     await page.getByLabel('Password').fill(PASSWORD);
     await page.getByRole('button', { name: 'Sign in' }).click();
-    await page.getByText('Running without a tracker').waitFor();
+    await page.getByText('Running', { exact: true }).waitFor();
     await assertAccessible(page);
 
     peer.kill('SIGTERM');

@@ -114,6 +114,9 @@ export const PeerContentSchema = z
       .nullable()
       .meta({ description: 'Peers that are still downloading, as last reported by the trackers' }),
     trackerError: z.string().nullable().meta({ description: 'Why the last announce failed' }),
+    isWithoutTracker: z.boolean().optional().meta({
+      description: 'True if `trackerError` only says that the network has no tracker. The content needs none',
+    }),
     trackerWarning: z.string().nullable().meta({
       description: 'Message for the user in the last reply of a tracker, for example that it does not list this peer',
     }),

@@ -44,6 +44,8 @@ export interface PeerApiOptions {
   readonly allowHosts?: readonly string[] | undefined;
   /** Where links are served and saved. */
   readonly links?: LinksOptions | undefined;
+  /** Ends the peer when its user asks for that. Without it, such requests are refused. */
+  readonly onStop?: (() => void) | undefined;
   readonly logger: FastifyBaseLogger;
 }
 
@@ -88,7 +90,7 @@ export async function startPeerApi(peer: LocalPeer, service: PeerService, option
       followingRoutes(peer, service),
       linkRoutes(peer, service, links),
       offerRoutes(peer, service),
-      statusRoutes(service, run, (response) => events.listen(streams.open(response))),
+      statusRoutes(service, run, (response) => events.listen(streams.open(response)), options.onStop),
     ]);
     await app.listen({ host: HOST, port: options.port });
     const { port } = app.server.address() as AddressInfo;

@@ -79,6 +79,7 @@ export const ShareSchema = z
   .object({
     id: z.int().positive(),
     path: z.string(),
+    to: z.array(z.string()).optional().meta({ description: 'Only if it is sent privately: to whom' }),
     state: z.enum(['receiving', 'waiting', 'hashing', 'done', 'failed']).meta({
       description:
         'An upload starts with `receiving`. `waiting`: other shares are being hashed first. `done`: it is shared',

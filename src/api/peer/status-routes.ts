@@ -1,13 +1,17 @@
 import type { ServerResponse } from 'node:http';
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
+import { z } from 'zod';
+import { PeerError } from '../../peer/control/peer-error.ts';
 import type { PeerService } from '../../peer/control/service/peer-service.ts';
+import { ErrorSchema } from '../schemas.ts';
 import { PeerIdentitySchema, PeerStatusSchema, TransferSchema } from './peer-schemas.ts';
 
-/** Routes for the peer as a whole: its settings, its transfer history and its events. */
+/** Routes for the peer as a whole: its settings, its transfer history, its events and its end. */
 export function statusRoutes(
   service: PeerService,
   run: string,
   listen: (response: ServerResponse) => void,
+  onStop: (() => void) | undefined,
 ): FastifyPluginAsyncZod {
   return async (app) => {
     app.route({
@@ -19,6 +23,22 @@ export function statusRoutes(
         response: { 200: PeerStatusSchema },
       },
       handler: async () => service.status,
+    });
+
+    app.route({
+      method: 'POST',
+      url: '/api/v1/peer/stop',
+      schema: {
+        operationId: 'stopPeer',
+        summary: 'End this peer, as Ctrl-C does. Its contents continue when it starts again',
+        response: { 202: z.void(), 409: ErrorSchema },
+      },
+      handler: async (_request, reply) => {
+        if (!onStop) throw new PeerError('NOT_NOW', 'this peer is part of another program; end that program instead');
+        // Stopping closes all connections, so the reply must leave first.
+        reply.raw.once('close', onStop);
+        return reply.status(202).send();
+      },
     });
 
     app.route({

@@ -17,6 +17,14 @@ export const RatesChangeSchema = z.strictObject({ upload: newRate, download: new
 
 export const PeerStatusSchema = z
   .object({
+    machine: z
+      .object({
+        name: z.string(),
+        labels: z.array(z.string()),
+        hasKey: z.boolean().meta({ description: 'With a key for sending, it accepts offers without asking' }),
+      })
+      .optional()
+      .meta({ description: 'How other machines address this one; missing if it receives no offers' }),
     port: z.int().meta({ description: 'TCP port on which other peers can connect' }),
     tracker: z
       .string()

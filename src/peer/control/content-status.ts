@@ -70,6 +70,7 @@ export function contentStatus(content: PeerContent, following: FollowingStatus |
     seeders: announcing?.seeders ?? null,
     leechers: announcing?.leechers ?? null,
     trackerError: announcing?.failure?.message ?? null,
+    ...(announcing?.failure?.code === 'NO_TRACKER' && content.tiers.length === 0 && { isWithoutTracker: true }),
     trackerWarning: announcing?.warning ?? null,
     wrongPieces: judge?.wrongPieces ?? 0,
     wrongFrom: judge?.lastFault ? formatEndpoint(judge.lastFault.peer) : null,

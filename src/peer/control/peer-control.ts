@@ -111,6 +111,8 @@ export interface ContentStatus {
   readonly seeders: number | null;
   readonly leechers: number | null;
   readonly trackerError: string | null;
+  /** True if `trackerError` only says that the network has no tracker. The content needs none. */
+  readonly isWithoutTracker?: boolean | undefined;
   readonly trackerWarning: string | null;
   /** Pieces that arrived with wrong data, and HOST:PORT of the last peer that sent one. */
   readonly wrongPieces: number;

@@ -45,8 +45,9 @@ export async function send<T = undefined>(
   method: 'POST' | 'PUT' | 'PATCH' | 'DELETE',
   path: string,
   body?: unknown,
+  timeoutMs?: number,
 ): Promise<T> {
-  return (await request(method, path, body)) as T;
+  return (await request(method, path, body, undefined, timeoutMs)) as T;
 }
 
 /** Stores the token for this tab. '' deletes it. */
@@ -73,10 +74,16 @@ export function withToken(path: string): string {
   return `${path}${path.includes('?') ? '&' : '?'}access_token=${encodeURIComponent(adminToken.value)}`;
 }
 
-async function request(method: string, path: string, body: unknown, aborted?: AbortSignal): Promise<unknown> {
+async function request(
+  method: string,
+  path: string,
+  body: unknown,
+  aborted?: AbortSignal,
+  timeoutMs = TIMEOUT_MS,
+): Promise<unknown> {
   const headers = authorization();
   if (body !== undefined) headers['content-type'] = 'application/json';
-  const timeout = AbortSignal.timeout(TIMEOUT_MS);
+  const timeout = AbortSignal.timeout(timeoutMs);
   let reply: Response;
   try {
     reply = await fetch(apiOrigin.value + path, {
@@ -93,8 +100,9 @@ async function request(method: string, path: string, body: unknown, aborted?: Ab
     const host = apiOrigin.value === '' ? location.host : new URL(apiOrigin.value).host;
     throw new ApiFailure(0, 'UNREACHABLE', `${host} is not responding; try again in a moment`);
   }
-  if (reply.ok) return reply.status === 204 ? undefined : await reply.json();
-  throw await failureOf(reply);
+  if (!reply.ok) throw await failureOf(reply);
+  const text = await reply.text();
+  return text === '' ? undefined : JSON.parse(text);
 }
 
 async function failureOf(reply: Response): Promise<ApiFailure> {

@@ -10,6 +10,8 @@ export interface NavItem {
   readonly icon: IconName;
   /** Shown next to the label, e.g. the number of contents. */
   readonly count?: string | ReadonlySignal<string> | undefined;
+  /** The number of things there that wait for the user. It is shown instead of `count`, also on a phone. */
+  readonly waiting?: number;
 }
 
 /** The frame of every page: the navigation is at the side, or at the bottom on a phone. */
@@ -54,12 +56,19 @@ function Navigation({ items }: { items: readonly NavItem[] }) {
   return (
     <nav class="shell-nav" aria-label="Pages">
       <ul>
-        {items.map(({ href, label, icon, count }) => (
+        {items.map(({ href, label, icon, count, waiting = 0 }) => (
           <li key={href}>
             <a class="nav-link" href={href} aria-current={isCurrent(href) ? 'page' : undefined}>
               <Icon name={icon} />
               <span>{label}</span>
-              {count !== undefined && <span class="nav-count">{count}</span>}
+              {waiting > 0 ? (
+                <span class="nav-waiting">
+                  {waiting}
+                  <span class="visually-hidden"> waiting</span>
+                </span>
+              ) : (
+                count !== undefined && <span class="nav-count">{count}</span>
+              )}
             </a>
           </li>
         ))}

@@ -7,6 +7,8 @@ import { navigate } from '../routing/router.ts';
 import type { DroppedFolder } from './share/dropped-files.ts';
 
 const CONTENTS = '/api/v1/contents';
+/** Accepting an offer may have to wait until the sender's user has compared the code. */
+const CONFIRM_MS = 10 * 60_000;
 
 export async function pause(sha1: string): Promise<void> {
   await send('POST', `${CONTENTS}/${sha1}/pause`).catch(toastError);
@@ -74,9 +76,15 @@ export async function downloadTorrent(file: Blob, preview: boolean): Promise<Pee
   return await sendFile<PeerContentView>(`/api/v1/torrents?paused=${preview}`, file, 'application/x-bittorrent');
 }
 
-/** Shares a file or folder on the peer's machine without copying it. @param watch publishes each change @throws {ApiFailure} */
-export async function share(what: { path: string } | { entry: string }, watch: boolean): Promise<ShareView> {
-  return await send<ShareView>('POST', '/api/v1/shares', { ...what, watch });
+/** Either everybody, perhaps with each later change, or privately one target: a machine's address, a label or `all`. */
+export type Audience = { readonly watch: boolean } | { readonly to: string };
+
+/** Shares or sends a file or folder on the peer's machine without copying it. @throws {ApiFailure} */
+export async function share(what: { path: string } | { entry: string }, audience: Audience): Promise<ShareView> {
+  return await send<ShareView>('POST', '/api/v1/shares', {
+    ...what,
+    ...('to' in audience ? { to: [audience.to] } : audience),
+  });
 }
 
 /** Cancels a share in progress, or removes a finished one from the list. */
@@ -84,7 +92,7 @@ export async function dismissShare(id: number): Promise<void> {
   await send('DELETE', `/api/v1/shares/${id}`).catch(toastError);
 }
 
-/** Uploads a file to the peer, without a time limit. @param to the address of the only machine that may get it @throws {ApiFailure} */
+/** Uploads a file to the peer, without a time limit. @param to sends it privately to this target @throws {ApiFailure} */
 export async function upload(file: File, to: string | undefined): Promise<ShareView> {
   const only = to === undefined ? '' : `&to=${encodeURIComponent(to)}`;
   return await sendFile<ShareView>(
@@ -119,22 +127,31 @@ export async function uploadFolder(
   }
 }
 
-/** Downloads a content that another machine offers. */
-export async function acceptOffer({ sha1, id }: OfferView): Promise<void> {
-  await send('POST', `/api/v1/offers/${sha1}/accept?id=${id}`).catch(toastError);
+/** Downloads a content that another machine offers. @param inBulk saves it in a folder for its sender @throws {ApiFailure} */
+export async function acceptOffer({ sha1, id }: OfferView, inBulk: boolean): Promise<void> {
+  await send('POST', `/api/v1/offers/${sha1}/accept?id=${id}`, inBulk ? { inBulk } : undefined, CONFIRM_MS);
 }
 
 export async function declineOffer({ sha1, id }: OfferView): Promise<void> {
   await send('POST', `/api/v1/offers/${sha1}/decline?id=${id}`).catch(toastError);
 }
 
-/** Offers a complete content to other machines. @param to names of machines or groups, or `all` */
-export async function sendToMachines(sha1: string, to: readonly string[]): Promise<void> {
-  await send('PUT', `${CONTENTS}/${sha1}/machines`, { to }).catch(toastError);
+/** Offers a complete content to other machines, and asks them to follow a watched one. @param to names, labels, or `all` */
+export async function offerTo({ sha1, following }: PeerContentView, to: readonly string[]): Promise<void> {
+  await send('PUT', `${CONTENTS}/${sha1}/machines`, { to, follow: following?.role === 'watch' }).catch(toastError);
 }
 
-export async function stopSending(sha1: string): Promise<void> {
+export async function endOffer(sha1: string): Promise<void> {
   await send('DELETE', `${CONTENTS}/${sha1}/machines`).catch(toastError);
+}
+
+export async function stopAwaiting(id: string): Promise<void> {
+  await send('DELETE', `/api/v1/awaited-names/${id}`).catch(toastError);
+}
+
+/** @throws {ApiFailure} */
+export async function stopPeer(): Promise<void> {
+  await send('POST', '/api/v1/peer/stop');
 }
 
 export function show(sha1: string): void {

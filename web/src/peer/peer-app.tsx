@@ -12,11 +12,11 @@ import { useSignInAgain } from '../live/sign-in-again.ts';
 import { path } from '../routing/router.ts';
 import { ContentsPage } from './contents/contents-page.tsx';
 import { ContentPage } from './downloads/content-page.tsx';
-import { DownloadsPage } from './downloads/downloads-page.tsx';
+import { HomePage } from './home-page.tsx';
 import { connection, isKnown, peer } from './live/peer-live.ts';
-import { OfferBanners } from './offers/offer-banners.tsx';
 import { SharePage } from './share/share-page.tsx';
 import { SignIn, SignOut } from './sign-in.tsx';
+import { hasStopped, Stopped } from './stop.tsx';
 import { TransferPage } from './transfer/transfer-page.tsx';
 
 export function PeerApp() {
@@ -24,17 +24,17 @@ export function PeerApp() {
   return (
     <>
       <AppShell
-        subtitle="peer"
-        nav={isShutOut() ? [] : nav}
+        subtitle={<bdi>{peer.status.value?.machine?.name ?? 'peer'}</bdi>}
+        nav={isShutOut() || hasStopped.value ? [] : nav}
         status={
           <div class="status-and-sign-out">
             <LiveStatus />
-            {isKnown.value && <SignOut />}
+            {isKnown.value && !hasStopped.value && <SignOut />}
           </div>
         }
         banners={<PeerBanners />}
       >
-        {isKnown.value ? <CurrentPage /> : <Waiting />}
+        {hasStopped.value ? <Stopped /> : isKnown.value ? <CurrentPage /> : <Waiting />}
       </AppShell>
       <Toasts />
     </>
@@ -50,13 +50,14 @@ function useNav(): NavItem[] {
   const contents = peer.contents.value.length;
   // Compute the number separately, because it changes less often than the shares.
   const underWay = useComputed(
-    () => peer.shares.value.filter(({ state }) => state !== 'done' && state !== 'failed').length,
+    () => peer.shares.value.filter(({ state, to }) => !to && state !== 'done' && state !== 'failed').length,
   ).value;
   return [
     {
       href: '/',
-      label: 'Downloads',
-      icon: 'download',
+      label: 'Home',
+      icon: 'home',
+      waiting: peer.offers.value.length,
       count: contents === 0 ? undefined : formatCompact(contents),
     },
     { href: '/contents', label: 'Contents', icon: 'contents' },
@@ -68,7 +69,7 @@ function useNav(): NavItem[] {
 function CurrentPage() {
   const [, first, second, ...rest] = path.value.split('/');
   if (rest.length === 0 && second === undefined) {
-    if (first === '') return <DownloadsPage />;
+    if (first === '') return <HomePage />;
     if (first === 'contents') return <ContentsPage />;
     if (first === 'share') return <SharePage />;
     if (first === 'transfer') return <TransferPage />;
@@ -76,7 +77,11 @@ function CurrentPage() {
   if (rest.length === 0 && first === 'downloads' && second !== undefined) return <ContentPage sha1={second} />;
   return (
     <Page title="Page not found">
-      <EmptyState icon="search" title="There is no page at this address" action={<a href="/">Go to downloads</a>} />
+      <EmptyState
+        icon="search"
+        title="There is no page at this address"
+        action={<a href="/">Go to the first page</a>}
+      />
     </Page>
   );
 }
@@ -87,7 +92,7 @@ function Waiting() {
   const { error } = useResource(question, (signal) => getJson('/api/v1/peer', signal));
   if (error instanceof ApiFailure && error.status === 401) return <SignIn />;
   return (
-    <Page title="Downloads">
+    <Page title="Home">
       {error !== undefined && <Banner tone="danger" title={error.message} />}
       <EmptyState icon="activity" title="Connecting to the peer …" />
     </Page>
@@ -96,10 +101,10 @@ function Waiting() {
 
 function LiveStatus() {
   const tracker = peer.status.value?.tracker;
-  if (isShutOut()) return null;
+  if (isShutOut() || hasStopped.value) return null;
   if (connection.value.state === 'lost') return <ConnectionStatus tone="danger">Connection lost</ConnectionStatus>;
   if (connection.value.state === 'connecting') return <ConnectionStatus tone="warning">Connecting …</ConnectionStatus>;
-  if (!tracker) return <ConnectionStatus tone="ok">Running without a tracker</ConnectionStatus>;
+  if (!tracker) return <ConnectionStatus tone="ok">Running</ConnectionStatus>;
   return (
     <ConnectionStatus tone="ok" title={`Connected to the tracker at ${tracker}`}>
       Tracker {tracker}
@@ -108,18 +113,14 @@ function LiveStatus() {
 }
 
 function PeerBanners() {
-  if (isShutOut()) return null;
+  if (isShutOut() || hasStopped.value) return null;
   if (connection.value.state === 'lost') return <ConnectionLost />;
   const { tracker, clusterNotice } = peer.status.value ?? {};
+  if (!clusterNotice) return null;
   return (
-    <>
-      <OfferBanners />
-      {clusterNotice && (
-        <Banner tone="warning" title={tracker ? 'Using another cluster' : 'Another cluster is ignored'}>
-          {clusterNotice}
-        </Banner>
-      )}
-    </>
+    <Banner tone="warning" title={tracker ? 'Using another cluster' : 'Another cluster is ignored'}>
+      {clusterNotice}
+    </Banner>
   );
 }
 

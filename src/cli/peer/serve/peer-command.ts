@@ -183,7 +183,7 @@ interface Serving {
   readonly signalled: Promise<undefined>;
 }
 
-/** Serves the pages and the API until the signal arrives. */
+/** Serves the pages and the API until the signal arrives, or the user stops the peer there. */
 async function serve(peer: LocalPeer, options: DaemonOptions, serving: Serving): Promise<void> {
   const { otherFolders, remote, takesAnyPort, settings, remember, logger, signalled } = serving;
   const { apiPort, shareFolder, allowHost: allowHosts, label: labels = [], json = false } = options;
@@ -212,14 +212,17 @@ async function serve(peer: LocalPeer, options: DaemonOptions, serving: Serving):
   });
   const { downloads, uploads } = service.status;
   const token = newToken();
+  const asked = Promise.withResolvers<void>();
   const links = { host: options.host, port: options.linkPort, file: join(data, 'links.json') };
   const listen = (port: number): Promise<PeerApi> =>
-    startPeerApi(peer, service, { port, token, allowHosts, remote, links, logger }).catch((cause) => {
-      if (cause.code !== 'EADDRINUSE') throw cause;
-      if (takesAnyPort && port !== 0) return listen(0);
-      const message = `port ${port} is already in use by another program or peer; choose another with --api-port (0 picks a free one)`;
-      throw new CommandError('EADDRINUSE', message, { cause });
-    });
+    startPeerApi(peer, service, { port, token, allowHosts, remote, links, logger, onStop: asked.resolve }).catch(
+      (cause) => {
+        if (cause.code !== 'EADDRINUSE') throw cause;
+        if (takesAnyPort && port !== 0) return listen(0);
+        const message = `port ${port} is already in use by another program or peer; choose another with --api-port (0 picks a free one)`;
+        throw new CommandError('EADDRINUSE', message, { cause });
+      },
+    );
   const api = await listen(apiPort);
   const withdrawToken = publishToken(token, [api.host], api.port);
   const report = await serviceReporter(logger);
@@ -272,7 +275,7 @@ async function serve(peer: LocalPeer, options: DaemonOptions, serving: Serving):
     }
     news.begin(url);
     report({ READY: '1', STATUS: `Pages: http://${api.host}:${api.port}/` });
-    await signalled;
+    await Promise.race([signalled, asked.promise]);
   } finally {
     report({ STOPPING: '1', STATUS: 'Stopping' });
     withdrawToken();

@@ -49,6 +49,7 @@ export interface Rates {
 
 /** The peer as a whole. `PeerStatusSchema` describes the fields. */
 export interface ServiceStatus {
+  readonly machine?: { readonly name: string; readonly labels: string[]; readonly hasKey: boolean } | undefined;
   readonly port: number;
   readonly tracker: string | null;
   readonly clusterNotice: string | null;
@@ -74,6 +75,7 @@ export class PeerService {
   readonly #uploads: UploadFolder;
   readonly #closing = new AbortController();
   readonly #surroundings: Surroundings;
+  readonly #machine: ServiceStatus['machine'];
   #received: ReceivedOffers | undefined;
   #freeBytes: number | null = null;
 
@@ -96,8 +98,9 @@ export class PeerService {
     return service;
   }
 
-  private constructor({ peer, hash, downloads }: ServiceParts, options: ServiceOptions) {
-    const { otherFolders = [], uploadFolder, shareFolder, homeFolder } = options;
+  private constructor({ peer, hash, downloads, key }: ServiceParts, options: ServiceOptions) {
+    const { otherFolders = [], uploadFolder, shareFolder, homeFolder, machine } = options;
+    this.#machine = machine && { name: machine.name, labels: [...machine.labels], hasKey: key !== null };
     this.#peer = peer;
     this.#downloads = [downloads, ...otherFolders];
     this.#shareFolder = shareFolder === undefined ? undefined : new ShareFolder(shareFolder);
@@ -122,6 +125,7 @@ export class PeerService {
     const tracker = cluster.tracker ? formatEndpoint(cluster.tracker) : null;
     const limit = (rate: number) => (Number.isFinite(rate) ? rate : null);
     return {
+      ...(this.#machine && { machine: this.#machine }),
       port,
       tracker,
       clusterNotice: cluster.notice ?? null,

@@ -22,6 +22,7 @@ const MAX_SECRETS = 1_000;
 export interface ShareView {
   readonly id: number;
   path: string;
+  readonly to?: string[] | undefined;
   state: 'receiving' | 'waiting' | 'hashing' | 'done' | 'failed';
   bytesReceived: number | null;
   bytesHashed: number;
@@ -171,6 +172,7 @@ export class Shares {
     const view: ShareView = {
       id: this.#nextId++,
       path,
+      ...(choices.to && { to: [...choices.to] }),
       state: isArriving ? 'receiving' : 'waiting',
       bytesReceived: isArriving ? 0 : null,
       bytesHashed: 0,

@@ -116,7 +116,7 @@ export function ContentsPage() {
           <ContentSearch />
         </div>
         <DataTable
-          caption="Contents of the cluster"
+          caption="Contents that this peer can find"
           columns={COLUMNS}
           rows={rows}
           rowKey={({ sha1 }) => sha1}

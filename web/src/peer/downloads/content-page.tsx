@@ -13,22 +13,26 @@ import { formatBytes, formatRate } from '../../formatting/bytes.ts';
 import { formatCount, formatPercent, formatPlural } from '../../formatting/numbers.ts';
 import { navigate, path } from '../../routing/router.ts';
 import { FollowersCard } from '../following/followers-card.tsx';
+import { versionText } from '../following/following-words.ts';
 import { FollowingProblem, VersionsCard } from '../following/versions-card.tsx';
 import { LinkCard } from '../links/link-card.tsx';
 import { peer } from '../live/peer-live.ts';
 import { idOf } from '../live/peer-state.ts';
-import { MachinesCard } from '../offers/machines-card.tsx';
+import { RecipientsCard } from '../machines/recipients-card.tsx';
 import { pause, recheck, resume } from '../peer-actions.ts';
 import { type ContentLive, useContentLive } from './content-live.ts';
 import {
+  amountOf,
   hasSources,
   isEndangered,
+  isFinished,
   isUndecided,
   magnetLink,
   otherPeers,
   progressOf,
   stateOf,
   timeLeft,
+  trackerProblem,
   wrongPieces,
 } from './content-words.ts';
 import { FilesCard } from './files-card.tsx';
@@ -40,9 +44,9 @@ import { RemoveDialog } from './remove-dialog.tsx';
 import { StartCard } from './start-card.tsx';
 import { WebSeedsCard } from './web-seeds-card.tsx';
 
-const BACK = { href: '/', label: 'Downloads' };
+const BACK = { href: '/', label: 'Home' };
 
-/** One content: its progress, pieces, peers and files. */
+/** One content: the machines that should have it, its files and peers, and its progress and pieces until it is finished. */
 export function ContentPage({ sha1 }: { sha1: string }) {
   // Reading `contents` re-renders this page when the content is added or removed.
   const isHere = peer.contents.value.length > 0;
@@ -53,7 +57,7 @@ export function ContentPage({ sha1 }: { sha1: string }) {
         <Card>
           <EmptyState
             icon="search"
-            title="This peer is not downloading or sharing this content"
+            title="This peer does not have this content"
             action={<a href="/contents">Browse contents</a>}
           >
             It may have been removed.
@@ -80,35 +84,36 @@ function Content({ content }: { content: ReadonlySignal<PeerContentView> }) {
       actions={<Actions content={content} />}
     >
       <Trouble content={content} />
+      <FollowersCard content={content} />
+      <RecipientsCard content={content} />
       <Cards key={sha1} content={content} />
     </Page>
   );
 }
 
 function Cards({ content }: { content: ReadonlySignal<PeerContentView> }) {
-  const { sha1, name } = content.value;
+  const { sha1, name, state, bytesLeft } = content.value;
   const live = useContentLive(sha1);
-  const undecided = isUndecided(content.value);
+  // A content that could not be opened, for example because its disk is away, has no progress to show.
+  const isUnfinished = !isFinished(content.value) && !(state === 'paused' && bytesLeft === null);
   return (
     <>
-      {undecided ? (
+      {isUndecided(content.value) ? (
         <div class="content-columns">
           <FilesCard content={content} />
           <StartCard content={content} />
         </div>
       ) : (
         <>
-          <Numbers content={content} />
-          <VersionsCard content={content} />
-          <FollowersCard content={content} />
+          {isUnfinished && <Numbers content={content} />}
           <div class="content-columns">
             <FilesCard content={content} />
-            <PeersCard name={name ?? sha1} live={live} />
+            {(isUnfinished || live.peers.value.length > 0) && <PeersCard name={name ?? sha1} live={live} />}
           </div>
+          <VersionsCard content={content} />
           <WebSeedsCard content={content} />
           <LinkCard content={content} />
-          <MachinesCard content={content} />
-          <PiecesCard name={name ?? sha1} live={live} isEndangered={isEndangered(content.value)} />
+          {isUnfinished && <PiecesCard name={name ?? sha1} live={live} isEndangered={isEndangered(content.value)} />}
         </>
       )}
       <Details content={content} live={live} />
@@ -117,11 +122,20 @@ function Cards({ content }: { content: ReadonlySignal<PeerContentView> }) {
 }
 
 function State({ content }: { content: ReadonlySignal<PeerContentView> }) {
-  const { label, icon, tone } = stateOf(content.value);
+  const view = content.value;
+  const { label, icon, tone } = stateOf(view);
   return (
-    <Badge tone={tone} icon={icon}>
-      {label}
-    </Badge>
+    <span class="content-state">
+      <Badge tone={tone} icon={icon}>
+        {label}
+      </Badge>
+      {isFinished(view) && (
+        <span>
+          {amountOf(view)}
+          {view.following && ` · ${versionText(view.following)}`}
+        </span>
+      )}
+    </span>
   );
 }
 
@@ -161,7 +175,7 @@ function Actions({ content }: { content: ReadonlySignal<PeerContentView> }) {
 
 /** Says why the download does not make progress, or why others may not find the content. */
 function Trouble({ content }: { content: ReadonlySignal<PeerContentView> }) {
-  const { sha1, state, reason, reasonCode, webSeeds, trackerError, trackerWarning, following } = content.value;
+  const { sha1, state, reason, reasonCode, webSeeds, sentBy, trackerWarning, following } = content.value;
   if (reasonCode === 'FILE_EXISTS' || reasonCode === 'FOLDER_EXISTS') return <InTheWay content={content.value} />;
   if (following?.problem) return <FollowingProblem following={following} />;
   // An edit stops a watched content only until it is published.
@@ -183,7 +197,7 @@ function Trouble({ content }: { content: ReadonlySignal<PeerContentView> }) {
   if (content.value.isManifestMissing) {
     return (
       <Banner tone="warning" title="The copy is not exact">
-        All bytes are there, but no peer sent the modes, times, links and empty folders. Download it again while its
+        All bytes are there, but no peer supplied the modes, times, links and empty folders. Download it again while its
         publisher is running.
       </Banner>
     );
@@ -200,7 +214,7 @@ function Trouble({ content }: { content: ReadonlySignal<PeerContentView> }) {
   if (state === 'metadata') {
     return (
       <Banner tone="info" title="Getting the list of files from other peers">
-        Only the sha1 is known so far. This takes a moment if someone shares this content.
+        This takes a moment if a machine that has this content is running.
       </Banner>
     );
   }
@@ -208,7 +222,9 @@ function Trouble({ content }: { content: ReadonlySignal<PeerContentView> }) {
     const problem = webSeeds?.find((each) => each.problem !== null)?.problem;
     return (
       <Banner tone="warning" title="No peer with this content is connected">
-        {problem ?? trackerError ?? 'The download continues automatically when someone shares it.'}
+        {problem ??
+          trackerProblem(content.value) ??
+          `The download continues automatically when ${sentBy === undefined ? 'someone shares it' : 'it is sent again'}.`}
       </Banner>
     );
   }
@@ -223,43 +239,42 @@ function Trouble({ content }: { content: ReadonlySignal<PeerContentView> }) {
 
 function Numbers({ content }: { content: ReadonlySignal<PeerContentView> }) {
   const view = content.value;
-  const { downSpeed, upSpeed, downloaded, uploaded, reused, peers, state, following } = view;
+  const { downSpeed, upSpeed, downloaded, uploaded, reused, peers, following } = view;
   // Each version counts its bytes from zero.
   const since = following ? 'for this version' : 'since this peer started';
   const progress = progressOf(view);
   const others = otherPeers(view);
+  const left = timeLeft(view);
   return (
     <div class="content-numbers">
       <StatTiles label="Progress and speed">
         <StatTile
           label="Progress"
           value={progress === undefined ? '–' : formatPercent(progress)}
-          detail={progressDetail(view)}
+          detail={`${amountOf(view)}${left === undefined ? '' : `, ${left} left`}`}
         />
         <StatTile
-          label="Receiving"
+          label="Download speed"
           value={formatRate(downSpeed)}
           detail={`${formatBytes(downloaded)} ${since}${reused ? `, and ${formatBytes(reused)} reused` : ''}`}
         />
-        <StatTile label="Sending" value={formatRate(upSpeed)} detail={`${formatBytes(uploaded)} ${since}`} />
+        <StatTile label="Upload speed" value={formatRate(upSpeed)} detail={`${formatBytes(uploaded)} ${since}`} />
         <StatTile
           label="Peers connected"
           value={formatCount(peers)}
           detail={
-            others === undefined
-              ? 'no reply from a tracker yet'
-              : `known: ${formatCount(others.seeders)} complete, ${formatCount(others.leechers)} downloading`
+            others && `known: ${formatCount(others.seeders)} complete, ${formatCount(others.leechers)} downloading`
           }
         />
       </StatTiles>
       <div class="content-progress">
-        <ProgressBar label="Total progress" value={progress} tone={state === 'seeding' ? 'ok' : 'accent'} text="" />
+        <ProgressBar label="Total progress" value={progress} text="" />
       </div>
     </div>
   );
 }
 
-function Taken({ content: { sha1, taken } }: { content: PeerContentView }) {
+function Taken({ content: { sha1, taken, isPrivate } }: { content: PeerContentView }) {
   const { count, files } = taken!;
   const again = (
     <Button size="small" onClick={() => resume(sha1)}>
@@ -269,24 +284,16 @@ function Taken({ content: { sha1, taken } }: { content: PeerContentView }) {
   return (
     <Banner tone="info" title="Moved, deleted or edited" actions={again}>
       <span class="wrap">
-        {files[0].path} {count > 1 ? `and ${count - 1} more are` : 'is'} no longer shared.
+        {files[0].path} {count > 1 ? `and ${count - 1} more are` : 'is'} no longer{' '}
+        {isPrivate ? 'as delivered' : 'shared'}.
       </span>
     </Banner>
   );
 }
 
-function progressDetail(view: PeerContentView): string {
-  const { size, bytesDone, bytesLeft, state } = view;
-  if (size === null) return 'size unknown';
-  if (bytesDone === size) return `all ${formatBytes(size)}`;
-  if (view.taken) return `${formatBytes(bytesDone)} of ${formatBytes(size)} still shared`;
-  if (state === 'seeding') return `the files that you chose, ${formatBytes(bytesDone)} of ${formatBytes(size)}`;
-  const left = timeLeft(view);
-  return `${formatBytes(bytesDone)} of ${formatBytes(bytesDone + (bytesLeft ?? 0))}${left === undefined ? '' : `, ${left} left`}`;
-}
-
 function Details({ content, live }: { content: ReadonlySignal<PeerContentView>; live: ContentLive }) {
-  const { sha1, name, folder, savedAs, isPrivate, sentBy, trackerError, update } = content.value;
+  const { sha1, name, folder, savedAs, isPrivate, sentBy, downloaded, uploaded, reused, update } = content.value;
+  const trackerError = trackerProblem(content.value);
   const map = live.map.value;
   const magnet = magnetLink({ sha1, name });
   const damaged = wrongPieces(content.value);
@@ -321,6 +328,12 @@ function Details({ content, live }: { content: ReadonlySignal<PeerContentView>; 
           <Fact label="Earlier files">
             {formatPlural(update.replaced.files, 'replaced or deleted file')} kept in{' '}
             <bdi class="wrap">{update.replaced.folder}</bdi>
+          </Fact>
+        )}
+        {isFinished(content.value) && downloaded + uploaded > 0 && (
+          <Fact label="Traffic">
+            {formatBytes(downloaded)} downloaded, {reused ? `${formatBytes(reused)} reused, ` : ''}
+            {formatBytes(uploaded)} uploaded
           </Fact>
         )}
         {map && (

@@ -3,13 +3,16 @@ import { test } from 'node:test';
 import type { FollowingView } from '../../../../src/api/peer/following-schemas.ts';
 import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
 import {
+  amountOf,
   isEndangered,
+  isFinished,
   isIn,
   magnetLink,
   otherPeers,
   progressOf,
   stateOf,
   timeLeft,
+  trackerProblem,
   troubleOf,
   wrongPieces,
 } from './content-words.ts';
@@ -54,6 +57,30 @@ test('progress is unknown without metadata, and complete for a shared content', 
   assert.equal(progressOf(content({ size: null })), undefined);
   assert.equal(progressOf(content({ size: 0 })), 1);
   assert.equal(progressOf(content({ state: 'seeding' })), 1);
+});
+
+test('a content whose files cannot be reached shows its size, and does not look complete', () => {
+  for (const bytesLeft of [0, null]) {
+    const away = content({ state: 'paused', reason: '/disk is not mounted', size: 900, bytesLeft });
+    assert.deepEqual([amountOf(away), progressOf(away) ?? 0, isFinished(away)], ['900 B', 0, false]);
+  }
+  assert.equal(amountOf(content({ size: 900, bytesDone: 100, bytesLeft: 200 })), '100 B of 300 B');
+});
+
+test('nothing private is shown as sharing', () => {
+  const here = { state: 'seeding', bytesDone: 1_000, isPrivate: true } as const;
+  const own = { number: 1, key: '', isOwn: true };
+  const all = [content(here), content({ ...here, sentBy: 'me', version: own }), content({ ...here, sentBy: 'pc-1' })];
+  assert.deepEqual(
+    all.map((each) => stateOf(each).label),
+    ['Private', 'Private', 'Received'],
+  );
+  assert.ok(all.every((each) => isIn(each, 'private', '') && !isIn(each, 'sharing', '')));
+});
+
+test('a network without a tracker is no problem, but a tracker that fails is one', () => {
+  assert.equal(trackerProblem(content({ trackerError: 'no tracker answers', isWithoutTracker: true })), null);
+  assert.equal(trackerProblem(content({ trackerError: 'refused' })), 'refused');
 });
 
 const TAKEN = { count: 1, files: [{ path: '/film', why: 'missing' as const }], isNew: false };

@@ -1,17 +1,11 @@
 // Describes the state of a content in words. Pure, so that it can be tested.
 
 import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
-import type { Tone } from '../../components/badge.tsx';
-import type { IconName } from '../../components/icon.tsx';
+import type { Look } from '../../components/badge.tsx';
+import { formatBytes } from '../../formatting/bytes.ts';
 import { formatDuration } from '../../formatting/durations.ts';
 import { formatPlural } from '../../formatting/numbers.ts';
 import { followingLook, versionText } from '../following/following-words.ts';
-
-export interface StateWords {
-  readonly label: string;
-  readonly icon: IconName;
-  readonly tone: Tone;
-}
 
 /** Returns whether the files of a content are known and wait for the user's choice. */
 export function isUndecided({ state, reason, size, bytesDone, bytesLeft, following, taken }: PeerContentView): boolean {
@@ -24,6 +18,32 @@ export function isGone({ state, taken, bytesDone }: PeerContentView): boolean {
   return state === 'paused' && taken !== undefined && bytesDone === 0;
 }
 
+/** Returns whether nothing is left to download or to check. */
+export function isFinished({ state, bytesDone, bytesLeft, size, taken, following }: PeerContentView): boolean {
+  if (state === 'seeding' || following?.role === 'watch') return true;
+  return state === 'paused' && bytesLeft === 0 && (bytesDone > 0 || size === 0 || taken !== undefined);
+}
+
+/** Returns whether another machine has sent it privately to this one. */
+export function isReceived({ sentBy, version }: PeerContentView): boolean {
+  return sentBy !== undefined && version?.isOwn !== true;
+}
+
+/** Says how large a content is, and how much of it is here if that is known and not all. */
+export function amountOf({ size, bytesDone, bytesLeft }: PeerContentView): string {
+  if (size === null) return 'size unknown';
+  if (bytesLeft) return `${formatBytes(bytesDone)} of ${formatBytes(bytesDone + bytesLeft)}`;
+  // With no bytes here and none to get, its files are away or none is chosen.
+  return bytesDone === 0 || bytesDone === size
+    ? formatBytes(size)
+    : `${formatBytes(bytesDone)} of ${formatBytes(size)}`;
+}
+
+/** Returns why the trackers fail. A network without a tracker lacks nothing. */
+export function trackerProblem({ trackerError, isWithoutTracker }: PeerContentView): string | null {
+  return isWithoutTracker ? null : trackerError;
+}
+
 /** Returns whether a peer is connected or a web seed is in use. */
 export function hasSources(content: PeerContentView): boolean {
   return content.peers > 0 || usesWebSeed(content);
@@ -33,7 +53,7 @@ function usesWebSeed({ webSeeds = [] }: PeerContentView): boolean {
   return webSeeds.some(({ state }) => state === 'active');
 }
 
-export function stateOf(content: PeerContentView): StateWords {
+export function stateOf(content: PeerContentView): Look {
   const { state, reason, downSpeed, reuseSpeed = 0, following } = content;
   const look = following && followingLook(following);
   if (look) return look;
@@ -50,6 +70,8 @@ export function stateOf(content: PeerContentView): StateWords {
         : { label: 'Waiting for peers', icon: 'clock', tone: 'warning' };
     case 'seeding':
       if (content.trackerWarning) return { label: 'Tracker warns', icon: 'share', tone: 'warning' };
+      if (isReceived(content)) return { label: 'Received', icon: 'lock', tone: 'ok' };
+      if (content.isPrivate) return { label: 'Private', icon: 'lock', tone: 'neutral' };
       return { label: 'Sharing', icon: 'share', tone: 'ok' };
     case 'paused':
       if (reason !== null) return { label: 'Stopped', icon: 'error', tone: 'danger' };
@@ -61,11 +83,11 @@ export function stateOf(content: PeerContentView): StateWords {
 
 /** Returns the progress from 0 to 1; undefined while unknown. */
 export function progressOf(content: PeerContentView): number | undefined {
-  const { bytesDone, bytesLeft, state } = content;
-  if (isGone(content)) return 0;
+  const { size, bytesDone, bytesLeft, state } = content;
   if (state === 'seeding') return 1;
   if (bytesLeft === null || state === 'metadata') return undefined;
-  return bytesLeft === 0 ? 1 : bytesDone / (bytesDone + bytesLeft);
+  if (bytesDone === 0) return size === 0 ? 1 : 0;
+  return bytesDone / (bytesDone + bytesLeft);
 }
 
 /** Returns what is wrong with a content, for its row. The message about edits begins with a path that would fill the row. */
@@ -112,12 +134,13 @@ export function wrongPieces({ wrongPieces, wrongFrom }: PeerContentView): string
 
 const MOST_MS = 365 * 24 * 60 * 60 * 1_000;
 
-export type Filter = 'all' | 'downloading' | 'sharing' | 'paused';
+export type Filter = 'all' | 'downloading' | 'sharing' | 'private' | 'paused';
 
-export function isIn({ state, name, sha1 }: PeerContentView, filter: Filter, search: string): boolean {
+export function isIn({ state, name, sha1, isPrivate }: PeerContentView, filter: Filter, search: string): boolean {
   const fits =
     filter === 'all' ||
-    (filter === 'sharing' && state === 'seeding') ||
+    (filter === 'sharing' && state === 'seeding' && !isPrivate) ||
+    (filter === 'private' && isPrivate) ||
     (filter === 'paused' && state === 'paused') ||
     (filter === 'downloading' && (state === 'downloading' || state === 'metadata' || state === 'checking'));
   return fits && (search === '' || fold(name ?? '').includes(fold(search)) || sha1.startsWith(search.toLowerCase()));

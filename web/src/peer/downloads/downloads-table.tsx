@@ -6,18 +6,19 @@ import { IconButton } from '../../components/button.tsx';
 import { CheckBox } from '../../components/field.tsx';
 import { ProgressBar } from '../../components/progress-bar.tsx';
 import { Name, RelativeTime } from '../../components/text.tsx';
-import { formatBytes, formatRate } from '../../formatting/bytes.ts';
-import { formatCount, formatPercent } from '../../formatting/numbers.ts';
+import { formatRate } from '../../formatting/bytes.ts';
+import { formatPercent, formatPlural } from '../../formatting/numbers.ts';
 import { versionText } from '../following/following-words.ts';
 import { idOf } from '../live/peer-state.ts';
+import { HowManyHaveIt } from '../machines/who-has-it.tsx';
 import { pause, resume } from '../peer-actions.ts';
-import { isGone, progressOf, stateOf, timeLeft, troubleOf } from './content-words.ts';
+import { amountOf, isFinished, isReceived, progressOf, stateOf, timeLeft, troubleOf } from './content-words.ts';
 import { useRowsInView } from './rows-in-view.ts';
 import { select, selected } from './selection.tsx';
 
 /** Pixels, the same as in peer.css. */
-const ROW_HEIGHT = 64;
-const COLUMNS = 8;
+const ROW_HEIGHT = 56;
+const COLUMNS = 5;
 
 /** Renders only the visible rows, however long the list is. Each row re-renders when its content changes. */
 export function DownloadsTable({ contents }: { contents: readonly ReadonlySignal<PeerContentView>[] }) {
@@ -28,7 +29,7 @@ export function DownloadsTable({ contents }: { contents: readonly ReadonlySignal
   return (
     <div class="table-scroll">
       <table class="table downloads" aria-rowcount={contents.length + 1}>
-        <caption class="visually-hidden">Downloads and shared contents</caption>
+        <caption class="visually-hidden">Contents on this machine</caption>
         <thead>
           <tr aria-rowindex={1}>
             <th scope="col" class="cell-grow">
@@ -43,22 +44,13 @@ export function DownloadsTable({ contents }: { contents: readonly ReadonlySignal
               </div>
             </th>
             <th scope="col" class="hide-below-tablet">
-              Progress
+              <span class="visually-hidden">Progress</span>
+            </th>
+            <th scope="col" class="cell-end hide-below-desk">
+              <span class="visually-hidden">Speed</span>
             </th>
             <th scope="col" class="hide-below-tablet">
               State
-            </th>
-            <th scope="col" class="cell-end hide-below-tablet">
-              Down
-            </th>
-            <th scope="col" class="cell-end hide-below-desk">
-              Up
-            </th>
-            <th scope="col" class="cell-end hide-below-desk">
-              Peers
-            </th>
-            <th scope="col" class="cell-end hide-below-desk">
-              Time left
             </th>
             <th scope="col">
               <span class="visually-hidden">Actions</span>
@@ -94,6 +86,8 @@ function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; ind
   const reason = troubleOf(view);
   const { label, icon, tone } = stateOf(view);
   const progress = progressOf(view);
+  const left = timeLeft(view);
+  const isUnfinished = !isFinished(view);
   const called = name ?? sha1;
   const isPaused = (following?.state ?? state) === 'paused';
   return (
@@ -112,18 +106,24 @@ function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; ind
             </a>
             {reason === null ? (
               <span class="cell-sub">
-                {sentBy !== undefined && (
+                {isReceived(view) && (
                   <>
-                    private, from <bdi>{sentBy}</bdi> ·{' '}
+                    from <bdi>{sentBy}</bdi> ·{' '}
                   </>
                 )}
                 {following && `${versionText(following)} · `}
-                {sizeText(view)}
-                {added !== null && state !== 'downloading' && (
-                  <span class="hide-below-tablet">
-                    , added <RelativeTime at={added} />
-                  </span>
-                )}
+                {amountOf(view)}
+                {view.version?.isOwn && <HowManyHaveIt content={view} />}
+                <span class="hide-below-tablet">
+                  {state === 'downloading'
+                    ? ` · ${formatPlural(peers, 'peer')}${left === undefined ? '' : ` · ${left} left`}`
+                    : added !== null && (
+                        <>
+                          {' '}
+                          · added <RelativeTime at={added} />
+                        </>
+                      )}
+                </span>
                 <span class="only-below-tablet"> · {shortState(view)}</span>
               </span>
             ) : (
@@ -132,29 +132,33 @@ function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; ind
                 {reason}
               </span>
             )}
-            <span class={`thin-progress only-below-tablet thin-${toneOf(view)}`} aria-hidden="true">
-              <span style={{ transform: `scaleX(${progress ?? 0})` }} />
-            </span>
+            {isUnfinished && (
+              <span class={`thin-progress only-below-tablet thin-${toneOf(view)}`} aria-hidden="true">
+                <span style={{ transform: `scaleX(${progress ?? 0})` }} />
+              </span>
+            )}
           </div>
         </div>
       </th>
       <td class="downloads-progress hide-below-tablet">
-        <ProgressBar
-          label={called}
-          value={progress}
-          tone={toneOf(view)}
-          text={progress === undefined ? '–' : formatPercent(progress)}
-        />
+        {isUnfinished && (
+          <ProgressBar
+            label={called}
+            value={progress}
+            tone={toneOf(view)}
+            text={progress === undefined ? '–' : formatPercent(progress)}
+          />
+        )}
+      </td>
+      <td class="cell-end hide-below-desk downloads-rate">
+        {downSpeed > 0 && <div>↓ {formatRate(downSpeed)}</div>}
+        {upSpeed > 0 && <div>↑ {formatRate(upSpeed)}</div>}
       </td>
       <td class="hide-below-tablet">
         <Badge tone={tone} icon={icon}>
           {label}
         </Badge>
       </td>
-      <td class="cell-end hide-below-tablet downloads-rate">{downSpeed > 0 ? formatRate(downSpeed) : <Nothing />}</td>
-      <td class="cell-end hide-below-desk downloads-rate">{upSpeed > 0 ? formatRate(upSpeed) : <Nothing />}</td>
-      <td class="cell-end hide-below-desk">{formatCount(peers)}</td>
-      <td class="cell-end hide-below-desk downloads-left">{timeLeft(view) ?? <Nothing />}</td>
       <td class="cell-actions">
         {isPaused ? (
           <IconButton icon="play" label={`Resume ${called}`} onClick={() => resume(sha1)} />
@@ -164,19 +168,6 @@ function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; ind
       </td>
     </tr>
   );
-}
-
-function Nothing() {
-  return <span class="faint">–</span>;
-}
-
-function sizeText(view: PeerContentView): string {
-  const { size, bytesDone, bytesLeft, state, uploaded } = view;
-  if (size === null) return 'size unknown';
-  if (isGone(view)) return formatBytes(size);
-  if (state === 'seeding')
-    return uploaded > 0 ? `${formatBytes(bytesDone)}, ${formatBytes(uploaded)} sent` : formatBytes(bytesDone);
-  return `${formatBytes(bytesDone)} of ${formatBytes(bytesLeft === null ? size : bytesDone + bytesLeft)}`;
 }
 
 /** Returns a short form of the state, for phones. */
@@ -189,6 +180,6 @@ function shortState(view: PeerContentView): string {
   return view.state === 'seeding' && view.upSpeed > 0 ? `${formatRate(view.upSpeed)} up` : label;
 }
 
-function toneOf({ state }: PeerContentView): 'accent' | 'ok' | 'neutral' {
-  return state === 'seeding' ? 'ok' : state === 'downloading' ? 'accent' : 'neutral';
+function toneOf({ state }: PeerContentView): 'accent' | 'neutral' {
+  return state === 'downloading' ? 'accent' : 'neutral';
 }

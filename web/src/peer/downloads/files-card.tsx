@@ -164,7 +164,8 @@ function columnsOf(actions: {
     },
     { key: 'size', title: 'Size', align: 'end', hideBelow: 'tablet', cell: ({ size }) => formatBytes(size) },
   ];
-  if (hasBegun) {
+  // Where nothing is left to choose, everything is there.
+  if (hasBegun && choose) {
     columns.push({
       key: 'progress',
       title: 'Progress',
@@ -172,7 +173,7 @@ function columnsOf(actions: {
         wanted === 0 && bytesDone < size ? (
           <span class="faint">not chosen</span>
         ) : hasChanged && bytesDone < size ? (
-          <span class="faint">{bytesDone === 0 ? 'not shared' : 'partly shared'}</span>
+          <span class="faint">{bytesDone === 0 ? 'changed or gone' : 'partly changed'}</span>
         ) : (
           <div class="files-progress">
             <ProgressBar

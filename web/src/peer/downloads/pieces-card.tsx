@@ -26,7 +26,7 @@ export function PiecesCard({ name, live, isEndangered }: PiecesProps) {
     return (
       <Card title="Pieces">
         <p class="soft">
-          {map === null ? 'The pieces appear here when another peer has sent the list of files.' : '…'}
+          {map === null ? 'The pieces appear here when another peer has supplied the list of files.' : '…'}
         </p>
       </Card>
     );

@@ -50,7 +50,7 @@ function OpenRemoveDialog({ contents, onRemove, onClose }: RemoveDialogProps) {
       onClose={onClose}
     >
       <p>
-        This peer stops downloading and sharing {isOne ? <bdi class="wrap">{first.name ?? first.sha1}</bdi> : 'them'}.
+        This peer stops downloading and uploading {isOne ? <bdi class="wrap">{first.name ?? first.sha1}</bdi> : 'them'}.
         {!deletesFiles && ' The files stay on the disk.'}
       </p>
       {total > 0 && (

@@ -29,7 +29,11 @@ export function useRowsInView(list: { current: HTMLElement | null }, count: numb
     follow();
     addEventListener('scroll', follow, { passive: true });
     addEventListener('resize', follow);
+    // The list also moves when something above it appears or goes.
+    const page = new ResizeObserver(follow);
+    page.observe(list.current?.closest('.page') ?? document.body);
     return () => {
+      page.disconnect();
       removeEventListener('scroll', follow);
       removeEventListener('resize', follow);
     };

@@ -1,87 +1,76 @@
 import type { ReadonlySignal } from '@preact/signals';
 import type { FollowersView, FollowerView } from '../../../../src/api/peer/following-schemas.ts';
-import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
-import { getJson } from '../../api/api-client.ts';
-import { useResource } from '../../api/use-resource.ts';
-import { Badge } from '../../components/badge.tsx';
+import type { MachinesView, PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
 import { Card } from '../../components/card.tsx';
-import { DataTable, type TableColumn } from '../../components/data-table.tsx';
-import { EmptyState } from '../../components/empty-state.tsx';
-import { Name, RelativeTime } from '../../components/text.tsx';
-import { peer } from '../live/peer-live.ts';
-import { TallBox } from '../tall-box.tsx';
-import { followerLook } from './following-words.ts';
+import { RelativeTime } from '../../components/text.tsx';
+import { usePolled } from '../live/use-polled.ts';
+import { MachineTile, RecipientTile } from '../machines/machine-tiles.tsx';
+import { EndOfferButton, OfferForm } from '../machines/offer-form.tsx';
+import { followerLook, followersText, lacking } from './following-words.ts';
 
-/** Shows the publisher which machine has which version. */
+/** Shows the publisher which machine has which version, those with a problem first, and asks machines to follow. */
 export function FollowersCard({ content }: { content: ReadonlySignal<PeerContentView> }) {
-  const { sha1, following, version } = content.value;
+  const { sha1, size, following, version } = content.value;
   const isWatched = following?.role === 'watch';
   const isPublisher = isWatched || version?.isOwn === true;
   const newest = following?.version ?? version?.number ?? null;
-  // The transfer history changes every second.
-  const { data } = useResource(
-    isPublisher ? sha1 : undefined,
-    (signal) => getJson<FollowersView>(`/api/v1/contents/${sha1}/followers`, signal),
-    peer.transfer,
-  );
+  const { data } = usePolled<FollowersView>(isPublisher ? `/api/v1/contents/${sha1}/followers` : undefined);
+  const { data: offer, reload } = usePolled<MachinesView>(isWatched ? `/api/v1/contents/${sha1}/machines` : undefined);
   if (!isPublisher || !data || (!isWatched && data.followers.length === 0)) return null;
   const { followers } = data;
-  const count = followers.filter((each) => each.version === newest).length;
-  const note = `${count} of ${followers.length} ${count === 1 ? 'has' : 'have'} version ${newest}`;
+  const to = isWatched ? offer?.to : undefined;
+  const others = isWatched && offer ? lacking(offer.machines, followers) : [];
+  const isFine = (follower: FollowerView) => followerLook(follower, newest).tone === 'ok';
+  const end = to && to.length > 0 && (
+    <>
+      <span class="card-note wrap">Offered to {to.join(', ')}</span>
+      <EndOfferButton content={content.value} onChange={reload} />
+    </>
+  );
   return (
-    <Card title="Followers" note={followers.length === 0 ? undefined : note} flush>
-      <TallBox label="List of followers">
-        <DataTable
-          caption="Machines that follow this content"
-          columns={columnsOf(newest)}
-          rows={followers}
-          rowKey={({ id }) => id}
-          empty={
-            <EmptyState icon="peers" title="No machine follows it yet">
-              Choose “Follow” on their pages, or run <code>swarmkeeper get --follow</code> there.
-            </EmptyState>
-          }
-        />
-      </TallBox>
+    <Card
+      title="Followers"
+      note={followersText(followers, others, newest) ?? 'No machine follows it yet'}
+      actions={end}
+    >
+      <div class="followers">
+        {followers.length + others.length > 0 && (
+          <ul class="machine-tiles">
+            {others.map((machine) => (
+              <RecipientTile key={machine.id} machine={machine} size={size ?? 0} />
+            ))}
+            {followers
+              .toSorted((a, b) => Number(isFine(a)) - Number(isFine(b)))
+              .map((follower) => (
+                <Follower key={follower.id} follower={follower} newest={newest} />
+              ))}
+          </ul>
+        )}
+        {to?.length === 0 && <OfferForm content={content.value} onChange={reload} />}
+      </div>
     </Card>
   );
 }
 
-function columnsOf(newest: number | null): TableColumn<FollowerView>[] {
-  return [
-    {
-      key: 'name',
-      title: 'Machine',
-      grow: true,
-      cell: ({ name, host }) => (
-        <>
-          <Name value={name} />
-          <span class="cell-sub">{host ?? 'address unknown'}</span>
-        </>
-      ),
-    },
-    { key: 'version', title: 'Version', align: 'end', cell: ({ version }) => version ?? '–' },
-    { key: 'state', title: 'State', cell: (follower) => <State follower={follower} newest={newest} /> },
-  ];
-}
-
-function State({ follower, newest }: { follower: FollowerView; newest: number | null }) {
-  const { tone, icon, label } = followerLook(follower, newest);
-  const { state, problem, lastSeen } = follower;
+function Follower({ follower, newest }: { follower: FollowerView; newest: number | null }) {
+  const { name, host, version, state, problem, lastSeen } = follower;
+  const look = followerLook(follower, newest);
+  const has = version === null ? 'No whole version' : `Version ${version}`;
+  const isTold = problem === null || problem === 'REPLACED' || look.label === 'Edited';
   return (
-    <>
-      <Badge tone={tone} icon={icon}>
-        {label}
-      </Badge>
+    <MachineTile name={name} host={host} look={look}>
       {state === 'away' ? (
-        <span class="cell-sub">
-          seen <RelativeTime at={lastSeen} />
-        </span>
+        <p>
+          {has}, seen <RelativeTime at={lastSeen} />
+        </p>
       ) : (
-        problem !== null &&
-        problem !== 'REPLACED' &&
-        label !== 'Edited' && <span class="cell-sub">{problem.toLowerCase().replaceAll('_', ' ')}</span>
+        (version !== newest || !isTold) && (
+          <p>
+            {has}
+            {!isTold && `, ${problem.toLowerCase().replaceAll('_', ' ')}`}
+          </p>
+        )
       )}
-    </>
+    </MachineTile>
   );
 }

@@ -1,14 +1,8 @@
 // Describes watched and followed contents in words. Pure, so that it can be tested.
 
 import type { FollowerView, FollowingView } from '../../../../src/api/peer/following-schemas.ts';
-import type { Tone } from '../../components/badge.tsx';
-import type { IconName } from '../../components/icon.tsx';
-
-interface Look {
-  readonly label: string;
-  readonly icon: IconName;
-  readonly tone: Tone;
-}
+import type { Look } from '../../components/badge.tsx';
+import { howManyHave, type Recipient } from '../machines/machine-words.ts';
 
 /** Returns the state of a content if watching or following decides it. While it downloads, the download says more. */
 export function followingLook({ role, state }: FollowingView): Look | undefined {
@@ -42,4 +36,26 @@ export function followerLook({ state, version, problem }: FollowerView, newest: 
   if (state === 'failed' && problem !== 'EDITED') return { label: 'Has a problem', icon: 'error', tone: 'danger' };
   if (version === newest) return { label: 'Up to date', icon: 'check', tone: 'ok' };
   return { label: 'Behind', icon: 'clock', tone: 'info' };
+}
+
+/** Returns the machines that were asked to follow, and are no followers yet. The lists have different ids, so names must do. */
+export function lacking(asked: readonly Recipient[], followers: readonly FollowerView[]): Recipient[] {
+  const following = Map.groupBy(followers, ({ name }) => name);
+  return [...Map.groupBy(asked, ({ name }) => name)].flatMap(([name, machines]) => {
+    const more = Math.max(0, machines.length - (following.get(name)?.length ?? 0));
+    return machines.filter(({ state }) => state !== 'done').slice(0, more);
+  });
+}
+
+/** Says how many machines have the newest version; undefined if none should have it. */
+export function followersText(
+  followers: readonly FollowerView[],
+  others: readonly Recipient[],
+  newest: number | null,
+  what = `version ${newest}`,
+): string | undefined {
+  const total = followers.length + others.length;
+  return total === 0
+    ? undefined
+    : howManyHave(followers.filter(({ version }) => version === newest).length, total, what);
 }

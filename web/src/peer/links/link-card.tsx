@@ -2,13 +2,12 @@ import type { ReadonlySignal } from '@preact/signals';
 import { useState } from 'preact/hooks';
 import type { ContentLinkView, LinkView } from '../../../../src/api/peer/links/link-schemas.ts';
 import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
-import { getJson, send } from '../../api/api-client.ts';
-import { useResource } from '../../api/use-resource.ts';
+import { send } from '../../api/api-client.ts';
 import { Button } from '../../components/button.tsx';
 import { Card } from '../../components/card.tsx';
 import { CopyButton } from '../../components/text.tsx';
 import { toastError } from '../../components/toasts.tsx';
-import { peer } from '../live/peer-live.ts';
+import { usePolled } from '../live/use-polled.ts';
 import { QrCode } from './qr-code.tsx';
 
 const TITLE = 'Link for phones and browsers';
@@ -20,12 +19,7 @@ export function LinkCard({ content }: { content: ReadonlySignal<PeerContentView>
   const path = `/api/v1/contents/${sha1}/link`;
   // A paused content keeps its link, so the user must still be able to end it.
   const mayHave = sentBy === undefined && (state === 'seeding' || state === 'paused');
-  // The transfer history changes every second.
-  const { data, reload } = useResource(
-    mayHave ? path : undefined,
-    (signal) => getJson<ContentLinkView>(path, signal),
-    peer.transfer,
-  );
+  const { data, reload } = usePolled<ContentLinkView>(mayHave ? path : undefined);
   if (!data || !mayHave) return null;
   const change = async (method: 'PUT' | 'DELETE') => {
     setBusy(true);

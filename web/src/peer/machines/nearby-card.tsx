@@ -1,112 +1,105 @@
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import type { NearbyMachinesView, NearbyMachineView } from '../../../../src/api/peer/machine-schemas.ts';
 import { shownName } from '../../../../src/runtime/visible-text.ts';
-import { getJson } from '../../api/api-client.ts';
-import { useResource } from '../../api/use-resource.ts';
-import { Button } from '../../components/button.tsx';
 import { Card } from '../../components/card.tsx';
+import { Icon } from '../../components/icon.tsx';
 import { Name } from '../../components/text.tsx';
-import { toastError } from '../../components/toasts.tsx';
 import { peer } from '../live/peer-live.ts';
-import { type Dropped, readDropped } from '../share/dropped-files.ts';
-import { addUploads, hasFiles, isDragging, showsMachines } from '../share/uploads.ts';
-import { Sendings } from './sendings.tsx';
+import { usePolled } from '../live/use-polled.ts';
+import { useDropTarget } from '../share/uploads.ts';
+import { type Group, groupsOf } from './machine-words.ts';
+import { type Destination, SendDialog } from './send-dialog.tsx';
 
-const PATH = '/api/v1/machines';
-
-/** Lists the machines nearby. What the user drops on one, or chooses for it, is sent there privately. */
+/** Lists the machines nearby. What the user drops on one or on a group, or chooses for it, is sent there privately. */
 export function NearbyCard() {
-  // The transfer history changes every second.
-  const { data, error } = useResource(PATH, (signal) => getJson<NearbyMachinesView>(PATH, signal), peer.transfer);
+  const { data, error } = usePolled<NearbyMachinesView>('/api/v1/machines');
+  const [chosen, choose] = useState<Destination>();
   const machines = data?.machines ?? [];
-  const hasAny = machines.length > 0;
-  useLayoutEffect(() => {
-    showsMachines.value = hasAny;
-    return () => {
-      showsMachines.value = false;
-    };
-  }, [hasAny]);
-  if (!hasAny && peer.status.value!.reach === 'machine') return <Sendings />;
+  const byHost = Map.groupBy(machines, ({ host }) => host);
+  const groups = groupsOf(machines).filter(({ count }) => count > 0);
+  if (machines.length === 0 && !chosen && peer.status.value!.reach === 'machine') return null;
   const none = (
     <>
       None found. Run <code>swarmkeeper peer</code> on another machine to send files to it.
     </>
   );
   return (
-    <>
-      <Card title="Machines nearby" note={hasAny ? 'Only the machine that you choose gets the files.' : undefined}>
-        {hasAny ? (
-          <ul class="machines">
-            {machines.map((machine) => (
-              <Machine key={machine.id} machine={machine} />
-            ))}
-          </ul>
-        ) : (
-          <p class="soft">{error?.message ?? (data ? none : 'Looking for machines …')}</p>
-        )}
-      </Card>
-      <Sendings />
-    </>
+    <Card
+      title="Machines nearby"
+      note={machines.length === 0 ? undefined : `${machines.length} found. Choose one to send it files privately.`}
+      actions={groups.map((group) => <GroupButton key={group.target} group={group} onChoose={choose} />)}
+    >
+      {machines.length > 0 ? (
+        <ul class="machines">
+          {machines.map((machine) => (
+            <Machine
+              key={machine.id}
+              machine={machine}
+              peersThere={byHost.get(machine.host)!.length}
+              onChoose={choose}
+            />
+          ))}
+        </ul>
+      ) : (
+        <p class="soft">{error?.message ?? (data ? none : 'Looking for machines …')}</p>
+      )}
+      {chosen && <SendDialog destination={chosen} onClose={() => choose(undefined)} />}
+    </Card>
   );
 }
 
-function Machine({ machine }: { machine: NearbyMachineView }) {
-  const { name, host, labels, version, accepts } = machine;
-  const input = useRef<HTMLInputElement>(null);
-  const [isOver, setOver] = useState(false);
-  const sendAll = (items: readonly Dropped[]) => addUploads(items, machine);
-  const drop = (event: DragEvent) => {
-    if (!hasFiles(event) || !accepts) return;
-    event.preventDefault();
-    // The page would share it with everybody.
-    event.stopPropagation();
-    isDragging.value = false;
-    setOver(false);
-    readDropped(event.dataTransfer!).then(sendAll, toastError);
-  };
+interface Chooses {
+  readonly onChoose: (destination: Destination) => void;
+}
+
+function GroupButton({ group: { target, count }, onChoose }: { group: Group } & Chooses) {
+  const { isOver, handlers } = useDropTarget(target);
+  const who = target === 'all' ? 'the machines nearby' : 'machines with this label';
+  const about = `Private: only for ${who}. That is ${count} now, and any that start later.`;
   return (
-    <li
-      class={`machine${isOver && accepts ? ' drop-zone-over' : ''}`}
-      onDragOver={(event) => setOver(hasFiles(event))}
-      onDragLeave={() => setOver(false)}
-      onDrop={drop}
+    <button
+      type="button"
+      class={`button button-secondary button-small group-button${isOver ? ' drop-zone-over' : ''}`}
+      onClick={() => onChoose({ to: target, name: target, about })}
+      {...handlers}
     >
-      <div class="machine-text">
-        <strong>
-          <Name value={shownName(name)} />
-        </strong>
-        <span class="soft wrap">
-          {host} · <bdi>version {version}</bdi>
-        </span>
-        {labels.length > 0 && (
-          <span class="soft wrap">
-            Labels: <bdi>{labels.join(', ')}</bdi>
-          </span>
-        )}
-        {accepts ? (
-          <span class="faint hide-below-tablet">Drop files or folders here</span>
-        ) : (
-          <span class="faint">Takes no files from this peer: it does not have the same key.</span>
-        )}
-      </div>
-      <Button
-        icon="share"
-        disabled={!accepts}
-        aria-label={`Send files to ${name}`}
-        onClick={() => input.current?.click()}
+      <Icon name="send" />
+      <span class="group-name">Send to {target}</span>
+    </button>
+  );
+}
+
+/** @param peersThere the number of peers at its address, for example of several users */
+function Machine({ machine, peersThere, onChoose }: { machine: NearbyMachineView; peersThere: number } & Chooses) {
+  const { host, labels, version, key, accepts } = machine;
+  const name = shownName(machine.name);
+  const { isOver, handlers } = useDropTarget(host);
+  if (!accepts) {
+    return (
+      <li class="machine faint" title={`${host} takes no files from this peer, because they do not have the same key`}>
+        <Icon name="lock" />
+        <Name value={name} />
+        <span class="machine-note">{key === 'none' ? 'has no key' : 'other key'}</span>
+      </li>
+    );
+  }
+  const about =
+    peersThere === 1
+      ? `Private: only for the machine at ${host}, which runs version ${version}.`
+      : `Private, but ${peersThere} peers run at ${host}, and each of them can accept it.`;
+  return (
+    <li>
+      <button
+        type="button"
+        class={`machine${isOver ? ' drop-zone-over' : ''}`}
+        onClick={() => onChoose({ to: host, name, about })}
+        {...handlers}
       >
-        Send
-      </Button>
-      <input
-        ref={input}
-        hidden
-        type="file"
-        multiple
-        onChange={({ currentTarget }) => {
-          sendAll([...(currentTarget.files ?? [])]);
-          currentTarget.value = '';
-        }}
-      />
+        <Icon name="system" />
+        <span class="visually-hidden">Send to </span>
+        <Name value={name} />
+        <bdi class="machine-note">{labels.join(', ')}</bdi>
+      </button>
     </li>
   );
 }

@@ -2,16 +2,27 @@ import { useRef } from 'preact/hooks';
 import { Button } from '../../components/button.tsx';
 import { Icon } from '../../components/icon.tsx';
 import { toastError } from '../../components/toasts.tsx';
-import { chosenFolder } from './dropped-files.ts';
-import { addUploads, isDragging } from './uploads.ts';
+import { peer } from '../live/peer-live.ts';
+import { chosenFolder, type Dropped } from './dropped-files.ts';
+import { addUploads, isDragging, useDropTarget } from './uploads.ts';
 
-/** Lets the user drop or choose files and folders to upload. @param folder where the peer stores them */
-export function DropZone({ folder }: { folder: string }) {
+/** Lets the user drop or choose files and folders to upload. @param to sends them privately to this target */
+export function DropZone({ to, onBegun }: { to?: string; onBegun?: () => void }) {
+  const { handlers } = useDropTarget(to, onBegun);
+  const verb = to === undefined ? 'share' : 'send';
+  const add = (items: readonly Dropped[]) => {
+    addUploads(items, to);
+    onBegun?.();
+  };
   const files = useRef<HTMLInputElement>(null);
   const directory = useRef<HTMLInputElement>(null);
   return (
-    <section class={`drop-zone${isDragging.value ? ' drop-zone-over' : ''}`} aria-label="Files to share">
-      <Icon name="share" size={28} />
+    <section
+      class={`drop-zone${isDragging.value ? ' drop-zone-over' : ''}`}
+      aria-label={`Files to ${verb}`}
+      {...handlers}
+    >
+      <Icon name={verb} size={28} />
       <p class="drop-zone-title">Drop files or folders here</p>
       <div class="drop-zone-buttons">
         <Button variant="primary" icon="file" onClick={() => files.current?.click()}>
@@ -26,10 +37,10 @@ export function DropZone({ folder }: { folder: string }) {
         class="visually-hidden"
         type="file"
         multiple
-        aria-label="Files to share"
+        aria-label={`Files to ${verb}`}
         tabIndex={-1}
         onChange={({ currentTarget }) => {
-          addUploads([...(currentTarget.files ?? [])]);
+          add([...(currentTarget.files ?? [])]);
           currentTarget.value = '';
         }}
       />
@@ -39,12 +50,12 @@ export function DropZone({ folder }: { folder: string }) {
         type="file"
         // The types of Preact do not know this attribute, which all browsers have.
         {...{ webkitdirectory: true }}
-        aria-label="Folder to share"
+        aria-label={`Folder to ${verb}`}
         tabIndex={-1}
         onChange={({ currentTarget }) => {
           try {
             const chosen = chosenFolder([...(currentTarget.files ?? [])]);
-            if (chosen) addUploads([chosen]);
+            if (chosen) add([chosen]);
           } catch (error) {
             toastError(error);
           }
@@ -52,7 +63,7 @@ export function DropZone({ folder }: { folder: string }) {
         }}
       />
       <p class="soft">
-        This peer copies them to <bdi class="wrap">{folder}</bdi>
+        This peer copies them to <bdi class="wrap">{peer.status.value!.uploads}</bdi>
       </p>
     </section>
   );

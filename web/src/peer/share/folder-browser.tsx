@@ -12,13 +12,18 @@ import { toastError } from '../../components/toasts.tsx';
 import { formatBytes } from '../../formatting/bytes.ts';
 import { formatCount } from '../../formatting/numbers.ts';
 import { Crumbs } from '../crumbs.tsx';
-import { share } from '../peer-actions.ts';
 import { TallBox } from '../tall-box.tsx';
 
 type Entry = FolderView['entries'][number];
 
+export interface ChoiceProps {
+  readonly verb: 'Share' | 'Send';
+  /** @throws {ApiFailure} */
+  readonly onChoose: (path: string) => Promise<void>;
+}
+
 /** Browses the folder from which the operator allows these pages to share. */
-export function FolderBrowser({ watches }: { watches: boolean }) {
+export function FolderBrowser({ verb, onChoose }: ChoiceProps) {
   const [folder, setFolder] = useState('');
   const path = `/api/v1/folder?path=${encodeURIComponent(folder)}`;
   const { data, error, busy, reload } = useResource(path, (signal) => getJson<FolderView>(path, signal));
@@ -38,7 +43,7 @@ export function FolderBrowser({ watches }: { watches: boolean }) {
       <TallBox label="Files and folders">
         <DataTable
           caption="Files and folders"
-          columns={columnsOf((name) => setFolder(within(name)), within, watches)}
+          columns={columnsOf((name) => setFolder(within(name)), { verb, onChoose: (name) => onChoose(within(name)) })}
           rows={data?.entries ?? []}
           rowKey={({ name }) => name}
           busy={busy}
@@ -54,11 +59,7 @@ export function FolderBrowser({ watches }: { watches: boolean }) {
   );
 }
 
-function columnsOf(
-  open: (name: string) => void,
-  within: (name: string) => string,
-  watches: boolean,
-): TableColumn<Entry>[] {
+function columnsOf(open: (name: string) => void, choice: ChoiceProps): TableColumn<Entry>[] {
   return [
     {
       key: 'name',
@@ -80,23 +81,29 @@ function columnsOf(
     { key: 'size', title: 'Size', align: 'end', cell: ({ size }) => (size === null ? '' : formatBytes(size)) },
     {
       key: 'action',
-      title: 'Share',
+      title: choice.verb,
       align: 'end',
-      cell: ({ name }) => <ShareButton name={name} entry={within(name)} watches={watches} />,
+      cell: ({ name }) => <ChooseButton name={name} {...choice} />,
     },
   ];
 }
 
-function ShareButton({ name, entry, watches }: { name: string; entry: string; watches: boolean }) {
+function ChooseButton({ name, verb, onChoose }: ChoiceProps & { name: string }) {
   const [busy, setBusy] = useState(false);
   const begin = async () => {
     setBusy(true);
-    await share({ entry }, watches).catch(toastError);
+    await onChoose(name).catch(toastError);
     setBusy(false);
   };
   return (
-    <Button size="small" icon="share" busy={busy} aria-label={`Share ${name}`} onClick={begin}>
-      Share
+    <Button
+      size="small"
+      icon={verb === 'Send' ? 'send' : 'share'}
+      busy={busy}
+      aria-label={`${verb} ${name}`}
+      onClick={begin}
+    >
+      {verb}
     </Button>
   );
 }

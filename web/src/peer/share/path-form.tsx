@@ -1,10 +1,10 @@
 import { useState } from 'preact/hooks';
 import { Button } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';
-import { share } from '../peer-actions.ts';
+import type { ChoiceProps } from './folder-browser.tsx';
 
-/** Shares a file or folder by its path on the peer's machine, without copying it. */
-export function PathForm({ watches }: { watches: boolean }) {
+/** Asks for the path of a file or folder on the peer's machine. */
+export function PathForm({ verb, hint, onChoose }: ChoiceProps & { hint: string }) {
   const [path, setPath] = useState('');
   const [error, setError] = useState<string>();
   const [busy, setBusy] = useState(false);
@@ -14,7 +14,7 @@ export function PathForm({ watches }: { watches: boolean }) {
     setBusy(true);
     setError(undefined);
     try {
-      await share({ path: path.trim() }, watches);
+      await onChoose(path.trim());
       setPath('');
     } catch (failure) {
       setError((failure as Error).message);
@@ -30,10 +30,10 @@ export function PathForm({ watches }: { watches: boolean }) {
         value={path}
         onValue={setPath}
         error={error}
-        hint={`A folder is shared with everything in it.${watches ? '' : ' Do not change files while you share them.'}`}
+        hint={hint}
       />
-      <Button type="submit" icon="share" busy={busy}>
-        Share
+      <Button type="submit" icon={verb === 'Send' ? 'send' : 'share'} busy={busy}>
+        {verb}
       </Button>
     </form>
   );

@@ -5,30 +5,32 @@ import { Page } from '../../components/page.tsx';
 import { peer } from '../live/peer-live.ts';
 import { ReachBanner, whoFinds } from '../reach.tsx';
 import { DropZone } from './drop-zone.tsx';
-import { FolderBrowser } from './folder-browser.tsx';
-import { PathForm } from './path-form.tsx';
+import { OwnFiles } from './own-files.tsx';
 import { SharesCard } from './shares-card.tsx';
 
 /** Shares files that the user uploads, or files that are already on the peer's machine. */
 export function SharePage() {
-  const { uploads, shareFolder, browseFolder } = peer.status.value!;
+  const { browseFolder } = peer.status.value!;
   const [watches, setWatches] = useState(false);
   return (
     <Page title="Share" note={whoFinds()}>
       <ReachBanner />
       <div class="columns">
         <Card title="Upload files">
-          <DropZone folder={uploads} />
+          <DropZone />
         </Card>
         <Card title="Share without copying" note={<bdi class="wrap">{browseFolder}</bdi>} flush>
           <div class="watch-choice">
-            <CheckBox label="Publish each change to followers" checked={watches} onChange={setWatches} />
+            <CheckBox
+              label="Publish each change, so that followers get your corrections"
+              checked={watches}
+              onChange={setWatches}
+            />
           </div>
-          {browseFolder !== null && <FolderBrowser watches={watches} />}
-          {shareFolder === null && <PathForm watches={watches} />}
+          <OwnFiles audience={{ watch: watches }} />
         </Card>
       </div>
-      <SharesCard />
+      <SharesCard isPrivate={false} />
     </Page>
   );
 }

@@ -7,19 +7,26 @@ import { Name } from '../../components/text.tsx';
 import { formatBytes } from '../../formatting/bytes.ts';
 import { formatCount, formatPlural } from '../../formatting/numbers.ts';
 import { peer } from '../live/peer-live.ts';
+import { WhoHasIt } from '../machines/who-has-it.tsx';
 import { dismissShare } from '../peer-actions.ts';
-import { sentFolder, uploads } from './uploads.ts';
+import { uploadedFolder, uploads } from './uploads.ts';
 
 const NAMED_SECRETS = 5;
+/** Each of them keeps asking the peer who has it. The list of contents says that about the others. */
+const MAX_TRACKED = 10;
 
-/** Files that are being shared or were shared recently, with their progress or result, newest first. */
-export function SharesCard() {
-  const shares = peer.shares.value.toReversed();
-  const waiting = uploads.waiting.value;
-  const sent = sentFolder.value;
-  if (shares.length === 0 && waiting.length === 0 && !sent) return null;
+/** What the user has recently sent privately, or else shared, with its progress or result, newest first. */
+export function SharesCard({ isPrivate }: { isPrivate: boolean }) {
+  const belongs = ({ to }: { to?: unknown }) => (to !== undefined) === isPrivate;
+  // Sending a folder again replaces its earlier content.
+  const isReplaced = ({ to, sha1 }: ShareView) =>
+    to && sha1 !== null && !(peer.contents.value.length > 0 && peer.content(sha1));
+  const shares = peer.shares.value.filter((share) => belongs(share) && !isReplaced(share)).reverse();
+  const waiting = uploads.waiting.value.filter(({ item }) => belongs(item));
+  const upload = uploadedFolder.value && belongs(uploadedFolder.value) && uploadedFolder.value;
+  if (shares.length === 0 && waiting.length === 0 && !upload) return null;
   return (
-    <Card title="Recently added" flush>
+    <Card title={isPrivate ? 'Recently sent' : 'Recently shared'} flush>
       <ul class="shares">
         {waiting.map(
           ({
@@ -37,29 +44,29 @@ export function SharesCard() {
             </li>
           ),
         )}
-        {sent && (
+        {upload && (
           <li class="share">
             <div class="share-text">
-              <Name value={sent.folder.name} />
+              <Name value={upload.folder.name} />
               <span class="cell-sub">
-                Uploading: {formatCount(sent.done)} of {formatPlural(sent.folder.files.length, 'file')}
+                Uploading: {formatCount(upload.done)} of {formatPlural(upload.folder.files.length, 'file')}
               </span>
             </div>
             <div class="share-progress">
-              <ProgressBar label={sent.folder.name} value={sent.done / Math.max(1, sent.folder.files.length)} />
+              <ProgressBar label={upload.folder.name} value={upload.done / Math.max(1, upload.folder.files.length)} />
             </div>
           </li>
         )}
-        {shares.map((share) => (
-          <Share key={share.id} share={share} />
+        {shares.map((share, i) => (
+          <Share key={share.id} share={share} isTracked={i < MAX_TRACKED} />
         ))}
       </ul>
     </Card>
   );
 }
 
-function Share({ share }: { share: ShareView }) {
-  const { id, path, state, sha1, error } = share;
+function Share({ share, isTracked }: { share: ShareView; isTracked: boolean }) {
+  const { id, path, to, state, sha1, error } = share;
   const name =
     path
       .replace(/[\\/]+$/, '')
@@ -76,7 +83,10 @@ function Share({ share }: { share: ShareView }) {
             <Name value={name} />
           </a>
         )}
-        <span class={state === 'failed' ? 'share-error' : 'cell-sub'}>{error?.message ?? inWords(share)}</span>
+        <span class={state === 'failed' ? 'share-error' : 'share-detail'}>
+          {error?.message ?? inWords(share)}
+          {to && sha1 !== null && isTracked && <WhoHasIt sha1={sha1} target={to[0]} />}
+        </span>
         {share.secrets !== undefined && share.secrets.length > 0 && (
           <span class="cell-sub share-left-out">
             Shared, but may be secret: <Name value={share.secrets.slice(0, NAMED_SECRETS).join(', ')} />
@@ -86,7 +96,7 @@ function Share({ share }: { share: ShareView }) {
         )}
         {share.leftOut?.map(({ reason, why, count, paths }) => (
           <span key={reason} class="cell-sub share-left-out">
-            Not shared: <Name value={paths.join(', ')} />
+            {to ? 'Not sent' : 'Not shared'}: <Name value={paths.join(', ')} />
             {count > paths.length && ` and ${formatCount(count - paths.length)} more`}; {why}
           </span>
         ))}
@@ -96,9 +106,9 @@ function Share({ share }: { share: ShareView }) {
           <ProgressBar label={name} value={progressOf(share)} />
         </div>
       )}
-      {state === 'done' && (
+      {state === 'done' && !to && (
         <Badge tone="ok" icon="check">
-          {peer.content(sha1 ?? '')?.value.sentBy === undefined ? 'Shared' : 'Private'}
+          {peer.content(sha1 ?? '')?.value.isPrivate ? 'Private' : 'Shared'}
         </Badge>
       )}
       {state === 'failed' && (
@@ -108,14 +118,14 @@ function Share({ share }: { share: ShareView }) {
       )}
       <IconButton
         icon="cross"
-        label={isOver ? `Remove ${name} from this list` : `Cancel sharing ${name}`}
+        label={isOver ? `Remove ${name} from this list` : `Cancel ${to ? 'sending' : 'sharing'} ${name}`}
         onClick={() => dismissShare(id)}
       />
     </li>
   );
 }
 
-export function inWords({ state, bytesReceived, bytesHashed, size }: ShareView): string {
+function inWords({ state, bytesReceived, bytesHashed, size }: ShareView): string {
   const all = size === null ? '' : ` of ${formatBytes(size)}`;
   switch (state) {
     case 'receiving':

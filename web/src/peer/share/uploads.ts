@@ -1,8 +1,7 @@
 // Uploads what the user drops on any of these pages, or chooses on the page "Share" or for a machine.
 
 import { signal } from '@preact/signals';
-import type { NearbyMachineView } from '../../../../src/api/peer/machine-schemas.ts';
-import type { ShareView } from '../../../../src/api/peer/peer-schemas.ts';
+import { useState } from 'preact/hooks';
 import { toast, toastError } from '../../components/toasts.tsx';
 import { navigate, path } from '../../routing/router.ts';
 import { upload, uploadFolder } from '../peer-actions.ts';
@@ -10,64 +9,49 @@ import { type Dropped, type DroppedFolder, readDropped } from './dropped-files.t
 import { UploadQueue } from './upload-queue.ts';
 
 /** The folder that is being uploaded now, and how many of its files have arrived. */
-export const sentFolder = signal<{ readonly folder: DroppedFolder; readonly done: number } | undefined>(undefined);
+export const uploadedFolder = signal<
+  { readonly folder: DroppedFolder; readonly to: string | undefined; readonly done: number } | undefined
+>(undefined);
 /** Whether the user drags something over the page. */
 export const isDragging = signal(false);
 
-/** Whether the page shows machines to drop files on. A drop that misses them must not make a private file public. */
-export const showsMachines = signal(false);
-
-/** A file or folder on its way to one machine. */
-export interface Sending {
-  readonly id: number;
-  readonly name: string;
-  readonly machine: NearbyMachineView;
-  /** Undefined until the peer has the upload. */
-  readonly share?: ShareView;
-}
-
-/** Oldest first. Each asks the peer about its progress, so only the last ones stay in the list. The others are still sent. */
-export const sendings = signal<readonly Sending[]>([]);
-const MAX_SENDINGS = 20;
-let lastSending = 0;
-
 interface Upload {
   readonly dropped: Dropped;
-  /** Gets it privately. Without one, it is shared with everybody. */
-  readonly machine: NearbyMachineView | undefined;
+  /** The target that gets it privately. Without one, it is shared with everybody. */
+  readonly to: string | undefined;
 }
 
 /** Uploads continue when the user goes to another page of this site. */
-export const uploads = new UploadQueue<Upload>(async ({ dropped, machine }) => {
-  const id = ++lastSending;
-  if (machine) sendings.value = [...sendings.value, { id, name: dropped.name, machine }].slice(-MAX_SENDINGS);
-  try {
-    const share = await uploadEither(dropped, machine?.host);
-    sendings.value = sendings.value.map((each) => (each.id === id ? { ...each, share } : each));
-  } catch (error) {
-    forgetSending(id);
-    toastError(error);
-  }
-  sentFolder.value = undefined;
+export const uploads = new UploadQueue<Upload>(async ({ dropped, to }) => {
+  const progress = (done: number) => {
+    uploadedFolder.value = { folder: dropped as DroppedFolder, to, done };
+  };
+  await (dropped instanceof File ? upload(dropped, to) : uploadFolder(dropped, to, progress)).catch(toastError);
+  uploadedFolder.value = undefined;
 });
 
-function uploadEither(dropped: Dropped, to: string | undefined): Promise<ShareView> {
-  if (dropped instanceof File) return upload(dropped, to);
-  return uploadFolder(dropped, to, (done) => {
-    sentFolder.value = { folder: dropped, done };
-  });
-}
-
-export function addUploads(items: readonly Dropped[], machine?: NearbyMachineView): void {
-  const refused = uploads.add(items.map((dropped) => ({ dropped, machine })));
+export function addUploads(items: readonly Dropped[], to?: string): void {
+  const refused = uploads.add(items.map((dropped) => ({ dropped, to })));
   if (refused > 0) toast(`Too many files: ${refused} not added. Add the rest when these are done`, 'danger');
 }
 
-export function forgetSending(id: number): void {
-  sendings.value = sendings.value.filter((each) => each.id !== id);
+/** Returns the handlers for an element that takes dropped files. @param to as in `Upload` */
+export function useDropTarget(to: string | undefined, onDropped?: () => void) {
+  const [isOver, setOver] = useState(false);
+  const onDrop = (event: DragEvent) => {
+    if (!hasFiles(event)) return;
+    event.preventDefault();
+    event.stopPropagation();
+    isDragging.value = false;
+    setOver(false);
+    readDropped(event.dataTransfer!).then((items) => addUploads(items, to), toastError);
+    onDropped?.();
+  };
+  const onDragOver = (event: DragEvent) => setOver(hasFiles(event));
+  return { isOver, handlers: { onDragOver, onDragLeave: () => setOver(false), onDrop } };
 }
 
-export function hasFiles({ dataTransfer }: DragEvent): boolean {
+function hasFiles({ dataTransfer }: DragEvent): boolean {
   return dataTransfer?.types.includes('Files') ?? false;
 }
 
@@ -86,8 +70,9 @@ export function acceptDrops(): void {
     if (!event.dataTransfer || !hasFiles(event)) return;
     event.preventDefault();
     isDragging.value = false;
-    if (showsMachines.value) {
-      toast('Nothing was sent. Drop it on a machine that takes files, or on the page “Share” for everybody', 'danger');
+    // These pages show machines or private contents. A drop that misses its machine must not make a file public.
+    if (path.value === '/' || path.value.startsWith('/downloads/')) {
+      toast('Nothing was sent. Drop it on a machine nearby, or on the page “Share” to make it public', 'danger');
       return;
     }
     readDropped(event.dataTransfer).then(addUploads, toastError);

@@ -12,12 +12,12 @@ import { limitText, readLimit } from './limits.ts';
 import { SAMPLE_SECONDS, seriesOf } from './transfer-series.ts';
 
 const SERIES = [
-  { label: 'Received', colour: 1, area: true },
-  { label: 'Sent', colour: 2, dashed: true },
+  { label: 'Downloaded', colour: 1, area: true },
+  { label: 'Uploaded', colour: 2, dashed: true },
 ] as const;
 const SPAN_SECONDS = 600;
 
-/** Shows how much this peer has received and sent over time, and its speed limits. */
+/** Shows how much this peer has downloaded and uploaded over time, and its speed limits. */
 export function TransferPage() {
   const transfer = peer.transfer.value!;
   const [down = 0, up = 0] = transfer.samples.at(-1) ?? [];
@@ -25,16 +25,16 @@ export function TransferPage() {
   return (
     <Page title="Transfer" note="All contents together">
       <StatTiles label="Transfer statistics">
-        <StatTile label="Receiving" value={formatRate(down / SAMPLE_SECONDS)} detail="in the last second" />
-        <StatTile label="Sending" value={formatRate(up / SAMPLE_SECONDS)} detail="in the last second" />
-        <StatTile label="Received" value={formatBytes(downloaded)} detail="since this peer started" />
+        <StatTile label="Download speed" value={formatRate(down / SAMPLE_SECONDS)} detail="in the last second" />
+        <StatTile label="Upload speed" value={formatRate(up / SAMPLE_SECONDS)} detail="in the last second" />
+        <StatTile label="Downloaded" value={formatBytes(downloaded)} detail="since this peer started" />
         <StatTile
-          label="Sent"
+          label="Uploaded"
           value={formatBytes(uploaded)}
           detail={
             downloaded === 0
               ? 'since this peer started'
-              : `${(uploaded / downloaded).toFixed(2)} bytes for each byte received`
+              : `${(uploaded / downloaded).toFixed(2)} bytes for each byte downloaded`
           }
         />
       </StatTiles>

@@ -1,0 +1,115 @@
+import { randomBytes } from 'node:crypto';
+import { mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
+import os from 'node:os';
+import { dirname, join } from 'node:path';
+import { type PeerApi, startPeerApi } from '../../src/api/peer/peer-server.ts';
+import type { LocalPeer } from '../../src/peer/control/local-peer.ts';
+import { openPeer } from '../../src/peer/control/open-peer.ts';
+import type { PeerService } from '../../src/peer/control/service/peer-service.ts';
+import { Logger, SILENT } from '../../src/runtime/logger.ts';
+import { testNetwork } from '../harness/test-network.ts';
+import { waitFor } from '../harness/wait-for.ts';
+
+const HOST = '127.0.0.1';
+
+// Peers tell each other their host names, and all of these have the same host. So only one at a time starts or offers something.
+let acting = 'teacher';
+os.hostname = () => acting;
+syncBuiltinESMExports();
+
+async function actAs<Result>(name: string, act: () => Promise<Result>): Promise<Result> {
+  acting = name;
+  try {
+    return await act();
+  } finally {
+    acting = 'teacher';
+  }
+}
+
+export interface Machine {
+  readonly name: string;
+  readonly peer: LocalPeer;
+  readonly service: PeerService;
+}
+
+/** A teacher and pupils: real peers in this process, on loopback and without a tracker. Each has a folder of its name. */
+export class Classroom implements AsyncDisposable {
+  readonly pupils: Machine[] = [];
+  teacher!: Machine;
+  readonly #folder: string;
+  readonly #cluster = { group: testNetwork().group, interfaces: [HOST] };
+  readonly #open: (LocalPeer | PeerApi)[] = [];
+
+  /** @param labels one for each pupil. The pupils are called pc-01, pc-02 and so on */
+  static async open(labels: readonly string[]): Promise<Classroom> {
+    const room = new Classroom(await mkdtemp(join(os.tmpdir(), 'classroom-')));
+    try {
+      room.teacher = await room.#start('teacher', []);
+      for (const [i, label] of labels.entries()) {
+        const name = `pc-${String(i + 1).padStart(2, '0')}`;
+        room.pupils.push(await actAs(name, () => room.#start(name, [label])));
+      }
+      return room;
+    } catch (error) {
+      await room[Symbol.asyncDispose]();
+      throw error;
+    }
+  }
+
+  private constructor(folder: string) {
+    this.#folder = folder;
+  }
+
+  path(...names: string[]): string {
+    return join(this.#folder, ...names);
+  }
+
+  /** Writes random bytes in one step, so that a watcher sees one change. Returns the path. */
+  async write(name: string, bytes: number): Promise<string> {
+    const part = this.path(randomBytes(8).toString('hex'));
+    await mkdir(dirname(this.path(name)), { recursive: true });
+    await writeFile(part, randomBytes(bytes));
+    await rename(part, this.path(name));
+    return this.path(name);
+  }
+
+  /** Serves the pages of a machine, and returns their URL. */
+  async pagesOf({ peer, service }: Machine): Promise<string> {
+    const api = await startPeerApi(peer, service, { port: 0, logger: new Logger(SILENT) });
+    this.#open.push(api);
+    return `http://${HOST}:${api.port}/`;
+  }
+
+  /** Lets a pupil send new files, and waits until the teacher has their offers. */
+  async handIn({ name, peer }: Machine, files: readonly string[], bytes: number): Promise<void> {
+    const paths = await Promise.all(files.map((file) => this.write(join(name, file), bytes)));
+    await actAs(name, async () => {
+      const sent = await Promise.all(paths.map((path) => peer.send(path, ['teacher'])));
+      const isOffered = (sha1: string) => this.teacher.service.offers.some((offer) => offer.sha1 === sha1);
+      await waitFor(`the offers of ${name}`, () => sent.every(({ sha1 }) => isOffered(sha1)));
+    });
+  }
+
+  /** Lets each of these machines accept its next offer. */
+  async accept(machines: readonly Machine[]): Promise<void> {
+    for (const { name, service } of machines) {
+      const { sha1, id } = await waitFor(`an offer for ${name}`, () => service.offers[0]);
+      await actAs(name, () => service.acceptOffer(sha1, undefined, id));
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.#open.map((each) => each.close()));
+    await rm(this.#folder, { recursive: true, force: true });
+  }
+
+  async #start(name: string, labels: string[]): Promise<Machine> {
+    const [data, homeFolder] = [this.path(`${name}-data`), this.path(name)];
+    const folders = { data, downloads: join(homeFolder, 'Downloads') };
+    const peer = await openPeer({ ...folders, keeps: 'everything', cluster: this.#cluster, host: HOST });
+    this.#open.push(peer);
+    const service = await peer.serve({ uploadFolder: join(data, 'uploads'), homeFolder, machine: { name, labels } });
+    return { name, peer, service };
+  }
+}

@@ -1,0 +1,38 @@
+import { useComputed } from '@preact/signals';
+import { Page } from '../components/page.tsx';
+import { Name } from '../components/text.tsx';
+import { DownloadsCard } from './downloads/downloads-card.tsx';
+import { AwaitedCard } from './following/awaited-card.tsx';
+import { peer } from './live/peer-live.ts';
+import { NearbyCard } from './machines/nearby-card.tsx';
+import { OffersCard } from './offers/offers-card.tsx';
+import { ReachBanner } from './reach.tsx';
+import { SharesCard } from './share/shares-card.tsx';
+import { StopButton } from './stop.tsx';
+
+/** Says who this machine is, what waits for its user, who is nearby, and what it has. */
+export function HomePage() {
+  const name = useComputed(() => peer.status.value!.machine?.name ?? 'Home').value;
+  return (
+    <Page title={name} heading={<Name value={name} />} note={<About />} actions={<StopButton />}>
+      {peer.contents.value.length === 0 && <ReachBanner />}
+      <OffersCard />
+      <NearbyCard />
+      <SharesCard isPrivate />
+      <AwaitedCard />
+      <DownloadsCard />
+    </Page>
+  );
+}
+
+function About() {
+  const { machine } = peer.status.value!;
+  if (!machine) return null;
+  const { labels, hasKey } = machine;
+  return (
+    <span class="about-machine wrap">
+      This machine{labels.length > 0 && `, in ${labels.join(' and ')}`}.{' '}
+      {hasKey ? 'It accepts files from machines with its key.' : 'It asks you before it accepts files.'}
+    </span>
+  );
+}

@@ -1,0 +1,55 @@
+// Describes machines, and how far they are with a content. Pure, so that it can be tested.
+
+import type { NearbyMachineView } from '../../../../src/api/peer/machine-schemas.ts';
+import type { MachinesView } from '../../../../src/api/peer/peer-schemas.ts';
+import type { Look } from '../../components/badge.tsx';
+
+export type Recipient = MachinesView['machines'][number];
+
+/** Machines that one button stands for. */
+export interface Group {
+  /** `all`, or a label. */
+  readonly target: string;
+  readonly count: number;
+}
+
+/** Anybody can claim labels. Only the largest groups get a button. */
+const MAX_LABELS = 8;
+/** Labels that can be targets. One that looks like an IP address would lead to other machines. */
+const LABEL = /^(?![\d.]+$)[\w.-]{1,100}$/;
+
+/** Returns `all` and the labels of the machines that take this peer's offers. */
+export function groupsOf(machines: readonly NearbyMachineView[]): Group[] {
+  const willing = machines.filter(({ accepts }) => accepts);
+  const counts = new Map<string, number>();
+  for (const { labels } of willing) {
+    for (const label of new Set(labels.map((each) => each.toLowerCase()))) {
+      if (label !== 'all' && LABEL.test(label)) counts.set(label, (counts.get(label) ?? 0) + 1);
+    }
+  }
+  const labelled = [...counts]
+    .map(([target, count]) => ({ target, count }))
+    .sort((a, b) => b.count - a.count)
+    .slice(0, MAX_LABELS)
+    .sort((a, b) => a.target.localeCompare(b.target));
+  return [{ target: 'all', count: willing.length }, ...labelled];
+}
+
+export const RECIPIENT_LOOKS: Readonly<Record<Recipient['state'], Look>> = {
+  silent: { label: 'Not heard from', tone: 'warning', icon: 'warning' },
+  asked: { label: 'Not accepted yet', tone: 'info', icon: 'clock' },
+  declined: { label: 'Declined', tone: 'danger', icon: 'cross' },
+  downloading: { label: 'Downloading', tone: 'info', icon: 'download' },
+  paused: { label: 'Stopped', tone: 'danger', icon: 'error' },
+  done: { label: 'Has it', tone: 'ok', icon: 'check' },
+};
+
+/** For example "28 of 30 have it". */
+export function howManyHave(count: number, total: number, what = 'it'): string {
+  return `${count} of ${total} ${count === 1 ? 'has' : 'have'} ${what}`;
+}
+
+export function deliveryText(machines: readonly Recipient[]): string {
+  if (machines.length === 0) return 'no machine has answered yet';
+  return howManyHave(machines.filter(({ state }) => state === 'done').length, machines.length);
+}

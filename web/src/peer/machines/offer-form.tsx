@@ -1,0 +1,58 @@
+import { useState } from 'preact/hooks';
+import type { NearbyMachinesView } from '../../../../src/api/peer/machine-schemas.ts';
+import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
+import { Button } from '../../components/button.tsx';
+import { TextField } from '../../components/field.tsx';
+import { usePolled } from '../live/use-polled.ts';
+import { endOffer, offerTo } from '../peer-actions.ts';
+import { groupsOf } from './machine-words.ts';
+
+interface OfferProps {
+  readonly content: PeerContentView;
+  readonly onChange: () => void;
+}
+
+/** Offers a content that this peer has to all machines, to a label, or to named machines. */
+export function OfferForm({ content, onChange }: OfferProps) {
+  const { data } = usePolled<NearbyMachinesView>('/api/v1/machines');
+  const [names, setNames] = useState('');
+  const named = names.split(/[\s,]+/).filter((name) => name !== '');
+  const offer = (to: readonly string[]) => offerTo(content, to).then(onChange);
+  const words = (whom: string) => {
+    if (content.following?.role === 'watch') return `Ask ${whom} to follow`;
+    return content.sentBy === undefined ? `Share with ${whom}` : `Send to ${whom}`;
+  };
+  const submit = (event: Event) => {
+    event.preventDefault();
+    void offer(named);
+  };
+  return (
+    <div class="offer-form">
+      {groupsOf(data?.machines ?? []).map(({ target }) => (
+        <Button key={target} onClick={() => offer([target])}>
+          {words(target)}
+        </Button>
+      ))}
+      <form onSubmit={submit}>
+        <TextField
+          label="Names of machines or labels"
+          hideLabel
+          placeholder="Names or labels"
+          value={names}
+          onValue={setNames}
+        />
+        <Button type="submit" disabled={named.length === 0}>
+          {words('these')}
+        </Button>
+      </form>
+    </div>
+  );
+}
+
+export function EndOfferButton({ content: { sha1 }, onChange }: OfferProps) {
+  return (
+    <Button size="small" onClick={() => endOffer(sha1).then(onChange)}>
+      End the offer
+    </Button>
+  );
+}

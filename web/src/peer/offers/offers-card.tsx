@@ -1,0 +1,149 @@
+import { computed, signal } from '@preact/signals';
+import { useEffect, useState } from 'preact/hooks';
+import type { OfferView } from '../../../../src/api/peer/peer-schemas.ts';
+import { shownName } from '../../../../src/runtime/visible-text.ts';
+import { Button, IconButton } from '../../components/button.tsx';
+import { Card } from '../../components/card.tsx';
+import { Name } from '../../components/text.tsx';
+import { toast } from '../../components/toasts.tsx';
+import { formatBytes } from '../../formatting/bytes.ts';
+import { formatCount, formatPlural } from '../../formatting/numbers.ts';
+import { peer } from '../live/peer-live.ts';
+import { ShortCode } from '../machines/short-code.tsx';
+import { acceptOffer, declineOffer } from '../peer-actions.ts';
+
+/** An offer can be accepted once it has been on the page this long. An earlier click was meant for something else. */
+const NOTICE_MS = 1_000;
+
+/** The ids of the offers whose acceptance is under way. */
+const accepting = signal<ReadonlySet<OfferView['id']>>(new Set());
+
+let listed: readonly OfferView[] = [];
+/** An accepted offer keeps its row until the peer has replied, because the sender's user may still need its code. */
+const shown = computed(() => {
+  const waiting = new Map(peer.offers.value.map((offer) => [offer.id, offer]));
+  const kept = listed.filter(({ id }) => accepting.value.has(id) || waiting.has(id));
+  listed = [...new Map([...kept.map((offer) => [offer.id, offer] as const), ...waiting]).values()];
+  return listed;
+});
+
+/** Asks the user about the contents that other machines offer. */
+export function OffersCard() {
+  const offers = shown.value;
+  const seen = useSeen(offers);
+  if (offers.length === 0) return null;
+  const plain = offers.filter(({ isMirror, isFollowed }) => !isMirror && !isFollowed);
+  const meant = plain.filter((offer) => seen.includes(offer) && !accepting.value.has(offer.id));
+  const all = plain.length > 1 && (
+    <Button variant="primary" size="small" disabled={meant.length === 0} onClick={() => accept(meant, true)}>
+      Accept all {meant.length > 0 && formatCount(meant.length)}
+    </Button>
+  );
+  const advice = offers.some(({ code }) => code)
+    ? 'If in doubt, compare the code with the sender’s.'
+    : 'Accept only what you expect.';
+  const note = (
+    <span role="status">
+      {formatPlural(offers.length, 'offer')}. Any machine can claim a name. {advice}
+      {all && plain.length < offers.length && ' Offers with a warning need their own “Accept”.'}
+    </span>
+  );
+  return (
+    <Card title="Waiting for you" note={note} actions={all} flush>
+      <ul class="offers">
+        {offers.map((offer) => (
+          <Offer key={offer.id} offer={offer} isSeen={seen.includes(offer)} isOnly={offers.length === 1} />
+        ))}
+      </ul>
+    </Card>
+  );
+}
+
+/** Returns the offers that the user has had time to see. */
+function useSeen(offers: readonly OfferView[]): OfferView[] {
+  const [shownAtMs] = useState(() => new Map<OfferView['id'], number>());
+  const [nowMs, setNowMs] = useState(0);
+  useEffect(() => {
+    const ids = new Set(offers.map(({ id }) => id));
+    for (const id of shownAtMs.keys()) if (!ids.has(id)) shownAtMs.delete(id);
+    for (const id of ids) if (!shownAtMs.has(id)) shownAtMs.set(id, performance.now());
+    const dueMs = Math.min(...[...shownAtMs.values()].map((atMs) => atMs + NOTICE_MS).filter((atMs) => atMs > nowMs));
+    if (dueMs === Number.POSITIVE_INFINITY) return;
+    const timer = setTimeout(() => setNowMs(Math.max(dueMs, performance.now())), dueMs - performance.now());
+    return () => clearTimeout(timer);
+  }, [offers, nowMs, shownAtMs]);
+  return offers.filter(({ id }) => (shownAtMs.get(id) ?? nowMs) + NOTICE_MS <= nowMs);
+}
+
+/** One offer that fails does not hold up the others. */
+async function accept(offers: readonly OfferView[], inBulk: boolean): Promise<void> {
+  accepting.value = new Set([...accepting.value, ...offers.map(({ id }) => id)]);
+  const results = await Promise.allSettled(
+    offers.map((offer) =>
+      acceptOffer(offer, inBulk).finally(() => {
+        accepting.value = new Set([...accepting.value].filter((id) => id !== offer.id));
+      }),
+    ),
+  );
+  const failures = results.flatMap((result, i) =>
+    result.status === 'rejected'
+      ? [`${shownName(offers[i].name)} from ${shownName(offers[i].from)} (${result.reason.message})`]
+      : [],
+  );
+  const count = offers.length - failures.length;
+  if (count > 0)
+    toast(`Accepted ${formatPlural(count, 'offer')}. Your download folder is ${peer.status.value!.downloads}`);
+  if (failures.length > 0) toast(`Not accepted: ${failures.join(', ')}`, 'danger');
+}
+
+/** The code comes first, before anything that a stranger has chosen. */
+function Offer({ offer, isSeen, isOnly }: { offer: OfferView; isSeen: boolean; isOnly: boolean }) {
+  const { size, host, code, isPrivate, isMirror, isFollowed } = offer;
+  const isAccepted = accepting.value.has(offer.id);
+  const [from, name] = [shownName(offer.from), shownName(offer.name)];
+  return (
+    <li class="offer">
+      {code === undefined ? (
+        <span class="offer-kind">{isPrivate ? 'Private' : 'Public'}</span>
+      ) : (
+        <ShortCode code={code} />
+      )}
+      <span class="offer-text">
+        <strong class="offer-from">
+          <bdi class="name" title={`${from} at ${host}`}>
+            {from}
+          </bdi>
+        </strong>
+        {code === undefined && <span class="offer-host faint">{host}</span>}
+        <Name value={name} />
+        <span class="faint nowrap">{formatBytes(size)}</span>
+      </span>
+      <Button
+        size="small"
+        variant={isOnly ? 'primary' : 'secondary'}
+        disabled={!isSeen}
+        busy={isAccepted}
+        aria-label={`Accept ${name} from ${from}`}
+        onClick={() => accept([offer], false)}
+      >
+        Accept
+      </Button>
+      <IconButton
+        icon="cross"
+        disabled={isAccepted}
+        label={`Decline ${name} from ${from}`}
+        onClick={() => declineOffer(offer)}
+      />
+      {isMirror && (
+        <p class="offer-detail">
+          <strong>It is a mirror:</strong> files that it replaces or deletes in an earlier delivery are not kept.
+        </p>
+      )}
+      {isFollowed && (
+        <p class="offer-detail">
+          <strong>It will keep changing:</strong> you get each new version, until you remove it.
+        </p>
+      )}
+    </li>
+  );
+}

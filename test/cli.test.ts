@@ -309,7 +309,7 @@ test('an invalid key is refused, and so is an address that this machine does not
     });
   const bad = await start('0123');
   assert.equal(bad.code, 1);
-  assert.match(bad.stderr, /SWARMKEEPER_KEY is not a cluster key: .* Make one with: swarmkeeper keygen/);
+  assert.match(bad.stderr, /SWARMKEEPER_KEY is not a key: .* Make one with: swarmkeeper keygen/);
   const { stdout: key } = await runSwarmkeeper(['keygen']);
   const elsewhere = await start(key);
   assert.equal(elsewhere.code, 1);

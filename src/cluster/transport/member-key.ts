@@ -38,7 +38,7 @@ export function parseMemberKey(text: string, source = 'the key'): MemberKey {
   if (!/^[0-9a-f]*$/i.test(digits) || digits.length !== HEX_DIGITS) {
     const found = /^[0-9a-f]*$/i.test(digits) ? `${digits.length}` : 'other characters';
     throw new MemberKeyError(
-      `${source} is not a cluster key: expected ${HEX_DIGITS} hexadecimal digits, found ${found}. Make one with: swarmkeeper keygen`,
+      `${source} is not a key: expected ${HEX_DIGITS} hexadecimal digits, found ${found}. Make one with: swarmkeeper keygen`,
     );
   }
   const bytes = Buffer.from(digits, 'hex');

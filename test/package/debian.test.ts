@@ -101,7 +101,10 @@ test('the package runs a peer once it is enabled, with downloads that all users 
   booted.run(...inside, 'setpriv', '--reuid=swarmkeeper-peer', 'touch', '/srv/swarmkeeper/film');
   assert.equal(asAnn('ls', '/srv/swarmkeeper'), 'film\n');
   assert.throws(() => booted.run('swarmkeeper', 'service', 'uninstall'), /not installed by this command/);
-  assert.match(asAnn('swarmkeeper', 'stop'), /not running\.\n.*sudo swarmkeeper stop/);
+  // This system has no D-Bus, so an ordinary user cannot learn of the service.
+  assert.throws(() => asAnn('systemctl', 'show', PEER_SERVICE), /connect to bus/);
+  assert.equal(asAnn('swarmkeeper', 'stop'), 'Your peer is not running.\n');
+  assert.equal(show(PEER_SERVICE, 'ActiveState'), 'active');
   booted.run('swarmkeeper', 'stop');
   assert.deepEqual([show(PEER_SERVICE, 'ActiveState'), show(PEER_SERVICE, 'Result')], ['inactive', 'success']);
 });

@@ -56,7 +56,7 @@ test('a teacher needs only the pages for a whole lesson', { skip: browserMissing
       await go('Share');
       await page.getByRole('checkbox', { name: /Publish each change/ }).check();
       await click('Share lesson');
-      await card('Recently shared').getByRole('link', { name: 'lesson' }).click();
+      await card('Recently shared').getByRole('link', { name: 'Followers' }).click();
       await click('Ask all to follow');
       await room.accept(pupils.slice(0, 2));
       await card('Followers').getByText('2 of 3 have version 1').waitFor();

@@ -62,6 +62,10 @@ test('without a tracker, the pages send to a machine nearby, list what it shares
         await asked.getByText('· Received').waitFor();
       });
       await page.getByRole('region', { name: 'Recently sent' }).getByText('1 of 1 has it').waitFor();
+      await page
+        .getByRole('row', { name: /answer\.txt/ })
+        .getByText('· Private')
+        .waitFor();
       await drop(page, machine, 'dropped.txt');
       await page.locator('.short-code').waitFor();
       await drop(page, page.getByRole('button', { name: 'Send to lab-a' }), 'for-the-lab.txt');

@@ -34,6 +34,9 @@ export const PeerStatusSchema = z
       description:
         'Says that this peer uses another cluster than its own or, without a tracker, why it ignores one that answers',
     }),
+    networkNotice: z.string().nullable().optional().meta({
+      description: 'Says what keeps this machine from using multicast DNS, and how to repair it',
+    }),
     reach: z.enum(['network', 'unlisted', 'machine']).meta({
       description:
         'Who can find what it shares: the network; no other machine, although they could connect; or only this machine',

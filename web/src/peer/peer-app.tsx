@@ -115,12 +115,20 @@ function LiveStatus() {
 function PeerBanners() {
   if (isShutOut() || hasStopped.value) return null;
   if (connection.value.state === 'lost') return <ConnectionLost />;
-  const { tracker, clusterNotice } = peer.status.value ?? {};
-  if (!clusterNotice) return null;
+  const { tracker, clusterNotice, networkNotice } = peer.status.value ?? {};
   return (
-    <Banner tone="warning" title={tracker ? 'Using another cluster' : 'Another cluster is ignored'}>
-      {clusterNotice}
-    </Banner>
+    <>
+      {networkNotice && (
+        <Banner tone="warning" title="Other machines may not be found">
+          {networkNotice}
+        </Banner>
+      )}
+      {clusterNotice && (
+        <Banner tone="warning" title={tracker ? 'Using another cluster' : 'Another cluster is ignored'}>
+          {clusterNotice}
+        </Banner>
+      )}
+    </>
   );
 }
 

@@ -41,8 +41,8 @@ export function StopButton() {
         onClose={() => setAsking(false)}
       >
         <p>
-          All files stay. Downloads and shares continue when the peer starts again. Offers that no machine has accepted
-          yet end.
+          All files stay. Downloads and shares continue when the peer starts again. Your offers end: if a machine still
+          lacks something that you sent, send it again then.
         </p>
         <p>
           These pages stop too. <HowToStart />

@@ -53,6 +53,7 @@ export interface ServiceStatus {
   readonly port: number;
   readonly tracker: string | null;
   readonly clusterNotice: string | null;
+  readonly networkNotice: string | null;
   readonly reach: Reach;
   readonly downloads: string;
   readonly downloadFolders: string[];
@@ -129,6 +130,7 @@ export class PeerService {
       port,
       tracker,
       clusterNotice: cluster.notice ?? null,
+      networkNotice: discovery.network.blocked?.message ?? null,
       reach: reachOf(this.#surroundings, tracker),
       downloads: this.#downloads[0],
       downloadFolders: [...this.#downloads],

@@ -15,7 +15,7 @@ export function SharePage() {
   return (
     <Page title="Share" note={whoFinds()}>
       <ReachBanner />
-      <div class="columns">
+      <div class="share-columns">
         <Card title="Upload files">
           <DropZone />
         </Card>
@@ -29,8 +29,8 @@ export function SharePage() {
           </div>
           <OwnFiles audience={{ watch: watches }} />
         </Card>
+        <SharesCard isPrivate={false} />
       </div>
-      <SharesCard isPrivate={false} />
     </Page>
   );
 }

@@ -1,6 +1,6 @@
 import type { ShareView } from '../../../../src/api/peer/peer-schemas.ts';
 import { Badge } from '../../components/badge.tsx';
-import { IconButton } from '../../components/button.tsx';
+import { IconButton, LinkButton } from '../../components/button.tsx';
 import { Card } from '../../components/card.tsx';
 import { ProgressBar } from '../../components/progress-bar.tsx';
 import { Name } from '../../components/text.tsx';
@@ -72,6 +72,8 @@ function Share({ share, isTracked }: { share: ShareView; isTracked: boolean }) {
       .replace(/[\\/]+$/, '')
       .split(/[\\/]/)
       .at(-1) ?? path;
+  const content = sha1 !== null && peer.contents.value.length > 0 ? peer.content(sha1)?.value : undefined;
+  const isWatched = content?.following?.role === 'watch';
   const isOver = state === 'done' || state === 'failed';
   return (
     <li class="share">
@@ -106,9 +108,14 @@ function Share({ share, isTracked }: { share: ShareView; isTracked: boolean }) {
           <ProgressBar label={name} value={progressOf(share)} />
         </div>
       )}
+      {isWatched && (
+        <LinkButton href={`/downloads/${sha1}`} size="small" icon="peers">
+          Followers
+        </LinkButton>
+      )}
       {state === 'done' && !to && (
         <Badge tone="ok" icon="check">
-          {peer.content(sha1 ?? '')?.value.isPrivate ? 'Private' : 'Shared'}
+          {content?.isPrivate ? 'Private' : 'Shared'}
         </Badge>
       )}
       {state === 'failed' && (

@@ -19,10 +19,17 @@ direction, and loses a tenth.
   --wireless WHO   all, none, or others: only the machines with the newest version (default others)
   --runs N         runs of each command (default 100)
   --at-once N      machines that ask at the same time, at most 12 (default 3)
-  --only TEXT      only the rows that start with this text
+  --only ROW       get, contents, machines, or copies: get without the publisher; may be repeated
   --program FILE   another bin/swarmkeeper, to compare with`;
 
-type Question = 'get' | 'contents' | 'machines';
+const ROWS = [
+  { name: 'get', title: 'get NAME', question: 'get' },
+  { name: 'contents', title: 'contents', question: 'contents' },
+  { name: 'machines', title: 'machines', question: 'machines' },
+  { name: 'copies', title: 'get NAME, publisher off', question: 'get' },
+] as const;
+
+type Question = (typeof ROWS)[number]['question'];
 
 /** Returns the cells of a row, and whether all runs were right. */
 async function measure(room: WifiRoom, question: Question, askers: readonly string[], runs: number) {
@@ -46,7 +53,7 @@ async function main(): Promise<number> {
       wireless: { type: 'string', default: 'others' },
       runs: { type: 'string', default: '100' },
       'at-once': { type: 'string', default: '3' },
-      only: { type: 'string', default: '' },
+      only: { type: 'string', multiple: true },
       program: { type: 'string' },
       help: { type: 'boolean', default: false },
     },
@@ -63,17 +70,13 @@ async function main(): Promise<number> {
   await room.start();
   const rows = [['whole command, in seconds', 'right', 'median', 'best', 'worst']];
   let code = 0;
-  const row = async (title: string, question: Question, prepare?: () => Promise<void>) => {
-    if (!title.startsWith(values.only)) return;
-    await prepare?.();
+  for (const { name, title, question } of ROWS) {
+    if (values.only && !values.only.includes(name)) continue;
+    if (name === 'copies') await room.switchPublisherOff();
     const { cells, isRight } = await measure(room, question, askers, runs);
     rows.push([title, ...cells]);
     if (!isRight) code = 1;
-  };
-  await row('get NAME', 'get');
-  await row('contents', 'contents');
-  await row('machines', 'machines');
-  await row('get NAME, publisher off', 'get', () => room.switchPublisherOff());
+  }
   console.log([machineLine(describeMachine()), '', ...aligned(rows, 1)].join('\n'));
   return code;
 }

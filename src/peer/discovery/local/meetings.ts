@@ -181,8 +181,16 @@ export class Meetings {
     if (all.has(key)) return all.get(key);
     const ofHost = [...all.values().filter((each) => each.host === host)];
     let replaced = ofHost.at(-1)?.replaced ?? 0;
-    if (all.size >= MAX_MET || ofHost.length >= MAX_MET_OF_HOST) {
-      if (ofHost.length === 0 || ++replaced > (this.#links.get(host) ?? 0)) return undefined;
+    if (all.size >= MAX_MET && ofHost.length === 0) {
+      // The earlier ports of machines that have run many commands must not lock a further machine out.
+      const [earlier] =
+        Map.groupBy(all.values(), (each) => each.host)
+          .values()
+          .find(({ length }) => length > 1) ?? [];
+      if (!earlier) return undefined;
+      all.delete(formatEndpoint(earlier));
+    } else if (all.size >= MAX_MET || ofHost.length >= MAX_MET_OF_HOST) {
+      if (++replaced > (this.#links.get(host) ?? 0)) return undefined;
       all.delete(formatEndpoint(ofHost[0]));
     }
     this.#met.set(own, all.set(key, { host, port, isAnswered: false, replaced }));

@@ -85,6 +85,20 @@ test('one address can make a peer contact only a few of its ports', async (t) =>
   assert.deepEqual([peers.size, sharer.admitted.length], [MAX_MET_OF_HOST, MAX_MET_OF_HOST]);
 });
 
+test('a further machine is met after others have run many commands', async (t) => {
+  const network = new TestNetwork(t);
+  const [sharer, late] = times(2, () => network.machine());
+  const { peers } = sharer.add('film');
+  const wants = [sha1Of('film')];
+  for (const { mdns } of times(MAX_MET / 10, () => network.machine())) {
+    for (let port = 1; port <= 10; port++) mdns.ask('sha1', encodeNeighbourMessage({ port, wants }));
+  }
+  await network.pass(0);
+  late.add('film', WANTED);
+  await network.pass(0);
+  assert.deepEqual([peers.size, peers.has(late.endpoint)], [MAX_MET + 1, true]);
+});
+
 for (const [others, connects] of [
   [0, 'follower'],
   [0, 'publisher'],

@@ -1,4 +1,5 @@
 import { readSync, writeSync } from 'node:fs';
+import { areKnownZeros } from '../base/zeros.ts';
 import type { ByteRange } from './file-layer.ts';
 
 // Runs of zeros become holes, which take no disk space. The bytes themselves say where they are, so this needs no manifest.
@@ -12,6 +13,9 @@ const ZEROS = Buffer.alloc(64 * 1024);
 /** Frees the space of a range of an open file, which then reads as zeros. Returns false if the file system cannot do that. */
 export type PunchHole = (fd: number, offset: number, bytes: number) => boolean;
 
+/** Returns whether a range lies within an open file and has no data on the disk. False says nothing about its bytes. */
+export type IsHole = (fd: number, offset: number, bytes: number) => boolean;
+
 /**
  * Finds the runs of zeros that should become holes. They begin and end at the blocks of the file, or at the ends of `bytes`.
  * @param offset the position of `bytes` in the file
@@ -20,7 +24,7 @@ export type PunchHole = (fd: number, offset: number, bytes: number) => boolean;
 export function findHoles(bytes: Uint8Array, offset: number): ByteRange[] {
   const holes: ByteRange[] = [];
   let start = 0;
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = areKnownZeros(bytes) ? bytes.length : 0; at < bytes.length; ) {
     const end = Math.min(bytes.length, at + BLOCK_BYTES - ((offset + at) % BLOCK_BYTES));
     if (bytes[at] !== 0 || !areZeros(bytes.subarray(at, end))) {
       if (at - start >= MIN_HOLE_BYTES) holes.push({ start, end: at });
@@ -81,6 +85,10 @@ function hasZeros(fd: number, start: number, end: number): boolean {
   return true;
 }
 
-function areZeros(bytes: Uint8Array): boolean {
-  return ZEROS.compare(bytes, 0, bytes.length, 0, bytes.length) === 0;
+export function areZeros(bytes: Uint8Array): boolean {
+  for (let at = 0; at < bytes.length; at += ZEROS.length) {
+    const count = Math.min(ZEROS.length, bytes.length - at);
+    if (ZEROS.compare(bytes, at, at + count, 0, count) !== 0) return false;
+  }
+  return true;
 }

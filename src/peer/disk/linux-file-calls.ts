@@ -1,4 +1,4 @@
-import { statfsSync } from 'node:fs';
+import { fstatSync, statfsSync } from 'node:fs';
 import { release } from 'node:os';
 import { callError, isMissingCall, nativeCall } from '../../net/linux/native-calls.ts';
 
@@ -11,6 +11,9 @@ const fallocate: (fd: number, mode: number, offset: number, length: number) => n
 const syncFileRange: (fd: number, offset: number, length: number, flags: number) => number = nativeCall(
   'int sync_file_range(int fd, int64_t offset, int64_t length, unsigned int flags)',
 );
+const lseek: (fd: number, offset: number, whence: number) => number = nativeCall(
+  'int64_t lseek(int fd, int64_t offset, int whence)',
+);
 
 const renameat2: (fromFolder: number, from: string, toFolder: number, to: string, flags: number) => number = nativeCall(
   'int renameat2(int olddirfd, const char *oldpath, int newdirfd, const char *newpath, unsigned int flags)',
@@ -22,6 +25,7 @@ const RENAME_EXCHANGE = 2;
 /** FALLOC_FL_PUNCH_HOLE needs FALLOC_FL_KEEP_SIZE. */
 const PUNCH_HOLE = 0x02 | 0x01;
 const SYNC_FILE_RANGE_WRITE = 2;
+const SEEK_DATA = 3;
 /** Errors of file systems without a call, and of systems that lack or forbid the call. */
 const UNSUPPORTED: ReadonlySet<string> = new Set(['EOPNOTSUPP', 'ENOTSUP', 'EINVAL', 'ENOSYS', 'EPERM']);
 /** The type of file systems that a program serves, such as exfat-fuse and ntfs-3g. */
@@ -57,6 +61,18 @@ export function preallocate(fd: number, offset: number, bytes: number): boolean 
 /** See `PunchHole`. @throws an error with the system's `code` */
 export function punchHole(fd: number, offset: number, bytes: number): boolean {
   return isDone(fallocate(fd, PUNCH_HOLE, offset, bytes), 'fallocate');
+}
+
+/** Returns the end of the hole at `offset`: `offset` itself if there is none or the system cannot tell, Infinity if no data follows. */
+export function endOfHole(fd: number, offset: number): number {
+  const data = lseek(fd, offset, SEEK_DATA);
+  if (data >= 0) return Number(data);
+  return callError('lseek').code === 'ENXIO' ? Number.POSITIVE_INFINITY : offset;
+}
+
+/** See `IsHole`. */
+export function isHole(fd: number, offset: number, bytes: number): boolean {
+  return endOfHole(fd, offset) >= offset + bytes && fstatSync(fd).size >= offset + bytes;
 }
 
 /** See `RenameCall`. @throws an error with the system's `code` */

@@ -4,6 +4,10 @@ import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
 import { Bitfield } from '../base/bitfield.ts';
 import type { FileStamp, PeerDatabase } from './database.ts';
+import { isZeroPiece } from './piece-hash.ts';
+
+/** A chunk of zeros is a hole, which a sync need not write and a crash does not make anybody fetch again. */
+const ZEROS_WEIGHT = 1 / 64;
 
 /** Chunks that cannot be trusted when a content is opened, by what is wrong with one of their files. */
 export interface DoubtedChunks {
@@ -62,7 +66,7 @@ export class ChunkRows {
     this.saved = new Bitfield(info.pieceCount);
   }
 
-  /** Bytes in the open group. */
+  /** Bytes in the open group. Those of chunks of zeros count little. */
   get groupBytes(): number {
     return this.#groupBytes;
   }
@@ -111,7 +115,7 @@ export class ChunkRows {
   join(piece: number): void {
     this.have.add(piece);
     this.#group.push(piece);
-    this.#groupBytes += pieceBytes(this.#info, piece);
+    this.#groupBytes += pieceBytes(this.#info, piece) * (isZeroPiece(this.#info, piece) ? ZEROS_WEIGHT : 1);
   }
 
   /** Returns the chunks of the open group, and begins a new one. */

@@ -1,10 +1,12 @@
 import { piecesOf } from '../../bittorrent/content-layout.ts';
 import type { Bitfield } from '../base/bitfield.ts';
+import { knownZeros } from '../base/zeros.ts';
 import { type FilePath, isSameState } from '../disk/file-layer.ts';
 import { LostChunksError } from './chunk-rows.ts';
 import type { ChunkWriter, StoreParts } from './chunk-writer.ts';
 import { endGroup } from './finish-files.ts';
 import { changeError } from './ownership/sealed-files.ts';
+import { isZeroPiece } from './piece-hash.ts';
 
 // What must happen to the existing files of a content before its missing chunks can be written.
 
@@ -129,10 +131,11 @@ function beginReplacement(
   const buffer = new Uint8Array(Math.min(COPY_BYTES, info.pieceLength, length));
   for (const piece of chunks) {
     const end = Math.min(length, (piece + 1) * info.pieceLength - offset);
+    const isZeros = isZeroPiece(info, piece);
     for (let at = Math.max(0, piece * info.pieceLength - offset); at < end; at += buffer.length) {
       const bytes = buffer.subarray(0, end - at);
-      files.read(path, at, bytes);
-      writer.writeSpan(index, at, bytes);
+      if (!isZeros) files.read(path, at, bytes);
+      writer.writeSpan(index, at, isZeros ? knownZeros(bytes.length) : bytes);
     }
   }
   return isSameState(hashed, files.stat(path));

@@ -7,6 +7,7 @@ import { moving } from '../../runtime/thread-messages.ts';
 import { workerUrl } from '../../runtime/worker-url.ts';
 import { Bitfield } from '../base/bitfield.ts';
 import type { FileRange } from '../base/transport/peer-transport.ts';
+import { sentBytes } from '../base/zeros.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
 import type { Place } from '../disk/work-folders/place.ts';
 import type { Content } from './database.ts';
@@ -191,18 +192,18 @@ export class Storage {
 
   /**
    * Verifies and writes a chunk.
-   * @param bytes in shared memory; must not change until the promise settles
+   * @param bytes in shared memory, or `knownZeros`; must not change until the promise settles
    * @param hash the expected SHA-1, 20 bytes
    * @returns whether the hash matches
    */
   async put(sha1: string, piece: number, bytes: Uint8Array, hash: Uint8Array): Promise<boolean> {
-    const staged = this.staged(sha1);
-    if (staged && (await staged.isStaged())) return await staged.call('put', piece, bytes);
-    if (!(await this.#hashing.verify(bytes, hash))) return false;
+    const [staged, sent] = [this.staged(sha1), sentBytes(bytes)];
+    if (staged && (await staged.isStaged())) return await staged.call('put', piece, sent);
+    if (!(await this.#hashing.verify(sent, hash))) return false;
     this.#ownChanges++;
     const endWrite = this.#reading.beginWrite(sha1, this.#outerFiles(sha1, piece));
     try {
-      this.#learn(sha1, await this.#writing.call('put', sha1, piece, bytes));
+      this.#learn(sha1, await this.#writing.call('put', sha1, piece, sent));
     } finally {
       this.#idle.used(sha1);
       endWrite();

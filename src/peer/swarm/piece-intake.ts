@@ -1,8 +1,11 @@
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
+import { knownZeros } from '../base/zeros.ts';
 import { hashOfPiece } from '../store/piece-hash.ts';
+import type { Recipe } from '../store/reuse/recipes.ts';
 import type { Storage } from '../store/storage.ts';
 import { SharedBuffers } from '../store/threads/shared-buffers.ts';
 import type { Judge } from './judge.ts';
+import type { ActivePiece } from './picking/active-piece.ts';
 import type { PiecePicker } from './picking/piece-picker.ts';
 import type { Fault } from './picking/trust.ts';
 import type { PieceFiller } from './piece-filler.ts';
@@ -65,9 +68,12 @@ export class PieceIntake {
    * @throws {StoreError} if it could not be written
    */
   async take(piece: number): Promise<TakenPiece> {
-    const { info, picker, storage, filler, judge, sha1 } = this.#options;
+    const { picker, filler } = this.#options;
     const active = picker.active(piece);
     const recipe = filler.recipeOf(piece);
+    if (active && recipe?.needed.isEmpty && recipe.parts.every(({ kind }) => kind === 'zeros')) {
+      return await this.#put(active, knownZeros(active.length), recipe);
+    }
     const buffer = recipe ? this.bufferOf(piece) : this.#byPiece.get(piece);
     // Pieces that were given up while they were verified may still hold all the memory.
     if (recipe && !buffer) return { result: 'unfilled', faults: [] };
@@ -76,13 +82,19 @@ export class PieceIntake {
     this.#byPiece.delete(piece);
     try {
       if (recipe && !(await filler.fill(recipe, bytes))) return { result: 'unfilled', faults: [] };
-      const isRight = await storage.put(sha1, piece, bytes, hashOfPiece(info, piece).slice());
-      if (recipe) filler.judged(recipe, isRight, active.length - active.arrivedBytes);
-      const faults = judge.judge(piece, bytes, isRight, active.senders());
-      if (isRight) return { result: 'right', faults };
-      return { result: recipe ? 'unfilled' : 'wrong', faults };
+      return await this.#put(active, bytes, recipe);
     } finally {
       this.#buffers.giveBack(buffer);
     }
+  }
+
+  async #put(active: ActivePiece, bytes: Uint8Array, recipe: Recipe | undefined): Promise<TakenPiece> {
+    const { info, storage, filler, judge, sha1 } = this.#options;
+    const { piece } = active;
+    const isRight = await storage.put(sha1, piece, bytes, hashOfPiece(info, piece).slice());
+    if (recipe) filler.judged(recipe, isRight, active.length - active.arrivedBytes);
+    const faults = judge.judge(piece, bytes, isRight, active.senders());
+    if (isRight) return { result: 'right', faults };
+    return { result: recipe ? 'unfilled' : 'wrong', faults };
   }
 }

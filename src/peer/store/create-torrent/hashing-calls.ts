@@ -89,7 +89,7 @@ async function open(files: DiskFiles, joined: string, length: number): Promise<O
   const fd = files.descriptor(path);
   // Loading the native calls takes time, so only a file that takes less space than its length is searched for holes.
   if (fstatSync(fd).blocks * BLOCK_BYTES >= length) return file;
-  const calls = await loadNative(() => import('./linux-holes.ts'));
+  const calls = await loadNative(() => import('../../disk/linux-file-calls.ts'));
   return { ...file, endOfHole: calls && ((offset) => calls.endOfHole(fd, offset)) };
 }
 

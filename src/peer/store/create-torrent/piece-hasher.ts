@@ -1,10 +1,7 @@
 import { createHash, type Hash } from 'node:crypto';
 import { PIECE_HASH_BYTES } from '../../../bittorrent/metainfo.ts';
-
-const ZERO_BYTES = new Uint8Array(64 * 1024);
-
-/** The hash of the last piece of zeros. All of them have the same, so a hole costs no hashing. */
-let zeroPiece: { readonly length: number; readonly hash: Uint8Array } | undefined;
+import { knownZeros } from '../../base/zeros.ts';
+import { hashOfZeros } from '../piece-hash.ts';
 
 /** Hashes consecutive pieces from bytes that arrive in parts of any length. */
 export class PieceHasher {
@@ -35,13 +32,8 @@ export class PieceHasher {
     for (let left = count; left > 0; ) {
       const part = Math.min(left, length - this.#filled);
       left -= part;
-      if (part === length && zeroPiece?.length === length) {
-        this.#hashes.set(zeroPiece.hash, this.#piece++ * PIECE_HASH_BYTES);
-        continue;
-      }
-      for (let at = 0; at < part; at += ZERO_BYTES.length) this.add(ZERO_BYTES.subarray(0, part - at));
-      const end = this.#piece * PIECE_HASH_BYTES;
-      if (part === length) zeroPiece = { length, hash: this.#hashes.slice(end - PIECE_HASH_BYTES, end) };
+      if (part === length) this.#hashes.set(hashOfZeros(length), this.#piece++ * PIECE_HASH_BYTES);
+      else this.add(knownZeros(part));
     }
   }
 

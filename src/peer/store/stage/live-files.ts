@@ -1,5 +1,6 @@
 import { type BigIntStats, readSync } from 'node:fs';
 import { identityOf, stateOf } from '../../disk/file-identity.ts';
+import type { IsHole } from '../../disk/holes.ts';
 import { codeOf } from '../../disk/system-errors.ts';
 import { attributesOf, markOf, RealTree, withOpen } from '../../disk/work-folders/entries.ts';
 
@@ -39,11 +40,13 @@ export class LiveFiles {
   /** Nothing is seen at the paths for which this returns true. */
   isHidden: (path: string) => boolean = () => false;
   readonly #tree: RealTree;
+  readonly #isHole: IsHole | undefined;
   readonly #seen = new Map<string, Seen | undefined>();
 
   /** @param folder the download folder */
-  constructor(folder: string) {
+  constructor(folder: string, isHole?: IsHole) {
     this.#tree = new RealTree(folder);
+    this.#isHole = isHole;
   }
 
   /** Returns where a path is on the disk. */
@@ -73,12 +76,19 @@ export class LiveFiles {
    * @returns false if it is gone or has changed; `into` may then hold the user's data
    */
   read(path: string, seen: Seen | undefined, offset: number, into: Uint8Array): boolean {
+    return this.#ask(path, seen, (fd) => readAll(fd, offset, into));
+  }
+
+  /** Returns whether a range of a file is known to be a hole. @param seen as for `read` */
+  hasHole(path: string, seen: Seen | undefined, offset: number, length: number): boolean {
+    const isHole = this.#isHole;
+    return isHole !== undefined && this.#ask(path, seen, (fd) => isHole(fd, offset, length));
+  }
+
+  #ask(path: string, seen: Seen | undefined, question: (fd: number) => boolean): boolean {
     const at = this.#tree.at(path);
     try {
-      return withOpen(
-        at,
-        (fd, stats) => readAll(fd, offset, into) && (!seen || isUnchanged(seenOf(at, stats()), seen)),
-      );
+      return withOpen(at, (fd, stats) => question(fd) && (!seen || isUnchanged(seenOf(at, stats()), seen)));
     } catch (error) {
       if (GONE.has(codeOf(error))) return false;
       throw error;

@@ -5,6 +5,7 @@ import { foldCase } from '../../../bittorrent/torrent-paths.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import { hashChunk } from '../../base/manifest/chunker.ts';
 import { ZEROS } from '../../base/manifest/manifest.ts';
+import { areZeros } from '../../disk/holes.ts';
 import { parentOf, withParents } from '../../disk/work-folders/paths.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
 import { compareStamp, markIn, TAKEN } from '../ownership/file-stamp.ts';
@@ -13,7 +14,7 @@ import { type FolderOwner, type Owner, ownerOf, ownerOfFolder, recognized } from
 import { hashOfPiece } from '../piece-hash.ts';
 import type { LiveFiles, Seen } from './live-files.ts';
 import { LocalVersion } from './local-version.ts';
-import { inSteps, isPieceRight, spansOf } from './piece-check.ts';
+import { type HasHole, inSteps, isPieceRight, spansOf } from './piece-check.ts';
 import type { LiveRecord } from './records.ts';
 import type { StagedFiles } from './staged-files.ts';
 
@@ -162,9 +163,14 @@ export class LiveVersion extends LocalVersion {
       const there = this.#live.seen(this.paths[file]);
       return there !== undefined && this.#live.read(this.paths[file], there, offset, into);
     };
+    const hasHole: HasHole = (file, offset, length) => {
+      const there = this.#live.seen(this.paths[file]);
+      return there !== undefined && this.#live.hasHole(this.paths[file], there, offset, length);
+    };
     // A piece also fails if the user has edited a neighbour.
     return (
-      piecesOf(this.info, index).every((piece) => isPieceRight(this.info, piece, read)) || this.#hasChunks(index, seen)
+      piecesOf(this.info, index).every((piece) => isPieceRight(this.info, piece, read, hasHole)) ||
+      this.#hasChunks(index, seen)
     );
   }
 
@@ -174,11 +180,12 @@ export class LiveVersion extends LocalVersion {
     const { first, offsets, lengths, hashes } = this.manifest.chunks;
     const start = this.info.files[index].offset;
     const read = (offset: number, into: Uint8Array) => this.#live.read(this.paths[index], seen, offset, into);
+    const hasZeros = (offset: number, bytes: Uint8Array) =>
+      this.#live.hasHole(this.paths[index], seen, offset, bytes.length) || (read(offset, bytes) && areZeros(bytes));
     for (let chunk = first[index]; chunk < first[index + 1]; chunk++) {
       const offset = offsets[chunk] - start;
       if (hashes[chunk] === ZEROS) {
-        if (!inSteps(offset, lengths[chunk], (at, bytes) => read(at, bytes) && bytes.every((byte) => byte === 0)))
-          return false;
+        if (!inSteps(offset, lengths[chunk], hasZeros)) return false;
       } else {
         const bytes = Buffer.allocUnsafe(lengths[chunk]);
         if (!read(offset, bytes) || hashChunk(bytes) !== hashes[chunk]) return false;

@@ -1,7 +1,7 @@
-import { hash } from 'node:crypto';
 import { Bitfield } from '../../base/bitfield.ts';
 import { manifestHash } from '../../base/manifest/manifest-hash.ts';
 import type { PieceSpan } from '../../base/needed-bytes.ts';
+import { receivedBytes, type SentBytes } from '../../base/zeros.ts';
 import type { RenamedPaths } from '../../disk/disk-names.ts';
 import { FileError } from '../../disk/file-layer.ts';
 import { FolderInUseError, LOCK_FILE, lockFolder } from '../../disk/folder-lock.ts';
@@ -9,7 +9,7 @@ import { UpdateError } from '../../disk/switch/update-error.ts';
 import { WorkFolder } from '../../disk/switch/work-folder.ts';
 import { codeOf } from '../../disk/system-errors.ts';
 import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';
-import { hashOfPiece } from '../piece-hash.ts';
+import { hasHash, hashOfPiece } from '../piece-hash.ts';
 import type { Taken } from '../threads/storage-messages.ts';
 import { type HandOver, handOverOf, recordOf } from './hand-over.ts';
 import type { LiveRecord } from './records.ts';
@@ -75,9 +75,9 @@ export class LockedPlace {
   }
 
   /** Verifies a piece, and takes it if it is right. */
-  async put(piece: number, bytes: Uint8Array): Promise<boolean> {
-    const update = this.#staged;
-    if (!hash('sha1', bytes, 'buffer').equals(hashOfPiece(update.next.info, piece))) return false;
+  async put(piece: number, sent: SentBytes): Promise<boolean> {
+    const [update, bytes] = [this.#staged, receivedBytes(sent)];
+    if (!hasHash(bytes, hashOfPiece(update.next.info, piece))) return false;
     await this.#withRoom(() => (update === this.#staged ? update.files.put(piece, bytes) : undefined));
     return true;
   }

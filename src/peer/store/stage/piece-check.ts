@@ -1,10 +1,13 @@
 import { createHash } from 'node:crypto';
 import { type FileSpan, fileSpans, pieceBytes } from '../../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
-import { hashOfPiece } from '../piece-hash.ts';
+import { hashOfPiece, isZeroPiece } from '../piece-hash.ts';
 
 /** Fills `into` from a file, given by its index. Returns false if it cannot. */
 export type ReadFile = (index: number, offset: number, into: Uint8Array) => boolean;
+
+/** Returns whether a range of a file, given by its index, is known to be a hole. */
+export type HasHole = (index: number, offset: number, length: number) => boolean;
 
 /** Longer ranges are read in several steps. */
 const STEP_BYTES = 4 * 1024 * 1024;
@@ -25,7 +28,10 @@ export function inSteps(offset: number, length: number, visit: (offset: number, 
   return true;
 }
 
-export function isPieceRight(info: TorrentInfo, piece: number, read: ReadFile): boolean {
+export function isPieceRight(info: TorrentInfo, piece: number, read: ReadFile, hasHole: HasHole): boolean {
+  const isEmpty = ({ file, offset, length }: FileSpan) =>
+    info.files[file].kind !== 'file' || hasHole(file, offset, length);
+  if (isZeroPiece(info, piece) && spansOf(info, piece).every(isEmpty)) return true;
   const sha1 = createHash('sha1');
   const isRead = spansOf(info, piece).every(({ file, offset, length }) =>
     inSteps(offset, length, (at, bytes) => {

@@ -5,12 +5,14 @@ import { fileSpans, pieceBytes, piecesOf } from '../../../bittorrent/content-lay
 import { PRIVATE_FILE } from '../../../runtime/private-files.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import type { PieceSpan } from '../../base/needed-bytes.ts';
-import { type PunchHole, writeWithHoles } from '../../disk/holes.ts';
+import { areKnownZeros } from '../../base/zeros.ts';
+import { type IsHole, type PunchHole, writeWithHoles } from '../../disk/holes.ts';
 import { look, withOpen } from '../../disk/work-folders/entries.ts';
 import type { WorkDisks } from '../../disk/work-folders/work-disks.ts';
+import { isZeroPiece } from '../piece-hash.ts';
 import { isUnchanged, type LiveFiles, readAll, type Seen } from './live-files.ts';
 import type { LocalVersion } from './local-version.ts';
-import { inSteps, isPieceRight, spansOf } from './piece-check.ts';
+import { type HasHole, inSteps, isPieceRight, spansOf } from './piece-check.ts';
 
 /** This many zeros in a row are taken for bytes that have not arrived. */
 const GAP = Buffer.alloc(4);
@@ -24,6 +26,7 @@ export interface StagedFilesOptions {
   /** Returns whether a path is one at which only the user can have put a file. */
   readonly isAdded: (path: string) => boolean;
   readonly punchHole: PunchHole | undefined;
+  readonly isHole: IsHole | undefined;
 }
 
 /**
@@ -103,8 +106,9 @@ export class StagedFiles {
   check(piece: number): boolean {
     // `takeLost` notices if a file has changed meanwhile.
     const read = (index: number, offset: number, into: Uint8Array) => this.#readFile(index, offset, into, false);
+    const hasHole: HasHole = (index, offset, length) => this.#hasHole(index, offset, length);
     const isRight =
-      this.have.has(piece) || (this.mayHave(piece) && isPieceRight(this.#options.version.info, piece, read));
+      this.have.has(piece) || (this.mayHave(piece) && isPieceRight(this.#options.version.info, piece, read, hasHole));
     if (isRight) this.#got(piece);
     return isRight;
   }
@@ -151,7 +155,8 @@ export class StagedFiles {
     for (const piece of new Set(begun.flatMap((index) => piecesOf(info, index)))) {
       buffer ??= Buffer.allocUnsafe(info.pieceLength);
       const bytes = buffer.subarray(0, pieceBytes(info, piece));
-      if (this.have.has(piece) || !this.readUnverified(piece * info.pieceLength, bytes)) continue;
+      if (this.have.has(piece) || isZeroPiece(info, piece)) continue;
+      if (!this.readUnverified(piece * info.pieceLength, bytes)) continue;
       const first = bytes[0] === 0 ? 0 : bytes.indexOf(GAP);
       const end = bytes.at(-1) === 0 ? bytes.length : bytes.lastIndexOf(GAP) + GAP.length;
       const begin = first >= 0 ? first : Math.max(0, bytes.length - GAP.length);
@@ -291,8 +296,18 @@ export class StagedFiles {
     return isRead;
   }
 
+  #hasHole(index: number, offset: number, length: number): boolean {
+    const { live, isHole } = this.#options;
+    if (this.borrowed(index)) return live.hasHole(this.originOf(index), undefined, offset, length);
+    if (!isHole || !this.isStaged(index) || !look(this.pathOf(index))) return false;
+    return withOpen(this.pathOf(index), (fd) => isHole(fd, offset, length));
+  }
+
   #isBorrowedAs(index: number, offset: number, bytes: Uint8Array): boolean {
-    if (!this.borrowed(index)) return false;
+    const seen = this.borrowed(index);
+    if (!seen) return false;
+    if (areKnownZeros(bytes) && this.#options.live.hasHole(this.originOf(index), seen, offset, bytes.length))
+      return true;
     return inSteps(
       offset,
       bytes.length,
@@ -307,7 +322,7 @@ export class StagedFiles {
     const { files, pieceLength } = version.info;
     const { offset, length } = files[index];
     return piecesOf(version.info, index).every((piece) => {
-      if (!this.have.has(piece) && !this.#isPart(index)) return true;
+      if (isZeroPiece(version.info, piece) || (!this.have.has(piece) && !this.#isPart(index))) return true;
       const start = Math.max(0, piece * pieceLength - offset);
       const end = Math.min(length, (piece + 1) * pieceLength - offset);
       return inSteps(start, end - start, (at, bytes) => {

@@ -8,7 +8,7 @@ import { applyAttributes } from '../../disk/disk-attributes.ts';
 import type { RenamedPaths } from '../../disk/disk-names.ts';
 import { storablePaths } from '../../disk/disk-names.ts';
 import { type AttributeName, FileError } from '../../disk/file-layer.ts';
-import type { PunchHole } from '../../disk/holes.ts';
+import type { IsHole, PunchHole } from '../../disk/holes.ts';
 import { changedPaths, NO_CHANGE, retiredBy } from '../../disk/switch/change.ts';
 import type { PreviousVersion } from '../../disk/switch/journal.ts';
 import { UpdateError } from '../../disk/switch/update-error.ts';
@@ -39,6 +39,7 @@ const FRESH_LOOK_MS = 3_000;
 
 export interface UpdateCalls extends SwitchCalls {
   readonly punchHole?: PunchHole | undefined;
+  readonly isHole?: IsHole | undefined;
 }
 
 export interface UpdateStyle {
@@ -79,7 +80,7 @@ export class StagedUpdate {
     const { shown } = work.versions;
     this.#options = options;
     this.#isAtomic = shown !== undefined || next.isAtomic === true;
-    this.#live = new LiveFiles(this.#isAtomic ? work.versions.folderOf(shown ?? 0) : place.folder);
+    this.#live = new LiveFiles(this.#isAtomic ? work.versions.folderOf(shown ?? 0) : place.folder, calls.isHole);
     this.#old = new LiveVersion(place, old, this.#live, infoSavedAs(torrentOf(old), place.savedAs, old.renamed));
     const torrent = torrentOf(next);
     const renamed = next.renamed ?? this.#storablePaths(torrent);
@@ -88,8 +89,16 @@ export class StagedUpdate {
     this.#requireUpdatable();
     const isAdded = (path: string) => this.#old.isAdded(path);
     const mayBorrow = (index: number, origin: string) => this.#mayBorrow(index, origin);
-    const [{ disks }, { punchHole }] = [work, calls];
-    this.files = new StagedFiles({ version: this.next, live: this.#live, disks, mayBorrow, isAdded, punchHole });
+    const [{ disks }, { punchHole, isHole }] = [work, calls];
+    this.files = new StagedFiles({
+      version: this.next,
+      live: this.#live,
+      disks,
+      mayBorrow,
+      isAdded,
+      punchHole,
+      isHole,
+    });
   }
 
   /** Trusts the pieces that the old version has proven. @returns the other pieces that may be right already */

@@ -44,7 +44,7 @@ async function useFiles(folder: string): Promise<void> {
   files.write(paths[1], 0, BYTES);
   files.write(paths[1], 0, new Uint8Array(BYTES.length));
   assert.ok(readFileSync(join(folder, '1')).equals(Buffer.alloc(BYTES.length)));
-  const { endOfHole } = await import('../create-torrent/linux-holes.ts');
+  const { endOfHole } = await import('../../disk/linux-file-calls.ts');
   assert.equal(endOfHole(fd, 0), 0);
   files.sync(paths);
   assert.deepEqual([files.rename(paths[2], paths[0], false), files.rename(paths[2], ['new'], false)], [false, true]);

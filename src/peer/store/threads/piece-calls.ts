@@ -1,12 +1,15 @@
-import { createHash, hash } from 'node:crypto';
-import { pieceBytes } from '../../../bittorrent/content-layout.ts';
+import { createHash } from 'node:crypto';
+import { fileSpans, pieceBytes } from '../../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import { loadNative } from '../../../net/platform.ts';
+import { receivedBytes, type SentBytes } from '../../base/zeros.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
 import { FileError } from '../../disk/file-layer.ts';
+import type { IsHole } from '../../disk/holes.ts';
 import { readContent } from '../content-reader.ts';
 import { knownInfo } from '../known-info.ts';
 import { PartNames } from '../part-names.ts';
-import { hashOfPiece } from '../piece-hash.ts';
+import { hasHash, hashOfPiece, isZeroPiece } from '../piece-hash.ts';
 import { notOpen, type PlacedContent } from './storage-messages.ts';
 
 // What a thread of the pool does to hash pieces: new ones in memory, and existing ones on the disk.
@@ -23,38 +26,55 @@ const open = new Map<number, OpenContent>();
 const STEP_BYTES = 16 * 1024 * 1024;
 /** The read buffer. It grows to the longest step so far. */
 let scratch = new Uint8Array(0);
+/** Undefined until the first piece of zeros is checked, because loading the native calls takes time. */
+let native: Promise<{ readonly isHole: IsHole } | undefined> | undefined;
 
-/** Returns false if the piece is wrong or missing. @throws {FileError} if it cannot be read for any other reason */
-function isThere({ info, files, names }: OpenContent, piece: number): boolean {
+/** Returns whether no file has data in a piece. @throws {FileError} */
+function isInHoles({ info, files, names }: OpenContent, piece: number, isHole: IsHole): boolean {
+  return fileSpans(info.files, piece * info.pieceLength, (piece + 1) * info.pieceLength).every(
+    ({ file, offset, length }) =>
+      info.files[file].kind !== 'file' || names.use(file, (path) => isHole(files.descriptor(path), offset, length)),
+  );
+}
+
+/** @throws {FileError} */
+function hasRightBytes({ info, files, names }: OpenContent, piece: number): boolean {
   const length = pieceBytes(info, piece);
   const step = Math.min(length, STEP_BYTES);
   if (scratch.length < step) scratch = new Uint8Array(step);
   const sha1 = createHash('sha1');
-  try {
-    for (let at = 0; at < length; at += step) {
-      const bytes = scratch.subarray(0, Math.min(step, length - at));
-      readContent(info.files, files, piece * info.pieceLength + at, bytes, names);
-      sha1.update(bytes);
-    }
-  } catch (error) {
-    if (error instanceof FileError && (error.code === 'MISSING' || error.code === 'TOO_SHORT')) return false;
-    throw error;
+  for (let at = 0; at < length; at += step) {
+    const bytes = scratch.subarray(0, Math.min(step, length - at));
+    readContent(info.files, files, piece * info.pieceLength + at, bytes, names);
+    sha1.update(bytes);
   }
   return sha1.digest().equals(hashOfPiece(info, piece));
 }
 
 export const pieceCalls = {
-  verify: (bytes: Uint8Array, expected: Uint8Array): boolean => hash('sha1', bytes, 'buffer').equals(expected),
+  verify: (bytes: SentBytes, expected: Uint8Array): boolean => hasHash(receivedBytes(bytes), expected),
   openFiles(number: number, content: PlacedContent): void {
     const info = knownInfo(content);
     const { folder, follows, copies } = content;
     const files = new DiskFiles({ folder, follows, copies, readOnly: true });
     open.set(number, { info, files, names: new PartNames(info.files, content.sha1, content.parts) });
   },
-  check(number: number, sha1: string, piece: number): boolean {
+  /** Returns false if the piece is wrong or missing. @throws {FileError} if it cannot be read for any other reason */
+  async check(number: number, sha1: string, piece: number): Promise<boolean> {
     const content = open.get(number);
     if (!content) throw notOpen(sha1);
-    return isThere(content, piece);
+    const isZeros = isZeroPiece(content.info, piece);
+    if (isZeros) native ??= loadNative(() => import('../../disk/linux-file-calls.ts'));
+    const calls = isZeros ? await native : undefined;
+    try {
+      return (calls !== undefined && isInHoles(content, piece, calls.isHole)) || hasRightBytes(content, piece);
+    } catch (error) {
+      if (error instanceof FileError && (error.code === 'MISSING' || error.code === 'TOO_SHORT')) return false;
+      throw error;
+    } finally {
+      // It may have been closed while the calls were loaded.
+      if (!open.has(number)) content.files.close();
+    }
   },
   /** The next check opens them again. */
   forgetFiles: (number: number): void => open.get(number)?.files.close(),

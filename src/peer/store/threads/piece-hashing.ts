@@ -1,3 +1,4 @@
+import type { SentBytes } from '../../base/zeros.ts';
 import { notOpen, type PlacedContent, toStoreError } from './storage-messages.ts';
 import { callIfRunning, MOST_THREADS, type Spread, type Thread, withLease } from './thread-pool.ts';
 
@@ -27,8 +28,8 @@ export class PieceHashing {
     this.#contents.set(content.sha1, { content, number: nextNumber++, threads: new Set() });
   }
 
-  /** Returns whether a piece has the expected SHA-1. @param bytes in shared memory */
-  async verify(bytes: Uint8Array, hash: Uint8Array): Promise<boolean> {
+  /** Returns whether a piece has the expected SHA-1. */
+  async verify(bytes: SentBytes, hash: Uint8Array): Promise<boolean> {
     if (this.#isEnded) throw toStoreError();
     return await withLease('pieces', ({ call }) => call('verify', bytes, hash), VERIFYING);
   }

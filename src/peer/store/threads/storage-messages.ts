@@ -1,5 +1,6 @@
 import type { LogSettings } from '../../../runtime/logger.ts';
 import type { Bitfield } from '../../base/bitfield.ts';
+import type { SentBytes } from '../../base/zeros.ts';
 import type { RenamedPaths } from '../../disk/disk-names.ts';
 import type { FileCopies } from '../../disk/file-layer.ts';
 import type { NotCopiedGroup } from '../../disk/tree/not-copied.ts';
@@ -37,7 +38,7 @@ export interface WritingCalls extends JobCalls {
   saveManifest(sha1: string, bytes: Uint8Array): string;
   storedVersion(sha1: string): StoredVersion | undefined;
   /** Writes a chunk that was verified in memory. */
-  put(sha1: string, piece: number, bytes: Uint8Array): FileNews;
+  put(sha1: string, piece: number, bytes: SentBytes): FileNews;
   /** Takes the result of hashing a chunk on the disk. Returns false also if its files are too long. */
   checked(sha1: string, piece: number, isRight: boolean): boolean;
   /** Prepares for downloading the missing chunks. */

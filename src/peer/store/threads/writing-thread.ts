@@ -11,6 +11,7 @@ import { type Answers, moving } from '../../../runtime/thread-messages.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import { manifestHash } from '../../base/manifest/manifest-hash.ts';
 import { readManifest } from '../../base/manifest/parse-manifest.ts';
+import { receivedBytes } from '../../base/zeros.ts';
 import { DiskFiles, type FileCalls } from '../../disk/disk-files.ts';
 import { awayDisk, diskGuard, mountsOf, unmountedError } from '../../disk/mount-points.ts';
 import { condensed, isWorthRetrying } from '../../disk/tree/not-copied.ts';
@@ -323,7 +324,7 @@ const answers: Answers<WritingCalls> = {
   put: (sha1, piece, bytes) =>
     withManifest(sha1, (store) => {
       contentOf(sha1).requireDisks();
-      store.put(piece, bytes);
+      store.put(piece, receivedBytes(bytes));
       return store.takeNews();
     }),
   checked: (sha1, piece, isRight) => change(sha1, (store) => store.checked(piece, isRight)),

@@ -103,7 +103,7 @@ test('only the recipients learn anything of what is sent, also after a restart',
     await succeeded(teacher);
     nft('teacher', 'flush ruleset');
     nft('pupil', 'flush ruleset');
-    teacher = await startPeer('teacher', '--without-key');
+    teacher = await startPeer('teacher');
     const send = run('pupil', 'send', essay.path, '--to', 'teacher', '--confirm');
     const code = await send.until('a code', () => send.jsonLines.find((line) => line.code)?.code);
     const offer = await eventOf(teacher, 'offer');

@@ -4,6 +4,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { encode } from '../../src/bittorrent/bencode.ts';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
+import { trackerMemory } from '../../src/peer/control/peer-folder.ts';
 import { serve } from '../../src/peer/swarm/web/testing/test-web-seed.ts';
 import { isRunning } from '../harness/processes.ts';
 import { runSwarmkeeper, SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
@@ -80,9 +81,13 @@ test('a peer keeps its labels, folders and key when it is stopped and started ag
   await stage.write('task', 100);
   const own = ['--label', 'room-7', '--downloads', stage.path('my files'), '--key-file', stage.path('lab.key')];
   const started = await run('peer', '--background', ...stage.args, ...own);
-  assert.deepEqual([started.code, started.last.event], [0, 'peer-started'], started.stderr);
+  assert.deepEqual(
+    [started.code, ...started.lines.map(({ event }) => event)],
+    [0, 'peer-started', 'saved-key'],
+    started.stderr,
+  );
   const first = await described();
-  assert.deepEqual([first.pid, first.labels], [started.last.pid, ['room-7']]);
+  assert.deepEqual([first.pid, first.labels], [started.lines[0].pid, ['room-7']]);
   assert.ok(first.key && !key.includes(first.key));
   assert.equal((await run('peer', '--background', '--label', 'room-8')).last.code, 'OTHER_OPTIONS');
   const keyless = await run('send', stage.path('task'), '--to', 'all', '--background', '--without-key');
@@ -111,6 +116,35 @@ test('a peer keeps its labels, folders and key when it is stopped and started ag
   assert.deepEqual([third.labels, third.key], [[], null]);
 });
 
+test('only `peer --background` leaves options or a key for later commands, and only a key that was typed', async (t) => {
+  // Before the hook of the stage, which deletes the peer's folder.
+  t.after(() => run(['stop']));
+  const stage = await Stage.open(t);
+  const run = async (args: string[], variables = {}) => {
+    const all = [...args, '--json', '--data', stage.path('data')];
+    const { code, stdout, stderr } = await runSwarmkeeper(all, { env: { ...env, ...variables } });
+    assert.equal(code, 0, stdout + stderr);
+    return linesOf(stdout).at(-1);
+  };
+  const keyFile = stage.path('lab.key');
+  writeFileSync(keyFile, formatMemberKey(generateMemberKey()));
+  await stage.write('task', 100);
+  const own = ['--data', stage.path('data'), '--label', 'room-7', '--key-file', keyFile];
+  await using plain = new SwarmkeeperProcess(['peer', ...stage.args, ...own], {
+    env: { ...env, SWARMKEEPER_BACKGROUND: '1' },
+  });
+  await plain.until('its start', () => plain.jsonLines.find(({ event }) => event === 'listening'));
+  await run(['peer', '--background'], { SWARMKEEPER_KEY_FILE: keyFile });
+  await run(['stop']);
+
+  await run(['send', stage.path('task'), '--to', 'all', '--background', '--key-file', keyFile, ...stage.args]);
+  assert.deepEqual((await run(['status', '--peer-only'])).peer.labels, []);
+  assert.equal((await run(['key'])).key, null);
+  // The peer runs already, and the key is saved all the same.
+  const saved = await run(['peer', '--background', '--key-file', keyFile]);
+  assert.deepEqual([saved.event, saved], ['saved-key', await run(['key'])]);
+});
+
 test('two peers that want the usual port both run, but neither makes `status` succeed without a tracker', async (t) => {
   const stage = await Stage.open(t);
   const peers = ['ann', 'bob'].map((user) => stage.run('peer', '--data', stage.path(user)));
@@ -118,13 +152,18 @@ test('two peers that want the usual port both run, but neither makes `status` su
     peers.map((peer) => peer.until('its start', () => peer.jsonLines.find(({ event }) => event === 'listening'))),
   );
   assert.notEqual(ann.url, bob.url);
-  const { code, stdout } = await runSwarmkeeper([
-    'status',
-    ...asking(stage.network),
-    '--data',
-    stage.path('bob'),
-    '--json',
+  const status = (...args: string[]) =>
+    runSwarmkeeper(['status', ...asking(stage.network), '--data', stage.path('bob'), ...args]);
+  // Ann's peer has had a tracker, so its absence is an error.
+  (await trackerMemory(stage.path('ann'), stage.network.group)).add({ host: '127.0.0.1', port: bob.port });
+  const [{ code, stdout }, calm, missed] = await Promise.all([
+    status('--json'),
+    status(),
+    status('--data', stage.path('ann')),
   ]);
+  assert.deepEqual([calm.code, calm.stderr, missed.code], [1, '', 1]);
+  assert.match(calm.stdout, /^Your peer is running .*^Tracker: +none;/ms);
+  assert.match(missed.stderr, /no tracker answers/);
   assert.deepEqual([code, JSON.parse(stdout).code, JSON.parse(stdout).peer.url], [1, 'NO_TRACKER', bob.url]);
 });
 

@@ -3,7 +3,7 @@ import { CommandError } from '../command-error.ts';
 import type { TrackerAddress } from '../options/option-values.ts';
 
 export interface FindOptions extends ClusterLookup {
-  readonly patienceMs?: number;
+  readonly patienceMs?: number | undefined;
 }
 
 /**

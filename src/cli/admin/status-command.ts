@@ -1,11 +1,14 @@
+import { findPeer } from '../../api/peer/client/find-peer.ts';
+import type { PeerNote } from '../../api/peer/client/peer-note.ts';
 import { type Cluster, ClusterSchema } from '../../api/schemas.ts';
 import { authority } from '../../net/address.ts';
+import { peerFolder, trackerMemory } from '../../peer/control/peer-folder.ts';
 import { type CommandError, EXIT_FAILED } from '../command-error.ts';
 import { trackerClientCommand, trackerToAsk } from '../instance/tracker-options.ts';
-import type { TrackerAddress } from '../options/option-values.ts';
+import { DEFAULT_GROUP, formatGroup, type TrackerAddress } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';
 import { dataOfPeer, type WhichPeer } from '../peer/running/peer-data.ts';
-import { describeRunningPeer, type PeerDescription, peerLines } from '../peer/running/peer-description.ts';
+import { describePeer, peerLines } from '../peer/running/peer-description.ts';
 import { printError, printJson, printLine, watchedTerminal } from '../terminal/output.ts';
 import { askApi } from './api-client.ts';
 import { pastEvents } from './cluster-events.ts';
@@ -26,6 +29,8 @@ A narrow terminal leaves out CHECKSUM, APPLIED and HEARD; --json has them.`;
 
 /** How long the user's peer may take to answer. */
 const PEER_MS = 5_000;
+/** How long a person waits for a tracker that nobody expects. A search uses broadcast only in its second half. */
+const GLANCE_MS = 2_000;
 const NO_PEER = 'Your peer is not running. `swarmkeeper peer --background` starts it.';
 
 function declare() {
@@ -48,32 +53,66 @@ export function statusCommand() {
     if (options.peerOnly) return await showOnlyPeer(options);
     // A user who names a cluster asks only about that.
     if (options.tracker || options.cluster) return await showCluster(options, await trackerToAsk(options));
-    // The peer must not decide what a script learns about the cluster.
-    const peer = await ownPeer(options).catch((error: Error) => void printError(`swarmkeeper: ${error.message}`));
-    const lines = peer && !options.json ? peerLines(peer) : [];
-    // People should not wait for a tracker that they do not have, but scripts expect the cluster in the first lines.
-    const isPeerFirst = lines.length > 0 && watchedTerminal() !== undefined;
-    if (isPeerFirst) for (const line of [...lines, '']) printLine(line);
-    const tracker = await trackerToAsk(options).catch((error: CommandError) => {
-      if (error.code !== 'NO_TRACKER') throw error;
-      if (!isPeerFirst && !options.json) for (const line of peer ? lines : [NO_PEER]) printLine(line);
-      if (!peer) throw error;
-      if (options.json) printJson({ event: 'error', code: error.code, message: error.message, peer });
-      else printError('No tracker answers. A peer in a local network needs none.');
-      process.exitCode = EXIT_FAILED;
-    });
-    if (!tracker) return;
-    await showCluster(options, tracker, { peer: peer ?? null });
-    if (!isPeerFirst && lines.length > 0) for (const line of ['', ...lines]) printLine(line);
+    await showBoth(options);
   });
 }
 
-async function ownPeer(which: WhichPeer): Promise<PeerDescription | undefined> {
-  return await describeRunningPeer(await dataOfPeer(which), PEER_MS);
+/** The exit code tells only whether a tracker answers, even in a terminal, because a script may run there too. */
+async function showBoth(options: StatusOptions): Promise<void> {
+  let isUnknown = false;
+  const own = await ownPeer(options).catch((error: Error) => {
+    isUnknown = true;
+    printError(`swarmkeeper: ${error.message}`);
+    return undefined;
+  });
+  const isWatched = !options.json && watchedTerminal() !== undefined;
+  // Scripts log this output, so it must not contain the token of the pages.
+  const described = own && describePeer(own.note);
+  const peer = described && !isWatched ? { ...described, url: described.url.split('#')[0] } : described;
+  const lines = peer && !options.json ? peerLines(peer) : [];
+  // People should not wait for a tracker that they do not have, but scripts expect the cluster in the first lines.
+  if (isWatched) for (const line of lines) printLine(line);
+  const needsNone = own !== undefined && !(await expectsTracker(options, own));
+  const tracker = await trackerToAsk(options, isWatched && needsNone ? GLANCE_MS : undefined).catch(
+    (error: CommandError) => {
+      if (error.code !== 'NO_TRACKER') throw error;
+      if (!isWatched) for (const line of lines) printLine(line);
+      if (!peer && !isUnknown && !options.json) printLine(NO_PEER);
+      if (peer && options.json) printJson({ event: 'error', code: error.code, message: error.message, peer });
+      else if (needsNone) printLine('Tracker:            none; a local network does not need one');
+      else throw error;
+      process.exitCode = EXIT_FAILED;
+    },
+  );
+  if (!tracker) return;
+  if (isWatched && peer) printLine();
+  await showCluster(options, tracker, { peer: peer ?? null });
+  if (!isWatched && lines.length > 0) for (const line of ['', ...lines]) printLine(line);
+}
+
+interface OwnPeer {
+  readonly note: PeerNote;
+  readonly data: string | undefined;
+}
+
+async function ownPeer(which: WhichPeer): Promise<OwnPeer | undefined> {
+  const data = await dataOfPeer(which);
+  const running = await findPeer(data, PEER_MS);
+  await running?.peer.close();
+  return running && { note: running.note, data };
+}
+
+/** Returns false if the user has named no tracker, and neither the peer nor a command has ever found one in this group. */
+async function expectsTracker({ group, why }: StatusOptions, { note: { settings }, data }: OwnPeer): Promise<boolean> {
+  if (why || '--tracker' in settings || '--cluster' in settings) return true;
+  if ((settings['--group'] ?? formatGroup(DEFAULT_GROUP)) !== formatGroup(group)) return true;
+  const memories = await Promise.all([data, undefined].map((each) => trackerMemory(peerFolder(each), group)));
+  return memories.some(({ trackers }) => trackers.length > 0);
 }
 
 async function showOnlyPeer(options: StatusOptions): Promise<void> {
-  const peer = await ownPeer(options);
+  const own = await ownPeer(options);
+  const peer = own && describePeer(own.note);
   if (options.json) printJson({ peer: peer ?? null });
   else for (const line of peer ? peerLines(peer) : [NO_PEER]) printLine(line);
   if (!peer) process.exitCode = EXIT_FAILED;

@@ -90,9 +90,9 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
       ['peer --key-file lab.key', 'trust holders of this key'],
     ],
     options: {
-      '--background': 'Start it and return, with the options of its last start',
+      '--background': 'Start it and return; keeps its options for next time',
       '--label': 'Join a group, such as a room; may be repeated',
-      '--key-file': 'Key from `swarmkeeper keygen`; saved for all commands',
+      '--key-file': 'Key from `swarmkeeper keygen`; --background saves it',
       '--downloads': 'Where files arrive (default: your Downloads folder)',
     },
   },

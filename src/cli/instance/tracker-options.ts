@@ -46,13 +46,17 @@ export function clusterChoice({ group, cluster, interface: interfaces }: Tracker
 }
 
 /** Returns the instance given by `--tracker`, or else the one that answers, or else one on this machine. @throws as `findTracker` */
-export async function trackerToAsk(options: TrackerOptions & { readonly config?: string }): Promise<TrackerAddress> {
+export async function trackerToAsk(
+  options: TrackerOptions & { readonly config?: string },
+  patienceMs?: number,
+): Promise<TrackerAddress> {
   const { tracker, group, config } = options;
   if (tracker) return tracker;
   // Loaded here, because most commands that have these options search in their own way.
   const { findTracker } = await import('../admin/find-tracker.ts');
   try {
-    return await findTracker({ ...clusterChoice(options), memory: await trackerMemory(defaultPeerFolder(), group) });
+    const memory = await trackerMemory(defaultPeerFolder(), group);
+    return await findTracker({ ...clusterChoice(options), memory, patienceMs });
   } catch (error) {
     if ((error as { code?: string }).code !== 'NO_TRACKER') throw error;
     const { localInstance } = await import('../admin/local-instance.ts');

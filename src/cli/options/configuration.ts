@@ -157,7 +157,12 @@ function isOfKubernetes(variable: string, value: string): boolean {
   return variable.endsWith('_PORT') && /^(?:tcp|udp|sctp):\/\//.test(value);
 }
 
-function isGiven({ long, short }: Option, args: readonly string[]): boolean {
+/** Returns whether an option is on this program's command line, and not only in a variable or the configuration file. */
+export function isTyped(long: string): boolean {
+  return isGiven({ long }, process.argv.slice(3));
+}
+
+function isGiven({ long, short }: Pick<Option, 'long' | 'short'>, args: readonly string[]): boolean {
   return args.some((arg) => arg === long || arg === short || arg.startsWith(`${long}=`));
 }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { statSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync, statSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { test } from 'node:test';
 import { formatMemberKey, generateMemberKey } from '../../cluster/transport/member-key.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
@@ -23,8 +23,19 @@ test('an option comes before the variable, and that before the saved key, which 
   assert.equal(await sendingKey({ data, withoutKey: true }), null);
 });
 
+test('a file of the user in the data folder is neither used as the key, nor replaced, nor deleted', async () => {
+  const data = temporaryFolder();
+  const [file, text] = [join(data, basename(savedKeyFile(data))), formatMemberKey(generateMemberKey())];
+  writeFileSync(file, text);
+  assert.equal(await sendingKey({ data }), null);
+  saveKey(data, generateMemberKey());
+  saveKey(data, null);
+  assert.equal(readFileSync(file, 'utf8'), text);
+});
+
 test('a damaged key stops a command, and can be forgotten', async () => {
   const data = temporaryFolder();
+  saveKey(data, generateMemberKey());
   writeFileSync(savedKeyFile(data), '');
   await assert.rejects(sendingKey({ data }), { code: 'BAD_KEY', message: /key --forget/ });
   saveKey(data, null);

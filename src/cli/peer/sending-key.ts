@@ -1,22 +1,23 @@
-// The key for sending. A user names it once, and all commands then find a copy in the data folder.
+// The key for sending. All commands find a copy in the data folder, once the user has saved it with `key FILE` or with
+// `peer --background --key-file FILE`. Nothing else may save it: users and scripts leave out the key in order to be asked.
 
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { Option } from '@commander-js/extra-typings';
 import { deriveKey, formatMemberKey, type MemberKey, readMemberKey } from '../../cluster/transport/member-key.ts';
-import { peerFolder } from '../../peer/control/peer-folder.ts';
+import { lastingFolder } from '../../peer/control/peer-folder.ts';
 import { makeFolder } from '../../runtime/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../runtime/private-files.ts';
 import { replaceFileSync } from '../../runtime/replace-file.ts';
 import { CommandError } from '../command-error.ts';
+import { isTyped } from '../options/configuration.ts';
+import { watchedTerminal } from '../terminal/output.ts';
 import { dataOfPeer, type WhichPeer } from './running/peer-data.ts';
 
 /** The copy is an ordinary key file, in which this is a comment. */
 const HEADING = '# Key for sending, format 1. `swarmkeeper key` changes it.\n';
 /** Enough for people to tell keys apart. */
 const SHOWN_DIGITS = 8;
-
-export const KEY_IS_SAVED = 'The key is saved, so your commands no longer need --key-file.';
 
 export interface KeyOptions extends WhichPeer {
   readonly keyFile?: string | undefined;
@@ -32,6 +33,12 @@ export function withoutKeyOption() {
 export async function sendingKey(options: KeyOptions): Promise<MemberKey | null> {
   if (options.withoutKey) return null;
   return readMemberKey(options.keyFile, process.env) ?? savedKey(await dataOfPeer(options));
+}
+
+/** Returns the hint for a person who has typed `--key-file`. */
+export function keyHints(): string[] {
+  const isUseful = isTyped('--key-file') && watchedTerminal() !== undefined;
+  return isUseful ? ['After `swarmkeeper key FILE`, your commands no longer need --key-file.'] : [];
 }
 
 /** @param data as `--data` @throws {CommandError} BAD_KEY, because going without it would send to machines that the user does not trust */
@@ -51,12 +58,13 @@ export function saveKey(data: string | undefined, key: MemberKey | null): void {
     rmSync(savedKeyFile(data), { force: true });
     return;
   }
-  makeFolder(peerFolder(data), PRIVATE_FOLDER);
+  makeFolder(lastingFolder(data), PRIVATE_FOLDER);
   replaceFileSync(savedKeyFile(data), HEADING + formatMemberKey(key), { hasOtherWriters: true });
 }
 
+/** `--data` may name a folder with files of the user, or with downloads. None of those may pass for the key, or be replaced by it. */
 export function savedKeyFile(data: string | undefined): string {
-  return join(peerFolder(data), 'sending.key');
+  return join(lastingFolder(data), 'sending.key');
 }
 
 /** Identifies a key without revealing it. */

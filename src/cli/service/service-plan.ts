@@ -35,9 +35,6 @@ export async function planService(choices: ServiceChoices): Promise<ServicePlan>
   ];
   const { peerCommand } = await import('../peer/serve/peer-command.ts');
   const all = await allArguments(peerCommand(), args, {});
-  if (all.includes('--background')) {
-    throw new CommandError('BAD_CONFIG', `a service is in the background already; remove that option from ${config}`);
-  }
   readMemberKey(keyFile, {});
   if (process.env[KEY_VARIABLE] && !all.some((arg) => arg.startsWith('--key-file='))) {
     const message = `a service does not get ${KEY_VARIABLE}; save the key in a file, and name that with --key-file`;

@@ -67,7 +67,8 @@ export function Stopped() {
 function HowToStart() {
   return (
     <>
-      To start the peer again, run <code class="nowrap">swarmkeeper peer --background</code> on its machine.
+      Start the peer again on its machine as you did before, such as with{' '}
+      <code class="nowrap">swarmkeeper peer --background</code>.
     </>
   );
 }

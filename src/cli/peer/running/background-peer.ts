@@ -13,7 +13,7 @@ import { CommandError } from '../../command-error.ts';
 import { formatCommand, howItEnded } from '../../instance/child-command.ts';
 import { ownCommand } from '../../own-program.ts';
 import { KEY_FLAG, type PeerSettings, settingArguments } from '../peer-settings.ts';
-import { KEY_IS_SAVED, type KeyOptions } from '../sending-key.ts';
+import type { KeyOptions } from '../sending-key.ts';
 import { TransferView } from '../view/transfer-view.ts';
 import { type KeptOptions, NOTHING_KEPT, readKeptOptions, stillKept } from './kept-options.ts';
 import { configurationPath, dataOfPeer } from './peer-data.ts';
@@ -25,9 +25,6 @@ const LOOK_MS = 100;
 /** How long another process may hold the peer's folder without answering: it may be starting, or stopping. */
 const IN_USE_MS = 30_000;
 const IN_USE_PAUSE_MS = 1_000;
-
-/** Set for a peer that this file starts. */
-export const DETACHED_VARIABLE = 'SWARMKEEPER_DETACHED';
 
 interface BackgroundOptions extends KeyOptions {
   readonly json?: boolean | undefined;
@@ -121,8 +118,7 @@ async function startPeer(
   if (!running.isNew) return running;
   if (earlier !== '')
     view.say([`It keeps its earlier options: ${earlier}`], { event: 'options-kept', options: earlier });
-  if (keyFile !== undefined) view.hint(KEY_IS_SAVED);
-  else if (kept.hadKeyVariable && !process.env[KEY_VARIABLE] && !withoutKey) {
+  if (kept.hadKeyVariable && keyFile === undefined && !process.env[KEY_VARIABLE] && !withoutKey) {
     view.warn(`your peer no longer has the key that it got from ${KEY_VARIABLE}; \`swarmkeeper key FILE\` saves a key`);
   }
   return { ...running, kept };
@@ -167,7 +163,6 @@ async function launch({ args, cwd, data, view }: Launching): Promise<Launched> {
     const [file, words] = ownCommand(['peer', ...args, '--json']);
     const child = spawn(file, words, {
       cwd,
-      env: { ...process.env, [DETACHED_VARIABLE]: '1' },
       stdio: ['ignore', output.fd, output.fd],
       detached: true,
       windowsHide: true,

@@ -1,5 +1,5 @@
-// What the user last gave to `swarmkeeper peer`. A peer that `--background` starts gets it again, so that the machine keeps its labels,
-// its folders and its limits.
+// The options that the user gave to `swarmkeeper peer --background`. Each later start in the background gets them again, so that the
+// machine keeps its labels, its folders and its limits. No other command saves options, because scripts rely on that.
 
 import { readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
@@ -49,14 +49,13 @@ export function stillKept({ settings }: KeptOptions, given: PeerSettings): PeerS
 }
 
 /**
- * Saves the options of a `peer` command whose peer has started. One without any options leaves the earlier ones, unless it has `--fresh`.
- * @param earlier those that the peer got too
+ * Adds the options of `peer --background` to the earlier ones. Call it once the peer runs, so that a mistake is not kept.
  * @throws the system's error
  */
 export async function keepOptions(
   command: CommandUnknownOpts,
   options: KeyOptions & { readonly fresh?: boolean | undefined },
-  earlier = NOTHING_KEPT,
+  earlier: KeptOptions,
 ): Promise<void> {
   const given = peerSettings(command, null, 'given');
   const file = configurationPath(options);
@@ -65,8 +64,6 @@ export async function keepOptions(
   const leftOut = [KEY_FLAG, ...configured.map(({ option }) => option.long)];
   const typed = Object.entries(given).filter(([flag]) => !leftOut.includes(flag));
   const hadKeyVariable = Boolean(process.env[KEY_VARIABLE]) && options.keyFile === undefined && !options.withoutKey;
-  const hasNews = typed.length > 0 || file !== undefined || hadKeyVariable || earlier.hadKeyVariable;
-  if (!hasNews && !options.fresh) return;
   const kept: KeptOptions = {
     version: 1,
     settings: { ...stillKept(earlier, given), ...Object.fromEntries(typed) },

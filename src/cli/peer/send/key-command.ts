@@ -1,6 +1,7 @@
 import { Command } from '@commander-js/extra-typings';
 import { KEY_VARIABLE, readMemberKey } from '../../../cluster/transport/member-key.ts';
 import { printError, printJson, printLine } from '../../terminal/output.ts';
+import { stopCall } from '../running/background-peer.ts';
 import { dataOfPeer } from '../running/peer-data.ts';
 import { describeRunningPeer } from '../running/peer-description.ts';
 import { fingerprintOf, savedKey, savedKeyFile, saveKey, shortFingerprint } from '../sending-key.ts';
@@ -15,7 +16,7 @@ export function keyCommand() {
     .addHelpText(
       'after',
       '\nMachines with the same key accept files from each other without asking.\n' +
-        '`peer --key-file` saves its key too. `--without-key` leaves it out once.\n' +
+        '`peer --background --key-file FILE` saves the key too.\n`--without-key` leaves it out once.\n' +
         '\nExample:\n  swarmkeeper key lab.key',
     )
     .action(async (file, { forget, json, ...which }, command) => {
@@ -34,10 +35,8 @@ export function keyCommand() {
       if (process.env[KEY_VARIABLE]) printError(`But ${KEY_VARIABLE} is set here, and takes precedence.`);
       const peer = await describeRunningPeer(data);
       if (peer === undefined || peer.key === key) return;
-      printError(
-        `Your running peer still has ${peer.key === null ? 'no key' : `the key ${peer.key}`}. To change that, run:`,
-      );
-      printError('  swarmkeeper stop && swarmkeeper peer --background');
+      printError(`Your running peer still has ${peer.key === null ? 'no key' : `the key ${peer.key}`}.`);
+      printError(`To change that, end it with \`${stopCall(data)}\`, and start it again.`);
       if (peer.key !== null) printError('If a service or a configuration file gives it --key-file, change that too.');
     });
 }

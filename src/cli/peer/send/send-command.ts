@@ -12,7 +12,7 @@ import { allOrReport } from '../all-or-report.ts';
 import { nothingIsShared } from '../nothing-is-shared.ts';
 import { peerRunningCommand } from '../peer-options.ts';
 import { peerSettings } from '../peer-settings.ts';
-import { sendingKey, withoutKeyOption } from '../sending-key.ts';
+import { keyHints, sendingKey, withoutKeyOption } from '../sending-key.ts';
 import { excludeOption, followLinksOption } from '../share/source-options.ts';
 import { tellLeftOut } from '../view/left-out-lines.ts';
 import type { TransferView } from '../view/transfer-view.ts';
@@ -105,6 +105,7 @@ async function deliver(
   const machines = new SendToMachines(peer, options.to, view, options.json === true);
   const questions = options.confirm && new CodeQuestions(view);
   machines.showsCodes = !questions;
+  for (const line of keyHints()) view.hint(line);
   let isSending = false;
   const jobs = paths.map((path) => async () => {
     const content = await send(path, sending, questions?.ask);

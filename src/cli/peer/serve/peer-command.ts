@@ -16,6 +16,7 @@ import { CommandError } from '../../command-error.ts';
 import { ALLOW_HOST } from '../../instance/instance-options.ts';
 import type { PeerListening } from '../../instance/peer-process.ts';
 import { serviceReporter } from '../../instance/service-report.ts';
+import { isTyped } from '../../options/configuration.ts';
 import {
   folderList,
   hostNames,
@@ -31,11 +32,11 @@ import { openLog } from '../../terminal/log.ts';
 import { printJson, printLine } from '../../terminal/output.ts';
 import { DEFAULT_API_PORT, LINK_PORT, peerOptionsOf, peerRunningCommand } from '../peer-options.ts';
 import { notedSettings, peerSettings } from '../peer-settings.ts';
-import { backgroundPeer, DETACHED_VARIABLE, stopCall } from '../running/background-peer.ts';
-import { keepOptions } from '../running/kept-options.ts';
+import { backgroundPeer, stopCall } from '../running/background-peer.ts';
+import { keepOptions, readKeptOptions } from '../running/kept-options.ts';
 import { describePeer, describeRunningPeer, identityLines, peerLines } from '../running/peer-description.ts';
 import { secretPaths } from '../secret-paths.ts';
-import { KEY_IS_SAVED, saveKey, sendingKey, withoutKeyOption } from '../sending-key.ts';
+import { keyHints, savedKeyFile, saveKey, sendingKey, withoutKeyOption } from '../sending-key.ts';
 import { renamedLines, warningOf } from '../view/peer-warning.ts';
 import { TransferView } from '../view/transfer-view.ts';
 import { defaultDownloadFolders } from './download-folders.ts';
@@ -49,8 +50,11 @@ const ANSWER_MS = 2_000;
 function declare() {
   return peerRunningCommand('peer')
     .description('Share and download files in the browser or through an API; everything resumes after a restart')
-    .option('--background', 'Start the peer and return; it keeps the options of its last start')
-    .option('--fresh', 'Forget the options that --background keeps')
+    .option(
+      '--background',
+      'Start the peer and return; its options are kept for later starts in the background. Counts only on the command line',
+    )
+    .option('--fresh', 'With --background: forget the options that were kept')
     .option(
       '--api-port <n>',
       'Port of the pages and the API on 127.0.0.1; 0 picks a free one, and so does the default if it is taken',
@@ -84,7 +88,7 @@ function declare() {
     )
     .option(
       '--key-file <file>',
-      `Key for sending (or set ${KEY_VARIABLE}), not the key of the tracker: accept what its holders send with \`send\` or \`share --to\`. Without one, you are asked. It is saved for all commands`,
+      `Key for sending (or set ${KEY_VARIABLE}), not the key of the tracker: accept what its holders send with \`send\` or \`share --to\`. Without one, you are asked. With --background, it is saved for all commands`,
     )
     .addOption(withoutKeyOption())
     .option('--link-port <n>', LINK_PORT, port)
@@ -97,10 +101,10 @@ type DaemonOptions = OptionsOf<typeof declare>;
 
 export function peerCommand() {
   return declare().action(async (options, command) => {
-    // Otherwise a command has started this peer, and its options are not the user's.
-    const isByUser = process.env[DETACHED_VARIABLE] === undefined && process.send === undefined;
     const key = await sendingKey(options);
-    if (options.background && isByUser) return await startInBackground(options, command, key);
+    // SWARMKEEPER_BACKGROUND is meant for `share`, `get` and `send`, and the peer that they start inherits it.
+    if (isTyped('--background')) return await startInBackground(options, command, key);
+    if (isTyped('--fresh')) command.error('error: only --background keeps options; add it, or leave out --fresh');
     const signalled = stopSignal();
     returnSpareMemory();
     const logger = openLog(options.logLevel, 'peer');
@@ -129,11 +133,7 @@ export function peerCommand() {
       // Other machines and their firewalls know only the usual port.
       const takesAnyPort = command.getOptionValueSource('apiPort') === 'default' && remote === undefined;
       const settings = notedSettings(peerSettings(command, key, 'all'));
-      const remember = async () => {
-        if (options.keyFile !== undefined) saveKey(options.data, key);
-        if (isByUser) await keepOptions(command, options);
-      };
-      await serve(peer, options, { otherFolders, remote, takesAnyPort, settings, remember, logger, signalled });
+      await serve(peer, options, { otherFolders, remote, takesAnyPort, settings, logger, signalled });
     } finally {
       await peer.close();
     }
@@ -148,12 +148,18 @@ async function startInBackground(options: DaemonOptions, command: CommandUnknown
     const description = describePeer(note);
     if (kept === undefined) {
       if (options.fresh) throw runsAlready(note.pid, options.data);
-      if (options.keyFile !== undefined) saveKey(options.data, key);
       view.say(peerLines(description), { event: 'peer-running', ...description });
-      return;
-    }
-    await keepOptions(command, options, kept);
-    if (!options.json) for (const line of ['', ...identityLines(description)]) printLine(line);
+    } else if (!options.json) for (const line of ['', ...identityLines(description)]) printLine(line);
+    await keepOptions(command, options, kept ?? (await readKeptOptions(options.data)));
+    // A variable may name the key of a tracker, and a configuration file is read again at each start.
+    if (!isTyped('--key-file')) return;
+    saveKey(options.data, key);
+    const file = savedKeyFile(options.data);
+    view.say(['The key is saved, so your commands no longer need --key-file.'], {
+      event: 'saved-key',
+      key: description.key,
+      file,
+    });
   } finally {
     view.close();
   }
@@ -177,15 +183,13 @@ interface Serving {
   /** Whether the pages move to a free port if theirs is taken, for example by the peer of another user. */
   readonly takesAnyPort: boolean;
   readonly settings: PeerNote['settings'];
-  /** Saves what later commands should find. A peer that cannot start must not change that. */
-  readonly remember: () => Promise<void>;
   readonly logger: Logger;
   readonly signalled: Promise<undefined>;
 }
 
 /** Serves the pages and the API until the signal arrives, or the user stops the peer there. */
 async function serve(peer: LocalPeer, options: DaemonOptions, serving: Serving): Promise<void> {
-  const { otherFolders, remote, takesAnyPort, settings, remember, logger, signalled } = serving;
+  const { otherFolders, remote, takesAnyPort, settings, logger, signalled } = serving;
   const { apiPort, shareFolder, allowHost: allowHosts, label: labels = [], json = false } = options;
   const data = lastingFolder(options.data);
   const news = new PeerNews(json);
@@ -228,10 +232,6 @@ async function serve(peer: LocalPeer, options: DaemonOptions, serving: Serving):
   const report = await serviceReporter(logger);
   let withdrawNote: (() => Promise<void>) | undefined;
   try {
-    const isRemembered = await remember().then(
-      () => true,
-      (error: Error) => void logger.warn(`cannot save the key and the options for later commands: ${error.message}`),
-    );
     const note = { port: api.port, peerPort: peer.port, run: api.run, token, settings, machine };
     withdrawNote = await leaveNote(data, note).catch((error: Error) => {
       // On a full disk, the user needs the pages to remove contents.
@@ -270,7 +270,7 @@ async function serve(peer: LocalPeer, options: DaemonOptions, serving: Serving):
       printLine(`Downloads folder:   ${downloads}`);
       printLine(`Data folder:        ${data}`);
       printLine();
-      if (isRemembered && options.keyFile !== undefined) printLine(KEY_IS_SAVED);
+      for (const line of keyHints()) printLine(line);
       printLine('Press Ctrl-C to stop.');
     }
     news.begin(url);

@@ -101,8 +101,11 @@ describe('0.0.0.0 and :: include addresses that appear later', { skip: missingFo
       await using instance = await startEarly(name, folder.path, { wildcard: '::', portable });
       const { address } = lan.host(name);
       // On Linux, a portable socket hears its group on all interfaces, so each of them would send a reply.
-      if (portable === '1')
+      if (portable === '1') {
+        // The system lists a new interface only once it runs, which may be after the instance has started.
+        await waitFor('it to serve the bridge', () => readToken('172.17.0.1', instance.clientPort));
         await says(instance, 'no longer has the address 172.17.0.1', () => lan.ip(name, 'link del docker0'));
+      }
       await says(instance, `new address ${address}`, () => add(name));
       await assertServes(instance, address);
       await assertHearsAll(instance, address);

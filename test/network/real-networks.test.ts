@@ -56,6 +56,11 @@ test(
     const waiting = place.run('a', 'peer', '--downloads', place.path('in'));
     await said(waiting, 'listening');
     assert.ok((await place.run('b', 'machines').ended()).stdout.includes(`"host":"${place.lan.host('a').address}"`));
+    assert.equal(
+      JSON.parse((await place.run('a', 'status', '--peer-only').ended()).stdout).peer.networkNotice,
+      message,
+    );
+    assert.equal((await place.run('a', 'peer', '--background').ended()).stderr, `swarmkeeper: ${message}\n`);
     await waiting[Symbol.asyncDispose]();
 
     const back = place.run('b', 'share', place.path('big.iso'));

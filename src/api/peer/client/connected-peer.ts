@@ -2,6 +2,7 @@ import { createReadStream, existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { basename, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { z } from 'zod';
 import type { Awaited } from '../../../peer/control/awaited-names.ts';
 import { contentHandle, sharedContent } from '../../../peer/control/completion.ts';
 import { ContentEvents } from '../../../peer/control/content-events.ts';
@@ -50,6 +51,9 @@ const FIRST_LOOK_MS = 10;
 const LONGEST_LOOK_MS = 250;
 /** A snapshot has these fields too. */
 const ContentNewsSchema = PeerChangesSchema.pick({ contents: true, removedContents: true });
+
+/** Release 0.3.0 has no such field. */
+const NetworkNoticeSchema = z.object({ networkNotice: z.string().nullish() });
 
 type HashingOptions = Pick<ShareOptions, 'onProgress' | 'signal'>;
 
@@ -219,6 +223,11 @@ export class ConnectedPeer implements PeerControl {
   async offer(sha1: string, to: readonly string[], { follow }: OfferOptions = {}): Promise<Delivery> {
     await this.#bytes('PUT', `${at(sha1)}/machines`, { body: { to, follow: follow || undefined } });
     return this.#delivery(sha1);
+  }
+
+  /** Returns what keeps the peer from using multicast DNS, for the user; undefined if nothing does. */
+  async networkNotice(): Promise<string | undefined> {
+    return (await this.#json('GET', '/peer', NetworkNoticeSchema)).networkNotice ?? undefined;
   }
 
   /** Returns the offers of other machines that wait for the user. */

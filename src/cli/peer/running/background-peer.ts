@@ -72,7 +72,12 @@ export async function backgroundPeer(
   const { settings, pid } = running.note;
   // Ignoring such an option could share with a network or a cluster that the user has ruled out.
   const others = Object.keys(wanted).filter((flag) => wanted[flag].join(' ') !== (settings[flag] ?? ''));
-  if (others.length === 0) return running;
+  if (others.length === 0) {
+    // The peer has no terminal in which to say it.
+    const notice = await running.peer.networkNotice();
+    if (notice) view.warn(notice);
+    return running;
+  }
   await running.peer.close();
   const names = others.map((flag) => (flag === KEY_FLAG ? 'key' : flag)).join(', ');
   const isKeyless = others.includes(KEY_FLAG) && !settings[KEY_FLAG] && options.keyFile === undefined;

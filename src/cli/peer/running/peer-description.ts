@@ -16,6 +16,8 @@ export interface PeerDescription {
   readonly labels: readonly string[] | null;
   /** The start of the fingerprint of its key; null if it has none. */
   readonly key: string | null;
+  /** What keeps it from using multicast DNS, if anything. */
+  readonly networkNotice?: string;
 }
 
 /** Looks for the user's peer, whoever started it. @throws as `findPeer` */
@@ -24,8 +26,9 @@ export async function describeRunningPeer(
   patienceMs?: number,
 ): Promise<PeerDescription | undefined> {
   const running = await findPeer(data, patienceMs);
-  await running?.peer.close();
-  return running && describePeer(running.note);
+  if (!running) return undefined;
+  const networkNotice = await running.peer.networkNotice().finally(() => running.peer.close());
+  return { ...describePeer(running.note), ...(networkNotice && { networkNotice }) };
 }
 
 export function describePeer({ pid, port, token, machine, settings }: PeerNote): PeerDescription {
@@ -39,7 +42,13 @@ export function describePeer({ pid, port, token, machine, settings }: PeerNote):
 }
 
 export function peerLines(peer: PeerDescription): string[] {
-  return [`Your peer is running (process ${peer.pid}).`, `Share and download: ${peer.url}`, ...identityLines(peer)];
+  const warnings = peer.networkNotice ? [`Warning: ${peer.networkNotice}`] : [];
+  return [
+    `Your peer is running (process ${peer.pid}).`,
+    `Share and download: ${peer.url}`,
+    ...identityLines(peer),
+    ...warnings,
+  ];
 }
 
 export function identityLines({ name, labels, key }: PeerDescription): string[] {

@@ -86,3 +86,12 @@ test('a recipient cannot update a folder by posing as release 0.3.0', async (t) 
   await waitFor('the copy', () => ben.control.sentOffers.status(later.sha1).machines[0]?.state === 'done');
   assert.deepEqual(live(), ['monday']);
 });
+
+test('what is sent again after the recipient has removed it arrives beside the first delivery', async (t) => {
+  const { anna, send, inAnnas } = await office(t, generateMemberKey());
+  const first = await send('monday', 'anna');
+  await rowOf(first, 'anna', 'done');
+  await anna.control.remove(first.sha1);
+  await rowOf(await send('tuesday', 'anna'), 'anna', 'done');
+  assert.deepEqual([readdirSync(inAnnas('scans')), readdirSync(inAnnas('scans (2)'))], [['monday'], ['tuesday']]);
+});

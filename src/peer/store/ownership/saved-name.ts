@@ -30,7 +30,7 @@ export interface NameOptions {
 
 /**
  * Chooses the name of a new download: its former name, or else one that no other content uses. It does not avoid the name of a
- * user's file, because the user decides whether to replace that file.
+ * user's file, because the user decides whether to replace that file. Only a sent content does: its sender cannot move that file.
  * @throws {FileError} FILE_EXISTS if no name is free
  */
 export function chooseName({ info, sha1, former, folder, wanted, database, isOpen, mayBeOpen }: NameOptions): string {
@@ -46,7 +46,8 @@ export function chooseName({ info, sha1, former, folder, wanted, database, isOpe
     others.some(
       (other) => isSameName(folder, name, other.name) && (isOpen(other.sha1) || isBegun(other.name, other.sha1)),
     );
-  if (!isTaken(first)) return first;
+  const isInTheWay = info.sent !== undefined && wanted === undefined && isThere(first);
+  if (!isTaken(first) && !isInTheWay) return first;
   for (let number = 2; number <= MAX_SAME_NAME; number++) {
     const name = numberedName(first, number, info.isFolder);
     if (!isTaken(name) && !isThere(name)) return name;

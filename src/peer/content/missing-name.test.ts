@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { DEFAULT_GROUP } from '../../bittorrent/tracker-service.ts';
 import { Directory } from '../discovery/directory.ts';
 import { ALONE_MS } from '../discovery/local/roll.ts';
 import { sha1Of, TestNetwork } from '../discovery/local/testing/test-network.ts';
@@ -30,7 +31,7 @@ async function answerTo(t: TestContext, typed: string, nearby?: string[], listed
   t.after(() => directory.close());
   const said: { text: string; ms: number }[] = [];
   const say = (text: string) => void said.push({ text, ms: Date.now() - ALONE_MS });
-  const found = withGuesses({ directory, cluster }, say).find(typed);
+  const found = withGuesses({ directory, cluster, network: { settings: { group: DEFAULT_GROUP } } }, say).find(typed);
   await network.until(
     found.then(
       ({ name }) => say(`found ${name}`),

@@ -1,9 +1,12 @@
 // What the user hears if nothing is shared under a name: the likely cause, and soon.
 
+import { formatEndpoint } from '../../bittorrent/magnet.ts';
+import { DEFAULT_GROUP } from '../../bittorrent/tracker-service.ts';
 import { areSiblings } from '../../runtime/did-you-mean.ts';
 import { nearestName } from '../../runtime/nearest-name.ts';
 import type { NameMatch } from '../discovery/cluster/find-content.ts';
 import type { Directory } from '../discovery/directory.ts';
+import type { Network } from '../discovery/network/network.ts';
 import type { PeerInfoRequester } from '../discovery/peer-info-requester.ts';
 import { TrackerError } from '../discovery/trackers/tracker-error.ts';
 
@@ -19,6 +22,7 @@ const MAX_SIMILAR = 200;
 export interface Sources {
   readonly directory: Pick<Directory, 'find' | 'search' | 'nearbyNames'>;
   readonly cluster: Pick<PeerInfoRequester, 'tracker' | 'notice'>;
+  readonly network: { readonly settings: Pick<Network['settings'], 'group'> };
 }
 
 interface Survey {
@@ -76,16 +80,19 @@ function mistyped({ cluster }: Sources, name: string, nearest: string): TrackerE
 }
 
 /** Completes the error of `nobodyHas`. Firewalls are to blame only if no machine has answered. */
-export async function withAdvice({ directory, cluster }: Sources, error: TrackerError): Promise<TrackerError> {
+export async function withAdvice({ directory, cluster, network }: Sources, error: TrackerError): Promise<TrackerError> {
   const nearby = error.code === 'NO_TRACKER' ? await directory.nearbyNames() : undefined;
   if (!nearby) return error;
   const advice = nearby.isAnswered
     ? '; `swarmkeeper contents` lists what they share.'
     : ', and none answers: is `swarmkeeper share` running, or does a firewall block UDP port 5353?';
-  // Where it was asked matters if nobody answers, or if another cluster does.
+  // Where it was asked matters if nobody answers, if another cluster does, or if the user has chosen the place.
+  const isChosen = formatEndpoint(network.settings.group) !== formatEndpoint(DEFAULT_GROUP);
   const where = (error.cause as Error | undefined)?.message.replace(/: start one .*/, '');
   const tracker =
-    where && (cluster.notice || !nearby.isAnswered) ? `Also, ${where}; name one with` : 'For other networks, add';
+    where && (isChosen || cluster.notice || !nearby.isAnswered)
+      ? `Also, ${where}; name one with`
+      : 'For other networks, add';
   return new TrackerError('NO_TRACKER', `${error.message}${advice} ${tracker} --tracker HOST:PORT`, { cause: error });
 }
 

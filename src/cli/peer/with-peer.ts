@@ -2,7 +2,6 @@ import type { LocalPeer } from '../../peer/control/local-peer.ts';
 import { openPeer } from '../../peer/control/open-peer.ts';
 import { type PeerCommandOptions, type PeerPurpose, peerOptionsOf } from './peer-options.ts';
 import { secretPaths } from './secret-paths.ts';
-import { returnSpareMemory } from './spare-memory.ts';
 import { TransferView } from './view/transfer-view.ts';
 
 /**
@@ -18,7 +17,6 @@ export async function withPeer(
   try {
     const peer = await openPeer(peerOptionsOf(options, { ...purpose, secretPaths: await secretPaths(options) }));
     view.follow(peer);
-    returnSpareMemory();
     let failure: unknown;
     try {
       await work(peer, view);

@@ -37,12 +37,12 @@ import { keepOptions, readKeptOptions } from '../running/kept-options.ts';
 import { describePeer, describeRunningPeer, identityLines, peerLines } from '../running/peer-description.ts';
 import { secretPaths } from '../secret-paths.ts';
 import { keyHints, savedKeyFile, saveKey, sendingKey, withoutKeyOption } from '../sending-key.ts';
-import { returnSpareMemory } from '../spare-memory.ts';
 import { renamedLines, warningOf } from '../view/peer-warning.ts';
 import { TransferView } from '../view/transfer-view.ts';
 import { defaultDownloadFolders } from './download-folders.ts';
 import { PeerNews } from './peer-news.ts';
 import { remotePagesOf } from './remote-pages.ts';
+import { returnSpareMemory } from './spare-memory.ts';
 
 /** How long a peer that has the folder may take to tell its process. */
 const ANSWER_MS = 2_000;

@@ -9,14 +9,13 @@ import { PIECE_HASH_BYTES } from '../../../bittorrent/metainfo.ts';
 import { ChunkList } from '../../base/manifest/chunk-list.ts';
 import type { ChunkColumns } from '../../base/manifest/manifest.ts';
 import { SourceError } from '../../disk/tree/source.ts';
+import { LONG_LIST } from '../collect-garbage.ts';
 import { endIdleThreads, type Lease, lease, MOST_THREADS, OWN_THREAD } from '../threads/thread-pool.ts';
 import type { Batch, HashedFolder } from './hashing-calls.ts';
 import type { TorrentPlan } from './torrent-plan.ts';
 
 /** Bytes that a thread hashes per request. */
 const BATCH_BYTES = 16 * 1024 * 1024;
-/** A list of this many files takes tens of megabytes. */
-const LONG_LIST = 50_000;
 
 export interface HashingOptions {
   /** Called with the bytes hashed so far and the total. */

@@ -5,6 +5,7 @@ import { encodeManifest, type ManifestParts } from '../../base/manifest/encode-m
 import { ManifestError } from '../../base/manifest/manifest.ts';
 import { manifestHash } from '../../base/manifest/manifest-hash.ts';
 import { SHARE_LESS } from '../../disk/tree/source.ts';
+import { collectGarbage, LONG_LIST } from '../collect-garbage.ts';
 import { readMetainfo } from '../local-metainfo.ts';
 import { listStates, type StateList } from '../ownership/state-list.ts';
 import { type HashingOptions, hashContent } from './hash-content.ts';
@@ -49,7 +50,10 @@ export interface MadeTorrent extends Pick<Source, 'folder' | 'leftOut' | 'follow
  *   or a file cannot be read; CHANGED if a file was resized, added or deleted meanwhile
  */
 export async function makeTorrent(path: string, options: MakeTorrentOptions = {}): Promise<MadeTorrent> {
-  return await make(path, options);
+  const made = await make(path, options);
+  // The garbage would still be there when the store's threads build their own lists.
+  if (made.states.ends.length >= LONG_LIST) await collectGarbage();
+  return made;
 }
 
 async function make(path: string, options: MakeTorrentOptions, mayPad = true): Promise<MadeTorrent> {
@@ -73,6 +77,8 @@ async function make(path: string, options: MakeTorrentOptions, mayPad = true): P
     if (keepsPieces) return await make(path, { ...options, source, onSecrets: undefined }, false);
     throw listTooLong(path);
   }
+  // Hashing allocates so little that the garbage of the plan would stay until the end.
+  if (layout.files.length >= LONG_LIST && known.includes(0)) await collectGarbage();
 
   const hashedFolder = { folder, follows, copies: source.copies, pieceLength: layout.pieceLength, chunkScale };
   const chunks = await hashContent(plan, hashedFolder, options).catch((cause) => {

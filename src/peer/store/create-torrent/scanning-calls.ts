@@ -1,6 +1,7 @@
 import { FilePacker } from '../../disk/tree/packed-files.ts';
 import type { ScanRequest } from '../../disk/tree/scan-folder.ts';
 import type { FoundFolder } from '../../disk/tree/source.ts';
+import { collectGarbage, LONG_LIST } from '../collect-garbage.ts';
 
 const load = () => import('../../disk/tree/scan-folder.ts');
 
@@ -14,7 +15,9 @@ export const scanning = {
       onFile: (file) => packer.add(file),
       isCancelled: () => Atomics.load(cancelled, 0) !== 0,
     });
-    return { ...scanned, files: packer.finish() };
+    const files = packer.finish();
+    if (files.count >= LONG_LIST) setImmediate(collectGarbage);
+    return { ...scanned, files };
   },
   async haveSameEntries(top: string, folders: readonly FoundFolder[], empty: readonly string[]) {
     return (await load()).haveSameEntries(top, folders, empty);

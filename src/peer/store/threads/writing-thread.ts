@@ -17,6 +17,7 @@ import { awayDisk, diskGuard, mountsOf, unmountedError } from '../../disk/mount-
 import { condensed, isWorthRetrying } from '../../disk/tree/not-copied.ts';
 import { AppliedManifest } from '../applied-manifest.ts';
 import { ChunkStore } from '../chunk-store.ts';
+import { collectGarbage, LONG_LIST } from '../collect-garbage.ts';
 import { noteFormerFiles } from '../compat/former-files.ts';
 import { PEER_FILE, PeerDatabase } from '../database.ts';
 import { earlierBlob } from '../earlier-blob.ts';
@@ -133,6 +134,7 @@ function openContent(wanted: ContentToOpen): OpenedContent {
   places.set(fullPath, [...others, store]);
   open.set(sha1, { store, info, files, applied, isAtomic, requireDisks, fullPath });
   if (renamed.size > 0) logger.info({ sha1 }, `${renamed.size} files of ${name} have other names on this disk`);
+  if (isShared && info.files.length >= LONG_LIST) setImmediate(collectGarbage);
   const { have, doubtful } = store;
   logger.info(
     { sha1 },

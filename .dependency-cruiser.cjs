@@ -45,9 +45,9 @@ module.exports = {
     {
       name: 'no-undeclared-packages',
       severity: 'error',
-      // The pages are bundled, so the package does not depend on their libraries.
+      // The program is bundled, so it may import dev dependencies. This tool cannot resolve vite, which the pages import.
       from: { pathNot: '^web/' },
-      to: { dependencyTypes: ['npm-no-pkg', 'npm-unknown', 'npm-dev', 'unknown'] },
+      to: { dependencyTypes: ['npm-no-pkg', 'npm-unknown', 'unknown'] },
     },
     {
       name: 'pages-know-the-api-by-its-schemas',
@@ -90,7 +90,7 @@ module.exports = {
       name: 'bittorrent-does-no-io',
       severity: 'error',
       from: { path: layer('bittorrent') },
-      to: { dependencyTypes: ['core', 'npm'] },
+      to: { dependencyTypes: ['core', 'npm', 'npm-dev'] },
     },
     forbid('runtime', ['bittorrent', 'net', 'cluster', 'tracker', 'peer', 'api', 'cli']),
     forbid('bittorrent', ['runtime', 'net', 'cluster', 'tracker', 'peer', 'api', 'cli']),

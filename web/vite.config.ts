@@ -25,6 +25,7 @@ export default defineConfig({
     // The content security policy forbids inline assets.
     assetsInlineLimit: 0,
     reportCompressedSize: false,
+    license: { fileName: 'LICENSES.md' },
     rolldownOptions: {
       checks: { pluginTimings: false },
       input: [join(import.meta.dirname, 'index.html'), join(import.meta.dirname, 'peer.html')],

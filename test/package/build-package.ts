@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { globSync, readdirSync, statSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { packedOf } from '../../packaging/npm-packages.ts';
+import { buildProgram } from '../harness/build-program.ts';
 import { missingPrograms } from '../harness/programs.ts';
 import { ROOT } from '../tiers.ts';
 
@@ -49,12 +50,4 @@ export function forNpm(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const own = Object.entries(env).filter(([name]) => !/^npm_(config_(local_|global_)?prefix|package_)/.test(name));
   const quiet = { npm_config_prefer_offline: 'true', npm_config_audit: 'false', npm_config_fund: 'false' };
   return { ...Object.fromEntries(own), ...quiet };
-}
-
-/** `npm run test:system` builds dist/ before its tests share it. A test that is run by hand may find an old one. */
-async function buildProgram(): Promise<void> {
-  const changedMs = (path: string) => statSync(join(ROOT, path), { throwIfNoEntry: false })?.mtimeMs ?? 0;
-  const builtMs = changedMs('dist/cli/main.js');
-  if (globSync('src/**/*.ts', { cwd: ROOT }).every((path) => changedMs(path) < builtMs)) return;
-  await run(process.execPath, ['build.ts'], { cwd: ROOT });
 }

@@ -15,6 +15,7 @@ test("the tarball runs every command after a global installation with this machi
     'bin/swarmkeeper',
     'dist/cli/main.js',
     'LICENSE',
+    'dist/LICENSES.txt',
     'dist/web/index.html',
     'dist/web/peer.html',
   ]) {

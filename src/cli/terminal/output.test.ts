@@ -28,8 +28,7 @@ test('prints untrusted text on one line and keeps the line breaks of trusted tex
 
 test('prints and logs only through the functions that make text harmless', () => {
   const root = join(import.meta.dirname, '../../..');
-  // Files that only tests use are excluded from the build.
-  const { exclude } = JSON.parse(readFileSync(join(root, 'tsconfig.build.json'), 'utf8'));
+  const exclude = ['src/**/*.test.ts', 'src/**/*.conformance.ts', 'src/**/testing'];
   const ways =
     /\bconsole\.|process\.std(?:out|err)\.(?:write|end)\b|pipe\(process\.|erminal\.write\(|\bSTDERR\b|'inherit'|riteSync\([12],/;
   const others = globSync('src/**/*.ts', { cwd: root, exclude }).filter((file) =>

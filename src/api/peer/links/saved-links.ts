@@ -1,6 +1,5 @@
 import { readFile, rm } from 'node:fs/promises';
 import { replaceFile } from '../../../runtime/replace-file.ts';
-import { TOKEN } from './link-path.ts';
 
 const VERSION = 1;
 
@@ -16,10 +15,9 @@ export async function readSavedLinks(file: string): Promise<SavedLinks | undefin
     if (error.code !== 'ENOENT') throw error;
   });
   if (text === undefined) return undefined;
-  const { z } = await import('zod');
-  const tokens = z.record(z.string(), z.string().regex(TOKEN));
+  const { savedLinksSchema } = await import('./saved-links-schema.ts');
   try {
-    return z.object({ version: z.literal(VERSION), port: z.int().min(1).max(65_535), tokens }).parse(JSON.parse(text));
+    return savedLinksSchema(VERSION).parse(JSON.parse(text));
   } catch (cause) {
     throw new Error(`${file} is damaged or from a newer release; create the links again`, { cause });
   }

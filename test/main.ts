@@ -1,6 +1,7 @@
 // npm test and npm run test:system: runs the test files of one command.
 
 import { availableParallelism } from 'node:os';
+import { useBuiltProgram } from './harness/build-program.ts';
 import { runFiles } from './run-files.ts';
 import { type Tier, testFiles } from './tiers.ts';
 
@@ -23,6 +24,7 @@ if (runs.length === 0) {
   console.error(`No test file of this command matches.\n\n${USAGE}`);
   process.exit(2);
 }
+if (command === 'system') await useBuiltProgram();
 const failed: Tier[] = [];
 for (const { tier, files } of runs) {
   if (!(await runFiles(files, tier === 'timing' ? 1 : FILES_AT_A_TIME))) failed.push(tier);

@@ -70,7 +70,9 @@ export async function seeder(
 ): Promise<Peer & { download: Download }> {
   const made = await peer(t, options);
   writeFiles(made.folder, content);
-  const download = await made.manager.add({ metainfo: content.metainfo, folder: made.folder });
+  // Without a name, a sent content would avoid the files that are there.
+  const saveAs = content.info.sent && content.info.name;
+  const download = await made.manager.add({ metainfo: content.metainfo, folder: made.folder, saveAs });
   await reached(download, 'seeding');
   return { ...made, download };
 }

@@ -291,7 +291,7 @@ test('keygen prints a key, or writes it to a new file that only its owner can re
   const key = await readFile(file, 'utf8');
   assert.match(key, /^[0-9a-f]{64}\n$/);
   assert.ok(!written.stdout.includes(key.trim()), 'a key that is written to a file must not be printed');
-  assert.match(written.stdout, /a cluster .*--key-file.*\n.*sending files .*--key-file/);
+  assert.match(written.stdout, /a cluster .*--key-file.*\n.*sending files .*swarmkeeper key /);
   assert.equal((await stat(file)).mode & 0o777, 0o600);
   const again = await runSwarmkeeper(['keygen', '--out', file, '--json']);
   assert.equal(again.code, 1);

@@ -12,7 +12,7 @@ import { PrivateReceiver } from './private/private-receiver.ts';
 import { SigningSenders } from './private/signing-senders.ts';
 import type { Visit } from './private/visit.ts';
 import { checkAgain, NOTHING, type Progress, progressOf, replacedBy } from './received-content.ts';
-import { folderAmong } from './sender-folder.ts';
+import { folderAmong, SenderAddresses } from './sender-folder.ts';
 import type { SendingPeer } from './sending-peer.ts';
 import { answersTo, isAddress } from './targets.ts';
 
@@ -110,6 +110,7 @@ export class ReceivedOffers {
   readonly #listener: OfferListener;
   readonly #invitations: PrivateReceiver;
   readonly #offers = new Map<string, Received>();
+  readonly #addresses = new SenderAddresses(MAX_OFFERS);
 
   static async open(options: ReceivedOffersOptions): Promise<ReceivedOffers> {
     const offers = new ReceivedOffers(options);
@@ -187,7 +188,8 @@ export class ReceivedOffers {
     const recent = [...this.#offers.values()].filter(
       ({ decision, heardAtMs }) => decision !== 'declined' && performance.now() - heardAtMs < NAMESAKE_MS,
     );
-    return join(folder, folderAmong(shown(received), recent.map(shown)));
+    const sender = ({ offer, host }: Received) => ({ from: offer.from, host: this.#addresses.of(offer.run, host) });
+    return join(folder, folderAmong(sender(received), recent.map(sender)));
   }
 
   /** Takes the offer of a private content, which came through an encrypted connection. */
@@ -202,6 +204,7 @@ export class ReceivedOffers {
 
   #receive(offer: Offer, from: PeerEndpoint, isDirect: boolean): void {
     const names = this.#namesIn(offer, isDirect);
+    if (names.length > 0) this.#addresses.heard(offer.run, from.host);
     if (offer.isInvitation) {
       if (names.length > 0) this.#invited(offer, from, names);
       return;

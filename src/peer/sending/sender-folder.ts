@@ -1,11 +1,38 @@
 // Files of equal names show by their folder where they come from. A stranger chose the name of that folder.
 
+import { familyOf } from '../../net/address.ts';
+import { RecentMap } from '../../runtime/recent-map.ts';
+
 const MAX_SENDER_CHARACTERS = 50;
 
 export interface Sender {
   /** Its name, as it claims. */
   readonly from: string;
   readonly host: string;
+}
+
+/**
+ * Gives each sender one address. The same offer arrives over IPv4 and IPv6, and either can be first. A machine that sends several
+ * files would thus look like two namesakes.
+ */
+export class SenderAddresses {
+  /** By the run of an offer, in hex. */
+  readonly #ipv4: RecentMap<string, string>;
+
+  /** @param most number of runs to remember */
+  constructor(most: number) {
+    this.#ipv4 = new RecentMap(most);
+  }
+
+  heard(run: Uint8Array, host: string): void {
+    const key = Buffer.from(run).toString('hex');
+    if (familyOf(host) === 4) this.#ipv4.set(key, this.#ipv4.get(key) ?? host);
+  }
+
+  /** Replaces an IPv6 address with the first IPv4 address that sent the same run, if any. */
+  of(run: Uint8Array, host: string): string {
+    return familyOf(host) === 6 ? (this.#ipv4.get(Buffer.from(run).toString('hex')) ?? host) : host;
+  }
 }
 
 export function folderOfSender(name: string): string {

@@ -244,7 +244,7 @@ async function shareAll(
   const [first] = shared.values();
   if (first) {
     // Machines named by --to need no command.
-    if (!options.private && !machines) view.hint(getHint(first, options));
+    if (!options.private && !machines) tellHowToGet(first, sharing);
     if (machines) view.hint(PUBLIC_HINT);
     await Promise.race([options.wait ? machines!.everywhere(signalled) : signalled, nothingIsShared(peer)]);
   }
@@ -273,7 +273,9 @@ async function handOver(paths: readonly string[], sharing: Sharing): Promise<voi
     throw new CommandError('INTERRUPTED', 'not everything is shared; `swarmkeeper list` shows what is');
   });
   if (delivery) await warnOfSilence(delivery, view);
-  if (first && !options.private) view.hint(options.to ? PUBLIC_HINT : getHint(first, options));
+  if (!first || options.private) return;
+  if (options.to) view.hint(PUBLIC_HINT);
+  else tellHowToGet(first, sharing);
 }
 
 function report(error: Error & { code?: string }, { view, options, signal }: Sharing): void {
@@ -285,8 +287,11 @@ function report(error: Error & { code?: string }, { view, options, signal }: Sha
 const PUBLIC_HINT =
   'Everybody in the network can list and get this. To give it only to some machines, use `swarmkeeper send`.';
 
-function getHint({ name }: SharedContent, { watch }: ShareOptions): string {
-  return `Next: run \`${formatCommand(['swarmkeeper', 'get', name, ...(watch ? ['--follow'] : [])])}\` on another machine`;
+function tellHowToGet({ name }: SharedContent, { view, piped, options: { watch, link } }: Sharing): void {
+  // Nothing else tells the user: an edit is noticed only when somebody asks for that file.
+  if (!watch && !piped && !link) view.hint('Later edits are not shared. To publish each one, add --watch.');
+  const get = formatCommand(['swarmkeeper', 'get', name, ...(watch ? ['--follow'] : [])]);
+  view.hint(`Next: run \`${get}\` on another machine`);
 }
 
 async function hash(path: string, { share, view, options, signal }: Sharing): Promise<SharedContent> {

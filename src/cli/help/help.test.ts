@@ -117,6 +117,7 @@ test('a mistyped command or option is answered with the nearest one', async (t) 
     'get a --seed': "unknown option '--seed' (Did you mean --no-seed?)",
     'get a --upload': "unknown option '--upload' (Did you mean --upload-rate?)",
     'get a --helpall': "unknown option '--helpall' (Did you mean --help-all?)",
+    'remove --all': "unknown option '--all' (Did you mean --finished?)",
     'get a --nonsense': "unknown option '--nonsense'",
   };
   for (const [line, message] of Object.entries(answers)) {

@@ -48,7 +48,9 @@ function nearestOption(command: CommandUnknownOpts, flag: string): string | unde
   const typed = flag.replace(/^-+|=.*/gs, '');
   const options = command.createHelp().visibleOptions(command);
   const names = options.map((option) => option.name());
-  const meant = names.includes(`no-${typed}`) ? `no-${typed}` : nearestName(typed, names);
+  // `remove` has no --all, because that would also end what the user shares.
+  const usual = [`no-${typed}`, ...(typed === 'all' ? ['finished'] : [])];
+  const meant = usual.find((name) => names.includes(name)) ?? nearestName(typed, names);
   return meant && `--${meant}`;
 }
 

@@ -19,6 +19,17 @@ test('never guesses', () => {
   for (const text of ['', 'caf', '111', '/a']) assert.throws(() => chosen('café', text), { code: 'NO_SUCH_CONTENT' });
 });
 
+test('lists namesakes by a sha1 that is short, but enough to choose one', () => {
+  assert.throws(() => chosen('notes'), {
+    lines: [
+      '2 contents match "notes"; give the sha1 or the path of one:',
+      '  abcdef0100  /a/notes',
+      '  abcdef0200  /a/notes (2)',
+    ],
+  });
+  assert.deepEqual(chosen('abcdef0200'), [1]);
+});
+
 test('names the nearest content, but does not take it', () => {
   for (const text of ['Notes', 'ntoes', '/b/notes']) assert.throws(() => chosen(text), /did you mean "notes"\?$/);
   assert.throws(() => chosenContents(all, ['latre'], [{ name: 'later' }]), /did you mean "later"/);

@@ -3,10 +3,13 @@ import { pathOf, presentVersions } from '../../../peer/control/completion.ts';
 import type { ContentStatus } from '../../../peer/control/peer-control.ts';
 import { didYouMean } from '../../../runtime/did-you-mean.ts';
 import { CommandError } from '../../command-error.ts';
+import { shownPath } from '../../terminal/output.ts';
 
 /** A shorter text is more likely a mistyped name than the beginning of a sha1. */
 const SHORTEST_SHA1 = 6;
 const MAX_CANDIDATES = 10;
+/** As `swarmkeeper list` shows. */
+const SHA1_DIGITS = 10;
 
 type Named = Pick<ContentStatus, 'name'>;
 
@@ -57,10 +60,13 @@ function chosenContent(all: readonly ContentStatus[], text: string, others: read
     const advice = guess ?? '`swarmkeeper list` shows what it has';
     throw new CommandError('NO_SUCH_CONTENT', `the peer has no content ${shown}; ${advice}`);
   }
-  const candidates = found.slice(0, MAX_CANDIDATES).map((content) => `${content.sha1} ${pathOf(content)}`);
-  if (found.length > MAX_CANDIDATES) candidates.push(`... and ${found.length - MAX_CANDIDATES} more`);
-  const problem = `${found.length} contents match ${shown}; give the sha1 of one`;
+  const more = found.length > MAX_CANDIDATES ? [`... and ${found.length - MAX_CANDIDATES} more`] : [];
+  const first = found.slice(0, MAX_CANDIDATES);
+  // Programs get everything in full. People get lines that fit a terminal.
+  const candidates = [...first.map((each) => `${each.sha1} ${pathOf(each)}`), ...more];
+  const short = [...first.map((each) => `${each.sha1.slice(0, SHA1_DIGITS)}  ${shownPath(pathOf(each))}`), ...more];
+  const problem = `${found.length} contents match ${shown}; give the sha1 or the path of one`;
   throw Object.assign(new CommandError('AMBIGUOUS_NAME', `${problem}: ${candidates.join('; ')}`), {
-    lines: [`${problem}:`, ...candidates.map((line) => `  ${line}`)],
+    lines: [`${problem}:`, ...short.map((line) => `  ${line}`)],
   });
 }

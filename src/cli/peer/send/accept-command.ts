@@ -114,7 +114,9 @@ function printOffers(offers: readonly OfferView[], json: boolean): void {
   if (json) for (const offer of offers) printJson(offer);
   else if (offers.length === 0) printError('No offer is waiting.');
   else {
-    for (const line of tableLines(columnsFor(offers), offers)) printLine(line);
+    // A teacher reads down the list to see who is missing.
+    const bySender = offers.toSorted((a, b) => a.from.localeCompare(b.from, 'en', { numeric: true }));
+    for (const line of tableLines(columnsFor(offers), bySender)) printLine(line);
     for (const { name, isMirror } of offers) if (isMirror) printLine(`${shownName(name)}: ${MIRROR_WARNING}`);
     for (const { name, isFollowed } of offers) if (isFollowed) printLine(`${shownName(name)}: ${FOLLOW_WARNING}`);
     printError('Accept with `swarmkeeper accept CODE`, `accept MACHINE` or `accept --all`.');

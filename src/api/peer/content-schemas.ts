@@ -114,6 +114,10 @@ export const PeerContentSchema = z
       .nullable()
       .meta({ description: 'Peers that are still downloading, as last reported by the trackers' }),
     trackerError: z.string().nullable().meta({ description: 'Why the last announce failed' }),
+    isShared: z
+      .boolean()
+      .optional()
+      .meta({ description: 'Whether this peer shares or sends it from the files of its user' }),
     isWithoutTracker: z.boolean().optional().meta({
       description: 'True if `trackerError` only says that the network has no tracker. The content needs none',
     }),

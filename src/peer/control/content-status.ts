@@ -52,6 +52,7 @@ export function contentStatus(content: PeerContent, following: FollowingStatus |
     reason: reason ?? null,
     reasonCode: reasonCode ?? null,
     isPrivate,
+    ...(sharedPath !== undefined && { isShared: true }),
     ...(content.sent && { sentBy: content.sent.from }),
     added: content.addedMs ?? null,
     bytesDone: download?.bytesDone ?? 0,

@@ -119,6 +119,8 @@ export interface ContentStatus {
   readonly wrongFrom: string | null;
   /** The web seeds of its torrent that were tried; missing if there are none. They do not count as `peers`. */
   readonly webSeeds?: WebSeedStatus[] | undefined;
+  /** True if it is shared or sent from the files of this peer's user, with a version or without. */
+  readonly isShared?: boolean | undefined;
   /** Missing if its publisher is not known to number versions. `isOwn`: it is shared here. */
   readonly version?: { readonly number: number; readonly key: string; readonly isOwn: boolean } | undefined;
   /** Only for a content whose path is watched or followed. */

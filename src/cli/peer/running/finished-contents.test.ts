@@ -19,6 +19,7 @@ const UNFINISHED = {
   stopped: { state: 'paused', reason: 'the disk is full' },
   'without its links': { isManifestMissing: true },
   shared: { version: { isOwn: true } },
+  'shared by a release without versions': { isShared: true },
   followed: { following: { role: 'follow' } },
   watched: { following: { role: 'watch' } },
   'being replaced': {},

@@ -16,7 +16,8 @@ export async function finishedContents(
   const finished: ContentStatus[] = [];
   for (const content of all) {
     const { sha1, following, version, sentBy } = content;
-    const isShared = version?.isOwn && sentBy === undefined;
+    // What an early release has shared has no version. A running peer of 0.3.0 tells only the version.
+    const isShared = (content.isShared || version?.isOwn) && sentBy === undefined;
     if (following || isShared || updating.has(sha1) || !isComplete(content)) continue;
     const { to, machines } = await peer.offeredTo(sha1);
     const isEverywhere = machines.length > 0 && machines.every(({ state }) => state === 'done');

@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict';
 import { readDnsMessage } from '../../src/net/discovery/dns-message.ts';
-import { encodeNotice, MAX_NOTICE_BYTES, NOTICE_ID_BYTES, parseNotice } from '../../src/net/discovery/mdns-notice.ts';
+import {
+  encodeNotice,
+  MAX_NOTICE_BYTES,
+  NOTICE_ID_BYTES,
+  parseNotice,
+  SENDER_BYTES,
+} from '../../src/net/discovery/mdns-notice.ts';
 import {
   encodeNeighbourMessage,
   firstThatFit,
@@ -20,6 +26,7 @@ export const neighbourMessages: Target = {
   tokens: ['i-1e', 'i65536e', 'i9007199254740993e', '1:cl', '1:h20:', 'le'],
   sample: (random) => {
     const sha1 = () => Buffer.from(exactBytes(random, 20)).toString('hex');
+    const senders = () => anyList(random, 3, () => Buffer.from(exactBytes(random, SENDER_BYTES)).toString('hex'));
     const text = () => shortened(anyText(random).toWellFormed(), 60);
     const content = () => {
       const sharedAt = random.chance(0.5) ? null : random.integer(0, 2 ** 31);
@@ -31,6 +38,7 @@ export const neighbourMessages: Target = {
       port: random.integer(0, 65_535),
       has: anyList(random, 3, sha1),
       wants: anyList(random, 3, sha1),
+      [random.pick(['known', 'called', 'older', 'gone'])]: senders(),
       isRepeat: random.chance(0.5),
       ...firstThatFit(anyList(random, 8, content), 300),
     });

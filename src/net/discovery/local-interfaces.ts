@@ -15,6 +15,8 @@ export interface InterfaceChoice {
 
 /** An interface and one of its address families. */
 export interface LocalInterface {
+  /** The name of the interface, which its families share. */
+  readonly card: string;
   readonly family: 'IPv4' | 'IPv6';
   /** Its first address of that family. */
   readonly address: string;
@@ -57,7 +59,7 @@ export function localInterfaces(
         const isHere = zone === undefined || zone === name || own.some(({ scopeid }) => String(scopeid) === zone);
         return isHere && links.check(plain, family === 'IPv4' ? 'ipv4' : 'ipv6');
       };
-      return [{ family, address, reaches, internal }];
+      return [{ card: name, family, address, reaches, internal }];
     });
   });
   const outside = found.filter(({ internal }) => !internal);

@@ -45,7 +45,9 @@ function playedLink(t: TestContext, address: string, failure?: { code: string | 
   let socket: MulticastSocketOptions;
   const prefix = address.replace(/\d+$/, '');
   const network = {
-    interfaces: () => [{ family: 'IPv4' as const, address, reaches: (host: string) => host.startsWith(prefix) }],
+    interfaces: () => [
+      { card: 'eth0', family: 'IPv4' as const, address, reaches: (host: string) => host.startsWith(prefix) },
+    ],
     open: async (options: MulticastSocketOptions) => {
       if (failure?.code) throw Object.assign(new Error('cannot join'), failure);
       socket = options;

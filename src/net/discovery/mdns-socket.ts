@@ -30,6 +30,8 @@ export interface Heard {
   readonly host: string;
   /** Identifies the sending socket, whichever of its addresses it uses. */
   readonly sender: string;
+  /** The interface on which it arrived. */
+  readonly card: string;
   /** Sends an answer of the same topic, only on the link where this arrived. All sockets there hear it. */
   answer(data: Uint8Array): void;
 }
@@ -86,6 +88,11 @@ export class MdnsSocket {
     return this.#sender.toString('hex');
   }
 
+  /** The interfaces that it listens on, once it is ready. */
+  get cards(): Set<string> {
+    return new Set(this.#links.map(({ on }) => on.card));
+  }
+
   /** Resolves once the socket is listening. Messages sent before then are queued. */
   get ready(): Promise<void> {
     return this.#opening;
@@ -101,14 +108,14 @@ export class MdnsSocket {
     return () => listeners.delete(listener);
   }
 
-  /** Sends a question on all links. It may be lost. @throws {RangeError} if the data exceeds MAX_NOTICE_BYTES */
-  ask(topic: string, data: Uint8Array): void {
-    this.#sendEach(this.#notice('question', topic, data));
+  /** Sends a question on all links, or on those of one card. It may be lost. @throws {RangeError} if the data exceeds MAX_NOTICE_BYTES */
+  ask(topic: string, data: Uint8Array, card?: string): void {
+    this.#sendEach(this.#notice('question', topic, data), card);
   }
 
-  /** Sends an answer on all links, without a question. @throws as `ask` */
-  tell(topic: string, data: Uint8Array): void {
-    this.#sendEach(this.#notice('answer', topic, data));
+  /** Sends an answer without a question, on the same links as `ask`. @throws as `ask` */
+  tell(topic: string, data: Uint8Array, card?: string): void {
+    this.#sendEach(this.#notice('answer', topic, data), card);
   }
 
   /** Sends any DNS message on all links. */
@@ -217,9 +224,10 @@ export class MdnsSocket {
     for (const { socket } of this.#links.splice(0)) socket.close();
   }
 
-  #sendEach(datagramFor: (on: LocalInterface) => Uint8Array): void {
+  #sendEach(datagramFor: (on: LocalInterface) => Uint8Array, card?: string): void {
     void this.#opening.then(() => {
-      for (const { on, socket } of this.#links) socket.send(datagramFor(on));
+      for (const { on, socket } of this.#links)
+        if (card === undefined || on.card === card) socket.send(datagramFor(on));
     });
   }
 
@@ -250,7 +258,8 @@ export class MdnsSocket {
     if (!this.#isNew(id.toString('hex'))) return;
     const host = address === undefined || link.on.family === 'IPv4' ? from : withZoneOf(address, from);
     const answer = (reply: Uint8Array) => link.socket.send(this.#notice('answer', topic, reply)(link.on));
-    for (const listener of listeners) listener({ kind, data, host, sender: sender.toString('hex'), answer });
+    const heard = { kind, data, host, sender: sender.toString('hex'), card: link.on.card, answer };
+    for (const listener of listeners) listener(heard);
   }
 
   #isNew(id: string): boolean {

@@ -24,8 +24,8 @@ function open(t: TestContext, wireless: readonly string[] = []) {
     if (from === to || !(wireless.includes(from) || wireless.includes(to))) return 0;
     return Number.parseInt(sha1Of(`${draws++}`).slice(0, 6), 16) % 10 === 0 ? undefined : 300;
   };
-  const start = async (host: string) => {
-    const machine = network.machine(host);
+  const start = async (...hosts: string[]) => {
+    const machine = network.machine(...hosts);
     await network.pass(3_000);
     return machine;
   };
@@ -94,6 +94,34 @@ test('on cables nothing waits longer, even without the publisher, and a crash de
   idle.mdns.close();
   assert.deepEqual(await times(), [GONE_MS, LIST_MS]);
   assert.deepEqual(await times(), [COLLECT_MS, LIST_MS]);
+});
+
+test('a machine in two networks makes nobody wait for the peers of the other', async (t) => {
+  const { network, start, stop, find, list } = open(t);
+  give(await start(OLD_COPY), 1);
+  await start('198.51.100.1');
+  const both = await start(NEW_COPY, '198.51.100.2');
+  for (let run = 0; run < 3; run++) {
+    assert.deepEqual([(await find()).ms, (await list()).ms], [COLLECT_MS, LIST_MS]);
+    assert.equal(both.neighbours.roll.size, 2, 'it still waits for both networks itself');
+    await stop(await start('198.51.100.3'));
+    await network.pass(500);
+  }
+});
+
+test('most peers of a large wireless network leave it to others to answer a newcomer', async (t) => {
+  const PEERS = 60;
+  const { network, start } = open(t);
+  await start(PUBLISHER);
+  for (let i = 1; i < PEERS; i++) network.machine(`192.0.2.${10 + i}`);
+  await network.pass(3_000);
+  network.holds = () => 300;
+  const before = network.multicasts;
+  const { roll } = network.machine(ASKER).neighbours;
+  await network.pass(700, 10);
+  assert.equal(roll.size, PEERS);
+  await network.pass(3_000, 10);
+  assert.ok(network.multicasts - before < 1.5 * PEERS, `${network.multicasts - before} datagrams`);
 });
 
 test('an idle peer counts as an answer', async (t) => {

@@ -17,8 +17,11 @@ const CALL_AT_MS = ASK_AT_MS.slice(0, 6);
 export const ALONE_MS = 1_500;
 /** The first peer then asks for the list at these times, to hear of peers that do not know the roll. */
 const FIND_OLDER_AT_MS = [1_500, 1_800, 2_100];
-/** Each peer waits a random part of this time, so that one answer can stand for all (RFC 6762, section 7.4). */
-const SPREAD_MS = 40;
+/**
+ * Each peer waits a random part of this time for every peer that it knows, so that one answer can stand for all (RFC 6762, section 7.4).
+ * The first answer is equally prompt in a large network, and few others are sent while an access point holds it.
+ */
+const SPREAD_MS = 20;
 /** Every peer hears every answer, so one is enough for all that ask within this time. */
 export const ANSWER_GAP_MS = 100;
 /** Nobody confirms that a peer is gone, so that is said this many times. */
@@ -30,6 +33,12 @@ const LOOK_MS = 50;
 
 /** `older`: a peer of release 0.3.0. It neither calls the roll nor takes its leave, and is silent unless it has what is asked for. */
 type Kind = 'member' | 'older';
+
+interface Entry {
+  readonly kind: Kind;
+  /** Where it was last heard of. It is named only there, because the peers of another network would wait for it until they time out. */
+  readonly card: string;
+}
 
 /** A question that is under way. */
 export interface Search {
@@ -50,11 +59,13 @@ export class Roll {
   readonly #mdns: MdnsSocket;
   readonly #isMember: boolean;
   /** By sender, without this peer. */
-  readonly #peers = new Map<string, Kind>();
+  readonly #peers = new Map<string, Entry>();
   /** Only its own word brings such a peer back, because others may not know yet that it has left. */
   readonly #gone = new RecentMap<string, true>(MAX_GONE);
   readonly #stops: (() => void)[];
   #calls: NodeJS.Timeout[] = [];
+  /** The cards on which an answer is due. */
+  readonly #owed = new Set<string>();
   #answering: NodeJS.Timeout | undefined;
   #answeredAtMs = Number.NEGATIVE_INFINITY;
   /** True once the roll is whole. Only then does this peer answer, so that two newcomers do not take each other for everybody. */
@@ -115,14 +126,14 @@ export class Roll {
     if (this.#isClosed) return;
     for (const timer of this.#calls) clearTimeout(timer);
     const call = () => {
-      if (!this.#isWhole) this.#mdns.ask(TOPIC, this.#message());
-      else if (this.#isMember) this.#answer();
+      if (!this.#isWhole) for (const card of this.#mdns.cards) this.#mdns.ask(TOPIC, this.#message(card), card);
+      else if (this.#isMember) this.#answer(this.#mdns.cards);
     };
     let isFirst = false;
     const end = () => {
       isFirst = !this.#isWhole && this.#isMember;
       this.#isWhole = true;
-      if (isFirst) this.#answer();
+      if (isFirst) this.#answer(this.#mdns.cards);
     };
     const findOlder = () => {
       const known = [...this.#peers.keys()].slice(0, MAX_KNOWN);
@@ -133,36 +144,38 @@ export class Roll {
     call();
   }
 
-  #hear({ kind, data, sender }: Heard): void {
+  #hear({ kind, data, sender, card }: Heard): void {
     const { known, older = [], gone = [] } = parseNeighbourMessage(data) ?? {};
     for (const each of gone) this.#remove(each);
-    if (this.#isMember && this.#isWhole && gone.includes(this.#mdns.sender)) this.#answerSoon();
+    if (this.#isMember && this.#isWhole && gone.includes(this.#mdns.sender)) this.#answerSoon(card);
     if (!known) return;
     if (known.includes(sender)) this.#gone.delete(sender);
-    for (const each of known) this.#add(each, 'member');
-    for (const each of older) this.#add(each, 'older');
+    for (const each of known) this.#add(each, { kind: 'member', card });
+    for (const each of older) this.#add(each, { kind: 'older', card });
     if (kind === 'question') {
-      if (this.#isWhole && this.#isMember) this.#answerSoon();
+      if (this.#isWhole && this.#isMember) this.#answerSoon(card);
       return;
     }
     this.#isWhole = true;
     const named = new Set([...known, ...older]);
-    const saysAll = named.has(this.#mdns.sender) && this.#peers.keys().every((each) => named.has(each));
-    if (saysAll || named.size > MAX_ROLL) this.#cancelAnswer();
+    const here = [this.#mdns.sender, ...this.#all('member', card), ...this.#all('older', card)];
+    if (here.every((each) => named.has(each)) || named.size > MAX_ROLL) this.#owed.delete(card);
+    if (this.#owed.size === 0) this.#cancelAnswer();
   }
 
   /** A peer that has a content is there, whether it calls the roll or not. */
-  #overhear({ data, sender }: Heard): void {
+  #overhear({ data, sender, card }: Heard): void {
     if (this.#peers.has(sender)) return;
     const { has, contents } = parseNeighbourMessage(data) ?? {};
     if (!has?.length && !contents?.length) return;
     this.#gone.delete(sender);
-    this.#add(sender, 'older');
+    this.#add(sender, { kind: 'older', card });
   }
 
-  #add(sender: string, kind: Kind): void {
+  #add(sender: string, entry: Entry): void {
     if (sender === this.#mdns.sender || this.#gone.has(sender)) return;
-    if (this.#peers.has(sender) ? kind === 'member' : this.#peers.size < MAX_ROLL) this.#peers.set(sender, kind);
+    const counts = this.#peers.has(sender) ? entry.kind === 'member' : this.#peers.size < MAX_ROLL;
+    if (counts) this.#peers.set(sender, entry);
   }
 
   #remove(sender: string): void {
@@ -174,27 +187,32 @@ export class Roll {
     return this.#all(kind).filter((sender) => !answered.has(sender));
   }
 
-  #all(kind: Kind): string[] {
-    return [...this.#peers.keys().filter((sender) => this.#peers.get(sender) === kind)];
+  /** @param card by default all */
+  #all(kind: Kind, card?: string): string[] {
+    const isMeant = (entry: Entry) => entry.kind === kind && (card === undefined || entry.card === card);
+    return [...this.#peers].filter(([, entry]) => isMeant(entry)).map(([sender]) => sender);
   }
 
-  #message(): Uint8Array {
-    const known = [...(this.#isMember ? [this.#mdns.sender] : []), ...this.#all('member')];
-    return encodeNeighbourMessage({ known, older: this.#all('older') });
+  #message(card: string): Uint8Array {
+    const known = [...(this.#isMember ? [this.#mdns.sender] : []), ...this.#all('member', card)];
+    return encodeNeighbourMessage({ known, older: this.#all('older', card) });
   }
 
-  #answerSoon(): void {
-    const waitMs = Math.max(0, this.#answeredAtMs + ANSWER_GAP_MS - performance.now()) + Math.random() * SPREAD_MS;
-    this.#answering ??= setTimeout(() => this.#answer(), waitMs).unref();
+  #answerSoon(card: string): void {
+    this.#owed.add(card);
+    const gapMs = Math.max(0, this.#answeredAtMs + ANSWER_GAP_MS - performance.now());
+    const waitMs = gapMs + Math.random() * SPREAD_MS * this.#peers.size;
+    this.#answering ??= setTimeout(() => this.#answer(this.#owed), waitMs).unref();
   }
 
-  #answer(): void {
+  #answer(cards: Iterable<string>): void {
+    for (const card of cards) this.#mdns.tell(TOPIC, this.#message(card), card);
     this.#cancelAnswer();
     this.#answeredAtMs = performance.now();
-    this.#mdns.tell(TOPIC, this.#message());
   }
 
   #cancelAnswer(): void {
+    this.#owed.clear();
     clearTimeout(this.#answering);
     this.#answering = undefined;
   }

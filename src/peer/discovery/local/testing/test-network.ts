@@ -66,21 +66,22 @@ export class TestNetwork {
     return await promise;
   }
 
-  /** Adds `pc-N` at 192.0.2.N, or at another address. */
-  machine(host = `192.0.2.${this.#machines + 1}`) {
+  /** Adds `pc-N` at 192.0.2.N, or at another address. @param further its addresses in other networks */
+  machine(host = `192.0.2.${this.#machines + 1}`, ...further: string[]) {
     const machine = `pc-${++this.#machines}`;
     const admitted: string[] = [];
-    const on = {
+    const cards = [host, ...further].map((address, i) => ({
+      card: `eth${i}`,
       family: 'IPv4' as const,
-      address: host,
-      reaches: (other: string) => other.startsWith(host.replace(/\d+$/, '')),
-    };
+      address,
+      reaches: (other: string) => other.startsWith(address.replace(/\d+$/, '')),
+    }));
     const network = new Network({
       host,
       group: DEFAULT_GROUP,
       system: {
-        interfaces: () => [on],
-        open: async (options) => this.#join(host, options),
+        interfaces: () => cards,
+        open: async (options) => this.#join(options.host, options),
         openRequestSocket: async (options) => this.#open(options),
       },
     });

@@ -1,5 +1,5 @@
 /**
- * Counts how often `get NAME`, `contents` and `machines` are right behind an access point, and times them there and on cables.
+ * Counts how often `get NAME`, `contents`, `machines` and `--to all` are right behind an access point, and times them there and on cables.
  * `npm run bench:wifi -- --help` explains the options.
  */
 import { resolve } from 'node:path';
@@ -19,13 +19,15 @@ direction, and loses a tenth.
   --wireless WHO   all, none, or others: only the machines with the newest version (default others)
   --runs N         runs of each command (default 100)
   --at-once N      machines that ask at the same time, at most 12 (default 3)
-  --only ROW       get, contents, machines, or copies: get without the publisher; may be repeated
+  --only ROW       get, contents, machines, send, share, or copies: get without the publisher; may be repeated
   --program FILE   another bin/swarmkeeper, to compare with`;
 
 const ROWS = [
   { name: 'get', title: 'get NAME', question: 'get' },
   { name: 'contents', title: 'contents', question: 'contents' },
   { name: 'machines', title: 'machines', question: 'machines' },
+  { name: 'send', title: 'send --to all', question: 'send' },
+  { name: 'share', title: 'share --to all --wait', question: 'share' },
   { name: 'copies', title: 'get NAME, publisher off', question: 'get' },
 ] as const;
 

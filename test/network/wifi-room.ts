@@ -1,5 +1,6 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
 import type { RunningProcess } from '../harness/running-process.ts';
 import { SWARMKEEPER, temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { DESKTOP, setFirewall } from './firewall.ts';
@@ -47,10 +48,12 @@ export class WifiRoom implements AsyncDisposable {
     await this.#keepCopy('old');
     await this.#stopPublisher();
     await publish(NEWEST);
+    await writeFile(this.#keyFile, formatMemberKey(generateMemberKey()), { mode: 0o600 });
     const peers = MACHINES.map(async (name) => {
       const file = join(this.#folder.path, name);
       await writeFile(file, name);
-      await this.#start(name, 'peer', 'listening', 'peer', '--downloads', this.#path(name, 'in'));
+      const options = ['--downloads', this.#path(name, 'in'), '--key-file', this.#keyFile];
+      await this.#start(name, 'peer', 'listening', 'peer', ...options);
       await this.#start(name, 'peer', 'seeding', 'share', file);
     });
     await Promise.all(peers);
@@ -76,9 +79,28 @@ export class WifiRoom implements AsyncDisposable {
     return this.#listsAll(asker, 'machines');
   }
 
+  send(asker: string): Promise<boolean> {
+    return this.#reachesAll(asker, 'send');
+  }
+
+  share(asker: string): Promise<boolean> {
+    return this.#reachesAll(asker, 'share', '--wait');
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.#running.map((each) => each[Symbol.asyncDispose]()));
     for (const each of [this.#lan, this.#folder]) await each[Symbol.asyncDispose]();
+  }
+
+  get #keyFile(): string {
+    return join(this.#folder.path, 'key');
+  }
+
+  async #reachesAll(asker: string, ...command: string[]): Promise<boolean> {
+    const file = join(this.#folder.path, `handout-${this.#commands++}`);
+    await writeFile(file, file);
+    const lines = await this.#ask(asker, ...command, file, '--to', 'all', '--key-file', this.#keyFile);
+    return MACHINES.every((machine) => lines.some(({ name, state }) => name === machine && state === 'done'));
   }
 
   async #listsAll(asker: string, command: string): Promise<boolean> {

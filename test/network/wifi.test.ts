@@ -14,6 +14,7 @@ test('quick answers over a cable hide nothing that is behind an access point', {
   assert.ok(await room.get('asker'), 'the version of the publisher');
   assert.ok(await room.contents('asker'), 'the contents of every machine');
   assert.ok(await room.machines('asker'), 'every machine');
+  assert.ok(await room.send('asker'), 'a file for all');
   await room.switchPublisherOff();
   assert.ok(await room.get('asker'), 'the newer of two copies');
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { waitFor } from '../../../test/harness/wait-for.ts';
 import { generateMemberKey } from '../../cluster/transport/member-key.ts';
@@ -59,6 +59,28 @@ describe('The order of starting', { concurrency: 4 }, () => {
       assert.deepEqual(teacher.control.sentOffers.status(sha1).to, []);
     });
   }
+
+  it('does not matter between a follower and an ordinary offer of its next version', async (t) => {
+    const machines = new Machines(t);
+    const key = generateMemberKey();
+    const [teacher] = await Promise.all(['teacher', 'anna'].map((name) => machines.open(name, key)));
+    const source = machines.path('notes');
+    writeFileSync(source, `${source} one`);
+    const first = await teacher.control.share(source, { watch: true });
+    await rowOf(await teacher.control.offer(first.sha1, ['anna'], { follow: true }), 'anna', 'done');
+    await teacher.control.stopFollowing(first.sha1);
+    // A messenger offers the same bytes before the publisher has signed them.
+    const messenger = await machines.open('messenger', key);
+    mkdirSync(machines.path('copy'));
+    for (const path of [source, machines.path('copy', 'notes')]) writeFileSync(path, `${source} two`);
+    const { sha1 } = await messenger.control.share(machines.path('copy', 'notes'));
+    const offer = await messenger.control.offer(sha1, ['anna']);
+    await rowOf(offer, 'anna', 'downloading');
+    assert.equal((await teacher.control.share(source)).sha1, sha1);
+    await rowOf(offer, 'anna', 'done');
+    assert.equal(readFileSync(machines.path('anna', 'notes'), 'utf8'), `${source} two`);
+    assert.equal(existsSync(machines.path('anna', 'notes (2)')), false);
+  });
 
   it('never lets an offer to follow take over files that came from elsewhere', async (t) => {
     const machines = new Machines(t);

@@ -10,6 +10,9 @@ import { type Offer, offeredAs } from './offer-messages.ts';
 import { NOTHING, type Progress, progressOf } from './received-content.ts';
 import type { SendingPeer } from './sending-peer.ts';
 
+/** A follower hears of a version within a second or two. After this time, the offer is of another publisher. */
+const HEAD_START_MS = 5_000;
+
 /** Returns the key that an offer asks to follow; undefined for other offers. */
 export function keyOf({ follow }: Offer): string | undefined {
   return follow && (uncheckedVersion(follow)?.key ?? '');
@@ -31,6 +34,25 @@ export function followedBy({ contents, paths }: SendingPeer, key: string): PeerC
   return contents.all.find(
     ({ sha1, version, sharedPath }) => version?.key === key && !sharedPath && paths.statusOf(sha1),
   );
+}
+
+/**
+ * Waits for a follower of the offered name to take the content. An ordinary offer does not name its publisher, and may be the next
+ * version: a download of its own would put that beside the followed folder, which could then never get it.
+ */
+export async function yieldToFollower({ contents, paths }: SendingPeer, offer: Offer, folder: string): Promise<void> {
+  const sha1 = formatInfoHash(offer.infoHash);
+  const follows = (each: PeerContent) => {
+    const status = each.name === offer.name && each.folder === folder ? paths.statusOf(each.sha1) : undefined;
+    return status?.role === 'follow' && status.state !== 'paused';
+  };
+  if (contents.get(sha1) || !contents.all.some(follows)) return;
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const forget = contents.on((changed) => changed === sha1 && resolve());
+  const timer = setTimeout(resolve, HEAD_START_MS).unref();
+  await promise;
+  forget();
+  clearTimeout(timer);
 }
 
 export function followerProgress({ paths }: SendingPeer, content: PeerContent): Progress {

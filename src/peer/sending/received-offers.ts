@@ -4,7 +4,7 @@ import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { requireAsOffered } from '../content/offered-as.ts';
 import type { PeerContent } from '../content/peer-content.ts';
-import { firstSha1, follow, followedBy, followerProgress, isLater, keyOf } from './followed-offer.ts';
+import { firstSha1, follow, followedBy, followerProgress, isLater, keyOf, yieldToFollower } from './followed-offer.ts';
 import { OfferError } from './offer-error.ts';
 import { OfferListener, type OfferListenerOptions } from './offer-listener.ts';
 import { type Offer, offeredAs, type Report, TOKEN_BYTES } from './offer-messages.ts';
@@ -338,6 +338,7 @@ export class ReceivedOffers {
     if (this.#isHidden(received)) throw this.#hide(received);
     received.decision = 'accepted';
     received.isBusy = true;
+    if (!offer.follow && !visit) await yieldToFollower(peer, offer, folder ?? downloads);
     const before = offer.follow ? undefined : peer.contents.get(sha1);
     const sender = { host, port: offer.port };
     const { infoHash, name, size } = offer;

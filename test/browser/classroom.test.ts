@@ -95,6 +95,17 @@ test('a teacher needs only the pages for a whole lesson', { skip: browserMissing
       await assertCopy('teacher/Downloads/from-pc-03/answer-9.txt', 'pc-03/answer-9.txt');
     });
 
+    await t.test('finds the answers of one pupil, on the page and on the disk', async () => {
+      const list = card('On this machine');
+      await list.getByText(`Each sender has a folder in ${room.path('teacher/Downloads')}`).waitFor();
+      await list.getByRole('combobox', { name: 'Order' }).selectOption('Sender');
+      await list.getByRole('rowheader').first().getByText('from pc-01').waitFor();
+      await list.getByRole('searchbox', { name: 'Search downloads' }).fill('PC-02');
+      await list.getByText('10 of 32').waitFor();
+      await list.getByRole('rowheader').first().getByText('from pc-02').waitFor();
+      await assertAccessibleIn(page, VIEWS);
+    });
+
     await t.test('sees a name that the peer waits for, and ends the wait', async () => {
       await teacher.peer.awaited.add({ name: 'handbook', folder: room.path('teacher') });
       await click('Stop waiting for handbook');

@@ -7,6 +7,7 @@ import { ConnectionStatus } from '../components/connection-status.tsx';
 import { EmptyState } from '../components/empty-state.tsx';
 import { Page } from '../components/page.tsx';
 import { Toasts } from '../components/toasts.tsx';
+import { noticeParts } from '../formatting/notices.ts';
 import { formatCompact } from '../formatting/numbers.ts';
 import { useSignInAgain } from '../live/sign-in-again.ts';
 import { path } from '../routing/router.ts';
@@ -120,7 +121,7 @@ function PeerBanners() {
     <>
       {networkNotice && (
         <Banner tone="warning" title="Other machines may not be found">
-          {networkNotice}
+          <Notice text={networkNotice} />
         </Banner>
       )}
       {clusterNotice && (
@@ -130,6 +131,10 @@ function PeerBanners() {
       )}
     </>
   );
+}
+
+function Notice({ text }: { text: string }) {
+  return <>{noticeParts(text).map((part, i) => (i % 2 === 0 ? part : <code key={part}>{part}</code>))}</>;
 }
 
 function ConnectionLost() {

@@ -19,12 +19,13 @@ const content = (sha1: string, told: Partial<PeerContentView>) =>
 test('orders contents, and puts those with unknown values last', () => {
   const contents = [
     content('unknown', { name: 'zebra' }),
-    content('old', { name: 'part 10', added: 1, size: 5, bytesDone: 1, bytesLeft: 4, downSpeed: 3 }),
-    content('new', { name: 'Part 2', added: 2, size: 3, bytesDone: 2, bytesLeft: 1, upSpeed: 2 }),
+    content('old', { name: 'part 10', sentBy: 'pc-10', added: 1, size: 5, bytesDone: 1, bytesLeft: 4, downSpeed: 3 }),
+    content('new', { name: 'Part 2', sentBy: 'pc-9', added: 2, size: 3, bytesDone: 2, bytesLeft: 1, upSpeed: 2 }),
   ];
   const orders: Record<Order, string> = {
     newest: 'new old unknown',
     name: 'new old unknown',
+    sender: 'new old unknown',
     largest: 'old new unknown',
     progress: 'new old unknown',
     fastest: 'old new unknown',

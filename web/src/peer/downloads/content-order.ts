@@ -1,13 +1,14 @@
 // Orders the list of downloads. Pure, so that it can be tested.
 
 import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
-import { progressOf } from './content-words.ts';
+import { progressOf, senderOf } from './content-words.ts';
 
-export type Order = 'newest' | 'name' | 'largest' | 'progress' | 'fastest';
+export type Order = 'newest' | 'name' | 'sender' | 'largest' | 'progress' | 'fastest';
 
 export const ORDERS: readonly { readonly value: Order; readonly label: string }[] = [
   { value: 'newest', label: 'Newest first' },
   { value: 'name', label: 'Name' },
+  { value: 'sender', label: 'Sender' },
   { value: 'largest', label: 'Largest first' },
   { value: 'progress', label: 'Most complete first' },
   { value: 'fastest', label: 'Fastest first' },
@@ -22,6 +23,8 @@ export function compareBy(order: Order): (a: PeerContentView, b: PeerContentView
       return (a, b) => (b.added ?? 0) - (a.added ?? 0);
     case 'name':
       return (a, b) => NAMES.compare(a.name ?? a.sha1, b.name ?? b.sha1);
+    case 'sender':
+      return (a, b) => Number(!senderOf(a)) - Number(!senderOf(b)) || NAMES.compare(senderOf(a), senderOf(b));
     case 'largest':
       return (a, b) => (b.size ?? 0) - (a.size ?? 0);
     case 'progress':

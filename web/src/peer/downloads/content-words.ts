@@ -29,6 +29,11 @@ export function isReceived({ sentBy, version }: PeerContentView): boolean {
   return sentBy !== undefined && version?.isOwn !== true;
 }
 
+/** Returns the machine that has sent it to this one; empty if none has. */
+export function senderOf(content: PeerContentView): string {
+  return isReceived(content) ? content.sentBy! : '';
+}
+
 /** Says how large a content is, and how much of it is here if that is known and not all. */
 export function amountOf({ size, bytesDone, bytesLeft }: PeerContentView): string {
   if (size === null) return 'size unknown';
@@ -136,14 +141,16 @@ const MOST_MS = 365 * 24 * 60 * 60 * 1_000;
 
 export type Filter = 'all' | 'downloading' | 'sharing' | 'private' | 'paused';
 
-export function isIn({ state, name, sha1, isPrivate }: PeerContentView, filter: Filter, search: string): boolean {
+export function isIn(content: PeerContentView, filter: Filter, search: string): boolean {
+  const { state, name, sha1, isPrivate } = content;
   const fits =
     filter === 'all' ||
     (filter === 'sharing' && state === 'seeding' && !isPrivate) ||
     (filter === 'private' && isPrivate) ||
     (filter === 'paused' && state === 'paused') ||
     (filter === 'downloading' && (state === 'downloading' || state === 'metadata' || state === 'checking'));
-  return fits && (search === '' || fold(name ?? '').includes(fold(search)) || sha1.startsWith(search.toLowerCase()));
+  const has = (text: string) => fold(text).includes(fold(search));
+  return fits && (search === '' || has(name ?? '') || has(senderOf(content)) || sha1.startsWith(search.toLowerCase()));
 }
 
 function fold(text: string): string {

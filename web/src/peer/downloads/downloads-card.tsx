@@ -11,7 +11,7 @@ import { peer } from '../live/peer-live.ts';
 import { whoFinds } from '../reach.tsx';
 import { AddDownloadDialog } from './add-download-dialog.tsx';
 import { compareBy, ORDERS, type Order } from './content-order.ts';
-import { type Filter, isIn } from './content-words.ts';
+import { type Filter, isIn, isReceived } from './content-words.ts';
 import { DownloadsTable } from './downloads-table.tsx';
 import { SelectionBar } from './selection.tsx';
 
@@ -34,6 +34,7 @@ export function DownloadsCard() {
   );
   return (
     <Card title="On this machine" note={count === 0 ? undefined : <Speeds />} actions={actions} flush>
+      <Arrivals />
       {count === 0 ? <FirstSteps /> : <List />}
       <AddDownloadDialog open={adding} onClose={() => setAdding(false)} />
     </Card>
@@ -48,6 +49,17 @@ function Speeds() {
     return free === null ? speeds : `${speeds}   ${formatBytes(free)} free`.trimStart();
   });
   return <span class="nowrap pre speeds">{text}</span>;
+}
+
+/** Says where received files are on the disk. With a key they arrive without a question, so nothing else says it. */
+function Arrivals() {
+  const hasReceived = useComputed(() => peer.contents.value.some(({ value }) => isReceived(value))).value;
+  if (!hasReceived) return null;
+  return (
+    <p class="arrivals soft">
+      Each sender has a folder in <bdi class="wrap">{peer.status.value!.downloads}</bdi>
+    </p>
+  );
 }
 
 function FirstSteps() {
@@ -93,7 +105,7 @@ function List() {
         <div class="toolbar downloads-toolbar">
           <SearchField
             label="Search downloads"
-            placeholder="Name or sha1"
+            placeholder="Name, sender or sha1"
             value={search.value}
             onValue={(value) => {
               search.value = value;

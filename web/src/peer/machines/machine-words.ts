@@ -35,6 +35,14 @@ export function groupsOf(machines: readonly NearbyMachineView[]): Group[] {
   return [{ target: 'all', count: willing.length }, ...labelled];
 }
 
+/** Says what the user can do with the machines nearby, or why nothing can be sent to them. */
+export function nearbyText(machines: readonly NearbyMachineView[], hasKey: boolean): string {
+  const found = `${machines.length} found`;
+  if (machines.some(({ accepts }) => accepts)) return `${found}. Choose one to send it files privately.`;
+  const why = hasKey ? 'none has the key of this machine' : 'this machine has no key';
+  return `${found}, but ${why}. To send files, both need the same key.`;
+}
+
 export const RECIPIENT_LOOKS: Readonly<Record<Recipient['state'], Look>> = {
   silent: { label: 'Not heard from', tone: 'warning', icon: 'warning' },
   asked: { label: 'Not accepted yet', tone: 'info', icon: 'clock' },

@@ -7,7 +7,7 @@ import { Name } from '../../components/text.tsx';
 import { peer } from '../live/peer-live.ts';
 import { usePolled } from '../live/use-polled.ts';
 import { useDropTarget } from '../share/uploads.ts';
-import { type Group, groupsOf } from './machine-words.ts';
+import { type Group, groupsOf, nearbyText } from './machine-words.ts';
 import { type Destination, SendDialog } from './send-dialog.tsx';
 
 /** Lists the machines nearby. What the user drops on one or on a group, or chooses for it, is sent there privately. */
@@ -26,7 +26,7 @@ export function NearbyCard() {
   return (
     <Card
       title="Machines nearby"
-      note={machines.length === 0 ? undefined : `${machines.length} found. Choose one to send it files privately.`}
+      note={machines.length === 0 ? undefined : nearbyText(machines, peer.status.value!.machine?.hasKey === true)}
       actions={groups.map((group) => <GroupButton key={group.target} group={group} onChoose={choose} />)}
     >
       {machines.length > 0 ? (

@@ -53,10 +53,7 @@ async function openRoom(t: TestContext) {
       await stage.write(name, 500_000);
       const { code, stdout, stderr } = await run('sender', 'share', stage.path(name), '--wait', ...args).ended();
       assert.equal(code, 0, stdout + stderr);
-      assert.match(
-        stdout,
-        new RegExp(`\nEverybody in the network can .*\n\\S+ has ${name}\n1 of 1 machines has it\n$`),
-      );
+      assert.match(stdout, new RegExp(`\nEverybody in the network can .*\n\\S+ has ${name}\n1 of 1 machine has it\n$`));
       await stage.assertSame(name, `in/${name}`);
     },
     async [Symbol.asyncDispose]() {

@@ -52,7 +52,7 @@ test('machines with the same key get a file without being asked, and `share --wa
     .run('share', stage.path('big.iso'), '--to', 'lab-a', '--wait', '--upload-rate', '512', ...key)
     .ended();
   assert.equal(code, 0, stdout + stderr);
-  assert.match(stderr, /left out, because .* --key-file, or none: [^,\n]+$/m);
+  assert.match(stderr, /left out, because .* same key, or none: [^,\n]+$/m);
   await stage.assertSame('big.iso', 'one/downloads/big.iso');
   await stage.assertSame('big.iso', 'two/downloads/big.iso');
   for (const name of ['elsewhere', 'stranger']) {

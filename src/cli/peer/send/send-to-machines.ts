@@ -165,7 +165,7 @@ export class SendToMachines {
       if (this.#json) printJson({ event: 'left-out', machine: id, name, host });
     }
     const names = machines.map(({ name, host }) => `${shownName(name)} (${host})`).join(', ');
-    this.#view.warn(`left out, because sender and recipient must have the same --key-file, or none: ${names}`);
+    this.#view.warn(`left out, because sender and recipient must have the same key, or none: ${names}`);
   }
 
   #tell({ sha1, name, size }: SentContent, machine: MachineStatus): void {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NearbyMachineView } from '../../../../src/api/peer/machine-schemas.ts';
-import { groupsOf, nearbyText } from './machine-words.ts';
+import { groupsOf, groupText, nearbyText } from './machine-words.ts';
 
 const machine = (labels: string[], accepts = true) => ({ labels, accepts }) as NearbyMachineView;
 
@@ -25,4 +25,15 @@ test('a user who cannot send to any machine is told that the key is the reason',
   assert.equal(nearbyText([locked, machine([])], true), '2 found. Choose one to send it files privately.');
   assert.match(nearbyText([locked], true), /^1 found, but none has the key of this machine/);
   assert.match(nearbyText([locked], false), /^1 found, but this machine has no key/);
+});
+
+test('the text about a group names its machines with another key', () => {
+  const machines = [
+    { name: 'pc-1', labels: ['lab'], accepts: true },
+    { name: 'pc-2', labels: ['Lab'], accepts: false },
+    { name: 'pc-3', labels: [], accepts: false },
+  ];
+  assert.match(groupText({ target: 'lab', count: 1 }, machines), /keys differ: pc-2\.$/);
+  assert.match(groupText({ target: 'all', count: 1 }, machines), /keys differ: pc-2, pc-3\.$/);
+  assert.doesNotMatch(groupText({ target: 'all', count: 1 }, machines.slice(0, 1)), /Left out/);
 });

@@ -2,6 +2,7 @@
 
 import type { NearbyMachineView } from '../../../../src/api/peer/machine-schemas.ts';
 import type { MachinesView } from '../../../../src/api/peer/peer-schemas.ts';
+import { shownName } from '../../../../src/runtime/visible-text.ts';
 import type { Look } from '../../components/badge.tsx';
 
 export type Recipient = MachinesView['machines'][number];
@@ -33,6 +34,17 @@ export function groupsOf(machines: readonly NearbyMachineView[]): Group[] {
     .slice(0, MAX_LABELS)
     .sort((a, b) => a.target.localeCompare(b.target));
   return [{ target: 'all', count: willing.length }, ...labelled];
+}
+
+/** Says who gets what is sent to a group, and names its machines that do not. */
+export function groupText({ target, count }: Group, machines: readonly NearbyMachineView[]): string {
+  const who = target === 'all' ? 'the machines nearby' : 'machines with this label';
+  const locked = machines
+    .filter(({ accepts }) => !accepts)
+    .filter(({ labels }) => target === 'all' || labels.some((label) => label.toLowerCase() === target))
+    .map(({ name }) => shownName(name));
+  const leftOut = locked.length > 0 ? ` Left out, because the keys differ: ${locked.join(', ')}.` : '';
+  return `Private: only for ${who}. That is ${count} now, and any that start later.${leftOut}`;
 }
 
 /** Says what the user can do with the machines nearby, or why nothing can be sent to them. */

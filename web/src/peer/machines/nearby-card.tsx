@@ -7,7 +7,7 @@ import { Name } from '../../components/text.tsx';
 import { peer } from '../live/peer-live.ts';
 import { usePolled } from '../live/use-polled.ts';
 import { useDropTarget } from '../share/uploads.ts';
-import { type Group, groupsOf, nearbyText } from './machine-words.ts';
+import { groupsOf, groupText, nearbyText } from './machine-words.ts';
 import { type Destination, SendDialog } from './send-dialog.tsx';
 
 /** Lists the machines nearby. What the user drops on one or on a group, or chooses for it, is sent there privately. */
@@ -27,7 +27,9 @@ export function NearbyCard() {
     <Card
       title="Machines nearby"
       note={machines.length === 0 ? undefined : nearbyText(machines, peer.status.value!.machine?.hasKey === true)}
-      actions={groups.map((group) => <GroupButton key={group.target} group={group} onChoose={choose} />)}
+      actions={groups.map((group) => (
+        <GroupButton key={group.target} target={group.target} about={groupText(group, machines)} onChoose={choose} />
+      ))}
     >
       {machines.length > 0 ? (
         <ul class="machines">
@@ -52,10 +54,8 @@ interface Chooses {
   readonly onChoose: (destination: Destination) => void;
 }
 
-function GroupButton({ group: { target, count }, onChoose }: { group: Group } & Chooses) {
+function GroupButton({ target, about, onChoose }: { target: string; about: string } & Chooses) {
   const { isOver, handlers } = useDropTarget(target);
-  const who = target === 'all' ? 'the machines nearby' : 'machines with this label';
-  const about = `Private: only for ${who}. That is ${count} now, and any that start later.`;
   return (
     <button
       type="button"

@@ -31,8 +31,11 @@ export class MdnsMember {
   #socket: MulticastSocket | undefined;
   /** Whether anything has arrived from the group since the last datagram was sent to it. */
   #hasHeard = false;
-  /** Runs while the echo of a datagram is awaited. */
+  /** Set from the time that the echo of a datagram is awaited until anything arrives. */
   #echoTimer: NodeJS.Timeout | undefined;
+  #isDeaf = false;
+  /** Set if a neighbour has disproved deafness, until the next echo. Some firewalls drop only what has the machine's own address. */
+  #lacksEcho = false;
   #endDetour: (() => void) | undefined;
 
   /** @throws {SocketError} as `openMulticastSocket` */
@@ -73,10 +76,14 @@ export class MdnsMember {
 
   #hear(datagram: Uint8Array, host: string, port: number): void {
     const { on, onDatagram, onTrouble } = this.#options;
-    if (host === on.address) onTrouble?.(undefined);
+    const isEcho = host === on.address;
     // The system passes datagrams of all interfaces to each socket of the group.
     const isFromLink = on.reaches(host);
     if (isFromLink || this.#isIpv6) {
+      if (isEcho || this.#isDeaf) {
+        this.#lacksEcho = !isEcho;
+        onTrouble?.(undefined);
+      }
       this.#hasHeard = true;
       this.#stopDoubting();
     }
@@ -89,15 +96,16 @@ export class MdnsMember {
     if (!onTrouble || !this.#socket) return;
     const trouble = error && troubleOf(error);
     if (trouble) onTrouble(trouble);
-    if (error || this.#hasHeard || this.#echoTimer || this.#endDetour || process.platform !== 'linux') return;
+    if (error || this.#hasHeard || this.#echoTimer || this.#lacksEcho || process.platform !== 'linux') return;
     // After a stall, the timer fires before the echo is read.
     const timer = setTimeout(() => setImmediate(() => this.#echoTimer === timer && this.#takeDetour()), ECHO_MS);
     this.#echoTimer = timer.unref();
   }
 
-  /** The detour lasts until the firewall admits the group, and with it the echo of a beacon. */
+  /** The detour lasts until anything arrives from the group: the echo of a beacon, or a datagram of a neighbour. */
   #takeDetour(): void {
     const { on, onDatagram, onTrouble } = this.#options;
+    this.#isDeaf = true;
     if (!this.#isIpv6) this.#endDetour = openDetour({ host: on.address, reaches: on.reaches, onDatagram });
     onTrouble?.(DEAF);
   }
@@ -106,6 +114,7 @@ export class MdnsMember {
     clearTimeout(this.#echoTimer);
     this.#endDetour?.();
     this.#echoTimer = undefined;
+    this.#isDeaf = false;
     this.#endDetour = undefined;
   }
 }

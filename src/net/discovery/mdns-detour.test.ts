@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { COPIED_MS, DeafNeighbours, MAX_DEAF } from './mdns-detour.ts';
+import { COPIED_MS, DeafNeighbours, MAX_DEAF, MAX_DEAF_AT_HOST } from './mdns-detour.ts';
 
 function open(t: TestContext) {
   t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
@@ -11,7 +11,7 @@ function open(t: TestContext) {
   const neighbours = new DeafNeighbours((datagram, { port }) => {
     if (datagram[0] !== 0) sent.add(`${datagram} to ${port}`);
   });
-  return { neighbours, sent, beacon: (port: number) => neighbours.heard({ host: '192.0.2.1', port }) };
+  return { neighbours, sent, beacon: (port: number, host = '192.0.2.1') => neighbours.heard({ host, port }) };
 }
 
 test('a deaf neighbour gets what it has just missed, and copies until its beacons end', (t) => {
@@ -29,7 +29,15 @@ test('a deaf neighbour gets what it has just missed, and copies until its beacon
 
 test('forged beacons cause only a bounded number of copies, and displace nobody', (t) => {
   const { neighbours, sent, beacon } = open(t);
-  for (let port = 1; port <= 10 * MAX_DEAF; port++) beacon(port);
+  for (let port = 1; port <= 10 * MAX_DEAF; port++) beacon(port, `192.0.2.${port % 250}`);
   neighbours.copy(Buffer.from('hello'));
   assert.deepEqual([sent.size, sent.has('hello to 1')], [MAX_DEAF, true]);
+});
+
+test('one address cannot take the places of the others', (t) => {
+  const { neighbours, sent, beacon } = open(t);
+  for (let port = 2; port <= 10 * MAX_DEAF; port++) beacon(port);
+  beacon(1, '192.0.2.2');
+  neighbours.copy(Buffer.from('hello'));
+  assert.deepEqual([sent.size, sent.has('hello to 1')], [MAX_DEAF_AT_HOST + 1, true]);
 });

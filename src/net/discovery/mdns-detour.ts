@@ -18,6 +18,8 @@ const BEACON_MS = 1_000;
 export const COPIED_MS = 3.5 * BEACON_MS;
 /** Sockets of deaf machines that get copies, on one link. Anybody there can forge beacons. */
 export const MAX_DEAF = 100;
+/** Each running command has one. */
+export const MAX_DEAF_AT_HOST = 10;
 /** A new deaf machine gets what it has just missed, several times, because its firewall may not be open yet. */
 const MISSED = { ms: 2_000, datagrams: 8, sentAtMs: [0, 150, 500] };
 const READ_TABLE_MS = 100;
@@ -53,7 +55,8 @@ export class DeafNeighbours {
     this.#forgetSilent();
     const key = `${from.host} ${from.port}`;
     const isNew = !this.#deaf.has(key);
-    if (isNew && this.#deaf.size >= MAX_DEAF) return;
+    const atHost = () => [...this.#deaf.values()].filter(({ host }) => host === from.host).length;
+    if (isNew && (this.#deaf.size >= MAX_DEAF || atHost() >= MAX_DEAF_AT_HOST)) return;
     this.#deaf.set(key, { ...from, heardAtMs: performance.now() });
     if (!isNew) return;
     const sinceMs = performance.now() - MISSED.ms;

@@ -8,7 +8,7 @@ import { trackerClientCommand, trackerToAsk } from '../instance/tracker-options.
 import { DEFAULT_GROUP, formatGroup, type TrackerAddress } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';
 import { dataOfPeer, type WhichPeer } from '../peer/running/peer-data.ts';
-import { describePeer, peerLines } from '../peer/running/peer-description.ts';
+import { describeAndClose, type PeerDescription, peerLines } from '../peer/running/peer-description.ts';
 import { printError, printJson, printLine, watchedTerminal } from '../terminal/output.ts';
 import { askApi } from './api-client.ts';
 import { pastEvents } from './cluster-events.ts';
@@ -67,7 +67,7 @@ async function showBoth(options: StatusOptions): Promise<void> {
   });
   const isWatched = !options.json && watchedTerminal() !== undefined;
   // Scripts log this output, so it must not contain the token of the pages.
-  const described = own && describePeer(own.note);
+  const described = own?.description;
   const peer = described && !isWatched ? { ...described, url: described.url.split('#')[0] } : described;
   const lines = peer && !options.json ? peerLines(peer) : [];
   // People should not wait for a tracker that they do not have, but scripts expect the cluster in the first lines.
@@ -92,14 +92,14 @@ async function showBoth(options: StatusOptions): Promise<void> {
 
 interface OwnPeer {
   readonly note: PeerNote;
+  readonly description: PeerDescription;
   readonly data: string | undefined;
 }
 
 async function ownPeer(which: WhichPeer): Promise<OwnPeer | undefined> {
   const data = await dataOfPeer(which);
   const running = await findPeer(data, PEER_MS);
-  await running?.peer.close();
-  return running && { note: running.note, data };
+  return running && { note: running.note, description: await describeAndClose(running), data };
 }
 
 /** Returns false if the user has named no tracker, and neither the peer nor a command has ever found one in this group. */
@@ -111,8 +111,7 @@ async function expectsTracker({ group, why }: StatusOptions, { note: { settings 
 }
 
 async function showOnlyPeer(options: StatusOptions): Promise<void> {
-  const own = await ownPeer(options);
-  const peer = own && describePeer(own.note);
+  const peer = (await ownPeer(options))?.description;
   if (options.json) printJson({ peer: peer ?? null });
   else for (const line of peer ? peerLines(peer) : [NO_PEER]) printLine(line);
   if (!peer) process.exitCode = EXIT_FAILED;

@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import { pagesAddress } from '../../../api/access/local-token.ts';
-import { findPeer } from '../../../api/peer/client/find-peer.ts';
+import { findPeer, type RunningPeer } from '../../../api/peer/client/find-peer.ts';
 import type { PeerNote } from '../../../api/peer/client/peer-note.ts';
 import { KEY_FLAG } from '../peer-settings.ts';
 import { shortFingerprint } from '../sending-key.ts';
@@ -26,9 +26,12 @@ export async function describeRunningPeer(
   patienceMs?: number,
 ): Promise<PeerDescription | undefined> {
   const running = await findPeer(data, patienceMs);
-  if (!running) return undefined;
-  const networkNotice = await running.peer.networkNotice().finally(() => running.peer.close());
-  return { ...describePeer(running.note), ...(networkNotice && { networkNotice }) };
+  return running && (await describeAndClose(running));
+}
+
+export async function describeAndClose({ peer, note }: RunningPeer): Promise<PeerDescription> {
+  const networkNotice = await peer.networkNotice().finally(() => peer.close());
+  return { ...describePeer(note), ...(networkNotice && { networkNotice }) };
 }
 
 export function describePeer({ pid, port, token, machine, settings }: PeerNote): PeerDescription {

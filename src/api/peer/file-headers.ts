@@ -34,7 +34,7 @@ export function fileHeaders(path: string, type: 'inline' | 'attachment'): Record
 
 /**
  * Browsers take the exact name from `filename*` (RFC 6266). `curl -OJ` reads only `filename`, and saves its bytes as they are. They are
- * UTF-8 here, because most scripts have no likeness in ASCII.
+ * UTF-8 here, because most scripts cannot be written in ASCII.
  */
 function disposition(name: string, type: string): string {
   // Node sends each character of a header as one byte.

@@ -10,7 +10,7 @@ import { ReachBanner } from './reach.tsx';
 import { SharesCard } from './share/shares-card.tsx';
 import { StopButton } from './stop.tsx';
 
-/** Says who this machine is, what waits for its user, who is nearby, and what it has. */
+/** Shows this machine's name, the waiting offers, the machines nearby, and the peer's contents. */
 export function HomePage() {
   const name = useComputed(() => peer.status.value!.machine?.name ?? 'Home').value;
   return (

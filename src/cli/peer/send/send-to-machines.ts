@@ -56,7 +56,7 @@ export class SendToMachines {
   readonly #unshared = new Set<string>();
   readonly #timer: NodeJS.Timeout;
   readonly #closing = new AbortController();
-  /** True if a mistake has ended the wait before anything was sent. Its error says all. */
+  /** True if a mistake has ended the wait before anything was sent. Its error needs no further lines. */
   #isMistake = false;
 
   /**

@@ -31,7 +31,7 @@ export const MAX_ROLL = 110;
 const MAX_GONE = 1_000;
 const LOOK_MS = 50;
 
-/** `older`: a peer of release 0.3.0. It neither calls the roll nor takes its leave, and is silent unless it has what is asked for. */
+/** `older`: a peer of release 0.3.0. It neither calls the roll nor says when it leaves, and is silent unless it has what is asked for. */
 type Kind = 'member' | 'older';
 
 interface Entry {
@@ -113,7 +113,7 @@ export class Roll {
     this.#tellGone([...missing('member'), ...(isForAll ? missing('older') : [])]);
   }
 
-  /** Takes this peer's leave, so that no search waits for it. Can be called twice. */
+  /** Tells the others that this peer is leaving, so that no search waits for it. Can be called twice. */
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;

@@ -102,9 +102,8 @@ export class ContentPresence {
 
   /** Waits for the first announce. If `stopped` overtook it, the tracker would list this peer until it expires. */
   async #takeLeave(announcing: Announcing, answered: Promise<void>): Promise<void> {
-    // A cluster that has not answered since the start has had its time.
-    const spentMs = this.#content.tiers.length === 0 ? (this.#targets.cluster?.aloneMs ?? 0) : 0;
-    await withTimeout(Math.max(0, FIRST_ANSWER_MS - spentMs), NEVER_RAISED, answered);
+    const expectedForMs = this.#content.tiers.length === 0 ? this.#targets.cluster?.expectedForMs : undefined;
+    await withTimeout(Math.min(FIRST_ANSWER_MS, expectedForMs ?? FIRST_ANSWER_MS), NEVER_RAISED, answered);
     await announcing.stop();
   }
 }

@@ -18,6 +18,8 @@ import { pause, withTimeout } from './trackers/with-timeout.ts';
 
 /** How long to look for a cluster while the user waits. An election takes a fraction of a second, a start a few seconds. */
 export const PATIENCE_MS = 5_000;
+/** A tracker of this network has answered the group or multicast DNS by then. One that the user has named may be far away. */
+export const EXPECTED_MS = { nearby: 250, named: 1_000 };
 /** Minimum time between a reply and the announce that `morePeers` requests. */
 export const LEAST_GAP_MS = 5_000;
 /** First delay before asking again if no peer is known. It grows each time. On a LAN, the seeder may appear a moment later. */
@@ -82,6 +84,15 @@ export class PeerInfoRequester {
   /** Milliseconds since the start, if no tracker has ever answered; otherwise 0. */
   get aloneMs(): number {
     return this.#link.hasFoundAny || this.#link.isPromising ? 0 : performance.now() - this.#openedAtMs;
+  }
+
+  /**
+   * How much longer a peer that leaves should wait for a first tracker, so that its download is counted. Nothing else is at stake,
+   * because no announce is sent before a tracker answers. Undefined once one has answered.
+   */
+  get expectedForMs(): number | undefined {
+    const { aloneMs } = this;
+    return aloneMs === 0 ? undefined : Math.max(0, EXPECTED_MS[this.#lookup.instances ? 'named' : 'nearby'] - aloneMs);
   }
 
   /**

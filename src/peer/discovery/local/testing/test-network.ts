@@ -116,7 +116,7 @@ export class TestNetwork {
       const events = { peers: ([peer]: readonly PeerEndpoint[]) => void peers.add(formatEndpoint(peer)) };
       return { peers, announcing: neighbours.announce(content, events) };
     };
-    return { neighbours, host, mdns: network.mdns, admitted, add, endpoint: `${host}:${PEER_PORT}` };
+    return { network, neighbours, host, mdns: network.mdns, admitted, add, endpoint: `${host}:${PEER_PORT}` };
   }
 
   #join(host: string, member: MulticastSocketOptions) {

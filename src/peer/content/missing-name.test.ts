@@ -58,6 +58,24 @@ test('a name that exists is found, although a similar one does too', async (t) =
   assert.deepEqual(await answerTo(t, 'Lesson', ['lesson'], ['Lesson']), ['found Lesson']);
 });
 
+test('nobody is asked for a list while a search that has an answer waits for a slow peer', async (t) => {
+  const network = new TestNetwork(t);
+  const [copy, slow, asker] = [network.machine(), network.machine(), network.machine()];
+  copy.add('lesson', { sharedAt: undefined });
+  await network.pass(ALONE_MS);
+  network.holds = (from) => (from === slow.host ? 1_200 : 0);
+  let lists = 0;
+  copy.mdns.on('list', ({ host }) => void (lists += Number(host === asker.host)));
+  await network.pass(ALONE_MS);
+  lists = 0;
+  const cluster = { answersNow: async () => false, named: () => new Promise(() => {}) } as unknown as PeerInfoRequester;
+  const directory = new Directory(cluster, asker.neighbours, () => {});
+  t.after(() => directory.close());
+  await network.until(withGuesses({ directory, cluster, network: asker.network }).find('lesson'));
+  assert.ok(Date.now() - 2 * ALONE_MS > 1_200);
+  assert.equal(lists, 0);
+});
+
 test('the next of a series is looked for to the end', async (t) => {
   assert.match((await answerTo(t, 'week-2', ['week-1'])).join('\n'), /still looking\n.*did you mean "week-1"\?$/);
 });

@@ -10,8 +10,8 @@ import type { Network } from '../discovery/network/network.ts';
 import type { PeerInfoRequester } from '../discovery/peer-info-requester.ts';
 import { TrackerError } from '../discovery/trackers/tracker-error.ts';
 
-/** Most names are found sooner, and then nobody is asked for a list. */
-const PROMPT_MS = 300;
+/** Only if no peer has the name by then is everybody asked for a list. That takes at least the rest of TYPO_MS. */
+const PROMPT_MS = 500;
 /** No search ends sooner because a similar name exists. */
 const TYPO_MS = 1_000;
 /** With more searches under way, they are slow because they wait for each other. */
@@ -40,8 +40,9 @@ let searches = 0;
 export function withGuesses(sources: Sources, onWaiting?: (message: string) => void): Pick<Directory, 'find'> {
   return {
     async find(name, match = 'start') {
-      const finding = sources.directory.find(name, match);
-      const nearest = await earlyGuess(sources, name, match, finding, onWaiting);
+      const answered = Promise.withResolvers<void>();
+      const finding = sources.directory.find(name, match, answered.resolve);
+      const nearest = await earlyGuess(sources, name, match, Promise.race([finding, answered.promise]), onWaiting);
       if (nearest !== undefined) throw mistyped(sources, name, nearest);
       return await finding.catch(async (error: TrackerError) => {
         if (error.code !== 'NO_SUCH_CONTENT' && error.code !== 'NO_TRACKER') throw error;
@@ -52,7 +53,10 @@ export function withGuesses(sources: Sources, onWaiting?: (message: string) => v
   };
 }
 
-/** Returns the name that was meant, if that is clear before the search ends. */
+/**
+ * Returns the name that was meant, if that is clear before the search ends.
+ * @param finding settles when there is nothing more to guess
+ */
 async function earlyGuess(
   sources: Sources,
   name: string,

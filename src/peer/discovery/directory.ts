@@ -81,17 +81,20 @@ export class Directory {
 
   /**
    * Returns the content of that name or, if there is none, the only one whose name starts with it.
+   * @param onAnswer is called as soon as a peer of this network has such a name. The search may then still wait for others
    * @throws {AmbiguousNameError} {@link TrackerError} NO_SUCH_CONTENT; NO_TRACKER if no cluster answers and no peer has the name
    */
-  async find(name: string, match: NameMatch = 'start'): Promise<NamedFind> {
+  async find(name: string, match: NameMatch = 'start', onAnswer?: () => void): Promise<NamedFind> {
     const neighbours = this.#neighbours;
     if (!neighbours) return findContent(await this.#cluster.named(name), name, match);
     // Its failure matters only if the network has no answer either.
     const listed = this.#cluster.named(name).catch((error: Error) => error);
     const { signal } = this.#closing;
     const answered = Promise.withResolvers<undefined>();
+    void answered.promise.then(onAnswer);
     const search = await this.#searches.run(signal, async () => {
       const search = neighbours.names.search(name, () => answered.resolve(undefined), match);
+      if (search.found.size > 0) answered.resolve(undefined);
       await search.asked;
       await pause(COLLECT_MS, signal).catch((error) => {
         search.end();

@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { FolderInUseError, lockFolder } from '../disk/folder-lock.ts';
-import { isBetter, moveDownload, type StoredDownload, storedDownloads } from '../store/move-download.ts';
+import type { moveDownload as MoveDownload } from '../store/move-download.ts';
+import { isBetter, type StoredDownload, storedDownloads } from '../store/stored-downloads.ts';
 import type { ContentStatus } from './peer-control.ts';
 import { PeerError } from './peer-error.ts';
 import { downloadsFolder, lastingFolder, realFolder } from './peer-folder.ts';
@@ -102,11 +103,13 @@ export class UserMemory {
     }
     this.#claims.add(names.join());
     if (from === undefined) return false;
+    // Few downloads ever move, and that code loads the schemas of earlier releases.
+    const { moveDownload } = await import('../store/move-download.ts');
     const lock = this.#isBackground ? undefined : await lockBackground(from, path);
     try {
       // It may have moved before the claim.
-      const download = look(from);
-      const isTaken = download !== undefined && this.#move(download, from, asked, other !== undefined);
+      const download = this.#isClosed ? undefined : look(from);
+      const isTaken = download !== undefined && this.#move(moveDownload, download, from, asked, other !== undefined);
       if (!isTaken || !lock) return false;
       warn(`${path} leaves your background peer; \`get --background\` hands it back`);
       return true;
@@ -146,7 +149,7 @@ export class UserMemory {
    * @param isInUse whether a command still shares the download. Its rows are then copied
    * @returns false if this peer has not got the rows
    */
-  #move(download: StoredDownload, from: string, { folder, savedAs }: Asked, isInUse: boolean): boolean {
+  #move(moveDownload: typeof MoveDownload, download: StoredDownload, from: string, { folder, savedAs }: Asked, isInUse: boolean): boolean {
     const { dataFolder } = this.#options;
     const { sha1, name } = download;
     const known = storedDownloads(dataFolder, name, sha1);

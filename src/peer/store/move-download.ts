@@ -1,50 +1,11 @@
 // Each download folder of `get` has a database, and so has the background peer. The rows of a download are in one of them at a time.
 
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { closeQuietly, storageError } from '../../runtime/sqlite-file.ts';
 import { importJobs } from './compat/json-jobs.ts';
 import { BUSY_MS, PEER_FILE, PeerDatabase } from './database.ts';
-
-export interface StoredDownload {
-  readonly sha1: string;
-  readonly folder: string;
-  readonly name: string;
-  /** Unix time in milliseconds; 0 if not known. */
-  readonly added: number;
-  /** 1 if the peer has created any of its files. */
-  readonly isMade: number;
-  /** 1 if it is shared from the user's own files. Such rows never move, and are never replaced. */
-  readonly isShared: number;
-}
-
-const DOWNLOADS = `SELECT sha1, folder, name, ifnull(added, 0) AS added, shared AS isShared,
-  EXISTS (SELECT 1 FROM MADE WHERE MADE.sha1 = CONTENT.sha1) AS isMade
-  FROM CONTENT JOIN SAVED USING (sha1) WHERE name = ? OR sha1 = ? ORDER BY added DESC`;
-
-/**
- * Returns the downloads and shares with this name or sha1 in any folder, the latest first. It changes nothing, because an earlier release
- * may be using the database. One that is missing, damaged or older than release 0.2.0 has none.
- */
-export function storedDownloads(dataFolder: string, name = '', sha1 = ''): StoredDownload[] {
-  const path = join(dataFolder, PEER_FILE);
-  if (!existsSync(path)) return [];
-  let db: DatabaseSync | undefined;
-  try {
-    db = new DatabaseSync(path, { readOnly: true, timeout: BUSY_MS });
-    return db.prepare(DOWNLOADS).all(name, sha1) as unknown as StoredDownload[];
-  } catch {
-    return [];
-  } finally {
-    closeQuietly(db);
-  }
-}
-
-/** Returns whether a record says more about a path than another. Both exist after a crash in a move, and in release 0.3.0. */
-export function isBetter(one: StoredDownload, other: StoredDownload): boolean {
-  return one.sha1 === other.sha1 ? one.isMade > other.isMade : one.added > other.added;
-}
+import type { StoredDownload } from './stored-downloads.ts';
 
 /**
  * Moves a download to the database of this process, and ends its following. The old rows go only when the new ones are durable.

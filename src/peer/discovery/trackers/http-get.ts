@@ -1,6 +1,5 @@
 import type { IncomingMessage, RequestOptions } from 'node:http';
 import { promisify } from 'node:util';
-import { unzip } from 'node:zlib';
 import type { AddressFamily } from '../../../net/address.ts';
 import { clientTls } from '../../../net/client-tls.ts';
 import { stopped, TrackerError } from './tracker-error.ts';
@@ -114,7 +113,7 @@ async function readBody(url: URL, response: IncomingMessage, maxBytes: number): 
   const [body, encoding] = [Buffer.concat(chunks), response.headers['content-encoding']];
   if (encoding === undefined || encoding === 'identity') return body;
   try {
-    return await promisify(unzip)(body, { maxOutputLength: maxBytes });
+    return await promisify(process.getBuiltinModule('node:zlib').unzip)(body, { maxOutputLength: maxBytes });
   } catch (cause) {
     throw new TrackerError('MALFORMED_REPLY', `the tracker's reply cannot be decompressed as ${encoding}`, {
       cause,

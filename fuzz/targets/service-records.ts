@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import dns, { type Answer, type RecordType } from 'dns-packet';
-import { parseServices, ServiceResponder } from '../../src/net/discovery/service-discovery.ts';
+import { recordsOf, ServiceResponder, servicesIn } from '../../src/net/discovery/service-discovery.ts';
 import { ServiceResolver } from '../../src/net/discovery/service-resolver.ts';
 import { anyList, anyText, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
@@ -42,7 +42,7 @@ export const serviceRecords: Target = {
   },
   check(input) {
     const resolved = new ServiceResolver(TYPE, () => {}).hear(input, '192.0.2.1');
-    for (const { port, name, text } of [...parseServices(input, TYPE), ...resolved]) {
+    for (const { port, name, text } of [...servicesIn(recordsOf(input), TYPE), ...resolved]) {
       assert.ok(port > 0 && port <= 65_535);
       assert.ok([name, ...text].every((each) => typeof each === 'string'));
     }

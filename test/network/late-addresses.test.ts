@@ -11,7 +11,7 @@ import { TRACKER_SERVICE } from '../../src/bittorrent/tracker-service.ts';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
 import { authority } from '../../src/net/address.ts';
 import { MDNS_GROUP } from '../../src/net/discovery/dns-message.ts';
-import { encodeServiceQuery, parseServices } from '../../src/net/discovery/service-discovery.ts';
+import { encodeServiceQuery, recordsOf, servicesIn } from '../../src/net/discovery/service-discovery.ts';
 import { SPARE_ADDRESSES } from '../../src/net/udp/socket-set.ts';
 import { RunningProcess } from '../harness/running-process.ts';
 import {
@@ -125,7 +125,9 @@ describe('0.0.0.0 and :: include addresses that appear later', { skip: missingFo
 
       await using asker = await lan.socket(CLIENT);
       const ports: number[] = [];
-      asker.on('message', (reply) => ports.push(...parseServices(reply, TRACKER_SERVICE).map(({ port }) => port)));
+      asker.on('message', (reply) =>
+        ports.push(...servicesIn(recordsOf(reply), TRACKER_SERVICE).map(({ port }) => port)),
+      );
       await waitFor('the instance to join the group of multicast DNS', () => {
         asker.send(encodeServiceQuery(TRACKER_SERVICE), MDNS_GROUP.port, MDNS_GROUP.host);
         return ports.includes(instance.clientPort);

@@ -1,7 +1,5 @@
 import { findPeer } from '../../api/peer/client/find-peer.ts';
 import type { PeerNote } from '../../api/peer/client/peer-note.ts';
-import { type Cluster, ClusterSchema } from '../../api/schemas.ts';
-import { authority } from '../../net/address.ts';
 import { peerFolder, trackerMemory } from '../../peer/control/peer-folder.ts';
 import { type CommandError, EXIT_FAILED } from '../command-error.ts';
 import { trackerClientCommand, trackerToAsk } from '../instance/tracker-options.ts';
@@ -10,11 +8,6 @@ import type { OptionsOf } from '../options/options-of.ts';
 import { dataOfPeer, type WhichPeer } from '../peer/running/peer-data.ts';
 import { describeAndClose, type PeerDescription, peerLines } from '../peer/running/peer-description.ts';
 import { printError, printJson, printLine, watchedTerminal } from '../terminal/output.ts';
-import { askApi } from './api-client.ts';
-import { pastEvents } from './cluster-events.ts';
-import { clusterLines, clusterWarnings } from './cluster-lines.ts';
-import { adviceLines, stallAdvice } from './stall-advice.ts';
-import { lastMasterChange, type MasterChange, whyLines } from './why-master.ts';
 
 const COLUMNS = `Columns:
   ROLE     the master answers clients; slaves hold the same data and can replace it;
@@ -117,34 +110,7 @@ async function showOnlyPeer(options: StatusOptions): Promise<void> {
   if (!peer) process.exitCode = EXIT_FAILED;
 }
 
-/** @param more further fields of the JSON object */
-async function showCluster({ why, json }: StatusOptions, tracker: TrackerAddress, more: object = {}): Promise<void> {
-  const cluster = await askApi(tracker, '/api/v1/cluster', ClusterSchema);
-  const warnings = clusterWarnings(cluster);
-  const events = why ? await pastEvents(tracker) : [];
-  const change = lastMasterChange(events);
-  const stalls = stallAdvice(events, Date.now());
-  if (json) {
-    printJson({
-      ...cluster,
-      warnings,
-      ...(why && { why: change ? change.steps : [], stalls: stalls ?? null }),
-      ...more,
-    });
-    return;
-  }
-  for (const line of clusterLines(cluster)) printLine(line);
-  if (warnings.length > 0) printLine();
-  for (const warning of warnings) printLine(`warning: ${warning}`);
-  if (why) for (const line of explanation(cluster, change)) printLine(line);
-  if (stalls) for (const line of ['', ...adviceLines(stalls)]) printLine(line);
-}
-
-function explanation({ self, members }: Cluster, change: MasterChange | undefined): string[] {
-  if (change === undefined) return ['', 'This instance has not known a master since it started.'];
-  const lines = ['', 'The last change of the master:', ...whyLines(change)];
-  const master = members.find(({ id }) => id === change.master.member?.id);
-  if (master === undefined || master.id === self || !master.alive) return lines;
-  const { name, address, clientPort } = master;
-  return [...lines, '', `${name} knows every step of its election: add --tracker ${authority(address, clientPort)}`];
+async function showCluster(options: StatusOptions, tracker: TrackerAddress, more?: object): Promise<void> {
+  const { printCluster } = await import('./cluster-status.ts');
+  await printCluster(options, tracker, more);
 }

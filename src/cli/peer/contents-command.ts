@@ -1,9 +1,6 @@
-import { type Contents, ContentsSchema, MAX_PAGE } from '../../api/schemas.ts';
 import { defaultPeerFolder, trackerMemory } from '../../peer/control/peer-folder.ts';
-import type { Content } from '../../tracker/content.ts';
-import { askApi } from '../admin/api-client.ts';
 import { clusterChoice, type TrackerOptions, trackerClientCommand, trackerToAsk } from '../instance/tracker-options.ts';
-import { positiveCount, type TrackerAddress } from '../options/option-values.ts';
+import { positiveCount } from '../options/option-values.ts';
 import { printError, printJson, printLine } from '../terminal/output.ts';
 import { CONTENT_COLUMNS, contentLines, type Listed } from './content-lines.ts';
 
@@ -36,7 +33,8 @@ export function contentsCommand() {
         if (rows.length >= MAX_TABLE_ROWS) printTable();
         printed += contents.length;
       };
-      for await (const contents of tracker ? contentPages(tracker, limit) : []) {
+      const pages = tracker ? (await import('./content-pages.ts')).contentPages(tracker, limit) : [];
+      for await (const contents of pages) {
         print(nearby ? contents.map(nearby.annotated) : contents);
       }
       print(nearby?.rest().slice(0, limit - printed) ?? []);
@@ -58,18 +56,4 @@ async function survey(options: TrackerOptions) {
   if (choice.isChosen || choice.name !== undefined) return { tracker: await trackerToAsk(options), nearby };
   const { localInstance } = await import('../admin/local-instance.ts');
   return { tracker: await localInstance(choice), nearby };
-}
-
-/** Yields at least one page, which may be empty, and at most `limit` contents in total. */
-async function* contentPages(tracker: TrackerAddress, limit: number): AsyncGenerator<readonly Content[]> {
-  let left = limit;
-  let next: string | null = null;
-  do {
-    const query = new URLSearchParams({ limit: String(Math.min(left, MAX_PAGE)) });
-    if (next !== null) query.set('after', next);
-    const page: Contents = await askApi(tracker, `/api/v1/contents?${query}`, ContentsSchema);
-    yield page.contents;
-    left -= page.contents.length;
-    next = page.next;
-  } while (next !== null && left > 0);
 }

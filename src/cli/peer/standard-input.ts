@@ -1,25 +1,10 @@
 import { createWriteStream, fstatSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { InvalidArgumentError } from '@commander-js/extra-typings';
-import { checkPath, POSIX_PATHS } from '../../bittorrent/torrent-paths.ts';
 import { systemReason } from '../../runtime/file-problem.ts';
 import { PRIVATE_FILE } from '../../runtime/private-files.ts';
 import { CommandError } from '../command-error.ts';
 import { TEMPORARY_ADVICE } from './private-folder.ts';
-
-/** Stands for the standard input or output in place of a path. */
-export const PIPE = '-';
-
-/** Checks the name for what a pipe delivers. */
-export function pipeName(value: string): string {
-  try {
-    checkPath([value], POSIX_PATHS);
-    return value;
-  } catch (error) {
-    throw new InvalidArgumentError(`Give a name for a file, such as backup.tar: ${(error as Error).message}.`);
-  }
-}
 
 /**
  * Saves the standard input in a new file, because a torrent needs all bytes first.

@@ -4,7 +4,14 @@ import { once } from 'node:events';
 import { test } from 'node:test';
 import dns, { type Packet, type RecordType } from 'dns-packet';
 import { MDNS_GROUP } from './dns-message.ts';
-import { advertise, encodeServiceQuery, parseServices, REPEAT_MS, ServiceResponder } from './service-discovery.ts';
+import {
+  advertise,
+  encodeServiceQuery,
+  REPEAT_MS,
+  recordsOf,
+  ServiceResponder,
+  servicesIn,
+} from './service-discovery.ts';
 
 const LOOPBACK = '127.0.0.1';
 const TYPE = '_swarmkeeper-test._udp';
@@ -23,11 +30,11 @@ test('answers a query with the name, port and text of the service, and nothing e
     ask(encodeServiceQuery('_other._udp'));
     ask(encodeServiceQuery(TYPE));
     const [answer] = await answered;
-    assert.deepEqual(parseServices(answer, TYPE), [
+    assert.deepEqual(servicesIn(recordsOf(answer), TYPE), [
       { ...service, name: 'lab 7-local (first floor)', address: LOOPBACK },
     ]);
-    assert.deepEqual(parseServices(answer, '_other._udp'), []);
-    assert.deepEqual(parseServices(encodeServiceQuery(TYPE), TYPE), []);
+    assert.deepEqual(servicesIn(recordsOf(answer), '_other._udp'), []);
+    assert.deepEqual(servicesIn(recordsOf(encodeServiceQuery(TYPE)), TYPE), []);
   } finally {
     socket.close();
     advertised.close();
@@ -83,11 +90,13 @@ test('does not tell the group what it was just told, or what the client knows', 
 
 test('shortens a long name to whole characters', () => {
   const reply = responder({ ...SERVICE, name: 'é'.repeat(50) }).answer(dns.encode(BROWSE), true, 0);
-  assert.equal(parseServices(reply as Uint8Array, SERVICE.type)[0].name, 'é'.repeat(31));
+  assert.equal(servicesIn(recordsOf(reply as Uint8Array), SERVICE.type)[0].name, 'é'.repeat(31));
 });
 
 test('reads the reply of release 0.2.0', () => {
   const reply =
     'AACEAAABAAQAAAAAAl94BF91ZHAFbG9jYWwAAAwAAQJfeARfdWRwBWxvY2FsAAAMAAEAAAAKABEBYQJfeARfdWRwBWxvY2FsAAFhAl94BF91ZHAFbG9jYWwAACEAAQAAAAoADwAAAAAbOQFhBWxvY2FsAAFhAl94BF91ZHAFbG9jYWwAABAAAQAAAAoACAdncm91cD0xAWEFbG9jYWwAAAEAAQAAAAoABMAAAgE=';
-  assert.deepEqual(parseServices(Buffer.from(reply, 'base64'), SERVICE.type), [{ ...SERVICE, address: '192.0.2.1' }]);
+  assert.deepEqual(servicesIn(recordsOf(Buffer.from(reply, 'base64')), SERVICE.type), [
+    { ...SERVICE, address: '192.0.2.1' },
+  ]);
 });

@@ -33,11 +33,6 @@ export function encodeServiceQuery(type: string): Uint8Array {
   return dns.encode({ type: 'query', questions: [{ type: 'PTR', name: `${type}.local` }] });
 }
 
-/** Returns the services of a type in a reply. Any other datagram has none. */
-export function parseServices(datagram: Uint8Array, type: string): FoundService[] {
-  return servicesIn(recordsOf(datagram), type);
-}
-
 /** Returns the records of a reply. Any other datagram has none. */
 export function recordsOf(datagram: Uint8Array): Answer[] {
   const message = readDnsMessage(datagram);

@@ -64,16 +64,15 @@ test('nobody is asked for a list while a search that has an answer waits for a s
   copy.add('lesson', { sharedAt: undefined });
   await network.pass(ALONE_MS);
   network.holds = (from) => (from === slow.host ? 1_200 : 0);
-  let lists = 0;
-  copy.mdns.on('list', ({ host }) => void (lists += Number(host === asker.host)));
   await network.pass(ALONE_MS);
-  lists = 0;
+  const lists: string[] = [];
+  copy.mdns.on('list', ({ host }) => void lists.push(host));
   const cluster = { answersNow: async () => false, named: () => new Promise(() => {}) } as unknown as PeerInfoRequester;
   const directory = new Directory(cluster, asker.neighbours, () => {});
   t.after(() => directory.close());
   await network.until(withGuesses({ directory, cluster, network: asker.network }).find('lesson'));
   assert.ok(Date.now() - 2 * ALONE_MS > 1_200);
-  assert.equal(lists, 0);
+  assert.deepEqual(lists, []);
 });
 
 test('the next of a series is looked for to the end', async (t) => {

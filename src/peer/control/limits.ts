@@ -1,4 +1,6 @@
-// Numbers that the peer, the schemas of its API and its pages agree on. Import nothing here, so that the pages can bundle this file.
+// Numbers that the peer, the schemas of its API and its pages agree on. Import only constants here, so that the pages can bundle this file.
+
+export { TRANSPORT_MODES } from '../base/transport/transport-mode.ts';
 
 /** Maximum number of folder entries to list. */
 export const MAX_ENTRIES = 5_000;

@@ -11,8 +11,6 @@ import type { LocalPeer } from './local-peer.ts';
 import type { PeerOptions } from './peer.ts';
 import { downloadsFolder, lastingFolder, trackerMemory } from './peer-folder.ts';
 
-export { TRANSPORT_MODES } from '../base/transport/transport-mode.ts';
-
 export interface OpenPeerOptions
   extends Pick<PeerOptions, 'host' | 'port' | 'transport' | 'localDiscovery' | 'encryption'> {
   /** The folder for the data of all peers of a user (`--data`). Without it, the peer leaves nothing behind but its downloads. */

@@ -149,7 +149,13 @@ export class UserMemory {
    * @param isInUse whether a command still shares the download. Its rows are then copied
    * @returns false if this peer has not got the rows
    */
-  #move(moveDownload: typeof MoveDownload, download: StoredDownload, from: string, { folder, savedAs }: Asked, isInUse: boolean): boolean {
+  #move(
+    moveDownload: typeof MoveDownload,
+    download: StoredDownload,
+    from: string,
+    { folder, savedAs }: Asked,
+    isInUse: boolean,
+  ): boolean {
     const { dataFolder } = this.#options;
     const { sha1, name } = download;
     const known = storedDownloads(dataFolder, name, sha1);

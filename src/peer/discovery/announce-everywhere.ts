@@ -10,7 +10,7 @@ interface Announces {
 /** Where to ask for peers of a content. Any may be missing. */
 export interface Askable extends AnnounceOptions {
   /** The Peer Info Requester. */
-  readonly cluster?: (Announces & { readonly expectedForMs?: number }) | undefined;
+  readonly cluster?: (Announces & { readonly expectedForMs?: number | undefined }) | undefined;
   /** Local discovery. */
   readonly neighbours?: Announces | undefined;
   readonly trackers?: TrackerClient | undefined;

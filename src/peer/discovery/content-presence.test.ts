@@ -14,7 +14,12 @@ const IGNORED = { peers() {}, warned() {}, failed() {}, counted() {}, switched()
 for (const [what, stayMs, instances, endMs] of [
   ['leaves at once after a short stay', EXPECTED_MS.nearby + 50, undefined, EXPECTED_MS.nearby + 50],
   ['gives a tracker a moment to count a very quick download', 50, undefined, EXPECTED_MS.nearby],
-  ['gives more time to a tracker that the user has named', 50, [{ host: '192.0.2.99', port: 6_969 }], EXPECTED_MS.named],
+  [
+    'gives more time to a tracker that the user has named',
+    50,
+    [{ host: '192.0.2.99', port: 6_969 }],
+    EXPECTED_MS.named,
+  ],
 ] as const) {
   test(`while no tracker answers, a content ${what}`, async (t) => {
     const network = new TestNetwork(t);

@@ -4,12 +4,9 @@ import type { ContentStatus } from '../../../peer/control/peer-control.ts';
 import { didYouMean } from '../../../runtime/did-you-mean.ts';
 import { CommandError } from '../../command-error.ts';
 import { shownPath } from '../../terminal/output.ts';
+import { isStartOfSha1, shortSha1 } from '../short-sha1.ts';
 
-/** A shorter text is more likely a mistyped name than the beginning of a sha1. */
-const SHORTEST_SHA1 = 6;
 const MAX_CANDIDATES = 10;
-/** As `swarmkeeper list` shows. */
-const SHA1_DIGITS = 10;
 
 type Named = Pick<ContentStatus, 'name'>;
 
@@ -38,12 +35,12 @@ export function stillPaused({ sha1, name, reason, reasonCode }: ContentStatus): 
 
 /** Returns whether a text is the name, the path or the beginning of the sha1 of a content. */
 export function isMeant(content: ContentStatus, text: string): boolean {
-  const [wanted, digits] = [text.normalize(), text.toLowerCase()];
+  const wanted = text.normalize();
   return (
     content.name?.normalize() === wanted ||
     content.savedAs?.normalize() === wanted ||
     pathOf(content) === resolve(text) ||
-    (digits.length >= SHORTEST_SHA1 && content.sha1.startsWith(digits))
+    isStartOfSha1(text, content.sha1)
   );
 }
 
@@ -64,7 +61,7 @@ function chosenContent(all: readonly ContentStatus[], text: string, others: read
   const first = found.slice(0, MAX_CANDIDATES);
   // Programs get everything in full. People get lines that fit a terminal.
   const candidates = [...first.map((each) => `${each.sha1} ${pathOf(each)}`), ...more];
-  const short = [...first.map((each) => `${each.sha1.slice(0, SHA1_DIGITS)}  ${shownPath(pathOf(each))}`), ...more];
+  const short = [...first.map((each) => `${shortSha1(each.sha1)}  ${shownPath(pathOf(each))}`), ...more];
   const problem = `${found.length} contents match ${shown}; give the sha1 or the path of one`;
   throw Object.assign(new CommandError('AMBIGUOUS_NAME', `${problem}: ${candidates.join('; ')}`), {
     lines: [`${problem}:`, ...short.map((line) => `  ${line}`)],

@@ -9,15 +9,13 @@ import { printError, printJson, printLine, shownPath } from '../../terminal/outp
 import { type Column, formatBytes, tableLines, tableRoom, unlessEmpty } from '../../terminal/table.ts';
 import { canBeCopied } from '../../terminal/text-width.ts';
 import { busyLines, followingLines, followingState } from '../following/listed-following.ts';
+import { shortSha1 } from '../short-sha1.ts';
 import { keptNews } from '../view/kept-lines.ts';
 import { takenNews } from '../view/taken-lines.ts';
 import { stateWord } from '../view/transfer-lines.ts';
 import { stillPaused } from './chosen-contents.ts';
 import { dataOfPeer } from './peer-data.ts';
 import { runningPeerCommand } from './with-running-peer.ts';
-
-/** Enough digits to tell the contents of one peer apart. */
-const SHA1_DIGITS = 10;
 
 /** A content of the background peer, or of a command in a terminal. */
 type Listed = ContentStatus & { readonly command?: RunningCommand };
@@ -107,7 +105,7 @@ function columnsFor(all: readonly Listed[]): Column<Listed>[] {
     { title: 'SIZE', align: 'right', cell: ({ size }) => formatBytes(size), isSpare: true },
     ...unlessEmpty(SPEEDS, all),
     { title: 'PEERS', align: 'right', cell: ({ peers }) => String(peers), isSpare: true },
-    { title: 'SHA1', align: 'left', cell: ({ sha1 }) => sha1.slice(0, SHA1_DIGITS), isSpare: hasPlainNames },
+    { title: 'SHA1', align: 'left', cell: ({ sha1 }) => shortSha1(sha1), isSpare: hasPlainNames },
     ...(all.some(({ command }) => command) ? [COMMAND] : []),
     { title: 'FOLDER', align: 'left', cell: ({ folder }) => shownPath(folder) },
   ];

@@ -7,10 +7,10 @@ import { printError, printJson, printLine, shownPath } from '../../terminal/outp
 import { type Column, formatBytes, tableLines } from '../../terminal/table.ts';
 import { allOrReport, printFailure } from '../all-or-report.ts';
 import { runningPeerCommand, withRunningPeer } from '../running/with-running-peer.ts';
+import { shortSha1 } from '../short-sha1.ts';
 import { chosenOffers } from './chosen-offers.ts';
 import { codeText, FOLLOW_WARNING, MIRROR_WARNING } from './offer-lines.ts';
 
-const SHA1_DIGITS = 10;
 /** An answer that takes longer probably waits for the user of `send --confirm`. */
 const PROMPT_MS = 1_500;
 
@@ -84,7 +84,7 @@ async function acceptInBulk(offers: readonly OfferView[], { peer, json, output }
 
 function notAccepted(offer: OfferView, { code, message }: CommandError): CommandError {
   const advice: Readonly<Record<string, string>> = {
-    NOT_IN_BULK: `${message}: run \`swarmkeeper accept ${offer.code ?? offer.sha1.slice(0, SHA1_DIGITS)}\``,
+    NOT_IN_BULK: `${message}: run \`swarmkeeper accept ${offer.code ?? shortSha1(offer.sha1)}\``,
     BAD_REQUEST: `${message}; if the peer runs an earlier release, restart it`,
   };
   return new CommandError(code ?? 'INTERNAL', `${called(offer)} is not accepted: ${advice[code] ?? message}`);
@@ -130,7 +130,7 @@ function columnsFor(offers: readonly OfferView[]): Column<OfferView>[] {
     { title: 'NAME', align: 'left', cell: ({ name }) => shownName(name) },
     { title: 'CODE', align: 'left', cell: ({ code }) => code ?? '-' },
     { title: 'SIZE', align: 'right', cell: ({ size }) => formatBytes(size) },
-    { title: 'SHA1', align: 'left', cell: ({ sha1 }) => sha1.slice(0, SHA1_DIGITS), isSpare: hasCodes },
+    { title: 'SHA1', align: 'left', cell: ({ sha1 }) => shortSha1(sha1), isSpare: hasCodes },
     { title: 'ADDRESS', align: 'left', cell: ({ host }) => host },
     { title: 'FROM', align: 'left', cell: ({ from }) => shownName(from) },
   ];

@@ -3,8 +3,7 @@ import { isCalled } from '../../../peer/control/machine-names.ts';
 import { nearestName } from '../../../runtime/nearest-name.ts';
 import { shownName } from '../../../runtime/visible-text.ts';
 import { CommandError } from '../../command-error.ts';
-
-const SHORTEST_SHA1 = 6;
+import { isStartOfSha1 } from '../short-sha1.ts';
 
 export interface ChosenOffers {
   readonly offers: readonly OfferView[];
@@ -22,9 +21,7 @@ export function chosenOffers(waiting: readonly OfferView[], text: string, isAll 
   const digits = text.replace(/[\s-]/g, '');
   const isCode = /^\d{8}$/.test(digits);
   const named = waiting.filter(({ code, name, sha1 }) =>
-    isCode
-      ? code?.replace(' ', '') === digits
-      : name.normalize() === text.normalize() || (text.length >= SHORTEST_SHA1 && sha1.startsWith(text.toLowerCase())),
+    isCode ? code?.replace(' ', '') === digits : name.normalize() === text.normalize() || isStartOfSha1(text, sha1),
   );
   const sent = isCode ? [] : waiting.filter(({ from, host }) => isCalled({ name: from, host }, text));
   const offers = [...new Set([...named, ...sent])];

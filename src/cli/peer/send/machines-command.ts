@@ -1,5 +1,4 @@
 import { KEY_VARIABLE } from '../../../cluster/transport/member-key.ts';
-import { openPeer } from '../../../peer/control/open-peer.ts';
 import type { NearbyMachine } from '../../../peer/control/peer-control.ts';
 import { peerFolder } from '../../../peer/control/peer-folder.ts';
 import { forgetMachines, rememberedNames } from '../../../peer/control/sent-offers.ts';
@@ -32,6 +31,7 @@ export function machinesCommand() {
       if (forget) return await forgetAll(data, forget, json);
       const key = await sendingKey(options);
       const cluster = { ...clusterChoice(options), instances: tracker && [tracker] };
+      const { openPeer } = await import('../../../peer/control/open-peer.ts');
       const peer = await openPeer({ data, keeps: 'nothing', downloads: '.', cluster, host, key });
       peer.onNotice((notice) => notice.type === 'mdns-blocked' && printError(`swarmkeeper: ${notice.message}`));
       const machines = await peer.machines().finally(() => peer.close());

@@ -1,0 +1,331 @@
+import { resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { CommandUnknownOpts } from '@commander-js/extra-typings';
+import type { ConnectedPeer } from '../../../api/peer/client/connected-peer.ts';
+import { hasFailed, isFromPublisher, isUnshared, RETRY_MS } from '../../../peer/control/completion.ts';
+import type { LocalGetOptions, LocalPeer } from '../../../peer/control/local-peer.ts';
+import type { CompleteContent, ContentHandle, ContentStatus } from '../../../peer/control/peer-control.ts';
+import { PausedError } from '../../../peer/control/peer-error.ts';
+import { realFolder } from '../../../peer/control/peer-folder.ts';
+import { SupersededError } from '../../../peer/control/superseded.ts';
+import { CommandError } from '../../command-error.ts';
+import { stopSignal } from '../../stop-signal.ts';
+import { errorLines, printJson, shownPath, watchedTerminal } from '../../terminal/output.ts';
+import { formatBytes } from '../../terminal/table.ts';
+import { allOrReport } from '../all-or-report.ts';
+import type { FollowingView } from '../following/following-view.ts';
+import { nothingIsShared } from '../nothing-is-shared.ts';
+import { peerSettings } from '../peer-settings.ts';
+import { stillPaused } from '../running/chosen-contents.ts';
+import { keptNews } from '../view/kept-lines.ts';
+import { missingManifest } from '../view/missing-manifest.ts';
+import { notCopiedLines } from '../view/not-copied-lines.ts';
+import { averageRate } from '../view/transfer-lines.ts';
+import type { TransferView } from '../view/transfer-view.ts';
+import { withPeer } from '../with-peer.ts';
+import type { GetOptions } from './get-command.ts';
+import { checkTargetFolder } from './target-folder.ts';
+
+const MS = 1_000;
+
+type GetRequest = LocalGetOptions & { readonly text: string };
+
+/** `get`, except for `-o -`. */
+export async function getToFolder(
+  wanted: readonly string[],
+  options: GetOptions,
+  command: CommandUnknownOpts,
+): Promise<void> {
+  checkTargetFolder(options.output);
+  if (options.background) {
+    const { withBackgroundPeer } = await import('../running/background-peer.ts');
+    await withBackgroundPeer(options, peerSettings(command, null, 'given'), (peer, view) =>
+      forEach(wanted, options, view, (text) => addInBackground(peer, text, options, view)),
+    );
+    return;
+  }
+  const signalled = stopSignal();
+  await withPeer(options, { keeps: 'downloads', downloads: options.output }, (peer, view) =>
+    getAll(peer, wanted, options, command, view, signalled),
+  );
+}
+
+async function getAll(
+  peer: LocalPeer,
+  wanted: readonly string[],
+  options: GetOptions,
+  command: CommandUnknownOpts,
+  view: TransferView,
+  signalled: Promise<undefined>,
+): Promise<void> {
+  const stop = new AbortController();
+  void signalled.then(() => stop.abort());
+  const { FollowingView } = options.follow ? await import('../following/following-view.ts') : {};
+  const versions = FollowingView && new FollowingView(peer, view, { json: options.json === true, isAwaited: true });
+  let failure: Error | undefined;
+  await forEach(wanted, options, view, (text) =>
+    getOne(peer, text, options, view, stop.signal, versions)
+      .catch(async (error) => {
+        if (error.code !== 'IN_BACKGROUND') throw error;
+        await getInBackground(text, options, command, view, stop.signal);
+      })
+      .catch((error) => {
+        if (error !== stop.signal.reason) throw error instanceof PausedError ? reportPause(error.content, view) : error;
+        throw new CommandError('INTERRUPTED', `${text} is incomplete. Run the same command again to resume`);
+      }),
+  ).catch((error: Error) => {
+    failure = error;
+  });
+  const isSeeding = peer.contents.some(({ state, following }) => (versions ? following?.version : state === 'seeding'));
+  if (options.seed && isSeeding) await Promise.race([signalled, nothingIsShared(peer)]);
+  if (failure) throw failure;
+}
+
+/** @throws as `allOrReport` */
+function forEach(
+  wanted: readonly string[],
+  { json }: GetOptions,
+  view: TransferView,
+  get: (text: string) => Promise<void>,
+): Promise<void> {
+  const jobs = wanted.map((text) => () => get(text));
+  return allOrReport(jobs, (error) => {
+    const [first, ...more] = errorLines(error);
+    view.warn(first, ...more);
+    if (json) printJson({ event: 'error', code: error.code ?? 'INTERNAL', message: error.message });
+  });
+}
+
+async function getOne(
+  peer: LocalPeer,
+  text: string,
+  options: GetOptions,
+  view: TransferView,
+  signal: AbortSignal,
+  versions: FollowingView | undefined,
+): Promise<void> {
+  let startedMs = performance.now();
+  const onWarning = (message: string) => view.warn(message);
+  const onFound = (message: string) => watchedTerminal() && view.hint(message);
+  const onWaiting = (message: string) => view.hint(message);
+  let isRepeated = false;
+  const patiently = options.follow
+    ? waitsForPublisher(text, options, view, signal, () => {
+        startedMs = performance.now();
+        isRepeated = true;
+      })
+    : <Result>(act: () => Result) => act();
+  let request: GetRequest = { ...choicesOf(options), text };
+  let content: CompleteContent | undefined;
+  while (!content) {
+    const start = () =>
+      patiently(() =>
+        peer.get(request.text, { ...request, signal, givesUp: true, onWarning, onFound, onWaiting, isRepeated }),
+      );
+    const download = await (versions ? versions.whenMounted(start, signal) : start());
+    for (const warning of download.warnings) view.warn(warning);
+    if (versions) await versions.add(download.sha1);
+    else view.show(peer.content(download.sha1));
+    try {
+      content = await patiently(() => download.completed({ signal }));
+    } catch (error) {
+      if (!(error instanceof SupersededError)) throw error;
+      view.warn(`${error.message}; downloading that`);
+      view.say([], { event: 'superseded', sha1: download.sha1, by: error.sha1 });
+      request = await requestForSuccessor(peer, download.sha1, request, error);
+    }
+  }
+  const { sha1, name, path, isManifestMissing } = content;
+  if (!versions) {
+    if (isManifestMissing) view.warn(missingManifest(shownPath(path)));
+    for (const line of notCopiedLines(shownPath(path), content.notCopied)) view.warn(line);
+    for (const pattern of options.files ? peer.content(sha1).unmatched(options.files) : []) {
+      view.warn(
+        `${name} has no file that matches ${pattern}; --files cannot choose a link or an empty folder by itself`,
+      );
+    }
+    tellKept(content, view);
+  }
+  if (options.seed) view.watch(sha1);
+  tellDone(content, performance.now() - startedMs, options, view);
+}
+
+/**
+ * Returns a function that repeats a call for as long as nobody shares the content. It says so once.
+ * @param onRetry lets the caller leave the wait out of the time and speed that it reports
+ */
+function waitsForPublisher(
+  text: string,
+  { output }: GetOptions,
+  view: TransferView,
+  signal: AbortSignal,
+  onRetry: () => void,
+) {
+  let isTold = false;
+  return async <Result>(act: () => Promise<Result>): Promise<Result> => {
+    for (;;) {
+      try {
+        return await act();
+      } catch (error) {
+        if (!isUnshared(error)) throw error;
+        if (!isTold) tellGuess(error as Error, view);
+        if (!isTold) tellWaiting(`Nobody shares ${text} yet; waiting for its publisher`, text, output, view);
+        isTold = true;
+        await sleep(RETRY_MS, undefined, { signal }).catch(() => signal.throwIfAborted());
+        onRetry();
+      }
+    }
+  };
+}
+
+/** A follower would wait for a mistyped name forever. */
+function tellGuess({ message }: Error, view: TransferView): void {
+  if (message.includes('; did you mean ')) view.warn(message);
+}
+
+function tellWaiting(line: string, name: string, folder: string, view: TransferView): void {
+  view.say([line], { event: 'waiting', name, folder: resolve(folder) });
+}
+
+/** Returns the request for the version that has replaced an incomplete download. What has arrived counts for it. */
+async function requestForSuccessor(
+  peer: LocalPeer,
+  former: string,
+  request: GetRequest,
+  { sha1, key, saveAs }: SupersededError,
+): Promise<GetRequest> {
+  const { savedAs } = await peer.status(former);
+  if (savedAs === null) await peer.remove(former);
+  // An update checks by itself that a name leads to a later version.
+  if (request.update || request.follow || request.atomic) return request;
+  const publisher = request.publisher ?? key;
+  return { ...request, text: sha1, name: saveAs, publisher, saveAs: savedAs ?? saveAs, update: savedAs !== null };
+}
+
+function tellDone(content: CompleteContent, ms: number, options: GetOptions, view: TransferView): void {
+  const { sha1, name, path, bytesDone: bytes, downloaded: fetched, reused = 0, isManifestMissing, update } = content;
+  const seconds = Math.round(ms) / MS;
+  const amounts =
+    reused > 0
+      ? `${formatBytes(fetched)} fetched, ${formatBytes(reused)} reused`
+      : `${formatBytes(averageRate(fetched, ms))}/s`;
+  const isUpdated = update?.state === 'updated';
+  const transfer = fetched + reused === 0 && !isUpdated ? 'already complete' : `${seconds} s, ${amounts}`;
+  const how = options.previous ? 'previous version restored' : isUpdated ? `updated, ${transfer}` : transfer;
+  view.say([`${shownPath(path)}  ${formatBytes(bytes)}  done: ${how}`], {
+    event: 'done',
+    sha1,
+    bytes,
+    seconds,
+    fetched,
+    reused,
+    name,
+    path,
+    isManifestMissing,
+    notCopied: content.notCopied,
+    ...(isUpdated && { replaced: update.from }),
+  });
+}
+
+function tellKept({ update }: ContentStatus, view: TransferView): void {
+  for (const { line, event } of update?.kept.map(keptNews) ?? []) view.say([line], event);
+}
+
+/** Lets the running background peer do the work on a path that it has, and waits for it. @throws as `withBackgroundPeer` */
+async function getInBackground(
+  text: string,
+  options: GetOptions,
+  command: CommandUnknownOpts,
+  view: TransferView,
+  signal: AbortSignal,
+): Promise<void> {
+  const { withBackgroundPeer } = await import('../running/background-peer.ts');
+  view.warn(`your background peer has ${text} in this folder, so it does the work, and keeps sharing it`);
+  await withBackgroundPeer(options, peerSettings(command, null, 'given'), async (peer) => {
+    const [startedMs, before] = [performance.now(), await peer.list()];
+    const { download } = await handOver(peer, text, options, view);
+    const content = await download.completed({ signal });
+    // That peer also remembers what it did for earlier commands.
+    const isOld = before.some(({ sha1, state }) => sha1 === content.sha1 && state === 'seeding');
+    const news = isOld ? { ...content, downloaded: 0, reused: 0, update: undefined } : content;
+    if (news.isManifestMissing) view.warn(missingManifest(shownPath(news.path)));
+    tellKept(news, view);
+    tellDone(news, performance.now() - startedMs, options, view);
+  });
+}
+
+/** `get --background`. @throws as `handOver` */
+async function addInBackground(peer: ConnectedPeer, text: string, options: GetOptions, view: TransferView) {
+  const added = await handOver(peer, text, options, view).catch((error) => {
+    if (!options.follow || !isUnshared(error)) throw error;
+    tellGuess(error, view);
+  });
+  if (!added) {
+    await peer.awaitName({ ...choicesOf(options), name: text });
+    const line = `Nobody shares ${text} yet; your peer waits for its publisher. See \`swarmkeeper list\``;
+    return tellWaiting(line, text, options.output, view);
+  }
+  const { content } = added;
+  const { sha1, state, folder } = content;
+  if (options.update || options.previous || options.atomic) tellKept(content, view);
+  const job = options.follow ? 'keep its newest version in' : 'download it to';
+  const outcome = state === 'seeding' && !options.follow ? 'is complete in' : `is added; your peer will try to ${job}`;
+  const what = options.previous ? 'has its previous version again in' : outcome;
+  view.say([`${content.name ?? sha1} ${what} ${shownPath(folder)}; see \`swarmkeeper list\``], {
+    event: 'added',
+    sha1,
+    name: content.name,
+    folder,
+    state,
+  });
+}
+
+/** Lets the user's peer download a content. @throws {CommandError} ELSEWHERE, PAUSED; {PeerError} OTHER_PUBLISHER */
+async function handOver(
+  peer: ConnectedPeer,
+  text: string,
+  options: GetOptions,
+  view: TransferView,
+): Promise<{ readonly download: ContentHandle; readonly content: ContentStatus }> {
+  const download = await peer.get(text, choicesOf(options));
+  const { sha1, warnings } = download;
+  for (const warning of warnings) view.warn(warning);
+  let content = await peer.status(sha1);
+  const name = content.name ?? sha1;
+  // A peer has each content only once.
+  if (realFolder(content.folder) !== realFolder(resolve(options.output))) {
+    const message = `the peer already has ${name} in ${content.folder}; use it there, or first run \`swarmkeeper remove ${sha1}\``;
+    throw new CommandError('ELSEWHERE', message);
+  }
+  const { size, bytesDone, bytesLeft } = content;
+  const isPartlyWanted = size !== null && bytesLeft !== null && bytesDone + bytesLeft < size;
+  if (isPartlyWanted && !options.files && !options.previous && !options.follow) await peer.choose(sha1, [''], true);
+  if (content.state === 'paused') await peer.resume(sha1, { overwrite: options.overwrite });
+  const isUnchecked = options.publisher !== undefined && !(await isFromPublisher(download, options.publisher));
+  content = await peer.status(sha1);
+  if (hasFailed(content)) throw stillPaused(content);
+  if (isUnchecked)
+    view.warn(`no peer has ${name} yet, so its publisher is not checked; nothing is written before that`);
+  // A download is also over if --files matches nothing.
+  if (content.state === 'seeding') await download.completed();
+  return { download, content };
+}
+
+function choicesOf({ output: folder, peer: peers, files, sequential, overwrite, ...rest }: GetOptions) {
+  const { update, previous, follow, atomic, publisher } = rest;
+  return { folder, peers, files, sequential, overwrite, update, previous, follow, atomic, publisher };
+}
+
+/** Alternatives if the user's own files or edits are in the way. They continue the reason, which ends with a first remedy. */
+const ADVICE: Readonly<Record<string, string>> = {
+  FILE_EXISTS: ', replace it with --overwrite, or choose another folder with -o',
+  FOLDER_EXISTS: ', or choose another folder with -o',
+  CHANGED: ', or move it away to keep your version. The same command downloads the original again',
+};
+
+/** Tells programs that a problem has stopped a download, and returns the error for the user. */
+function reportPause({ sha1, name, reason, reasonCode }: ContentStatus, view: TransferView): CommandError {
+  view.say([], { event: 'paused', sha1, reason, code: reasonCode ?? undefined });
+  const advice = ADVICE[reasonCode ?? ''] ?? '; run the same command again to resume';
+  return new CommandError('PAUSED', `${name ?? sha1} is incomplete: ${reason}${advice}`);
+}

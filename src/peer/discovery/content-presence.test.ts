@@ -12,7 +12,7 @@ const CONTENT = {
 const IGNORED = { peers() {}, warned() {}, failed() {}, counted() {}, switched() {} };
 
 for (const [what, stayMs, instances, endMs] of [
-  ['leaves at once after a short stay', EXPECTED_MS.nearby + 50, undefined, EXPECTED_MS.nearby + 50],
+  ['leaves immediately after a short stay', EXPECTED_MS.nearby + 50, undefined, EXPECTED_MS.nearby + 50],
   ['gives a tracker a moment to count a very quick download', 50, undefined, EXPECTED_MS.nearby],
   [
     'gives more time to a tracker that the user has named',

@@ -3,6 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runSwarmkeeper } from '../harness/start-swarmkeeper.ts';
+import { asking } from '../harness/test-network.ts';
+import { Stage } from '../peer/stage.ts';
 
 /** The program without a command: its own few files, and those of Commander. */
 const MOST_WITHOUT_COMMAND = 32;
@@ -13,9 +15,9 @@ const REPORTER = `
   registerHooks({ load: (url, context, next) => (writeSync(2, 'loaded ' + url + '\\n'), next(url, context)) });`;
 
 /** Runs the program, and returns the URLs of the files that it has loaded. */
-async function filesLoadedBy(line: string, exitCode = 0): Promise<string[]> {
+async function filesLoadedBy(line: string | readonly string[], exitCode = 0): Promise<string[]> {
   const env = { ...process.env, NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(REPORTER)}` };
-  const { code, stderr } = await runSwarmkeeper(line.match(/\S+/g) ?? [], { env });
+  const { code, stderr } = await runSwarmkeeper(typeof line === 'string' ? (line.match(/\S+/g) ?? []) : line, { env });
   assert.equal(code, exitCode, stderr);
   const files = stderr.match(/(?<=^loaded )file:.*/gm) ?? [];
   assert.ok(
@@ -36,13 +38,33 @@ test('the version, the top help and a mistyped command load no command', async (
   }
 });
 
-test('`get` loads no other command, and no server or schemas', async () => {
-  for (const line of ['get --help', 'help get']) {
+const SERVER_OR_SCHEMAS = /\/node_modules\/(?:@?fastify|zod)\//;
+const PEER = /\/src\/peer\/(?:store|content|discovery)\//;
+
+function assertNone(files: readonly string[], ...patterns: RegExp[]): void {
+  assert.deepEqual(
+    files.filter((file) => patterns.some((pattern) => pattern.test(file))),
+    [],
+  );
+}
+
+test('the help of a command loads no other command, no peer, and no server or schemas', async () => {
+  for (const line of [
+    'help get',
+    ...['get', 'share', 'send', 'contents', 'machines'].map((name) => `${name} --help`),
+  ]) {
     const files = await filesLoadedBy(line);
-    assert.deepEqual(commandsIn(files), ['get'], line);
-    assert.deepEqual(
-      files.filter((file) => /\/node_modules\/(?:@?fastify|zod)\//.test(file)),
-      [],
-    );
+    assert.deepEqual(commandsIn(files), [line.replace(/^help | --help$/, '')]);
+    assertNone(files, SERVER_OR_SCHEMAS, PEER);
   }
+});
+
+test('without a tracker, `get` and `contents` load no server or schemas, in any thread', async (t) => {
+  const stage = await Stage.open(t);
+  await stage.write('note.txt', 1_000);
+  await stage.share(stage.path('note.txt'));
+  const get = ['get', 'note.txt', '--no-seed', '-o', stage.path('copy'), '--data', stage.path('data'), ...stage.args];
+  assertNone(await filesLoadedBy(get), SERVER_OR_SCHEMAS, /\/src\/api\//);
+  const contents = await filesLoadedBy(['contents', ...asking(stage.network)]);
+  assertNone(contents, SERVER_OR_SCHEMAS, /\/src\/peer\/store\//);
 });

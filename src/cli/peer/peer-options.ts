@@ -1,8 +1,9 @@
 import { isIP } from 'node:net';
 import { InvalidArgumentError, Option } from '@commander-js/extra-typings';
-import { DEFAULT_LINK_PORT, TRANSPORT_MODES } from '../../peer/control/limits.ts';
+import { DEFAULT_LINK_PORT } from '../../peer/control/limits.ts';
 import type { OpenPeerOptions } from '../../peer/control/open-peer.ts';
 import { peerFolder } from '../../peer/control/peer-folder.ts';
+import { TRANSPORT_MODES } from '../../peer/control/transport-modes.ts';
 import { clusterChoice, trackerClientCommand } from '../instance/tracker-options.ts';
 import { port, positiveCount, type TrackerAddress, trackerAddress } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';

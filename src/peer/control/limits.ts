@@ -1,6 +1,4 @@
-// Numbers that the peer, the schemas of its API and its pages agree on. Import only constants here, so that the pages can bundle this file.
-
-export { TRANSPORT_MODES } from '../base/transport/transport-mode.ts';
+// Numbers that the peer, the schemas of its API and its pages agree on. Import nothing here, so that the pages can bundle this file.
 
 /** Maximum number of folder entries to list. */
 export const MAX_ENTRIES = 5_000;

@@ -23,7 +23,7 @@ import { notCopiedLines } from '../view/not-copied-lines.ts';
 import { averageRate } from '../view/transfer-lines.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { withPeer } from '../with-peer.ts';
-import type { GetOptions } from './get-command.ts';
+import type { GetOptions } from './get-options.ts';
 import { checkTargetFolder } from './target-folder.ts';
 
 const MS = 1_000;

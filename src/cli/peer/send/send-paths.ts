@@ -15,7 +15,7 @@ import { tellLeftOut } from '../view/left-out-lines.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { withPeer } from '../with-peer.ts';
 import { CodeQuestions } from './code-questions.ts';
-import type { SendOptions } from './send-command.ts';
+import type { SendOptions } from './send-options.ts';
 import { SendToMachines } from './send-to-machines.ts';
 import { warnOfSilence } from './silent-machines.ts';
 

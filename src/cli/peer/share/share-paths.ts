@@ -36,7 +36,7 @@ import { tellLeftOut } from '../view/left-out-lines.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { withPeer } from '../with-peer.ts';
 import { secretsWarning } from './secret-lines.ts';
-import type { ShareOptions } from './share-command.ts';
+import type { ShareOptions } from './share-options.ts';
 
 /** Shares that the user's peer is asked for at the same time. It hashes fewer, and refuses a thousand. */
 const HANDED_OVER_TOGETHER = 8;

@@ -1,0 +1,45 @@
+import { Option } from '@commander-js/extra-typings';
+import { KEY_VARIABLE } from '../../../cluster/transport/member-key.ts';
+import type { OptionsOf } from '../../options/options-of.ts';
+import { peerRunningCommand } from '../peer-options.ts';
+import { withoutKeyOption } from '../sending-key.ts';
+import { excludeOption, followLinksOption } from '../share/source-options.ts';
+import { machineTargets } from './machine-targets.ts';
+
+export function declareSend() {
+  return peerRunningCommand('send')
+    .description('Send files and folders to chosen machines, encrypted, and wait until all have them')
+    .argument('<path...>', 'Files and folders; a folder is sent as a whole')
+    .requiredOption(
+      '--to <machine>',
+      'A machine that runs `swarmkeeper peer`: its name or address, a --label, or `all`; may be repeated',
+      machineTargets,
+    )
+    .addOption(excludeOption())
+    .addOption(followLinksOption())
+    .option(
+      '--key-file <file>',
+      `Key for sending (or set ${KEY_VARIABLE}): machines with the same key accept without asking. Make it with \`swarmkeeper keygen\`, and do not use the key of the tracker`,
+    )
+    .addOption(withoutKeyOption())
+    .addOption(
+      new Option('--confirm', 'Without a key: give no machine a byte until you have confirmed its code').conflicts(
+        'background',
+      ),
+    )
+    .option(
+      '--mirror',
+      'When a folder updates an earlier delivery, the machines do not keep the files that it replaces or deletes',
+    )
+    .option('--background', 'Let your peer send it, start that peer if necessary, and return without waiting')
+    .addOption(new Option('--wait', 'The default').conflicts('background').hideHelp())
+    .addHelpText(
+      'after',
+      '\nOnly the recipients learn the names and get the bytes. Without a key, both sides show a code, and the user of the\n' +
+        'other machine accepts if the codes are equal. Any machine can claim a name, so use a key or --confirm for secrets.\n' +
+        'The exit code is 0 if every machine has every byte.\n' +
+        '\nExample:\n  swarmkeeper send answer.txt --to teacher\n  swarmkeeper send exam/ --to room-7 --key-file lab.key',
+    );
+}
+
+export type SendOptions = OptionsOf<typeof declareSend>;

@@ -296,3 +296,26 @@ describe('a peer whose address is at a limit', () => {
     });
   }
 });
+
+describe('a connect that arrives before the first master has stored the secret is answered afterwards', () => {
+  for (const [where, at, socket] of [
+    ['at the master', 0, 'socket'],
+    ['at a slave', 1, 'socket'],
+    ['by multicast', 0, 'group'],
+  ] as const) {
+    test(where, async (t) => {
+      const cluster = new TestCluster(t);
+      for (const { state } of cluster.instances) state.reset();
+      const instance = cluster.instances[at];
+      instance[socket].arrive({ ...CLIENT, bytes: encodeConnectRequest(5) });
+      await cluster.settle();
+      assert.deepEqual(instance.replies, []);
+      for (const { state } of cluster.instances) state.setSecret(new Uint8Array(16));
+      await cluster.settle();
+      assert.deepEqual(
+        instance.replies.map(({ action, transactionId }) => [action, transactionId]),
+        [['connect', 5]],
+      );
+    });
+  }
+});

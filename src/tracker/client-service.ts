@@ -52,7 +52,7 @@ export class ClientService {
     this.requests = new Requests({ log, state, applied, groups, frontEnd, http: this.http, forwarder });
     this.#forwarder = forwarder;
     this.#httpFrontEnd = frontEnd;
-    this.#gate = new LeaseGate(log, groups, () => receiver.answerHeld());
+    this.#gate = new LeaseGate(log, groups, state, () => receiver.answerHeld());
     this.#udp = { ...common, localPeers, gate: this.#gate, late };
     // These come first, and so hand back first: they also answer this instance's held requests, which are older than all others.
     for (const socket of receiver.sockets) {

@@ -114,6 +114,7 @@ async function main(options: ServeOptions): Promise<void> {
     },
     delivered(index) {
       applied.advance(index);
+      duties.giveSecret();
       service.answerHeld();
       if (performance.now() - publishedAt > PUBLISH_MS) publishState();
     },

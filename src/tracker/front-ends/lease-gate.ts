@@ -1,5 +1,6 @@
 import type { ReplicatedLog } from '../../cluster/replicated-log.ts';
 import type { LogGroups } from '../answering/log-group.ts';
+import type { TrackerState } from '../state/tracker-state.ts';
 
 /**
  * Decides for all UDP front ends whether they may answer, and keeps requests in order across a gap in the lease.
@@ -7,10 +8,13 @@ import type { LogGroups } from '../answering/log-group.ts';
  * The first front end that cannot answer closes the gate. All front ends then hand back the announces that wait for the log, and
  * later requests are held behind those. When this instance may answer again, the held requests come first. So an announce that is
  * processed a second time never undoes a later one of the same peer.
+ *
+ * The first master of a cluster also holds requests until it has stored the secret for connection IDs.
  */
 export class LeaseGate {
   readonly #log: ReplicatedLog;
   readonly #groups: LogGroups;
+  readonly #state: TrackerState;
   readonly #answerHeld: () => void;
   readonly #handBacks = new Set<(group: number) => void>();
   #isClosed = false;
@@ -18,9 +22,10 @@ export class LeaseGate {
   #polling: NodeJS.Timeout | undefined;
 
   /** @param answerHeld passes the held requests to the front ends again */
-  constructor(log: ReplicatedLog, groups: LogGroups, answerHeld: () => void) {
+  constructor(log: ReplicatedLog, groups: LogGroups, state: TrackerState, answerHeld: () => void) {
     this.#log = log;
     this.#groups = groups;
+    this.#state = state;
     this.#answerHeld = answerHeld;
     log.on('role', () => {
       this.close();
@@ -29,7 +34,7 @@ export class LeaseGate {
   }
 
   mayAnswer(): boolean {
-    return !this.#isClosed && this.#log.mayAnswer();
+    return !this.#isClosed && this.#isReady();
   }
 
   /** Adds a front end's function that hands back the announces that wait for a group. Returns a function that removes it. */
@@ -47,10 +52,14 @@ export class LeaseGate {
 
   /** Answers the held requests and admits new ones, if this instance has the lease. Do not call this from a front end. */
   tryToOpen(): void {
-    if (!this.#isClosed || !this.#log.mayAnswer()) return;
+    if (!this.#isClosed || !this.#isReady()) return;
     this.#isClosed = false;
     this.#poll();
     this.#answerHeld();
+  }
+
+  #isReady(): boolean {
+    return this.#state.connectionIds !== undefined && this.#log.mayAnswer();
   }
 
   #poll(): void {

@@ -62,7 +62,6 @@ async function assemble(options: OpenPeerOptions, { path: dataFolder, release }:
   const { data = dataFolder, keeps, cluster, key = null, uploadRate, downloadRate, logging = SILENT } = options;
   // The storage threads start while the rest of the peer loads.
   const storage = new Storage(dataFolder, logging);
-  if (keeps === 'downloads') storage.expectPieces();
   const [{ Peer }, { LocalPeer }, { PATH_KEYS_FILE, PathKeys }, { HASHES_FOLDER, HashMemory }, memory] =
     await Promise.all([
       import('./peer.ts'),

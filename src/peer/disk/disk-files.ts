@@ -67,6 +67,8 @@ export interface FileCalls {
   readonly renameNoReplace?: RenameCall;
   /** Starts writing cached data of a file to the disk, without waiting. */
   readonly startWriting?: (fd: number, offset: number, bytes: number) => void;
+  /** Writes to an open file past the page cache. Returns false if the bytes must be written in the usual way. */
+  readonly writeDirectly?: (fd: number, offset: number, bytes: Uint8Array) => boolean;
   /** Reads from an open file without waiting for the disk, or throws. Returns the number of bytes. */
   readonly read?: (fd: number, into: Uint8Array, offset: number) => number;
 }
@@ -302,6 +304,7 @@ export class DiskFiles implements FileLayer {
     const file = this.#locateToChange(path);
     this.#guard(file.fullPath, () => {
       const fd = this.#descriptor(file, 'write', identity);
+      if (this.#calls.writeDirectly?.(fd, offset, bytes)) return;
       writeWithHoles(fd, offset, bytes, this.#calls.punchHole);
       if (bytes.length >= START_WRITING_FROM_BYTES) this.#calls.startWriting?.(fd, offset, bytes.length);
     });

@@ -18,8 +18,10 @@ import { type JobKind, Jobs } from './jobs.ts';
 import { infoSavedAs } from './known-info.ts';
 import { readMetainfo } from './local-metainfo.ts';
 import { ChangedFiles } from './ownership/changed-files.ts';
+import { hasHash } from './piece-hash.ts';
 import type { LiveRecord, PlacedRecord } from './stage/records.ts';
 import { Stage, type StageOptions } from './stage/stage.ts';
+import { Batches } from './threads/batches.ts';
 import { PieceHashing } from './threads/piece-hashing.ts';
 import { Reading } from './threads/reading.ts';
 import {
@@ -28,11 +30,13 @@ import {
   type ContentToOpen,
   type FileNews,
   type FoundChunks,
+  notOpen,
   type OpenContent,
   type OpenedContent,
   type PlacedContent,
   type StoreError,
   toStoreError,
+  type VerifiedChunk,
   type WritingCalls,
   type WritingThreadOptions,
 } from './threads/storage-messages.ts';
@@ -43,6 +47,11 @@ const CLOCK_TICK_MS = 10;
 
 /** The bytes of a manifest that are copied in one step. */
 const COPIED_BYTES = 1024 * 1024;
+
+/** A content up to this size is verified on the calling thread. Starting another one would take twenty times as long. */
+export const SMALL_CONTENT_BYTES = 2 * 1024 * 1024;
+/** A smaller content may as well stay in the page cache, where its user finds it. */
+const LARGE_CONTENT_BYTES = 256 * 1024 * 1024;
 
 /** What the storage tells those who use its contents, and asks them. */
 export interface StorageListener {
@@ -74,6 +83,8 @@ export class Storage {
   readonly #reading: Reading;
   readonly #stages = new Set<Stage>();
   readonly #layouts = new Map<string, ContentLayout>();
+  /** Verified chunks on their way to the writing thread, by sha1. */
+  readonly #writes = new Map<string, Batches<VerifiedChunk, void>>();
   /** Contents with files that changed since they were sealed, by sha1. */
   readonly #changed = new Map<string, ChangedFiles>();
   readonly #idle = new IdleFiles((sha1) => this.#forgetFiles(sha1));
@@ -100,11 +111,6 @@ export class Storage {
     this.#listeners.add(listener);
   }
 
-  /** Starts the threads for incoming pieces ahead of time. May be called more than once. */
-  expectPieces(): void {
-    expectWork('pieces');
-  }
-
   /** Returns all contents that were added and not removed. */
   async contents(): Promise<Content[]> {
     return await this.#writing.call('contents');
@@ -126,10 +132,10 @@ export class Storage {
     const content: PlacedContent = { sha1, folder, metainfo, savedAs, renamed, follows, copies, parts };
     const bitfields = bitfieldsOf(opened, pieceCount);
     this.#hashing.open(content);
-    if (!bitfields.have.isFull && !wanted.hashed) this.expectPieces();
     this.#reading.open(content, bitfields.have.count > 0 || bitfields.doubtful.count > 0, states);
     const layout = infoSavedAs(readMetainfo(content.metainfo).info, savedAs, renamed);
     this.#layouts.set(content.sha1, layout);
+    if (!bitfields.have.isFull && !wanted.hashed && layout.size > SMALL_CONTENT_BYTES) expectWork('pieces');
     this.#learn(sha1, news);
     return { ...opened, unwanted: Bitfield.fromWire(opened.unwanted, layout.files.length), ...bitfields };
   }
@@ -194,22 +200,33 @@ export class Storage {
    * Verifies and writes a chunk.
    * @param bytes in shared memory, or `knownZeros`; must not change until the promise settles
    * @param hash the expected SHA-1, 20 bytes
+   * @param isReadSoon false if no peer and no reader is likely to want it soon
    * @returns whether the hash matches
    */
-  async put(sha1: string, piece: number, bytes: Uint8Array, hash: Uint8Array): Promise<boolean> {
+  async put(sha1: string, piece: number, bytes: Uint8Array, hash: Uint8Array, isReadSoon = true): Promise<boolean> {
     const [staged, sent] = [this.staged(sha1), sentBytes(bytes)];
     if (staged && (await staged.isStaged())) return await staged.call('put', piece, sent);
-    if (!(await this.#hashing.verify(sent, hash))) return false;
+    const size = this.#layouts.get(sha1)?.size ?? 0;
+    if (!(size <= SMALL_CONTENT_BYTES ? hasHash(bytes, hash) : await this.#hashing.verify(bytes, hash))) return false;
+    if (!this.#layouts.has(sha1)) throw notOpen(sha1);
+    const writes = this.#writes.get(sha1) ?? new Batches((chunks: VerifiedChunk[]) => this.#write(sha1, chunks));
+    this.#writes.set(sha1, writes);
+    await writes.add({ piece, bytes: sent, isCold: !isReadSoon && size >= LARGE_CONTENT_BYTES }, bytes.length).result;
+    return true;
+  }
+
+  /** If one chunk fails, all do. Putting one of the others again does no harm. */
+  async #write(sha1: string, chunks: readonly VerifiedChunk[]): Promise<void> {
     this.#ownChanges++;
-    const endWrite = this.#reading.beginWrite(sha1, this.#outerFiles(sha1, piece));
+    const files = new Set(chunks.flatMap(({ piece }) => this.#outerFiles(sha1, piece)));
+    const endWrite = this.#reading.beginWrite(sha1, [...files]);
     try {
-      this.#learn(sha1, await this.#writing.call('put', sha1, piece, sent));
+      this.#learn(sha1, await this.#writing.call('put', sha1, chunks));
     } finally {
       this.#idle.used(sha1);
       endWrite();
     }
     this.#wroteMs = performance.now();
-    return true;
   }
 
   /** Returns where a content is, which need not be open, with its torrent and its manifest; undefined if there is no such content. */
@@ -325,7 +342,7 @@ export class Storage {
     if (!layout) return [];
     const { files, pieceLength } = layout;
     const ends = [piece * pieceLength, Math.min(layout.size, (piece + 1) * pieceLength) - 1];
-    return [...new Set(ends.map((offset) => fileAt(files, offset)))].filter((index) => files[index].kind === 'file');
+    return ends.map((offset) => fileAt(files, offset)).filter((index) => files[index].kind === 'file');
   }
 
   /** Seals files as the writing thread left them. */
@@ -388,6 +405,8 @@ export class Storage {
     this.#forgetChanges(sha1);
     await Promise.all([this.#reading.close(sha1), this.#hashing.closeContent(sha1)]);
     this.#layouts.delete(sha1);
+    this.#writes.get(sha1)?.flush();
+    this.#writes.delete(sha1);
   }
 
   /** Closes one content cleanly. */
@@ -450,6 +469,7 @@ export class Storage {
   /** Closes all contents cleanly and ends the threads. */
   async close(): Promise<void> {
     await Promise.allSettled([...this.#stages].map((stage) => stage.release('nothing')));
+    for (const writes of this.#writes.values()) writes.flush();
     this.#idle.close();
     for (const sha1 of [...this.#changed.keys()]) this.#forgetChanges(sha1);
     try {

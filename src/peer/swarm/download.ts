@@ -147,7 +147,9 @@ export class Download implements DownloadStatus {
       failed: ({ message, code }) => this.pause(message, code),
     });
     const { picker, judge, filler } = this;
-    this.#intake = new PieceIntake({ info, picker, storage, filler, judge, sha1, maxActive });
+    const isReadSoon = () =>
+      this.isUrgent || this.connections.sessions.values().some((each) => each.isLeecher && !each.hidesPieces);
+    this.#intake = new PieceIntake({ info, picker, storage, filler, judge, sha1, maxActive, isReadSoon });
     this.connections = new Connections(this, options, {
       isUpdate: options.earlier !== undefined,
       judge: this.judge,

@@ -25,6 +25,7 @@ it('A piece gets the memory of one that was given up', () => {
     filler: {} as PieceFiller,
     judge: new Judge(() => 0),
     sha1,
+    isReadSoon: () => true,
     maxActive: 2,
   });
   const peer = { peer: 1, has: Bitfield.full(3), bytes: 2 * BLOCK_BYTES, maxRequestBytes: BLOCK_BYTES };

@@ -20,6 +20,8 @@ export interface PieceIntakeOptions {
   readonly sha1: string;
   /** Pieces that may be unfinished at the same time. */
   readonly maxActive: number;
+  /** Returns whether a peer or a reader is likely to want new pieces soon. */
+  readonly isReadSoon: () => boolean;
 }
 
 /** The result of verifying a complete piece. */
@@ -89,9 +91,9 @@ export class PieceIntake {
   }
 
   async #put(active: ActivePiece, bytes: Uint8Array, recipe: Recipe | undefined): Promise<TakenPiece> {
-    const { info, storage, filler, judge, sha1 } = this.#options;
+    const { info, storage, filler, judge, sha1, isReadSoon } = this.#options;
     const { piece } = active;
-    const isRight = await storage.put(sha1, piece, bytes, hashOfPiece(info, piece).slice());
+    const isRight = await storage.put(sha1, piece, bytes, hashOfPiece(info, piece).slice(), isReadSoon());
     if (recipe) filler.judged(recipe, isRight, active.length - active.arrivedBytes);
     const faults = judge.judge(piece, bytes, isRight, active.senders());
     if (isRight) return { result: 'right', faults };

@@ -24,7 +24,7 @@ const HEAD_BUFFER_BYTES = 16 * 1024;
 /** Read between two long blocks: enough for the header of the next one, and few of its bytes, as those would need a copy. */
 const BLOCK_HEAD_BYTES = 512;
 /** The most to read from one link before the others get their turn. */
-const READ_TURN_BYTES = 2 * 1024 * 1024;
+const READ_TURN_BYTES = 4 * 1024 * 1024;
 /** Above this number of parts, let Node send them with one call. */
 const MOST_PARTS = 4;
 /** Load the native calls (about 15 ms) only after a link has moved this much data. */

@@ -14,6 +14,11 @@ import { notOpen, type PlacedContent } from './storage-messages.ts';
 
 // What a thread of the pool does to hash pieces: new ones in memory, and existing ones on the disk.
 
+export interface PieceToVerify {
+  readonly bytes: SentBytes;
+  readonly hash: Uint8Array;
+}
+
 interface OpenContent {
   readonly info: TorrentInfo;
   readonly files: DiskFiles;
@@ -52,7 +57,9 @@ function hasRightBytes({ info, files, names }: OpenContent, piece: number): bool
 }
 
 export const pieceCalls = {
-  verify: (bytes: SentBytes, expected: Uint8Array): boolean => hasHash(receivedBytes(bytes), expected),
+  /** Returns for each piece whether it has the expected SHA-1. */
+  verify: (pieces: readonly PieceToVerify[]): boolean[] =>
+    pieces.map(({ bytes, hash }) => hasHash(receivedBytes(bytes), hash)),
   openFiles(number: number, content: PlacedContent): void {
     const info = knownInfo(content);
     const { folder, follows, copies } = content;

@@ -1,9 +1,11 @@
-import type { SentBytes } from '../../base/zeros.ts';
+import { sentBytes } from '../../base/zeros.ts';
+import { Batches } from './batches.ts';
+import type { PieceToVerify } from './piece-calls.ts';
 import { notOpen, type PlacedContent, toStoreError } from './storage-messages.ts';
 import { callIfRunning, MOST_THREADS, type Spread, type Thread, withLease } from './thread-pool.ts';
 
-/** Another thread costs time and memory, so several pieces must wait first. One processor stays free to receive them. */
-const VERIFYING: Spread = { leases: 4, threads: Math.max(1, MOST_THREADS - 1) };
+/** Another thread costs time and memory, so several batches must wait first. One processor stays free to receive them. */
+const VERIFYING: Spread = { leases: 3, threads: Math.max(1, MOST_THREADS - 1) };
 /** Pieces on the disk are all available from the start. */
 const CHECKING: Spread = { leases: 2, threads: MOST_THREADS };
 
@@ -20,6 +22,10 @@ let nextNumber = 1;
 /** Hashes the pieces of one store on the pool. Its methods throw `StoreError`. */
 export class PieceHashing {
   readonly #contents = new Map<string, CheckedContent>();
+  readonly #verifying = new Batches(async (pieces: PieceToVerify[]) => {
+    if (this.#isEnded) throw toStoreError();
+    return await withLease('pieces', ({ call }) => call('verify', pieces), VERIFYING);
+  });
   #isEnded = false;
 
   /** Registers a content. Its pieces can be checked only after this. */
@@ -29,9 +35,9 @@ export class PieceHashing {
   }
 
   /** Returns whether a piece has the expected SHA-1. */
-  async verify(bytes: SentBytes, hash: Uint8Array): Promise<boolean> {
-    if (this.#isEnded) throw toStoreError();
-    return await withLease('pieces', ({ call }) => call('verify', bytes, hash), VERIFYING);
+  async verify(bytes: Uint8Array, hash: Uint8Array): Promise<boolean> {
+    const { index, result } = this.#verifying.add({ bytes: sentBytes(bytes), hash }, bytes.length);
+    return (await result)[index];
   }
 
   /** Hashes a piece on the disk and returns whether it is correct. */

@@ -37,8 +37,8 @@ export interface WritingCalls extends JobCalls {
   /** Checks a manifest against the torrent, and stores it. Returns its hash. */
   saveManifest(sha1: string, bytes: Uint8Array): string;
   storedVersion(sha1: string): StoredVersion | undefined;
-  /** Writes a chunk that was verified in memory. */
-  put(sha1: string, piece: number, bytes: SentBytes): FileNews;
+  /** Writes chunks that were verified in memory. */
+  put(sha1: string, chunks: readonly VerifiedChunk[]): FileNews;
   /** Takes the result of hashing a chunk on the disk. Returns false also if its files are too long. */
   checked(sha1: string, piece: number, isRight: boolean): boolean;
   /** Prepares for downloading the missing chunks. */
@@ -65,6 +65,13 @@ export interface WritingCalls extends JobCalls {
   install(place: Place, record: NewRecord): void;
   /** Closes all contents and the database. */
   stop(): void;
+}
+
+export interface VerifiedChunk {
+  readonly piece: number;
+  readonly bytes: SentBytes;
+  /** True if it need not stay in the page cache. */
+  readonly isCold: boolean;
 }
 
 /** A content as the reading thread knows it. */

@@ -26,7 +26,7 @@ test('an idle thread takes other work', async () => {
   });
   await withLease('pieces', async ({ thread, call }) => {
     assert.equal(thread, first);
-    assert.equal(await call('verify', new Uint8Array(1), new Uint8Array(20)), false);
+    assert.deepEqual(await call('verify', [{ bytes: new Uint8Array(1), hash: new Uint8Array(20) }]), [false]);
   });
 });
 
@@ -49,7 +49,7 @@ test('idle threads end, soon after a torrent unless more are expected, and lease
 test('only a thread with work keeps the process alive', () => {
   const pool = JSON.stringify(new URL('./thread-pool.ts', import.meta.url));
   const program = `const { withLease } = await import(${pool});
-    for (const _ of [1, 2]) console.log(await withLease('pieces', ({ call }) => call('verify', Buffer.of(), Buffer.of())));`;
+    for (const _ of [1, 2]) console.log(await withLease('pieces', ({ call }) => call('verify', [{ bytes: 1, hash: Buffer.of() }])).then(String));`;
   const options = { encoding: 'utf8', timeout: IDLE_MS / 2 } as const;
   assert.match(execFileSync(process.execPath, ['--input-type=module', '-e', program], options), /false.*\n.*false/);
 });

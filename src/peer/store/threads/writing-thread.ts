@@ -13,6 +13,7 @@ import { manifestHash } from '../../base/manifest/manifest-hash.ts';
 import { readManifest } from '../../base/manifest/parse-manifest.ts';
 import { receivedBytes } from '../../base/zeros.ts';
 import { DiskFiles, type FileCalls } from '../../disk/disk-files.ts';
+import type { DirectWrites } from '../../disk/linux-direct-write.ts';
 import { awayDisk, diskGuard, mountsOf, unmountedError } from '../../disk/mount-points.ts';
 import { condensed, isWorthRetrying } from '../../disk/tree/not-copied.ts';
 import { AppliedManifest } from '../applied-manifest.ts';
@@ -28,9 +29,11 @@ import { installRecord, isUnfinished, liveRecord, recordAt } from '../stage/reco
 import { inOrderOfContent } from './content-turns.ts';
 import {
   type ContentToOpen,
+  type FileNews,
   type FinishedContent,
   notOpen,
   type OpenedContent,
+  type VerifiedChunk,
   type WritingCalls,
   type WritingThreadOptions,
 } from './storage-messages.ts';
@@ -55,12 +58,19 @@ interface OpenContent {
   readonly requireDisks: () => void;
   /** See `fullPathOf`. */
   readonly fullPath: string;
+  /** Undefined before the first cold chunk, and null if the system has no such writes. */
+  direct?: DirectWrites | null;
   groupTimer?: NodeJS.Timeout | undefined;
   /** The error of a group that ended between requests. The next request reports it. */
   failure?: unknown;
 }
 
-const calls: FileCalls = (await loadNative(() => import('../../disk/linux-file-calls.ts'))) ?? {};
+/** Defined only while a chunk is written that need not stay in the page cache. */
+let directNow: DirectWrites | undefined;
+const calls: FileCalls = {
+  ...(await loadNative(() => import('../../disk/linux-file-calls.ts'))),
+  writeDirectly: (fd, offset, bytes) => directNow?.write(fd, offset, bytes) ?? false,
+};
 const { dataFolder, logging } = workerData as WritingThreadOptions;
 const logger = new Logger(logging, 'writing');
 const database = PeerDatabase.open(join(dataFolder, PEER_FILE));
@@ -254,6 +264,19 @@ async function changeInTurns<Result>(sha1: string, steps: (content: OpenContent)
   }
 }
 
+function put({ store, direct, requireDisks }: OpenContent, chunks: readonly VerifiedChunk[]): FileNews {
+  requireDisks();
+  try {
+    for (const { piece, bytes, isCold } of chunks) {
+      directNow = isCold && direct ? direct : undefined;
+      store.put(piece, receivedBytes(bytes));
+    }
+  } finally {
+    directNow = undefined;
+  }
+  return store.takeNews();
+}
+
 function* finish({ store, applied, requireDisks }: OpenContent, looksForChanges: boolean): Steps<FinishedContent> {
   requireDisks();
   store.flush();
@@ -321,12 +344,14 @@ const answers: Answers<WritingCalls> = {
     const stored = storedVersion(database, sha1);
     return moving(stored, stored?.manifest);
   },
-  put: (sha1, piece, bytes) =>
-    withManifest(sha1, (store) => {
-      contentOf(sha1).requireDisks();
-      store.put(piece, receivedBytes(bytes));
-      return store.takeNews();
-    }),
+  async put(sha1, chunks) {
+    const content = contentOf(sha1);
+    if (content.direct === undefined && chunks.some(({ isCold }) => isCold)) {
+      const native = await loadNative(() => import('../../disk/linux-direct-write.ts'));
+      content.direct = native ? new native.DirectWrites() : null;
+    }
+    return await withManifest(sha1, () => put(content, chunks));
+  },
   checked: (sha1, piece, isRight) => change(sha1, (store) => store.checked(piece, isRight)),
   claim: (sha1, { overwrite, keepsEdits, leavesTaken }) =>
     changeInTurns(sha1, function* ({ store, applied, requireDisks }) {

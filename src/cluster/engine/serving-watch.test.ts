@@ -28,6 +28,12 @@ test('notices after a second that a thread stopped counting, and notices its ret
   assert.equal(watch.look(21n, 6_400), true);
 });
 
+test('takes no longer to notice it while the log thread ticks slowly', () => {
+  const watch = new ServingWatch(0);
+  for (let now = 0; now < STALLED_MS; now += 100) assert.equal(watch.look(7n, now, 100), true);
+  assert.equal(watch.look(7n, STALLED_MS, 100), false);
+});
+
 test('does not judge a thread that has not started or reports that it is loading', () => {
   assert.equal(
     look(new ServingWatch(0), 0, 60_000, () => 0n),

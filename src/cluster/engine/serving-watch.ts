@@ -20,12 +20,13 @@ export class ServingWatch {
   }
 
   /**
-   * Call it every few milliseconds.
+   * Call it on every tick.
    * @param beats see `SharedLogNumbers`
+   * @param tickMs the time between calls, if it is more than a few milliseconds
    * @returns false if clients get no answers from this instance
    */
-  look(beats: bigint, now: number): boolean {
-    const passedMs = Math.min(now - this.#lookedAt, LONGEST_TURN_MS);
+  look(beats: bigint, now: number, tickMs = 0): boolean {
+    const passedMs = Math.min(now - this.#lookedAt, Math.max(tickMs, LONGEST_TURN_MS));
     this.#lookedAt = now;
     if (beats === 0n || beats !== this.#beats) this.#silentMs = 0;
     else this.#silentMs += passedMs;

@@ -1,3 +1,4 @@
+import { Ticker } from '../ticker.ts';
 import {
   type MemberTransport,
   type Peer,
@@ -52,7 +53,7 @@ export class FaultTolerance {
   readonly #left = new WeakSet<Peer>();
   readonly #connectionNumbers = new WeakMap<Peer, number>();
   #connectionCount = 0;
-  readonly #ticker: NodeJS.Timeout;
+  readonly #ticker: Ticker;
   #keepaliveAt: number;
 
   constructor({ transport, describe, onVerdict, graceMs = 0 }: FaultToleranceOptions) {
@@ -62,7 +63,11 @@ export class FaultTolerance {
     const now = performance.now();
     this.#detector = new FailureDetector({ now, tickMs: TICK_MS, graceMs });
     this.#keepaliveAt = now;
-    this.#ticker = setInterval(() => this.#tick(), TICK_MS);
+    this.#ticker = new Ticker(
+      TICK_MS,
+      () => this.#tick(),
+      () => this.#detector.size === 0,
+    );
   }
 
   /** Wraps a listener. Every event except keepalives is passed on, after the verdicts that follow from it. */
@@ -115,7 +120,7 @@ export class FaultTolerance {
 
   /** Stops sending keepalives. The transport stays open; its owner closes it. */
   close(): void {
-    clearInterval(this.#ticker);
+    this.#ticker.close();
   }
 
   #hear(from: Peer, body: Uint8Array): void {
@@ -155,5 +160,5 @@ export class FaultTolerance {
   }
 }
 
-/** How often silence is judged. Every fourth tick sends a keepalive. */
+/** How often silence is judged. Every fourth tick sends a keepalive, or every tick of a resting ticker. */
 const TICK_MS = 25;

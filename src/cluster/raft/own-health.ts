@@ -25,8 +25,8 @@ export class OwnHealth {
    * Returns the current problems. Call it on every tick.
    * @param beats see `SharedLogNumbers`
    */
-  look(core: Core, beats: bigint, now: number): MemberProblem[] {
-    const serves = this.#serving.look(beats, now);
+  look(core: Core, beats: bigint, now: number, tickMs: number): MemberProblem[] {
+    const serves = this.#serving.look(beats, now, tickMs);
     if (serves !== this.#serves) {
       this.#serves = serves;
       this.#onServing(serves);

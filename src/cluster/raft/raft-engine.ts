@@ -21,6 +21,7 @@ import type { SnapshotFiles } from '../engine/snapshot-files.ts';
 import { type ClusterStatus, LogFailedError, type MemberId } from '../replicated-log.ts';
 import type { LogEntry } from '../storage/log-entry.ts';
 import type { Identity } from '../storage/log-store.ts';
+import { Ticker } from '../ticker.ts';
 import { type MemberTransport, type Peer, refusedCount } from '../transport/member-transport.ts';
 import { AwaitedFounders } from './awaited-founders.ts';
 import { ClientRequests } from './client-requests.ts';
@@ -83,7 +84,7 @@ export class RaftEngine implements LogEngine {
   #requests!: ClientRequests;
   #cluster: ClusterId | undefined;
   #core: Core | undefined;
-  #ticker: NodeJS.Timeout | undefined;
+  #ticker: Ticker | undefined;
   #tickedAt = 0;
   #ranAt = now();
   #statusAt = 0;
@@ -184,7 +185,11 @@ export class RaftEngine implements LogEngine {
     this.#members.start();
     if (own !== null) this.#begin(own.cluster, parseMembership(own.membership));
     this.#tickedAt = now();
-    this.#ticker = setInterval(() => this.#timer(), TICK_MS);
+    this.#ticker = new Ticker(
+      TICK_MS,
+      () => this.#timer(),
+      () => this.#core?.leaseUntil(now()) === Number.POSITIVE_INFINITY && transport.peers().length === 0,
+    );
   }
 
   /** Sets the port that clients use to reach this instance. */
@@ -276,7 +281,7 @@ export class RaftEngine implements LogEngine {
 
   #stop(): void {
     this.#over = true;
-    clearInterval(this.#ticker);
+    this.#ticker?.close();
     this.#members.close();
     this.#server.answerUntil(0n);
     this.#requests.stop();
@@ -363,7 +368,8 @@ export class RaftEngine implements LogEngine {
   }
 
   #reportProblems(at: number): void {
-    const problems = this.#core === undefined ? [] : this.#ownHealth.look(this.#core, this.#server.beats, at);
+    const core = this.#core;
+    const problems = core ? this.#ownHealth.look(core, this.#server.beats, at, this.#ticker!.intervalMs) : [];
     if (this.#options.transport.peers().some((peer) => this.#levels.isTooNew(peer))) problems.push('old-program');
     if (!this.#health.say(problems, at)) return;
     this.#statusChanged = true;

@@ -8,6 +8,8 @@ const CONTENT = '^src/tracker/content\\.ts$';
 const USER_RECORDS = '^src/tracker/users/records\\.ts$';
 /** The numbers that a peer shares with its API and its pages. It imports nothing. */
 const PEER_LIMITS = '^src/peer/control/limits\\.ts$';
+/** The numbers of an instance's events. It imports nothing. */
+const EVENT_LIMITS = '^src/api/event-limits\\.ts$';
 /** The types of the library. It imports nothing, so that the package needs no other declarations. */
 const PEER_CONTROL = '^src/peer/control/peer-control\\.ts$';
 /** Makes untrusted text harmless, wherever it is shown. */
@@ -59,12 +61,12 @@ module.exports = {
       name: 'schemas-import-declarations-only',
       severity: 'error',
       from: { path: SCHEMAS },
-      to: { pathNot: ['^node_modules/zod/', SCHEMAS, CONTENT, USER_RECORDS, PEER_LIMITS] },
+      to: { pathNot: ['^node_modules/zod/', SCHEMAS, CONTENT, USER_RECORDS, PEER_LIMITS, EVENT_LIMITS] },
     },
     {
       name: 'declarations-import-nothing',
       severity: 'error',
-      from: { path: [CONTENT, USER_RECORDS, PEER_LIMITS, PEER_CONTROL] },
+      from: { path: [CONTENT, USER_RECORDS, PEER_LIMITS, EVENT_LIMITS, PEER_CONTROL] },
       to: {},
     },
     {

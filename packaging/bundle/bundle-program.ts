@@ -7,6 +7,8 @@ import { ROOT } from '../root.ts';
 const INSTALLED = Object.keys(JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')).dependencies);
 /** Libraries try to load these, and work without them. */
 const OPTIONAL = ['bufferutil', 'utf-8-validate', 'supports-color'];
+/** Fastify loads these only for features that `createApp` replaces, or that only tests use. They are three times its own size. */
+const UNUSED = ['@fastify/ajv-compiler', '@fastify/fast-json-stringify-compiler', 'pino', 'light-my-request'];
 
 /**
  * Writes one bundle for the main thread, and one for each other thread. Returns the paths of all modules in them.
@@ -40,7 +42,7 @@ async function bundle(dist: string, folder: string, input: Record<string, string
     cwd: ROOT,
     input,
     platform: 'node',
-    external: [...INSTALLED, ...OPTIONAL],
+    external: [...INSTALLED, ...OPTIONAL, ...UNUSED],
     preserveEntrySignatures: 'strict',
     checks: { pluginTimings: false, ineffectiveDynamicImport: false },
     onLog: (level, log, handle) => handle(level === 'warn' ? 'error' : level, log),

@@ -1,7 +1,6 @@
 import { STATUS_CODES } from 'node:http';
 import type { Socket } from 'node:net';
 import type { FastifyError, FastifyReply, FastifyRequest } from 'fastify';
-import { hasZodFastifySchemaValidationErrors } from 'fastify-type-provider-zod';
 import { hidePasskeys } from '../bittorrent/tracker-target.ts';
 import type { ErrorReply } from './schemas.ts';
 
@@ -78,7 +77,7 @@ function shownPath({ url }: FastifyRequest): string {
 }
 
 function describe(error: FastifyError, request: FastifyRequest): { status: number; code: string; message: string } {
-  if (hasZodFastifySchemaValidationErrors(error)) {
+  if (error.validation?.length) {
     return { status: 400, code: 'BAD_REQUEST', message: validationMessage(error) };
   }
   if (error.code === 'FST_ERR_BAD_URL') {
@@ -105,12 +104,9 @@ function describe(error: FastifyError, request: FastifyRequest): { status: numbe
   return { status, code: codeOf(status), message: error.message };
 }
 
-function validationMessage(error: {
-  validationContext?: string | undefined;
-  validation: readonly { instancePath: string; message?: string | undefined }[];
-}): string {
+function validationMessage(error: FastifyError): string {
   const where = error.validationContext === 'querystring' ? 'query' : (error.validationContext ?? 'request');
-  const { instancePath, message } = error.validation[0];
+  const { instancePath, message } = error.validation![0];
   const path = instancePath.replace(/^\//, '').replaceAll('/', '.');
   return `${path === '' ? where : `${where}: ${path}`} ${message}`;
 }

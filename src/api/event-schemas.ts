@@ -1,5 +1,5 @@
 // The server-sent events of `GET /api/v1/events`. Their data is JSON that matches these schemas. As in schemas.ts, import nothing
-// but zod, so that the pages can bundle this file.
+// but zod and declarations, so that the pages can bundle this file.
 //
 // | event      | data            | when                                                                                  |
 // |------------|-----------------|---------------------------------------------------------------------------------------|
@@ -11,18 +11,8 @@
 // After an interruption a page reconnects, to this instance or another member, and starts from the new snapshot.
 
 import { z } from 'zod';
+import { MAX_SAMPLES, MAX_TIMELINE } from './event-limits.ts';
 import { ClusterSchema } from './schemas.ts';
-
-/** Time that a sample covers. */
-export const SAMPLE_MS = 1_000;
-/** Maximum number of samples in a snapshot: the last five minutes. */
-export const MAX_SAMPLES = 300;
-/** Maximum number of timeline events that an instance keeps. Pages need keep no more. */
-export const MAX_TIMELINE = 200;
-/** Minimum time between two `cluster` events, although the status changes all the time. */
-export const MIN_CLUSTER_MS = 250;
-/** Maximum time between two `cluster` events, so that pages show current keepalive times. */
-export const MAX_CLUSTER_MS = 2_000;
 
 const perSecond = (what: string) =>
   z

@@ -1,51 +1,34 @@
-import fastify, {
-  type FastifyBaseLogger,
-  type FastifyInstance,
-  type FastifyReply,
-  type FastifyRequest,
-  LogController,
-} from 'fastify';
-import { sendError, sendNotFound } from './api-errors.ts';
+import type { FastifyBaseLogger, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { sendNotFound } from './api-errors.ts';
+import { createApp } from './create-app.ts';
+import { LazyApp } from './lazy-app.ts';
 import type { PagesOptions } from './pages.ts';
 
 /**
- * Serves the pages for requests without a route of their own. They load with the first such request, because most instances never
- * show a page and a starting instance has more urgent work.
+ * Returns a handler for requests without a route of their own, which serves the pages until `app` closes. They load with the first such
+ * request, because most users of the API never show a page.
  */
-export class LazyPages {
-  readonly #options: PagesOptions;
-  readonly #logger: FastifyBaseLogger;
-  #loaded: Promise<FastifyInstance> | undefined;
-
-  constructor(options: PagesOptions, logger: FastifyBaseLogger) {
-    this.#options = options;
-    this.#logger = logger;
-  }
-
-  async answer(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
+export function lazyPages(
+  app: FastifyInstance,
+  options: PagesOptions,
+  logger: FastifyBaseLogger,
+): (request: FastifyRequest, reply: FastifyReply) => FastifyReply {
+  const lazy = new LazyApp(() => load(options, logger), logger);
+  app.addHook('onClose', () => lazy.close());
+  return (request, reply) => {
     if (request.url.startsWith('/api/') || (request.method !== 'GET' && request.method !== 'HEAD')) {
       return sendNotFound(request, reply);
     }
-    this.#loaded ??= load(this.#options, this.#logger);
-    const server = await this.#loaded;
     reply.hijack();
-    server.routing(request.raw, reply.raw);
+    lazy.answer(request.raw, reply.raw);
     return reply;
-  }
-
-  async close(): Promise<void> {
-    await (await this.#loaded)?.close();
-  }
+  };
 }
 
 async function load(options: PagesOptions, logger: FastifyBaseLogger): Promise<FastifyInstance> {
   const { pages } = await import('./pages.ts');
-  const app = fastify({ loggerInstance: logger, logController: new LogController({ disableRequestLogging: true }) });
-  app.setErrorHandler(sendError);
+  const app = createApp(logger);
   app.setNotFoundHandler(sendNotFound);
-  app.addHook('onRequest', async (_request, reply) => {
-    reply.header('x-content-type-options', 'nosniff');
-  });
   await app.register(pages(options));
   await app.ready();
   return app;

@@ -15,8 +15,6 @@ export interface PagesOptions {
   readonly root?: string;
 }
 
-/** Matches every path without a route of its own. */
-export const PAGES_ROUTE = '/*';
 /** Where `npm run build:web` puts the pages: next to the compiled program in a package, in dist/ in a checkout. */
 const ROOTS = [join(import.meta.dirname, '../web'), join(import.meta.dirname, '../../dist/web')];
 /** Files here have a hash of their content in the name, so browsers may cache them for ever. */
@@ -41,7 +39,7 @@ export function pages(options: PagesOptions): FastifyPluginAsync {
       suppressWarning: true,
     });
 
-    app.get(PAGES_ROUTE, { schema: { hide: true } }, async (request, reply) => {
+    app.get('/*', { schema: { hide: true } }, async (request, reply) => {
       // Not parsed with `URL`, which would take a path that starts with two slashes for a host.
       const [pathname] = request.url.split('?', 1) as [string];
       if (pathname.startsWith('/api/')) return reply.callNotFound();

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { TIMEOUTS } from '../../src/api/tracker/app.ts';
+import { TIMEOUTS } from '../../src/api/http-server.ts';
 import { onBothWays } from '../harness/both-ways.ts';
 import { announceQuery, httpAnnounce } from '../harness/http-tracker.ts';
 import { openDescriptors } from '../harness/process-resources.ts';

@@ -1,43 +1,35 @@
-import swagger from '@fastify/swagger';
-import fastify, { type FastifyBaseLogger, type FastifyInstance, type FastifyRequest, LogController } from 'fastify';
-import { serializerCompiler, validatorCompiler } from 'fastify-type-provider-zod';
+import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { targetParser } from '../../bittorrent/announce-shapes.ts';
-import { TrustedProxies } from '../../net/proxies/trusted-proxies.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import { type AccessSettings, ApiAccess } from '../access/api-access.ts';
 import { addressBehind, clientBehind } from '../access/client-address.ts';
-import { sendHarmlessJson } from '../access/harmless-replies.ts';
 import { unknownHost } from '../access/host-names.ts';
-import { limitIdleConnections, limitRequests } from '../access/request-limits.ts';
+import { limitRequests } from '../access/request-limits.ts';
 import { writeAccess } from '../access/write-access.ts';
-import { answerUnreadable, sendError } from '../api-errors.ts';
-import { LazyPages } from '../lazy-pages.ts';
+import { createApp } from '../create-app.ts';
+import { lazyPages } from '../lazy-pages.ts';
 import { metricsRoute } from '../metrics/metrics.ts';
-import { OPENAPI } from '../openapi.ts';
+import { describeRoutes, OPENAPI_PATH } from '../openapi.ts';
+import type { ApiDescription } from '../openapi-document.ts';
 import { admissionRoutes } from './admission-routes.ts';
 import { announceRoutes, routedUrl } from './announce-routes.ts';
 import { backupRoute } from './backup-route.ts';
 import { clusterRoutes } from './cluster-routes.ts';
 import { contentsRoutes } from './contents-routes.ts';
+import { type EarlyPartsOptions, earlyParts } from './early-parts.ts';
 import { eventRoutes } from './event-routes.ts';
 import { healthRoute } from './health-route.ts';
 import { identityRoute } from './identity-route.ts';
-import { InstanceEvents } from './instance-events.ts';
 import { isMemberOrigin, memberOrigins } from './member-origins.ts';
 import { presenceRoutes } from './presence-routes.ts';
 import { privateRoutes } from './private-routes.ts';
 import { settingsRoutes } from './settings-routes.ts';
 import { DumpSender } from './stats/send-dump.ts';
 import { statsRoute } from './stats/stats-route.ts';
-import { passWebSockets } from './websocket-upgrades.ts';
 
-export interface AppOptions extends AccessSettings {
-  /** Receives starts, stops and faults, but no requests. */
-  readonly logger: FastifyBaseLogger;
+export interface AppOptions extends AccessSettings, EarlyPartsOptions {
   /** Accepted like the admin token, for programs and pages of the same user (`local-token.ts`). */
   readonly localToken?: string | undefined;
-  /** Addresses and networks (CIDR) of reverse proxies that may name the clients of requests. */
-  readonly trustedProxies?: readonly string[] | undefined;
   /** URL of the pages of a peer on this machine, with a slash at the end. */
   readonly peerPages?: string | undefined;
   /** See `TrackerOptions.announceUrls`. */
@@ -52,31 +44,25 @@ export interface AppOptions extends AccessSettings {
   readonly redirectUrl?: string | undefined;
   /** Folder with the built pages, for tests. */
   readonly pages?: string | undefined;
-  /** Replacements for TIMEOUTS, for tests. */
-  readonly timeouts?: Partial<typeof TIMEOUTS>;
 }
 
-/** Limits on the memory that a client can make the server use. */
-export const LIMITS = {
-  /** Enough for 1,000 sha1s as JSON. */
-  bodyBytes: 64 * 1024,
-  /** Request line and headers together. */
-  headerBytes: 16 * 1024,
-  headerCount: 100,
-  requestsPerConnection: 1_000,
-} as const;
-
-export const TIMEOUTS = {
-  /** For the headers of a request to arrive. */
-  headersMs: 10_000,
-  /** For a whole request to arrive. */
-  requestMs: 20_000,
-  /** Longest time between two requests on a connection. */
-  keepAliveMs: 15_000,
-  /** Longest time without a byte in either direction during a reply, for example because the client stopped reading. */
-  silenceMs: 60_000,
-  /** How often the limits are checked. */
-  checkMs: 2_000,
+const DESCRIPTION: ApiDescription = {
+  info: {
+    title: 'Swarmkeeper',
+    version: '1',
+    description:
+      'Read the state of a tracker cluster and its contents through one of its instances, and change its settings.',
+  },
+  components: {
+    securitySchemes: {
+      adminToken: {
+        type: 'http',
+        scheme: 'bearer',
+        description:
+          'Required for changes, backups and the present clients of users. If the instance has no admin token, only the user who runs it has these rights, on the same machine',
+      },
+    },
+  },
 };
 
 declare module 'fastify' {
@@ -86,53 +72,26 @@ declare module 'fastify' {
   }
 }
 
-/** Builds the HTTP server with all routes of an instance. It does not listen. */
-export async function buildApp(tracker: Tracker, options: AppOptions): Promise<FastifyInstance> {
-  const timeouts = { ...TIMEOUTS, ...options.timeouts };
+/** Builds all routes of an instance. */
+export async function buildApp(
+  tracker: Tracker,
+  options: AppOptions,
+  { events, proxies } = earlyParts(tracker, options),
+): Promise<FastifyInstance> {
+  const { logger, redirectUrl } = options;
   const parseTarget = targetParser(options.announceUrls);
-  const app = fastify({
-    loggerInstance: options.logger,
-    logController: new LogController({ disableRequestLogging: true }),
-    bodyLimit: LIMITS.bodyBytes,
-    requestTimeout: timeouts.requestMs,
-    keepAliveTimeout: timeouts.keepAliveMs,
-    connectionTimeout: timeouts.silenceMs,
-    maxRequestsPerSocket: LIMITS.requestsPerConnection,
-    http: {
-      maxHeaderSize: LIMITS.headerBytes,
-      headersTimeout: timeouts.headersMs,
-      connectionsCheckingInterval: timeouts.checkMs,
-    },
-    rewriteUrl: (request) => routedUrl(request, parseTarget),
-    clientErrorHandler: answerUnreadable,
-    // For URLs that cannot be decoded, and methods or paths that the router refuses.
-    frameworkErrors: (error, request, reply) => void sendError(error, request, reply),
-  });
-  app.server.maxHeadersCount = LIMITS.headerCount;
-  app.setValidatorCompiler(validatorCompiler);
-  app.setSerializerCompiler(serializerCompiler);
-  app.setErrorHandler(sendError);
-  sendHarmlessJson(app);
-  const events = new InstanceEvents(tracker);
+  const app = createApp(logger, { rewriteUrl: (request) => routedUrl(request, parseTarget) });
   const connectOrigins = () => memberOrigins(events.cluster().members);
-  const pages = new LazyPages(
+  const sendPage = lazyPages(
+    app,
     { entry: 'index.html', connectOrigins, ...(options.pages !== undefined && { root: options.pages }) },
-    options.logger,
+    logger,
   );
   app.setNotFoundHandler(async (request, reply) => {
-    const { redirectUrl } = options;
     if (redirectUrl !== undefined && request.url === '/') return reply.redirect(redirectUrl);
     await readers.checkPages(request);
-    return await pages.answer(request, reply);
+    return sendPage(request, reply);
   });
-  app.addHook('onClose', () => pages.close());
-  // Accept only JSON; other types get 415. Browsers let pages of other sites send text/plain without a preflight request.
-  app.removeContentTypeParser('text/plain');
-  limitIdleConnections(app.server);
-  const proxies = new TrustedProxies(options.trustedProxies ?? [], (message) => options.logger.warn(message));
-  if (!passWebSockets(app.server, tracker, proxies)) {
-    options.logger.warn(`browsers cannot announce with Node ${process.version}; use 24.9 or later`);
-  }
   const clientOf = clientBehind(proxies);
   const addressOf = addressBehind(clientOf);
   const clientHosts = () => tracker.clientHosts;
@@ -158,7 +117,6 @@ export async function buildApp(tracker: Tracker, options: AppOptions): Promise<F
   const countRequest = limitRequests(addressOf);
   app.addHook('onRequest', async (request, reply) => countRequest(request, reply));
   app.addHook('onRequest', async ({ method, url, headers: { origin } }, reply) => {
-    reply.headers({ 'cache-control': 'no-store', 'x-content-type-options': 'nosniff' });
     // Pages of other members may read. OPTIONS is never answered, so pages of another origin can never write.
     if (origin === undefined || method !== 'GET' || !url.startsWith('/api/v1/')) return;
     if (isMemberOrigin(origin, events.cluster().members)) {
@@ -166,7 +124,7 @@ export async function buildApp(tracker: Tracker, options: AppOptions): Promise<F
     }
   });
 
-  await app.register(swagger, OPENAPI);
+  const openApi = describeRoutes(app, DESCRIPTION, logger);
   const mayWrite = writeAccess(access);
   const mayRead = async (request: FastifyRequest) => {
     const { host } = request.headers;
@@ -192,7 +150,7 @@ export async function buildApp(tracker: Tracker, options: AppOptions): Promise<F
     await api.register(presenceRoutes(tracker.users, mayWrite));
     await api.register(backupRoute(tracker, mayWrite));
     await api.register(settingsRoutes(tracker, { mayWrite, tokens, peerPages: options.peerPages }));
-    api.get('/api/v1/openapi.json', { schema: { hide: true } }, async () => app.swagger());
+    api.get(OPENAPI_PATH, { schema: { hide: true } }, openApi);
   });
   await app.ready();
   return app;

@@ -7,8 +7,9 @@ import { acceptDescriptors } from '../../../test/harness/accept-descriptors.ts';
 import { MemoryTracker } from '../../../test/harness/memory-tracker.ts';
 import { waitFor } from '../../../test/harness/wait-for.ts';
 import { Logger, SILENT } from '../../runtime/logger.ts';
+import { createHttpServer, type TIMEOUTS } from '../http-server.ts';
 import { ErrorSchema } from '../schemas.ts';
-import { buildApp, type TIMEOUTS } from './app.ts';
+import { buildApp } from './app.ts';
 import { type HandedConnections, handedConnections } from './handed-connections.ts';
 
 const SHORT = { headersMs: 300, requestMs: 300, keepAliveMs: 300, silenceMs: 5_000, checkMs: 50 };
@@ -21,26 +22,25 @@ interface Stage {
   readonly errors: unknown[];
 }
 
-/** Builds an app that does not listen, and a listener that hands over descriptors to it. */
+/** Builds a server that does not listen, and a listener that hands over descriptors to it. */
 async function stage(
   t: TestContext,
-  options: { minimumHead?: number; host?: string; maxConnections?: number; timeouts?: Partial<typeof TIMEOUTS> } = {},
+  options: { minimumHead?: number; host?: string; maxConnections?: number; timeouts?: typeof TIMEOUTS } = {},
 ): Promise<Stage> {
   const tracker = new MemoryTracker();
   tracker.answer = ({ query }) => ({ status: 200, body: Buffer.from(`<${query}>`) });
   const errors: unknown[] = [];
-  const app = await buildApp(tracker, {
-    logger: new Logger(SILENT),
-    ...(options.timeouts && { timeouts: options.timeouts }),
-  });
+  const app = await buildApp(tracker, { logger: new Logger(SILENT) });
+  const server = createHttpServer(options.timeouts).on('request', app.routing);
   const { maxConnections } = options;
-  const connections = handedConnections(app.server, {
+  const connections = handedConnections(server, {
     onError: (error) => errors.push(error),
     ...(maxConnections !== undefined && { maxConnections }),
   });
   const listener = await acceptDescriptors((connection) => connections.accept(connection), options);
   t.after(async () => {
     await Promise.all([listener[Symbol.asyncDispose](), connections.close(), app.close()]);
+    server.close();
   });
   return { tracker, connections, port: listener.port, errors };
 }

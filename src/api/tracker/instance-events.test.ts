@@ -6,7 +6,8 @@ import { MemoryTracker, otherMember } from '../../../test/harness/memory-tracker
 import { waitFor } from '../../../test/harness/wait-for.ts';
 import { Logger, SILENT } from '../../runtime/logger.ts';
 import type { AccessSettings } from '../access/api-access.ts';
-import { EVENT_SCHEMAS, type EventName, MIN_CLUSTER_MS, type Snapshot, type TimelineEvent } from '../event-schemas.ts';
+import { MIN_CLUSTER_MS } from '../event-limits.ts';
+import { EVENT_SCHEMAS, type EventName, type Snapshot, type TimelineEvent } from '../event-schemas.ts';
 import { EventStreams, MAX_STREAMS, streamText } from '../event-streams.ts';
 import { ErrorSchema } from '../schemas.ts';
 import { buildApp } from './app.ts';

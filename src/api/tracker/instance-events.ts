@@ -2,14 +2,8 @@ import type { ServerResponse } from 'node:http';
 import { type ClusterEvent, eventText } from '../../cluster/cluster-event.ts';
 import type { ClusterStatus } from '../../cluster/replicated-log.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
-import {
-  MAX_CLUSTER_MS,
-  MAX_TIMELINE,
-  MIN_CLUSTER_MS,
-  SAMPLE_MS,
-  type Snapshot,
-  type TimelineEvent,
-} from '../event-schemas.ts';
+import { MAX_CLUSTER_MS, MAX_TIMELINE, MIN_CLUSTER_MS, SAMPLE_MS } from '../event-limits.ts';
+import type { Snapshot, TimelineEvent } from '../event-schemas.ts';
 import { EventStreams, streamText } from '../event-streams.ts';
 import type { Cluster } from '../schemas.ts';
 import { clusterJson } from './cluster-json.ts';

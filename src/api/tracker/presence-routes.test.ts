@@ -92,7 +92,8 @@ test('only an administrator reads anything that connects a user with an address'
   const forAdmins = ['users/{id}/clients', 'contents/{sha1}/clients', 'clients', 'backup'].map(
     (path) => `/api/v1/${path}`,
   );
-  const readable = Object.entries(app.swagger().paths ?? {}).flatMap(([path, methods]) => (methods?.get ? path : []));
+  const { paths } = (await ask('/api/v1/openapi.json', viewer)).json();
+  const readable = Object.entries(paths).flatMap(([path, methods]) => (methods?.get ? path : []));
   for (const path of new Set([...readable, ...forAdmins, '/metrics'])) {
     if (path.endsWith('/events')) continue;
     const url = path.replace('{id}', 'ann').replace('{sha1}', SHA1);

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryTracker } from '../../../test/harness/memory-tracker.ts';
 import { latencyBucket } from '../../runtime/latency.ts';
-import { MAX_SAMPLES, SampleSchema } from '../event-schemas.ts';
+import { MAX_SAMPLES } from '../event-limits.ts';
+import { SampleSchema } from '../event-schemas.ts';
 import { Samples } from './samples.ts';
 
 /** Returns a tracker, and a clock that the test moves. */

@@ -1,6 +1,7 @@
 import { latencyPercentile } from '../../runtime/latency.ts';
 import type { CounterName, Tracker, TrackerMetrics } from '../../tracker/tracker.ts';
-import { MAX_SAMPLES, type Sample } from '../event-schemas.ts';
+import { MAX_SAMPLES } from '../event-limits.ts';
+import type { Sample } from '../event-schemas.ts';
 
 /** Clocks and process statistics. Tests supply their own. */
 export interface SampleSources {

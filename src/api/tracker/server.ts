@@ -1,11 +1,16 @@
+import type { FastifyInstance } from 'fastify';
 import type { Tracker } from '../../tracker/tracker.ts';
 import type { AccessSettings } from '../access/api-access.ts';
+import { createHttpServer, LIMITS } from '../http-server.ts';
+import { LazyApp } from '../lazy-app.ts';
 import type { CertificateFiles } from '../tls/certificate-files.ts';
 import { TlsHandshakes } from '../tls/tls-handshakes.ts';
-import { type AppOptions, buildApp } from './app.ts';
+import type { AppOptions } from './app.ts';
+import { earlyParts } from './early-parts.ts';
 import { handedConnections } from './handed-connections.ts';
+import { passWebSockets } from './websocket-upgrades.ts';
 
-export interface ApiOptions extends Omit<AppOptions, 'pages' | 'timeouts'> {
+export interface ApiOptions extends Omit<AppOptions, 'pages'> {
   /** Enables HTTPS on the client port, next to HTTP. */
   readonly certificate?: CertificateFiles | undefined;
 }
@@ -19,14 +24,28 @@ export interface Api {
 
 /**
  * Serves the API, the metrics, the pages and unusual tracker requests on the client port. The tracker accepts the connections and
- * hands over those that its serve thread does not answer itself.
+ * hands over those that its serve thread does not answer itself. The routes load with the first request.
  */
 export async function startApi(tracker: Tracker, options: ApiOptions): Promise<Api> {
   const { logger, certificate } = options;
-  const app = await buildApp(tracker, options);
+  const early = earlyParts(tracker, options);
+  let access: AccessSettings = options;
+  let app: FastifyInstance | undefined;
+  const routes = new LazyApp(async () => {
+    const { buildApp } = await import('./app.ts');
+    app = await buildApp(tracker, options, early);
+    app.changeAccess(access);
+    return app;
+  }, logger);
+  const server = createHttpServer().on('request', routes.answer);
+  server.maxHeadersCount = LIMITS.headerCount;
+  server.maxRequestsPerSocket = LIMITS.requestsPerConnection;
+  if (!passWebSockets(server, tracker, early.proxies)) {
+    logger.warn(`browsers cannot announce with Node ${process.version}; use 24.9 or later`);
+  }
   const tls = certificate && new TlsHandshakes(certificate.certificate);
   certificate?.follow((next) => tls?.use(next), logger);
-  const connections = handedConnections(app.server, {
+  const connections = handedConnections(server, {
     tls,
     onError: (error) => logger.error({ err: error }, 'cannot take over a connection'),
   });
@@ -35,11 +54,17 @@ export async function startApi(tracker: Tracker, options: ApiOptions): Promise<A
 
   let closed: Promise<void> | undefined;
   return {
-    changeAccess: (settings) => app.changeAccess(settings),
+    changeAccess(settings) {
+      access = settings;
+      app?.changeAccess(settings);
+    },
     close() {
       closed ??= (async () => {
         certificate?.close();
-        await Promise.all([connections.close(), app.close()]);
+        early.events.close();
+        await Promise.all([connections.close(), routes.close()]);
+        // Ends the timer that checks the timeouts.
+        server.close();
         logger.info('API stopped');
       })();
       return closed;

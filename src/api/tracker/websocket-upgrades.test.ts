@@ -4,7 +4,10 @@ import { type AddressInfo, createConnection } from 'node:net';
 import { test } from 'node:test';
 import { MemoryTracker } from '../../../test/harness/memory-tracker.ts';
 import { waitFor } from '../../../test/harness/wait-for.ts';
+import { TrustedProxies } from '../../net/proxies/trusted-proxies.ts';
+import { createHttpServer } from '../http-server.ts';
 import { appOf } from '../testing/test-app.ts';
+import { passWebSockets } from './websocket-upgrades.ts';
 
 const get = (path: string, headers = '') => `GET ${path} HTTP/1.1\r\nHost: localhost\r\n${headers}\r\n`;
 const UPGRADE = get('/announce', 'Connection: Upgrade\r\nUpgrade: websocket\r\n');
@@ -17,16 +20,19 @@ test('a connection becomes a WebSocket only if no reply waits for it, so that ev
     socket.destroy();
   };
   const app = await appOf(tracker, { hasFullScrape: true });
-  await app.listen({ host: '127.0.0.1', port: 0 });
-  const { port } = app.server.address() as AddressInfo;
+  const server = createHttpServer().on('request', app.routing);
+  passWebSockets(server, tracker, new TrustedProxies([], assert.fail));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const { port } = server.address() as AddressInfo;
   const [hasty, patient] = [0, 1].map(() => createConnection(port, '127.0.0.1').on('error', () => {}));
   t.after(() => {
     for (const socket of [hasty, patient]) socket.destroy();
+    server.close();
     return app.close();
   });
   const warn = t.mock.method(process, 'emitWarning');
   const replies = { begun: 0, ended: 0 };
-  app.server.on('request', (_, response) => {
+  server.on('request', (_, response) => {
     replies.begun++;
     response.once('close', () => replies.ended++);
   });

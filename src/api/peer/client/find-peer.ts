@@ -1,8 +1,6 @@
 import { PeerError } from '../../../peer/control/peer-error.ts';
 import { lastingFolder, peerFolder } from '../../../peer/control/peer-folder.ts';
-import { PeerIdentitySchema } from '../peer-schemas.ts';
-import { ConnectedPeer } from './connected-peer.ts';
-import { PeerConnection } from './peer-connection.ts';
+import type { ConnectedPeer } from './connected-peer.ts';
 import { type PeerNote, readNote } from './peer-note.ts';
 
 export interface RunningPeer {
@@ -14,24 +12,15 @@ export interface RunningPeer {
  * Connects to the peer that `swarmkeeper peer` runs with a data folder; undefined if there is none.
  * @param data as `--data`
  * @param patienceMs how long it may take to answer; by default, as long as for any request
- * @throws {PeerError} NO_ANSWER if it hangs
+ * @throws {PeerError} NO_ANSWER if it hangs; NOT_LOADED if it must be restarted
  */
 export async function findPeer(data: string | undefined, patienceMs?: number): Promise<RunningPeer | undefined> {
   const note = await readNote(lastingFolder(data));
   if (note === undefined) return undefined;
-  const connection = new PeerConnection(note.port, note.token);
-  try {
-    const { run } = await connection.json('GET', '/identity', PeerIdentitySchema, { silenceMs: patienceMs });
-    if (run === note.run) return { peer: new ConnectedPeer(connection), note };
-  } catch (error) {
-    if (!(error instanceof PeerError) || error.code === 'NO_ANSWER') {
-      connection.close();
-      throw error;
-    }
-  }
-  // The peer of the note has ended, and something else may have its port.
-  connection.close();
-  return undefined;
+  // Most commands find no note, and then need neither the client nor its schemas.
+  const { connectToNoted } = await import('./noted-peer.ts');
+  const peer = await connectToNoted(note, patienceMs);
+  return peer && { peer, note };
 }
 
 /** The same for a peer that must be running. @throws {PeerError} NO_PEER */

@@ -8,7 +8,7 @@ import type { ServedContent } from '../../../peer/control/served-content.ts';
 import { systemReason } from '../../../runtime/file-problem.ts';
 import { formatLinkPath, newToken } from './link-path.ts';
 import type { LinkView } from './link-schemas.ts';
-import { LinkServer } from './link-server.ts';
+import type { LinkServer } from './link-server.ts';
 import { readSavedLinks, saveLinks } from './saved-links.ts';
 
 export const MAX_LINKS = 10_000;
@@ -203,6 +203,7 @@ export class Links {
 
   /** @param chosen by the user @param usual is tried otherwise, because a firewall may admit it already */
   async #listen(chosen: number | undefined, usual: number): Promise<LinkServer> {
+    const { LinkServer } = await import('./link-server.ts');
     const open = (port: number) => LinkServer.open(this.#options.host, port, (token) => this.#contentOf(token));
     try {
       return await (chosen === undefined ? open(usual).catch(() => open(0)) : open(chosen));

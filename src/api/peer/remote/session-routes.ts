@@ -5,7 +5,7 @@ import { senderOf } from '../../access/client-address.ts';
 import { refuseForeignPages } from '../../access/foreign-pages.ts';
 import { WrongTries } from '../../access/wrong-tries.ts';
 import { ApiError } from '../../api-errors.ts';
-import { TIMEOUTS } from '../../tracker/app.ts';
+import { TIMEOUTS } from '../../http-server.ts';
 import { LONGEST_PASSWORD, type StoredPassword } from './password.ts';
 import type { Sessions } from './sessions.ts';
 

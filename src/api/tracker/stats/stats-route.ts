@@ -23,7 +23,6 @@ export interface StatsOptions {
 /** `GET /stats` as opentracker has it, for the monitoring and the scripts that operators already have. */
 export function statsRoute(tracker: Tracker, options: StatsOptions): FastifyPluginAsync {
   const { path, hasFullScrape, isAlwaysGzipped, dumps, readers, mayRead } = options;
-  const startedAt = performance.now();
   return async (app) => {
     app.get(path, { schema: { hide: true }, exposeHeadRoute: false }, async (request, reply) => {
       const query = new URLSearchParams(request.url.split('?')[1]);
@@ -38,7 +37,7 @@ export function statsRoute(tracker: Tracker, options: StatsOptions): FastifyPlug
           ...tracker.metrics(),
           trackerId: Number.parseInt(tracker.status().self.slice(0, 7), 16) || 0,
           version: programVersion(),
-          uptimeSeconds: Math.floor((performance.now() - startedAt) / 1_000),
+          uptimeSeconds: Math.floor(process.uptime()),
           fullScrapes: dumps.fullScrapes,
         };
         return reply.type('text/plain').send(format(stats));

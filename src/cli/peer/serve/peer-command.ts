@@ -1,11 +1,10 @@
 import { homedir, hostname } from 'node:os';
 import { join, resolve } from 'node:path';
-import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import { newToken, publishToken } from '../../../api/access/local-token.ts';
 import { leaveNote, type PeerNote } from '../../../api/peer/client/peer-note.ts';
 import { type PeerApi, startPeerApi } from '../../../api/peer/peer-server.ts';
 import type { RemoteOptions } from '../../../api/peer/remote/remote-listener.ts';
-import { KEY_VARIABLE, type MemberKey } from '../../../cluster/transport/member-key.ts';
+import { KEY_VARIABLE } from '../../../cluster/transport/member-key.ts';
 import { authority } from '../../../net/address.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import { openPeer } from '../../../peer/control/open-peer.ts';
@@ -32,20 +31,15 @@ import { openLog } from '../../terminal/log.ts';
 import { printJson, printLine } from '../../terminal/output.ts';
 import { DEFAULT_API_PORT, LINK_PORT, peerOptionsOf, peerRunningCommand } from '../peer-options.ts';
 import { notedSettings, peerSettings } from '../peer-settings.ts';
-import { backgroundPeer, stopCall } from '../running/background-peer.ts';
-import { keepOptions, readKeptOptions } from '../running/kept-options.ts';
-import { describePeer, describeRunningPeer, identityLines, peerLines } from '../running/peer-description.ts';
+import { describePeer, identityLines } from '../running/peer-description.ts';
 import { secretPaths } from '../secret-paths.ts';
-import { keyHints, savedKeyFile, saveKey, sendingKey, withoutKeyOption } from '../sending-key.ts';
+import { keyHints, sendingKey, withoutKeyOption } from '../sending-key.ts';
 import { renamedLines, warningOf } from '../view/peer-warning.ts';
-import { TransferView } from '../view/transfer-view.ts';
 import { defaultDownloadFolders } from './download-folders.ts';
 import { PeerNews } from './peer-news.ts';
 import { remotePagesOf } from './remote-pages.ts';
-import { returnSpareMemory } from './spare-memory.ts';
 
-/** How long a peer that has the folder may take to tell its process. */
-const ANSWER_MS = 2_000;
+const otherProcess = () => import('./other-process.ts');
 
 function declare() {
   return peerRunningCommand('peer')
@@ -103,10 +97,9 @@ export function peerCommand() {
   return declare().action(async (options, command) => {
     const key = await sendingKey(options);
     // SWARMKEEPER_BACKGROUND is meant for `share`, `get` and `send`, and the peer that they start inherits it.
-    if (isTyped('--background')) return await startInBackground(options, command, key);
+    if (isTyped('--background')) return await (await otherProcess()).startInBackground(options, command, key);
     if (isTyped('--fresh')) command.error('error: only --background keeps options; add it, or leave out --fresh');
     const signalled = stopSignal();
-    returnSpareMemory();
     const logger = openLog(options.logLevel, 'peer');
     const data = lastingFolder(options.data);
     const remotePages = await remotePagesOf(options, command, data);
@@ -120,7 +113,7 @@ export function peerCommand() {
         logging: logger.settings,
       }),
     ).catch(async (error) => {
-      throw error.code === 'IN_USE' ? await alreadyRunning(error, options.data) : error;
+      throw error.code === 'IN_USE' ? await (await otherProcess()).alreadyRunning(error, options.data) : error;
     });
     peer.onNotice((notice) => {
       const warning = warningOf(notice);
@@ -138,42 +131,6 @@ export function peerCommand() {
       await peer.close();
     }
   });
-}
-
-async function startInBackground(options: DaemonOptions, command: CommandUnknownOpts, key: MemberKey | null) {
-  const view = new TransferView(options.json === true);
-  try {
-    const { peer, note, kept } = await backgroundPeer(options, peerSettings(command, key, 'given'), view);
-    await peer.close();
-    const description = describePeer(note);
-    if (kept === undefined) {
-      if (options.fresh) throw runsAlready(note.pid, options.data);
-      view.say(peerLines(description), { event: 'peer-running', ...description });
-    } else if (!options.json) for (const line of ['', ...identityLines(description)]) printLine(line);
-    await keepOptions(command, options, kept ?? (await readKeptOptions(options.data)));
-    // A variable may name the key of a tracker, and a configuration file is read again at each start.
-    if (!isTyped('--key-file')) return;
-    saveKey(options.data, key);
-    const file = savedKeyFile(options.data);
-    view.say(['The key is saved, so your commands no longer need --key-file.'], {
-      event: 'saved-key',
-      key: description.key,
-      file,
-    });
-  } finally {
-    view.close();
-  }
-}
-
-/** Returns a better error, if the user's own peer has the folder. */
-async function alreadyRunning(inUse: Error, data: string | undefined): Promise<Error> {
-  const other = await describeRunningPeer(data, ANSWER_MS).catch(() => undefined);
-  return other ? runsAlready(other.pid, data) : inUse;
-}
-
-function runsAlready(pid: number, data: string | undefined): CommandError {
-  const advice = `end it with \`${stopCall(data)}\`, or choose another folder with --data`;
-  return new CommandError('IN_USE', `your peer is running already (process ${pid}); ${advice}`);
 }
 
 interface Serving {

@@ -1,0 +1,24 @@
+import type { FastifyBaseLogger } from 'fastify';
+import { TrustedProxies } from '../../net/proxies/trusted-proxies.ts';
+import type { Tracker } from '../../tracker/tracker.ts';
+import { InstanceEvents } from './instance-events.ts';
+
+export interface EarlyPartsOptions {
+  /** Receives starts, stops and faults, but no requests. */
+  readonly logger: FastifyBaseLogger;
+  /** Addresses and networks (CIDR) of reverse proxies that may name the clients of requests. */
+  readonly trustedProxies?: readonly string[] | undefined;
+}
+
+/** The parts of the API that work before its routes are loaded. */
+export interface EarlyParts {
+  /** The first page shows what happened before it was opened. */
+  readonly events: InstanceEvents;
+  /** WebSockets need no route. */
+  readonly proxies: TrustedProxies;
+}
+
+export function earlyParts(tracker: Tracker, { logger, trustedProxies = [] }: EarlyPartsOptions): EarlyParts {
+  const proxies = new TrustedProxies(trustedProxies, (message) => logger.warn(message));
+  return { events: new InstanceEvents(tracker), proxies };
+}

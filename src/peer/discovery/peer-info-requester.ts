@@ -18,7 +18,7 @@ import { pause, withTimeout } from './trackers/with-timeout.ts';
 
 /** How long to look for a cluster while the user waits. An election takes a fraction of a second, a start a few seconds. */
 export const PATIENCE_MS = 5_000;
-/** A tracker of this network has answered the group or multicast DNS by then. One that the user has named may be far away. */
+/** A tracker of this network has answered the group or multicast DNS by then. A user who says where to look expects one, and gives it longer. */
 export const EXPECTED_MS = { nearby: 250, named: 1_000 };
 /** Minimum time between a reply and the announce that `morePeers` requests. */
 export const LEAST_GAP_MS = 5_000;
@@ -91,8 +91,9 @@ export class PeerInfoRequester {
    * because no announce is sent before a tracker answers. Undefined once one has answered.
    */
   get expectedForMs(): number | undefined {
-    const { aloneMs } = this;
-    return aloneMs === 0 ? undefined : Math.max(0, EXPECTED_MS[this.#lookup.instances ? 'named' : 'nearby'] - aloneMs);
+    const [{ aloneMs }, { instances, name, isChosen }] = [this, this.#lookup];
+    const isNamed = instances !== undefined || name !== undefined || isChosen;
+    return aloneMs === 0 ? undefined : Math.max(0, EXPECTED_MS[isNamed ? 'named' : 'nearby'] - aloneMs);
   }
 
   /**

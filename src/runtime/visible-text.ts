@@ -33,7 +33,8 @@ const DECEPTIVE_IN_JSON = /[\x7f-\x9f\p{Cs}\p{Zl}\p{Zp}\p{Default_Ignorable_Code
 
 /** Returns whether the invisible character at `at` is needed to write its neighbours correctly. */
 function isNeeded(text: string, at: number): boolean {
-  return NEEDED.some((pattern) => {
+  needed ??= neededPatterns();
+  return needed.some((pattern) => {
     pattern.lastIndex = at;
     return pattern.test(text);
   });
@@ -45,7 +46,10 @@ const JOINING = 'Arab Syrc Nkoo Adlm Rohg Mong Deva Beng Guru Gujr Orya Taml Tel
   .map((script) => `\\p{Script_Extensions=${script}}`)
   .join('');
 
-const NEEDED = [
+/** Parsing these takes milliseconds at every start, and most text has no invisible character. */
+let needed: readonly RegExp[] | undefined;
+
+const neededPatterns = () => [
   // Several emoji joined into one, such as an astronaut.
   /(?<=\p{Extended_Pictographic}[\ufe0f\p{Emoji_Modifier}]?)\u200d(?=\p{Extended_Pictographic})/uy,
   // Selectors that show a symbol as text or as emoji, and keycap emoji.

@@ -1,6 +1,7 @@
 import type { Cluster, Member } from '../../api/schemas.ts';
 import { waitingText } from '../../cluster/waiting-text.ts';
 import { authority } from '../../net/address.ts';
+import { compareNames } from '../../runtime/name-order.ts';
 import { type Column, tableLines, tableRoom } from '../terminal/table.ts';
 import { textWidth, wrapped } from '../terminal/text-width.ts';
 
@@ -159,7 +160,7 @@ const MEMBER_COLUMNS: readonly Column<Member>[] = [
 const LINK: Column<Member> = { title: 'LINK', align: 'left', cell: linkOf };
 
 function byName(a: Member, b: Member): number {
-  return nameOf(a).localeCompare(nameOf(b), 'en', { numeric: true });
+  return compareNames(nameOf(a), nameOf(b));
 }
 
 /** Returns the member's name, or its id if it has never sent its name. */

@@ -1,8 +1,8 @@
 import { localMinute } from '../../runtime/local-time.ts';
+import { compareNames } from '../../runtime/name-order.ts';
 import { MAX_MACHINES, MachineIds } from '../discovery/machine-ids.ts';
 import type { FoundMachine, MachineSearch } from './machine-search.ts';
 import type { Report } from './offer-messages.ts';
-import { BY_NAME } from './recipients.ts';
 import { absentOf, labelsFrom, type SeenMachine, type SeenMachines } from './seen-machines.ts';
 import type { KnownMachine } from './silent-targets.ts';
 
@@ -58,7 +58,7 @@ export class MachineRoll {
       const about = { name: hello.name, host: mailbox.host, labels: [...hello.labels], version: hello.version };
       if (id !== undefined) byId.set(id, { id, ...about, key, accepts });
     }
-    return [...byId.values()].sort((a, b) => BY_NAME.compare(a.name, b.name) || BY_NAME.compare(a.host, b.host));
+    return [...byId.values()].sort((a, b) => compareNames(a.name, b.name) || compareNames(a.host, b.host));
   }
 
   /** The machines that answer, and those that should. It changes at most once between two ticks, unless a machine is new. */

@@ -1,3 +1,4 @@
+import { compareNames } from '../../runtime/name-order.ts';
 import { MachineIds } from '../discovery/machine-ids.ts';
 import type { Report, ReportState } from './offer-messages.ts';
 import {
@@ -120,7 +121,7 @@ export class Recipients {
         meant.length > 0 ? silenceOf(target, meant, searchedMs) : isUnknown && unknownTarget(target, known, isAnswered);
       rows.push({ id: target, name: target, ...SILENT, reason: undefined, ...silence });
     }
-    return rows.sort((a, b) => BY_NAME.compare(a.name, b.name));
+    return rows.sort((a, b) => compareNames(a.name, b.name));
   }
 
   /** The machines that a target would include if they had the sender's key. `at` explains a target that nobody answers to. */
@@ -131,5 +132,3 @@ export class Recipients {
     );
   }
 }
-
-export const BY_NAME = new Intl.Collator('en', { numeric: true });

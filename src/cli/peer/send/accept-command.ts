@@ -1,6 +1,7 @@
 import { Option } from '@commander-js/extra-typings';
 import type { ConnectedPeer } from '../../../api/peer/client/connected-peer.ts';
 import type { OfferView } from '../../../api/peer/peer-schemas.ts';
+import { compareNames } from '../../../runtime/name-order.ts';
 import { shownName } from '../../../runtime/visible-text.ts';
 import { CommandError } from '../../command-error.ts';
 import { printError, printJson, printLine, shownPath } from '../../terminal/output.ts';
@@ -115,7 +116,7 @@ function printOffers(offers: readonly OfferView[], json: boolean): void {
   else if (offers.length === 0) printError('No offer is waiting.');
   else {
     // A teacher reads down the list to see who is missing.
-    const bySender = offers.toSorted((a, b) => a.from.localeCompare(b.from, 'en', { numeric: true }));
+    const bySender = offers.toSorted((a, b) => compareNames(a.from, b.from));
     for (const line of tableLines(columnsFor(offers), bySender)) printLine(line);
     for (const { name, isMirror } of offers) if (isMirror) printLine(`${shownName(name)}: ${MIRROR_WARNING}`);
     for (const { name, isFollowed } of offers) if (isFollowed) printLine(`${shownName(name)}: ${FOLLOW_WARNING}`);

@@ -1,7 +1,8 @@
 import { lstat, realpath } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join, relative, sep } from 'node:path';
+import { compareNames } from '../../../runtime/name-order.ts';
 import { PeerError } from '../peer-error.ts';
-import { byName, freeBytes, visibleEntries } from './folder-contents.ts';
+import { freeBytes, visibleEntries } from './folder-contents.ts';
 
 export interface AllowedFoldersOptions {
   /** The folders that downloads may go to, with those inside them. */
@@ -43,7 +44,7 @@ export class AllowedFolders {
     if (path === undefined) throw this.#outsideDownloads();
     // It need not exist yet.
     const { found } = await visibleEntries(path, (each) => each.isDirectory()).catch(() => ({ found: [] }));
-    return { path, folders: found.sort(byName), freeBytes: await freeBytes(path) };
+    return { path, folders: found.sort(compareNames), freeBytes: await freeBytes(path) };
   }
 
   async #inDownloads(folder: string): Promise<string | undefined> {

@@ -5,9 +5,6 @@ import { opendir, statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { MAX_ENTRIES } from '../limits.ts';
 
-/** Orders names as people expect: `part 2` before `part 10`. */
-export const byName = new Intl.Collator('en', { numeric: true }).compare;
-
 /** Returns the first MAX_ENTRIES names that are wanted and not hidden. @throws the system's error */
 export async function visibleEntries(folder: string, isWanted: (entry: Dirent) => boolean) {
   const found: string[] = [];

@@ -3,9 +3,10 @@ import { lstat, realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import { systemReason } from '../../../runtime/file-problem.ts';
 import { forEachAtOnce } from '../../../runtime/for-each-at-once.ts';
+import { compareNames } from '../../../runtime/name-order.ts';
 import { PeerError } from '../peer-error.ts';
 import { isWithin } from './allowed-folders.ts';
-import { byName, visibleEntries } from './folder-contents.ts';
+import { visibleEntries } from './folder-contents.ts';
 
 export interface FolderListing {
   readonly path: string;
@@ -92,7 +93,7 @@ export class ShareFolder {
 
 function byKindAndName(a: Entry, b: Entry): number {
   if (a.kind !== b.kind) return a.kind === 'folder' ? -1 : 1;
-  return byName(a.name, b.name);
+  return compareNames(a.name, b.name);
 }
 
 function notFound(entry: string): PeerError {

@@ -1,3 +1,4 @@
+import { compareNames } from '../../../runtime/name-order.ts';
 import { visibleText } from '../../../runtime/visible-text.ts';
 import { MachineIds } from '../../discovery/machine-ids.ts';
 import { SILENCE_MS } from './member-link.ts';
@@ -39,9 +40,7 @@ export class MachineList {
   /** By name. */
   get all(): MachineVersion[] {
     const all = [...this.#byId.values()].map(({ machine }) => machine);
-    // `localeCompare` would build a collator for each pair.
-    const { compare } = new Intl.Collator('en', { numeric: true });
-    return all.sort((a, b) => compare(a.name, b.name) || (a.id < b.id ? -1 : 1));
+    return all.sort((a, b) => compareNames(a.name, b.name) || (a.id < b.id ? -1 : 1));
   }
 
   get hasPresent(): boolean {

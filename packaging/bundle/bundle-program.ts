@@ -2,6 +2,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { build, type OutputChunk } from 'rolldown';
 import { ROOT } from '../root.ts';
+import { writeProgram } from './write-program.ts';
 
 /** npm installs these with the program. All other libraries are dev dependencies, and become part of the bundles. */
 const INSTALLED = Object.keys(JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')).dependencies);
@@ -11,14 +12,15 @@ const OPTIONAL = ['bufferutil', 'utf-8-validate', 'supports-color'];
 const UNUSED = ['@fastify/ajv-compiler', '@fastify/fast-json-stringify-compiler', 'pino', 'light-my-request'];
 
 /**
- * Writes one bundle for the main thread, and one for each other thread. Returns the paths of all modules in them.
+ * Builds one bundle for the main thread, and one for each other thread. Returns the paths of all modules in them.
  *
  * The command and the library are two entries of one bundle, so no thread has two copies of a module. Each bundle has a folder directly
- * in `dist`. So `../..` leads to the package from all its files, as it does from src/runtime/program-version.ts.
+ * in `dist`, for its source maps and for `import.meta`. So `../..` leads to the package, as it does from src/runtime/program-version.ts.
  */
 export async function bundleProgram(dist: string): Promise<string[]> {
   const chunks = await bundle(dist, 'cli', { 'cli/main': 'src/cli/main.ts', index: 'src/index.ts' });
   for (const [name, path] of threadEntries()) chunks.push(...(await bundle(dist, name, { [`${name}/main`]: path })));
+  writeProgram(dist, chunks);
   return chunks.flatMap(({ moduleIds }) => moduleIds);
 }
 
@@ -36,11 +38,12 @@ function threadEntries(): Map<string, string> {
   return entries;
 }
 
-/** Code behind an `import()` goes into separate files in `folder`, so it still loads only when it is needed. */
+/** Code behind an `import()` goes into separate chunks, so it still loads only when it is needed. */
 async function bundle(dist: string, folder: string, input: Record<string, string>): Promise<OutputChunk[]> {
   const { output } = await build({
     cwd: ROOT,
     input,
+    write: false,
     platform: 'node',
     external: [...INSTALLED, ...OPTIONAL, ...UNUSED],
     preserveEntrySignatures: 'strict',
@@ -48,11 +51,11 @@ async function bundle(dist: string, folder: string, input: Record<string, string
     onLog: (level, log, handle) => handle(level === 'warn' ? 'error' : level, log),
     output: {
       dir: dist,
-      chunkFileNames: `${folder}/[name]-[hash].js`,
+      chunkFileNames: `${folder}/[name].js`,
       // Node reads the maps only with --enable-source-maps. Without it, stack traces point to the bundles, so they are not minified.
-      sourcemap: true,
+      sourcemap: 'hidden',
       minifyInternalExports: false,
-      // Each thread keeps the text of its code in memory. One character outside Latin-1 would double the size of a whole file.
+      // Each thread keeps the text of its code in memory. One character outside Latin-1 would double the size of a whole chunk.
       comments: false,
       minify: { compress: false, mangle: false, codegen: { removeWhitespace: false, asciiOnly: true } },
     },

@@ -5,8 +5,11 @@ import { createZipArchiveSync, ZipEntry } from 'node:zlib';
 import { nodeOf } from '../node-of.ts';
 import type { Platform } from '../platforms.ts';
 import { programFiles } from '../program-files.ts';
+import { ROOT } from '../root.ts';
 
 const LOADER = join(import.meta.dirname, 'loader.cjs');
+/** Stays outside the archive and uncompressed, because each thread reads only parts of it. */
+const CHUNKS = join(ROOT, 'dist/program.js');
 
 /**
  * Builds one file that contains Node and the program: a single executable application of Node. The program is an archive in it, from
@@ -15,9 +18,9 @@ const LOADER = join(import.meta.dirname, 'loader.cjs');
  */
 export function buildExecutable(platform: Platform, output: string, scratch: string): void {
   const archive = join(scratch, 'program.zip');
-  const entries = programFiles([platform]).map(([source, path]) =>
-    ZipEntry.createSync(path, readFileSync(source), { method: 'zstd' }),
-  );
+  const entries = programFiles([platform])
+    .filter(([source]) => source !== CHUNKS)
+    .map(([source, path]) => ZipEntry.createSync(path, readFileSync(source), { method: 'zstd' }));
   writeFileSync(archive, Buffer.concat([...createZipArchiveSync(entries)]));
   const settings = join(scratch, 'executable.json');
   writeFileSync(
@@ -28,7 +31,7 @@ export function buildExecutable(platform: Platform, output: string, scratch: str
       output,
       disableExperimentalSEAWarning: true,
       execArgv: ['--experimental-vfs', '--disable-warning=ExperimentalWarning'],
-      assets: { 'program.zip': archive, 'loader.cjs': LOADER },
+      assets: { 'program.zip': archive, 'program.js': CHUNKS, 'loader.cjs': LOADER },
     }),
   );
   execFileSync(process.execPath, ['--build-sea', settings], { stdio: ['ignore', 'ignore', 'inherit'] });

@@ -1,8 +1,9 @@
 // Runs in the self-contained executable: first as its main program, then at the start of each thread. The modules of the program are
-// in an archive inside the executable. Once Node has mounted it, they load as if they were files. Nothing is written to the disk.
+// in an archive inside the executable. Once Node has mounted it, they load as if they were files. Nothing is unpacked to the disk.
 
 const fs = require('node:fs');
-const { posix } = require('node:path');
+const { enableCompileCache } = require('node:module');
+const { join, posix } = require('node:path');
 const { getRawAsset } = require('node:sea');
 const { pathToFileURL } = require('node:url');
 const { getSystemErrorMap, promisify } = require('node:util');
@@ -26,6 +27,18 @@ fs.readv = withVectors('bytesRead', (fd, buffers, position, done) => {
     done(error, bytes);
   });
 });
+
+// As in bin/swarmkeeper. Only this user may write there, because this program runs the cached code.
+const { HOME, XDG_CACHE_HOME, NODE_COMPILE_CACHE } = process.env;
+if (isMainThread && HOME && !NODE_COMPILE_CACHE) {
+  const cache = join(XDG_CACHE_HOME || join(HOME, '.cache'), 'swarmkeeper/node');
+  try {
+    fs.mkdirSync(cache, { recursive: true, mode: 0o700 });
+    enableCompileCache(cache);
+  } catch {
+    // The start is only slower.
+  }
+}
 
 const archive = new ZipBuffer(getRawAsset('program.zip'));
 const paths = new Set(['/']);

@@ -1,6 +1,10 @@
 import { readFileSync } from 'node:fs';
 
+/** Read only once, because an upgrade replaces the file while the old code keeps running. */
+let version: string | undefined;
+
 /** Returns the version of this program, such as `0.2.0`. */
 export function programVersion(): string {
-  return JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')).version;
+  version ??= JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')).version as string;
+  return version;
 }

@@ -5,7 +5,9 @@ import { Worker, type WorkerOptions } from 'node:worker_threads';
 const LOADER = 'loader.cjs';
 
 /** Starts a thread with the module at this URL. */
-export function startThread(entry: URL, options: WorkerOptions): Worker {
+export function startThread(module: URL, options: WorkerOptions): Worker {
+  // In a package, the module is not a file of its own, and packaging/bundle/loader.ts answers with a data URL that loads it.
+  const entry = new URL(import.meta.resolve(module.href));
   // Threads inherit this option from a program such as `node --eval` that uses the library, and then refuse to start from a file.
   const hasInputType = [...process.execArgv, process.env.NODE_OPTIONS].some((arg) => arg?.includes('--input-type'));
   if (hasInputType && !isSea()) return new Worker(`import(${JSON.stringify(entry.href)})`, { ...options, eval: true });

@@ -2,54 +2,108 @@
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { cpSync, globSync, readFileSync, statSync } from 'node:fs';
-import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { cpSync, globSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import { isBuiltin } from 'node:module';
+import { join, posix } from 'node:path';
+import { after, test } from 'node:test';
 import { promisify } from 'node:util';
+import { Script } from 'node:vm';
+import type { ChunkPlace } from '../../packaging/bundle/loader.ts';
 import { buildProgram } from '../harness/build-program.ts';
 import { temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { ROOT } from '../tiers.ts';
 
-const REPORTER = `
-  import { writeSync } from 'node:fs';
-  import { registerHooks } from 'node:module';
-  registerHooks({ load: (url, context, next) => (writeSync(2, 'loaded ' + url + '\\n'), next(url, context)) });`;
-
-const copy = await temporaryFolder();
 // With this variable, a test in the copy would report to the runner of this file.
 const env = { ...process.env, NODE_TEST_CONTEXT: undefined };
-const node = (...args: string[]) => promisify(execFile)(process.execPath, args, { cwd: copy.path, env });
+const nodeIn = (cwd: string, ...args: string[]) => promisify(execFile)(process.execPath, args, { cwd, env });
+const node = (...args: string[]) => nodeIn(copy.path, ...args);
 const read = (path: string) => readFileSync(join(ROOT, path), 'utf8');
 
-before(async () => {
-  await buildProgram();
+await buildProgram();
+const copy = await ownCopy();
+after(() => copy[Symbol.asyncDispose]());
+
+async function ownCopy() {
+  const folder = await temporaryFolder();
   // Other tests may build the pages in dist/web at the same time.
   const filter = (path: string) => !path.startsWith(join(ROOT, 'dist/web'));
   for (const part of ['dist', 'package.json', 'docs/examples']) {
-    cpSync(join(ROOT, part), join(copy.path, part), { recursive: true, filter });
+    cpSync(join(ROOT, part), join(folder.path, part), { recursive: true, filter });
   }
-});
-after(() => copy[Symbol.asyncDispose]());
+  return folder;
+}
 
 test('a tracker and two peers need no installed library, as on a system without native code', async () => {
   assert.match((await node('docs/examples/tracker-in-a-test.ts')).stdout, /pass 1\n/);
 });
 
-test('the version loads a small part of the code', async () => {
-  const preload = `--import=data:text/javascript,${encodeURIComponent(REPORTER)}`;
-  const { stderr } = await node(preload, 'dist/cli/main.js', '--version');
-  const files = stderr.match(/(?<=^loaded )file:.*/gm) ?? assert.fail(stderr);
-  const bytes = files.reduce((sum, url) => sum + statSync(new URL(url)).size, 0);
-  assert.ok(bytes < 250_000, `${bytes} bytes in\n${files.join('\n')}`);
+test('every import and every thread has its chunk', () => {
+  const program = read('dist/program.js');
+  const { dependencies } = JSON.parse(read('package.json'));
+  const body = program.slice(program.indexOf('\n') + 1);
+  const places: Record<string, ChunkPlace> = JSON.parse(program.slice('//'.length, program.indexOf('\n')));
+  assert.doesNotMatch(program, /[^\0-\x7f]/, 'one such character doubles the memory of its chunk');
+  const chunks = Object.entries(places).map(([name, [start, bytes]]) => [name, body.slice(start, start + bytes)]);
+  for (const [name, code] of chunks) new Script(code, { filename: name });
+  for (const [name, code] of [...chunks, ['index.js', read('dist/index.js')]]) {
+    for (const [call, path] of code.matchAll(/\b__load\((?:"(.*?)"\)|.*)/g)) {
+      assert.ok(path, `${name} computes what it imports: ${call}`);
+      assert.ok(posix.join(name, '..', path) in places || isBuiltin(path) || path in dependencies, `${name}: ${call}`);
+    }
+    for (const [call, path = ''] of code.matchAll(/(?<!function )\bworkerUrl\((?:"(.*?)"|.*)/g)) {
+      assert.ok(`${posix.basename(path)}/main.js` in places, `${name}: ${call}`);
+    }
+  }
 });
 
-test('a stack trace names our functions, and with source maps their lines in src/', async () => {
-  const program =
-    "import('swarmkeeper').then(({ openPeer }) => openPeer({ key: 'x' })).catch((e) => console.log(e.stack))";
-  assert.match((await node('--eval', program)).stdout, /at parseMemberKey \(.*\/dist\/cli\//);
-  const { stdout } = await node('--enable-source-maps', '--eval', program);
-  const [, file, line] = /\/(src\/cluster\/transport\/member-key\.ts):(\d+)/.exec(stdout) ?? assert.fail(stdout);
-  assert.match(read(file).split('\n')[Number(line) - 1], /new \w*Error/);
+test('a running program still loads code and starts threads after an upgrade has removed its files', async () => {
+  await using own = await ownCopy();
+  const program = `import 'swarmkeeper';
+    for (const file of ['program', 'loader']) fs.rmSync('dist/' + file + '.js');
+    await import('./docs/examples/tracker-in-a-test.ts');`;
+  assert.match((await nodeIn(own.path, '--input-type=module', '--eval', program)).stdout, /pass 1\n/);
+});
+
+test('a running program whose file was overwritten asks for a restart', async () => {
+  await using own = await ownCopy();
+  const program = `import { openPeer } from 'swarmkeeper';
+    fs.writeFileSync('dist/program.js', ' ' + fs.readFileSync('dist/program.js'));
+    await openPeer().catch(({ message }) => console.log(message));`;
+  const { stdout } = await nodeIn(own.path, '--input-type=module', '--eval', program);
+  assert.match(stdout, /program\.js was overwritten or is damaged\. Restart/);
+});
+
+test('the version loads a small part of the code, and compiles it again only if the cache is damaged', async () => {
+  await using cache = await temporaryFolder();
+  const options = { cwd: copy.path, env: { ...env, NODE_COMPILE_CACHE: cache.path } };
+  const version = () => promisify(execFile)(process.execPath, ['dist/cli/main.js', '--version'], options);
+  await version();
+  const files = globSync(join(cache.path, '*/swarmkeeper-*/*'));
+  const bytes = files.reduce((sum, file) => sum + statSync(file).size, 0);
+  assert.ok(bytes > 0 && bytes < 250_000, `${bytes} bytes in\n${files.join('\n')}`);
+
+  const rewritten = async () => {
+    for (const file of files) utimesSync(file, 0, 0);
+    await version();
+    return files.filter((file) => statSync(file).mtimeMs > 0);
+  };
+  assert.deepEqual(await rewritten(), []);
+  const code = readFileSync(files[0]);
+  writeFileSync(files[0], code.fill(0, code.length >> 1));
+  assert.ok((await rewritten()).includes(files[0]));
+  assert.deepEqual(await rewritten(), []);
+});
+
+test('a stack trace points to readable lines of the bundle, and with source maps to those in src/', async () => {
+  const program = "require('swarmkeeper').openPeer({ key: 'x' }).catch((e) => console.log(e.stack))";
+  const firstLine = async (place: RegExp, ...options: string[]) => {
+    const { stdout } = await node(...options, '--eval', program);
+    assert.match(stdout, /at parseMemberKey /);
+    const [, file, line] = place.exec(stdout) ?? assert.fail(stdout);
+    return read(file).split('\n')[Number(line) - 1];
+  };
+  assert.match(await firstLine(/\/(dist\/program\.js):(\d+)/), /^.{0,200}new \w*Error/);
+  assert.match(await firstLine(/\/(src\/cluster\/.*\.ts):(\d+)/, '--enable-source-maps'), /new \w*Error/);
 });
 
 test('every bundled library comes with its licence', () => {
@@ -64,7 +118,7 @@ test('every bundled library comes with its licence', () => {
 test('only known modules ask where they are, because bundling moves them', () => {
   const exclude = ['src/**/*.test.ts', 'src/**/*.conformance.ts', 'src/**/testing'];
   const asking = globSync('src/**/*.ts', { cwd: ROOT, exclude }).filter((file) =>
-    /^(?! \*|.*\bworkerUrl\(').*import\.meta/m.test(read(file)),
+    /^(?! \*|.*\bworkerUrl\(').*import\.meta(?!\.resolve)/m.test(read(file)),
   );
   // These are as deep in src/ as all bundles are in dist/.
   assert.deepEqual(asking.sort(), ['src/api/pages.ts', 'src/cli/own-program.ts', 'src/runtime/program-version.ts']);

@@ -14,6 +14,7 @@ test("the tarball runs every command after a global installation with this machi
   for (const wanted of [
     'bin/swarmkeeper',
     'dist/cli/main.js',
+    'dist/program.js',
     'LICENSE',
     'dist/LICENSES.txt',
     'dist/web/index.html',

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { type TestContext, test } from 'node:test';
 import { temporaryFolder } from '../../src/runtime/testing/storage-faults.ts';
@@ -7,6 +7,7 @@ import { TrackerDatabase } from '../../src/tracker/database.ts';
 import { NEWEST_LEVEL } from '../../src/tracker/feature-levels.ts';
 import { announces, dump } from '../../src/tracker/tables/testing/test-tables.ts';
 import { NEXT_LEVEL, nextRelease } from './next-release.ts';
+import { programOf, RELEASES } from './releases.ts';
 
 /** Tables of a release with some peers. */
 function tables(
@@ -24,6 +25,31 @@ function tables(
 function ratings(path: string): unknown[] {
   using db = new DatabaseSync(path, { readOnly: true });
   return db.prepare('SELECT DISTINCT rating FROM SWARM').all().flatMap(Object.values);
+}
+
+for (const release of RELEASES) {
+  test(`${release.version} and this release restore and write the tables of each other`, async (t) => {
+    const old = await import(join(dirname(await programOf(release)), '../src/tracker/database.ts'));
+    const current = { TrackerDatabase };
+    const expected = dump(tables(t, current, 200).path).peers;
+    for (const [from, to] of [
+      [old, current],
+      [current, old],
+    ]) {
+      const snapshot = join(temporaryFolder(), 'snapshot');
+      const sender = tables(t, from);
+      sender.db.snapshot(snapshot, release.level);
+      const receiver = tables(t, to, 7);
+      receiver.db.restore(1n, snapshot);
+      assert.deepEqual(dump(receiver.path), dump(sender.path));
+
+      sender.db.close();
+      const successor = to.TrackerDatabase.open(sender.path);
+      successor.applyBatches([announces(2, 200)]);
+      successor.close();
+      assert.deepEqual(dump(sender.path).peers, expected);
+    }
+  });
 }
 
 test('a snapshot of the tables can be read by all releases in the cluster', async (t) => {

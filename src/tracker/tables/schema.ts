@@ -32,6 +32,8 @@ export const MIGRATIONS: readonly TablesMigration[] = [];
  * - `PEER_INFO.id` is computed from host and port (peer-id.ts). `contents` counts the peer's rows in CONTENTS; when it reaches
  *   0, the row is deleted. An index on CONTENTS (peer_id) would do the same, but for a million arrivals it doubles the cost of
  *   a row and adds 60 MB.
+ * - In files that 0.3.0 or an earlier release created, PEER_INFO also has `UNIQUE (host, port)`. The ID implies that, and its index
+ *   takes a quarter of the file and a third of the work. This needs no migration: every release reads, writes and restores both kinds.
  * - SWARM has a row for each content that was announced and not forgotten since. `name` is NULL if no peer sent one.
  * - META: the state after log entry `applied_index`.
  */
@@ -50,8 +52,7 @@ export const TABLES_FORMAT: SqliteFormat = {
       id INTEGER PRIMARY KEY,
       host VARCHAR(255) NOT NULL,
       port INTEGER NOT NULL,
-      contents INTEGER NOT NULL,
-      UNIQUE (host, port)
+      contents INTEGER NOT NULL
     );
     CREATE TABLE CONTENTS (
       sha1 TEXT STRING(40) NOT NULL,

@@ -190,7 +190,7 @@ describe('a snapshot that cannot be installed', () => {
   it('leaves the tables unchanged if the disk has no room for it', (t) => {
     const disk = smallDisk(t, '2m');
     if (!disk) return;
-    const snapshot = snapshotOf(t, 5, 20_000);
+    const snapshot = snapshotOf(t, 5, 40_000);
     const path = join(disk.folder, TABLES_FILE);
     const db = TrackerDatabase.open(path);
     t.after(() => db.close());

@@ -30,12 +30,10 @@ import {
   viewOf,
 } from '../state/operations.ts';
 import { PrivateWriter } from '../users/tables/private-writer.ts';
-import { ipv4Locality, ipv4PeerId, ipv6Locality, ipv6PeerId } from './peer-id.ts';
+import { idHead, idTail, ipv4PeerId, ipv6PeerId, type PeerId } from './peer-id.ts';
 import { SharingDates } from './sharing-dates.ts';
-import { prepareWithBigInts } from './statement.ts';
-
-/** Operations to sort and apply together. Further ones are applied in another round of the same transaction. */
-export const MAX_OPERATIONS_PER_ROUND = 1 << 22;
+import { endOfRun, SEQUENCES, sequenceOf, sortBy, sortKey, sortValue } from './sort-keys.ts';
+import { prepareWriting, type WriterStatements } from './writer-statements.ts';
 
 /**
  * Applies batches of operations to the tables (operations.ts says what each operation means).
@@ -47,7 +45,7 @@ export const MAX_OPERATIONS_PER_ROUND = 1 << 22;
  * The caller opens the transaction.
  */
 export class DatabaseWriter {
-  readonly #statements: Statements;
+  readonly #statements: WriterStatements;
   readonly #dates: SharingDates;
   readonly #private: PrivateWriter;
   readonly #maxOperations: number;
@@ -57,10 +55,7 @@ export class DatabaseWriter {
   #rowsOf = new Int8Array();
   /** IDs of IPv6 peers by sequence number. Each one costs a SHA-256, and both passes use it. */
   #ipv6IdOf = new BigInt64Array();
-  /**
-   * Sort keys: the value to sort by, times MAX_OPERATIONS_PER_ROUND, plus the sequence number. Exact, since it has 31 + 22
-   * bits.
-   */
+  /** See sort-keys.ts. */
   #keys = new Float64Array();
   #batches: readonly Uint8Array[] = [];
   #views: DataView[] = [];
@@ -72,10 +67,10 @@ export class DatabaseWriter {
   #sortable = 0;
   readonly #swarm = new CurrentSwarm();
 
-  /** @param maxOperations of a round, at most MAX_OPERATIONS_PER_ROUND */
-  constructor(db: DatabaseSync, maxOperations = MAX_OPERATIONS_PER_ROUND) {
+  /** @param maxOperations to sort together, at most SEQUENCES. Further ones are applied in another round of the same transaction */
+  constructor(db: DatabaseSync, maxOperations = SEQUENCES) {
     this.#maxOperations = maxOperations;
-    this.#statements = prepare(db);
+    this.#statements = prepareWriting(db);
     this.#dates = new SharingDates(db);
     this.#private = new PrivateWriter(db);
   }
@@ -143,23 +138,16 @@ export class DatabaseWriter {
     if (batch[at] <= OP_EXPIRE && batch[at + PEER_FLAGS] & FLAG_IPV6) {
       this.#ipv6IdOf[sequence] = ipv6PeerId(batch, at + PEER_ADDRESS);
     }
-    this.#keys[this.#sortable++] = prefix(batch, hashAt) * MAX_OPERATIONS_PER_ROUND + sequence;
+    this.#keys[this.#sortable++] = sortKey(prefix(batch, hashAt), sequence);
   }
 
   #finishRound(): void {
     if (this.#count === 0) return;
     const keys = this.#keys.subarray(0, this.#sortable).sort();
     for (let from = 0, to = 0; from < keys.length; from = to) {
-      const swarm = Math.floor(keys[from] / MAX_OPERATIONS_PER_ROUND);
-      let keepsOrder = false;
-      for (to = from; to < keys.length && Math.floor(keys[to] / MAX_OPERATIONS_PER_ROUND) === swarm; to++) {
-        const sequence = keys[to] % MAX_OPERATIONS_PER_ROUND;
-        const code = this.#batches[this.#batchOf[sequence]][this.#atOf[sequence]];
-        keepsOrder ||= code === OP_FORGET || code === OP_DOWNLOADS;
-      }
-      const run = keys.subarray(from, to);
-      if (run.length > SMALL_SWARM && !keepsOrder) this.#sortByPeer(run);
-      for (let i = 0; i < run.length; i++) this.#applyToSwarm(run[i] % MAX_OPERATIONS_PER_ROUND);
+      to = endOfRun(keys, from);
+      if (to - from > SMALL_SWARM) this.#sortByPeer(keys.subarray(from, to));
+      for (let i = from; i < to; i++) this.#applyToSwarm(sequenceOf(keys[i]));
     }
     this.#leaveSwarm();
     this.#writePeers();
@@ -169,17 +157,18 @@ export class DatabaseWriter {
 
   /** Sorts the operations on one large swarm by peer, because its rows fill many pages. */
   #sortByPeer(run: Float64Array): void {
-    for (let i = 0; i < run.length; i++) run[i] = this.#peerKey(run[i] % MAX_OPERATIONS_PER_ROUND);
-    run.sort();
+    const codeOf = (sequence: number) => this.#batches[this.#batchOf[sequence]][this.#atOf[sequence]];
+    for (const key of run) {
+      const code = codeOf(sequenceOf(key));
+      if (code === OP_FORGET || code === OP_DOWNLOADS) return;
+    }
+    sortBy(run, (sequence) => (codeOf(sequence) > OP_EXPIRE ? 0 : idHead(this.#peerId(sequence))));
   }
 
-  #peerKey(sequence: number): number {
+  #peerId(sequence: number): PeerId {
     const batch = this.#batches[this.#batchOf[sequence]];
     const at = this.#atOf[sequence];
-    if (batch[at] > OP_EXPIRE) return sequence;
-    const ipv6 = batch[at + PEER_FLAGS] & FLAG_IPV6;
-    const locality = ipv6 ? ipv6Locality(this.#ipv6IdOf[sequence]) : ipv4Locality(batch, at + PEER_ADDRESS);
-    return Math.floor(locality / 4) * MAX_OPERATIONS_PER_ROUND + sequence;
+    return batch[at + PEER_FLAGS] & FLAG_IPV6 ? this.#ipv6IdOf[sequence] : ipv4PeerId(batch, at + PEER_ADDRESS);
   }
 
   #applyToSwarm(sequence: number): void {
@@ -214,12 +203,11 @@ export class DatabaseWriter {
 
   /** Returns the rows added to CONTENTS: -1, 0 or 1. */
   #applyToPeer(sequence: number, batch: Uint8Array, at: number, view: DataView, seen: number): number {
-    const { insert, update, touch, remove, expire, left: selectLeft, open } = this.#statements;
+    const { insert, update, touch, remove, expire, complete, open } = this.#statements;
     const swarm = this.#swarm;
     const flags = batch[at + PEER_FLAGS];
-    const ipv6 = (flags & FLAG_IPV6) !== 0;
-    const id = ipv6 ? this.#ipv6IdOf[sequence] : ipv4PeerId(batch, at + PEER_ADDRESS);
-    const fieldAt = at + PEER_ADDRESS + (ipv6 ? ADDRESS_BYTES_6 : ADDRESS_BYTES_4);
+    const id = this.#peerId(sequence);
+    const fieldAt = at + PEER_ADDRESS + (flags & FLAG_IPV6 ? ADDRESS_BYTES_6 : ADDRESS_BYTES_4);
     switch (batch[at]) {
       case OP_STOP:
         return remove.run(swarm.sha1, id).changes === 0n ? 0 : -1;
@@ -229,18 +217,21 @@ export class DatabaseWriter {
         touch.run(storedLeft(view.getFloat64(fieldAt, true)), seen, swarm.sha1, id);
         return 0;
     }
-    if (!swarm.isOpen) {
-      open.run(swarm.sha1);
-      swarm.isOpen = true;
-    }
     const left = storedLeft(view.getFloat64(fieldAt, true));
-    if (left === 0 && flags & FLAG_COMPLETED) {
-      const before = selectLeft.get(swarm.sha1, id) as { left: bigint } | undefined;
-      if (before?.left !== 0n) swarm.completed++;
+    const completes = left === 0 && (flags & FLAG_COMPLETED) !== 0;
+    if (completes && complete.run(seen, swarm.sha1, id).changes === 1n) {
+      swarm.completed++;
+      return 0;
     }
-    if (insert.run(swarm.sha1, id, left, seen).changes === 1n) return 1;
-    update.run(left, seen, swarm.sha1, id);
-    return 0;
+    if (insert.run(swarm.sha1, id, left, seen).changes === 0n) {
+      update.run(left, seen, swarm.sha1, id);
+      return 0;
+    }
+    // Only a new row can be the first of its swarm.
+    if (!swarm.isOpen) open.run(swarm.sha1);
+    swarm.isOpen = true;
+    if (completes) swarm.completed++;
+    return 1;
   }
 
   #nameContent(batch: Uint8Array, at: number, view: DataView): void {
@@ -256,27 +247,42 @@ export class DatabaseWriter {
     swarm.isOpen = false;
   }
 
-  /** Updates PEER_INFO after rows of CONTENTS were added and removed, in the order of the IDs. */
+  /**
+   * Updates PEER_INFO after rows of CONTENTS were added and removed, in the order of the IDs. Each peer is written once, and not at all
+   * if it has left as many contents as it has joined.
+   */
   #writePeers(): void {
     let changed = 0;
     for (let sequence = 0; sequence < this.#count; sequence++) {
-      if (this.#rowsOf[sequence] !== 0) this.#keys[changed++] = this.#peerKey(sequence);
+      if (this.#rowsOf[sequence] !== 0) this.#keys[changed++] = sortKey(idHead(this.#peerId(sequence)), sequence);
     }
     const keys = this.#keys.subarray(0, changed).sort();
-    const { addPeer, dropPeer, losePeer } = this.#statements;
-    for (let i = 0; i < keys.length; i++) {
-      const sequence = keys[i] % MAX_OPERATIONS_PER_ROUND;
-      const batch = this.#batches[this.#batchOf[sequence]];
-      const flagsAt = this.#atOf[sequence] + PEER_FLAGS;
-      const ipv6 = (batch[flagsAt] & FLAG_IPV6) !== 0;
-      const at = this.#atOf[sequence] + PEER_ADDRESS;
-      const id = ipv6 ? this.#ipv6IdOf[sequence] : ipv4PeerId(batch, at);
-      if (this.#rowsOf[sequence] > 0) {
-        const portAt = at + (ipv6 ? ADDRESS_BYTES_6 : ADDRESS_BYTES_4) - 2;
-        const host = ipv6 ? formatIpv6(batch, at) : formatIpv4(batch, at);
-        addPeer.run(id, host, (batch[portAt] << 8) | batch[portAt + 1]);
-      } else if (dropPeer.run(id).changes === 0n) losePeer.run(id);
+    for (let from = 0, to = 0; from < keys.length; from = to) {
+      to = endOfRun(keys, from);
+      if (to - from > 1) sortBy(keys.subarray(from, to), (sequence) => idTail(this.#peerId(sequence)));
+      for (let i = from, rows = 0; i < to; i++) {
+        rows += this.#rowsOf[sequenceOf(keys[i])];
+        if (i + 1 < to && sortValue(keys[i + 1]) === sortValue(keys[i])) continue;
+        if (rows !== 0) this.#writePeer(sequenceOf(keys[i]), rows);
+        rows = 0;
+      }
     }
+  }
+
+  /** @param rows how many the peer of this operation has gained in CONTENTS; negative if it has lost some */
+  #writePeer(sequence: number, rows: number): void {
+    const { addPeer, dropPeer, losePeer } = this.#statements;
+    const id = this.#peerId(sequence);
+    if (rows < 0) {
+      if (dropPeer.run(id, -rows).changes === 0n) losePeer.run(-rows, id);
+      return;
+    }
+    const batch = this.#batches[this.#batchOf[sequence]];
+    const at = this.#atOf[sequence] + PEER_ADDRESS;
+    const ipv6 = typeof id === 'bigint';
+    const portAt = at + (ipv6 ? ADDRESS_BYTES_6 : ADDRESS_BYTES_4) - 2;
+    const host = ipv6 ? formatIpv6(batch, at) : formatIpv4(batch, at);
+    addPeer.run(id, host, (batch[portAt] << 8) | batch[portAt + 1], rows);
   }
 
   /** Applies an operation that belongs to no swarm immediately, since it commutes with all operations on swarms. */
@@ -326,45 +332,6 @@ class CurrentSwarm {
     for (let i = 0; i < INFO_HASH_BYTES; i++) this.#infoHash[i] = batch[hashAt + i];
     this.sha1 = formatInfoHash(this.#infoHash);
   }
-}
-
-type Statements = ReturnType<typeof prepare>;
-
-function prepare(db: DatabaseSync) {
-  const sql = (text: string) => prepareWithBigInts(db, text);
-  return {
-    insert: sql('INSERT OR IGNORE INTO CONTENTS (sha1, peer_id, "left", last_seen) VALUES (?, ?, ?, ?)'),
-    update: sql('UPDATE CONTENTS SET "left" = ?, last_seen = ? WHERE sha1 = ? AND peer_id = ?'),
-    // A touch never turns a leecher into a seeder; only an announce does.
-    touch: sql(
-      `UPDATE CONTENTS SET "left" = iif((?1 = 0) = ("left" = 0), ?1, "left"), last_seen = ?2 WHERE sha1 = ?3 AND peer_id = ?4`,
-    ),
-    remove: sql('DELETE FROM CONTENTS WHERE sha1 = ? AND peer_id = ?'),
-    expire: sql('DELETE FROM CONTENTS WHERE sha1 = ? AND peer_id = ? AND last_seen <= ?'),
-    left: sql('SELECT "left" FROM CONTENTS WHERE sha1 = ? AND peer_id = ?'),
-    open: sql('INSERT OR IGNORE INTO SWARM (sha1, completed) VALUES (?, 0)'),
-    completed: sql('UPDATE SWARM SET completed = completed + ? WHERE sha1 = ?'),
-    downloads: sql(
-      `INSERT INTO SWARM (sha1, completed) VALUES (?, ?)
-       ON CONFLICT (sha1) DO UPDATE SET completed = excluded.completed WHERE completed < excluded.completed`,
-    ),
-    // The cast keeps the original bytes, even if they are not valid UTF-8.
-    name: sql(
-      `INSERT INTO SWARM (sha1, name, size, completed) VALUES (?, CAST(? AS TEXT), ?, 0)
-       ON CONFLICT (sha1) DO UPDATE SET name = excluded.name, size = excluded.size WHERE name IS NULL`,
-    ),
-    forget: sql('DELETE FROM SWARM WHERE sha1 = ? AND NOT EXISTS (SELECT 1 FROM CONTENTS WHERE sha1 = ?)'),
-    addPeer: sql(
-      `INSERT INTO PEER_INFO (id, host, port, contents) VALUES (?, ?, ?, 1)
-       ON CONFLICT (id) DO UPDATE SET contents = contents + 1`,
-    ),
-    dropPeer: sql('DELETE FROM PEER_INFO WHERE id = ? AND contents = 1'),
-    losePeer: sql('UPDATE PEER_INFO SET contents = contents - 1 WHERE id = ?'),
-    mode: sql('UPDATE META SET admission_mode = ?'),
-    secret: sql('UPDATE META SET secret = ?'),
-    list: sql('INSERT OR IGNORE INTO ADMISSION (list, sha1) VALUES (?, ?)'),
-    unlist: sql('DELETE FROM ADMISSION WHERE list = ? AND sha1 = ?'),
-  };
 }
 
 /** The offset of the info-hash in an operation on a swarm; -1 for other operations. */

@@ -7,6 +7,9 @@ import { ADDRESS_BYTES_6 } from '../state/operations.ts';
 // SHA-256 of its 18 bytes. Two IPv6 peers with the same ID would share their rows. An attacker needs about 2^30 tries to find
 // such a pair among his own addresses, and harms only himself.
 
+/** A number for an IPv4 peer, a bigint for an IPv6 peer. */
+export type PeerId = number | bigint;
+
 /** IDs of IPv6 peers start here. */
 export const FIRST_IPV6_ID = 2n ** 61n;
 /** All IDs of IPv4 peers are below this. */
@@ -14,7 +17,8 @@ export const IPV4_ID_END = 2 ** 48;
 
 /** Returns the ID of the compact IPv4 peer at `at`. */
 export function ipv4PeerId(bytes: Uint8Array, at: number): number {
-  return ipv4Locality(bytes, at) * 0x1_0000 + bytes[at + 4] * 0x100 + bytes[at + 5];
+  const host = bytes[at] * 0x100_0000 + ((bytes[at + 1] << 16) | (bytes[at + 2] << 8) | bytes[at + 3]);
+  return host * 0x1_0000 + bytes[at + 4] * 0x100 + bytes[at + 5];
 }
 
 /** Returns the ID of the compact IPv6 peer at `at`. */
@@ -23,12 +27,12 @@ export function ipv6PeerId(bytes: Uint8Array, at: number): bigint {
   return FIRST_IPV6_ID + (digest.readBigUInt64BE(0) >> 3n);
 }
 
-/** Returns 33 bits that sort like the IDs and give the approximate position of the peer's row. */
-export function ipv4Locality(bytes: Uint8Array, at: number): number {
-  return bytes[at] * 0x100_0000 + ((bytes[at + 1] << 16) | (bytes[at + 2] << 8) | bytes[at + 3]);
+/** Returns the first 31 bits of an ID. They sort like the IDs, so they give the approximate position of the peer's row. */
+export function idHead(id: PeerId): number {
+  return typeof id === 'number' ? Math.floor(id / 2 ** 18) : Number(id >> 31n);
 }
 
-/** The same for an IPv6 peer. These come after all IPv4 peers. */
-export function ipv6Locality(id: bigint): number {
-  return 2 ** 32 + Number((id - FIRST_IPV6_ID) >> 29n);
+/** Returns at most 31 bits that tell apart the IDs with the same head. */
+export function idTail(id: PeerId): number {
+  return typeof id === 'number' ? id & (2 ** 18 - 1) : Number(BigInt.asUintN(31, id));
 }

@@ -31,6 +31,10 @@ export const PEERS = [
   '20010db80000000000000000000000011ae1',
   '20010db80000000000000000000000011ae2',
   '00000000000000000000ffff0a0000010001',
+  // The writer sorts by the first 31 bits of an ID. This one shares them with the first peer, and the next two with each other.
+  '0a0000020001',
+  '20010db8000000000000000000007bc21ae1',
+  '20010db8000000000000000000009aee1ae1',
 ];
 const NAMES = ['', 'a', 'Schöne Grüße', 'x'.repeat(255)];
 
@@ -45,7 +49,7 @@ const left = fc.constantFrom(0, 0, 1, 5_000_000_000, 2 ** 53, Number.MAX_VALUE);
 const publication = fc
   .tuple(fc.nat(2), fc.nat(3))
   .map(([place, atMs]) => unsignedPublication(new Uint8Array(PATH_KEY_BYTES).fill(place), atMs));
-const operation: fc.Arbitrary<Write> = fc.oneof(
+const onPeers: fc.WeightedArbitrary<Write>[] = [
   {
     weight: 8,
     arbitrary: fc
@@ -71,6 +75,9 @@ const operation: fc.Arbitrary<Write> = fc.oneof(
           w.expire(flagsOf(a), h, 0, a, 0, cutoff),
     ),
   },
+];
+const operation: fc.Arbitrary<Write> = fc.oneof(
+  ...onPeers,
   {
     weight: 1,
     arbitrary: fc.tuple(hash, fc.constantFrom(-1, 0, 2 ** 40, 2 ** 60), fc.constantFrom(...NAMES)).map(
@@ -125,10 +132,13 @@ const operation: fc.Arbitrary<Write> = fc.oneof(
   },
 );
 
-/** Batches with the time that passes before each, milliseconds. */
-export const history = fc.array(
-  fc.tuple(fc.integer({ min: 0, max: 5_000 }), fc.array(operation, { minLength: 1, maxLength: 120 })),
-  { minLength: 1, maxLength: 8 },
+const batchesOf = (writes: fc.Arbitrary<Write[]>) =>
+  fc.array(fc.tuple(fc.integer({ min: 0, max: 5_000 }), writes), { minLength: 1, maxLength: 8 });
+
+/** Batches with the time that passes before each, milliseconds. Some have enough operations on a swarm to be sorted by peer. */
+export const history = fc.oneof(
+  { weight: 4, arbitrary: batchesOf(fc.array(operation, { minLength: 1, maxLength: 120 })) },
+  { weight: 1, arbitrary: batchesOf(fc.array(fc.oneof(...onPeers), { minLength: 100, maxLength: 120 })) },
 );
 
 export function toBatches(list: [number, Write[]][]): IndexedBatch[] {

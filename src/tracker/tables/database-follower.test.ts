@@ -5,20 +5,19 @@ import { smallDisk, temporaryFolder } from '../../runtime/testing/storage-faults
 import { type IndexedBatch, TrackerDatabase } from '../database.ts';
 import { NEWEST_LEVEL } from '../feature-levels.ts';
 import { BatchWriter } from '../state/operations.ts';
-import { DatabaseFollower, GATHER_MS } from './database-follower.ts';
+import { DatabaseFollower, FULL_TRANSACTION, GATHER_MS, LONGEST_GATHER_MS } from './database-follower.ts';
 import { TablesProgress } from './database-messages.ts';
-import { READER_MS, RUSH_BYTES_PER_SECOND, RUSH_GATHER_MS, RUSH_SAMPLE_MS, RUSH_TABLES_BYTES } from './rush.ts';
+import { LARGE_TABLES_BYTES, READER_MS, RUSH_BYTES_PER_SECOND, RUSH_GATHER_MS, RUSH_SAMPLE_MS } from './rush.ts';
 import { TABLES_FILE } from './schema.ts';
 import { announces, dump } from './testing/test-tables.ts';
 
 /** A follower, and its calls to the log. */
-function following(t: TestContext, commitIndex = 0n, folder = temporaryFolder()) {
+function following(t: TestContext, folder = temporaryFolder()) {
   const path = join(folder, TABLES_FILE);
   const db = TrackerDatabase.open(path);
   const progress = new TablesProgress();
   const told = { acknowledged: 0n, trimmable: 0n, failures: [] as unknown[] };
   const log = {
-    commitIndex: () => commitIndex,
     featureLevel: () => NEWEST_LEVEL,
     acknowledge: (index: bigint) => {
       told.acknowledged = index;
@@ -53,7 +52,7 @@ describe('DatabaseFollower', () => {
   it('makes no copy for another instance if the log would hardly have room next to it', async (t) => {
     const disk = smallDisk(t, '16m');
     if (!disk) return;
-    const { follower } = following(t, 0n, disk.folder);
+    const { follower } = following(t, disk.folder);
     const path = join(disk.folder, 'copy');
     await assert.rejects(follower.snapshot(path), { code: 'DISK_FULL', message: /for another instance needs .* free/ });
     disk.grow('64m');
@@ -126,9 +125,9 @@ describe('DatabaseFollower', () => {
   });
 });
 
-describe('DatabaseFollower in a rush', () => {
+describe('DatabaseFollower under load', () => {
   /** A follower on a controlled clock, with tables that claim to have this size. Only the log entries of its transactions count. */
-  function rushing(t: TestContext, tablesBytes = RUSH_TABLES_BYTES) {
+  function rushing(t: TestContext, tablesBytes = LARGE_TABLES_BYTES, workMs = 0) {
     let nowMs = 0;
     t.mock.timers.enable({ apis: ['setTimeout', 'setInterval'] });
     t.mock.method(performance, 'now', () => nowMs);
@@ -136,7 +135,10 @@ describe('DatabaseFollower in a rush', () => {
     const { db, progress, deliver } = parts;
     Object.defineProperty(db, 'bytes', { value: tablesBytes });
     const applyBatches = db.applyBatches.bind(db);
-    db.applyBatches = (_batches, through) => applyBatches([], through);
+    db.applyBatches = (_batches, through) => {
+      applyBatches([], through);
+      nowMs += workMs;
+    };
     const wait = (ms: number) => {
       nowMs += ms;
       t.mock.timers.tick(ms);
@@ -159,11 +161,49 @@ describe('DatabaseFollower in a rush', () => {
   }
 
   it('never lets small tables wait longer', (t) => {
-    assert.equal(rushing(t, RUSH_TABLES_BYTES - 1).arrive(30, 4 * RUSH_BYTES_PER_SECOND), 0);
+    assert.equal(rushing(t, LARGE_TABLES_BYTES - 1).arrive(30, 4 * RUSH_BYTES_PER_SECOND), 0);
   });
 
   it('does not gather for long under a moderate load', (t) => {
     assert.equal(rushing(t).arrive(30, RUSH_BYTES_PER_SECOND - 1), 0);
+  });
+
+  it('gathers for seconds if transactions of large tables take long, but only while entries arrive', (t) => {
+    const { follower, deliver, wait, progress } = rushing(t, LARGE_TABLES_BYTES, 2 * GATHER_MS);
+    const stepMs = GATHER_MS / 2;
+    const written = new Set<bigint>();
+    for (let index = 1; index <= 45; index++) {
+      deliver(announces(index, 1));
+      wait(stepMs);
+      written.add(progress.appliedIndex);
+    }
+    const entries = BigInt(LONGEST_GATHER_MS / stepMs);
+    assert.deepEqual([...written], [1n, 1n + entries, 1n + 2n * entries]);
+    wait(stepMs);
+    assert.equal(progress.appliedIndex, 45n);
+
+    deliver(announces(46, 1));
+    follower.flush(46n, () => {});
+    wait(1);
+    assert.equal(progress.appliedIndex, 46n, 'a reader waits for no gathering and no rest');
+  });
+
+  it('writes a backlog in full transactions without a rest, also while a reader waits for its end', (t) => {
+    const { follower, deliver, wait, progress } = rushing(t, LARGE_TABLES_BYTES, GATHER_MS);
+    const batch = new Uint8Array(FULL_TRANSACTION.bytes / 4);
+    batch.set(announces(0, 0).batch);
+    follower.flush(10n, () => {});
+    const written = Array.from({ length: 10 }, (_, i) => {
+      deliver({ index: BigInt(i + 1), batch: batch.slice() });
+      wait(1);
+      return Number(progress.appliedIndex);
+    });
+    assert.deepEqual(written, [0, 0, 0, 4, 4, 4, 4, 8, 8, 10]);
+
+    const last = 10n + BigInt(FULL_TRANSACTION.entries);
+    follower.delivered(last);
+    wait(1);
+    assert.equal(progress.appliedIndex, last, 'many small entries fill a transaction too');
   });
 
   it('gathers until the entries stop or become few, and lets the log trim none of them', (t) => {

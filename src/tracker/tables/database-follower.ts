@@ -4,25 +4,27 @@ import type { IndexedBatch, TrackerDatabase } from '../database.ts';
 import { batchTime } from '../state/operations.ts';
 import type { TablesProgress } from './database-messages.ts';
 import { requireSpace } from './require-space.ts';
-import { READER_MS, RUSH_GATHER_BYTES, RUSH_GATHER_MS, RUSH_SAMPLE_MS, RUSH_TABLES_BYTES, Rush } from './rush.ts';
+import { LARGE_TABLES_BYTES, READER_MS, RUSH_GATHER_BYTES, RUSH_GATHER_MS, RUSH_SAMPLE_MS, Rush } from './rush.ts';
 import { memoryOf } from './tables-lag.ts';
 
 /** Maximum number of entries that wait for the tables, except in a rush. */
-export const FOLLOWER_WINDOW: CreditWindow = { entries: 16_384, bytes: 6 << 20 };
+export const FOLLOWER_WINDOW: CreditWindow = { entries: 40_960, bytes: 15 << 20 };
+/** A transaction of this size starts without a rest. It has about 370,000 changes, so a reader waits a few seconds for it. */
+export const FULL_TRANSACTION: CreditWindow = { entries: 32_768, bytes: 12 << 20 };
 
-/**
- * A transaction starts after this many bytes, or when the oldest batch has waited this long. Large ones cost far less per row.
- */
-export const GATHER_BYTES = 4 << 20;
+/** A smaller one starts when its oldest entry has waited this long. Large transactions cost far less per row. */
 export const GATHER_MS = 1_000;
 /** The same in a private tracker, where every announce changes a row. */
 const TOTALS_GATHER_MS = 4_000;
 /** While transactions are this short, there is no need to gather entries. */
 const SHORT_WORK_MS = 5;
 const SHORT_GATHER_MS = 50;
-
-/** When the tables are this many entries behind the log, there is no more rest between transactions. */
-export const NO_REST_LAG_ENTRIES = 4_096n;
+/**
+ * In large tables nearly every change of a small transaction writes pages of its own. So they gather this many times as long as the last
+ * transaction took, up to a limit, while entries keep arriving.
+ */
+const GATHER_PER_WORK = 20;
+export const LONGEST_GATHER_MS = 10_000;
 
 /** A checkpoint follows when a transaction leaves more than this in the WAL. A single transaction may write more. */
 export const CHECKPOINT_WAL_BYTES = 32 << 20;
@@ -36,7 +38,6 @@ export const CHECKPOINT_MS = 10_000;
 
 /** The part of the log that the tables need. */
 export interface FollowedLog {
-  commitIndex(): bigint;
   /** The feature level of the cluster. */
   featureLevel(): number;
   /** Entries up to `index` are in the tables, or gathered in a rush, so more may be delivered. */
@@ -47,7 +48,8 @@ export interface FollowedLog {
 
 /**
  * Applies the log to the tables without slowing down the instance: it uses large transactions, and after each one it rests as
- * long as the transaction took. `flush` skips the rest. Large tables gather for minutes in a rush (rush.ts).
+ * long as the transaction took. `flush` skips the rest, and so does a backlog. Large tables gather for seconds under load, and for
+ * minutes in a rush (rush.ts).
  */
 export class DatabaseFollower {
   readonly #db: TrackerDatabase;
@@ -176,7 +178,7 @@ export class DatabaseFollower {
   }
 
   get #gathersLong(): boolean {
-    if (!this.#rush.isOn || this.#flushes.length > 0 || this.#db.bytes < RUSH_TABLES_BYTES) return false;
+    if (!this.#rush.isOn || this.#flushes.length > 0 || this.#db.bytes < LARGE_TABLES_BYTES) return false;
     const now = performance.now();
     return now >= this.#readUntil && now < this.#oldest + RUSH_GATHER_MS && this.#pendingMemory < RUSH_GATHER_BYTES;
   }
@@ -185,14 +187,22 @@ export class DatabaseFollower {
   #pause(): number {
     const now = performance.now();
     if (this.#gathersLong) return Math.min(RUSH_SAMPLE_MS, this.#oldest + RUSH_GATHER_MS - now);
-    if (this.#flushes.length > 0 || this.#log.commitIndex() - this.#db.appliedIndex > NO_REST_LAG_ENTRIES) return 0;
-    if (this.#pendingMemory >= RUSH_GATHER_BYTES) return 0;
-    const gatherMs = this.#db.writesTotals ? TOTALS_GATHER_MS : GATHER_MS;
-    const gathered =
-      this.#pendingBytes >= GATHER_BYTES
-        ? now
-        : this.#oldest + (this.#workMs < SHORT_WORK_MS ? SHORT_GATHER_MS : gatherMs);
-    return Math.max(0, Math.max(gathered, this.#restUntil) - now);
+    if (this.#isFull || this.#flushes.some(({ index }) => index <= this.#delivered)) return 0;
+    return Math.max(0, Math.max(this.#gatherUntil(now), this.#restUntil) - now);
+  }
+
+  get #isFull(): boolean {
+    const entries = this.#delivered - this.#db.appliedIndex;
+    return this.#pendingBytes >= FULL_TRANSACTION.bytes || entries >= FULL_TRANSACTION.entries;
+  }
+
+  /** When the waiting entries are due if no other one arrives. */
+  #gatherUntil(now: number): number {
+    if (this.#workMs < SHORT_WORK_MS) return this.#oldest + SHORT_GATHER_MS;
+    const usual = this.#oldest + (this.#db.writesTotals ? TOTALS_GATHER_MS : GATHER_MS);
+    if (this.#db.bytes < LARGE_TABLES_BYTES) return usual;
+    const long = this.#oldest + Math.min(GATHER_PER_WORK * this.#workMs, LONGEST_GATHER_MS);
+    return Math.max(usual, Math.min(long, now + GATHER_MS));
   }
 
   #work(): void {

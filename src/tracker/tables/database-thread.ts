@@ -33,7 +33,6 @@ const follower = new DatabaseFollower(
   db,
   shared,
   {
-    commitIndex: () => client.status.commitIndex,
     featureLevel: () => client.status.featureLevel,
     acknowledge: (index) => subscription?.acknowledge(index),
     trimmable: (index) => client.trimmable(index),

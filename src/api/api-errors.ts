@@ -9,16 +9,19 @@ export class ApiError extends Error {
   override readonly name = 'ApiError';
   readonly statusCode: number;
   readonly code: string;
+  /** See `ErrorSchema`. */
+  readonly meant: string | undefined;
 
-  constructor(statusCode: number, code: string, message: string) {
+  constructor(statusCode: number, code: string, message: string, meant?: string) {
     super(message);
     this.statusCode = statusCode;
     this.code = code;
+    this.meant = meant;
   }
 }
 
-export function errorReply(code: string, message: string): ErrorReply {
-  return { error: { code, message } };
+export function errorReply(code: string, message: string, meant?: string): ErrorReply {
+  return { error: { code, message, ...(meant !== undefined && { meant }) } };
 }
 
 /**
@@ -60,7 +63,7 @@ export function sendError(error: FastifyError, request: FastifyRequest, reply: F
   return reply
     .status(status)
     .type('application/json; charset=utf-8')
-    .send(JSON.stringify(errorReply(code, message)));
+    .send(JSON.stringify(errorReply(code, message, error instanceof ApiError ? error.meant : undefined)));
 }
 
 export function sendNotFound(request: FastifyRequest, reply: FastifyReply): FastifyReply {

@@ -29,6 +29,7 @@ export const ErrorSchema = z
     error: z.object({
       code: z.string().meta({ description: 'Error code for programs, such as BAD_REQUEST, NOT_FOUND or NOT_MASTER' }),
       message: z.string().meta({ description: 'Description for people: what is wrong and what to do' }),
+      meant: z.string().optional().meta({ description: 'If nothing is shared under a name: a similar name that is' }),
     }),
   })
   .meta({ id: 'Error' });

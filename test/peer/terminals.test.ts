@@ -44,6 +44,10 @@ describe('Commands in several terminals', { concurrency: true }, () => {
     assert.match((await control('list', '--json', '--all')).stdout, /"event":"waiting"/);
     assert.equal((await control('remove', 'later')).code, 0);
     assert.doesNotMatch((await control('list')).stdout, /waits/);
+
+    assert.doesNotMatch(awaited.stderr, /did you mean/);
+    const mistyped = await stage.run('get', 'lessno', '--follow', '--background', '-o', stage.path('in')).ended();
+    assert.match(mistyped.stderr, /did you mean "lesson"/);
   });
 
   for (const isSame of [true, false]) {

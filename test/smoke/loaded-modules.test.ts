@@ -68,3 +68,10 @@ test('without a tracker, `get` and `contents` load no server or schemas, in any 
   const contents = await filesLoadedBy(['contents', ...asking(stage.network)]);
   assertNone(contents, SERVER_OR_SCHEMAS, /\/src\/peer\/store\//);
 });
+
+test('without a peer, `list` and `status` load no schemas and nothing of a peer', async (t) => {
+  const data = ['--data', (await Stage.open(t)).path('data')];
+  for (const line of [['list'], ['status', '--peer-only']]) {
+    assertNone(await filesLoadedBy([...line, ...data], 1), SERVER_OR_SCHEMAS, PEER);
+  }
+});

@@ -34,7 +34,7 @@ export function withStatus<Other extends Error>(error: Other): Other | ApiError 
 }
 
 /** Throws an error with a code of ours as a reply, since the caller can fix it. Other errors are bugs and stay as they are. */
-export function refuse(error: Error & { code?: string }): never {
+export function refuse(error: Error & { code?: string; meant?: string }): never {
   if (error instanceof PeerError || typeof error.code !== 'string' || error.code.startsWith('ERR_')) throw error;
-  throw new ApiError(FAILED[error.code] ?? 422, error.code, error.message);
+  throw new ApiError(FAILED[error.code] ?? 422, error.code, error.message, error.meant);
 }

@@ -76,11 +76,12 @@ async function earlyGuess(
   return undefined;
 }
 
+/** The error has the nearest name as `meant`, also in a reply of the peer's API. */
 function mistyped({ cluster }: Sources, name: string, nearest: string): TrackerError {
-  return new TrackerError(
-    cluster.tracker ? 'NO_SUCH_CONTENT' : 'NO_TRACKER',
-    `nothing shared is named ${JSON.stringify(name)}; did you mean ${JSON.stringify(nearest)}?`,
-  );
+  const message = `nothing shared is named ${JSON.stringify(name)}; did you mean ${JSON.stringify(nearest)}?`;
+  return Object.assign(new TrackerError(cluster.tracker ? 'NO_SUCH_CONTENT' : 'NO_TRACKER', message), {
+    meant: nearest,
+  });
 }
 
 /** Completes the error of `nobodyHas`. Firewalls are to blame only if no machine has answered. */

@@ -113,8 +113,8 @@ export class PeerConnection {
       else asked.end(json);
     });
     if (reply.statusCode! < 300) return reply;
-    const { code, message } = parsed(ErrorSchema, (await whole(reply)).toString()).error;
-    throw new PeerError(code, message);
+    const { code, message, ...details } = parsed(ErrorSchema, (await whole(reply)).toString()).error;
+    throw Object.assign(new PeerError(code, message), details);
   }
 }
 

@@ -179,8 +179,8 @@ function waitsForPublisher(
 }
 
 /** A follower would wait for a mistyped name forever. */
-function tellGuess({ message }: Error, view: TransferView): void {
-  if (message.includes('; did you mean ')) view.warn(message);
+function tellGuess({ message, meant }: Error & { meant?: string }, view: TransferView): void {
+  if (meant !== undefined) view.warn(message);
 }
 
 function tellWaiting(line: string, name: string, folder: string, view: TransferView): void {

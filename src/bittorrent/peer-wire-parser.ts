@@ -25,7 +25,7 @@ import {
 } from './peer-wire.ts';
 
 /** Our peers request larger blocks from each other than the usual 16 KiB, up to this size. */
-export const MAX_BLOCK_BYTES = 256 * 1024;
+export const MAX_BLOCK_BYTES = 1024 * 1024;
 /** Enough for a piece of metadata (16 KiB) or a list of peers. */
 export const MAX_EXTENDED_BYTES = 128 * 1024;
 /** Enough for the largest number of pieces (content-layout.ts). */

@@ -130,7 +130,6 @@ export class Connections implements SessionOwner {
     this.brake = new ReceiveBrake(options.downloadLimiter, now);
     this.uploader = new Uploader({
       content: parts.uploaded,
-      sendsToSeveral: () => this.uploadSlots.receivers > 1,
       limiter: options.uploadLimiter,
       now,
       sent: (session, piece, bytes) => {

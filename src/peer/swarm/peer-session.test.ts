@@ -27,6 +27,7 @@ import { MemoryPeerNetwork } from '../base/transport/testing/memory-peer-transpo
 import { DownloadManager, type DownloadManagerOptions } from '../content/download-manager.ts';
 import { testContent } from '../store/testing/test-content.ts';
 import { MAX_QUEUED_REQUESTS } from './exchange/upload-queue.ts';
+import { HUGE_FROM_BYTES_PER_SECOND } from './peer-session.ts';
 import { LARGE_REQUEST_BYTES } from './session-extensions.ts';
 import { TestPeer } from './testing/test-peer.ts';
 
@@ -166,6 +167,25 @@ describe('A seeder', { concurrency: 4 }, () => {
     await waitFor('it may ask', () => stranger.heard.includes('unchoke'));
     stranger.ask(whole);
     await waitFor('the connection is closed', () => stranger.closed);
+  });
+
+  it('would send huge requests only to a fast peer that accepts them, until it rejects one', async (t) => {
+    const { visit, download } = await seeding(t);
+    for (const names of [['sk_large_requests'], ['sk_large_requests', 'sk_huge_requests']]) {
+      const peer = await visit();
+      const extensions = new Map(names.map((name, index) => [name, index + 1]));
+      peer.extend(EXTENDED_HANDSHAKE, encodeExtendedHandshake({ extensions }));
+      await waitFor('it was greeted', () => peer.handshakeHeard !== undefined);
+      const session = [...download.connections.sessions.values()].at(-1)!;
+      await waitFor('it has introduced itself', () => session.isExact);
+      assert.equal(session.requestBytes, LARGE_REQUEST_BYTES);
+      session.downMeter.add(download.now(), 10 * HUGE_FROM_BYTES_PER_SECOND);
+      assert.equal(session.requestBytes, names.length === 1 ? LARGE_REQUEST_BYTES : 1024 * KIB);
+      const huge = block(0, 0, 1024 * KIB);
+      session.requests.pipeline.add(download.now(), huge);
+      session.reject(huge);
+      assert.equal(session.requestBytes, LARGE_REQUEST_BYTES);
+    }
   });
 
   it('ignores requests while choking, and rejects them explicitly if the leecher supports that', async (t) => {

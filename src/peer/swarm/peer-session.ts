@@ -14,7 +14,7 @@ import {
   type PeerFeatures,
   writeBitfieldHeader,
 } from '../../bittorrent/peer-wire.ts';
-import { PeerWireParser, type PeerWireReceiver } from '../../bittorrent/peer-wire-parser.ts';
+import { MAX_BLOCK_BYTES, PeerWireParser, type PeerWireReceiver } from '../../bittorrent/peer-wire-parser.ts';
 import { Bitfield } from '../base/bitfield.ts';
 import { isNearby } from '../base/transport/nearby.ts';
 import { type PeerLink, type PeerLinkEvents, WANTED_UNSENT_BYTES } from '../base/transport/peer-transport.ts';
@@ -33,6 +33,8 @@ import { type ExtensionsOwner, LARGE_REQUEST_BYTES, SessionExtensions } from './
 
 /** Longest request that other clients may send, as in libtorrent. Longer ones try to make us read data for nothing. */
 export const MAX_REQUEST_BYTES = 128 * 1024;
+/** From this speed on, the work for each request matters, and even the longest one takes only 20 ms. */
+export const HUGE_FROM_BYTES_PER_SECOND = 50_000_000;
 /** More unrequested or late blocks than this are an attack. */
 export const MAX_UNWANTED_BYTES = 16 * 1024 * 1024;
 /** A peer with this much unread data that still sends requests is not just slow. */
@@ -122,6 +124,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   /** Many HAVE messages may arrive together, and requests are planned once for all of them. */
   #hasNewPieces = false;
   #saidAll = false;
+  #hasRejectedHuge = false;
   #isExtended = false;
   #sentHandshake = false;
   #heardMs: number;
@@ -191,7 +194,10 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   }
 
   get requestBytes(): number {
-    return this.isExact ? LARGE_REQUEST_BYTES : BLOCK_BYTES;
+    if (!this.isExact) return BLOCK_BYTES;
+    if (!this.extensions.hasHugeRequests || this.#hasRejectedHuge) return LARGE_REQUEST_BYTES;
+    const isFast = this.downMeter.bytesPerSecond(this.#download.now()) >= HUGE_FROM_BYTES_PER_SECOND;
+    return isFast ? MAX_BLOCK_BYTES : LARGE_REQUEST_BYTES;
   }
 
   /** True if the peer has sent more than its handshake. */
@@ -346,6 +352,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
 
   reject(block: Block): void {
     if (!this.requests.rejected(block)) return;
+    if (block.length > LARGE_REQUEST_BYTES) this.#hasRejectedHuge = true;
     this.#owner.turns.rejected(this, block);
     if (!this.requests.isRefusing) this.#owner.planner.update(this);
   }
@@ -373,7 +380,8 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
 
   request(block: Block): void {
     const { piece, begin, length } = block;
-    const most = this.extensions.hasLargeRequests ? LARGE_REQUEST_BYTES : MAX_REQUEST_BYTES;
+    const { hasHugeRequests, hasLargeRequests } = this.extensions;
+    const most = hasHugeRequests ? MAX_BLOCK_BYTES : hasLargeRequests ? LARGE_REQUEST_BYTES : MAX_REQUEST_BYTES;
     if (!this.#isPiece(piece)) return;
     if (length === 0 || length > most || begin + length > pieceBytes(this.#download.info, piece)) {
       this.close(`the peer asked for ${length} bytes at ${begin} of piece ${piece}, which is not a valid request`);

@@ -18,21 +18,22 @@ import {
 } from '../../bittorrent/metadata-exchange.ts';
 import { type ExchangedPeer, encodePeerExchange, parsePeerExchange } from '../../bittorrent/peer-exchange.ts';
 import { readUint32 } from '../../bittorrent/peer-wire.ts';
-import { MAX_BLOCK_BYTES } from '../../bittorrent/peer-wire-parser.ts';
 import { BlobChannel } from './blobs/blob-channel.ts';
 import type { DownloadStatus } from './download-status.ts';
 import { MAX_QUEUED_REQUESTS } from './exchange/upload-queue.ts';
 import { PexReceiver } from './pex/pex-receiver.ts';
 import { PexSender } from './pex/pex-sender.ts';
 
-/** Longest request between swarmkeeper peers. */
-export const LARGE_REQUEST_BYTES = MAX_BLOCK_BYTES;
+/** Longest request that all swarmkeeper peers accept. */
+export const LARGE_REQUEST_BYTES = 256 * 1024;
 /** Metadata pieces sent to one peer: enough for a few complete copies. */
 const MAX_METADATA_SERVED = 4096;
 /** Versions of one peer that are looked at. Each may cost the check of a signature. */
 const MAX_VERSIONS_HEARD = 20;
 /** Our own extension: swarmkeeper peers may send each other longer requests. It has a name but no messages. */
 const LARGE_REQUESTS = 'sk_large_requests';
+/** The same for requests of up to MAX_BLOCK_BYTES, which release 0.3.0 refuses. A peer that is short of memory rejects them. */
+const HUGE_REQUESTS = 'sk_huge_requests';
 /** Our own extension, also without messages: a seeder that hides its pieces tells swarmkeeper peers that it has all of them. */
 const COMPLETE = 'sk_complete';
 /** Our own extension, see `TurnTaking`. The publisher names it. Its one message has one byte: 1 if the receiver takes turns, or 0. */
@@ -43,6 +44,7 @@ const OUR_NUMBERS = new Map([
   [UT_PEX, 2],
   [LT_DONTHAVE, 3],
   [LARGE_REQUESTS, 4],
+  [HUGE_REQUESTS, 12],
   [COMPLETE, 5],
   [SK_BLOBS, 6],
   [TURNS, 9],
@@ -115,6 +117,10 @@ export class SessionExtensions {
   /** True if the peer also runs swarmkeeper and exchanges larger blocks. */
   get hasLargeRequests(): boolean {
     return this.#numbers.has(LARGE_REQUESTS);
+  }
+
+  get hasHugeRequests(): boolean {
+    return this.#numbers.has(HUGE_REQUESTS);
   }
 
   /** True if the peer said that it has all pieces. It may announce them only later (see `FirstCopy`). */

@@ -15,19 +15,13 @@ const bytesOf = ({ begin, length }: Block) => content.subarray(begin, begin + le
 
 interface Setting {
   readonly limiter?: RateLimiter;
-  readonly several?: boolean;
   /** Bytes of a block that the link sends immediately from its file. Undefined if it sends nothing, not even the header. */
   readonly leaves?: number | undefined;
   readonly isCached?: (block: Block) => boolean;
 }
 
 /** Returns an uploader of `content` and a session whose link accepts all writes but only part of a file at a time. */
-function setting({
-  several = true,
-  leaves,
-  isCached = () => true,
-  limiter = new RateLimiter(Number.POSITIVE_INFINITY, 0),
-}: Setting) {
+function setting({ leaves, isCached = () => true, limiter = new RateLimiter(Number.POSITIVE_INFINITY, 0) }: Setting) {
   const sent: Buffer[] = [];
   const said: string[] = [];
   const queue = new UploadQueue();
@@ -65,7 +59,6 @@ function setting({
       read: async (each, into) => into.set(bytesOf({ ...each, length: into.length })),
       failed: (error) => assert.fail(error),
     },
-    sendsToSeveral: () => several,
     limiter,
     now: () => 0,
     sent: (_session, _piece, bytes) => {
@@ -87,6 +80,8 @@ function setting({
         accepted += parts.length / 2;
         if (reads) done?.();
       },
+      file: () => undefined,
+      reject: session.out.reject,
     };
     const visitor = { ...session, uploads: { queue: new UploadQueue() }, upMeter: new SpeedMeter(0), out };
     for (const each of blocks) visitor.uploads.queue.add(each);
@@ -115,19 +110,15 @@ describe('A requested block', () => {
   const long = [block(0, 256 * KIB), block(256 * KIB, 256 * KIB)];
   const short = [block(512 * KIB, 16 * KIB), block(528 * KIB, 16 * KIB)];
 
-  it('is sent straight from its file if it is long and there are several receivers', async () => {
+  it('is sent straight from its file if it is long', async () => {
     const { answer, said, total } = setting({ leaves: Number.POSITIVE_INFINITY });
     assert.ok((await answer(...long, ...short)).equals(answered(...long, ...short)));
     assert.deepEqual(said, [`sent ${256 * KIB}`, `sent ${256 * KIB}`, 'wrote 4']);
     assert.equal(total(), 544 * KIB);
   });
 
-  it('is read if there is one receiver, its file is not cached, or the link cannot send files', async () => {
-    for (const options of [
-      { several: false, leaves: 1 },
-      { leaves: 1, isCached: () => false },
-      { leaves: undefined },
-    ]) {
+  it('is read if its file is not cached, or the link cannot send files', async () => {
+    for (const options of [{ leaves: 1, isCached: () => false }, { leaves: undefined }]) {
       const { answer, said, total } = setting(options);
       assert.ok((await answer(...long)).equals(answered(...long)));
       assert.ok(said.every((each) => each.startsWith('wrote')));
@@ -145,16 +136,24 @@ describe('A requested block', () => {
   });
 
   it('is sent even if many other peers never read theirs', async () => {
-    const { visit } = setting({ several: false });
+    const { visit } = setting({});
     for (let i = 0; i < 2 * (UPLOAD_MEMORY_BYTES / UPLOAD_READ_BYTES); i++) visit(false, short);
     const { accepted } = visit(true, [...long, ...short]);
     for (let turn = 0; turn < 10 && accepted() < 4; turn++) await nextTurn();
     assert.equal(accepted(), 4);
   });
 
+  it('gets no memory of its own if it is huge, and is rejected then', async () => {
+    const { visit, said } = setting({});
+    for (let i = 0; i < UPLOAD_MEMORY_BYTES / UPLOAD_READ_BYTES; i++) visit(false, short);
+    const { accepted } = visit(true, [block(0, 512 * KIB), short[0]]);
+    await nextTurn();
+    assert.deepEqual([said, accepted()], [['rejected'], 1]);
+  });
+
   it('does not wait until another peer got a long run at a low rate', () => {
     const limiter = new RateLimiter(20 * KIB, 0);
-    const { visit } = setting({ several: false, limiter });
+    const { visit } = setting({ limiter });
     const { accepted } = visit(
       true,
       Array.from({ length: 32 }, (_, i) => block(i * 16 * KIB, 16 * KIB)),
@@ -166,7 +165,7 @@ describe('A requested block', () => {
 
   it('is forgotten if its peer leaves while it waits for the upload rate', () => {
     const limiter = new RateLimiter(0, 0);
-    const { visit, uploader } = setting({ several: false, limiter });
+    const { visit, uploader } = setting({ limiter });
     const [gone, present] = [visit(true, short), visit(true, short)];
     gone.leave();
     limiter.setRate(Number.POSITIVE_INFINITY, 0);

@@ -1,4 +1,5 @@
 import { BLOCK_HEADER_BYTES, type Block, writeBlockHeader } from '../../bittorrent/peer-wire.ts';
+import { MAX_BLOCK_BYTES } from '../../bittorrent/peer-wire-parser.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
 import { type FileRange, WANTED_UNSENT_BYTES } from '../base/transport/peer-transport.ts';
 import { SharedBuffers } from '../store/threads/shared-buffers.ts';
@@ -8,7 +9,7 @@ import { RateQueue } from './rate-queue.ts';
 import { LARGE_REQUEST_BYTES } from './session-extensions.ts';
 
 /** The most to read from disk in one step for one peer. */
-export const UPLOAD_READ_BYTES = 4 * LARGE_REQUEST_BYTES;
+export const UPLOAD_READ_BYTES = MAX_BLOCK_BYTES;
 /** Cached data is sent in parts of this size, so that each part is still in the CPU cache when it is sent. */
 const CACHED_READ_BYTES = LARGE_REQUEST_BYTES;
 /** A link may hold as many unsent bytes as it sends in this time, or LEAST_UNSENT_BYTES. */
@@ -17,10 +18,7 @@ const LEAST_UNSENT_BYTES = 32 * 1024;
 /** Memory for data that was read but not sent yet, for all peers together. */
 export const UPLOAD_MEMORY_BYTES = 16 * 1024 * 1024;
 
-/**
- * Blocks of at least this length are sent straight from the file if there are several receivers. Shorter blocks are cheaper to
- * copy and send together. A single receiver on the same machine also gets a copy faster.
- */
+/** Blocks of at least this length are sent straight from the file. Shorter blocks are cheaper to copy and send together. */
 const LEAST_FILE_BYTES = 64 * 1024;
 
 /** The content that is uploaded. */
@@ -37,8 +35,6 @@ export interface UploadedContent {
 
 export interface UploaderOptions {
   readonly content: UploadedContent;
-  /** Returns true if there is more than one receiver. */
-  readonly sendsToSeveral: () => boolean;
   readonly limiter: RateLimiter;
   readonly now: () => number;
   /** Called when bytes of the content were sent. */
@@ -62,7 +58,7 @@ const FREE_BUFFERS: Uint8Array[] = [];
  * the rate limit. Cached data is sent immediately, one run of blocks per peer and turn; long blocks go straight from the file.
  *
  * Peers that request blocks but do not read them can hold all buffers for as long as they like. Every other peer then still gets one
- * block at a time.
+ * block at a time, of up to LARGE_REQUEST_BYTES.
  */
 export class Uploader {
   /** Sessions that wait for the upload rate. */
@@ -89,6 +85,11 @@ export class Uploader {
     if (!shared && this.#extra.has(session)) return;
     // At a low rate, a long run would keep all other peers waiting until it is paid for.
     const run = session.uploads.queue.takeRun(shared ? Math.min(UPLOAD_READ_BYTES, limiter.burstBytes) : 1);
+    if (!shared && run[0].length > LARGE_REQUEST_BYTES) {
+      session.out.reject(run[0]);
+      setImmediate(() => this.pump(session));
+      return;
+    }
     limiter.take(now(), bytesOf(run));
     if (!shared) this.#extra.add(session);
     const inUse: BufferInUse = {
@@ -134,9 +135,8 @@ export class Uploader {
    * @returns the number of buffer bytes that are now in use; undefined if nothing of the block was sent
    */
   #sendFromFile(session: PeerSession, block: Block, inUse: BufferInUse, at: number): number | undefined {
-    const { content, sendsToSeveral } = this.#options;
-    if (block.length < LEAST_FILE_BYTES || !session.link.sendFile || !sendsToSeveral()) return undefined;
-    const range = content.cachedRange(block);
+    if (block.length < LEAST_FILE_BYTES || !session.link.sendFile) return undefined;
+    const range = this.#options.content.cachedRange(block);
     if (!range) return undefined;
     const head = new Uint8Array(BLOCK_HEADER_BYTES);
     writeBlockHeader(head, 0, block);

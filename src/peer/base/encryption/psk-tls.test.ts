@@ -14,6 +14,7 @@ import { TcpPeerTransport } from '../transport/tcp-peer-transport.ts';
 import { MemoryPeerNetwork } from '../transport/testing/memory-peer-transport.ts';
 import { EncryptingTransport } from './encrypting-transport.ts';
 import { PskTls, type TlsKey, tlsKey } from './psk-tls.ts';
+import { SLICE_BYTES } from './tls-link.ts';
 
 const KEY = tlsKey(randomBytes(32), 'test');
 const HOST = '127.0.0.1';
@@ -55,6 +56,53 @@ it('A connection that breaks together with its handshake is not opened', async (
     opened.then((link) => link.exported(32, 'test', new Uint8Array(0))),
     { code: 'BROKEN' },
   );
+});
+
+describe('Long writes', () => {
+  async function connected(t: TestContext) {
+    const network = new MemoryPeerNetwork();
+    const far = network.transport('far');
+    const pskTls = new PskTls(far);
+    const accepted = Promise.withResolvers<PeerLink>();
+    pskTls.listen(KEY, accepted.resolve);
+    const incoming = new IncomingHandshakes(() => undefined, pskTls);
+    const written: number[] = [];
+    const listener = await far.listen('far', 0, (link) => {
+      const write = link.write.bind(link);
+      link.write = (parts, done) => {
+        written.push(Buffer.concat(parts).length);
+        write(parts, done);
+      };
+      incoming.enter(link);
+    });
+    const receiver = await new PskTls(network.transport('near')).connect(listener, KEY);
+    const sender = await accepted.promise;
+    const arrived: Buffer[] = [];
+    for (const link of [sender, receiver]) {
+      link.start({ chunk: (bytes) => arrived.push(Buffer.from(bytes)), drained() {}, closed() {} });
+      t.after(() => link.close());
+    }
+    return { sender, written, arrived };
+  }
+  const parts = [13, 3 * SLICE_BYTES, 0, 100].map((length) => randomBytes(length));
+
+  it('are encrypted in slices', async (t) => {
+    const { sender, written, arrived } = await connected(t);
+    sender.write(parts);
+    sender.write(parts);
+    const all = Buffer.concat([...parts, ...parts]);
+    await waitFor('all has arrived', () => Buffer.concat(arrived).equals(all));
+    assert.ok(Math.max(...written) < 1.01 * SLICE_BYTES);
+  });
+
+  it('are done once each if the link closes before their turn', async (t) => {
+    const { sender } = await connected(t);
+    const done: number[] = [];
+    for (const number of [1, 2, 3]) sender.write(parts, () => done.push(number));
+    sender.close();
+    await waitFor('all are done', () => done.length >= 3);
+    assert.deepEqual(done.toSorted(), [1, 2, 3]);
+  });
 });
 
 describe('A sent content', () => {

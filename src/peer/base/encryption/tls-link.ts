@@ -16,6 +16,12 @@ const RECEIVED_BYTES = 256 * 1024;
 /** Holds one TLS record at a time, for all links. Node would allocate memory for each record. */
 const decrypted = new Uint8Array(16 * 1024);
 
+/**
+ * TLS gets at most this much at a time: a large block with its header. Node makes three copies of it, and longer ones would neither
+ * stay in the processor's cache nor reuse the same memory.
+ */
+export const SLICE_BYTES = 257 * 1024;
+
 /** A link as a stream, which Node's TLS needs below it. It holds no writer back: `TlsLink.unsentBytes` does that. */
 export class LinkStream extends Duplex {
   readonly link: PeerLink;
@@ -80,6 +86,10 @@ export class TlsLink implements PeerLink {
   readonly isEncrypted = true;
   readonly #stream: LinkStream;
   readonly #socket: TLSSocket;
+  /** Writes that TLS has not got completely, oldest first, with the parts that are left. */
+  readonly #waiting: { readonly parts: Uint8Array[]; readonly done: (() => void) | undefined }[] = [];
+  #waitingBytes = 0;
+  #isEncrypting = false;
   /** Encrypted writes, oldest first. Each is done once `writesSent` of the stream has reached `after`. */
   readonly #unsent: { readonly after: number; readonly done: () => void }[] = [];
   #events: PeerLinkEvents | undefined;
@@ -110,7 +120,7 @@ export class TlsLink implements PeerLink {
   }
 
   get unsentBytes(): number {
-    return this.#socket.writableLength + this.#stream.link.unsentBytes;
+    return this.#waitingBytes + this.#socket.writableLength + this.#stream.link.unsentBytes;
   }
 
   /** Returns bytes that both ends of this connection get, and nobody else (RFC 8446 §7.5). */
@@ -140,19 +150,13 @@ export class TlsLink implements PeerLink {
   }
 
   write(parts: readonly Uint8Array[], done?: () => void): void {
-    const socket = this.#socket;
-    if (socket.destroyed || parts.length === 0) {
+    if (this.#socket.destroyed || parts.length === 0) {
       if (done) queueMicrotask(done);
       return;
     }
-    const encrypted = () => {
-      // The uploader writes more when a write is done, so that must not happen while its bytes still wait in the link.
-      if (done) this.#unsent.push({ after: this.#stream.writesBegun, done });
-      this.#settle();
-    };
-    socket.cork();
-    for (const [i, part] of parts.entries()) socket.write(part, i === parts.length - 1 ? encrypted : undefined);
-    socket.uncork();
+    this.#waiting.push({ parts: [...parts], done });
+    for (const { length } of parts) this.#waitingBytes += length;
+    this.#encrypt();
     if (this.unsentBytes >= WANTED_UNSENT_BYTES) this.#wasFull = true;
   }
 
@@ -169,6 +173,37 @@ export class TlsLink implements PeerLink {
   close(): void {
     this.#socket.destroy();
     this.#stream.link.close();
+  }
+
+  /** Gives TLS the next slice of the waiting writes, unless it is busy. */
+  #encrypt(): void {
+    const socket = this.#socket;
+    if (this.#isEncrypting || this.#waiting.length === 0 || socket.destroyed) return;
+    const slice: Uint8Array[] = [];
+    const finished: (() => void)[] = [];
+    for (let room = SLICE_BYTES; room > 0 && this.#waiting.length > 0; ) {
+      const { parts, done } = this.#waiting[0];
+      const taken = parts[0].subarray(0, room);
+      slice.push(taken);
+      room -= taken.length;
+      this.#waitingBytes -= taken.length;
+      if (taken.length < parts[0].length) parts[0] = parts[0].subarray(taken.length);
+      else parts.shift();
+      if (parts.length > 0) continue;
+      this.#waiting.shift();
+      if (done) finished.push(done);
+    }
+    const encrypted = () => {
+      // The uploader writes more when a write is done, so that must not happen while its bytes still wait in the link.
+      for (const done of finished) this.#unsent.push({ after: this.#stream.writesBegun, done });
+      this.#isEncrypting = false;
+      this.#encrypt();
+      this.#settle();
+    };
+    this.#isEncrypting = true;
+    socket.cork();
+    for (const [i, part] of slice.entries()) socket.write(part, i === slice.length - 1 ? encrypted : undefined);
+    socket.uncork();
   }
 
   /** The link may report a write during the call, which comes from inside TLS. Nobody may write or close there. */
@@ -188,6 +223,8 @@ export class TlsLink implements PeerLink {
 
   #end(): void {
     this.#report();
+    this.#waitingBytes = 0;
+    for (const { done } of this.#waiting.splice(0)) done?.();
     if (this.#hasEnded || !this.#events) return;
     this.#hasEnded = true;
     this.#events.closed(this.#stream.failure ?? this.#failure);

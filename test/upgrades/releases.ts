@@ -31,7 +31,15 @@ export function releasesFrom(version: string): readonly Release[] {
  * cache of compiled code works only for a path that it has seen before.
  * @throws Error if the history is missing (a shallow clone), or if this checkout lacks a dependency of that release
  */
-export async function programOf({ version: release, commit }: Release): Promise<string> {
+export async function programOf(release: Release): Promise<string> {
+  await requireLibraries(release);
+  const folder = join(import.meta.dirname, 'releases', release.commit);
+  if (!existsSync(folder)) await unpack(release.commit, folder);
+  return join(folder, 'bin/swarmkeeper');
+}
+
+/** @throws Error unless this checkout has the dependencies of the release, in the same versions */
+export async function requireLibraries({ version: release, commit }: Release): Promise<void> {
   const { stdout } = await run('git', ['show', `${commit}:package.json`], { cwd: ROOT });
   const { dependencies } = JSON.parse(stdout) as { dependencies: Record<string, string> };
   for (const [name, version] of Object.entries(dependencies)) {
@@ -40,9 +48,6 @@ export async function programOf({ version: release, commit }: Release): Promise<
       throw new Error(`${release} needs ${name} ${version}, not ${installed.version}: install its own here`);
     }
   }
-  const folder = join(import.meta.dirname, 'releases', commit);
-  if (!existsSync(folder)) await unpack(commit, folder);
-  return join(folder, 'bin/swarmkeeper');
 }
 
 /** Several test files may do this at the same time. The folder appears whole or not at all. */

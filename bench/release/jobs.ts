@@ -1,0 +1,145 @@
+/** The main jobs of peer and tracker. Each runs with one version, and returns its costs. Less is better for all of them. */
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { processSeconds, restingSeconds } from '../cpu-use.ts';
+import { SERVER_CPU } from '../cpus.ts';
+import { smallFiles } from '../folders/changes.ts';
+import { runLoad } from '../load.ts';
+import { SWARM_SIZE } from '../measure.ts';
+import { median } from '../median.ts';
+import { type ProgramOptions, startProgram } from '../program.ts';
+import { makeRandomFile } from '../transfer/content.ts';
+import { announced } from '../transfer/events.ts';
+
+export interface Sizes {
+  /** How often a short job runs for one figure. */
+  readonly repeats: number;
+  readonly idleSeconds: number;
+  readonly mib: number;
+  readonly files: number;
+  readonly peers: number;
+  readonly loadSeconds: number;
+}
+
+export interface Setting extends Sizes {
+  readonly launcher: string;
+  /** Keeps the files to share between the runs. */
+  readonly folder: string;
+}
+
+export interface Figure {
+  readonly name: string;
+  readonly unit: 'ms' | 'µs' | 'MiB';
+  readonly value: number;
+  /** The start dominates it, so it is also compared with an empty Node program. */
+  readonly isStart?: boolean;
+}
+
+export const JOBS = {
+  commands,
+  idle,
+  small: smallGet,
+  large: ({ mib, ...setting }) => transfer(setting, `${mib} MiB`, (path) => makeRandomFile(path, mib * 2 ** 20)),
+  files: ({ files, ...setting }) => transfer(setting, `${files} files`, smallFiles(files, files)),
+  announces,
+} satisfies Record<string, (setting: Setting) => Promise<Figure[]>>;
+
+type Place = Pick<Setting, 'launcher' | 'folder'>;
+
+/** Returns the median processor time of a command. Bash tells it to a millisecond, and /proc only to ten. */
+export function commandMs(command: readonly string[], runs: number): number {
+  const script = 'TIMEFORMAT="%3U %3S"; { time "$@" >/dev/null 2>&3; } 3>&2 2>&1';
+  const times = Array.from({ length: runs }, () => {
+    const said = execFileSync('bash', ['-c', script, 'bash', ...command], { encoding: 'utf8', stdio: 'pipe' });
+    const [user, system] = said.replaceAll(',', '.').split(' ').map(Number);
+    return (user + system) * 1000;
+  });
+  return median(times);
+}
+
+async function commands({ launcher, repeats }: Setting): Promise<Figure[]> {
+  return ['--version', '--help'].map((name) => startFigure(name, commandMs([launcher, name], repeats)));
+}
+
+async function idle(setting: Setting): Promise<Figure[]> {
+  await using running = new AsyncDisposableStack();
+  const figures: Figure[] = [];
+  const pids = new Map<string, number>();
+  for (const command of ['peer', 'tracker']) {
+    const { pid } = running.use(await start(setting, [command], 'listening'));
+    figures.push(startFigure(`start of a ${command}`, (await restingSeconds(pid)) * 1000));
+    pids.set(command, pid);
+  }
+  await delay(setting.idleSeconds * 1000);
+  return [...figures, ...[...pids].map(([command, pid]) => memory(`idle ${command}, private`, pid, 'RssAnon'))];
+}
+
+async function smallGet(setting: Setting): Promise<Figure[]> {
+  const path = join(setting.folder, 'note');
+  makeRandomFile(path, 1_000);
+  await using _sharing = await start(setting, ['share', path], 'seeding');
+  let ms = 0;
+  for (let run = 0; run < setting.repeats; run++) {
+    const home = mkdtempSync(join(setting.folder, 'home-'));
+    ms += commandMs(['env', '-C', home, `HOME=${home}`, setting.launcher, 'get', 'note', '--no-seed'], 1);
+    execFileSync('cmp', [path, join(home, 'note')]);
+  }
+  return [startFigure('get of 1 kB', ms / setting.repeats)];
+}
+
+async function transfer(place: Place, name: string, make: (path: string) => unknown): Promise<Figure[]> {
+  const [path, copies] = [join(place.folder, name), join(place.folder, 'copies')];
+  if (!existsSync(path)) make(path);
+  await using sharing = await start(place, ['share', path], 'seeding');
+  // The last copy goes only now, so the new one gets its memory before the host of a virtual machine reclaims it.
+  rmSync(copies, { recursive: true, force: true });
+  mkdirSync(copies);
+  await using getting = await start(place, ['get', name, '-o', copies], 'done');
+  const figures = Object.entries({ share: sharing, get: getting }).flatMap(([command, { pid }]): Figure[] => [
+    { name: `${command} of ${name}`, unit: 'ms', value: processSeconds(pid) * 1000 },
+    memory(`${command} of ${name}, peak`, pid, 'VmHWM'),
+  ]);
+  execFileSync('diff', ['--recursive', '--brief', path, join(copies, name)]);
+  return figures;
+}
+
+async function announces(setting: Setting): Promise<Figure[]> {
+  const { peers, loadSeconds } = setting;
+  await using tracker = await start(setting, ['tracker'], 'listening', { cpus: [SERVER_CPU] });
+  const server = { pid: tracker.pid, port: Number(tracker.ready.clientPort) };
+  const population = { peers, hashes: Math.ceil(peers / SWARM_SIZE) };
+  const figures: Figure[] = [];
+  for (const [phase, name] of [
+    ['arrivals', 'announce that changes'],
+    ['steady', 'announce by UDP'],
+    ['http', 'announce by HTTP'],
+  ] as const) {
+    const load = (seconds: number) => runLoad(phase, server, population, { seconds, warmup: 0 });
+    // V8 compiles the hot code meanwhile. A peer can arrive only once.
+    if (phase !== 'arrivals') await load(loadSeconds / 2);
+    const before = await restingSeconds(server.pid);
+    const { ok, acknowledged } = await load(loadSeconds);
+    if (!ok) throw new Error(`${setting.launcher}: wrong or missing answers in the phase ${phase}`);
+    figures.push({ name, unit: 'µs', value: (((await restingSeconds(server.pid)) - before) * 1e6) / acknowledged });
+  }
+  return [...figures, memory(`tracker with ${peers} peers, peak`, server.pid, 'VmHWM')];
+}
+
+/** Starts a command as a new user, and waits for an event. */
+async function start({ launcher, folder }: Place, args: string[], event: string, options: ProgramOptions = {}) {
+  const home = mkdtempSync(join(folder, 'home-'));
+  const command = ['env', `HOME=${home}`, launcher, ...args, '--json'] as const;
+  const program = await startProgram(command, (child) => announced(child, event), { cwd: home, ...options });
+  return { ...program, [Symbol.asyncDispose]: () => program.stop() };
+}
+
+function startFigure(name: string, value: number): Figure {
+  return { name, unit: 'ms', value, isStart: true };
+}
+
+function memory(name: string, pid: number, field: 'RssAnon' | 'VmHWM'): Figure {
+  const [, kib] = new RegExp(`^${field}:\\s+(\\d+)`, 'm').exec(readFileSync(`/proc/${pid}/status`, 'utf8'))!;
+  return { name, unit: 'MiB', value: Number(kib) / 1024 };
+}

@@ -37,6 +37,13 @@ export class KnownLists {
     this.#lists = [new WeakRef(list), ...this.#lists].slice(0, MAX_KNOWN_LISTS);
   }
 
+  /** Adds the files of `planContent`, so that reading their torrent creates no second list. */
+  addPlanned(files: readonly ContentFile[], rules: PathRules): void {
+    if (files.length < LEAST_KNOWN_FILES) return;
+    const none = new Uint32Array(files.length);
+    this.add({ bytes: new Uint8Array(0), rules, files, starts: none, lengths: none });
+  }
+
   /** Returns the newest list that has this file near its beginning. */
   find(file: FolderFile, rules: PathRules): KnownList | undefined {
     return this.#lists
@@ -65,9 +72,11 @@ export class FileList implements ListItems {
   readonly #bytes: Uint8Array;
   readonly #options: FileListOptions;
   readonly #plain: PlainFileEntries;
-  readonly #files: Omit<ContentFile, 'offset'>[] = [];
-  /** Those of `#files` whose paths still lack the torrent's name. */
-  readonly #nameless: FolderFile[] = [];
+  readonly #files: ContentFile[] = [];
+  /** Those of `#files` whose paths still have a gap for the torrent's name. */
+  readonly #nameless: (ContentFile & FolderFile)[] = [];
+  /** The bytes of `#files` together. */
+  #size = 0;
   /** By file index, with room to spare. */
   #starts = new Uint32Array(FIRST_FILES);
   #lengths = new Uint32Array(FIRST_FILES);
@@ -110,9 +119,9 @@ export class FileList implements ListItems {
   }
 
   /** Returns the files, with paths that begin with the torrent's name. Call it once. @throws if the earlier list has another name */
-  named(name: string): readonly Omit<ContentFile, 'offset'>[] {
+  named(name: string): readonly ContentFile[] {
     if (this.#earlier && this.#earlier.files[0].path[0] !== name) throw new Error('the earlier list has another name');
-    for (const file of this.#nameless) file.path = file.path.toSpliced(0, 0, name);
+    for (const file of this.#nameless) file.path[0] = name;
     return this.#files;
   }
 
@@ -129,8 +138,17 @@ export class FileList implements ListItems {
     if (index >= MAX_FILES) throw tooMany();
     if (index < FIRST_FILES && mayReuse && file.kind === 'file') this.#earlier ??= known?.find(file, rules);
     const earlier = this.#earlier && this.#seek(file, this.#earlier);
-    this.#files.push(earlier ? { ...file, path: earlier.path } : file);
-    if (!earlier) this.#nameless.push(file);
+    const { length, kind, executable } = file;
+    const offset = this.#size;
+    this.#size += length;
+    // Each file gets its final form now. A form that lasted only until the end of the list would outlive the collector's quick rounds.
+    if (!earlier) {
+      const nameless = { path: file.path.toSpliced(0, 0, ''), length, offset, kind, executable };
+      this.#nameless.push(nameless);
+      this.#files.push(nameless);
+    } else if (earlier.length === length && earlier.offset === offset && earlier.executable === executable) {
+      this.#files.push(earlier);
+    } else this.#files.push({ path: earlier.path, length, offset, kind, executable });
   }
 
   /** Looks ahead for an entry with the same path and kind, and continues after it. */
@@ -161,6 +179,7 @@ export class FileList implements ListItems {
       this.#starts[this.#files.length] = end;
       this.#lengths[this.#files.length] = lengths[this.#next];
       this.#files.push(files[this.#next]);
+      this.#size += files[this.#next].length;
     }
     return end;
   }

@@ -58,13 +58,15 @@ export function planContent(name: string, files: readonly SourceFile[], options:
   const pieceLength = options.pieceLength ?? choosePieceLength(files.reduce((sum, file) => sum + file.length, 0));
   const padded = options.padFiles ? withPadFiles(files, pieceLength) : files;
   const newPaths = new Set<readonly string[]>();
-  const listed = padded.map(({ path, length, executable = false, isPad }, index): Omit<ContentFile, 'offset'> => {
+  let size = 0;
+  const listed = padded.map(({ path, length, executable = false, isPad }, index): ContentFile => {
+    size += length;
     const kind = isPad ? 'pad' : 'file';
     const known = options.known?.(index);
     if (known?.kind === kind) return known;
     const named = path.toSpliced(0, 0, name);
     if (options.known && !isPad) newPaths.add(named);
-    return { path: named, length, kind, executable };
+    return { path: named, length, offset: size - length, kind, executable };
   });
   const layout = layOut(name, isFolder, listed, pieceLength);
   checkLayout(layout, options.paths ?? PORTABLE_PATHS, options.known && newPaths);
@@ -97,8 +99,8 @@ export function infoEncoder(layout: ContentLayout): (pieceHashes: Uint8Array, op
   // All of these keys sort before the others.
   const rest = { name: layout.name, 'piece length': layout.pieceLength };
   const head = layout.isFolder
-    ? joined([FILES_START, ...fileEntries(layout.files), LIST_END, encode(rest).subarray(1, -1)])
-    : encode({ attr: layout.files[0].executable ? 'x' : undefined, length: layout.size, ...rest }).subarray(0, -1);
+    ? [FILES_START, ...fileEntries(layout.files), LIST_END, encode(rest).subarray(1, -1)]
+    : [encode({ attr: layout.files[0].executable ? 'x' : undefined, length: layout.size, ...rest }).subarray(0, -1)];
   return (pieceHashes, { isPrivate, sent } = {}) => {
     if (pieceHashes.length !== layout.pieceCount * PIECE_HASH_BYTES) {
       throw new MetainfoError(
@@ -111,7 +113,7 @@ export function infoEncoder(layout: ContentLayout): (pieceHashes: Uint8Array, op
       private: isPrivate || sent ? 1 : undefined,
       [SENT_KEY]: sent && { ...sent },
     }).subarray(1);
-    return joined([head, tail]);
+    return joined([...head, tail]);
   };
 }
 

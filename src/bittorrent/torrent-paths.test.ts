@@ -135,6 +135,21 @@ describe('Paths of a torrent', () => {
     );
   });
 
+  it('get the same verdict whether or not the names of finished folders are kept', () => {
+    const path = fc.array(fc.constantFrom('a', 'A', 'b', 'c'), { minLength: 1, maxLength: 4 });
+    fc.assert(
+      fc.property(fc.array(path, { maxLength: 8 }), fc.boolean(), fc.boolean(), (paths, isSorted, caseSensitive) => {
+        if (isSorted) paths.sort();
+        const rules = { caseSensitive, windowsNames: true };
+        assert.equal(
+          refusal(() => checkPaths(paths, rules)),
+          refusal(() => checkPaths(paths, rules, new Set(paths))),
+        );
+      }),
+      { numRuns: 5000 },
+    );
+  });
+
   it('stay different files on a system that ignores case, if they are accepted', () => {
     const name = fc.constantFrom('a', 'A', 'b', 'ab');
     fc.assert(

@@ -72,13 +72,40 @@ export function isStorable(name: string, rules: PathRules): boolean {
  * @throws {TorrentPathError}
  */
 export function checkPaths(
-  paths: Iterable<readonly string[]>,
+  paths: readonly (readonly string[])[],
   rules: PathRules = PORTABLE_PATHS,
   newPaths?: ReadonlySet<readonly string[]>,
 ): void {
+  if (!newPaths && checkByFolder(paths, rules)) return;
   const root: Folder = new Map();
   for (const path of newPaths ?? paths) enter(root, path, rules);
   if (newPaths) for (const path of paths) enter(root, path, rules, newPaths);
+}
+
+/**
+ * Most lists finish one folder before they begin the next, so the names in a finished folder need not be kept.
+ * @returns false if the list returns to a folder that it has left
+ */
+function checkByFolder(paths: readonly (readonly string[])[], rules: PathRules): boolean {
+  const root: Folder = new Map();
+  /** The folders of the previous path, the outermost first. */
+  const open: Subfolder[] = [];
+  const subfolder = (depth: number, name: string) => (open[depth - 1]?.inside ?? root).get(keyOf(name, rules));
+  for (const path of paths) {
+    let depth = 0;
+    while (depth < path.length - 1 && open[depth]?.name === path[depth]) depth++;
+    if (depth < path.length - 1) {
+      if (subfolder(depth, path[depth]) !== undefined) return false;
+      open.splice(depth)[0]?.inside.clear();
+    }
+    enter(root, path, rules);
+    for (; depth < path.length - 1; depth++) open[depth] = subfolder(depth, path[depth]) as Subfolder;
+  }
+  return true;
+}
+
+function keyOf(name: string, rules: PathRules): string {
+  return rules.caseSensitive ? name : foldCase(name);
 }
 
 /** Adds a path to a tree. With `entered`, the paths in the tree, it only looks for a clash with them. */
@@ -94,7 +121,7 @@ function enter(
   for (let depth = 0; depth < path.length; depth++) {
     const name = path[depth];
     const isFile = depth === path.length - 1;
-    const key = rules.caseSensitive ? name : foldCase(name);
+    const key = keyOf(name, rules);
     const there = folder.get(key);
     if (entered && (there === undefined || (isFile && entered.has(path)))) return;
     if (there === undefined) {
@@ -148,6 +175,7 @@ const INVALID_CHARACTER = /[/\\\u0000-\u001f\u007f]/;
 const WINDOWS_CHARACTER = /[<>:"|?*]/;
 /** Reserved device names of Windows. They are reserved with any extension too, and also with superscript digits. */
 const WINDOWS_DEVICE = /^(?:con|prn|aux|nul|conin\$|conout\$|clock\$|(?:com|lpt)[0-9¹²³])[ .]*(?:\.|:|$)/i;
+const NOT_ASCII = /[\u0080-\uffff]/;
 const SHOWN_CHARACTERS = 100;
 
 /** @returns its length in bytes */
@@ -179,7 +207,7 @@ function checkName(name: string, rules: PathRules): number {
 
 /** Returns the same text for all names that a file system treats as equal if it ignores case and Unicode composition. */
 export function foldCase(name: string): string {
-  return name.normalize('NFC').toUpperCase().toLowerCase();
+  return (NOT_ASCII.test(name) ? name.normalize('NFC').toUpperCase() : name).toLowerCase();
 }
 
 export function utf8Bytes(text: string): number {

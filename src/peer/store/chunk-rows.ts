@@ -3,7 +3,7 @@ import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
 import { Bitfield } from '../base/bitfield.ts';
-import type { FileStamp, PeerDatabase } from './database.ts';
+import type { FileStamps, PeerDatabase } from './database.ts';
 import { isZeroPiece } from './piece-hash.ts';
 
 /** A chunk of zeros is a hole, which a sync need not write and a crash does not make anybody fetch again. */
@@ -44,7 +44,7 @@ export class ChunkRows {
   readonly #database: PeerDatabase;
   readonly #info: TorrentInfo;
   readonly #sha1: string;
-  readonly #takeStamps: () => Map<number, FileStamp>;
+  readonly #takeStamps: () => FileStamps;
   /** Chunks written or checked since the last transaction. They have no rows yet. */
   #group: number[] = [];
   #groupBytes = 0;
@@ -56,7 +56,7 @@ export class ChunkRows {
   #isClean = false;
 
   /** @param takeStamps returns the states of files that must be saved with the next rows */
-  constructor(database: PeerDatabase, info: TorrentInfo, takeStamps: () => Map<number, FileStamp>) {
+  constructor(database: PeerDatabase, info: TorrentInfo, takeStamps: () => FileStamps) {
     this.#database = database;
     this.#info = info;
     this.#sha1 = formatInfoHash(info.infoHash);

@@ -48,6 +48,8 @@ export interface ChunkStoreOptions {
    * these files. If one has changed since, its first use shows that, as for any later edit.
    */
   readonly carried?: StateList | undefined;
+  /** The list that `adopt` will get. A file that still has its state from there needs no memory for another copy of it. */
+  readonly hashed?: StateList | undefined;
   /** Default: GROUP_BYTES. */
   readonly groupBytes?: number;
 }
@@ -101,7 +103,7 @@ export class ChunkStore {
     const unwanted = database.unwanted(this.#sha1);
     this.#unwanted = unwanted ? Bitfield.fromWire(unwanted, info.files.length) : new Bitfield(info.files.length);
     const names = new PartNames(info.files, this.#sha1);
-    const verified = new VerifiedFiles(info.files, files, names, options.carried);
+    const verified = new VerifiedFiles(info.files, files, names, options);
     const rows: ChunkRows = new ChunkRows(database, info, () => {
       // Save first what the former states have shown about the owners of the files.
       own.save();

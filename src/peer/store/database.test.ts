@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { DatabaseSync } from 'node:sqlite';
+import { DatabaseSync, StatementSync } from 'node:sqlite';
 import { describe, it } from 'node:test';
 import { StorageError } from '../../runtime/sqlite-file.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
@@ -34,6 +34,20 @@ describe('The database of a peer', () => {
       [`text ${DIGITS}`, `text ${EXPONENT}`, `text ${'a'.repeat(40)}`],
     );
     plain.close();
+  });
+
+  it('reads the columns of a content once while it opens, and again after a write', (t) => {
+    const database = PeerDatabase.open(join(temporaryFolder(), PEER_FILE));
+    t.after(() => database.close());
+    database.saveContent(content(DIGITS), { name: 'a', isShared: true });
+    const { mock } = t.mock.method(StatementSync.prototype, 'all');
+    database.rememberingRows(() => {
+      for (const column of ['saved', 'added', 'unwanted', 'renamed', 'manifestHash', 'version', 'notCopied'] as const)
+        database[column](DIGITS);
+      assert.equal(mock.callCount(), 1);
+      database.saveVersion(DIGITS, Uint8Array.of(7));
+      assert.deepEqual([database.version(DIGITS), database.hasContent(EXPONENT)], [Uint8Array.of(7), false]);
+    });
   });
 
   it('supports offsets beyond 32 bits', () => {

@@ -180,6 +180,28 @@ export interface FileLists {
   readonly madeFolder: string | undefined;
 }
 
+/** States of files, by file index. They may be produced only as they are read. */
+export type FileStamps = Iterable<readonly [index: number, stamp: FileStamp]> & { readonly size: number };
+
+/** The short columns of a content. Without a row in their table, they are null. */
+interface ContentRow {
+  readonly folder: string | null;
+  readonly clean: number | null;
+  readonly added: number | null;
+  readonly unwanted: Uint8Array | null;
+  readonly renamed: string | null;
+  readonly version: Uint8Array | null;
+  readonly lacks: string | null;
+  readonly mounts: string | null;
+  readonly name: string | null;
+  readonly shared: number | null;
+  readonly follows: FollowedLinks | null;
+  readonly hash: string | null;
+}
+
+const CONTENT_ROW = `SELECT folder, clean, added, unwanted, renamed, version, lacks, mounts, name, shared, follows, hash
+  FROM (SELECT ? AS sha1) LEFT JOIN CONTENT USING (sha1) LEFT JOIN SAVED USING (sha1) LEFT JOIN MANIFEST USING (sha1)`;
+
 /** The changes of one transaction to one content. Chunks are given by their offsets. */
 export interface ContentChange {
   readonly removeChunks?: Iterable<number>;
@@ -188,8 +210,8 @@ export interface ContentChange {
   readonly addTail?: Iterable<number>;
   /** Files that this peer created, as in `madeFiles`. An undefined identity removes the entry. */
   readonly made?: Iterable<readonly [index: number, identity: string | undefined]>;
-  /** The states in which files were verified, by file index. */
-  readonly files?: ReadonlyMap<number, FileStamp>;
+  /** The states in which files were verified. */
+  readonly files?: FileStamps;
   /** Indexes of files whose states no longer count. */
   readonly removeFiles?: Iterable<number>;
   /** True on a clean stop; false before the first write after it. */
@@ -201,6 +223,8 @@ export class PeerDatabase {
   readonly path: string;
   readonly #db: DatabaseSync;
   readonly #statements = new Map<string, StatementSync>();
+  /** Defined during `rememberingRows`. By sha1; any write empties it. */
+  #rows: Map<string, ContentRow> | undefined;
 
   /**
    * Opens the database at `path`, and creates it if it does not exist.
@@ -213,6 +237,16 @@ export class PeerDatabase {
   private constructor(path: string, db: DatabaseSync) {
     this.path = path;
     this.#db = db;
+  }
+
+  /** Reads the columns of a content only once while `act` runs. Opening a content asks for a dozen of them. */
+  rememberingRows<Result>(act: () => Result): Result {
+    this.#rows = new Map();
+    try {
+      return act();
+    } finally {
+      this.#rows = undefined;
+    }
   }
 
   contents(): Content[] {
@@ -228,14 +262,13 @@ export class PeerDatabase {
   }
 
   hasContent(sha1: string): boolean {
-    return this.#value('SELECT 1 FROM CONTENT WHERE sha1 = ?', sha1) !== undefined;
+    return this.#row(sha1).folder !== null;
   }
 
   /** Returns undefined if the content is new, or if only release 0.1.0 has opened it. */
   saved(sha1: string): Saved | undefined {
-    const sql = 'SELECT name, shared, follows FROM SAVED WHERE sha1 = ?';
-    const [row] = this.#all<{ name: string; shared: number; follows: FollowedLinks | null }>(sql, sha1);
-    return row && { name: row.name, isShared: row.shared === 1, ...(row.follows && { follows: row.follows }) };
+    const { name, shared, follows } = this.#row(sha1);
+    return name === null ? undefined : { name, isShared: shared === 1, ...(follows && { follows }) };
   }
 
   /** Returns the contents saved in a folder, with their names. */
@@ -251,19 +284,19 @@ export class PeerDatabase {
 
   /** Returns when the content was added, as a Unix time in milliseconds; undefined if not known. */
   added(sha1: string): number | undefined {
-    return this.#value('SELECT added FROM CONTENT WHERE sha1 = ?', sha1);
+    return this.#row(sha1).added ?? undefined;
   }
 
   /** Returns the files that the user does not want, as a bit field in wire format; undefined if the user wants all. */
   unwanted(sha1: string): Uint8Array | undefined {
-    return this.#value('SELECT unwanted FROM CONTENT WHERE sha1 = ?', sha1);
+    return this.#row(sha1).unwanted ?? undefined;
   }
 
   /** Returns the download folder, and the paths that were chosen for its disk, if any were; undefined if the content is new. */
   renamed(sha1: string): { readonly folder: string; readonly paths: RenamedPaths | undefined } | undefined {
-    const folder = this.#value<string>('SELECT folder FROM CONTENT WHERE sha1 = ?', sha1);
-    const pairs = this.#json<[number, string[]][]>('SELECT renamed FROM CONTENT WHERE sha1 = ?', sha1);
-    return folder === undefined ? undefined : { folder, paths: pairs && new Map(pairs) };
+    const { folder, renamed } = this.#row(sha1);
+    const pairs = this.#parsed<[number, string[]][]>(renamed);
+    return folder === null ? undefined : { folder, paths: pairs && new Map(pairs) };
   }
 
   /** Returns the bytes of a content's manifest; undefined if it has none. */
@@ -272,7 +305,7 @@ export class PeerDatabase {
   }
 
   manifestHash(sha1: string): string | undefined {
-    return this.#value('SELECT hash FROM MANIFEST WHERE sha1 = ?', sha1);
+    return this.#row(sha1).hash ?? undefined;
   }
 
   /** Replaces the manifest of a content. */
@@ -282,7 +315,7 @@ export class PeerDatabase {
 
   /** Returns `ContentVersion.stored`; undefined if the content has no version, or is unknown. */
   version(sha1: string): Uint8Array | undefined {
-    return this.#value('SELECT version FROM CONTENT WHERE sha1 = ?', sha1);
+    return this.#row(sha1).version ?? undefined;
   }
 
   /** Does nothing for an unknown content. */
@@ -301,7 +334,7 @@ export class PeerDatabase {
   }
 
   notCopied(sha1: string): NotCopiedGroup[] | undefined {
-    return this.#json('SELECT lacks FROM CONTENT WHERE sha1 = ?', sha1);
+    return this.#parsed(this.#row(sha1).lacks);
   }
 
   saveNotCopied(sha1: string, notCopied: readonly NotCopiedGroup[] | undefined): void {
@@ -310,7 +343,8 @@ export class PeerDatabase {
 
   /** Returns undefined if they are not known, or are those of another download folder. */
   mounts(sha1: string, folder: string): string[] | undefined {
-    return this.#json('SELECT mounts FROM CONTENT WHERE sha1 = ? AND folder = ?', sha1, folder);
+    const row = this.#row(sha1);
+    return row.folder === folder ? this.#parsed(row.mounts) : undefined;
   }
 
   saveMounts(sha1: string, mounts: readonly string[]): void {
@@ -451,7 +485,7 @@ export class PeerDatabase {
     const visit = (index: number, entry: string) =>
       stamps.set(index, { bytes: Number.parseInt(entry, 10), changed: changedIn(entry) });
     this.#readEntries('FILE', sha1, visit, indexes);
-    return { isClean: this.#value('SELECT clean FROM CONTENT WHERE sha1 = ?', sha1) === 1, stamps };
+    return { isClean: this.#row(sha1).clean === 1, stamps };
   }
 
   /** Applies the changes in one durable transaction. @throws {StorageError} if it failed and changed nothing */
@@ -487,25 +521,31 @@ export class PeerDatabase {
     visit: (index: number, entry: string) => void,
     indexes?: readonly number[],
   ): void {
-    const all = `SELECT first AS n FROM ${table} WHERE sha1 = ? ORDER BY first`;
-    for (let index of new Set(indexes?.map(firstOfRow) ?? this.#numbers(all, sha1))) {
-      for (const entry of this.#entries(table, sha1, index)) {
-        if (entry !== null) visit(index, entry);
-        index++;
-      }
+    const visitRow = (first: number, entries: readonly (string | null)[]) => {
+      for (const [at, entry] of entries.entries()) if (entry !== null) visit(first + at, entry);
+    };
+    if (indexes) {
+      for (const first of new Set(indexes.map(firstOfRow))) visitRow(first, this.#entries(table, sha1, first));
+      return;
     }
+    const all = `SELECT first, entries FROM ${table} WHERE sha1 = ? ORDER BY first`;
+    for (const { first, entries } of this.#all<{ first: number; entries: string }>(all, sha1))
+      visitRow(first, this.#parsed(entries)!);
   }
 
-  /** @param changes by file index. Undefined removes an entry */
+  /** Holds one row at a time, so neighbours should come together. @param changes by file index. Undefined removes an entry */
   #writeEntries(table: FileTable, sha1: string, changes: Iterable<readonly [number, string | undefined]>): void {
-    const rows = new Map<number, (string | null)[]>();
+    let row: { readonly first: number; readonly entries: (string | null)[] } | undefined;
+    const save = () => row && this.#saveEntries(table, sha1, row.first, row.entries);
     for (const [index, entry] of changes) {
       const first = firstOfRow(index);
-      const row = rows.get(first) ?? this.#entries(table, sha1, first);
-      row[index - first] = entry ?? null;
-      rows.set(first, row);
+      if (row?.first !== first) {
+        save();
+        row = { first, entries: this.#entries(table, sha1, first) };
+      }
+      row.entries[index - first] = entry ?? null;
     }
-    for (const [first, row] of rows) this.#saveEntries(table, sha1, first, row);
+    save();
   }
 
   #saveEntries(table: FileTable, sha1: string, first: number, row: readonly (string | null | undefined)[]): void {
@@ -514,7 +554,13 @@ export class PeerDatabase {
   }
 
   #entries(table: FileTable, sha1: string, first: number): (string | null)[] {
-    return this.#json(`SELECT entries FROM ${table} WHERE sha1 = ? AND first = ?`, sha1, first) ?? [];
+    return this.#parsed(this.#value(`SELECT entries FROM ${table} WHERE sha1 = ? AND first = ?`, sha1, first)) ?? [];
+  }
+
+  #row(sha1: string): ContentRow {
+    const row = this.#rows?.get(sha1) ?? this.#all<ContentRow>(CONTENT_ROW, sha1)[0];
+    this.#rows?.set(sha1, row);
+    return row;
   }
 
   #numbers(sql: string, sha1: string): number[] {
@@ -543,12 +589,12 @@ export class PeerDatabase {
     return (Object.values(this.#all(sql, ...values)[0] ?? {})[0] ?? undefined) as Value | undefined;
   }
 
-  #json<Value>(sql: string, ...values: SqlValue[]): Value | undefined {
-    const text = this.#value<string>(sql, ...values);
-    return text === undefined ? undefined : this.#guard(() => JSON.parse(text));
+  #parsed<Value>(json: string | null | undefined): Value | undefined {
+    return typeof json === 'string' ? this.#guard(() => JSON.parse(json)) : undefined;
   }
 
   #run(sql: string, ...values: SqlValue[]): void {
+    this.#rows?.clear();
     this.#guard(() => this.#prepare(sql).run(...values));
   }
 

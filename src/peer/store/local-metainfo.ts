@@ -1,10 +1,10 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { type Metainfo, parseMetainfo } from '../../bittorrent/metainfo.ts';
 import { LOCAL_PATHS } from '../disk/local-paths.ts';
 import { KNOWN_LISTS } from './known-info.ts';
 
 export function sha1(bytes: Uint8Array): Uint8Array {
-  return new Uint8Array(createHash('sha1').update(bytes).digest());
+  return new Uint8Array(hash('sha1', bytes, 'buffer'));
 }
 
 /** Parsed torrents by their bytes. Many callers need the same torrent, and parsing one with many files takes time. */

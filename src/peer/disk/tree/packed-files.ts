@@ -1,6 +1,7 @@
 // The files of a scan as JSON. They take a third of the memory of objects, and pass to another thread in one step. The paths alone decide
 // where a batch ends, so a change leaves all other batches as they are, and those need not be unpacked.
 
+import { hash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import type { FoundFile, PackedFiles } from './source.ts';
 
@@ -13,6 +14,12 @@ type FileRow = ReturnType<typeof rowOf>;
 export class FilePacker {
   readonly #packed = { batches: [] as string[], ends: [] as string[], count: 0, empty: [] as string[], unsettled: 0 };
   readonly #rows: FileRow[] = [];
+  readonly #known: ReadonlySet<string> | undefined;
+
+  /** @param known the `digestOf` batches that the receiver has. The result has the digest in place of such a batch */
+  constructor(known?: ReadonlySet<string>) {
+    this.#known = known;
+  }
 
   /** Takes the files in their order. */
   add(file: FoundFile): this {
@@ -32,8 +39,14 @@ export class FilePacker {
 
   #endBatch(): void {
     this.#packed.ends.push(this.#rows.at(-1)![0].join('/'));
-    this.#packed.batches.push(JSON.stringify(this.#rows.splice(0)));
+    const batch = JSON.stringify(this.#rows.splice(0));
+    const digest = this.#known?.size && digestOf(batch);
+    this.#packed.batches.push(digest && this.#known!.has(digest) ? digest : batch);
   }
+}
+
+export function digestOf(batch: string): string {
+  return hash('sha256', batch, 'base64');
 }
 
 /** Returns the files in their order. Each call parses them again. */

@@ -9,8 +9,7 @@ import { PIECE_HASH_BYTES } from '../../../bittorrent/metainfo.ts';
 import { ChunkList } from '../../base/manifest/chunk-list.ts';
 import type { ChunkColumns } from '../../base/manifest/manifest.ts';
 import { SourceError } from '../../disk/tree/source.ts';
-import { LONG_LIST } from '../collect-garbage.ts';
-import { endIdleThreads, type Lease, lease, MOST_THREADS, OWN_THREAD } from '../threads/thread-pool.ts';
+import { type Lease, lease, MOST_THREADS, OWN_THREAD } from '../threads/thread-pool.ts';
 import type { Batch, HashedFolder } from './hashing-calls.ts';
 import type { TorrentPlan } from './torrent-plan.ts';
 
@@ -79,8 +78,6 @@ export async function hashContent(
     await Promise.allSettled(working);
     for (const { release } of threads) release();
   }
-  // The next steps for a long list need the memory that the other threads take.
-  if (threads.length > 1 && layout.files.length >= LONG_LIST) await endIdleThreads(1);
   return joined.finish();
 }
 

@@ -5,7 +5,7 @@ import { hash } from 'node:crypto';
 import { readdir, readFile, rm, stat, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { deserialize, serialize } from 'node:v8';
+import { DefaultSerializer, deserialize } from 'node:v8';
 import { padFile } from '../../../bittorrent/metainfo-create.ts';
 import { indexesIn } from '../../../bittorrent/next-layout.ts';
 import type { Logger } from '../../../runtime/logger.ts';
@@ -125,8 +125,14 @@ function changedBytes({ entries, pieceLength }: Hashed, earlier: Hashed | undefi
 function recordOf({ batches, entries, pieceLength, chunkScale, hashes, chunks }: Hashed): Uint8Array {
   const order = indexesIn(filesOf(batches), entries).map((index, at) => (index < 0 ? -entries[at].length : index));
   const record: HashRecord = { batches: [...batches.keys()], order, pieceLength, chunkScale, hashes, chunks };
-  const bytes = serialize(record);
-  return Buffer.concat([hash('sha1', bytes, 'buffer'), bytes]);
+  // Leave room for the checksum, which saves a copy of many megabytes.
+  const serializer = new DefaultSerializer();
+  serializer.writeRawBytes(new Uint8Array(CHECKSUM_BYTES));
+  serializer.writeHeader();
+  serializer.writeValue(record);
+  const whole = serializer.releaseBuffer();
+  whole.set(hash('sha1', whole.subarray(CHECKSUM_BYTES), 'buffer'));
+  return whole;
 }
 
 async function read(file: string): Promise<Hashed | undefined> {

@@ -2,13 +2,15 @@ import assert from 'node:assert/strict';
 import { chmodSync, linkSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { MAX_METAINFO_BYTES } from '../../../bittorrent/metainfo.ts';
-import { MAX_PATH_BYTES } from '../../../bittorrent/torrent-paths.ts';
+import { LEAST_KNOWN_FILES } from '../../../bittorrent/file-list.ts';
+import { MAX_METAINFO_BYTES, parseMetainfo } from '../../../bittorrent/metainfo.ts';
+import { MAX_PATH_BYTES, POSIX_PATHS } from '../../../bittorrent/torrent-paths.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { parseManifest } from '../../base/manifest/parse-manifest.ts';
 import { DownloadManager } from '../../content/download-manager.ts';
 import { makeEntries } from '../../disk/tree/testing/disk-tree.ts';
-import { readMetainfo } from '../local-metainfo.ts';
+import { KNOWN_LISTS } from '../known-info.ts';
+import { readMetainfo, sha1 } from '../local-metainfo.ts';
 import { makeTorrent } from './make-torrent.ts';
 import { findSource, SourceError } from './source-files.ts';
 
@@ -54,6 +56,21 @@ describe('A torrent created from files', () => {
     const download = await manager.add(made);
     await download.settled();
     assert.equal(download.state, 'seeding');
+  });
+
+  it('has only one object for each file of a long list', async (t) => {
+    const path = folderOf();
+    for (let file = 0; file < LEAST_KNOWN_FILES; file++) writeFileSync(join(path, 'b', `${file}`), 'x');
+    // It is a file in the plan, and a pad file for everybody who reads the torrent.
+    writeFileSync(join(path, 'b', '_____padding_file_0'), new Uint8Array(5));
+    const { mock } = t.mock.method(KNOWN_LISTS, 'addPlanned');
+    const { metainfo } = await makeTorrent(path);
+    const [planned, { files }] = [new Set(mock.calls[0].arguments[0]), readMetainfo(metainfo).info];
+    assert.deepEqual(files, parseMetainfo(metainfo, sha1, POSIX_PATHS).info.files);
+    assert.deepEqual(
+      files.filter((file) => !planned.has(file)).map(({ kind }) => kind),
+      ['pad'],
+    );
   });
 
   it('leaves out files and folders with names that a torrent cannot contain, and says which', async () => {

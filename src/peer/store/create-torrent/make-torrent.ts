@@ -4,15 +4,19 @@ import { encodeMetainfo, infoEncoder, type MetainfoFields } from '../../../bitto
 import { encodeManifest, type ManifestParts } from '../../base/manifest/encode-manifest.ts';
 import { ManifestError } from '../../base/manifest/manifest.ts';
 import { manifestHash } from '../../base/manifest/manifest-hash.ts';
+import { LOCAL_PATHS } from '../../disk/local-paths.ts';
 import { SHARE_LESS } from '../../disk/tree/source.ts';
-import { collectGarbage, LONG_LIST } from '../collect-garbage.ts';
+import { KNOWN_LISTS } from '../known-info.ts';
 import { readMetainfo } from '../local-metainfo.ts';
 import { listStates, type StateList } from '../ownership/state-list.ts';
+import { endIdleThreads } from '../threads/thread-pool.ts';
 import { type HashingOptions, hashContent } from './hash-content.ts';
 import type { HashMemory } from './hash-memory.ts';
 import { findSource, isStillAsFound, listTooLong, type ScanOptions, type Source, SourceError } from './source-files.ts';
 import { planTorrent } from './torrent-plan.ts';
 
+/** Scanning and hashing this many files leaves tens of megabytes on each thread. */
+const MANY_FILES = 50_000;
 /** The codes with which reading fails if a file is not as it was found. */
 const CHANGES: ReadonlySet<string | undefined> = new Set(['CHANGED', 'MISSING', 'TOO_SHORT', 'NOT_A_FILE']);
 
@@ -50,10 +54,7 @@ export interface MadeTorrent extends Pick<Source, 'folder' | 'leftOut' | 'follow
  *   or a file cannot be read; CHANGED if a file was resized, added or deleted meanwhile
  */
 export async function makeTorrent(path: string, options: MakeTorrentOptions = {}): Promise<MadeTorrent> {
-  const made = await make(path, options);
-  // The garbage would still be there when the store's threads build their own lists.
-  if (made.states.ends.length >= LONG_LIST) await collectGarbage();
-  return made;
+  return await make(path, options);
 }
 
 async function make(path: string, options: MakeTorrentOptions, mayPad = true): Promise<MadeTorrent> {
@@ -70,15 +71,13 @@ async function make(path: string, options: MakeTorrentOptions, mayPad = true): P
   const encodeInfo = infoEncoder(layout);
   const encode = () => {
     const sent = options.sent?.(encodeInfo(hashes));
-    return encodeMetainfo(encodeInfo(hashes, { isPrivate, sent }), options);
+    return encodeInfo(hashes, { isPrivate, sent });
   };
   // The hashes do not change the length, so it is known before the long work.
-  if (encode().length > MAX_METAINFO_BYTES) {
+  if (encode().length + encodeMetainfo(new Uint8Array(0), options).length > MAX_METAINFO_BYTES) {
     if (keepsPieces) return await make(path, { ...options, source, onSecrets: undefined }, false);
     throw listTooLong(path);
   }
-  // Hashing allocates so little that the garbage of the plan would stay until the end.
-  if (layout.files.length >= LONG_LIST && known.includes(0)) await collectGarbage();
 
   const hashedFolder = { folder, follows, copies: source.copies, pieceLength: layout.pieceLength, chunkScale };
   const chunks = await hashContent(plan, hashedFolder, options).catch((cause) => {
@@ -86,7 +85,11 @@ async function make(path: string, options: MakeTorrentOptions, mayPad = true): P
   });
   // A watcher hears of changes by itself.
   if (!isWatched && known.includes(0) && !(await isStillAsFound(source, options))) throw changedMeanwhile(path);
-  const metainfo = encode();
+  // The garbage of these threads ends with them, and the next steps need the memory.
+  if (plan.sameAs.filter((index) => index < 0).length >= MANY_FILES) await endIdleThreads();
+  const metainfo = encodeMetainfo(encode(), options);
+  // Parsing then takes the files of the plan. For a later version, it has those of the earlier one.
+  if (!earlier?.files) KNOWN_LISTS.addPlanned(layout.files, LOCAL_PATHS);
   const { files } = readMetainfo(metainfo).info;
   const hashed = { batches, entries, files, pieceLength: layout.pieceLength, chunkScale, hashes, chunks };
   await memory?.remember(whole, isWatched, hashed, own);

@@ -4,6 +4,7 @@ import { chmodSync, realpathSync, renameSync, utimesSync, writeFileSync } from '
 import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
+import { ThreadCalls } from '../../../runtime/thread-calls.ts';
 import { nowNs } from '../../disk/tree/found-entries.ts';
 import { IGNORE_FILE, ignoreRules } from '../../disk/tree/ignore-rules.ts';
 import { filesIn } from '../../disk/tree/packed-files.ts';
@@ -34,6 +35,20 @@ describe('The scan of a folder', () => {
     const [file, folder] = [[...filesIn(source.files)][4], source.folders[4]];
     assert.deepEqual([file.mode, file.executable, file.mtimeUs], [0o750, true, 1_000_250_000]);
     assert.deepEqual([folder.mode, folder.mtimeUs, source.follows], [0o700, 1_000_250_000, undefined]);
+  });
+
+  it('passes only the batches between threads that differ from an earlier scan', async (t) => {
+    const path = app(...Array.from({ length: 1_000 }, (_, file) => `${file}`));
+    // All files count as settled in all scans.
+    t.mock.timers.enable({ apis: ['Date'], now: Date.now() + 60_000 });
+    const earlier = await findSource(path);
+    writeFileSync(join(path, '500'), 'changed');
+    const { mock } = t.mock.method(ThreadCalls.prototype, 'call');
+    const { files } = await findSource(path, {}, earlier.files);
+    const passed: string[] = (await mock.calls[0].result).files.batches;
+    assert.equal(passed.filter((batch) => files.batches.includes(batch)).length, 1);
+    assert.ok(passed.length > 2);
+    assert.deepEqual(files, (await findSource(path)).files);
   });
 
   it('keeps links that stay inside as they are, even if they lead to nothing', async () => {

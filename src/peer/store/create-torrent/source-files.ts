@@ -2,11 +2,12 @@ import { lstat, readlink, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { foundFile, nowNs } from '../../disk/tree/found-entries.ts';
 import { OwnDataCheck } from '../../disk/tree/own-data.ts';
-import { FilePacker, filesIn, withFiles } from '../../disk/tree/packed-files.ts';
+import { digestOf, FilePacker, filesIn, withFiles } from '../../disk/tree/packed-files.ts';
 import type { ScanRequest } from '../../disk/tree/scan-folder.ts';
 import {
   type FoundFile,
   type LeftOut,
+  type PackedFiles,
   reasonOf,
   type ScanChoices,
   type Source,
@@ -25,9 +26,10 @@ export interface ScanOptions extends ScanChoices {
 
 /**
  * Finds what to share: the file `path`, or everything below it. If `path` is a link, it is followed.
+ * @param earlier an earlier scan. The files that have not changed since then take no more memory
  * @throws {SourceError}
  */
-export async function findSource(path: string, options: ScanOptions = {}): Promise<Source> {
+export async function findSource(path: string, options: ScanOptions = {}, earlier?: PackedFiles): Promise<Source> {
   const { followLinks, own, signal } = options;
   const whole = resolve(path);
   const beganNs = nowNs();
@@ -56,7 +58,7 @@ export async function findSource(path: string, options: ScanOptions = {}): Promi
     const files = new FilePacker().add(foundFile([], stats, beganNs)).finish();
     return { ...top, files, folders: [], links: [], leftOut: [], secrets: asSecret ?? [], ignoreFiles: [] };
   }
-  const { hasFollowed, hasHardLinks: _, ...scanned } = await scan({ ...choices, path, beganNs }, signal);
+  const { hasFollowed, hasHardLinks: _, ...scanned } = await scan({ ...choices, path, beganNs }, signal, earlier);
   if (scanned.files.count === 0) throw noFiles(path, scanned.leftOut);
   return { ...top, ...scanned, secrets: asSecret ?? scanned.secrets, ...(hasFollowed && { follows: 'all' }) };
 }
@@ -104,7 +106,7 @@ export async function isStillAsFound(source: Source, { signal }: ScanOptions = {
   const whole = join(source.folder, source.name);
   if (folders.length > 0 && (await onThread((thread) => thread.call('haveSameEntries', whole, folders, files.empty))))
     return true;
-  const now = (await findSource(whole, { ...choices, signal })).files;
+  const now = (await findSource(whole, { ...choices, signal }, files)).files;
   const before = filesIn(files);
   return now.count === files.count && filesIn(now).every((file) => isLaidOutAlike(file, before.next().value!));
 }
@@ -128,13 +130,16 @@ async function lookAt(path: string) {
   }
 }
 
-async function scan(request: ScanRequest, signal: AbortSignal | undefined) {
+async function scan(request: ScanRequest, signal: AbortSignal | undefined, earlier?: PackedFiles) {
+  const known = new Map(earlier?.batches.map((batch) => [digestOf(batch), batch]));
   const cancelled = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
   const cancel = () => Atomics.store(cancelled, 0, 1);
   if (signal?.aborted) cancel();
   signal?.addEventListener('abort', cancel);
   try {
-    return await onThread((thread) => thread.call('scan', request, cancelled));
+    const scanned = await onThread((thread) => thread.call('scan', request, cancelled, new Set(known.keys())));
+    const batches = scanned.files.batches.map((batch) => known.get(batch) ?? batch);
+    return { ...scanned, files: { ...scanned.files, batches } };
   } finally {
     signal?.removeEventListener('abort', cancel);
   }

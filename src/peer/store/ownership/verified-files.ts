@@ -1,11 +1,21 @@
 import type { ContentFile } from '../../../bittorrent/content-layout.ts';
 import { LazySet } from '../../../runtime/lazy-collections.ts';
 import { type FileLayer, type FileState, isSameState } from '../../disk/file-layer.ts';
-import type { FileStamp } from '../database.ts';
+import type { FileStamp, FileStamps } from '../database.ts';
 import type { PartNames } from '../part-names.ts';
 import { compareStamp, EDITED, markIn, TAKEN } from './file-stamp.ts';
 import type { FileStates } from './sealed-files.ts';
 import { entryIn, entryOf, filterStates, listStates, type StateList, stateIn } from './state-list.ts';
+
+/** See `ChunkStoreOptions`. */
+interface KnownStates {
+  readonly carried?: StateList | undefined;
+  readonly hashed?: StateList | undefined;
+}
+
+/** The first look at a file found the state that it has in `hashed`. The readers learn it from `takeList`. */
+const AS_HASHED = 'as hashed';
+const NO_STAMPS: FileStamps = new Map();
 
 /**
  * The state of each file when its chunks were verified. It is recorded before hashing a file and after writing to it, never on
@@ -16,10 +26,10 @@ export class VerifiedFiles {
   readonly indexes: readonly number[];
   readonly #names: PartNames;
   readonly #layer: Pick<FileLayer, 'stat'>;
-  /** See `ChunkStoreOptions`. */
   readonly #carried: StateList | undefined;
+  readonly #hashed: StateList | undefined;
   /** By file index; undefined if there was no file, and null before the first look. */
-  readonly #states: (FileState | undefined | null)[];
+  readonly #states: (FileState | typeof AS_HASHED | undefined | null)[];
   /** Indexes of files whose state is not in the database yet. */
   readonly #unsaved = new LazySet<number>();
   /** Indexes of files whose state the readers do not know yet. */
@@ -30,8 +40,14 @@ export class VerifiedFiles {
   readonly #takenBefore = new LazySet<number>();
   #isFinished = false;
 
-  constructor(all: readonly ContentFile[], layer: Pick<FileLayer, 'stat'>, names: PartNames, carried?: StateList) {
+  constructor(
+    all: readonly ContentFile[],
+    layer: Pick<FileLayer, 'stat'>,
+    names: PartNames,
+    { carried, hashed }: KnownStates = {},
+  ) {
     this.#carried = carried;
+    this.#hashed = carried ? undefined : hashed;
     this.#names = names;
     this.#states = all.map(() => null);
     this.#layer = layer;
@@ -65,16 +81,19 @@ export class VerifiedFiles {
 
   /** Returns those of these states that are the recorded ones. */
   confirm(states: StateList): StateList {
-    return filterStates(states, (index) => {
-      const state = this.#states[index];
-      return (
-        entryIn(states, index) === (state === null && this.#carried ? entryIn(this.#carried, index) : entryOf(state))
-      );
-    });
+    return filterStates(states, (index) => entryIn(states, index) === this.#entry(index));
+  }
+
+  /** Returns the recorded state as it would be in a `StateList`. */
+  #entry(index: number): string {
+    const state = this.#states[index];
+    if (state === AS_HASHED) return entryIn(this.#hashed!, index);
+    return state === null && this.#carried ? entryIn(this.#carried, index) : entryOf(state);
   }
 
   #recorded(index: number): FileState | undefined | null {
     const state = this.#states[index];
+    if (state === AS_HASHED) return stateIn(this.#hashed!, index);
     return state === null && this.#carried ? stateIn(this.#carried, index) : state;
   }
 
@@ -90,6 +109,7 @@ export class VerifiedFiles {
   /** Returns the states of most files after the content was opened. `takeNew` has the others. */
   takeList(): StateList {
     if (this.#carried) return this.#carried;
+    if (this.#hashed) return filterStates(this.#hashed, (index) => this.#states[index] === AS_HASHED);
     const list = listStates(this.#states.length, (index) => (this.#untold.has(index) ? this.stateOf(index) : null));
     this.#untold.clear();
     return list;
@@ -109,9 +129,11 @@ export class VerifiedFiles {
   }
 
   #set(index: number, state: FileState | undefined): void {
-    if (this.#recorded(index) !== null && isSameState(this.stateOf(index), state)) return;
-    this.#states[index] = state;
-    this.#untold.add(index);
+    const before = this.#recorded(index);
+    if (before !== null && isSameState(before, state)) return;
+    const isAsHashed = before === null && state && this.#hashed && entryOf(state) === entryIn(this.#hashed, index);
+    this.#states[index] = isAsHashed ? AS_HASHED : state;
+    if (!isAsHashed) this.#untold.add(index);
     this.#unsaved.add(index);
   }
 
@@ -169,17 +191,18 @@ export class VerifiedFiles {
     }
   }
 
-  /** Returns the states that are not in the database yet. The caller must save them. */
-  takeUnsaved(): Map<number, FileStamp> {
-    const stamps = new Map<number, FileStamp>();
-    for (const index of this.#unsaved) {
-      const state = this.stateOf(index);
-      const mark = !this.#edited.has(index) ? '' : this.#isFinished ? TAKEN : EDITED;
-      if (state || mark === TAKEN)
-        stamps.set(index, { bytes: state?.bytes ?? 0, changed: mark + (state?.changed ?? '') });
-    }
+  /** Returns the states that are not in the database yet. The caller must save them immediately. */
+  takeUnsaved(): FileStamps {
+    if (this.#unsaved.size === 0) return NO_STAMPS;
+    const markOf = (index: number) => (!this.#edited.has(index) ? '' : this.#isFinished ? TAKEN : EDITED);
+    const indexes = [...this.#unsaved].filter((index) => this.stateOf(index) || markOf(index) === TAKEN);
+    indexes.sort((a, b) => a - b);
     this.#unsaved.clear();
-    return stamps;
+    const stampOf = (index: number): [number, FileStamp] => {
+      const state = this.stateOf(index);
+      return [index, { bytes: state?.bytes ?? 0, changed: markOf(index) + (state?.changed ?? '') }];
+    };
+    return { size: indexes.length, [Symbol.iterator]: () => indexes.values().map(stampOf) };
   }
 
   #stat(index: number): FileState | undefined {

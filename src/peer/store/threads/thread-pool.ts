@@ -78,14 +78,9 @@ export async function callIfRunning(thread: Thread, ...call: Parameters<PoolCall
   if (threads.has(thread)) await thread.calls.call('run', ...call).finally(hold(thread));
 }
 
-/** Frees the memory of the idle threads now. @param kept how many of them stay */
-export async function endIdleThreads(kept = 0): Promise<void> {
-  await Promise.all(
-    [...threads]
-      .filter(({ leases }) => leases === 0)
-      .slice(kept)
-      .map(end),
-  );
+/** Frees the memory of the idle threads now. */
+export async function endIdleThreads(): Promise<void> {
+  await Promise.all([...threads].filter(({ leases }) => leases === 0).map(end));
 }
 
 /**

@@ -18,7 +18,6 @@ import { awayDisk, diskGuard, mountsOf, unmountedError } from '../../disk/mount-
 import { condensed, isWorthRetrying } from '../../disk/tree/not-copied.ts';
 import { AppliedManifest } from '../applied-manifest.ts';
 import { ChunkStore } from '../chunk-store.ts';
-import { collectGarbage, LONG_LIST } from '../collect-garbage.ts';
 import { noteFormerFiles } from '../compat/former-files.ts';
 import { PEER_FILE, PeerDatabase } from '../database.ts';
 import { earlierBlob } from '../earlier-blob.ts';
@@ -128,7 +127,7 @@ function openContent(wanted: ContentToOpen): OpenedContent {
   const fullPath = fullPathOf(folder, name);
   const others = places.get(fullPath) ?? [];
   const carried = hashed && !former ? others.at(-1)?.carry(sha1, hashed.states) : wanted.carried;
-  const store = ChunkStore.open({ database, files, info, purpose, isSequential, carried });
+  const store = ChunkStore.open({ database, files, info, purpose, isSequential, carried, hashed: hashed?.states });
   try {
     if (hashed) store.adopt(hashed.states, hashed.areCopies);
   } finally {
@@ -144,7 +143,6 @@ function openContent(wanted: ContentToOpen): OpenedContent {
   places.set(fullPath, [...others, store]);
   open.set(sha1, { store, info, files, applied, isAtomic, requireDisks, fullPath });
   if (renamed.size > 0) logger.info({ sha1 }, `${renamed.size} files of ${name} have other names on this disk`);
-  if (isShared && info.files.length >= LONG_LIST) setImmediate(collectGarbage);
   const { have, doubtful } = store;
   logger.info(
     { sha1 },
@@ -320,7 +318,7 @@ const answers: Answers<WritingCalls> = {
     if (isDurable) database.saveJob(kind, id, state);
     else database.withoutSyncs(() => database.saveJob(kind, id, state));
   },
-  open: openContent,
+  open: (wanted) => database.rememberingRows(() => openContent(wanted)),
   version: (sha1) => database.version(sha1),
   // A download syncs before it is done, and a share gets its version again from the counter.
   saveVersion: (sha1, stored) => database.withoutSyncs(() => database.saveVersion(sha1, stored)),

@@ -75,7 +75,7 @@ export class SourceScanner {
     // The full scan explains an error better.
     const found = last && named.size > 0 ? await findAgain(last, named, signal).catch(() => undefined) : last;
     const isDue = this.#isDeaf || beganMs >= this.#full.nextAtMs;
-    const source = found && !isDue ? found : await findSource(this.#path, { ...this.#choices, signal });
+    const source = found && !isDue ? found : await findSource(this.#path, { ...this.#choices, signal }, last?.files);
     this.scanMs = performance.now() - beganMs;
     this.#last = source;
     if (source === found) return { source, unheard: [] };

@@ -76,7 +76,7 @@ export function openProgram(dist: string, opened?: Opened): (chunk: string) => L
     await undefined;
     if (name in places) return compile(name)(loadFor(name));
     const library = requireLibrary(name);
-    return Object.create(library, { default: { value: library.default ?? library } });
+    return Object.create(library, { default: { value: library } });
   }
 
   function compile(name: string): (load: Load) => Promise<object> {

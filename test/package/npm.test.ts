@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { programVersion } from '../../src/runtime/program-version.ts';
+import { startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { packTarball } from './build-package.ts';
 import { runEveryCommand } from './every-command.ts';
 import { npmPrefix } from './npm-prefix.ts';
@@ -28,6 +29,10 @@ test("the tarball runs every command after a global installation with this machi
   await prefix.install(tarball);
   assert.equal(existsSync(join(prefix.root, 'runtime/node')), prefix.hasOldNode, 'it brings Node only if it must');
   await runEveryCommand(prefix);
+
+  // Without native code, everything would still work, but slower.
+  await using tracker = await startSwarmkeeper({ program: prefix.program, env: prefix.env });
+  assert.match(readFileSync(`/proc/${tracker.pid}/maps`, 'utf8'), /swarmkeeper\/node_modules\/.*koffi\.node/);
 
   const forWindows = join(prefix.root, 'packaging/npm/launch.cjs');
   const told = execFileSync('node', [forWindows, '--version'], { env: prefix.env, encoding: 'utf8' });

@@ -15,6 +15,8 @@ export class ConnectionIds {
   /** The last issued ID, as two signed words. */
   high = 0;
   low = 0;
+  /** The cluster's key, as four words. */
+  readonly key: Int32Array;
   /** Uses the cluster's key, from which the keys of the periods are derived. */
   readonly #master: SipHash;
   /** For the latest even period and the latest odd one. `#periods` says which these are. */
@@ -25,6 +27,7 @@ export class ConnectionIds {
 
   /** @param key 16 secret bytes */
   constructor(key: Uint8Array) {
+    this.key = new Int32Array(Uint8Array.from(key).buffer);
     this.#master = new SipHash(key);
     this.#hashes = [this.#master, this.#master];
   }

@@ -1,31 +1,42 @@
 import { INFO_HASH_BYTES } from '../../bittorrent/info-hash.ts';
 import { HASH_WORDS, InfoHashIndex } from '../swarms/info-hash-index.ts';
 import { DIGEST_SEED, mix, StateHash } from '../swarms/state-hash.ts';
+import type { TableMemory } from '../swarms/table-memory.ts';
 import { ADMISSION_ALLOW, ADMISSION_DENY, ADMISSION_OPEN } from './operations.ts';
 
 /** Decides which contents the tracker serves: all, only those on the allow-list, or all except those on the deny-list. */
 export class ContentAdmission {
-  readonly allow = new InfoHashIndex(MAX_LISTED, HASH_WORDS);
-  readonly deny = new InfoHashIndex(MAX_LISTED, HASH_WORDS);
+  readonly allow: InfoHashIndex;
+  readonly deny: InfoHashIndex;
   /** Hash of the mode and both lists. */
   readonly hash = new StateHash();
-  #mode = ADMISSION_OPEN;
+  readonly #memory: TableMemory;
+  /** One byte, at first ADMISSION_OPEN. */
+  readonly #mode: Uint8Array;
   readonly #scratch = new Int32Array(INFO_HASH_BYTES / 4);
 
+  constructor(memory: TableMemory) {
+    this.#memory = memory;
+    this.allow = new InfoHashIndex(MAX_LISTED, HASH_WORDS, memory);
+    this.deny = new InfoHashIndex(MAX_LISTED, HASH_WORDS, memory);
+    this.#mode = memory.fixed(Uint8Array, 1);
+  }
+
   get mode(): number {
-    return this.#mode;
+    return this.#mode[0];
   }
 
   set mode(mode: number) {
-    this.hash.toggle(mix(DIGEST_SEED, this.#mode), -1);
-    this.#mode = mode;
+    this.hash.toggle(mix(DIGEST_SEED, this.mode), -1);
+    this.#memory.stamps.markAll();
+    this.#mode[0] = mode;
     this.hash.toggle(mix(DIGEST_SEED, mode), 1);
   }
 
   /** Returns true if the content with this info-hash (five words at `at`) is served. */
   admits(words: Int32Array, at: number): boolean {
-    if (this.#mode === ADMISSION_OPEN) return true;
-    if (this.#mode === ADMISSION_ALLOW) return this.allow.find(words, at) >= 0;
+    if (this.mode === ADMISSION_OPEN) return true;
+    if (this.mode === ADMISSION_ALLOW) return this.allow.find(words, at) >= 0;
     return this.deny.find(words, at) < 0;
   }
 
@@ -46,7 +57,7 @@ export class ContentAdmission {
 
   /** Sets the mode to open and empties both lists. Keeps their memory for later entries. */
   clear(): void {
-    this.#mode = ADMISSION_OPEN;
+    this.mode = ADMISSION_OPEN;
     this.allow.clear();
     this.deny.clear();
     this.hash.clear();

@@ -1,11 +1,9 @@
 import type { StateMachine } from '../../cluster/replicated-log.ts';
-import { LEVELS } from '../feature-levels.ts';
 import { StateHash } from '../swarms/state-hash.ts';
 import { nameDigest, SwarmTable } from '../swarms/swarm-table.ts';
 import { PrivateState } from '../users/private-state.ts';
 import type { ClusterClock } from './cluster-clock.ts';
 import { ConnectionIds } from './connection-ids.ts';
-import { ContentAdmission } from './content-admission.ts';
 import {
   ADDRESS_BYTES_4,
   ADDRESS_BYTES_6,
@@ -31,20 +29,15 @@ import {
   PEER_INFO_HASH,
   viewOf,
 } from './operations.ts';
+import { ServedState } from './served-state.ts';
 
 /**
  * The tracker's state in memory. Applies batches of operations from the log, which are described in operations.ts.
  * database-writer.ts applies the same operations to the SQLite tables.
  */
-export class TrackerState implements StateMachine {
-  readonly table: SwarmTable;
-  readonly admission = new ContentAdmission();
+export class TrackerState extends ServedState implements StateMachine {
   readonly users = new PrivateState();
   readonly clock: ClusterClock;
-  /** The cluster's feature level, see feature-levels.ts. */
-  featureLevel: number = LEVELS.first;
-  /** Undefined until the cluster has a secret. */
-  connectionIds: ConnectionIds | undefined;
   /** Batches applied since the start. */
   batches = 0;
   /** Completed downloads in these batches. */
@@ -57,8 +50,8 @@ export class TrackerState implements StateMachine {
   readonly #addressBytes = new Uint8Array(this.#address.buffer);
 
   constructor(clock: ClusterClock, table = new SwarmTable()) {
+    super(table);
     this.clock = clock;
-    this.table = table;
   }
 
   /**
@@ -78,11 +71,6 @@ export class TrackerState implements StateMachine {
     this.connectionIds = undefined;
   }
 
-  /** Returns the swarm of an info-hash (five words at `at`), or -1 if it has none or the admission lists do not permit the content. */
-  findServed(words: Int32Array, at: number): number {
-    return this.admission.admits(words, at) ? this.table.swarms.find(words, at) : -1;
-  }
-
   apply(_index: bigint, batch: Uint8Array): void {
     const view = viewOf(batch);
     const time = batchTime(batch, view);
@@ -91,6 +79,7 @@ export class TrackerState implements StateMachine {
     for (let at = BATCH_HEADER_BYTES; at < batch.length; ) {
       const length = operationLength(batch, at);
       this.#applyOperation(batch, view, at, length, seen);
+      this.table.memory.stamps.publish();
       at += length;
     }
     this.batches++;

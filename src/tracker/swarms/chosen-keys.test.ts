@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { HASH_WORDS, InfoHashIndex } from './info-hash-index.ts';
 import { SlotIndex } from './slot-index.ts';
+import { SlotTables } from './slot-tables.ts';
 import { SwarmTable } from './swarm-table.ts';
 
 // Strangers choose info-hashes, addresses and ports. Whatever they choose, a lookup must take as few steps as with random keys:
@@ -50,7 +51,7 @@ describe('lookups of peers in a large swarm stay fast if they', () => {
           choose(i, address);
           store.add(swarm, address, 0, false, 0);
         }
-        const index = new SlotIndex(store, swarm);
+        const index = new SlotIndex(store, new SlotTables(table.memory, store, 6 * KEYS), swarm);
         assertFewProbes((slot) => index.probesTo(slot));
       });
     }

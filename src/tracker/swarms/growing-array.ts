@@ -3,9 +3,9 @@
 //
 // The buffers are shared ones, since those cannot shrink: V8 then reads an array of fixed length on them as fast as any other.
 
-type Numbers = Uint8Array | Uint16Array | Int32Array;
+export type Numbers = Uint8Array | Uint16Array | Int32Array;
 
-interface NumbersType<T extends Numbers> {
+export interface NumbersType<T extends Numbers> {
   readonly BYTES_PER_ELEMENT: number;
   new (buffer: ArrayBufferLike, byteOffset: number, length: number): T;
 }
@@ -21,7 +21,13 @@ export function reserve<T extends Numbers>(type: NumbersType<T>, maxLength: numb
  */
 export function grow<T extends Numbers>(array: T, length: number): T {
   (array.buffer as SharedArrayBuffer).grow(length * array.BYTES_PER_ELEMENT);
-  return new (array.constructor as NumbersType<T>)(array.buffer, 0, length);
+  return whole(array);
+}
+
+/** Returns an array on all the memory that one from `reserve` has now. */
+export function whole<T extends Numbers>(array: T): T {
+  const length = array.buffer.byteLength / array.BYTES_PER_ELEMENT;
+  return length === array.length ? array : new (array.constructor as NumbersType<T>)(array.buffer, 0, length);
 }
 
 /** Returns the memory of an array as bytes. Unlike `new Uint8Array(array.buffer)`, the result has a fixed length. */

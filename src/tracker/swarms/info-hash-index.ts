@@ -1,5 +1,6 @@
-import { bytesOf, grow, reserve, roomFor } from './growing-array.ts';
-import { HalfSipHash } from './half-siphash.ts';
+import { bytesOf, grow, roomFor, whole } from './growing-array.ts';
+import type { HalfSipHash } from './half-siphash.ts';
+import { TableMemory } from './table-memory.ts';
 
 /**
  * Assigns small numbers (ids) to info-hashes. The id of a removed info-hash is reused. Each id has a record of words that starts
@@ -19,8 +20,12 @@ export class InfoHashIndex {
   records: Int32Array;
   /** The same memory as bytes. */
   bytes: Uint8Array;
-  /** 0 in an empty slot, otherwise see `entryOf`. */
-  readonly #shards: Int32Array[];
+  readonly #memory: TableMemory;
+  /** The slots of all shards, see `placeOf`. 0 in an empty slot, otherwise see `entryOf`. */
+  #slots: Int32Array;
+  /** How often each shard has doubled. */
+  readonly #doublings: Uint8Array;
+  readonly #mostShardSlots: number;
   readonly #fill = new Int32Array(SHARDS);
   /** 1 for each id in use. */
   #used: Uint8Array;
@@ -30,19 +35,29 @@ export class InfoHashIndex {
   readonly #free: number[] = [];
   /** All lower ids have been used at least once. */
   #next = 0;
-  readonly #hash = new HalfSipHash();
+  readonly #hash: HalfSipHash;
 
   /** @param stride words per record, at least HASH_WORDS */
-  constructor(capacity: number, stride: number) {
+  constructor(capacity: number, stride: number, memory = new TableMemory()) {
     if (capacity > ID_MASK) throw new RangeError(`an index holds at most ${ID_MASK} info-hashes, not ${capacity}`);
     this.capacity = capacity;
     this.stride = stride;
-    this.records = reserve(Int32Array, capacity * stride);
+    this.#memory = memory;
+    const room = roomFor(0, IDS_A_STEP, capacity);
+    this.records = memory.growing(Int32Array, capacity * stride, room * stride);
     this.bytes = bytesOf(this.records);
-    this.#used = reserve(Uint8Array, capacity);
-    this.#hashes = reserve(Int32Array, capacity);
-    this.#makeRoom();
-    this.#shards = Array.from({ length: SHARDS }, () => new Int32Array(FIRST_SHARD_SLOTS));
+    this.#used = memory.growing(Uint8Array, capacity, room);
+    this.#hashes = memory.growing(Int32Array, capacity, room);
+    // Four times the share of a shard, which a keyed hash never exceeds.
+    this.#mostShardSlots = Math.max(PAGE_SLOTS, 2 ** Math.ceil(Math.log2((4 * capacity) / SHARDS)));
+    this.#slots = memory.growing(Int32Array, SHARDS * this.#mostShardSlots, SHARDS * PAGE_SLOTS);
+    this.#doublings = memory.fixed(Uint8Array, SHARDS);
+    this.#hash = memory.keyedHash();
+    memory.onGrowth(() => {
+      this.records = whole(this.records);
+      this.bytes = bytesOf(this.records);
+      this.#slots = whole(this.#slots);
+    });
   }
 
   get size(): number {
@@ -56,7 +71,7 @@ export class InfoHashIndex {
 
   /** The size of the hash table. */
   get slots(): number {
-    return this.#shards.reduce((slots, shard) => slots + shard.length, 0);
+    return this.#doublings.reduce((slots, doublings) => slots + (PAGE_SLOTS << doublings), 0);
   }
 
   /** Returns true if the id is in use. */
@@ -75,11 +90,11 @@ export class InfoHashIndex {
 
   /** Does the same with the result of `hashOf`, for a caller that hashes many info-hashes before it looks them up. */
   findHashed(hash: number, words: Int32Array, at: number): number {
-    const shard = this.#shards[hash >>> SHARD_SHIFT];
-    const mask = shard.length - 1;
+    const shard = hash >>> SHARD_SHIFT;
+    const mask = this.#maskOf(shard);
     const { records, stride } = this;
     for (let slot = hash & mask; ; slot = (slot + 1) & mask) {
-      const entry = shard[slot];
+      const entry = this.#slots[placeOf(shard, slot)];
       if (entry === 0) return -1;
       if ((entry ^ (hash << TAG_SHIFT)) >>> ID_BITS !== 0) continue;
       const id = idOf(entry);
@@ -108,49 +123,48 @@ export class InfoHashIndex {
   /** Returns how many slots `find` reads until it reaches the id. */
   probesTo(id: number): number {
     const hash = this.#hashes[id];
-    const shard = this.#shards[hash >>> SHARD_SHIFT];
-    const mask = shard.length - 1;
-    return ((shard.indexOf(entryOf(hash, id)) - (hash & mask)) & mask) + 1;
+    return ((this.#slotOf(id) - hash) & this.#maskOf(hash >>> SHARD_SHIFT)) + 1;
   }
 
   /** Adds an info-hash that is not in the index and returns its id, or -1 if the index is full. */
   add(words: Int32Array, at: number, hash = this.hashOf(words, at)): number {
     const id = this.#free.pop() ?? (this.#next < this.capacity ? this.#next++ : -1);
     if (id < 0) return -1;
+    this.#memory.stamps.mark(words[at]);
     if (id + IDS_A_STEP / 2 >= this.#used.length) this.#makeRoom();
     this.#used[id] = 1;
     for (let word = 0; word < HASH_WORDS; word++) this.records[id * this.stride + word] = words[at + word];
     this.#hashes[id] = hash;
-    const number = hash >>> SHARD_SHIFT;
-    if (this.#fill[number] >= this.#shards[number].length * FULLEST[number]) this.#growShard(number);
-    place(this.#shards[number], hash, id);
-    this.#fill[number]++;
+    const shard = hash >>> SHARD_SHIFT;
+    if (this.#fill[shard] >= (this.#maskOf(shard) + 1) * FULLEST[shard]) this.#growShard(shard);
+    this.#enter(id);
+    this.#fill[shard]++;
     return id;
   }
 
   remove(id: number): void {
-    const hash = this.#hashes[id];
-    const number = hash >>> SHARD_SHIFT;
-    const shard = this.#shards[number];
-    const mask = shard.length - 1;
-    let hole = hash & mask;
-    while (idOf(shard[hole]) !== id) hole = (hole + 1) & mask;
+    this.#memory.stamps.markAll();
+    const slots = this.#slots;
+    const shard = this.#hashes[id] >>> SHARD_SHIFT;
+    const mask = this.#maskOf(shard);
+    let hole = this.#slotOf(id);
     // Move later entries into the hole, unless that would put them before their home slot.
-    for (let slot = (hole + 1) & mask; shard[slot] !== 0; slot = (slot + 1) & mask) {
-      const home = this.#hashes[idOf(shard[slot])] & mask;
-      if (((slot - home) & mask) < ((slot - hole) & mask)) continue;
-      shard[hole] = shard[slot];
+    for (let slot = (hole + 1) & mask; slots[placeOf(shard, slot)] !== 0; slot = (slot + 1) & mask) {
+      const entry = slots[placeOf(shard, slot)];
+      if (((slot - this.#hashes[idOf(entry)]) & mask) < ((slot - hole) & mask)) continue;
+      slots[placeOf(shard, hole)] = entry;
       hole = slot;
     }
-    shard[hole] = 0;
-    this.#fill[number]--;
+    slots[placeOf(shard, hole)] = 0;
+    this.#fill[shard]--;
     this.#used[id] = 0;
     this.#free.push(id);
   }
 
   /** Removes all info-hashes. Keeps the memory for later ones. */
   clear(): void {
-    for (const shard of this.#shards) shard.fill(0);
+    this.#memory.stamps.markAll();
+    if (this.size > 0) this.#slots.fill(0);
     this.#fill.fill(0);
     this.#used.fill(0, 0, this.#next);
     this.#free.length = 0;
@@ -162,18 +176,43 @@ export class InfoHashIndex {
     if (room <= this.#used.length) return;
     this.#used = grow(this.#used, room);
     this.#hashes = grow(this.#hashes, room);
-    this.records = grow(this.records, room * this.stride);
-    this.bytes = bytesOf(this.records);
+    this.#memory.grow(this.records, room * this.stride);
   }
 
-  #growShard(number: number): void {
-    const old = this.#shards[number];
-    const shard = new Int32Array(old.length * 2);
-    for (let slot = 0; slot < old.length; slot++) {
-      const id = idOf(old[slot]);
-      if (id >= 0) place(shard, this.#hashes[id], id);
+  #maskOf(shard: number): number {
+    return (PAGE_SLOTS << this.#doublings[shard]) - 1;
+  }
+
+  #slotOf(id: number): number {
+    const shard = this.#hashes[id] >>> SHARD_SHIFT;
+    const mask = this.#maskOf(shard);
+    let slot = this.#hashes[id] & mask;
+    while (idOf(this.#slots[placeOf(shard, slot)]) !== id) slot = (slot + 1) & mask;
+    return slot;
+  }
+
+  #enter(id: number): void {
+    const hash = this.#hashes[id];
+    const shard = hash >>> SHARD_SHIFT;
+    const mask = this.#maskOf(shard);
+    let slot = hash & mask;
+    while (this.#slots[placeOf(shard, slot)] !== 0) slot = (slot + 1) & mask;
+    this.#slots[placeOf(shard, slot)] = entryOf(hash, id);
+  }
+
+  #growShard(shard: number): void {
+    const length = this.#maskOf(shard) + 1;
+    if (length === this.#mostShardSlots) return;
+    this.#memory.stamps.markAll();
+    if (SHARDS * 2 * length > this.#slots.length) this.#memory.grow(this.#slots, SHARDS * 2 * length);
+    const ids: number[] = [];
+    for (let slot = 0; slot < length; slot++) {
+      const id = idOf(this.#slots[placeOf(shard, slot)]);
+      if (id >= 0) ids.push(id);
+      this.#slots[placeOf(shard, slot)] = 0;
     }
-    this.#shards[number] = shard;
+    this.#doublings[shard]++;
+    for (const id of ids) this.#enter(id);
   }
 }
 
@@ -182,7 +221,8 @@ export const HASH_WORDS = 5;
 
 const SHARDS = 256;
 const SHARD_SHIFT = 24;
-const FIRST_SHARD_SLOTS = 16;
+/** A shard starts with one page of memory. */
+const PAGE_SLOTS = 1 << 10;
 /**
  * How full each shard gets before it doubles, from 3/4 down to 3/8. All shards fill at the same pace, so with equal limits all would
  * grow within a few batches, and stop the replies for a second.
@@ -206,9 +246,7 @@ function idOf(entry: number): number {
   return (entry & ID_MASK) - 1;
 }
 
-function place(shard: Int32Array, hash: number, id: number): void {
-  const mask = shard.length - 1;
-  let slot = hash & mask;
-  while (shard[slot] !== 0) slot = (slot + 1) & mask;
-  shard[slot] = entryOf(hash, id);
+/** The pages of the shards alternate in one array. So each shard can grow in place, and uses no memory for slots that it lacks. */
+function placeOf(shard: number, slot: number): number {
+  return (slot & -PAGE_SLOTS) * SHARDS + shard * PAGE_SLOTS + (slot & (PAGE_SLOTS - 1));
 }

@@ -1,9 +1,11 @@
 import { CountingSketch } from './counting-sketch.ts';
-import { bytesOf, grow, reserve } from './growing-array.ts';
-import { RegionAllocator, SMALLEST_ORDER } from './region-allocator.ts';
+import { bytesOf, whole } from './growing-array.ts';
+import { RegionAllocator, type RegionOwners, SMALLEST_ORDER } from './region-allocator.ts';
 import { SlotIndex } from './slot-index.ts';
+import { SCANNED_PEERS, SlotTables } from './slot-tables.ts';
 import { siteKey, sourceKey } from './source-key.ts';
 import { COUNT, FIELDS_4, FIELDS_6, OLDEST, ORDERS, RECORD_WORDS, SEEDERS, START } from './swarm-record.ts';
+import type { TableMemory } from './table-memory.ts';
 
 /**
  * Stores the peers of all swarms for one IP version, as compact addresses in wire format. It uses typed arrays instead of an
@@ -41,27 +43,33 @@ export class PeerStore {
   /** Bit offset of this IP version's order in the word that holds both. */
   readonly #orderShift: number;
   readonly #regions: RegionAllocator;
-  /** The index of each swarm whose region has room for more than SCANNED_PEERS. Smaller swarms are scanned. */
+  readonly #memory: TableMemory;
+  readonly #tables: SlotTables;
+  /** The index of each swarm whose region has room for more than SCANNED_PEERS. Only the writer has them. */
   readonly #indexes = new Map<number, SlotIndex>();
 
   /** Reserves address space for all peers, but uses memory only as they arrive. */
-  constructor(stride: 3 | 9, maxPeers: number, records: Int32Array) {
+  constructor(stride: 3 | 9, maxPeers: number, records: Int32Array, memory: TableMemory) {
     this.stride = stride;
+    this.#memory = memory;
     this.#records = records;
     this.#fields = stride === 3 ? FIELDS_4 : FIELDS_6;
     this.#orderShift = stride === 3 ? 0 : 8;
-    this.words = grow(reserve(Uint16Array, maxPeers * stride), stride);
+    this.words = memory.growing(Uint16Array, maxPeers * stride, stride);
     this.bytes = bytesOf(this.words);
-    this.seen = grow(reserve(Int32Array, maxPeers), 1);
-    this.#regions = new RegionAllocator(maxPeers, {
+    this.seen = memory.growing(Int32Array, maxPeers, 1);
+    this.#tables = new SlotTables(memory, this, maxPeers);
+    const owners: RegionOwners = {
       orderOf: (swarm) => this.#orderOf(swarm),
       move: (swarm, start) => this.#moveRegion(swarm, start),
+    };
+    this.#regions = new RegionAllocator(maxPeers, owners, memory);
+    memory.onGrowth(() => {
+      this.#records = whole(this.#records);
+      this.words = whole(this.words);
+      this.bytes = bytesOf(this.words);
+      this.seen = whole(this.seen);
     });
-  }
-
-  /** Call this when the array of records was replaced by a longer one. */
-  useRecords(records: Int32Array): void {
-    this.#records = records;
   }
 
   /** Returns the first position of the swarm's region. */
@@ -91,8 +99,9 @@ export class PeerStore {
 
   /** Returns the slot of the peer with this address, or -1. */
   find(swarm: number, words: Uint16Array, at: number): number {
-    const index = this.#indexOf(swarm);
-    if (index !== undefined) return index.find(words, at);
+    if (this.#orderOf(swarm) > SCANNED_ORDER) {
+      return this.#indexes.get(swarm)?.find(words, at) ?? this.#tables.find(swarm, words, at);
+    }
     const count = this.countOf(swarm);
     return this.stride === 3 ? this.#scan3(swarm, count, words, at) : this.#scan9(swarm, count, words, at);
   }
@@ -118,6 +127,7 @@ export class PeerStore {
 
   /** Adds a peer that is not in the swarm. Returns false if there is no room. */
   add(swarm: number, words: Uint16Array, at: number, seeder: boolean, seen: number): boolean {
+    this.#mark(swarm);
     const count = this.countOf(swarm);
     if (!this.#makeRoom(swarm, count + 1)) return false;
     const start = this.startOf(swarm);
@@ -139,11 +149,12 @@ export class PeerStore {
     this.#countSource(words, at, 1);
     const index = this.#indexOf(swarm);
     if (index !== undefined) index.add(slot);
-    else if (count + 1 > SCANNED_PEERS) this.#indexes.set(swarm, new SlotIndex(this, swarm));
+    else if (count + 1 > SCANNED_PEERS) this.#indexes.set(swarm, new SlotIndex(this, this.#tables, swarm));
     return true;
   }
 
   remove(swarm: number, slot: number): void {
+    this.#mark(swarm);
     this.#countSource(this.words, (this.startOf(swarm) + slot) * this.stride, -1);
     this.#indexOf(swarm)?.remove(slot);
     let hole = slot;
@@ -164,6 +175,7 @@ export class PeerStore {
   clear(): void {
     this.#regions.clear();
     this.#indexes.clear();
+    this.#tables.clear();
     this.#sources.clear();
     this.#sites.clear();
     this.peers = 0;
@@ -184,11 +196,17 @@ export class PeerStore {
 
   /** Changes a seeder to a leecher or the reverse, and returns its new slot. */
   changeSides(swarm: number, slot: number): number {
+    this.#mark(swarm);
     const toSeeder = slot >= this.seedersOf(swarm);
     const border = toSeeder ? this.seedersOf(swarm) : this.seedersOf(swarm) - 1;
     this.#addSeeders(swarm, toSeeder ? 1 : -1);
     this.#swap(swarm, slot, border);
     return border;
+  }
+
+  /** Warns other threads of a change to the swarm. */
+  #mark(swarm: number): void {
+    this.#memory.stamps.mark(this.#records[swarm * RECORD_WORDS]);
   }
 
   #indexOf(swarm: number): SlotIndex | undefined {
@@ -244,16 +262,18 @@ export class PeerStore {
     } else if (order > SMALLEST_ORDER && count <= 1 << (order - 2)) {
       this.#setOrder(swarm, order - 1);
       this.#regions.free(this.startOf(swarm) + 2 ** (order - 1), order - 1);
-      if (order - 1 === SCANNED_ORDER) this.#indexes.delete(swarm);
+      if (order - 1 !== SCANNED_ORDER) return;
+      this.#indexes.get(swarm)?.close();
+      this.#indexes.delete(swarm);
     }
   }
 
   #moveRegion(swarm: number, start: number): void {
+    this.#mark(swarm);
     const { room } = this.#regions;
     if (room > this.seen.length) {
-      this.words = grow(this.words, room * this.stride);
-      this.bytes = bytesOf(this.words);
-      this.seen = grow(this.seen, room);
+      this.#memory.grow(this.words, room * this.stride);
+      this.#memory.grow(this.seen, room);
     }
     const from = this.startOf(swarm);
     const count = this.countOf(swarm);
@@ -262,6 +282,7 @@ export class PeerStore {
       this.seen.copyWithin(start, from, from + count);
     }
     this.#records[swarm * RECORD_WORDS + this.#fields + START] = start;
+    this.#indexOf(swarm)?.publish();
   }
 
   #move(swarm: number, from: number, to: number): void {
@@ -326,6 +347,4 @@ const WORDS_OF_A_CACHE_LINE = 32;
 /** Counts of sources take 128 KB and are off by about a hundred with eight million peers. */
 const SOURCE_BITS = 14;
 
-/** Swarms up to this size are scanned, since reading consecutive memory is faster than a hash lookup. */
-export const SCANNED_PEERS = 64;
 const SCANNED_ORDER = RegionAllocator.orderFor(SCANNED_PEERS);

@@ -1,4 +1,5 @@
-import { grow, reserve, roomFor } from './growing-array.ts';
+import { grow, roomFor } from './growing-array.ts';
+import { TableMemory } from './table-memory.ts';
 
 /**
  * A buddy allocator for regions of 2^order units in one arena. The peers of a swarm are stored in one region. A freed region is
@@ -23,13 +24,14 @@ export class RegionAllocator {
   #end = 0;
 
   /** @param units size of the arena */
-  constructor(units: number, owners: RegionOwners) {
+  constructor(units: number, owners: RegionOwners, memory = new TableMemory()) {
     this.#units = units;
     this.#owners = owners;
     const granules = units >> SMALLEST_ORDER;
-    this.#next = reserve(Int32Array, granules);
-    this.#previous = reserve(Int32Array, granules);
-    this.#freeOrder = reserve(Uint8Array, granules);
+    // Only the writer uses these. They are shared so that other threads do not reserve them again.
+    this.#next = memory.growing(Int32Array, granules);
+    this.#previous = memory.growing(Int32Array, granules);
+    this.#freeOrder = memory.growing(Uint8Array, granules);
   }
 
   /** All regions lie below this position, so the caller's arrays need no more units. It never falls. */

@@ -3,8 +3,10 @@ import { test } from 'node:test';
 import { Random } from '../../../sim/random.ts';
 import { HASH_WORDS } from './info-hash-index.ts';
 import { SlotIndex } from './slot-index.ts';
+import { SlotTables } from './slot-tables.ts';
 import { sourceKey } from './source-key.ts';
 import { SwarmTable } from './swarm-table.ts';
+import { TableMemory } from './table-memory.ts';
 
 const addressOf = (peer: number) => Uint16Array.of(10, peer >> 16, peer);
 
@@ -16,9 +18,10 @@ test('no new peer makes the index of a large swarm read more than a few others',
     reads++;
     return 0;
   };
-  const index = new SlotIndex({ stride: 3, words, startOf, countOf: () => 4, equals: () => false }, 0);
+  const store = { stride: 3, words, startOf, countOf: () => 8, equals: () => false } as const;
+  const index = new SlotIndex(store, new SlotTables(new TableMemory(), store, peers), 0);
   let most = 0;
-  for (let slot = 4; slot < peers; slot++) {
+  for (let slot = 8; slot < peers; slot++) {
     words.set(addressOf(slot), slot * 3);
     reads = 1;
     index.add(slot);

@@ -1,6 +1,6 @@
 import { CountingSketch, MAX_BITS } from './counting-sketch.ts';
-import { HalfSipHash } from './half-siphash.ts';
 import { RegionAllocator } from './region-allocator.ts';
+import type { IndexedPeers, SlotTables } from './slot-tables.ts';
 import { sourceKey } from './source-key.ts';
 
 /**
@@ -11,26 +11,37 @@ import { sourceKey } from './source-key.ts';
  */
 export class SlotIndex {
   readonly #store: IndexedPeers;
+  readonly #tables: SlotTables;
   readonly #swarm: number;
   #table: Table;
   #old: Table | undefined;
   /** The places of the old table before this one are empty. */
   #emptied = 0;
   #used = 0;
-  readonly #hash = new HalfSipHash();
-  /** An address in 32-bit words. Only half of the last word is used. */
-  readonly #key = new Int32Array(5);
 
-  constructor(store: IndexedPeers, swarm: number) {
+  constructor(store: IndexedPeers, tables: SlotTables, swarm: number) {
     this.#store = store;
+    this.#tables = tables;
     this.#swarm = swarm;
     const count = store.countOf(swarm);
-    this.#table = newTable(2 ** RegionAllocator.orderFor(count * 4));
+    this.#table = this.#newTable(2 ** RegionAllocator.orderFor(count * 4));
     for (let slot = 0; slot < count; slot++) this.add(slot);
+    this.publish();
+  }
+
+  /** Tells other threads where the tables are. Call this when the swarm's region has moved. */
+  publish(): void {
+    this.#tables.publish(this.#swarm, this.#table.entries, this.#old?.entries);
+  }
+
+  /** Frees the tables. */
+  close(): void {
+    this.#tables.free(this.#table.entries);
+    if (this.#old !== undefined) this.#tables.free(this.#old.entries);
   }
 
   find(words: Uint16Array, at: number): number {
-    const hash = this.#hashOf(words, at);
+    const hash = this.#tables.hashOf(words, at);
     const slot = this.#findIn(this.#table, hash, words, at);
     return slot >= 0 || this.#old === undefined ? slot : this.#findIn(this.#old, hash, words, at);
   }
@@ -51,7 +62,8 @@ export class SlotIndex {
     if ((this.#used + 1) * 2 > this.#table.entries.length) {
       this.#old = this.#table;
       this.#emptied = 0;
-      this.#table = newTable(this.#old.entries.length * 2);
+      this.#table = this.#newTable(this.#old.entries.length * 2);
+      this.publish();
     }
     if (this.#old !== undefined) this.#moveSome(this.#old);
     this.#used++;
@@ -90,13 +102,7 @@ export class SlotIndex {
   }
 
   #findIn({ entries }: Table, hash: number, words: Uint16Array, at: number): number {
-    const mask = entries.length - 1;
-    const start = this.#store.startOf(this.#swarm);
-    for (let place = hash & mask; ; place = (place + 1) & mask) {
-      const slot = entries[place] - 1;
-      if (slot < 0) return -1;
-      if (this.#store.equals(start + slot, words, at)) return slot;
-    }
+    return this.#tables.findIn(entries, 0, entries.length, hash, this.#store.startOf(this.#swarm), words, at);
   }
 
   #tableOf(slot: number): Table {
@@ -124,7 +130,10 @@ export class SlotIndex {
       this.#enter(slot);
     }
     this.#emptied = place;
-    if (place === entries.length) this.#old = undefined;
+    if (place < entries.length) return;
+    this.#old = undefined;
+    this.#tables.free(entries);
+    this.publish();
   }
 
   #enter(slot: number): void {
@@ -143,14 +152,12 @@ export class SlotIndex {
 
   #hashOfSlot(slot: number): number {
     const store = this.#store;
-    return this.#hashOf(store.words, (store.startOf(this.#swarm) + slot) * store.stride);
+    return this.#tables.hashOf(store.words, (store.startOf(this.#swarm) + slot) * store.stride);
   }
 
-  #hashOf(words: Uint16Array, at: number): number {
-    const last = this.#store.stride >> 1;
-    for (let word = 0; word < last; word++) this.#key[word] = words[at + 2 * word] | (words[at + 2 * word + 1] << 16);
-    this.#key[last] = words[at + 2 * last];
-    return this.#hash.ofWords(this.#key, 0, last + 1);
+  #newTable(places: number): Table {
+    const sources = new CountingSketch(Math.min(Math.log2(places / ENTRIES_A_COLUMN), MAX_BITS));
+    return { entries: this.#tables.allocate(places), sources };
   }
 }
 
@@ -161,23 +168,9 @@ interface Table {
   readonly sources: CountingSketch;
 }
 
-function newTable(places: number): Table {
-  const sources = new CountingSketch(Math.min(Math.log2(places / ENTRIES_A_COLUMN), MAX_BITS));
-  return { entries: new Int32Array(places), sources };
-}
-
 /** Table entries per column of the sketch. Two to four peers share a cell on average, since the table is at most half full. */
 const ENTRIES_A_COLUMN = 8;
 /** An old table with at most this many places is emptied in one step. */
 const MOVED_AT_ONCE = 4_096;
 /** Places of a larger one that each new peer empties. Two would just finish before the table grows again. */
 const PLACES_A_PEER = 8;
-
-/** The parts of the peer store that the index reads. */
-export interface IndexedPeers {
-  readonly stride: 3 | 9;
-  readonly words: Uint16Array;
-  startOf(swarm: number): number;
-  countOf(swarm: number): number;
-  equals(position: number, words: Uint16Array, at: number): boolean;
-}

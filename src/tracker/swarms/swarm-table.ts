@@ -1,8 +1,10 @@
 import { LEVELS } from '../feature-levels.ts';
+import { whole } from './growing-array.ts';
 import { HASH_WORDS, InfoHashIndex } from './info-hash-index.ts';
 import { PeerStore } from './peer-store.ts';
 import { DIGEST_SEED, mix, StateHash } from './state-hash.ts';
 import { COMPLETED, EMPTY_SINCE, NAME_TAG, OLDEST, RECORD_WORDS } from './swarm-record.ts';
+import { TableMemory } from './table-memory.ts';
 
 /**
  * Holds in memory which peers have which content. Only committed log entries change it.
@@ -11,6 +13,7 @@ import { COMPLETED, EMPTY_SINCE, NAME_TAG, OLDEST, RECORD_WORDS } from './swarm-
  * `hash`, which has 64 bits.
  */
 export class SwarmTable {
+  readonly memory: TableMemory;
   readonly swarms: InfoHashIndex;
   readonly peers4: PeerStore;
   readonly peers6: PeerStore;
@@ -18,12 +21,16 @@ export class SwarmTable {
   /** The records of the swarms (see swarm-record.ts). */
   #records: Int32Array;
 
-  constructor(limits: SwarmTableLimits = DEFAULT_LIMITS) {
+  constructor(limits: SwarmTableLimits = DEFAULT_LIMITS, memory = new TableMemory()) {
     const { swarms, peers4, peers6 } = limits;
-    this.swarms = new InfoHashIndex(swarms, RECORD_WORDS);
+    this.memory = memory;
+    this.swarms = new InfoHashIndex(swarms, RECORD_WORDS, memory);
     this.#records = this.swarms.records;
-    this.peers4 = new PeerStore(3, peers4 * ARENA_SLACK, this.#records);
-    this.peers6 = new PeerStore(9, peers6 * ARENA_SLACK, this.#records);
+    this.peers4 = new PeerStore(3, peers4 * ARENA_SLACK, this.#records, memory);
+    this.peers6 = new PeerStore(9, peers6 * ARENA_SLACK, this.#records, memory);
+    memory.onGrowth(() => {
+      this.#records = whole(this.#records);
+    });
   }
 
   /** The arrays that announces read at random positions. */
@@ -85,11 +92,6 @@ export class SwarmTable {
     if (found >= 0) return found;
     const swarm = this.swarms.add(words, at, hash);
     if (swarm < 0) throw new TableFullError('swarms');
-    if (this.#records !== this.swarms.records) {
-      this.#records = this.swarms.records;
-      this.peers4.useRecords(this.#records);
-      this.peers6.useRecords(this.#records);
-    }
     for (let word = HASH_WORDS; word < RECORD_WORDS; word++) this.#records[swarm * RECORD_WORDS + word] = 0;
     this.#records[swarm * RECORD_WORDS + EMPTY_SINCE] = seen;
     this.#records[swarm * RECORD_WORDS + OLDEST] = NEVER;
@@ -165,6 +167,7 @@ export class SwarmTable {
   }
 
   setCompleted(swarm: number, completed: number): void {
+    this.memory.stamps.mark(this.#records[swarm * RECORD_WORDS]);
     this.#toggleSwarm(swarm, -1);
     this.#records[swarm * RECORD_WORDS + COMPLETED] = completed;
     this.#toggleSwarm(swarm, 1);

@@ -1,0 +1,24 @@
+import { LEVELS } from '../feature-levels.ts';
+import type { SwarmTable } from '../swarms/swarm-table.ts';
+import type { ConnectionIds } from './connection-ids.ts';
+import { ContentAdmission } from './content-admission.ts';
+
+/** The part of the tracker's state from which replies are made. Every serve thread has one, on the same memory. */
+export class ServedState {
+  readonly table: SwarmTable;
+  readonly admission: ContentAdmission;
+  /** The cluster's feature level, see feature-levels.ts. */
+  featureLevel: number = LEVELS.first;
+  /** Undefined until the cluster has a secret. */
+  connectionIds: ConnectionIds | undefined;
+
+  constructor(table: SwarmTable) {
+    this.table = table;
+    this.admission = new ContentAdmission(table.memory);
+  }
+
+  /** Returns the swarm of an info-hash (five words at `at`), or -1 if it has none or the admission lists do not permit the content. */
+  findServed(words: Int32Array, at: number): number {
+    return this.admission.admits(words, at) ? this.table.swarms.find(words, at) : -1;
+  }
+}

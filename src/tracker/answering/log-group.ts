@@ -1,6 +1,7 @@
 import type { ReplicatedLog } from '../../cluster/replicated-log.ts';
 import type { ClusterClock } from '../state/cluster-clock.ts';
 import { BatchWriter } from '../state/operations.ts';
+import { BatchPace } from './batch-pace.ts';
 import { ChangesUnderWay } from './changes-under-way.ts';
 
 /** Called without an error when a group's operations are durable and applied, or with the reason why they may not be. */
@@ -24,6 +25,7 @@ export class LogGroups {
   readonly #everyGroup = new Set<GroupSettled>();
   readonly #writers: BatchWriter[] = [];
   readonly #listeners: Settled[][] = [];
+  readonly #pace = new BatchPace(() => this.send());
   readonly #free: number[] = [];
   /** The groups in flight, oldest first. */
   readonly #inFlight: number[] = [];
@@ -88,16 +90,15 @@ export class LogGroups {
     this.#listeners[this.#open].push(listener);
   }
 
-  /** Proposes the open group, unless it is empty or too many are in flight. Call this after each batch of requests. */
+  /** Proposes the open group, unless it is empty, too many are in flight, or it should gather more. Call this after each batch of requests. */
   send(): void {
     const group = this.#open;
     const writer = this.#writers[group];
     if (writer.operations === 0) return;
     const now = performance.now();
     if (this.#waitingSince[group] === 0) this.#waitingSince[group] = now;
-    const next = this.#free.pop();
-    if (next === undefined) return;
-    this.#open = next;
+    if (this.#free.length === 0 || !this.#pace.admits(writer.operations, now)) return;
+    this.#open = this.#free.pop() as number;
     this.#inFlight.push(group);
     this.#proposedAt[group] = now;
     this.proposed++;

@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { BatchPace, ENOUGH_OPERATIONS, GATHER_MS, UNPACED_BATCHES } from './batch-pace.ts';
+
+const MS = 2_000;
+
+/**
+ * Runs for MS milliseconds on a log that commits each batch within one of them.
+ * @param arriving returns the operations of the next millisecond, given the number that was committed in the last one
+ */
+function run(t: TestContext, arriving: (committed: number, now: number) => number) {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  let now = 0;
+  t.mock.method(performance, 'now', () => now);
+  const result = { batches: 0, operations: 0, longestWaitMs: 0 };
+  let open = 0;
+  let openedAt = 0;
+  let committed = 0;
+  const send = () => {
+    if (open === 0 || !pace.admits(open, now)) return;
+    result.batches++;
+    result.operations += open;
+    result.longestWaitMs = Math.max(result.longestWaitMs, now - openedAt);
+    committed += open;
+    open = 0;
+  };
+  const pace = new BatchPace(send);
+  while (now < MS) {
+    if (open === 0) openedAt = now;
+    open += arriving(committed, now);
+    committed = 0;
+    send();
+    now++;
+    t.mock.timers.tick(1);
+  }
+  return result;
+}
+
+test('a steady stream of changes shares few batches, and none waits long', (t) => {
+  const { batches, longestWaitMs } = run(t, () => 5);
+  assert.ok(batches <= UNPACED_BATCHES + MS / GATHER_MS, `${batches} batches`);
+  assert.ok(longestWaitMs <= GATHER_MS);
+});
+
+test('a batch with enough operations does not wait', (t) => {
+  assert.equal(run(t, () => ENOUGH_OPERATIONS).longestWaitMs, 0);
+});
+
+test('rare changes do not wait', (t) => {
+  assert.equal(run(t, (_, now) => Number(now % GATHER_MS === 0)).longestWaitMs, 0);
+});
+
+for (const clients of [1, 16]) {
+  test(`${clients} clients that wait for their replies are hardly slowed down`, (t) => {
+    const { operations } = run(t, (committed, now) => (now === 0 ? clients : committed));
+    assert.ok(operations > 0.95 * clients * MS, `${operations} operations`);
+  });
+}

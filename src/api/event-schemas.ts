@@ -46,6 +46,10 @@ export const SampleSchema = z
     leechers: gauge('Leechers: peers that are still downloading'),
     contents: gauge('Contents that have peers'),
     cpu: z.number().nonnegative().meta({ description: 'CPU usage of the process; 1 is one full core' }),
+    threads: z
+      .record(z.string(), z.number().nonnegative())
+      .optional()
+      .meta({ description: 'The same for each thread, by its name. Empty on other systems than Linux' }),
     rssBytes: gauge('Resident memory of the process'),
   })
   .meta({ id: 'Sample' });

@@ -34,11 +34,21 @@ export class StallWatch {
     return ms;
   }
 
+  /** Counts the stall of another thread, whose input this one is about to process, unless this one has stalled as long. */
+  include(delayMs: number): void {
+    const ms = delayMs - this.delayMs();
+    if (ms > STALL_MS) this.#add(performance.now(), ms);
+  }
+
   #look(now: number): void {
     const ms = now - this.#seenAt;
     if (ms <= STALL_MS) return;
     this.#seenAt = now;
-    this.#stalls.push({ wokeAt: now, ms, turns: 0, caughtUpAt: Number.POSITIVE_INFINITY });
+    this.#add(now, ms);
+  }
+
+  #add(wokeAt: number, ms: number): void {
+    this.#stalls.push({ wokeAt, ms, turns: 0, caughtUpAt: Number.POSITIVE_INFINITY });
     if (this.#stalls.length > MOST_STALLS) this.#stalls.shift();
   }
 }

@@ -11,8 +11,11 @@ import {
   type ThreadMessage,
   type ThrownError,
 } from './thread-messages.ts';
+import { systemName } from './thread-seconds.ts';
 
 export interface ThreadOptions<Notice> {
+  /** For a thread that lives as long as its instance, and whose load operators see (thread-seconds.ts). At most 12 characters. */
+  readonly name?: string;
   readonly workerData?: unknown;
   /** Ports in `workerData`. */
   readonly transfer?: readonly MessagePort[];
@@ -125,8 +128,9 @@ export class ThreadCalls<Offered extends Functions<Offered>, Notice = never> {
 
   #thread(): Worker {
     if (this.#worker) return this.#worker;
-    const { workerData, transfer = [], toError, isBusy = false } = this.#options;
+    const { name, workerData, transfer = [], toError, isBusy = false } = this.#options;
     const worker = startThread(this.#entry, {
+      ...(name !== undefined && { name: systemName(name) }),
       workerData,
       transferList: [...transfer],
       resourceLimits: isBusy ? {} : { maxYoungGenerationSizeMb: YOUNG_MIB },

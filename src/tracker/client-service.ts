@@ -1,5 +1,5 @@
 import type { TargetParser } from '../bittorrent/tracker-target.ts';
-import type { ReplicatedLog } from '../cluster/replicated-log.ts';
+import type { MemberId, ReplicatedLog } from '../cluster/replicated-log.ts';
 import type { UdpSocket } from '../net/udp/udp-socket.ts';
 import { StallWatch } from '../runtime/stall-watch.ts';
 import { LocalPeers } from './answering/local-peers.ts';
@@ -16,6 +16,8 @@ import { LeaseGate } from './front-ends/lease-gate.ts';
 import { UdpFrontEnd, type UdpFrontEndOptions } from './front-ends/udp-front-end.ts';
 import { Requests } from './requests.ts';
 import type { AppliedIndex } from './state/applied-index.ts';
+import { SharedFacts, type SharedWithReaders } from './threads/shared-facts.ts';
+import { forEachTouch } from './threads/touches.ts';
 import { PrivateGate } from './users/private-gate.ts';
 
 /** Connects the parts that answer, hold and forward the requests of clients. It opens no socket and starts no thread. */
@@ -24,14 +26,19 @@ export class ClientService {
   readonly http: ForwardedHttp;
   readonly requests: Requests;
   readonly localPeers: LocalPeers;
+  readonly #log: ReplicatedLog;
+  readonly #applied: AppliedIndex;
   readonly #forwarder: RequestForwarder;
+  readonly #receiver: ForwardReceiver;
+  /** Undefined while no other thread serves clients. */
+  #facts: SharedFacts | undefined;
   readonly #httpFrontEnd: HttpFrontEnd;
   readonly #gate: LeaseGate;
   readonly #stalls = new StallWatch();
   readonly #udp: Omit<UdpFrontEndOptions, 'socket' | 'hold'>;
 
   constructor(options: ClientServiceOptions) {
-    const { log, state, applied, counters, intervalSeconds } = options;
+    const { log, state, applied, counters } = options;
     const groups = new LogGroups(log, state.clock);
     groups.onSettled((group, error) => {
       if (!error) countLatency(counters, LATENCY_COMMIT, performance.now() - groups.proposedAt(group), 1);
@@ -43,14 +50,17 @@ export class ClientService {
     const sender = new PeerInfoSender({ ...options, groups, localPeers });
     const privateGate = new PrivateGate({ ...options, sender, groups });
     const common = { state, sender, privateGate, groups, counters };
-    const frontEnd = new HttpFrontEnd({ ...common, log, intervalSeconds });
+    const frontEnd = new HttpFrontEnd({ ...common, log });
     const late = new LateDatagrams(this.#stalls, state.users, counters);
     const forwarder = new RequestForwarder(log, counters, late);
     const receiver = new ForwardReceiver(log, forwarder, this.#stalls, (request) => this.requests.answer(request));
     this.groups = groups;
     this.http = new ForwardedHttp(log, frontEnd, forwarder, localPeers, state.users, this.#stalls);
     this.requests = new Requests({ log, state, applied, groups, frontEnd, http: this.http, forwarder });
+    this.#log = log;
+    this.#applied = applied;
     this.#forwarder = forwarder;
+    this.#receiver = receiver;
     this.#httpFrontEnd = frontEnd;
     this.#gate = new LeaseGate(log, groups, state, () => receiver.answerHeld());
     this.#udp = { ...common, localPeers, gate: this.#gate, late };
@@ -110,6 +120,7 @@ export class ClientService {
   /** Answers the datagrams that this instance holds, if it has the lease now. */
   answerHeld(): void {
     this.#gate.tryToOpen();
+    this.#publish();
   }
 
   /** Call this four times a second. From the first call on, a long pause between two counts as a stall. */
@@ -117,6 +128,46 @@ export class ClientService {
     this.#stalls.turn();
     this.#httpFrontEnd.refuseLate();
     this.#udp.privateGate.turn();
+    this.#publish();
+  }
+
+  // The rest is for further serve threads, see threads/README.md.
+
+  get shared(): SharedWithReaders {
+    this.#facts ??= new SharedFacts();
+    const table = this.#udp.state.table.memory.buffers;
+    return { table, underWay: this.groups.underWay.buffer, facts: this.#facts.buffer };
+  }
+
+  /** See `ForwardReceiver.delegate`. */
+  delegateForwarded(delegate: ForwardReceiver['delegate']): void {
+    this.#receiver.delegate = delegate;
+  }
+
+  takeDelay(delayMs: number): void {
+    if (delayMs > 0) this.#stalls.include(delayMs);
+  }
+
+  takeTouches(touches: Uint8Array): void {
+    if (!this.#log.mayAnswer()) return;
+    const { state, sender } = this.#udp;
+    const now = Math.floor(state.clock.now() / 1000);
+    forEachTouch(touches, (announce) => sender.touch(announce, now));
+  }
+
+  takeForwarded(slave: MemberId, bundle: Uint8Array): void {
+    this.#receiver.takeBack(slave, bundle);
+  }
+
+  /** Call this before a reader learns that its requests were taken. */
+  finishTaking(): void {
+    this.groups.send();
+    this.#publish();
+  }
+
+  #publish(): void {
+    const position = this.#gate.isOpen ? this.#applied.value : 0n;
+    this.#facts?.publish({ state: this.#udp.state, position, holdsHttp: this.http.isHolding });
   }
 }
 

@@ -19,6 +19,14 @@ export interface FrontEnds {
   tcp(acceptor: TcpAcceptor): Closable;
 }
 
+/** Lets further threads serve the addresses too. Use each result in place of the socket. */
+export interface SocketSharing {
+  shareUdp(socket: UdpSocket): UdpSocket;
+  shareTcp(acceptor: TcpAcceptor): TcpAcceptor;
+  /** Resolves when the other threads have let go of all sockets that were closed. */
+  readonly released: Promise<unknown>;
+}
+
 /** A port that is free for one protocol and address may be in use for another, so several attempts may be needed. */
 export const ATTEMPTS_TO_FIND_A_PORT = 50;
 
@@ -36,6 +44,7 @@ export class ClientSockets {
   port: number;
   readonly #group: MulticastGroup | undefined;
   readonly #frontEnds: FrontEnds;
+  readonly #sharing: SocketSharing | undefined;
   readonly #own: SocketSet<ServedUdp>;
   /** Sockets for a single protocol at other addresses. The keys are those of `keyOfAddress`. */
   readonly #moreUdp = new SocketSet((key) => this.#openUdp(key), { most: MOST_MORE });
@@ -51,9 +60,11 @@ export class ClientSockets {
   static async open(
     { hosts, port, group, hasMoreAddresses = false }: ClientSocketsOptions,
     frontEnds: FrontEnds,
+    sharing?: SocketSharing,
   ): Promise<ClientSockets> {
+    const most = MOST_ADDRESSES - (hasMoreAddresses ? MOST_MORE : 0);
     for (let attempt = 1; ; attempt++) {
-      const sockets = new ClientSockets(port, group, frontEnds, MOST_ADDRESSES - (hasMoreAddresses ? MOST_MORE : 0));
+      const sockets = new ClientSockets(port, group, frontEnds, sharing, most);
       try {
         for (const host of hosts) await sockets.#own.add(host);
         for (const key of sockets.#sharedBindings(hosts)) await sockets.#shared.add(key);
@@ -67,7 +78,14 @@ export class ClientSockets {
     }
   }
 
-  private constructor(port: number, group: MulticastGroup | undefined, frontEnds: FrontEnds, most: number) {
+  private constructor(
+    port: number,
+    group: MulticastGroup | undefined,
+    frontEnds: FrontEnds,
+    sharing: SocketSharing | undefined,
+    most: number,
+  ) {
+    this.#sharing = sharing;
     this.#own = new SocketSet((host) => this.#openOwn(host), { spare: SPARE_ADDRESSES, most });
     this.port = port;
     this.#group = group;
@@ -104,6 +122,7 @@ export class ClientSockets {
 
   async #openOwn(host: string): Promise<ServedUdp> {
     const acceptors = (await hasNativeSockets()) ? await import('../net/tcp/batched-tcp-acceptor.ts') : undefined;
+    await this.#sharing?.released;
     const udp = await openUdpSocket({ host, port: this.port });
     let tcp: TcpAcceptor | undefined;
     try {
@@ -118,13 +137,19 @@ export class ClientSockets {
 
   async #openUdp(key: string): Promise<ServedUdp> {
     const { host, port } = addressOfKey(key);
+    await this.#sharing?.released;
     return this.#serve(await openUdpSocket({ host, port }));
   }
 
   async #openTcp(key: string): Promise<Closable> {
     const { host, port } = addressOfKey(key);
     const { openTcpAcceptor } = await import('../net/tcp/batched-tcp-acceptor.ts');
-    const tcp = openTcpAcceptor({ host, port });
+    await this.#sharing?.released;
+    return this.#serveTcp(openTcpAcceptor({ host, port }));
+  }
+
+  #serveTcp(own: TcpAcceptor): Closable {
+    const tcp = this.#sharing?.shareTcp(own) ?? own;
     const frontEnd = this.#frontEnds.tcp(tcp);
     return {
       close() {
@@ -134,8 +159,9 @@ export class ClientSockets {
     };
   }
 
-  #serve(udp: UdpSocket, tcp?: TcpAcceptor): ServedUdp {
-    const parts = [this.#frontEnds.udp(udp), udp, ...(tcp ? [this.#frontEnds.tcp(tcp), tcp] : [])];
+  #serve(own: UdpSocket, tcp?: TcpAcceptor): ServedUdp {
+    const udp = this.#sharing?.shareUdp(own) ?? own;
+    const parts = [this.#frontEnds.udp(udp), udp, ...(tcp ? [this.#serveTcp(tcp)] : [])];
     return {
       udp,
       close: () => {

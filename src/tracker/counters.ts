@@ -17,7 +17,7 @@ export const GAUGE_SWARMS = NAMES.length;
 export const GAUGE_PEERS = NAMES.length + 1;
 export const GAUGE_SEEDERS = NAMES.length + 2;
 export const GAUGE_CLUSTER_TIME_MS = NAMES.length + 3;
-/** CPU time that the thread that answers clients has used, in seconds. */
+/** CPU time that the serve thread has used, in seconds. */
 export const GAUGE_SERVE_CPU_SECONDS = NAMES.length + 4;
 /** 1 if the cluster is private. */
 export const GAUGE_PRIVATE = NAMES.length + 5;
@@ -36,16 +36,24 @@ export function newCounters(): Counters {
   return new Float64Array(new SharedArrayBuffer(SLOTS * Float64Array.BYTES_PER_ELEMENT));
 }
 
+/** Returns the sums of the counters of all serve threads. Only the first has gauges. The CPU time is that of the busiest. */
+export function totalOf(threads: readonly Counters[]): Float64Array {
+  const total = new Float64Array(SLOTS);
+  for (const counters of threads) for (let at = 0; at < SLOTS; at++) total[at] += counters[at];
+  total[GAUGE_SERVE_CPU_SECONDS] = Math.max(...threads.map((counters) => counters[GAUGE_SERVE_CPU_SECONDS]));
+  return total;
+}
+
 /** Counts `count` durations of `ms` milliseconds each. */
 export function countLatency(counters: Counters, histogram: number, ms: number, count: number): void {
   counters[histogram + latencyBucket(ms)] += count;
 }
 
 /** Returns a copy of the counts of a histogram. */
-export function readLatency(counters: Counters, histogram: number): Float64Array {
+export function readLatency(counters: Float64Array, histogram: number): Float64Array {
   return Float64Array.from(counters.subarray(histogram, histogram + LATENCY_BUCKETS));
 }
 
-export function readCounters(counters: Counters): Record<CounterName, number> {
+export function readCounters(counters: Float64Array): Record<CounterName, number> {
   return Object.fromEntries(NAMES.map((name, at) => [name, counters[at]])) as Record<CounterName, number>;
 }

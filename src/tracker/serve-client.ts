@@ -65,6 +65,7 @@ export class ServeClient {
 
   private constructor(options: ServeOptions, transfer: MessagePort[]) {
     this.#thread = new ThreadCalls(workerUrl('./serve-thread', import.meta.url), {
+      name: 'serve-1',
       workerData: options,
       transfer,
       toError: serveError,

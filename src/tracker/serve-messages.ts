@@ -33,6 +33,8 @@ export interface ServeOptions {
   readonly progress: SharedArrayBuffer;
   readonly log: MessagePort;
   readonly counters: Counters;
+  /** The same for each further serve thread. */
+  readonly readers: readonly { readonly log: MessagePort; readonly counters: Counters }[];
   readonly logging: LogSettings;
 }
 
@@ -63,7 +65,7 @@ export interface RemoteClient {
 
 /** What the serve thread reports without being asked. */
 export type ServeNotice =
-  /** The thread has loaded its native module. */
+  /** The serve threads have loaded their native module. */
   | { readonly type: 'loaded' }
   /** A client whose HTTP request the API must answer. */
   | { readonly type: 'connection'; readonly connection: HandedConnection }

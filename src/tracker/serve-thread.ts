@@ -36,6 +36,7 @@ import { TrackerState } from './state/tracker-state.ts';
 import { TablesProgress } from './tables/database-messages.ts';
 import { TablesLag } from './tables/tables-lag.ts';
 import { upgradeSnapshot } from './tables/tables-snapshot.ts';
+import type { Readers } from './threads/readers.ts';
 import { becomePrivate } from './users/become-private.ts';
 
 /**
@@ -74,6 +75,8 @@ async function main(options: ServeOptions): Promise<void> {
   const ms = Math.round(performance.now() - beganAt);
   logger.info({ ms }, `loaded ${state.table.swarms.size} contents with ${state.table.peers} peers in ${ms} ms`);
 
+  /** True from a restore, which pauses the beat, until the next turn. */
+  let isRestored = false;
   let publishedIndex = -1n;
   let publishedAt = performance.now();
 
@@ -90,11 +93,13 @@ async function main(options: ServeOptions): Promise<void> {
     tablesAreBehind: () => lag.isTooLarge,
   });
   const { groups, http, requests } = service;
+  const readers = await startReaders(options, service, log, logger);
   /** The addresses of the client port, and those of other ports. */
   const addresses = { own: options.hosts, more: [] as readonly string[] };
   const useAddresses = (changed: Partial<typeof addresses>) => {
     const { own, more } = Object.assign(addresses, changed);
     service.localPeers.hosts = [...own, ...more];
+    readers?.useHosts([...own, ...more]);
   };
   useAddresses({});
   const duties = new MasterDuties(log, state, new Expiry(state.table, groups, counters, intervalSeconds));
@@ -108,6 +113,7 @@ async function main(options: ServeOptions): Promise<void> {
     },
     restore(_index, path) {
       log.pauseBeat();
+      isRestored = true;
       upgradeSnapshot(path);
       state.reset();
       loadState(path, state);
@@ -121,19 +127,25 @@ async function main(options: ServeOptions): Promise<void> {
   });
 
   const proxies = new TrustedProxies(options.trustedProxies, (message) => logger.warn(message));
-  const sockets = await ClientSockets.open(options, {
-    udp: (socket) => service.serve(socket),
-    group: (group, own) => service.serveGroup(group, own, () => groupGate.isOpen),
-    tcp: (acceptor) =>
-      serveHttp(acceptor, http, counters, proxies, parseTarget, (connection) =>
-        notify<ServeNotice>({ type: 'connection', connection }),
-      ),
-  });
+  const sockets = await ClientSockets.open(
+    options,
+    {
+      udp: (socket) => service.serve(socket),
+      group: (group, own) => service.serveGroup(group, own, () => groupGate.isOpen),
+      tcp: (acceptor) =>
+        serveHttp(acceptor, http, counters, proxies, parseTarget, (connection) =>
+          notify<ServeNotice>({ type: 'connection', connection }),
+        ),
+    },
+    readers,
+  );
 
   log.beat();
   service.turn();
   const turns = setInterval(() => {
-    log.beat();
+    // The log must also notice a reader that hangs.
+    if (readers?.areRunning() !== false || isRestored) log.beat();
+    isRestored = false;
     duties.turn();
     service.turn();
     void askForPrivacy();
@@ -215,10 +227,26 @@ async function main(options: ServeOptions): Promise<void> {
   async function stop(): Promise<void> {
     clearInterval(turns);
     log.pauseBeat();
+    await readers?.close();
     sockets.close();
+    await readers?.released;
     await log.close();
     http.close();
   }
+}
+
+async function startReaders(
+  options: ServeOptions,
+  service: ClientService,
+  log: LogClient,
+  logger: Logger,
+): Promise<Readers | undefined> {
+  if (options.readers.length === 0) return undefined;
+  const { Readers } = await import('./threads/readers.ts');
+  const readers = new Readers(options, service, log, logger);
+  readers.failed.then(reportFailure);
+  await readers.started();
+  return readers;
 }
 
 /** Requests huge pages for the large arrays. @returns a function that returns freed memory to the system */

@@ -45,10 +45,13 @@ export async function startTracker(options: TrackerOptions): Promise<Tracker> {
     const database = await DatabaseClient.start(tables, log.connect(), logging);
     opened.unshift(database);
     const counters = newCounters();
+    const serveThreads = (await hasNativeSockets()) ? (options.serveThreads ?? 1) : 1;
+    const readerCounters = Array.from({ length: serveThreads - 1 }, newCounters);
     const progress = database.progress.buffer;
     const proxies = new TrustedProxies(trustedProxies, (message) => new Logger(logging, 'serve').warn(message));
     const { serve, servers } = await startServing(hosts, port, proxies, (freePort) => {
       const logPort = log.connect();
+      const readers = readerCounters.map((own) => ({ log: log.connect(), counters: own }));
       // An instance that founds a cluster with others must listen before they have started.
       const patienceMs = expect === 1 ? PATIENCE_MS : 0;
       const serving = {
@@ -67,10 +70,11 @@ export async function startTracker(options: TrackerOptions): Promise<Tracker> {
         progress,
         log: logPort,
         counters,
+        readers,
         logging,
       };
       // The database thread checks the whole file, so it may find damage first.
-      return ServeClient.start(serving, [logPort], database.failed);
+      return ServeClient.start(serving, [logPort, ...readers.map((reader) => reader.log)], database.failed);
     });
     opened.unshift(serve, ...servers);
     const morePorts = await MorePorts.open({
@@ -98,6 +102,7 @@ export async function startTracker(options: TrackerOptions): Promise<Tracker> {
       database,
       serve,
       counters,
+      readerCounters,
       tables,
       servers,
       addresses,

@@ -21,6 +21,7 @@ import {
   LATENCY_HTTP,
   readCounters,
   readLatency,
+  totalOf,
 } from './counters.ts';
 import { DumpCache, DumpThreads } from './dumps/dumps.ts';
 import { LEVELS } from './feature-levels.ts';
@@ -73,6 +74,8 @@ interface Parts extends Serving {
   readonly client: LogClient;
   readonly database: DatabaseClient;
   readonly counters: Counters;
+  /** Those of the further serve threads. */
+  readonly readerCounters: readonly Counters[];
   readonly addresses: WildcardWatch;
   readonly morePorts: MorePorts;
   /** Path of the SQLite tables. */
@@ -197,7 +200,8 @@ export class TrackerInstance implements Tracker {
   }
 
   metrics(): TrackerMetrics {
-    const { counters, client, database } = this.#parts;
+    const { client, database } = this.#parts;
+    const counters = totalOf([this.#parts.counters, ...this.#parts.readerCounters]);
     const { commitIndex } = client.status;
     return {
       counters: readCounters(counters),

@@ -38,6 +38,8 @@ export interface TrackerOptions {
   readonly dataDir: string;
   /** How often peers are asked to announce. */
   readonly intervalSeconds: number;
+  /** How many threads answer clients; 1 by default, and without the native calls of Linux. */
+  readonly serveThreads?: number | undefined;
   /** Makes the cluster private, and serves no clients until it is. A private cluster stays private without this option. */
   readonly isPrivate?: boolean | undefined;
   /** Further shapes of announce URL, such as `/sq/KEY/announce`. Each must pass `parseAnnounceShape`. */

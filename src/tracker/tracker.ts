@@ -256,7 +256,7 @@ export interface TrackerMetrics {
   readonly httpLatency: Float64Array;
   /** The same for writes to the log on this instance's disk, each with its sync. Empty if etcd keeps the log. */
   readonly diskLatency: Float64Array;
-  /** CPU time that the thread that answers clients has used, in seconds. It cannot use more than one core. A counter. */
+  /** CPU time that the busiest serve thread has used, in seconds. It cannot use more than one core. A counter. */
   readonly serveCpuSeconds: number;
   /** Cluster time in milliseconds. */
   readonly clusterTimeMs: number;

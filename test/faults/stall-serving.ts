@@ -3,12 +3,14 @@ import { isMainThread, workerData } from 'node:worker_threads';
 
 // Loaded with `--import` into every thread of an instance. While the file SWARMKEEPER_TEST_STALL exists, the thread that answers
 // clients is stuck in a loop. All other threads keep running. It removes the file SWARMKEEPER_TEST_END when that appears, and
-// then throws an error or, with SWARMKEEPER_TEST_HANGS, hangs forever.
+// then throws an error or, with SWARMKEEPER_TEST_HANGS, hangs forever. With SWARMKEEPER_TEST_READER, all this happens to the further serve
+// threads instead.
 
 const LOOK_MS = 20;
 
 const { SWARMKEEPER_TEST_STALL: file, SWARMKEEPER_TEST_END: end, SWARMKEEPER_TEST_HANGS: hangs } = process.env;
-const answersClients = !isMainThread && workerData?.hosts !== undefined && workerData.intervalSeconds !== undefined;
+const own = process.env.SWARMKEEPER_TEST_READER === undefined ? 'hosts' : 'shared';
+const answersClients = !isMainThread && workerData?.[own] !== undefined && workerData.intervalSeconds !== undefined;
 if (answersClients && file !== undefined) {
   setInterval(() => {
     while (existsSync(file));

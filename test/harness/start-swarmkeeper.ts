@@ -54,13 +54,21 @@ export class SwarmkeeperProcess extends RunningProcess {
   }
 }
 
-/** Sets the election timeout by a variable, because the arguments of a test then take precedence. */
+/**
+ * Sets the election timeout by a variable, because the arguments of a test then take precedence. Does the same for the serve threads, whose
+ * number would depend on the machine; set SWARMKEEPER_SERVE_THREADS to test with more.
+ */
 function environmentOf(args: readonly string[], options: RunOptions): NodeJS.ProcessEnv {
   const { program = SWARMKEEPER, env = process.env } = options;
   if (program !== SWARMKEEPER || !['tracker', 'up'].includes(args[0])) return env;
   const isConfigured = env.SWARMKEEPER_CONFIG !== undefined || args.some((arg) => /^--config(?:=|$)/.test(arg));
   const timeoutMs = options.electionTimeoutMs ?? (isConfigured ? undefined : LONG_ELECTION_TIMEOUT_MS);
-  return timeoutMs === undefined ? env : { SWARMKEEPER_ELECTION_TIMEOUT: String(timeoutMs), ...env };
+  const choosesThreads = isConfigured || args.includes('--opentracker-config');
+  return {
+    ...(timeoutMs !== undefined && { SWARMKEEPER_ELECTION_TIMEOUT: String(timeoutMs) }),
+    ...(!choosesThreads && { SWARMKEEPER_SERVE_THREADS: '1' }),
+    ...env,
+  };
 }
 
 /** Runs a command and waits until it exits. */

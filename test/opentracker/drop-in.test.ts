@@ -24,7 +24,8 @@ for (const { name, env } of WAYS) {
     await mkdir(join(folder.path, 'root'));
     await writeFile(list, `${first.toHex()}\n`);
     const lines = [
-      'listen.udp.workers 4',
+      'livesync.cluster.node_ip 127.0.0.1',
+      'listen.udp.workers 3',
       `listen.udp 127.0.0.2:${udpPort}`,
       `listen.tcp 127.0.0.1:${tcpPort}`,
       'access.whitelist ./list',
@@ -35,7 +36,9 @@ for (const { name, env } of WAYS) {
     const args = ['--opentracker-config', configuration];
     await using instance = await startSwarmkeeper({ args, env: { ...process.env, ...env } });
     const said = (text: RegExp) => instance.process.until(`${text}`, () => text.test(instance.process.stderr));
-    await said(/line 1: listen.udp.workers is not used/);
+    await said(/line 1: livesync.cluster.node_ip is not used/);
+    const metrics = await (await fetch(`${instance.url}/metrics`)).text();
+    assert.equal(metrics.match(/thread="serve-\d+"/g)?.length, name === WAYS[0].name ? 3 : 1);
 
     await using udp = await UdpClient.open('127.0.0.2', udpPort);
     await udp.announce({ infoHash: first, port: 1 });

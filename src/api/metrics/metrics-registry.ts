@@ -36,7 +36,7 @@ export function trackerRegistry(tracker: Tracker): Registry {
   });
   new Counter({
     name: 'swarmkeeper_serve_cpu_seconds_total',
-    help: 'CPU time of the thread that answers clients, which can use one core',
+    help: 'CPU time of the busiest thread that answers clients, which can use one core',
     registers: [registry],
     collect() {
       this.reset();

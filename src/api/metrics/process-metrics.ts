@@ -1,5 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { Counter, Gauge, type Registry } from 'prom-client';
+import { threadSeconds } from '../../runtime/thread-seconds.ts';
 
 /**
  * Registers the usual metrics of a process, under the names that Prometheus libraries give them, so that ready-made dashboards work.
@@ -22,6 +23,16 @@ export function registerProcess(registry: Registry): void {
   gauge('process_start_time_seconds', 'when the process started, Unix time', () => startedAt);
   // Only Linux tells these.
   if (process.platform !== 'linux') return;
+  new Counter({
+    name: 'swarmkeeper_thread_cpu_seconds_total',
+    help: 'CPU time of each thread, which can use one core; `other` is the sum of the rest',
+    labelNames: ['thread'],
+    registers,
+    collect() {
+      this.reset();
+      for (const [thread, seconds] of Object.entries(threadSeconds())) this.inc({ thread }, seconds);
+    },
+  });
   gauge('process_open_fds', 'open files and connections', async () => (await readdir('/proc/self/fd')).length);
   gauge('process_max_fds', 'maximum number of open files and connections', mostDescriptors);
 

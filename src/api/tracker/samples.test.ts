@@ -14,6 +14,7 @@ function stage() {
     now: () => 1_000_000 + time.ms,
     monotonic: () => time.ms,
     cpuMicroseconds: () => time.cpu,
+    threadSeconds: () => ({ main: 7, 'serve-1': time.cpu / 1e6 }),
     rssBytes: () => 123,
   });
   return { tracker, time, samples };
@@ -30,6 +31,7 @@ test('calculates rates per second since the previous sample', () => {
   time.ms = 2_000;
   time.cpu = 500_000;
   const sample = SampleSchema.parse(samples.take());
+  assert.deepEqual(sample.threads, { main: 0, 'serve-1': 0.25 });
   const { at, announces, replies, arrivals, http, forwarded, dropped, cpu, rssBytes } = sample;
   assert.deepEqual(
     { at, announces, replies, arrivals, http, forwarded, dropped, cpu, rssBytes },

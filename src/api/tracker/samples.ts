@@ -1,4 +1,5 @@
 import { latencyPercentile } from '../../runtime/latency.ts';
+import { threadSeconds } from '../../runtime/thread-seconds.ts';
 import type { CounterName, Tracker, TrackerMetrics } from '../../tracker/tracker.ts';
 import { MAX_SAMPLES } from '../event-limits.ts';
 import type { Sample } from '../event-schemas.ts';
@@ -11,6 +12,8 @@ export interface SampleSources {
   readonly monotonic: () => number;
   /** CPU time that the process has used so far, microseconds. */
   readonly cpuMicroseconds: () => number;
+  /** The same in seconds, for each thread. */
+  readonly threadSeconds: () => Record<string, number>;
   readonly rssBytes: () => number;
 }
 
@@ -21,6 +24,7 @@ const THIS_PROCESS: SampleSources = {
     const { user, system } = process.cpuUsage();
     return user + system;
   },
+  threadSeconds,
   rssBytes: () => process.memoryUsage.rss(),
 };
 
@@ -41,11 +45,13 @@ export class Samples {
   /** Takes a sample that covers the time since the previous one. */
   take(): Sample {
     const last = this.#last;
-    const { metrics, atMs, cpuMicroseconds } = this.#read();
-    this.#last = { metrics, atMs, cpuMicroseconds };
+    this.#last = this.#read();
+    const { metrics, atMs, cpuMicroseconds, threads } = this.#last;
     const seconds = Math.max(atMs - last.atMs, 1) / 1_000;
     const perSecond = (...names: CounterName[]) =>
       names.reduce((sum, name) => sum + metrics.counters[name] - last.metrics.counters[name], 0) / seconds;
+    const loadOf = (thread: string, used: number) =>
+      Math.max(0, Math.round((100 * (used - (last.threads[thread] ?? 0))) / seconds) / 100);
     const answers = difference(metrics.answerLatency, last.metrics.answerLatency);
     const commits = difference(metrics.commitLatency, last.metrics.commitLatency);
     const sample: Sample = {
@@ -65,6 +71,7 @@ export class Samples {
       leechers: metrics.peers - metrics.seeders,
       contents: metrics.swarms,
       cpu: (cpuMicroseconds - last.cpuMicroseconds) / 1e6 / seconds,
+      threads: Object.fromEntries(Object.entries(threads).map(([name, used]) => [name, loadOf(name, used)])),
       rssBytes: this.#sources.rssBytes(),
     };
     this.all.push(sample);
@@ -74,7 +81,8 @@ export class Samples {
 
   #read(): Reading {
     const { monotonic, cpuMicroseconds } = this.#sources;
-    return { metrics: this.#tracker.metrics(), atMs: monotonic(), cpuMicroseconds: cpuMicroseconds() };
+    const threads = this.#sources.threadSeconds();
+    return { metrics: this.#tracker.metrics(), atMs: monotonic(), cpuMicroseconds: cpuMicroseconds(), threads };
   }
 }
 
@@ -82,6 +90,7 @@ interface Reading {
   readonly metrics: TrackerMetrics;
   readonly atMs: number;
   readonly cpuMicroseconds: number;
+  readonly threads: Record<string, number>;
 }
 
 const REPLIES: readonly CounterName[] = [

@@ -35,6 +35,7 @@ import {
   positiveCount,
   publicAddresses,
   replaceAfterSeconds,
+  serveThreads,
   statsPath,
   webAddress,
 } from '../options/option-values.ts';
@@ -48,7 +49,7 @@ export const ALLOW_HOST =
 
 /** Creates a command that runs instances, with the options that all of them have. */
 export function instanceCommand(name: string) {
-  return new Command(name)
+  const command = new Command(name)
     .option('--cluster <name>', 'Name of the cluster to join or to form', clusterName, 'swarmkeeper')
     .option('--name <name>', 'Name shown for this instance (default: the name of this machine)', instanceName)
     .option(
@@ -175,6 +176,13 @@ export function instanceCommand(name: string) {
     )
     .option('--log-level <level>', `One of ${LOG_LEVELS.join(', ')}; the log goes to stderr`, logLevel, 'warn')
     .option('--json', 'Print one JSON object per line instead of text');
+  // The compiler cannot follow a longer chain, so further options need their type in `InstanceOptions`.
+  command.option(
+    '--serve-threads <n>',
+    'Number of threads that answer clients, on Linux (default: two fewer than the cores, from 1 to 12)',
+    serveThreads,
+  );
+  return command;
 }
 
 /** Creates a command that runs a single instance. */
@@ -253,10 +261,10 @@ export function singleInstanceCommand(name: string) {
 }
 
 /** The parsed options of every command that runs instances. */
-export type InstanceOptions = OptionsOf<typeof instanceCommand>;
+export type InstanceOptions = OptionsOf<typeof instanceCommand> & { readonly serveThreads?: number };
 
 /** The parsed options of a command that runs a single instance. */
-export type SingleInstanceOptions = OptionsOf<typeof singleInstanceCommand>;
+export type SingleInstanceOptions = OptionsOf<typeof singleInstanceCommand> & InstanceOptions;
 
 /**
  * Returns the cluster's key, or null if none was given and all hosts are loopback addresses.

@@ -1,3 +1,4 @@
+import { availableParallelism } from 'node:os';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import { newToken } from '../../api/access/local-token.ts';
@@ -7,6 +8,7 @@ import { isLoopback, isWildcard } from '../../net/address.ts';
 import { expandWildcards, FOLLOW_MS } from '../../net/wildcard-hosts.ts';
 import type { Logger } from '../../runtime/logger.ts';
 import { startTracker } from '../../tracker/start-tracker.ts';
+import { defaultServeThreads } from '../../tracker/threads/thread-count.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import { CommandError, EXIT_DONE, EXIT_FAILED } from '../command-error.ts';
 import { exitNow } from '../exit-now.ts';
@@ -91,6 +93,7 @@ export async function runInstance(
     keepLogBytes: keepLog === undefined ? undefined : keepLog * BYTES_PER_MIB,
     dataDir,
     intervalSeconds: options.interval,
+    serveThreads: options.serveThreads ?? defaultServeThreads(availableParallelism()),
     isPrivate: options.private,
     announceUrls: options.announceUrl,
     sourceLimits: sourceLimitsOf(options),

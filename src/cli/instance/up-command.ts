@@ -12,6 +12,7 @@ import {
   dataFolderOf,
   givenArguments,
   hostsOf,
+  type InstanceOptions,
   instanceCommand,
   instanceNameOf,
   requiredKey,
@@ -64,7 +65,7 @@ function declare() {
     );
 }
 
-type UpOptions = OptionsOf<typeof declare>;
+type UpOptions = OptionsOf<typeof declare> & InstanceOptions;
 
 export function upCommand() {
   return declare().action(async (_, command) => {
@@ -109,6 +110,8 @@ async function planOf(options: UpOptions, command: CommandUnknownOpts): Promise<
   const instances = instanceFolders(data, count).map((dataDir, i) => {
     const name = count === 1 ? instanceNameOf(options) : `${instanceNameOf(options).slice(0, LONGEST_STEM)}-${i + 1}`;
     const own = ['--name', name, '--data', dataDir, '--expect', String(expected)];
+    // The instances share the cores.
+    if (count > 1 && options.serveThreads === undefined) own.push('--serve-threads', '1');
     // Only one instance per machine can listen on the fixed member port.
     const memberPort = options.host === undefined ? [] : ['--member-port', String(i === 0 ? firstPort : 0)];
     // Without an IPv4 address, the instances cannot find each other by multicast.

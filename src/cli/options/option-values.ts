@@ -15,6 +15,7 @@ import { isNetwork } from '../../net/proxies/network-list.ts';
 import type { LogLevel } from '../../runtime/logger.ts';
 import { visibleText } from '../../runtime/visible-text.ts';
 import type { ListenAddress } from '../../tracker/listen-address.ts';
+import { MOST_SERVE_THREADS } from '../../tracker/threads/thread-count.ts';
 import type { MulticastGroup } from '../../tracker/tracker.ts';
 
 export const LOG_LEVELS: readonly LogLevel[] = ['silent', 'fatal', 'error', 'warn', 'info', 'debug', 'trace'];
@@ -108,6 +109,10 @@ export function compactSeconds(value: string): number {
 }
 
 /** Size of the log to keep, MiB. */
+export function serveThreads(value: string): number {
+  return wholeNumber(value, 1, MOST_SERVE_THREADS);
+}
+
 export function keptLogMib(value: string): number {
   return wholeNumber(value, 1, MOST_LOG_MIB);
 }

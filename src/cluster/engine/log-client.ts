@@ -123,10 +123,18 @@ export class LogClient implements ReplicatedLog {
   }
 
   mayAnswer(): boolean {
-    if (this.#end || this.#closing) return false;
-    const until = this.#shared.answerUntil;
-    if (this.#subscription && this.#subscription.position < Number(this.#shared.answerFrom)) return false;
+    const until = this.answerUntil();
     return until === ANSWER_FOREVER || (until !== 0n && process.hrtime.bigint() < until);
+  }
+
+  /**
+   * Returns until when clients may be answered, in nanoseconds of `process.hrtime`, or 0.
+   * @param position the last entry in the state from which they are answered; by default that of the subscription
+   */
+  answerUntil(position: bigint | number | undefined = this.#subscription?.position): bigint {
+    if (this.#end || this.#closing) return 0n;
+    const until = this.#shared.answerUntil;
+    return position !== undefined && position < this.#shared.answerFrom ? 0n : until;
   }
 
   /** The number of committed entries that the log still has, for members that were offline. */

@@ -18,6 +18,7 @@ export class RunningLog {
    */
   static async start(entry: URL, options: object): Promise<RunningLog> {
     const thread = new ThreadCalls<LogThreadCalls>(entry, {
+      name: 'log',
       workerData: options,
       toError: (error = new LogFailedError('the log thread ended')) => error,
     });

@@ -26,6 +26,7 @@ export class RaftDisk {
   static async open(options: DiskThreadOptions): Promise<RaftDisk> {
     const stored: Entry[] = [];
     const thread = new ThreadCalls<DiskCalls, PackedEntries>(workerUrl('./disk-thread', import.meta.url), {
+      name: 'disk',
       workerData: options,
       toError: (error = new LogFailedError('the disk thread ended')) => error,
       onNotice: (entries) => unpackEntries(entries, stored),

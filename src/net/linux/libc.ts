@@ -101,9 +101,11 @@ export const SOL_SOCKET = 1;
 export const SO_REUSEADDR = 2;
 export const SO_SNDBUF = 7;
 export const SO_RCVBUF = 8;
+export const SO_REUSEPORT = 15;
 const SO_ATTACH_FILTER = 26;
 export const SO_SNDBUFFORCE = 32;
 export const SO_RCVBUFFORCE = 33;
+export const SO_ATTACH_REUSEPORT_CBPF = 51;
 export const SO_MEMINFO = 55;
 export const IPPROTO_TCP = 6;
 export const TCP_DEFER_ACCEPT = 9;
@@ -152,15 +154,16 @@ export function readOption(fd: number, level: number, option: number, value: Uin
  * Attaches a classic BPF program to a socket, in place of an earlier one. The kernel drops the datagrams that it rejects before
  * they reach the receive buffer.
  * @param program instructions as struct sock_filter, two words each
+ * @param option SO_ATTACH_REUSEPORT_CBPF for a program that chooses among the sockets of a shared port instead
  */
-export function attachFilter(fd: number, program: Uint32Array): boolean {
+export function attachFilter(fd: number, program: Uint32Array, option = SO_ATTACH_FILTER): boolean {
   // At least 16 words, because `addressOf` needs a buffer of 64 bytes.
   const instructions = new Uint32Array(Math.max(16, program.length));
   instructions.set(program);
   const address = addressOf(new Uint8Array(instructions.buffer));
   // struct sock_fprog: the number of instructions and their address.
   const description = Int32Array.of(program.length / 2, 0, (address % 2 ** 32) | 0, address / 2 ** 32);
-  return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, description, description.byteLength) === 0;
+  return setsockopt(fd, SOL_SOCKET, option, description, description.byteLength) === 0;
 }
 
 /**

@@ -1,5 +1,7 @@
 import { type AddressFamily, familyOf } from '../address.ts';
+import type { BoundSocket, Sharing } from '../bound-socket.ts';
 import * as libc from '../linux/libc.ts';
+import { allowSharing, sharePort } from '../linux/shared-port.ts';
 import { ENDPOINT_BYTES } from '../udp/datagram-slots.ts';
 import { SocketError } from '../udp/udp-socket.ts';
 import { HEAD_BYTES, type OnRequest, type TcpAcceptor } from './tcp-acceptor.ts';
@@ -8,8 +10,28 @@ import { HEAD_BYTES, type OnRequest, type TcpAcceptor } from './tcp-acceptor.ts'
  * Accepts with TCP_DEFER_ACCEPT: the kernel reports a connection only once its first bytes have arrived. A request then costs
  * four system calls (accept, recv, send, close), and a connection that never sends anything costs none.
  */
-export function openTcpAcceptor(options: { host: string; port: number }): TcpAcceptor {
-  return new BatchedTcpAcceptor(options.host, options.port);
+export function openTcpAcceptor({ host, port }: { host: string; port: number }): TcpAcceptor {
+  const family = familyOf(host);
+  if (family === undefined) throw new SocketError('EINVAL', `cannot listen on ${host}: not an IP address`);
+  return new BatchedTcpAcceptor(listenOn(family, host, port, false), false);
+}
+
+/** Uses a socket from `share`. Its `close` leaves the descriptor open. */
+export function borrowTcpAcceptor(socket: BoundSocket): TcpAcceptor {
+  return new BatchedTcpAcceptor(socket, true);
+}
+
+function listenOn(family: AddressFamily, host: string, port: number, isShared: boolean): BoundSocket {
+  const fd = libc.openSocket(family, libc.SOCK_STREAM);
+  libc.setOption(fd, libc.IPPROTO_TCP, libc.TCP_DEFER_ACCEPT, DEFER_SECONDS);
+  if (isShared) allowSharing(fd);
+  const bound = libc.bindSocket(fd, family, host, port);
+  if (libc.listen(fd, BACKLOG) < 0) {
+    const error = libc.systemError(`cannot listen on port ${bound}`);
+    libc.close(fd);
+    throw error;
+  }
+  return { fd, family, host, port: bound };
 }
 
 const BACKLOG = 4096;
@@ -23,6 +45,8 @@ class BatchedTcpAcceptor implements TcpAcceptor {
   readonly family: AddressFamily;
   readonly port: number;
   readonly #fd: number;
+  readonly #host: string;
+  readonly #isBorrowed: boolean;
   readonly #head = new Uint8Array(HEAD_BYTES);
   readonly #endpoint = new Uint8Array(ENDPOINT_BYTES);
   readonly #endpointBytes = Uint32Array.of(ENDPOINT_BYTES);
@@ -32,18 +56,12 @@ class BatchedTcpAcceptor implements TcpAcceptor {
   #pause: NodeJS.Timeout | undefined;
   #closed = false;
 
-  constructor(host: string, port: number) {
-    const family = familyOf(host);
-    if (family === undefined) throw new SocketError('EINVAL', `cannot listen on ${host}: not an IP address`);
+  constructor({ fd, family, host, port }: BoundSocket, isBorrowed: boolean) {
     this.family = family;
-    this.#fd = libc.openSocket(family, libc.SOCK_STREAM);
-    libc.setOption(this.#fd, libc.IPPROTO_TCP, libc.TCP_DEFER_ACCEPT, DEFER_SECONDS);
-    this.port = libc.bindSocket(this.#fd, family, host, port);
-    if (libc.listen(this.#fd, BACKLOG) < 0) {
-      const error = libc.systemError(`cannot listen on port ${this.port}`);
-      libc.close(this.#fd);
-      throw error;
-    }
+    this.port = port;
+    this.#fd = fd;
+    this.#host = host;
+    this.#isBorrowed = isBorrowed;
   }
 
   start(onRequest: OnRequest): void {
@@ -65,12 +83,18 @@ class BatchedTcpAcceptor implements TcpAcceptor {
     return libc.pollReadable(fd, onReadable);
   }
 
+  share(sharing: Sharing): BoundSocket[] {
+    const { family, port } = this;
+    const host = this.#host;
+    return sharePort({ fd: this.#fd, family, host, port }, sharing, () => listenOn(family, host, port, true).fd);
+  }
+
   close(): void {
     if (this.#closed) return;
     this.#closed = true;
     clearTimeout(this.#pause);
     this.#poll?.close();
-    libc.close(this.#fd);
+    if (!this.#isBorrowed) libc.close(this.#fd);
   }
 
   #watch(): void {

@@ -1,8 +1,10 @@
 import { type AddressFamily, familyOf } from '../address.ts';
+import type { BoundSocket, Sharing } from '../bound-socket.ts';
 import { keepJoined } from '../discovery/keep-joined.ts';
 import { multicastInterface } from '../discovery/multicast-interface.ts';
 import { FloodFilter } from '../linux/flood-filter.ts';
 import * as libc from '../linux/libc.ts';
+import { allowSharing, sharePort } from '../linux/shared-port.ts';
 import { SOCKADDR_BYTES } from '../linux/socket-address.ts';
 import { DatagramSlots, ENDPOINT_BYTES } from './datagram-slots.ts';
 import { SendBatch } from './send-batch.ts';
@@ -27,6 +29,11 @@ export function openBatchedUdpSocket(options: UdpSocketOptions): UdpSocket {
   return new BatchedUdpSocket(options);
 }
 
+/** Uses a socket from `share`. Its `close` leaves the descriptor open. */
+export function borrowUdpSocket(socket: BoundSocket): UdpSocket {
+  return new BatchedUdpSocket(socket, socket.fd);
+}
+
 const ROUNDS_PER_WAKE = 16;
 /** Number of batches in a row after which to check for a flood. */
 const ROUNDS_PER_LOOK = 4;
@@ -47,6 +54,7 @@ class BatchedUdpSocket implements UdpSocket {
   isBehind = false;
 
   #fd: number;
+  readonly #isBorrowed: boolean;
   readonly #receiveOnly: boolean;
   readonly #receive: ReceiveBatch;
   readonly #send: SendBatch;
@@ -63,7 +71,7 @@ class BatchedUdpSocket implements UdpSocket {
   /** Number of datagrams received so far. */
   #count = 0;
 
-  constructor({ host, port, group, broadcast }: UdpSocketOptions) {
+  constructor({ host, port, group, broadcast }: UdpSocketOptions, borrowed?: number) {
     const shared = group ?? broadcast;
     const family = familyOf(shared ?? host);
     if (family === undefined) throw new SocketError('EINVAL', `cannot bind ${shared ?? host}: not an IP address`);
@@ -73,9 +81,10 @@ class BatchedUdpSocket implements UdpSocket {
     this.#receiveOnly = shared !== undefined;
     this.#receive = describe(this.received, family);
     this.#send = new SendBatch(this.outgoing, family);
-    this.#fd = openDescriptor(family, this.#receiveOnly);
+    this.#isBorrowed = borrowed !== undefined;
+    this.#fd = borrowed ?? openDescriptor(family, this.#receiveOnly);
     // A socket bound to the group's address receives nothing that was sent to an address of this machine.
-    this.port = libc.bindSocket(this.#fd, family, shared ?? host, port);
+    this.port = this.#isBorrowed ? port : libc.bindSocket(this.#fd, family, shared ?? host, port);
     this.#floods = new FloodFilter(this.#fd, family, this.received);
     if (group !== undefined && joinedOn !== undefined) {
       libc.joinGroup(this.#fd, group, joinedOn);
@@ -115,6 +124,16 @@ class BatchedUdpSocket implements UdpSocket {
     this.#queued = 0;
   }
 
+  share(sharing: Sharing): BoundSocket[] {
+    const { family, host, port } = this;
+    return sharePort({ fd: this.#fd, family, host, port }, sharing, () => {
+      const fd = openDescriptor(family, false);
+      allowSharing(fd);
+      libc.bindSocket(fd, family, host, port);
+      return fd;
+    });
+  }
+
   close(): void {
     if (this.#closed) return;
     this.flush();
@@ -128,7 +147,7 @@ class BatchedUdpSocket implements UdpSocket {
     clearImmediate(this.#nextDrain);
     this.#nextDrain = undefined;
     this.#floods.close();
-    libc.close(this.#fd);
+    if (!this.#isBorrowed) libc.close(this.#fd);
   }
 
   /** Continues with a new socket of the kernel. @throws {SocketError} and keeps the old one */

@@ -33,6 +33,15 @@ export class DatagramSlots {
     this.endpointWords = new Int32Array(endpoints);
     this.endpointWords16 = new Uint16Array(endpoints);
   }
+
+  /** Copies a datagram with its endpoint into another slot. */
+  move(from: number, to: number): void {
+    if (from === to) return;
+    const { stride, lengths } = this;
+    this.bytes.copyWithin(to * stride, from * stride, from * stride + lengths[from]);
+    this.endpointWords.copyWithin(to * ENDPOINT_WORDS, from * ENDPOINT_WORDS, (from + 1) * ENDPOINT_WORDS);
+    lengths[to] = lengths[from];
+  }
 }
 
 /** Bytes from one endpoint to the next. */

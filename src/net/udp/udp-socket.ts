@@ -1,4 +1,5 @@
 import type { AddressFamily } from '../address.ts';
+import type { BoundSocket, Sharing } from '../bound-socket.ts';
 import type { DatagramSlots } from './datagram-slots.ts';
 
 /**
@@ -34,6 +35,8 @@ export interface UdpSocket {
   flush(): void;
   /** Discards the queued datagrams. */
   drop(): void;
+  /** Opens sockets on the same port for other threads, see `sharePort`. Only with the native calls. */
+  share?(sharing: Sharing): BoundSocket[];
   /** Sends the queued datagrams, stops receiving and releases the port. Can be called twice. */
   close(): void;
 }

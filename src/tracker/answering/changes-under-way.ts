@@ -10,15 +10,25 @@ import { mix } from '../swarms/state-hash.ts';
  * change is never missed.
  */
 export class ChangesUnderWay {
+  /** Another thread can construct one on this memory, and then call `hasPeer`. */
+  readonly buffer: SharedArrayBuffer;
+  readonly #numbers: Int32Array;
   // Each slot holds the last group with a change for its hash. Group numbers are compared modulo 2^32.
   /** Rules out most peers, and is small enough to stay in the processor's cache. */
-  readonly #peersCoarse = new Int32Array(COARSE_SLOTS);
-  readonly #peers = new Int32Array(PEER_SLOTS);
+  readonly #peersCoarse: Int32Array;
+  readonly #peers: Int32Array;
   readonly #swarms = new Int32Array(SWARM_SLOTS);
-  readonly #seed = Math.floor(Math.random() * 2 ** 32);
+  readonly #seed: number;
   #open = 1;
-  #lastWithPeers = 0;
-  #applied = 0;
+
+  constructor(shared?: SharedArrayBuffer) {
+    this.buffer = shared ?? new SharedArrayBuffer(4 * (NUMBERS + COARSE_SLOTS + PEER_SLOTS));
+    this.#numbers = new Int32Array(this.buffer, 0, NUMBERS);
+    this.#peersCoarse = new Int32Array(this.buffer, 4 * NUMBERS, COARSE_SLOTS);
+    this.#peers = new Int32Array(this.buffer, 4 * (NUMBERS + COARSE_SLOTS), PEER_SLOTS);
+    if (shared === undefined) this.#numbers[SEED] = Math.random() * 2 ** 32;
+    this.#seed = this.#numbers[SEED];
+  }
 
   /** Closes the open group. @returns its number, for `applied` */
   nextGroup(): number {
@@ -32,7 +42,7 @@ export class ChangesUnderWay {
    * failed group, since it may still be committed. The next successful group settles it.
    */
   applied(group: number): void {
-    this.#applied = group;
+    Atomics.store(this.#numbers, APPLIED, group);
   }
 
   /** @param words compact address of the peer: 3 words for IPv4, 9 for IPv6 */
@@ -40,11 +50,11 @@ export class ChangesUnderWay {
     const hash = this.#hashOfPeer(words, at, count);
     this.#peersCoarse[hash & (COARSE_SLOTS - 1)] = this.#open;
     this.#peers[(hash >>> COARSE_BITS) & (PEER_SLOTS - 1)] = this.#open;
-    this.#lastWithPeers = this.#open;
+    this.#numbers[LAST_WITH_PEERS] = this.#open;
   }
 
   hasPeer(words: Uint16Array, at: number, count: number): boolean {
-    if (!this.#isUnderWay(this.#lastWithPeers)) return false;
+    if (!this.#isUnderWay(this.#numbers[LAST_WITH_PEERS])) return false;
     const hash = this.#hashOfPeer(words, at, count);
     return (
       this.#isUnderWay(this.#peersCoarse[hash & (COARSE_SLOTS - 1)]) &&
@@ -62,7 +72,7 @@ export class ChangesUnderWay {
   }
 
   #isUnderWay(group: number): boolean {
-    return ((group - this.#applied) | 0) > 0;
+    return ((group - this.#numbers[APPLIED]) | 0) > 0;
   }
 
   /**
@@ -82,6 +92,9 @@ export class ChangesUnderWay {
   }
 }
 
+const [SEED, LAST_WITH_PEERS, APPLIED] = [0, 1, 2];
+/** One cache line. */
+const NUMBERS = 16;
 const COARSE_BITS = 12;
 const COARSE_SLOTS = 1 << COARSE_BITS;
 /** Ten times the number of changes that all groups together can hold. */

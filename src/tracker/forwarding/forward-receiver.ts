@@ -28,6 +28,8 @@ import type { WayStamp } from './way-stamp.ts';
 export class ForwardReceiver {
   /** One socket per IP version for the clients of slaves. Each needs a front end. */
   readonly sockets: readonly ForwardedSocket[];
+  /** If set, another thread answers the datagrams of slaves, and returns the others with `takeBack`. */
+  delegate: ((from: MemberId, message: Uint8Array) => void) | undefined;
   readonly #log: ReplicatedLog;
   readonly #forwarder: RequestForwarder;
   readonly #stalls: StallWatch;
@@ -78,6 +80,15 @@ export class ForwardReceiver {
     });
   }
 
+  /** Takes datagrams that the `delegate` could not answer. */
+  takeBack(from: MemberId, message: Uint8Array): void {
+    if (this.#isMaster && this.#admits(new BundleReader(message).findStamp())) this.#deliver(from, message);
+  }
+
+  get #isMaster(): boolean {
+    return this.#log.mayAnswer() || this.#log.status.role === 'master';
+  }
+
   #receive(from: MemberId, message: Uint8Array): void {
     try {
       switch (message[0]) {
@@ -106,8 +117,10 @@ export class ForwardReceiver {
 
   #datagrams(from: MemberId, message: Uint8Array): void {
     const bundle = new BundleReader(message);
-    if (this.#log.mayAnswer() || this.#log.status.role === 'master') {
-      if (this.#admits(bundle.findStamp())) this.#deliver(from, message);
+    if (this.#isMaster) {
+      if (!this.#admits(bundle.findStamp())) return;
+      if (this.delegate === undefined) this.#deliver(from, message);
+      else this.delegate(from, message);
     } else if (message[0] === KIND_RELAY_DATAGRAMS) {
       this.#forwarder.passOn(from, bundle);
     }

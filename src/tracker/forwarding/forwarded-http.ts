@@ -53,6 +53,11 @@ export class ForwardedHttp {
     this.#users = users;
   }
 
+  /** True while requests wait here that the log does not have yet. */
+  get isHolding(): boolean {
+    return this.#held.length + this.#laterCount > 0;
+  }
+
   announce(query: string, sender: Uint8Array, respond: RespondHttp, client = PATIENT_CLIENT): void {
     const ip = this.#localPeers.listedAs(sender);
     const now = performance.now();

@@ -27,9 +27,7 @@ export function serveHttp(
   const from = ENDPOINT_ADDRESS[acceptor.family];
   const to = from + (acceptor.family === 4 ? 4 : 16);
   const answer = (fd: number, request: TrackerRequestHead, ip: Uint8Array): void => {
-    const respond = (status: 200 | 503, body: Uint8Array) => {
-      acceptor.replyAndClose(fd, reply, writeReply(status, body));
-    };
+    const respond = (status: 200 | 503, body: Uint8Array) => replyAndClose(acceptor, fd, status, body);
     if (request.path === '/announce') requests.announce(request.query, ip, respond, new WaitingClient(acceptor, fd));
     else requests.scrape(request.query, ip, respond);
   };
@@ -111,10 +109,10 @@ const STATUS_LINES = { 200: 'HTTP/1.1 200 OK', 503: 'HTTP/1.1 503 Service Unavai
 const MAX_REPLY_BYTES = 36 << 10;
 const reply = Buffer.alloc(MAX_REPLY_BYTES);
 
-/** Writes head and body into `reply` and returns their total length in bytes. */
-function writeReply(status: 200 | 503, body: Uint8Array): number {
+/** Sends the HTTP reply with this body. */
+export function replyAndClose(acceptor: TcpAcceptor, fd: number, status: 200 | 503, body: Uint8Array): void {
   const head = `${STATUS_LINES[status]}\r\nContent-Type: text/plain\r\nContent-Length: ${body.length}\r\nConnection: close\r\n\r\n`;
   const headBytes = reply.write(head, 'latin1');
   reply.set(body, headBytes);
-  return headBytes + body.length;
+  acceptor.replyAndClose(fd, reply, headBytes + body.length);
 }

@@ -6,7 +6,7 @@
  * once, often without waiting for the reply, and it has the last bytes of the run. So it is kept.
  */
 import { ANNOUNCE_EVENT, classifyRequest, EVENT_STOPPED, REQUEST_ANNOUNCE } from '../../bittorrent/bep15.ts';
-import { type DatagramSlots, ENDPOINT_WORDS } from '../../net/udp/datagram-slots.ts';
+import type { DatagramSlots } from '../../net/udp/datagram-slots.ts';
 import type { StallWatch } from '../../runtime/stall-watch.ts';
 import { COUNTER, type Counters } from '../counters.ts';
 
@@ -54,13 +54,10 @@ export class LateDatagrams {
   /** Does the same for the first `count` slots. Moves the remaining datagrams to the front, and returns their number. */
   filter(slots: DatagramSlots, count: number, readAt?: number): number {
     if (this.#stalls.delayMs(readAt) <= this.#limitMs) return count;
-    const { view, bytes, lengths, endpointWords, stride } = slots;
+    const { view, lengths, stride } = slots;
     let kept = 0;
     for (let slot = 0; slot < count; slot++) {
-      if (this.drops(view, slot * stride, lengths[slot], readAt)) continue;
-      bytes.copyWithin(kept * stride, slot * stride, slot * stride + lengths[slot]);
-      endpointWords.copyWithin(kept * ENDPOINT_WORDS, slot * ENDPOINT_WORDS, (slot + 1) * ENDPOINT_WORDS);
-      lengths[kept++] = lengths[slot];
+      if (!this.drops(view, slot * stride, lengths[slot], readAt)) slots.move(slot, kept++);
     }
     return kept;
   }

@@ -33,6 +33,11 @@ export class LeaseGate {
     });
   }
 
+  /** False while requests may be held. */
+  get isOpen(): boolean {
+    return !this.#isClosed;
+  }
+
   mayAnswer(): boolean {
     return !this.#isClosed && this.#isReady();
   }

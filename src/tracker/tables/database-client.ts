@@ -35,6 +35,7 @@ export class DatabaseClient {
   static async start(path: string, log: MessagePort, logging = SILENT): Promise<DatabaseClient> {
     const progress = new TablesProgress();
     const thread = new ThreadCalls<DatabaseCalls>(workerUrl('./database-thread', import.meta.url), {
+      name: 'tables',
       workerData: { path, log, progress: progress.buffer, logging } satisfies DatabaseThreadOptions,
       transfer: [log],
       toError: (error = new DatabaseError('DATABASE_CLOSED', 'the database is closed')) => error,

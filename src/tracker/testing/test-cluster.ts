@@ -18,12 +18,13 @@ import { ClusterClock } from '../state/cluster-clock.ts';
 import { TrackerState } from '../state/tracker-state.ts';
 import { SwarmTable } from '../swarms/swarm-table.ts';
 
+export const TEST_LIMITS = { swarms: 64, peers4: 1_024, peers6: 16 };
 export const CLIENT = { host: '127.0.0.7', port: 40_000 };
 
 /** A serve thread without threads, network and tables. */
 export class TestInstance {
   readonly log: MemoryLog;
-  readonly state = new TrackerState(new ClusterClock(), new SwarmTable({ swarms: 64, peers4: 1_024, peers6: 16 }));
+  readonly state = new TrackerState(new ClusterClock(), new SwarmTable(TEST_LIMITS));
   readonly applied = new AppliedIndex(0n);
   readonly counters = newCounters();
   readonly socket = new MemorySocket(4);

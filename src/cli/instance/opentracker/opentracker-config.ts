@@ -7,6 +7,7 @@ import { authority } from '../../../net/address.ts';
 import { fileProblem } from '../../../runtime/file-problem.ts';
 import { readUserText } from '../../../runtime/user-text.ts';
 import type { ListenAddress } from '../../../tracker/listen-address.ts';
+import { MOST_SERVE_THREADS } from '../../../tracker/threads/thread-count.ts';
 import { badConfig, misreadValue } from '../../options/configuration-file.ts';
 import { listenAddresses } from '../../options/option-values.ts';
 
@@ -61,7 +62,8 @@ export function parseOpentrackerConfig(text: string, path: string): OpentrackerC
       const own = addressesOf(line, word);
       addresses.push(...own);
       earlier.values.push(...own.map(({ protocol, host, port }) => `${protocol}://${authority(host, port)}`));
-    } else if (name === 'viewer' || name === 'trusted-proxy') earlier.values.push(word);
+    } else if (name === 'serve-threads') earlier.values = [String(threadsOf(line, word, earlier.values))];
+    else if (name === 'viewer' || name === 'trusted-proxy') earlier.values.push(word);
     else earlier.values = [name.endsWith('-list') ? listPath(value, root, path) : value];
     options.set(name, earlier);
   }
@@ -80,6 +82,7 @@ const OPTIONS = new Map([
   ['listen.tcp_udp', 'listen'],
   ['listen.tcp', 'listen'],
   ['listen.udp', 'listen'],
+  ['listen.udp.workers', 'serve-threads'],
   ['access.whitelist', 'allow-list'],
   ['access.blacklist', 'deny-list'],
   ['access.stats', 'viewer'],
@@ -89,7 +92,6 @@ const OPTIONS = new Map([
 ]);
 /** Why the other keys of opentracker have no effect, by their beginning. */
 const REASONS = [
-  ['listen.udp.workers', 'one thread answers all clients'],
   ['tracker.user', 'the instance keeps the user who starts it; start it as that user, not as root'],
   ['livesync.', 'instances share their peers by forming a cluster; see docs/operating/cluster.md'],
   ['batchsync.', 'instances share their peers by forming a cluster; see docs/operating/cluster.md'],
@@ -124,6 +126,12 @@ function addressesOf({ key, place }: Line, address: string): readonly ListenAddr
     if (!(cause instanceof InvalidArgumentError)) throw cause;
     throw badConfig(place, `${key} needs an IP address, with or without a port, such as 192.0.2.1:6969`, cause);
   }
+}
+
+/** opentracker can have another number for each address, and has no further thread for 0. Our threads serve all addresses. */
+function threadsOf({ key, place }: Line, workers: string, earlier: readonly string[]): number {
+  if (!/^\d+$/.test(workers)) throw badConfig(place, `${key} needs a number, such as 4`);
+  return Math.min(Math.max(1, Number(workers), ...earlier.map(Number)), MOST_SERVE_THREADS);
 }
 
 /** The client port is opened for both protocols, so prefer one that opentracker had for both. Other programs seldom use UDP ports. */

@@ -3,7 +3,7 @@ import type { Sample } from '../../../../src/api/event-schemas.ts';
 /** Samples arrive every second. If they are further apart than this, the instance was stalled, and the chart shows a gap. */
 const GAP_MS = 3_000;
 
-export type Measure = { [Key in keyof Sample]: Sample[Key] extends number | null ? Key : never }[keyof Sample];
+export type Measure = { [Key in keyof Sample]-?: Sample[Key] extends number | null ? Key : never }[keyof Sample];
 
 /** Returns Unix times in seconds, then the values of each measure at these times; null in the middle of a gap. */
 export function chartData(

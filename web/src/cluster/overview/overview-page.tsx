@@ -10,6 +10,7 @@ import { healthOf } from './cluster-health.ts';
 import { ClusterTimeLine } from './cluster-time-line.tsx';
 import { MembersTable } from './members-table.tsx';
 import { RateCharts } from './rate-charts.tsx';
+import { ThreadLoads } from './thread-loads.tsx';
 
 /** Shows whether the cluster is healthy, what it is doing, and what has happened. */
 export function OverviewPage() {
@@ -36,6 +37,7 @@ export function OverviewPage() {
           <ClusterTimeLine />
         </Card>
       </div>
+      <ThreadLoads />
     </Page>
   );
 }

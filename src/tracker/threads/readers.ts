@@ -1,0 +1,208 @@
+import type { LogClient } from '../../cluster/engine/log-client.ts';
+import { ANSWER_FOREVER } from '../../cluster/engine/log-messages.ts';
+import type { MemberId } from '../../cluster/replicated-log.ts';
+import type { BoundSocket, Sharing } from '../../net/bound-socket.ts';
+import * as libc from '../../net/linux/libc.ts';
+import type { TcpAcceptor } from '../../net/tcp/tcp-acceptor.ts';
+import type { UdpSocket } from '../../net/udp/udp-socket.ts';
+import type { Logger } from '../../runtime/logger.ts';
+import { ThreadCalls } from '../../runtime/thread-calls.ts';
+import { workerUrl } from '../../runtime/worker-url.ts';
+import type { ClientService } from '../client-service.ts';
+import type { SocketSharing } from '../client-sockets.ts';
+import type { ServeOptions } from '../serve-messages.ts';
+import {
+  FINISHED,
+  IS_BEHIND,
+  newProgress,
+  type Passed,
+  type PassedRequests,
+  PROCESSED,
+  type Progress,
+  type Protocol,
+  type ReaderCalls,
+  type ReaderOptions,
+  type Replies,
+  TURNS,
+} from './reader-messages.ts';
+import { type Senders, WriterTcpAcceptor, WriterUdpSocket } from './writer-sockets.ts';
+
+interface ReaderThread {
+  readonly calls: ThreadCalls<ReaderCalls, Passed>;
+  readonly progress: Progress;
+  /** Calls of `answer` and `send` so far. */
+  given: number;
+  /** Its turns at the last look, and for how many looks they have been the same. */
+  turns: number;
+  silentLooks: number;
+}
+
+/** The further serve threads, as the first one sees them. See README.md. */
+export class Readers implements SocketSharing, Senders {
+  /** Resolves if a reader has failed; the instance must stop. */
+  readonly failed: Promise<Error>;
+  readonly #threads: readonly ReaderThread[];
+  readonly #service: ClientService;
+  readonly #log: LogClient;
+  readonly #logger: Logger;
+  readonly #hasProxies: boolean;
+  readonly #sockets = new Map<number, WriterUdpSocket>();
+  readonly #acceptors = new Map<number, WriterTcpAcceptor>();
+  /** All datagrams of a slave go to one reader, which keeps their order. */
+  readonly #ofSlave = new Map<MemberId, ReaderThread>();
+  #nextId = 0;
+  #nextSender = 0;
+  #isClosing = false;
+  released: Promise<unknown> = Promise.resolve();
+
+  constructor(options: ServeOptions, service: ClientService, log: LogClient, logger: Logger) {
+    this.#service = service;
+    this.#log = log;
+    this.#logger = logger;
+    this.#hasProxies = options.trustedProxies.length > 0;
+    this.#threads = options.readers.map((reader, at) => this.#start(`serve-${at + 2}`, options, reader));
+    this.failed = Promise.race(this.#threads.map(({ calls }) => calls.failed));
+    service.delegateForwarded((slave, bundle) => this.#delegate(slave, bundle));
+  }
+
+  async started(): Promise<void> {
+    await Promise.all(this.#threads.map(({ calls }) => calls.call('started')));
+  }
+
+  shareUdp(own: UdpSocket): UdpSocket {
+    const id = this.#nextId++;
+    const release = this.#share(id, 'udp', own, true);
+    if (release === undefined) return own;
+    this.#sockets.set(id, new WriterUdpSocket(id, own, this, release));
+    return this.#sockets.get(id)!;
+  }
+
+  shareTcp(own: TcpAcceptor): TcpAcceptor {
+    const id = this.#nextId++;
+    // A proxy brings many clients from one address, and does not keep their order anyway.
+    const release = this.#share(id, 'tcp', own, !this.#hasProxies);
+    if (release === undefined) return own;
+    this.#acceptors.set(id, new WriterTcpAcceptor(id, own, this, release));
+    return this.#acceptors.get(id)!;
+  }
+
+  useHosts(hosts: readonly string[]): void {
+    for (const { calls } of this.#threads) calls.tell('useHosts', hosts);
+  }
+
+  /** Returns false if a reader seems to hang. Call it once in each turn. */
+  areRunning(): boolean {
+    for (const thread of this.#threads) {
+      const turns = Atomics.load(thread.progress, TURNS);
+      thread.silentLooks = turns === thread.turns ? thread.silentLooks + 1 : 0;
+      thread.turns = turns;
+    }
+    // The turns of two threads drift, so one look may find none.
+    return this.#threads.every(({ silentLooks }) => silentLooks < 2);
+  }
+
+  deadline(): bigint | undefined {
+    this.#nextSender = (this.#nextSender + 1) % this.#threads.length;
+    if (this.#isClosing || backlogOf(this.#threads[this.#nextSender]) >= MOST_SENDING) return undefined;
+    // A slave passes on the replies of the master.
+    if (this.#log.status.role !== 'master') return this.#log.mayAnswer() ? undefined : ANSWER_FOREVER;
+    return this.#log.answerUntil() || undefined;
+  }
+
+  send(replies: Replies): void {
+    const thread = this.#threads[this.#nextSender];
+    thread.given++;
+    thread.calls.tell('send', replies);
+  }
+
+  /** Ends the readers, and takes what they still pass on. Close the sockets afterwards, and wait for `released`. */
+  async close(): Promise<void> {
+    for (const acceptor of this.#acceptors.values()) acceptor.flush();
+    this.#isClosing = true;
+    this.#service.delegateForwarded(undefined);
+    await Promise.all(this.#threads.map(({ calls }) => calls.end(CLOSE_GRACE_MS)));
+  }
+
+  #start(name: string, options: ServeOptions, { log, counters }: ServeOptions['readers'][number]): ReaderThread {
+    const { intervalSeconds, publicAddresses, announceUrls, trustedProxies, logging } = options;
+    const progress = newProgress();
+    const settings = { intervalSeconds, publicAddresses, announceUrls, trustedProxies, logging };
+    const workerData: ReaderOptions = { ...settings, log, counters, progress, shared: this.#service.shared };
+    const calls = new ThreadCalls<ReaderCalls, Passed>(workerUrl('./reader-thread', import.meta.url), {
+      name,
+      workerData,
+      transfer: [log],
+      toError: (error) => error ?? new Error('a serve thread ended'),
+      onNotice: (passed) => this.#take(progress, passed),
+    });
+    return { calls, progress, given: 0, turns: 0, silentLooks: 0 };
+  }
+
+  /** Gives each reader a socket like this one. @returns a function that closes them, or undefined if the system has refused */
+  #share(id: number, protocol: Protocol, own: Shareable, byAddress: boolean): (() => void) | undefined {
+    let sockets: BoundSocket[];
+    try {
+      sockets = own.share!({ count: this.#threads.length, byAddress });
+    } catch (error) {
+      this.#logger.warn(
+        `only one thread serves ${protocol.toUpperCase()} port ${own.port}: ${(error as Error).message}`,
+      );
+      return undefined;
+    }
+    for (const [at, { calls }] of this.#threads.entries()) calls.tell('serve', id, protocol, sockets[at]);
+    return () => {
+      if (!this.#sockets.delete(id) && !this.#acceptors.delete(id)) return;
+      // The call fails only if the thread has ended.
+      const released = this.#threads.map(({ calls }) => calls.call('release', id).catch(() => {}));
+      // The kernel renumbers the sockets when one closes, so close none while another is still served.
+      this.released = Promise.all([this.released, ...released]).then(() => sockets.map(({ fd }) => libc.close(fd)));
+    };
+  }
+
+  #delegate(slave: MemberId, bundle: Uint8Array): void {
+    const thread = this.#ofSlave.get(slave) ?? this.#threads[this.#ofSlave.size % this.#threads.length];
+    this.#ofSlave.set(slave, thread);
+    // Like the messages between members, these are lost if too many wait.
+    if (backlogOf(thread) >= MOST_FORWARDED) return;
+    thread.given++;
+    thread.calls.tell('answer', slave, bundle);
+  }
+
+  #take(progress: Progress, { number, delayMs, touches, requests }: Passed): void {
+    const service = this.#service;
+    service.takeDelay(delayMs);
+    if (touches !== undefined) service.takeTouches(touches);
+    for (const each of requests) this.#takeRequests(each, progress);
+    service.finishTaking();
+    Atomics.store(progress, PROCESSED, number);
+  }
+
+  #takeRequests(requests: PassedRequests, progress: Progress): void {
+    if ('slave' in requests) {
+      this.#service.takeForwarded(requests.slave, requests.bundle);
+    } else if ('bundle' in requests) {
+      const socket = this.#sockets.get(requests.id);
+      socket?.take(requests.bundle);
+      progress[IS_BEHIND] = Number(socket?.isBehind ?? false);
+    } else if (this.#acceptors.has(requests.id)) {
+      this.#acceptors.get(requests.id)!.take(requests.fd, requests.bytes);
+    } else {
+      libc.close(requests.fd);
+    }
+  }
+}
+
+interface Shareable {
+  readonly port: number;
+  share?(sharing: Sharing): BoundSocket[];
+}
+
+function backlogOf({ given, progress }: ReaderThread): number {
+  return (given - Atomics.load(progress, FINISHED)) | 0;
+}
+
+/** Messages that may wait for one reader. */
+const MOST_SENDING = 16;
+const MOST_FORWARDED = 4_096;
+/** Less than the serve thread has to end. */
+const CLOSE_GRACE_MS = 1_000;

@@ -1,0 +1,123 @@
+import assert from 'node:assert/strict';
+import { after, before, describe, test } from 'node:test';
+import { EVENT_STARTED, EVENT_STOPPED } from '../../src/bittorrent/bep15.ts';
+import { underLoad } from '../faults/stage.ts';
+import { announceQuery, httpAnnounce } from '../harness/http-tracker.ts';
+import {
+  runSwarmkeeper,
+  type SwarmkeeperInstance,
+  startSwarmkeeper,
+  temporaryFolder,
+} from '../harness/start-swarmkeeper.ts';
+import { testNetwork } from '../harness/test-network.ts';
+import { TrackerApi } from '../harness/tracker-api.ts';
+import { newInfoHash, newTransactionId, UdpClient } from '../harness/udp-client.ts';
+import { waitFor } from '../harness/wait-for.ts';
+
+const skip = process.platform !== 'linux' && 'only Linux has further serve threads';
+const THREE = ['--serve-threads', '3'];
+/** These addresses reach every thread. */
+const ADDRESSES = Array.from({ length: 12 }, (_, i) => `127.0.2.${i + 1}`);
+
+describe('an instance with three serve threads', { skip, concurrency: 1 }, () => {
+  let instance: SwarmkeeperInstance;
+  before(async () => {
+    instance = await startSwarmkeeper({ args: [...THREE, '--address-peers', '300'] });
+  });
+  after(async () => {
+    await using ending = instance;
+    const { code, stderr } = await ending.stop();
+    assert.deepEqual([code, stderr], [0, '']);
+  });
+  const open = (localAddress: string) => UdpClient.open('127.0.0.1', instance.clientPort, { localAddress });
+
+  test('shows all clients the same swarm, by UDP and HTTP, and counts the replies of all threads', async () => {
+    const infoHash = newInfoHash();
+    for (const localAddress of ADDRESSES)
+      await httpAnnounce(instance.clientPort, announceQuery(infoHash, 1), { localAddress });
+    for (const localAddress of ADDRESSES) {
+      await using client = await open(localAddress);
+      const others = ADDRESSES.filter((each) => each !== localAddress).sort();
+      const byUdp = await client.announce({ infoHash, port: 1 });
+      const byHttp = await httpAnnounce(instance.clientPort, announceQuery(infoHash, 1), { localAddress });
+      for (const { peers } of [byUdp, byHttp]) assert.deepEqual(peers.map(({ host }) => host).sort(), others);
+      assert.equal((await client.scrape([infoHash])).entries[0].leechers, ADDRESSES.length);
+    }
+    const api = new TrackerApi(instance);
+    const counts = ['udp_announces_total', 'http_announces_total', 'announces_logged_total'].map((name) =>
+      api.metric(name),
+    );
+    assert.deepEqual(await Promise.all(counts), [12, 24, 12]);
+  });
+
+  test('keeps the order of announces that a peer sends from several ports without waiting', async () => {
+    const infoHash = newInfoHash();
+    for (const [at, localAddress] of ADDRESSES.entries()) {
+      await using one = await open(localAddress);
+      await using other = await open(localAddress);
+      const connectionId = await one.connect();
+      const sent: [UdpClient, number][] = [];
+      // Every second address ends with `stopped`.
+      for (let step = 0; step < 41 + (at % 2); step++) {
+        const [client, id] = [step % 2 === 0 ? one : other, newTransactionId()];
+        const event = step % 2 === 0 ? EVENT_STARTED : EVENT_STOPPED;
+        await client.send(client.encodeAnnounce({ connectionId, infoHash, port: 1, event }, id));
+        sent.push([client, id]);
+      }
+      await waitFor('all replies', () => sent.every(([client, id]) => client.replyTo(id) !== undefined));
+    }
+    const { peers } = (await new TrackerApi(instance).content(infoHash))!;
+    assert.deepEqual(peers.map(({ host }) => host).sort(), ADDRESSES.filter((_, at) => at % 2 === 0).sort());
+  });
+
+  test('answers every one of many changes that arrive together, and limits their address', async () => {
+    await using client = await open('127.0.3.1');
+    const connectionId = await client.connect();
+    const api = new TrackerApi(instance);
+    for (let burst = 0; burst < 4; burst++) {
+      instance.process.kill('SIGSTOP');
+      for (let i = 0; i < 100; i++) await client.send(client.encodeAnnounce({ connectionId, infoHash: newInfoHash() }));
+      instance.process.kill('SIGCONT');
+      await waitFor('the replies', () => client.received.length === 1 + 100 * (burst + 1));
+    }
+    // The count of an address is an estimate.
+    assert.ok(Math.abs((await api.metric('peers_not_listed_total')) - 100) <= 5);
+  });
+
+  test('reports the processor time of each thread', async () => {
+    const metrics = await (await fetch(`${instance.url}/metrics`)).text();
+    const threads = [...metrics.matchAll(/^swarmkeeper_thread_cpu_seconds_total\{thread="(.*)"\}/gm)].map(
+      ([, name]) => name,
+    );
+    assert.deepEqual(threads.sort(), ['disk', 'log', 'main', 'other', 'serve-1', 'serve-2', 'serve-3', 'tables']);
+  });
+
+  test('does not share its port with another such instance', async () => {
+    await using folder = await temporaryFolder();
+    const own = ['--port', String(instance.clientPort), '--data', folder.path, ...testNetwork().args];
+    const { code, stderr } = await runSwarmkeeper(['tracker', ...THREE, ...own]);
+    assert.equal(code, 1);
+    assert.match(stderr, /in use/);
+  });
+});
+
+test('members with one, two and three serve threads lose nothing when masters stop, die and pause', { skip }, (t) => {
+  const threads = (count: number) => ({ args: ['--serve-threads', String(count)] });
+  return underLoad(
+    t,
+    { members: { a: threads(1), b: threads(2), c: threads(3) }, electionTimeoutMs: 1_000 },
+    async (stage) => {
+      for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
+        const master = await stage.master();
+        await master.instance.stop(signal);
+        await stage.serves();
+        await master.start();
+        await stage.voters(3);
+      }
+      const paused = await stage.master();
+      paused.pause();
+      await stage.serves();
+      paused.resume();
+    },
+  );
+});

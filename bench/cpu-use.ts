@@ -1,5 +1,5 @@
 /** Measures how much processor time unrelated programs used during a benchmark. If it was a lot, the figures prove little. */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { runningPids } from './program.ts';
 
@@ -31,6 +31,13 @@ export function programSeconds(): number {
 /** Returns the processor time that one process has used so far, in seconds. */
 export function processSeconds(pid: number): number {
   return treeTicks(pid) / TICKS_PER_SECOND;
+}
+
+/** Returns the same for each living thread of the process, by its name and ID. */
+export function threadSeconds(pid: number): Map<string, number> {
+  const read = (id: string, file: string) => readFileSync(`/proc/${pid}/task/${id}/${file}`, 'utf8');
+  const secondsOf = (id: string) => Number(read(id, 'schedstat').split(' ')[0]) / 1e9;
+  return new Map(readdirSync(`/proc/${pid}/task`).map((id) => [`${read(id, 'comm').trim()} ${id}`, secondsOf(id)]));
 }
 
 /** Waits until a process has stopped working, and returns the same. */

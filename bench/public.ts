@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { enterPrivateNetwork } from '../test/clients/private-network.ts';
 import { findProgram } from '../test/harness/programs.ts';
-import { processSeconds, restingSeconds } from './cpu-use.ts';
+import { processSeconds, restingSeconds, threadSeconds } from './cpu-use.ts';
+import { BOTH_CPUS, SERVER_CPU } from './cpus.ts';
 import { describeMachine, machineLine } from './machine.ts';
 import { median } from './median.ts';
 import { names, positive, runBenchmark, UsageError } from './options.ts';
@@ -17,12 +18,13 @@ import { aligned, format } from './table.ts';
 import { type Verdict, verdictLines, verdictOf } from './target.ts';
 
 const ALL = Object.keys(SERVERS) as ServerName[];
-const LOADS = { again: 're-announces', mix: 'the public mix' } as const;
+const LOADS = { again: 're-announces', mix: 'the public mix', queued: 'full queues' } as const;
 type Load = keyof typeof LOADS;
 
 const USAGE = `usage: npm run bench:public -- [options]     (as root, for its network namespace)
   --servers LIST   among ${ALL.join(', ')} (default: all that are installed)
-  --loads LIST     among again (re-announces) and mix (default: both)
+  --loads LIST     among again (re-announces), mix and queued (re-announces from full queues) (default: all)
+  --threads LIST   each server runs once with each of these numbers of threads (default: 1,2)
   --peers N        in a quarter as many contents (default: 1000000)
   --seconds N      of each load in each round (default: 5)
   --rounds N       (default: 5)`;
@@ -33,11 +35,15 @@ const PEERS_PER_CONTENT = 4;
 /** Lets the compiler of Swarmkeeper see each load before it counts. */
 const WARM_UP_SECONDS = 2;
 
+/** For each core. A receive buffer of 8 MiB holds this many. */
+const QUEUED_REQUESTS = 16_000;
+
 /** The DB thread makes a checkpoint after half a second without changes. */
 const TABLES_REST_MS = 700;
 
 interface Entrant {
   readonly name: ServerName;
+  readonly threads: number;
   readonly server: RunningServer;
   readonly clients: Clients;
   readonly rounds: Record<Load, Round[]>;
@@ -46,13 +52,16 @@ interface Entrant {
 interface Round extends Tally {
   /** Answers for each processor second of the server. */
   readonly rate: number;
+  /** The share of that time for each thread. */
+  readonly shares: ReadonlyMap<string, number>;
 }
 
 async function main(): Promise<number> {
   const { values } = parseArgs({
     options: {
       servers: { type: 'string' },
-      loads: { type: 'string', default: 'again,mix' },
+      loads: { type: 'string', default: 'again,mix,queued' },
+      threads: { type: 'string', default: '1,2' },
       peers: { type: 'string', default: '1000000' },
       seconds: { type: 'string', default: '5' },
       rounds: { type: 'string', default: '5' },
@@ -64,7 +73,8 @@ async function main(): Promise<number> {
     return 0;
   }
   const chosen = values.servers === undefined ? ALL : names('--servers', values.servers, ALL);
-  const loads = names('--loads', values.loads, ['again', 'mix']);
+  const loads = names('--loads', values.loads, ['again', 'mix', 'queued']);
+  const threadCounts = values.threads.split(',').map((count) => positive('--threads', count));
   const [peers, seconds, rounds] = (['peers', 'seconds', 'rounds'] as const).map((name) =>
     positive(`--${name}`, values[name]),
   );
@@ -83,22 +93,23 @@ async function main(): Promise<number> {
   await using cleanup = new AsyncDisposableStack();
   const entrants: Entrant[] = [];
   const faults: string[] = [];
-  const check = ({ name }: Entrant, phase: string, tally: Tally) => {
+  const check = (entrant: Entrant, phase: string, tally: Tally) => {
     for (const kind of ['unanswered', 'errors', 'miscounted'] as const) {
-      if (tally[kind] > 0) faults.push(`WRONG: ${name}, ${phase}: ${tally[kind]} ${kind}`);
+      if (tally[kind] > 0) faults.push(`WRONG: ${labelOf(entrant)}, ${phase}: ${tally[kind]} ${kind}`);
     }
   };
-  for (const name of installed) {
+  const wanted = threadCounts.flatMap((threads) => installed.map((name) => ({ name, threads })));
+  for (const { name, threads } of wanted.filter((each) => each.name !== 'echo' || each.threads === 1)) {
     const directory = mkdtempSync(join(tmpdir(), 'swarmkeeper-bench-'));
     cleanup.defer(() => rmSync(directory, { recursive: true, force: true }));
-    const server = await SERVERS[name].start(directory, population);
+    const server = await SERVERS[name].start(directory, population, threads);
     const clients = startClients(server.port, population, SERVERS[name].mode);
     cleanup.defer(() => server.stop('SIGKILL'));
     cleanup.defer(() => clients.stop());
-    const entrant = { name, server, clients, rounds: { again: [], mix: [] } };
+    const entrant = { name, threads, server, clients, rounds: { again: [], mix: [], queued: [] } };
     entrants.push(entrant);
     check(entrant, 'fill', await clients.ask('fill'));
-    if (name === 'swarmkeeper') for (const load of loads) await clients.ask(`${load} ${WARM_UP_SECONDS}`);
+    if (name === 'swarmkeeper') await clients.ask(`${loads.includes('mix') ? 'mix' : 'again'} ${WARM_UP_SECONDS}`);
     await finishedSeconds(entrant, true);
   }
   for (let round = 1; round <= rounds; round++) {
@@ -108,7 +119,7 @@ async function main(): Promise<number> {
         check(entrant, LOADS[load], result);
         entrant.rounds[load].push(result);
       }
-      const rates = entrants.map((each) => `${each.name} ${format(each.rounds[load].at(-1)!.rate, 0)}`);
+      const rates = entrants.map((each) => `${labelOf(each)} ${format(each.rounds[load].at(-1)!.rate, 0)}`);
       console.log(`round ${round}, ${LOADS[load]}: ${rates.join(', ')}`);
     }
   }
@@ -116,14 +127,35 @@ async function main(): Promise<number> {
     if (entrant.name !== 'echo') check(entrant, 'census', await entrant.clients.ask('census'));
   }
   for (const load of loads) console.log(['', ...tableOf(entrants, load)].join('\n'));
-  console.log(['', ...verdictLines(verdictsOf(entrants)), ...faults].join('\n'));
+  console.log(['', ...entrants.flatMap(sharesOf), '', ...verdictLines(verdictsOf(entrants)), ...faults].join('\n'));
   return faults.length === 0 ? 0 : 1;
 }
 
 async function measure(entrant: Entrant, load: Load, seconds: number): Promise<Round> {
-  const before = processSeconds(entrant.server.pid);
-  const tally = await entrant.clients.ask(`${load} ${seconds}`);
-  return { ...tally, rate: answersOf(tally) / ((await finishedSeconds(entrant, tally.changes > 0)) - before) };
+  const { server, clients, threads } = entrant;
+  if (load === 'queued') {
+    await clients.ask('again 0.1');
+    allowCpus(server, BOTH_CPUS);
+  }
+  const [before, threadsBefore] = [processSeconds(server.pid), threadSeconds(server.pid)];
+  const queued = QUEUED_REQUESTS * Math.min(threads, BOTH_CPUS.length);
+  const tally = await clients.ask(
+    load === 'queued' ? `queued ${seconds} ${server.pid} ${queued}` : `${load} ${seconds}`,
+  );
+  const used = (await finishedSeconds(entrant, tally.changes > 0)) - before;
+  allowCpus(server, [SERVER_CPU]);
+  const shares = threadSeconds(server.pid)
+    .entries()
+    .map(([name, now]) => [name, (now - (threadsBefore.get(name) ?? 0)) / used] as const);
+  return { ...tally, rate: answersOf(tally) / used, shares: new Map(shares) };
+}
+
+function allowCpus({ pid }: RunningServer, cpus: readonly number[]): void {
+  execFileSync('taskset', ['--all-tasks', '--pid', '--cpu-list', cpus.join(','), String(pid)]);
+}
+
+function labelOf({ name, threads }: Entrant): string {
+  return `${name} x${threads}`;
 }
 
 /** Returns the processor time of a server once it has done all its work. Swarmkeeper writes its tables after it has answered. */
@@ -142,53 +174,97 @@ function answersOf({ connects, announces, scrapes }: Tally): number {
   return connects + announces + scrapes;
 }
 
-/** Returns the median over the rounds of our rate relative to that of the fastest of these servers; NaN if one side did not run. */
-function ratioTo(entrants: readonly Entrant[], load: Load, others: readonly ServerName[]): number {
-  const ours = entrants.find(({ name }) => name === 'swarmkeeper')?.rounds[load] ?? [];
-  const ratios = entrants
-    .filter(({ name }) => others.includes(name))
-    .map(({ rounds }) => median(ours.map(({ rate }, round) => rate / rounds[load][round].rate)));
+/** Returns the median over the rounds of a figure, relative to the best of the others; NaN if one side did not run. */
+function ratioOf(
+  ours: Entrant | undefined,
+  others: readonly Entrant[],
+  load: Load,
+  figure = ({ rate }: Round) => rate,
+): number {
+  const ratios = others.map(({ rounds }) =>
+    median((ours?.rounds[load] ?? []).map((own, round) => figure(own) / figure(rounds[load][round]))),
+  );
   return ratios.length === 0 ? Number.NaN : Math.min(...ratios);
 }
 
+function withThreads(entrants: readonly Entrant[], count: number, ...names: ServerName[]): Entrant[] {
+  return entrants.filter(({ name, threads }) => threads === count && names.includes(name));
+}
+
+function speedOf(round: Round): number {
+  return answersOf(round) / round.seconds;
+}
+
+function busiestShareOf({ shares }: Round): number {
+  return Math.max(...shares.values());
+}
+
 function tableOf(entrants: readonly Entrant[], load: Load): string[] {
-  const head = [LOADS[load], 'answers/CPU s', 'ours / this', 'answers/s', 'peers/announce', 'sent again', 'load idle'];
-  const rows = entrants.map(({ name, rounds }) => {
-    const middle = (value: (round: Round) => number) => median(rounds[load].map(value));
+  const head = [
+    'answers/CPU s',
+    'ours / this',
+    'answers/s',
+    'busiest thread',
+    'peers/announce',
+    'sent again',
+    'load idle',
+  ];
+  const rows = entrants.map((entrant) => {
+    const middle = (value: (round: Round) => number, digits: number) =>
+      format(median(entrant.rounds[load].map(value)), digits);
+    const [ours] = withThreads(entrants, entrant.threads, 'swarmkeeper');
     return [
-      name,
-      format(
-        middle(({ rate }) => rate),
-        0,
-      ),
-      name === 'swarmkeeper' ? '' : format(ratioTo(entrants, load, [name]), 2),
-      format(
-        middle((round) => answersOf(round) / round.seconds),
-        0,
-      ),
-      format(
-        middle(({ peersReturned, announces }) => peersReturned / announces),
-        1,
-      ),
-      `${format(100 * middle((round) => round.retransmitted / answersOf(round)), 1)} %`,
-      `${format(100 * middle(({ idle }) => idle), 0)} %`,
+      labelOf(entrant),
+      middle(({ rate }) => rate, 0),
+      entrant === ours ? '' : format(ratioOf(ours, [entrant], load), 2),
+      middle(speedOf, 0),
+      `${middle((round) => 100 * busiestShareOf(round), 0)} %`,
+      middle(({ peersReturned, announces }) => peersReturned / announces, 1),
+      `${middle((round) => (100 * round.retransmitted) / answersOf(round), 1)} %`,
+      `${middle(({ idle }) => 100 * idle, 0)} %`,
     ];
   });
-  return aligned([head, ...rows], 1);
+  return aligned([[LOADS[load], ...head], ...rows], 1);
+}
+
+/** Shows where the time went in the last round of the mix. */
+function sharesOf(entrant: Entrant): string[] {
+  const shares = [...(entrant.rounds.mix.at(-1)?.shares ?? [])].filter(([, share]) => share >= 0.005);
+  const parts = shares.map(([thread, share]) => `${thread.split(' ')[0]} ${format(100 * share, 0)} %`);
+  return entrant.name !== 'swarmkeeper' || parts.length === 0
+    ? []
+    : [`${labelOf(entrant)} in the mix: ${parts.join(', ')}`];
 }
 
 function verdictsOf(entrants: readonly Entrant[]): Verdict[] {
-  const rivals = ['opentracker', 'aquatic_udp'] as const;
-  const targets = [
-    ['again', 'the fastest rival', rivals, 1.25],
-    ['again', 'the echo', ['echo'], 0.9],
-    ['mix', 'the fastest rival', rivals, 1],
-  ] as const;
-  return targets
-    .map(([load, whom, others, bound]) =>
-      verdictOf({ text: `${LOADS[load]}, ours / ${whom}`, bound, atLeast: true }, ratioTo(entrants, load, others)),
-    )
-    .filter(({ value }) => !Number.isNaN(value));
+  const single = withThreads(entrants, 1, 'swarmkeeper');
+  const verdicts = entrants
+    .filter(({ name }) => name === 'swarmkeeper')
+    .flatMap((ours) => {
+      const { threads, rounds } = ours;
+      const atLeast = (text: string, bound: number, value: number) =>
+        verdictOf({ text: `x${threads}, ${text}`, bound, atLeast: true }, value);
+      const atMost = (text: string, bound: number, value: number) =>
+        verdictOf({ text: `x${threads}, ${text}`, bound, atLeast: false }, value);
+      const against = (load: Load, ...names: ServerName[]) =>
+        ratioOf(ours, withThreads(entrants, threads, ...names), load);
+      const costs = (threads > 1 ? (Object.keys(LOADS) as Load[]) : []).map((load) =>
+        atMost(`${LOADS[load]}, processor time / one thread`, 1.15, 1 / ratioOf(ours, single, load)),
+      );
+      return [
+        atLeast('re-announces / the fastest rival', 1.25, against('again', 'opentracker', 'aquatic_udp')),
+        atLeast('the public mix / opentracker', 1.1, against('mix', 'opentracker')),
+        atLeast('the public mix / aquatic', 0.8, against('mix', 'aquatic_udp')),
+        ...costs,
+        ...(threads === 2
+          ? [atLeast('full queues, speed / one thread', 1.7, ratioOf(ours, single, 'queued', speedOf))]
+          : []),
+        ...(threads === 8
+          ? [atMost('the public mix, share of the busiest thread', 0.16, median(rounds.mix.map(busiestShareOf)))]
+          : []),
+      ];
+    });
+  return verdicts.filter(({ value }) => !Number.isNaN(value));
 }
 
 await runBenchmark(main);

@@ -7,12 +7,15 @@
  *   fill            every peer announces for the first time
  *   again SECONDS   the sources with IPv4 announce peers that the tracker knows
  *   mix SECONDS     all sources: half connects, 1 % scrapes, and one announce in ten is a change
+ *   queued SECONDS PID COUNT
+ *                   again and again: suspends the server, sends it COUNT such announces, and sleeps while it answers them
  *   census          scrapes every content, and compares the result with the acknowledged announces
  *
  * With `ipv4`, the sources that would have IPv6 use IPv4. `echo` does the same, and does not check the replies.
  * It asks only 127.0.0.1 and ::1, and needs local routes for 198.18.0.0/15 and 2001:db8::/32.
  */
 #include <arpa/inet.h>
+#include <signal.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -20,6 +23,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <time.h>
+#include <unistd.h>
 
 enum {
   SOURCES_4 = 10000,
@@ -30,6 +34,8 @@ enum {
   MOST_SCRAPED = 5,
   BUFFER_BYTES = 32 << 20,
   NOBODY = -1,
+  SUSPENDING_MICROSECONDS = 5000,
+  MICROSECONDS_A_REQUEST = 6, /* longer than a server needs */
 };
 enum { CONNECT, ANNOUNCE, SCRAPE };       /* BEP 15 */
 enum { NONE, COMPLETED, STARTED, STOPPED }; /* BEP 15 */
@@ -334,6 +340,15 @@ static void compare_census(void) {
   }
 }
 
+static void report(double duration, double idle) {
+  printf(
+      "{\"seconds\":%.3f,\"idle\":%.3f,\"connects\":%lu,\"announces\":%lu,\"scrapes\":%lu,\"changes\":%lu,\"peersReturned\":%lu,"
+      "\"retransmitted\":%lu,\"unanswered\":%u,\"errors\":%lu,\"miscounted\":%lu}\n",
+      duration, idle / duration, tally.answers[CONNECT], tally.answers[ANNOUNCE], tally.answers[SCRAPE], tally.changes,
+      tally.peers_returned, tally.retransmitted, in_flight, tally.errors, tally.miscounted);
+  fflush(stdout);
+}
+
 static void run(double duration) {
   tally = (struct tally){0};
   double began = now = seconds(), heard_at = now, checked_at = now, idle = 0;
@@ -356,12 +371,56 @@ static void run(double duration) {
     }
   }
   if (phase == CENSUS) compare_census();
-  printf(
-      "{\"seconds\":%.3f,\"idle\":%.3f,\"connects\":%lu,\"announces\":%lu,\"scrapes\":%lu,\"changes\":%lu,\"peersReturned\":%lu,"
-      "\"retransmitted\":%lu,\"unanswered\":%u,\"errors\":%lu,\"miscounted\":%lu}\n",
-      now - began, idle / (now - began), tally.answers[CONNECT], tally.answers[ANNOUNCE], tally.answers[SCRAPE], tally.changes,
-      tally.peers_returned, tally.retransmitted, in_flight, tally.errors, tally.miscounted);
-  fflush(stdout);
+  report(now - began, idle);
+}
+
+static double wall_seconds(struct timespec t) { return (double)t.tv_sec + (double)t.tv_nsec / 1e9; }
+
+/* Reads the waiting replies, and returns when the kernel received the last one. */
+static double take_stamped(double last) {
+  uint8_t reply[DATAGRAM_BYTES];
+  _Alignas(struct cmsghdr) uint8_t control[CMSG_SPACE(sizeof(struct timespec))];
+  for (;;) {
+    struct iovec vector = {reply, sizeof reply};
+    struct msghdr message = {.msg_iov = &vector, .msg_iovlen = 1, .msg_control = control, .msg_controllen = sizeof control};
+    ssize_t length = recvmsg(senders[0].fd, &message, MSG_DONTWAIT);
+    if (length < 0) return last;
+    if (is_echo || is_well_formed((get32(reply + 4) & 0xffff) % SOURCES_4, reply, (uint32_t)length)) tally.answers[ANNOUNCE]++;
+    else tally.errors++;
+    in_flight--;
+    double at = wall_seconds(*(struct timespec *)CMSG_DATA(CMSG_FIRSTHDR(&message)));
+    if (at > last) last = at;
+  }
+}
+
+/* Reports only the time from each resumption of the server to its last reply. Run `again` first, for the connection IDs. */
+static void run_queued(double duration, pid_t server, uint32_t count) {
+  tally = (struct tally){0};
+  int is_stamped = 1;
+  setsockopt(senders[0].fd, SOL_SOCKET, SO_TIMESTAMPNS, &is_stamped, sizeof is_stamped);
+  double answering = 0;
+  for (end = seconds() + duration; in_flight == 0 && seconds() < end;) {
+    kill(server, SIGSTOP);
+    usleep(SUSPENDING_MICROSECONDS);
+    for (; in_flight < count; in_flight++) {
+      uint32_t s = in_flight % SOURCES_4;
+      announce(s, any_peer(&sources[s]), NONE);
+      transmit(s);
+    }
+    flush(&senders[0]);
+    struct timespec resumed;
+    clock_gettime(CLOCK_REALTIME, &resumed);
+    kill(server, SIGCONT);
+    double last = 0;
+    for (int looks = 0; in_flight > 0 && looks < 20; looks++) {
+      usleep(count * MICROSECONDS_A_REQUEST);
+      last = take_stamped(last);
+    }
+    answering += last - wall_seconds(resumed);
+  }
+  is_stamped = 0;
+  setsockopt(senders[0].fd, SOL_SOCKET, SO_TIMESTAMPNS, &is_stamped, sizeof is_stamped);
+  report(answering, answering);
 }
 
 static int print_hashes(void) {
@@ -394,7 +453,10 @@ int main(int argc, char **argv) {
   while (fgets(line, sizeof line, stdin) != NULL) {
     const char *duration = strchr(line, ' ');
     phase = line[0] == 'f' ? FILL : line[0] == 'a' ? AGAIN : line[0] == 'm' ? MIX : CENSUS;
-    run(duration == NULL ? 0 : atof(duration));
+    double length;
+    int server, count;
+    if (sscanf(line, "queued %lf %d %d", &length, &server, &count) == 3) run_queued(length, server, (uint32_t)count);
+    else run(duration == NULL ? 0 : atof(duration));
     if (in_flight > 0) return 1;
   }
   return 0;

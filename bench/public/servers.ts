@@ -12,8 +12,8 @@ export interface PublicServer {
   readonly mode: Mode;
   /** Returns what is missing and how to install it, or false. */
   missing(): string | false;
-  /** @param directory an empty folder */
-  start(directory: string, population: Population): Promise<RunningServer>;
+  /** @param directory an empty folder @param threads that answer clients */
+  start(directory: string, population: Population, threads: number): Promise<RunningServer>;
 }
 
 const LAUNCHER = join(import.meta.dirname, '../../bin/swarmkeeper');
@@ -24,20 +24,29 @@ export const SERVERS = {
   swarmkeeper: {
     mode: 'dual',
     missing: () => false,
-    start: (directory) =>
-      startPinned([LAUNCHER, 'tracker', '--json', '--port', '0', '--data', directory], announcedPort),
+    start: (directory, _, threads) =>
+      startPinned(
+        [LAUNCHER, 'tracker', '--json', '--port', '0', '--data', directory, '--serve-threads', `${threads}`],
+        announcedPort,
+      ),
   },
   opentracker: {
     // Debian builds it without IPv6.
     mode: 'ipv4',
     missing: () => missingPrograms('opentracker'),
-    start: (directory, population) => startOpentracker(directory, hashesOf(population), withLargeBuffers()),
+    start: (directory, population, threads) =>
+      startOpentracker(directory, hashesOf(population), withLargeBuffers(), threads),
   },
   aquatic_udp: {
     mode: 'dual',
     missing: () => missingAquatic('aquatic_udp'),
-    start: (directory) =>
-      startAquatic('aquatic_udp', directory, (port) => ['[network]', `address = "[::]:${port}"`], withLargeBuffers()),
+    start: (directory, _, threads) =>
+      startAquatic(
+        'aquatic_udp',
+        directory,
+        (port) => [`socket_workers = ${threads}`, '[network]', `address = "[::]:${port}"`],
+        withLargeBuffers(),
+      ),
   },
   echo: {
     mode: 'echo',

@@ -26,13 +26,14 @@ export async function startOpentracker(
   directory: string,
   hashes: readonly string[],
   prefix: readonly [string, ...string[]] = ['env'],
+  workers = 1,
 ): Promise<RunningServer> {
   mkdirSync(directory, { recursive: true });
   chmodSync(directory, 0o755);
   writeFileSync(join(directory, 'whitelist.txt'), `${hashes.join('\n')}\n`, { mode: 0o644 });
   const port = await freePort();
   // The number of workers applies to the addresses that follow it.
-  const configuration = ['listen.udp.workers 1', `listen.tcp_udp 127.0.0.1:${port}`];
+  const configuration = [`listen.udp.workers ${workers}`, `listen.tcp_udp 127.0.0.1:${port}`];
   writeFileSync(join(directory, 'opentracker.conf'), `${configuration.join('\n')}\n`);
   return startPinned(
     [...prefix, 'opentracker', '-f', 'opentracker.conf', '-d', directory, '-u', 'nobody', '-w', 'whitelist.txt'],

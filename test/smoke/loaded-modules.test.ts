@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { runSwarmkeeper } from '../harness/start-swarmkeeper.ts';
+import { runSwarmkeeper, SwarmkeeperProcess, startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { asking } from '../harness/test-network.ts';
 import { Stage } from '../peer/stage.ts';
 
@@ -14,11 +14,16 @@ const REPORTER = `
   import { registerHooks } from 'node:module';
   registerHooks({ load: (url, context, next) => (writeSync(2, 'loaded ' + url + '\\n'), next(url, context)) });`;
 
+const env = { ...process.env, NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(REPORTER)}` };
+
 /** Runs the program, and returns the URLs of the files that it has loaded. */
 async function filesLoadedBy(line: string | readonly string[], exitCode = 0): Promise<string[]> {
-  const env = { ...process.env, NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(REPORTER)}` };
   const { code, stderr } = await runSwarmkeeper(typeof line === 'string' ? (line.match(/\S+/g) ?? []) : line, { env });
   assert.equal(code, exitCode, stderr);
+  return filesIn(stderr);
+}
+
+function filesIn(stderr: string): string[] {
   const files = stderr.match(/(?<=^loaded )file:.*/gm) ?? [];
   assert.ok(
     files.some((file) => file.endsWith('/cli/main.ts')),
@@ -74,4 +79,38 @@ test('without a peer, `list` and `status` load no schemas and nothing of a peer'
   for (const line of [['list'], ['status', '--peer-only']]) {
     assertNone(await filesLoadedBy([...line, ...data], 1), SERVER_OR_SCHEMAS, PEER);
   }
+});
+
+/** No route of ours needs these, and only the pages and the OpenAPI document need the last three. */
+const RARE_LIBRARIES = /\/node_modules\/(?:ajv|pino|ws|yaml|@fastify\/swagger|@fastify\/static)\//;
+
+/** Asks a server for these paths, stops it, and returns the files that it has loaded. */
+async function filesOfServer(server: SwarmkeeperProcess, url: string, paths: readonly string[]): Promise<string[]> {
+  for (const path of paths) assert.equal((await fetch(new URL(path, url))).status, 200, path);
+  server.kill('SIGTERM');
+  return filesIn((await server.ended()).stderr);
+}
+
+test('a peer has one more thread, loads its routes for the first request, and then no rare library', async (t) => {
+  const stage = await Stage.open(t);
+  const filesAfter = async (...paths: string[]) => {
+    const args = ['peer', '--api-port', '0', '--data', stage.path('peer'), ...stage.args];
+    await using peer = new SwarmkeeperProcess(args, { env });
+    const { url } = await peer.until('it listens', () => peer.jsonLines.find(({ event }) => event === 'listening'));
+    return await filesOfServer(peer, url, paths);
+  };
+  const idle = await filesAfter();
+  assertNone(idle, SERVER_OR_SCHEMAS, RARE_LIBRARIES, /\/link-server\.ts$/, /\/background-peer\.ts$/);
+  const threads = idle.flatMap((file) => /\/(writing|reading|pool)-thread\.ts$/.exec(file)?.[1] ?? []);
+  assert.deepEqual(threads, ['writing']);
+  assertNone(await filesAfter('/api/v1/identity', '/api/v1/contents'), RARE_LIBRARIES, /\/src\/api\/tracker\//);
+});
+
+test('a tracker loads its routes for the first request, and then no rare library', async () => {
+  const filesAfter = async (...paths: string[]) => {
+    await using tracker = await startSwarmkeeper({ env });
+    return await filesOfServer(tracker.process, tracker.url, paths);
+  };
+  assertNone(await filesAfter(), SERVER_OR_SCHEMAS, RARE_LIBRARIES, /\/prom-client\//);
+  assertNone(await filesAfter('/api/v1/identity', '/metrics'), RARE_LIBRARIES);
 });

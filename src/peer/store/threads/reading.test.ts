@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { mkdirSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
@@ -6,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
 import { stateOf } from '../../disk/file-identity.ts';
-import { MAX_CACHED_FILES } from '../cached-files.ts';
+import { CachedFiles, MAX_CACHED_FILES } from '../cached-files.ts';
 import { LOOK_MS } from '../ownership/sealed-files.ts';
 import { listStates } from '../ownership/state-list.ts';
 import { PartNames } from '../part-names.ts';
@@ -15,6 +16,7 @@ import { keepCached } from '../testing/test-page-cache.ts';
 import { MAX_KNOWN_FILES } from './files-to-read.ts';
 import { Reading } from './reading.ts';
 import { StoreError } from './storage-messages.ts';
+import { IDLE_MS } from './thread-pool.ts';
 
 const PIECE = 16 * 1024;
 const SIZE = 3 * PIECE + 1;
@@ -50,6 +52,24 @@ describe('Data read for uploads', () => {
     const seal = () => reading.seal(sha1, new Map(statesOf(info, new DiskFiles({ folder })).entries()));
     return { folder, fullPath, reading, read, seal };
   }
+
+  it('has a thread that ends when it is idle, but not during a read, and returns for the next', async (t) => {
+    // From then on, `read` always goes to the thread.
+    await CachedFiles.makeReady();
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    const { reading } = setting(t);
+    for (const offset of [5, PIECE]) {
+      const started = once(process, 'worker');
+      const into = new Uint8Array(new SharedArrayBuffer(100));
+      const read = reading.read(sha1, offset, into);
+      t.mock.timers.tick(IDLE_MS);
+      await read;
+      assert.deepEqual(Buffer.from(into), Buffer.from(bytes.subarray(offset, offset + 100)));
+      const [worker] = await started;
+      t.mock.timers.tick(IDLE_MS);
+      await once(worker, 'exit');
+    }
+  });
 
   it('needs no thread while it is in the page cache', { skip: process.platform !== 'linux' }, async (t) => {
     const started = threadsStarted(t);

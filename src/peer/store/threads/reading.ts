@@ -21,6 +21,7 @@ import {
   type StoreThreadOptions,
   toStoreError,
 } from './storage-messages.ts';
+import { IDLE_MS } from './thread-pool.ts';
 
 const NO_STATES = listStates(0, () => null);
 
@@ -41,18 +42,20 @@ interface Readable {
 
 /**
  * Reads contents for uploads: cached data on the calling thread, everything else on the reading thread, which is started by the
- * first read that needs it. Buffers are in shared memory.
+ * first read that needs it and ends after IDLE_MS without one. Buffers are in shared memory.
  */
 export class Reading {
-  readonly #thread: ThreadCalls<ReadingCalls>;
+  readonly #logging: LogSettings;
+  #thread: ThreadCalls<ReadingCalls>;
+  /** Settles when the threads before `#thread` have exited. */
+  #earlier: Promise<unknown> | undefined;
+  #idleTimer: NodeJS.Timeout | undefined;
   /** By sha1. */
   readonly #contents = new Map<string, Readable>();
 
   constructor(logging: LogSettings = SILENT) {
-    this.#thread = new ThreadCalls(workerUrl('./reading-thread', import.meta.url), {
-      workerData: { logging } satisfies StoreThreadOptions,
-      toError: toStoreError,
-    });
+    this.#logging = logging;
+    this.#thread = readingThread(logging);
   }
 
   /**
@@ -166,10 +169,29 @@ export class Reading {
   async end(): Promise<void> {
     for (const { cached } of this.#contents.values()) cached?.close();
     this.#contents.clear();
-    await this.#thread.end();
+    clearTimeout(this.#idleTimer);
+    await Promise.all([this.#thread.end(), this.#earlier]);
+  }
+
+  /** Replaces the thread by one that has not started, unless it is still working. */
+  #endIdleThread(): void {
+    this.#idleTimer = undefined;
+    if (this.#thread.waiting > 0) {
+      this.#postponeEnd();
+      return;
+    }
+    for (const readable of this.#contents.values()) readable.opened = undefined;
+    this.#earlier = Promise.all([this.#earlier, this.#thread.end()]);
+    this.#thread = readingThread(this.#logging);
+  }
+
+  #postponeEnd(): void {
+    clearTimeout(this.#idleTimer);
+    this.#idleTimer = setTimeout(() => this.#endIdleThread(), IDLE_MS).unref();
   }
 
   async #openOnThread(readable: Readable): Promise<void> {
+    this.#postponeEnd();
     readable.opened ??= this.#thread.call('openFiles', contentToRead(readable));
     const { opened } = readable;
     try {
@@ -180,6 +202,13 @@ export class Reading {
       throw error;
     }
   }
+}
+
+function readingThread(logging: LogSettings): ThreadCalls<ReadingCalls> {
+  return new ThreadCalls(workerUrl('./reading-thread', import.meta.url), {
+    workerData: { logging } satisfies StoreThreadOptions,
+    toError: toStoreError,
+  });
 }
 
 function cachedFiles(readable: Readable | undefined): CachedFiles | undefined {

@@ -36,6 +36,7 @@ import { secretPaths } from '../secret-paths.ts';
 import { keyHints, sendingKey, withoutKeyOption } from '../sending-key.ts';
 import { renamedLines, warningOf } from '../view/peer-warning.ts';
 import { defaultDownloadFolders } from './download-folders.ts';
+import { returnFreedMemory } from './freed-memory.ts';
 import { PeerNews } from './peer-news.ts';
 import { remotePagesOf } from './remote-pages.ts';
 
@@ -100,6 +101,7 @@ export function peerCommand() {
     if (isTyped('--background')) return await (await otherProcess()).startInBackground(options, command, key);
     if (isTyped('--fresh')) command.error('error: only --background keeps options; add it, or leave out --fresh');
     const signalled = stopSignal();
+    returnFreedMemory();
     const logger = openLog(options.logLevel, 'peer');
     const data = lastingFolder(options.data);
     const remotePages = await remotePagesOf(options, command, data);

@@ -30,9 +30,12 @@ export interface ThreadOptions<Notice> {
    * Without it, tens of megabytes of short-lived messages would pile up.
    */
   readonly isBusy?: boolean;
+  /** The thread always runs, but creates only a few objects for each message. The limit is then 1 MiB. */
+  readonly isLean?: boolean;
 }
 
 const YOUNG_MIB = 4;
+const LEAN_YOUNG_MIB = 1;
 
 /**
  * The caller's side of a thread that offers the functions of `Offered` (answer-calls.ts). The first call starts the thread. Calls
@@ -133,7 +136,7 @@ export class ThreadCalls<Offered extends Functions<Offered>, Notice = never> {
       ...(name !== undefined && { name: systemName(name) }),
       workerData,
       transferList: [...transfer],
-      resourceLimits: isBusy ? {} : { maxYoungGenerationSizeMb: YOUNG_MIB },
+      resourceLimits: isBusy ? {} : { maxYoungGenerationSizeMb: this.#options.isLean ? LEAN_YOUNG_MIB : YOUNG_MIB },
     });
     worker.on('message', (message: ThreadMessage<Notice>) => this.#receive(message));
     worker.on('error', (error: ThrownError) => this.#stop(toError(error)));

@@ -5,6 +5,7 @@ import { newToken } from '../../api/access/local-token.ts';
 import type { CertificateFiles } from '../../api/tls/certificate-files.ts';
 import type { Api, ApiOptions } from '../../api/tracker/server.ts';
 import { isLoopback, isWildcard } from '../../net/address.ts';
+import { loadNative } from '../../net/platform.ts';
 import { expandWildcards, FOLLOW_MS } from '../../net/wildcard-hosts.ts';
 import type { Logger } from '../../runtime/logger.ts';
 import { startTracker } from '../../tracker/start-tracker.ts';
@@ -76,6 +77,7 @@ export async function runInstance(
   for (const warning of operatorFiles.warnings) logger.warn(warning);
   await waitForNetwork(options, logger);
   const { key, certificate, network, etcd } = files;
+  (await loadNative(() => import('../../net/linux/malloc-thresholds.ts')))?.fixMallocThresholds();
   logger.info(`starting ${name} of cluster ${cluster} with its data in ${dataDir}`);
   const tracker = await startTracker({
     cluster,

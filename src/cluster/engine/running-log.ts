@@ -21,6 +21,7 @@ export class RunningLog {
       name: 'log',
       workerData: options,
       toError: (error = new LogFailedError('the log thread ended')) => error,
+      isLean: true,
     });
     return new RunningLog(thread, await thread.call('opened'));
   }

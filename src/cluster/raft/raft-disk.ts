@@ -30,6 +30,7 @@ export class RaftDisk {
       workerData: options,
       toError: (error = new LogFailedError('the disk thread ended')) => error,
       onNotice: (entries) => unpackEntries(entries, stored),
+      isLean: true,
     });
     return new RaftDisk(thread, await thread.call('content'), stored);
   }

@@ -24,6 +24,7 @@ export async function useNativeCalls(folder: string): Promise<boolean> {
   const libc = await loadNative(() => import('../../../net/linux/libc.ts'));
   libc?.adviseHugePages(new Uint8Array(64 * 1024));
   libc?.releaseFreedMemory();
+  (await import('../../../net/linux/malloc-thresholds.ts')).fixMallocThresholds();
   return await hasNativeSockets();
 }
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
+import { randomFillSync } from 'node:crypto';
 import { closeSync, ftruncateSync, openSync, readFileSync, statfsSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,7 +10,10 @@ import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 const MIB = 1024 * 1024;
 const native = await loadNative(() => import('./linux-direct-write.ts'));
 const cache = await loadNative(() => import('./linux-cached-read.ts'));
+const pages = await loadNative(() => import('./linux-huge-pages.ts'));
 const skip = !native?.FILE_SYSTEMS.has(statfsSync(tmpdir()).type) && 'needs Linux, and temporary files on ext4 or XFS';
+
+const randomBytes = (length: number) => randomFillSync(pages.alignedBuffers(length)[0]);
 
 function emptyFile(t: TestContext, bytes: number) {
   const path = join(temporaryFolder(), 'file');
@@ -38,6 +41,8 @@ describe('Direct writes', { skip }, () => {
     assert.equal(direct.write(fd, 0, randomBytes(64 * 1024)), false);
     assert.equal(direct.write(fd, 1, randomBytes(MIB)), false);
     assert.equal(direct.write(fd, 0, randomBytes(MIB - 1)), false);
+    assert.equal(direct.write(fd, 0, randomBytes(MIB + 1).subarray(1)), false);
+    assert.equal(direct.write(fd, 0, randomBytes(MIB)), true);
     assert.equal(direct.write(fd, 0, randomBytes(MIB).fill(0, MIB / 2)), false);
   });
 

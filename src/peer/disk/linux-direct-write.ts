@@ -1,7 +1,6 @@
 import { constants } from 'node:fs';
 import koffi from 'koffi';
 import { nativeCall } from '../../net/linux/native-calls.ts';
-import { copyBytes } from './copy-bytes.ts';
 import { areZeros, MIN_HOLE_BYTES, writeAll } from './holes.ts';
 
 // Writes that bypass the page cache (O_DIRECT). They take a fraction of the processor time, and do not push the user's other files out of
@@ -11,32 +10,23 @@ const fcntl: (fd: number, command: number, value: number) => number = nativeCall
   'int fcntl(int fd, int command, intptr_t value)',
 );
 const fstatfs: (fd: number, found: Uint32Array) => number = nativeCall('int fstatfs(int fd, void *found)');
-const madvise: (bytes: Uint8Array, length: number, advice: number) => number = nativeCall(
-  'int madvise(void *address, size_t length, int advice)',
-);
 
 const F_GETFL = 3;
 const F_SETFL = 4;
-const MADV_HUGEPAGE = 14;
 /** ext4 and XFS. Other file systems refuse such writes, only pretend, or make each one wait for a server. */
 export const FILE_SYSTEMS: ReadonlySet<number> = new Set([0xef53, 0x58465342]);
 /** `struct statfs`, which begins with the type. */
 const fileSystem = new Uint32Array(64);
 
-/** Offsets and lengths must be multiples of the disk's sectors. */
+/** Offsets, lengths and addresses in memory must be multiples of the disk's sectors. */
 const SECTOR_BYTES = 4096;
 /** Each write waits for the disk, which is not worth it for fewer bytes. */
 const LEAST_BYTES = 256 * 1024;
-/** The bytes must be aligned in memory too. In one huge page, they also reach the disk as a single request. */
-const HUGE_PAGE_BYTES = 2 * 1024 * 1024;
 
 /** A slower disk is the limit of a download. It does better with the page cache, which gives it many writes at a time. */
 const LEAST_BYTES_PER_MS = 300_000;
 /** How far a disk may fall behind that speed. */
 export const MOST_LAG_MS = 500;
-
-/** For all contents of this thread. */
-let page: Uint8Array | undefined;
 
 /** The direct writes of one content. */
 export class DirectWrites {
@@ -50,6 +40,7 @@ export class DirectWrites {
 
   /**
    * Writes within the length of an open file.
+   * @param bytes from `alignedBuffers`
    * @returns false if the bytes must be written in the usual way
    * @throws the system's error
    */
@@ -57,17 +48,13 @@ export class DirectWrites {
     const { length } = bytes;
     const fits = length >= LEAST_BYTES && length % SECTOR_BYTES === 0 && offset % SECTOR_BYTES === 0;
     if (!fits || this.#lagMs > MOST_LAG_MS || mayHaveHoles(bytes)) return false;
+    if (koffi.address(bytes) % BigInt(SECTOR_BYTES) !== 0n) return false;
     if (fstatfs(fd, fileSystem) !== 0 || !FILE_SYSTEMS.has(fileSystem[0])) return false;
     const flags = fcntl(fd, F_GETFL, 0);
     if (flags < 0 || fcntl(fd, F_SETFL, flags | constants.O_DIRECT) !== 0) return false;
     const beganMs = this.#now();
     try {
-      page ??= hugePage();
-      for (let at = 0; at < length; at += page.length) {
-        const part = bytes.subarray(at, at + page.length);
-        copyBytes(part, page, 0);
-        writeAll(fd, page.subarray(0, part.length), offset + at);
-      }
+      writeAll(fd, bytes, offset);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EINVAL') throw error;
       // The disk has larger sectors.
@@ -87,13 +74,4 @@ function mayHaveHoles(bytes: Uint8Array): boolean {
     if (bytes[at] === 0 && areZeros(bytes.subarray(at, at + SECTOR_BYTES))) return true;
   }
   return false;
-}
-
-/** The rest of its buffer is never touched, and so takes no memory. */
-function hugePage(): Uint8Array {
-  const buffer = Buffer.allocUnsafeSlow(2 * HUGE_PAGE_BYTES);
-  const start = HUGE_PAGE_BYTES - Number(koffi.address(buffer) % BigInt(HUGE_PAGE_BYTES));
-  const aligned = buffer.subarray(start, start + HUGE_PAGE_BYTES);
-  madvise(aligned, aligned.length, MADV_HUGEPAGE);
-  return aligned;
 }

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type ContentLayout, fileAt } from '../../bittorrent/content-layout.ts';
+import { loadNative } from '../../net/platform.ts';
 import { type LogSettings, SILENT } from '../../runtime/logger.ts';
 import { inTurns, type Steps } from '../../runtime/steps.ts';
 import { ThreadCalls } from '../../runtime/thread-calls.ts';
@@ -89,6 +90,8 @@ export class Storage {
   readonly #changed = new Map<string, ChangedFiles>();
   readonly #idle = new IdleFiles((sha1) => this.#forgetFiles(sha1));
   readonly #listeners = new Set<StorageListener>();
+  /** Undefined until a large download needs it. */
+  #hugePages: typeof import('../disk/linux-huge-pages.ts') | undefined;
   /** Counts the changes that this peer has begun, or has learned of. */
   #ownChanges = 0;
   /** Time of the last write to any content. */
@@ -137,7 +140,15 @@ export class Storage {
     this.#layouts.set(content.sha1, layout);
     if (!bitfields.have.isFull && !wanted.hashed && layout.size > SMALL_CONTENT_BYTES) expectWork('pieces');
     this.#learn(sha1, news);
+    if (!bitfields.have.isFull && layout.size >= LARGE_CONTENT_BYTES) {
+      this.#hugePages ??= await loadNative(() => import('../disk/linux-huge-pages.ts'));
+    }
     return { ...opened, unwanted: Bitfield.fromWire(opened.unwanted, layout.files.length), ...bitfields };
+  }
+
+  /** Returns how to get memory for the pieces of an open content; undefined if any shared memory will do. */
+  allocatorOf(sha1: string): ((bytes: number) => Uint8Array[]) | undefined {
+    return (this.#layouts.get(sha1)?.size ?? 0) >= LARGE_CONTENT_BYTES ? this.#hugePages?.alignedBuffers : undefined;
   }
 
   /** Returns `ContentVersion.stored` of a content, which need not be open. */

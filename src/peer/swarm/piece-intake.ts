@@ -13,7 +13,7 @@ import type { PieceFiller } from './piece-filler.ts';
 export interface PieceIntakeOptions {
   readonly info: TorrentInfo;
   readonly picker: PiecePicker;
-  readonly storage: Pick<Storage, 'put'>;
+  readonly storage: Pick<Storage, 'put' | 'allocatorOf'>;
   readonly filler: Pick<PieceFiller, 'recipeOf' | 'fill' | 'judged'>;
   readonly judge: Judge;
   /** The info-hash, 40 digits. */
@@ -46,7 +46,8 @@ export class PieceIntake {
 
   /** Returns the buffer of an unfinished piece, or undefined if there is none. */
   bufferOf(piece: number): Uint8Array | undefined {
-    const buffer = this.#byPiece.get(piece) ?? this.#buffers.take() ?? this.#takeGivenUp();
+    const { storage, sha1 } = this.#options;
+    const buffer = this.#byPiece.get(piece) ?? this.#buffers.take(storage.allocatorOf(sha1)) ?? this.#takeGivenUp();
     if (buffer) this.#byPiece.set(piece, buffer);
     return buffer;
   }

@@ -16,10 +16,12 @@ export class SharedBuffers {
     this.#free = free;
   }
 
-  take(): Uint8Array | undefined {
+  /** @param allocate returns one or more new buffers */
+  take(allocate = plainBuffers): Uint8Array | undefined {
     if (this.#taken >= this.#max) return undefined;
     this.#taken++;
-    return this.#free.pop() ?? new Uint8Array(new SharedArrayBuffer(this.bytes));
+    if (this.#free.length === 0) this.#free.push(...allocate(this.bytes));
+    return this.#free.pop();
   }
 
   /** Drops all but `kept` of the buffers that are not in use, to free their memory. */
@@ -32,4 +34,8 @@ export class SharedBuffers {
     this.#taken--;
     this.#free.push(buffer);
   }
+}
+
+function plainBuffers(bytes: number): Uint8Array[] {
+  return [new Uint8Array(new SharedArrayBuffer(bytes))];
 }

@@ -68,7 +68,7 @@ export class DirectWrites {
   }
 }
 
-/** Looks at a quarter of the bytes that `findHoles` does. Each of them is slow to get, because another processor has them. */
+/** Takes a quarter of the probes of `findHoles`. Each one misses the cache, because another processor has received the bytes. */
 function mayHaveHoles(bytes: Uint8Array): boolean {
   for (let at = 0; at < bytes.length; at += MIN_HOLE_BYTES) {
     if (bytes[at] === 0 && areZeros(bytes.subarray(at, at + SECTOR_BYTES))) return true;

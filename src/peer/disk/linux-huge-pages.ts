@@ -1,13 +1,8 @@
 import koffi from 'koffi';
-import { nativeCall } from '../../net/linux/native-calls.ts';
+import { adviseHugePages } from '../../net/linux/libc.ts';
 
 // Memory for direct writes (linux-direct-write.ts). Load this with `loadNative`.
 
-const madvise: (bytes: Uint8Array, length: number, advice: number) => number = nativeCall(
-  'int madvise(void *address, size_t length, int advice)',
-);
-
-const MADV_HUGEPAGE = 14;
 const HUGE_PAGE_BYTES = 2 * 1024 * 1024;
 
 /**
@@ -19,6 +14,6 @@ export function alignedBuffers(bytes: number): Uint8Array[] {
   // The spare bytes are never touched, and so take no memory.
   const all = new Uint8Array(new SharedArrayBuffer(count * bytes + HUGE_PAGE_BYTES));
   const aligned = all.subarray(HUGE_PAGE_BYTES - Number(koffi.address(all) % BigInt(HUGE_PAGE_BYTES)));
-  madvise(aligned, count * bytes, MADV_HUGEPAGE);
+  adviseHugePages(all);
   return Array.from({ length: count }, (_, index) => aligned.subarray(index * bytes, (index + 1) * bytes));
 }

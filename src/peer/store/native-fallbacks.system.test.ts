@@ -26,6 +26,7 @@ registerHooks({
 
 async function useCalls(copy: string): Promise<boolean> {
   const fresh: typeof import('./testing/use-native-calls.ts') = await import(`./testing/use-native-calls.ts?${copy}`);
+  (await import(`./testing/use-direct-writes.ts?${copy}`)).useDirectWrites(temporaryFolder());
   return await fresh.useNativeCalls(temporaryFolder());
 }
 

@@ -52,7 +52,7 @@ const COPIED_BYTES = 1024 * 1024;
 /** A content up to this size is verified on the calling thread. Starting another one would take twenty times as long. */
 export const SMALL_CONTENT_BYTES = 2 * 1024 * 1024;
 /** A smaller content may as well stay in the page cache, where its user finds it. */
-const LARGE_CONTENT_BYTES = 256 * 1024 * 1024;
+export const LARGE_CONTENT_BYTES = 256 * 1024 * 1024;
 
 /** What the storage tells those who use its contents, and asks them. */
 export interface StorageListener {
@@ -135,7 +135,7 @@ export class Storage {
     const content: PlacedContent = { sha1, folder, metainfo, savedAs, renamed, follows, copies, parts };
     const bitfields = bitfieldsOf(opened, pieceCount);
     this.#hashing.open(content);
-    this.#reading.open(content, bitfields.have.count > 0 || bitfields.doubtful.count > 0, states);
+    this.#reading.open(content, states);
     const layout = infoSavedAs(readMetainfo(content.metainfo).info, savedAs, renamed);
     this.#layouts.set(content.sha1, layout);
     if (!bitfields.have.isFull && !wanted.hashed && layout.size > SMALL_CONTENT_BYTES) expectWork('pieces');

@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
+import { ThreadCalls } from '../../../runtime/thread-calls.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
 import { stateOf } from '../../disk/file-identity.ts';
 import { CachedFiles, MAX_CACHED_FILES } from '../cached-files.ts';
@@ -133,11 +134,7 @@ describe('Data read for uploads', () => {
     const reading = new Reading();
     t.after(() => reading.end());
     const { sha1, metainfo } = content;
-    reading.open(
-      { sha1, folder, metainfo, savedAs: 'saved', parts: names.shared },
-      true,
-      listStates(files.length, stateAt),
-    );
+    reading.open({ sha1, folder, metainfo, savedAs: 'saved', parts: names.shared }, listStates(files.length, stateAt));
     const read = async (from: number, to: number) => {
       const into = new Uint8Array(new SharedArrayBuffer(to - from));
       await reading.read(sha1, from, into);
@@ -166,7 +163,9 @@ describe('Data read for uploads', () => {
     const folder = join(temporaryFolder(), 'later');
     const reading = new Reading();
     t.after(() => reading.end());
+    const { mock } = t.mock.method(ThreadCalls.prototype, 'call');
     reading.open({ sha1: content.sha1, folder, metainfo: content.metainfo });
+    assert.equal(mock.callCount(), 0, 'no thread starts before the first read');
     const into = new Uint8Array(new SharedArrayBuffer(30));
     await assert.rejects(reading.read(content.sha1, 5, into), StoreError);
     for (const { path, offset, length } of content.info.files) {

@@ -6,7 +6,7 @@ import { ThreadCalls } from '../../../runtime/thread-calls.ts';
 import { workerUrl } from '../../../runtime/worker-url.ts';
 import type { FileRange } from '../../base/transport/peer-transport.ts';
 import type { FileState } from '../../disk/file-layer.ts';
-import { CachedFiles, MAX_CACHED_FILES } from '../cached-files.ts';
+import { CachedFiles } from '../cached-files.ts';
 import { infoSavedAs } from '../known-info.ts';
 import { readMetainfo } from '../local-metainfo.ts';
 import type { FileStates, Seal } from '../ownership/sealed-files.ts';
@@ -58,16 +58,10 @@ export class Reading {
     this.#thread = readingThread(logging);
   }
 
-  /**
-   * @param expectsReads false for a new download, which may never upload
-   * @param found seals these files, as `seal` does
-   */
-  open(content: PlacedContent, expectsReads = true, found = NO_STATES): void {
+  /** @param found seals these files, as `seal` does */
+  open(content: PlacedContent, found = NO_STATES): void {
     const readable: Readable = { content, cached: null, found, states: new Map(), writes: new LazyMap() };
     this.#contents.set(content.sha1, readable);
-    // Open it now, so that no upload waits while the thread starts. The first read reports any error.
-    if (expectsReads && readMetainfo(content.metainfo).info.files.length > MAX_CACHED_FILES)
-      this.#openOnThread(readable).catch(() => {});
   }
 
   /**

@@ -46,6 +46,7 @@ export const send: (fd: number, buffer: Uint8Array, bytes: number, flags: number
 );
 /** Ends the process immediately, whatever its threads are doing. Returns if the call is missing. */
 export const exitAtOnce: (code: number) => void = nativeCall('void _exit(int code)');
+export const shutdown: (fd: number, how: number) => number = nativeCall('int shutdown(int fd, int how)');
 export const close: (fd: number) => number = nativeCall('int close(int fd)');
 
 const madvise: (address: number, bytes: number, advice: number) => number = nativeCall(
@@ -86,6 +87,7 @@ export function hasSocketCalls(): boolean {
     () => connect(NONE, bytes, 0),
     () => recv(NONE, bytes, 0, 0),
     () => send(NONE, bytes, 0, 0),
+    () => shutdown(NONE, SHUT_WR),
     () => close(NONE),
   ];
   return !calls.some((call) => isMissingCall(call()));
@@ -127,6 +129,8 @@ export const MSG_TRUNC = 0x20;
 export const MSG_DONTWAIT = 0x40;
 export const MSG_ERRQUEUE = 0x2000;
 export const MSG_NOSIGNAL = 0x4000;
+export const MSG_MORE = 0x8000;
+export const SHUT_WR = 1;
 
 export const { EAGAIN, EINTR, EMFILE, EMSGSIZE, ENFILE } = koffi.os.errno as Record<string, number>;
 

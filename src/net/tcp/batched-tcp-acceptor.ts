@@ -8,7 +8,7 @@ import { HEAD_BYTES, type OnRequest, type TcpAcceptor } from './tcp-acceptor.ts'
 
 /**
  * Accepts with TCP_DEFER_ACCEPT: the kernel reports a connection only once its first bytes have arrived. A request then costs
- * four system calls (accept, recv, send, close), and a connection that never sends anything costs none.
+ * five system calls (accept, recv, send, shutdown, close), and a connection that never sends anything costs none.
  */
 export function openTcpAcceptor({ host, port }: { host: string; port: number }): TcpAcceptor {
   const family = familyOf(host);
@@ -70,7 +70,9 @@ class BatchedTcpAcceptor implements TcpAcceptor {
   }
 
   replyAndClose(fd: number, reply: Uint8Array, bytes: number): void {
-    libc.send(fd, reply, bytes, libc.MSG_DONTWAIT | libc.MSG_NOSIGNAL);
+    // The reply and its end leave in one packet. `close` alone would discard the reply if the client has sent more.
+    libc.send(fd, reply, bytes, libc.MSG_DONTWAIT | libc.MSG_NOSIGNAL | libc.MSG_MORE);
+    libc.shutdown(fd, libc.SHUT_WR);
     libc.close(fd);
   }
 

@@ -6,7 +6,7 @@ import * as field from '../message-fields.ts';
 
 /** The length of a commitment, a nonce, a proof and a pass. */
 export const NONCE_BYTES = SENT_SECRET_BYTES;
-export const MAX_PEERS_TOLD = 60;
+const MAX_PEERS_TOLD = 60;
 const MAX_MESSAGE_BYTES = 4_096;
 const LENGTH_BYTES = 2;
 const PORT_BYTES = 2;

@@ -8,11 +8,12 @@ import type { TlsKey } from '../../base/encryption/psk-tls.ts';
 import type { Access } from '../../base/encryption/sent-keys.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
 import { Allowance } from '../../discovery/local/allowance.ts';
+import { neighboursOf } from '../neighbours.ts';
 import { decodeMessage, encodeMessage, type Offer, type Report } from '../offer-messages.ts';
 import type { SendingPeer } from '../sending-peer.ts';
 import { sentAs } from '../targets.ts';
 import { Channel, channelKey } from './channel.ts';
-import { MAX_PEERS_TOLD, NONCE_BYTES } from './channel-messages.ts';
+import { NONCE_BYTES } from './channel-messages.ts';
 import { keyOfPass, keyOfSecret, proofOfKey, provesKey, signChannel } from './proofs.ts';
 import { PAIRINGS, pairAsSender } from './short-code.ts';
 
@@ -77,7 +78,7 @@ export class PrivateSender {
   readonly #channels = new SilentConnections<Channel>({ total: MAX_CHANNELS, perSource: MAX_CHANNELS }, (channel) =>
     channel.close(),
   );
-  /** In the order of their arrival. */
+  /** In the order in which they joined. */
   readonly #guests = new Set<Guest>();
   readonly #pairings = new Allowance(PAIRINGS);
   /** New for each run, so that nothing that a machine has learned in an earlier one gets it a byte. */
@@ -234,6 +235,7 @@ export class PrivateSender {
   }
 
   #introduceNew(guest: Guest): void {
+    if (this.#guests.delete(guest)) this.#guests.add(guest);
     const others = this.#neighboursOf(guest);
     introduce(guest, others);
     for (const other of others) introduce(other, [guest]);
@@ -243,15 +245,14 @@ export class PrivateSender {
     for (const guest of this.#guests) introduce(guest, this.#neighboursOf(guest));
   }
 
-  /** Returns those with the same key that arrived shortly before or after it. The relation is mutual, as two firewalls need it. */
+  /** Only guests with the same key can be neighbours. */
   #neighboursOf(guest: Guest): Guest[] {
     const joined = [...this.#guests].filter(
       ({ isAdmitted, hasJoined, takesPass }) => isAdmitted && hasJoined && takesPass === guest.takesPass,
     );
     const at = joined.indexOf(guest);
     if (at < 0) return [];
-    const near = joined.slice(Math.max(0, at - MAX_PEERS_TOLD / 2), at + MAX_PEERS_TOLD / 2 + 1);
-    return near.filter((other) => other !== guest && [other, guest].some(({ report }) => report?.state !== 'done'));
+    return neighboursOf(joined, at).filter((other) => [other, guest].some(({ report }) => report?.state !== 'done'));
   }
 }
 

@@ -19,6 +19,9 @@ import { ChannelError, type Terms } from './channel-messages.ts';
 import { hasSignedChannel, keyOfPass, keyOfSecret, proofOfKey, provesKey } from './proofs.ts';
 import type { SigningSenders } from './signing-senders.ts';
 
+/** A newcomer has this long to connect to us. If both ends connected at the same time, one TLS handshake would be for nothing. */
+const NEWCOMER_MS = 2_000;
+
 /** The places of the updates that were begun as a mirror. No update of a sent content outlives the process. */
 const mirrors = new WeakMap<PeerContent, Place>();
 
@@ -59,6 +62,8 @@ export class Visit {
   #isAccepted: boolean;
   #hasAsked = false;
   #hasJoined = false;
+  /** True until the sender has named the first recipients. */
+  #isNewcomer = true;
   #forgetContent: (() => void) | undefined;
 
   constructor(channel: Channel, sender: PeerEndpoint, code: string | undefined, options: VisitOptions) {
@@ -281,12 +286,16 @@ export class Visit {
     const allowed = peers
       .filter((each) => mayTellOf(each, withoutZone(host)))
       .map((each) => (each.host.startsWith('fe80:') ? { ...each, host: each.host + zone } : each));
-    if (this.#content && this.#hasJoined) this.#meet(this.#content, allowed);
+    if (!this.#content || !this.#hasJoined) return;
+    this.#meet(this.#content, allowed, this.#isNewcomer ? 0 : NEWCOMER_MS);
+    this.#isNewcomer = false;
   }
 
-  #meet(content: PeerContent, peers: readonly PeerEndpoint[]): void {
+  #meet(content: PeerContent, peers: readonly PeerEndpoint[], afterMs = 0): void {
     for (const each of peers) this.#options.peer.discovery.neighbours?.admit(each);
     // Earlier failures say nothing about this run.
-    content.addPeers(peers.map((each) => ({ ...each, isWaiting: true })));
+    const connect = () => content.addPeers(peers.map((each) => ({ ...each, isWaiting: true })));
+    if (afterMs === 0) connect();
+    else setTimeout(() => this.#content === content && connect(), afterMs).unref();
   }
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { HaveQueue, LEAST_WRITES_PER_PIECE, MOST_WRITES_AT_ONCE, WRITES_PER_SECOND } from './have-queue.ts';
+import { HaveQueue, MOST_WRITES_AT_ONCE, WRITES_PER_PIECE } from './have-queue.ts';
 
 function swarm(size: number) {
   const peers = Array.from({ length: size }, () => ({ heard: [] as number[] }));
@@ -21,8 +21,11 @@ describe('The queue of HAVE messages', () => {
   });
 
   it('tells a few peers immediately, however quickly pieces arrive', () => {
-    const { add } = swarm(LEAST_WRITES_PER_PIECE);
-    for (let piece = 0; piece < 500; piece++) assert.equal(add(0, piece), LEAST_WRITES_PER_PIECE);
+    const told = [1, 4, 8, 30].map((size) => {
+      const { add } = swarm(size);
+      return Math.min(...Array.from({ length: 500 }, (_, piece) => add(0, piece)));
+    });
+    assert.deepEqual(told, [1, 1, 2, WRITES_PER_PIECE]);
   });
 
   it('lets many peers take turns, and leaves out nothing', () => {
@@ -31,9 +34,9 @@ describe('The queue of HAVE messages', () => {
     let writes = 0;
     for (const piece of pieces) {
       writes += add(piece * 50, piece);
-      for (const { heard } of peers) assert.ok(heard.length > piece - 30 / LEAST_WRITES_PER_PIECE);
+      for (const { heard } of peers) assert.ok(heard.length > piece - 30 / WRITES_PER_PIECE);
     }
-    assert.ok(writes <= MOST_WRITES_AT_ONCE + 10 * WRITES_PER_SECOND + 10, `${writes} writes`);
+    assert.ok(writes <= MOST_WRITES_AT_ONCE + pieces.length * WRITES_PER_PIECE + 10, `${writes} writes`);
     queue.flush();
     for (const { heard } of peers) assert.deepEqual(heard, pieces);
   });

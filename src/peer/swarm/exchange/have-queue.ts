@@ -1,9 +1,10 @@
-/** Peers that are told of new pieces in one second, unless more pieces than that arrive. */
-export const WRITES_PER_SECOND = 60;
+/** Writes for each peer that lacks our new pieces, unless pieces arrive so quickly that they cause more. */
+export const WRITES_PER_SECOND = 1;
 /** After a quiet time, this many are told immediately. That is enough for all sessions of a download. */
-export const MOST_WRITES_AT_ONCE = 80;
-/** Each new piece is told to at least this many peers immediately, so that it spreads. */
-export const LEAST_WRITES_PER_PIECE = 3;
+export const MOST_WRITES_AT_ONCE = 120;
+/** So that a new piece spreads, this share of the peers hears of it immediately, up to WRITES_PER_PIECE of them. */
+const SHARE_TOLD = 1 / 4;
+export const WRITES_PER_PIECE = 3;
 
 /**
  * Decides when each peer is told of our new pieces. A HAVE in a packet of its own costs both sides as much processor time as a packet
@@ -22,16 +23,17 @@ export class HaveQueue<Peer> {
   }
 
   /** Queues a new piece for these peers, and tells those whose turn it is. */
-  add(nowMs: number, piece: number, peers: Iterable<Peer>): void {
+  add(nowMs: number, piece: number, peers: readonly Peer[]): void {
     for (const peer of peers) {
       const pieces = this.#untold.get(peer);
       if (pieces) pieces.push(piece);
       else this.#untold.set(peer, [piece]);
     }
-    const earned = ((nowMs - this.#creditMs) * WRITES_PER_SECOND) / 1000;
+    const earned = ((nowMs - this.#creditMs) * WRITES_PER_SECOND * peers.length) / 1000;
     this.#credit = Math.min(MOST_WRITES_AT_ONCE, this.#credit + earned);
     this.#creditMs = nowMs;
-    const told = this.#tellFirst(Math.max(LEAST_WRITES_PER_PIECE, Math.floor(this.#credit)));
+    const least = Math.min(WRITES_PER_PIECE, Math.ceil(this.#untold.size * SHARE_TOLD));
+    const told = this.#tellFirst(Math.max(least, Math.floor(this.#credit)));
     this.#credit = Math.max(0, this.#credit - told);
   }
 

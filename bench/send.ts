@@ -19,6 +19,8 @@ const MIB = 2 ** 20;
 const PATIENCE_S = 300;
 /** Seconds until the last machine receives its first data. */
 const FIRST_S = 1;
+/** Copies that may leave the sending machine, with all headers. */
+const COPIES = 1.5;
 
 const HELP = `usage: npm run bench:send -- [options]
 
@@ -90,6 +92,7 @@ async function main(): Promise<number> {
     console.log(JSON.stringify({ machine: describeMachine(), rounds, others: others() }));
   } else {
     const { machines, mib, mbits } = options;
+    const copies = rounds.map(({ senderCopies }) => senderCopies);
     const row = (text: string, times: readonly number[]) => [
       text,
       ...[median(times), Math.max(...times)].map((seconds) => format(seconds, 2)),
@@ -110,12 +113,14 @@ async function main(): Promise<number> {
             'whole file at the last machine',
             rounds.map(({ wholeS }) => Math.max(...wholeS)),
           ),
+          row('copies that the sender sent', copies),
         ],
         1,
       ),
       '',
       ...verdictLines([
         verdictOf({ text: 'first data at the last machine, s', bound: FIRST_S, atLeast: false }, median(lastS)),
+        verdictOf({ text: 'copies that the sender sent', bound: COPIES, atLeast: false }, median(copies)),
       ]),
       ...noiseLines(others()),
     ];

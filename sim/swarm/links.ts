@@ -24,6 +24,10 @@ export class Machine {
   readonly bytesPerSecond: number;
   /** All bytes sent, with headers. */
   sentBytes = 0;
+  /** Each costs both ends processor time, however short it is. */
+  writes = 0;
+  /** Its uploads get only this share of the bandwidth. */
+  uploadShare = 1;
   readonly #timeline: Timeline;
   /** Links with something to send, in the order of their turns. */
   readonly #ready: SimulatedLink[] = [];
@@ -49,7 +53,7 @@ export class Machine {
     const turn = link.takeTurn(TURN_BYTES);
     const frames = withHeaders(turn.bytes);
     this.sentBytes += frames;
-    this.#timeline.after((frames / this.bytesPerSecond) * 1000, () => {
+    this.#timeline.after((frames / this.bytesPerSecond / this.uploadShare) * 1000, () => {
       this.#isSending = false;
       link.turnEnded();
       link.to.#receive(frames, () => link.arrived(turn));
@@ -122,6 +126,7 @@ class SimulatedLink implements PeerLink {
       done?.();
       return;
     }
+    this.#from.writes++;
     for (const part of parts) {
       // The bytes of the content do not matter, so copy only messages.
       this.#waiting.push(part.length > MOST_MESSAGE_BYTES ? CONTENT.subarray(0, part.length) : part.slice());

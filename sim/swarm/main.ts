@@ -11,6 +11,9 @@ const USAGE = `Simulate one seeder that hands a file to many machines, with the 
   --mbits N      bandwidth of each link, in each direction (default 8)
   --spread S     they start at random times during this many seconds (default 0.1)
   --slow N       this many of them have a tenth of the bandwidth (default 0)
+  --stingy N     this many of them upload with a hundredth of the bandwidth (default 0)
+  --islands N    they form this many groups, which reach the seeder but not each other (default 1)
+  --send         each connects only to its neighbours, as with \`send\`
   --seeder SHARE the seeder has this share of the bandwidth (default 1)
   --update N     the machines have an earlier version, and lack only one of N pieces
   --seeds N      repeat it with seeds 1 to N (default 1)
@@ -25,6 +28,9 @@ const { values } = parseArgs({
     mbits: { type: 'string', default: '8' },
     spread: { type: 'string', default: '0.1' },
     slow: { type: 'string', default: '0' },
+    stingy: { type: 'string', default: '0' },
+    islands: { type: 'string', default: '1' },
+    send: { type: 'boolean', default: false },
     seeder: { type: 'string', default: '1' },
     update: { type: 'string', default: '1' },
     seeds: { type: 'string', default: '1' },
@@ -39,7 +45,7 @@ else for (let seed = 1; seed <= Number(values.seeds); seed++) await run(seed);
 async function run(seed: number): Promise<void> {
   const machines = Number(values.machines);
   const slow = Number(values.slow);
-  const { times, seederCopies, copiesEach } = await simulateSwarm({
+  const { times, seederCopies, copiesEach, writesEach } = await simulateSwarm({
     seed,
     machines,
     bytes: Number(values.mib) * 1024 * 1024,
@@ -47,14 +53,18 @@ async function run(seed: number): Promise<void> {
     bytesPerSecond: (Number(values.mbits) * 1e6) / 8,
     spreadMs: Number(values.spread) * 1000,
     slow,
+    stingy: Number(values.stingy),
+    islands: Number(values.islands),
+    isSent: values.send,
     seederShare: Number(values.seeder),
     changedOneIn: Number(values.update),
     trace: values.trace ? console.log : undefined,
   });
-  const sorted = times.slice(0, machines - slow).sort((a, b) => a - b);
+  const sorted = times.slice(Number(values.stingy), machines - slow).sort((a, b) => a - b);
   const [first, median, last] = [sorted[0], sorted[sorted.length >> 1], sorted[sorted.length - 1]];
   console.log(
     `seed ${seed}: first ${first.toFixed(2)}, median ${median.toFixed(2)}, last ${last.toFixed(2)} times the bound; ` +
-      `the seeder sent ${seederCopies.toFixed(2)} copies, and all sent ${copiesEach.toFixed(2)} for each machine`,
+      `the seeder sent ${seederCopies.toFixed(2)} copies, and all sent ${copiesEach.toFixed(2)} for each machine, ` +
+      `in ${writesEach.toFixed(1)} writes a piece`,
   );
 }

@@ -33,6 +33,43 @@ it('needs no more time for one machine than its link', async () => {
   assert.ok(times[0] < 1.05, `it took ${times[0]} times the bound`);
 });
 
+const fast = { ...swarm, bytes: 8 * MIB, pieceLength: 32 * 1024, bytesPerSecond: 12_500_000, spreadMs: 20 };
+
+it('sends little more than one copy on fast links', async () => {
+  const { times, seederCopies } = await simulateSwarm(fast);
+  assert.ok(Math.max(...times) < 1.7, `the last machine took ${Math.max(...times)} times the bound`);
+  assert.ok(seederCopies < 1.3, `the seeder sent ${seederCopies} copies`);
+});
+
+it('does so even if the machines are far slower than the seeder, or the pieces are long', async () => {
+  const busy = { ...fast, bytesPerSecond: 1_000_000, seederShare: 100 };
+  for (const options of [busy, { ...fast, bytes: 32 * MIB, pieceLength: MIB }]) {
+    const { times, seederCopies } = await simulateSwarm(options);
+    assert.ok(times.every(Number.isFinite));
+    assert.ok(seederCopies < 1.5, `the seeder sent ${seederCopies} copies`);
+  }
+});
+
+it('does not let the others wait for the pieces of a machine that hardly uploads', async () => {
+  const { times } = await simulateSwarm({ ...swarm, bytes: 8 * MIB, stingy: 1 });
+  const others = times.slice(1);
+  assert.ok(Math.max(...others) < 2.5, `the last of the others took ${Math.max(...others)} times the bound`);
+});
+
+it('serves machines that cannot reach each other, a few seconds later at most', async () => {
+  for (const islands of [2, fast.machines]) {
+    const { times } = await simulateSwarm({ ...fast, islands });
+    // The bound is 0.7 s.
+    assert.ok(Math.max(...times) < islands + 6, `the last machine took ${Math.max(...times)} times the bound`);
+  }
+});
+
+it('needs few writes for each piece that it sends to thirty machines', async () => {
+  const { times, writesEach } = await simulateSwarm({ ...swarm, machines: 30, isSent: true });
+  assert.ok(Math.max(...times) < 1.35, `the last machine took ${Math.max(...times)} times the bound`);
+  assert.ok(writesEach < 7, `each machine wrote ${writesEach} times for each piece`);
+});
+
 const update = { ...swarm, changedOneIn: 16, bytesPerSecond: 10_000_000 };
 
 it('sends an update about once, whether the machines start together or one after the other', async () => {

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { PIECE_HASH_BYTES, parseInfo } from '../../src/bittorrent/metainfo.ts';
 import { encodeInfo, planContent } from '../../src/bittorrent/metainfo-create.ts';
 import { Bitfield } from '../../src/peer/base/bitfield.ts';
+import { neighboursOf } from '../../src/peer/sending/neighbours.ts';
 import { Random } from '../random.ts';
 import { Timeline } from '../timeline.ts';
 import { Machine, withHeaders } from './links.ts';
@@ -28,7 +29,13 @@ export interface SwarmOptions {
   readonly spreadMs?: number;
   /** This many of the machines have a tenth of the bandwidth. */
   readonly slow?: number;
-  /** The bandwidth of the seeder, relative to the others. The bound is the time that its link needs. Default: 1. */
+  /** This many of the machines, the first ones, upload with a hundredth of the bandwidth. */
+  readonly stingy?: number;
+  /** The machines form this many groups, which reach the seeder but not each other. Default: 1. */
+  readonly islands?: number;
+  /** True if a machine connects only to its neighbours, as with `send`. */
+  readonly isSent?: boolean;
+  /** The bandwidth of the seeder, relative to the others. Below 1, its link sets the bound. Default: 1. */
   readonly seederShare?: number;
   /** Makes it an update, in which the machines lack only one of this many pieces. The outcome is relative to those pieces. */
   readonly changedOneIn?: number | undefined;
@@ -45,6 +52,8 @@ export interface SwarmOutcome {
   readonly seederCopies: number;
   /** The same for all peers together, for each machine that fetches it. Anything above 1 is waste. */
   readonly copiesEach: number;
+  /** Writes of all peers together, for each machine and piece. */
+  readonly writesEach: number;
 }
 
 /**
@@ -59,6 +68,9 @@ export async function simulateSwarm(options: SwarmOptions): Promise<SwarmOutcome
     bytesPerSecond,
     spreadMs = 100,
     slow = 0,
+    stingy = 0,
+    islands = 1,
+    isSent = false,
     changedOneIn = 1,
     seederShare = 1,
     trace,
@@ -81,12 +93,15 @@ export async function simulateSwarm(options: SwarmOptions): Promise<SwarmOutcome
   for (const [i, at] of startMs.entries()) {
     timeline.after(at, () => {
       const peer = add(i + 2, false, i >= machines - slow ? bytesPerSecond / 10 : bytesPerSecond);
-      for (const other of [seeder, ...peers]) peer.connectTo(other);
+      if (i < stingy) peer.machine.uploadShare = 0.01;
+      const known = isSent ? neighboursOf([...peers, peer], i) : peers;
+      const reached = known.filter((other) => peers.indexOf(other) % islands === i % islands);
+      for (const other of [seeder, ...reached]) peer.connectTo(other);
       peers.push(peer);
     });
   }
 
-  const boundMs = (withHeaders(bytes) / (bytesPerSecond * seederShare)) * 1000;
+  const boundMs = (withHeaders(bytes) / (bytesPerSecond * Math.min(1, seederShare))) * 1000;
   const isDone = () => {
     const fast = peers.slice(0, machines - slow);
     return fast.length === machines - slow && fast.every(({ doneMs }) => doneMs !== undefined);
@@ -105,6 +120,7 @@ export async function simulateSwarm(options: SwarmOptions): Promise<SwarmOutcome
     seederCopies: seeder.machine.sentBytes / withHeaders(bytes),
     copiesEach:
       [seeder, ...peers].reduce((sum, { machine }) => sum + machine.sentBytes, 0) / withHeaders(bytes) / machines,
+    writesEach: [seeder, ...peers].reduce((sum, { machine }) => sum + machine.writes, 0) / info.pieceCount / machines,
   };
 }
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { parseInfoHash } from '../../src/bittorrent/info-hash.ts';
 import { startCluster } from '../harness/start-cluster.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
@@ -7,18 +7,20 @@ import { waitFor } from '../harness/wait-for.ts';
 import { Stage } from './stage.ts';
 
 const PEERS = 10;
-/** About 1.5 are usual. Without exchange it is ten. */
-const MOST_COPIES = 2.5;
+/** The seeder offers a crowd at most 1.25 copies, however slowly the programs run. Without exchange it is ten. */
+const MOST_COPIES = 1.5;
 
 /** Many times more than a peer requests in advance. */
 const SIZE = 32 * 1024 * 1024;
-/**
- * In KiB/s. It makes the network the bottleneck, as it is with several machines. Without it, the number of copies would show only
- * how the system divides its processors among the programs.
- */
-const LIMIT = ['--upload-rate', '3072'];
 
-test(`${PEERS} peers that download at the same time exchange data: the seeder sends less than ${MOST_COPIES} copies`, async (t) => {
+test(`${PEERS} peers on a network of 3 MiB/s exchange data: the seeder sends less than ${MOST_COPIES} copies`, (t) =>
+  assertFewCopies(t, ['--upload-rate', '3072']));
+
+test(`${PEERS} peers that download as fast as the machine can: the seeder sends less than ${MOST_COPIES} copies`, (t) =>
+  assertFewCopies(t, []));
+
+/** @param args for all programs */
+async function assertFewCopies(t: TestContext, args: readonly string[]): Promise<void> {
   await using cluster = await startCluster({ instances: 1 });
   const stage = await Stage.open(t, cluster);
   await stage.write('wanted', SIZE);
@@ -28,11 +30,11 @@ test(`${PEERS} peers that download at the same time exchange data: the seeder se
   first.process.kill('SIGINT');
   await first.process.ended();
   const gets = Array.from({ length: PEERS }, (_, i) =>
-    stage.run('get', torrent, '-o', stage.path(`out-${i}`), ...LIMIT),
+    stage.run('get', torrent, '-o', stage.path(`out-${i}`), ...args),
   );
   const api = new TrackerApi(await cluster.master());
   await waitFor('all peers to wait', async () => (await api.content(parseInfoHash(sha1)))?.leechers === PEERS);
-  const { process: sharing } = await stage.share(stage.path('wanted'), ...LIMIT);
+  const { process: sharing } = await stage.share(stage.path('wanted'), ...args);
   for (const get of gets) {
     await get.until('the download is complete', () => get.jsonLines.some(({ event }) => event === 'done'));
   }
@@ -47,4 +49,4 @@ test(`${PEERS} peers that download at the same time exchange data: the seeder se
   const copies = Number(last.sent) / SIZE;
   t.diagnostic(`the seeder sent ${copies.toFixed(2)} copies`);
   assert.ok(copies >= 1 && copies < MOST_COPIES, `the seeder sent ${copies.toFixed(2)} copies`);
-});
+}

@@ -21,6 +21,7 @@ import type { Random } from './picking/availability.ts';
 import type { PieceIntake } from './piece-intake.ts';
 import { ReceiveBrake } from './rate-queue.ts';
 import { RequestPlanner } from './request-planner.ts';
+import { SupplyReports } from './supply-reports.ts';
 import { TurnTaking } from './turn-taking.ts';
 import { CONNECTED_ALREADY, mayBeTwins, TwinConnections } from './twin-connections.ts';
 import { UploadSlots } from './upload-slots.ts';
@@ -97,6 +98,7 @@ export class Connections implements SessionOwner {
   readonly #parts: ConnectedParts;
   readonly #traffic: Traffic | undefined;
   readonly #twins: TwinConnections;
+  readonly #supply = new SupplyReports(this);
   /** Undefined until a peer must hear of a new piece, which never happens for most contents. */
   #haves: HaveQueue<PeerSession> | undefined;
   #nextNumber = 1;
@@ -221,6 +223,7 @@ export class Connections implements SessionOwner {
     this.planner.tick(now);
     this.uploadSlots.tick(now);
     this.firstCopy.tick(now);
+    this.#supply.tick();
   }
 
   /** Tells all peers that we have a new piece. */
@@ -230,7 +233,7 @@ export class Connections implements SessionOwner {
     for (const session of this.sessions.values()) {
       session.pieces.gotHere(piece);
       // A seeder that sent us the piece may wait for this before it sends more (see `FirstCopy`).
-      if (session.hidesPieces) session.tellHave(piece);
+      if (session.hidesPieces && session.pieces.bits.has(piece)) session.tellHave(piece);
       else if (session.needsHave(piece)) untold.push(session);
       if (!session.pieces.isInteresting) session.requests.setInterested(false);
     }
@@ -301,7 +304,7 @@ export class Connections implements SessionOwner {
       this.planner.update(session);
       return;
     }
-    this.firstCopy.end();
+    this.firstCopy.seederMet();
     if (!this.#mayCarryManifest(session)) session.close('both peers have the complete content');
   }
 

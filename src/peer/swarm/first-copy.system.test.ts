@@ -9,6 +9,7 @@ import { TcpPeerTransport } from '../base/transport/tcp-peer-transport.ts';
 import { DownloadManager } from '../content/download-manager.ts';
 import { testContent } from '../store/testing/test-content.ts';
 import { streamContent } from './content-stream.ts';
+import { CROWD } from './first-copy.ts';
 import { TestPeer } from './testing/test-peer.ts';
 
 const HOST = '127.0.0.1';
@@ -49,7 +50,7 @@ describe('The only peer with a content', () => {
       receivers.set(piece, session);
       sent(session, piece, bytes);
     };
-    const leechers = await Promise.all(Array.from({ length: 4 }, () => start(t, false)));
+    const leechers = await Promise.all(Array.from({ length: CROWD - 1 }, () => start(t, false)));
     for (const { manager, download } of leechers) {
       manager.contents.get(download.sha1)!.addPeers([seeder.address, ...leechers.map(({ address }) => address)]);
     }

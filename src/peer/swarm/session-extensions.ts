@@ -38,6 +38,8 @@ const HUGE_REQUESTS = 'sk_huge_requests';
 const COMPLETE = 'sk_complete';
 /** Our own extension, see `TurnTaking`. The publisher names it. Its one message has one byte: 1 if the receiver takes turns, or 0. */
 const TURNS = 'sk_turns';
+/** Our own extension, see `SupplyReports`. Its one message has one byte: 1 if other peers supply the sender, as at first, or 0. */
+const SUPPLIED = 'sk_supplied';
 /** The message IDs that peers must use for extensions when they write to us (BEP 10). */
 const OUR_NUMBERS = new Map([
   [UT_METADATA, 1],
@@ -48,6 +50,7 @@ const OUR_NUMBERS = new Map([
   [COMPLETE, 5],
   [SK_BLOBS, 6],
   [TURNS, 9],
+  [SUPPLIED, 10],
 ]);
 const CLIENT_NAME = 'Swarmkeeper';
 
@@ -94,6 +97,8 @@ export class SessionExtensions {
   blobs: BlobChannel | undefined;
   /** True if the peer closes this connection as soon as both ends have the metadata. */
   isVisit = false;
+  /** False while the peer says that other peers send it too little. */
+  isSupplied = true;
   readonly #owner: ExtensionsOwner;
   readonly #events: ExtensionsEvents;
   readonly #remote: PeerEndpoint;
@@ -106,6 +111,7 @@ export class SessionExtensions {
   #saidBlobs: Uint8Array | undefined;
   #saidVersion: Uint8Array | undefined;
   #versionsHeard = 0;
+  #saidSupplied = true;
 
   constructor(owner: ExtensionsOwner, remote: PeerEndpoint, events: ExtensionsEvents) {
     this.#owner = owner;
@@ -131,6 +137,11 @@ export class SessionExtensions {
   /** True if the peer shares the content from its own files, and lets receivers take turns. */
   get givesTurns(): boolean {
     return this.#numbers.has(TURNS);
+  }
+
+  /** True if the peer keeps `isSupplied` up to date. */
+  get reportsSupply(): boolean {
+    return this.#numbers.has(SUPPLIED);
   }
 
   /** Sends our extended handshake. @param isHiding true if the peer must not know yet that we are complete */
@@ -173,6 +184,14 @@ export class SessionExtensions {
     if (number) this.#events.send(number, Uint8Array.of(Number(takesTurns)));
   }
 
+  /** Tells the peer only of a change. */
+  tellSupplied(isSupplied: boolean): void {
+    const number = this.#numbers.get(SUPPLIED);
+    if (!number || isSupplied === this.#saidSupplied) return;
+    this.#saidSupplied = isSupplied;
+    this.#events.send(number, Uint8Array.of(Number(isSupplied)));
+  }
+
   /** Sends a PEX message if one is due. @param receiver the address at which others reach the peer */
   tellPeers(nowMs: number, receiver: PeerEndpoint): void {
     const number = this.#numbers.get(UT_PEX);
@@ -191,6 +210,7 @@ export class SessionExtensions {
     else if (extension === OUR_NUMBERS.get(UT_PEX)) this.#hearPeers(payload);
     else if (extension === OUR_NUMBERS.get(SK_BLOBS)) this.#hearBlobs(payload);
     else if (extension === OUR_NUMBERS.get(TURNS)) this.#events.turnsTold(payload[0] === 1);
+    else if (extension === OUR_NUMBERS.get(SUPPLIED)) this.isSupplied = payload[0] === 1;
     else if (extension === OUR_NUMBERS.get(LT_DONTHAVE) && payload.length === DONTHAVE_BYTES) {
       this.#events.pieceLost(readUint32(payload, 0));
     }

@@ -7,6 +7,7 @@ import {
   InitialSeeding,
   LATE_MS,
   LEAST_OFFERED_BYTES,
+  MOST_OFFERED_COPIES,
   UNCONFIRMED_MS,
   WANTED_MS,
 } from './initial-seeding.ts';
@@ -18,8 +19,9 @@ const isInterested = () => true;
 /** @param bytes size of the content */
 function seeding({ bytes = 100 * PIECE, seen = [] as number[], pieceLength = PIECE } = {}) {
   const layout = planContent('content', [{ path: [], length: bytes }], { pieceLength });
-  const isSeen = (piece: number) => seen.includes(piece);
-  const decisions = new InitialSeeding<string>({ layout, isSeen });
+  const holders = (piece: number) => seen.filter((each) => each === piece).length;
+  const has = (peer: string, piece: number) => peer === 'holder' && seen.includes(piece);
+  const decisions = new InitialSeeding<string>({ layout, holders, has });
   const offers = (nowMs: number) => {
     const made: { peer: string; piece: number }[] = [];
     for (let next = decisions.next(nowMs); next; next = decisions.next(nowMs)) made.push(next);
@@ -87,6 +89,29 @@ describe('Initial seeding', () => {
       [1, 3],
     );
     assert.ok(decisions.isOver(0));
+  });
+
+  it('repeats the oldest pieces that have not spread, to a peer that lacks them, and only a part of the content', () => {
+    const seen: number[] = [];
+    const { decisions, offers } = seeding({ seen });
+    const deliver = () => {
+      const all: { peer: string; piece: number }[] = [];
+      for (let made = offers(0); made.length > 0; made = offers(0)) {
+        all.push(...made);
+        for (const { peer, piece } of made) decisions.confirmed(0, peer, piece);
+      }
+      return all;
+    };
+    decisions.enter(0, 'holder', true);
+    seen.push(...deliver().map(({ piece }) => piece), 0, 1);
+    assert.ok(decisions.isOver(0));
+    decisions.enter(0, 'other', true);
+    decisions.repeatRare();
+    const length = 100 * (MOST_OFFERED_COPIES - 1);
+    assert.deepEqual(
+      deliver(),
+      Array.from({ length }, (_, i) => ({ peer: 'other', piece: i + 2 })),
+    );
   });
 
   it('offers the unfinished pieces of a peer that left to another one', () => {

@@ -5,7 +5,7 @@ export const WANTED_MS = 1_500;
 /** Always offer at least this much, so that the link is busy. */
 export const LEAST_OFFERED_BYTES = 1536 * 1024;
 export const LEAST_OFFERED_PIECES = 4;
-/** If so much arrives within WANTED_MS, the link is not what limits the peers, and choosing for them would only slow them down. */
+/** If so much arrives within WANTED_MS, the link is not what limits the peers. */
 export const FAST_WINDOW_BYTES = 4 * 1024 * 1024;
 /** Pieces to offer to one peer at a time, until it proves to be fast. */
 export const FIRST_OFFERS = 4;
@@ -16,15 +16,19 @@ export const UNCONFIRMED_MS = 3_000;
 /** After this long, an unfinished piece no longer keeps us from offering others. */
 export const LATE_MS = 10_000;
 
+/** `repeatRare` stops when all offers together amount to this many copies. */
+export const MOST_OFFERED_COPIES = 1.25;
+
 /** At the end, wait for a piece on offer for this many times as long as pieces usually take. */
 const PATIENCE = 2;
 /** The weight of the latest piece in what is usual. */
 const LATEST_WEIGHT = 1 / 8;
 
-export interface InitialSeedingOptions {
+export interface InitialSeedingOptions<Peer> {
   readonly layout: ContentLayout;
-  /** Whether a connected peer has the piece. */
-  readonly isSeen: (piece: number) => boolean;
+  /** Returns how many connected peers have the piece. */
+  readonly holders: (piece: number) => number;
+  readonly has: (peer: Peer, piece: number) => boolean;
 }
 
 /** A piece that was announced to one peer, which has not received it yet. */
@@ -61,14 +65,17 @@ interface Receiver {
  * the pieces that it was offered, but delays the others only briefly. The caller passes the time.
  */
 export class InitialSeeding<Peer> {
-  readonly #options: InitialSeedingOptions;
+  readonly #options: InitialSeedingOptions<Peer>;
   readonly #leastWindow: number;
   readonly #receivers = new Map<Peer, Receiver>();
   /**
    * Pieces that were not offered yet, the next one last. They are offered in order, so that a peer can play a file while it
    * downloads. Peers get different pieces anyway.
    */
-  readonly #left: number[];
+  #left: number[];
+  #isRepeating = false;
+  /** Bytes of all offers so far. */
+  #totalBytes = 0;
   /** Bytes that may be on offer. */
   #window: number;
   /** Bytes of all offers that are not late. */
@@ -78,22 +85,35 @@ export class InitialSeeding<Peer> {
   /** When a part of an offered piece was last sent, or a piece last arrived. */
   #busyMs = Number.NEGATIVE_INFINITY;
 
-  constructor(options: InitialSeedingOptions) {
+  constructor(options: InitialSeedingOptions<Peer>) {
     this.#options = options;
     const { layout } = options;
-    this.#left = Array.from({ length: layout.pieceCount }, (_, i) => layout.pieceCount - 1 - i);
+    this.#left = lastToFirst(layout);
     this.#leastWindow = Math.max(LEAST_OFFERED_BYTES, LEAST_OFFERED_PIECES * layout.pieceLength);
     this.#window = this.#leastWindow;
+  }
+
+  /** True if the link is not what limits the peers. Choosing pieces for them then saves no time, only copies. */
+  get isFast(): boolean {
+    return this.#window >= FAST_WINDOW_BYTES;
   }
 
   /**
    * True once each piece was offered or seen at a peer, and the offered ones have arrived. From then on, every peer may know that we
    * have all pieces. Any earlier, all peers would request the last ones from us at the same time, and each would get them late. A peer
-   * that takes much longer than the others does not hold this up. It also ends once the link proves to be fast.
+   * that takes much longer than the others does not hold this up.
    */
   isOver(nowMs: number): boolean {
-    if (this.#window >= FAST_WINDOW_BYTES) return true;
     return this.#left.length === 0 && !this.#expectsMore(nowMs);
+  }
+
+  /**
+   * Offers each piece that has not spread to a second peer, the oldest first. Its first holder may be slow, hostile or out of the
+   * others' reach. Call this once, after `isOver`.
+   */
+  repeatRare(): void {
+    this.#isRepeating = true;
+    this.#left = lastToFirst(this.#options.layout);
   }
 
   /** @param confirms see `Receiver` */
@@ -114,19 +134,21 @@ export class InitialSeeding<Peer> {
   /** Returns the next piece to announce, and to whom; undefined if enough is on offer. */
   next(nowMs: number): { readonly peer: Peer; readonly piece: number } | undefined {
     if (this.#offeredBytes >= this.#window) return undefined;
-    const found = this.#neediest();
+    const { layout, holders } = this.#options;
+    if (this.#isRepeating && this.#totalBytes >= MOST_OFFERED_COPIES * layout.size) return undefined;
+    const enough = this.#isRepeating ? 2 : 1;
+    while (this.#left.length > 0 && holders(this.#left.at(-1)!) >= enough) this.#left.pop();
+    const piece = this.#left.at(-1);
+    const found = piece !== undefined && this.#neediest(piece);
     if (!found) return undefined;
     const [peer, receiver] = found;
-    const { layout, isSeen } = this.#options;
-    for (let piece = this.#left.pop(); piece !== undefined; piece = this.#left.pop()) {
-      if (isSeen(piece)) continue;
-      const bytes = pieceBytes(layout, piece);
-      receiver.offers.set(piece, { piece, bytes, sinceMs: nowMs, sentBytes: 0, sentMs: undefined, isLate: false });
-      receiver.offered++;
-      this.#offeredBytes += bytes;
-      return { peer, piece };
-    }
-    return undefined;
+    const bytes = pieceBytes(layout, piece);
+    this.#left.pop();
+    receiver.offers.set(piece, { piece, bytes, sinceMs: nowMs, sentBytes: 0, sentMs: undefined, isLate: false });
+    receiver.offered++;
+    this.#offeredBytes += bytes;
+    this.#totalBytes += bytes;
+    return { peer, piece };
   }
 
   /** Records that a part of a piece was sent. */
@@ -183,16 +205,18 @@ export class InitialSeeding<Peer> {
     return this.#receivers.values().some(({ offers }) => offers.values().some(isSoon));
   }
 
-  /** Returns the peer with the fewest offers, and among those the one that was offered the fewest pieces so far. */
-  #neediest(): [Peer, Receiver] | undefined {
+  /**
+   * Of the peers that lack the piece, returns the one with the fewest offers, and among those the one that was offered the fewest
+   * pieces so far. A repeat goes to the one that was offered the most, because it must not end up at another slow peer.
+   */
+  #neediest(piece: number): [Peer, Receiver] | undefined {
     let best: [Peer, Receiver] | undefined;
     for (const each of this.#receivers) {
       const { offers, maxOffers, offered } = each[1];
-      if (offers.size >= maxOffers) continue;
+      if (offers.size >= maxOffers || offers.has(piece) || this.#options.has(each[0], piece)) continue;
       const than = best?.[1];
-      const isBetter =
-        !than || offers.size < than.offers.size || (offers.size === than.offers.size && offered < than.offered);
-      if (isBetter) best = each;
+      const order = than && (offers.size - than.offers.size || (offered - than.offered) * (this.#isRepeating ? -1 : 1));
+      if (order === undefined || order < 0) best = each;
     }
     return best;
   }
@@ -215,4 +239,8 @@ export class InitialSeeding<Peer> {
     if (!offer.isLate) this.#offeredBytes -= offer.bytes;
     offer.isLate = true;
   }
+}
+
+function lastToFirst({ pieceCount }: ContentLayout): number[] {
+  return Array.from({ length: pieceCount }, (_, i) => pieceCount - 1 - i);
 }

@@ -42,10 +42,10 @@ describe('The queue of HAVE messages', () => {
   });
 
   it('tells nothing to a peer that has left', () => {
-    const { peers, queue, add } = swarm(100);
+    const { peers, queue, add } = swarm(MOST_WRITES_AT_ONCE + 2);
     add(0, 7);
-    queue.forget(peers[99]);
+    queue.forget(peers.at(-1)!);
     queue.flush();
-    assert.deepEqual([peers[98].heard, peers[99].heard], [[7], []]);
+    assert.deepEqual([peers.at(-2)!.heard, peers.at(-1)!.heard], [[7], []]);
   });
 });

@@ -118,8 +118,8 @@ export function openProgram(dist: string, opened?: Opened): (chunk: string) => L
     if (cache === undefined) return undefined;
     try {
       const file = fs.readFileSync(cacheFile(name));
-      const code = file.subarray(CRC_BYTES);
-      return file.readUInt32BE() === crc32(code, places[name][3]) ? code : undefined;
+      const code = file.subarray(0, -CRC_BYTES);
+      return file.readUInt32BE(code.length) === crc32(code, places[name][3]) ? code : undefined;
     } catch {
       return undefined;
     }
@@ -142,9 +142,10 @@ export function openProgram(dist: string, opened?: Opened): (chunk: string) => L
       for (const chunk of compiled) {
         const code = chunk.script.createCachedData();
         if (code.length <= chunk.savedBytes) continue;
-        const file = Buffer.concat([Buffer.alloc(CRC_BYTES), code]);
-        file.writeUInt32BE(crc32(code, places[chunk.name][3]));
-        fs.writeFileSync(cacheFile(chunk.name), file, { mode: 0o600 });
+        const crc = Buffer.alloc(CRC_BYTES);
+        crc.writeUInt32BE(crc32(code, places[chunk.name][3]));
+        fs.writeFileSync(cacheFile(chunk.name), code, { mode: 0o600 });
+        fs.appendFileSync(cacheFile(chunk.name), crc);
         chunk.savedBytes = code.length;
       }
     } catch {

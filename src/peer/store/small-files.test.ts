@@ -1,0 +1,72 @@
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { DiskFiles } from '../disk/disk-files.ts';
+import { ChunkStore } from './chunk-store.ts';
+import { PEER_FILE, PeerDatabase } from './database.ts';
+import { listStates, stateIn } from './ownership/state-list.ts';
+import { statesOf, testContent } from './testing/test-content.ts';
+
+const FILES = 256;
+const { sha1, metainfo, info, piece } = testContent(
+  Array.from({ length: FILES }, (_, file) => ({ path: [`${file}.small`], length: 1024 })),
+  { pieceLength: 64 * 1024 },
+);
+
+function partsIn(t: TestContext, folder: string, isShared: boolean) {
+  const database = PeerDatabase.open(join(temporaryFolder(), PEER_FILE));
+  const files = new DiskFiles({ folder, calls: { syncFileSystem: () => true } });
+  t.after(() => [files.close(), database.close()]);
+  database.saveContent({ sha1, folder, metainfo }, { name: info.name, isShared });
+  return { database, files, info };
+}
+
+function download(parts: ReturnType<typeof partsIn>): void {
+  const store = ChunkStore.open({ ...parts, purpose: 'get' });
+  store.claim();
+  for (let index = 0; index < info.pieceCount; index++) store.put(index, piece(index));
+  store.flush();
+  store.doubtChanged();
+  store.finish();
+}
+
+/** Returns how often `act` opens each file, and how often it looks at each. */
+function callsForEachFile(t: TestContext, act: () => void): { opens: number; looks: number } {
+  const mocks = (['openSync', 'lstatSync', 'statSync'] as const).map((name) => t.mock.method(fs, name).mock);
+  syncBuiltinESMExports();
+  act();
+  const [opens, ...looks] = mocks.map(({ calls }) => calls.filter((call) => /\.small/.test(call.arguments[0])).length);
+  t.mock.restoreAll();
+  syncBuiltinESMExports();
+  return { opens: opens / FILES, looks: (looks[0] + looks[1]) / FILES };
+}
+
+describe('A small file', () => {
+  it('is opened once for its download, and looked at before its renaming, after it, and at the end', (t) => {
+    const parts = partsIn(t, temporaryFolder(), false);
+    const { opens, looks } = callsForEachFile(t, () => download(parts));
+    // Windows has no way to rename without replacing, so it looks at the new name first.
+    assert.deepEqual([opens, looks], [1, process.platform === 'win32' ? 4 : 3]);
+  });
+
+  it('takes one look when it is shared, and its state stays in the list unless it has changed', (t) => {
+    const folder = temporaryFolder();
+    download(partsIn(t, folder, false));
+    const parts = partsIn(t, folder, true);
+    const states = statesOf(info, parts.files);
+    const hashed = listStates(FILES, (index) => states[index]);
+    fs.appendFileSync(join(folder, ...info.files[0].path), 'more');
+    const calls = callsForEachFile(t, () => {
+      const store = ChunkStore.open({ ...parts, purpose: 'share', hashed });
+      store.adopt(hashed);
+      assert.deepEqual([...store.doubtful], [0]);
+      const list = store.takeStates();
+      assert.deepEqual([stateIn(list, 0), stateIn(list, 1)], [null, states[1]]);
+      assert.deepEqual([...store.takeNews().states.keys()], [0]);
+    });
+    assert.deepEqual(calls, { opens: 0, looks: 1 });
+  });
+});

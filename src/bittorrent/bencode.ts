@@ -225,8 +225,9 @@ export interface Encoder {
   value(value: BencodeInput): void;
 }
 
-export function encodeBy(writeAll: (encoder: Encoder) => void): Uint8Array {
-  const output = new Output();
+/** @param likelyBytes the room to begin with, which saves growing */
+export function encodeBy(writeAll: (encoder: Encoder) => void, likelyBytes?: number): Uint8Array {
+  const output = new Output(likelyBytes);
   writeAll({ raw: (text) => output.byteString(text), value: (value) => write(output, value, 0) });
   return output.finish();
 }
@@ -394,8 +395,12 @@ function isDigit(byte: number): boolean {
 
 /** A buffer that doubles in size when it is full. */
 class Output {
-  #bytes = new Uint8Array(256);
+  #bytes: Uint8Array;
   length = 0;
+
+  constructor(likelyBytes = 256) {
+    this.#bytes = new Uint8Array(likelyBytes);
+  }
 
   /** Appends a byte string. */
   byteString(text: string): void {

@@ -171,7 +171,7 @@ function encodeFiles(files: readonly ContentFile[]): Uint8Array {
       for (let depth = 1; depth < path.length; depth++) value(path[depth]);
       raw('ee');
     }
-  });
+  }, files.length * LIKELY_ENTRY_BYTES);
 }
 
 function joined(parts: readonly Uint8Array[]): Uint8Array {
@@ -185,6 +185,7 @@ function joined(parts: readonly Uint8Array[]): Uint8Array {
 }
 
 const ENCODED_TOGETHER = 250;
+const LIKELY_ENTRY_BYTES = 64;
 const FILES_START = new TextEncoder().encode('d5:filesl');
 const LIST_END = new TextEncoder().encode('e');
 const INFO_KEY = new TextEncoder().encode('4:info');

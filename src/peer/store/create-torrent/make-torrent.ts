@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { MAX_METAINFO_BYTES, type Sent } from '../../../bittorrent/metainfo.ts';
 import { encodeMetainfo, infoEncoder, type MetainfoFields } from '../../../bittorrent/metainfo-create.ts';
+import { loadNative } from '../../../net/platform.ts';
 import { encodeManifest, type ManifestParts } from '../../base/manifest/encode-manifest.ts';
 import { ManifestError } from '../../base/manifest/manifest.ts';
 import { manifestHash } from '../../base/manifest/manifest-hash.ts';
@@ -85,8 +86,7 @@ async function make(path: string, options: MakeTorrentOptions, mayPad = true): P
   });
   // A watcher hears of changes by itself.
   if (!isWatched && known.includes(0) && !(await isStillAsFound(source, options))) throw changedMeanwhile(path);
-  // The garbage of these threads ends with them, and the next steps need the memory.
-  if (plan.sameAs.filter((index) => index < 0).length >= MANY_FILES) await endIdleThreads();
+  if (plan.sameAs.filter((index) => index < 0).length >= MANY_FILES) await makeRoom();
   const metainfo = encodeMetainfo(encode(), options);
   // Parsing then takes the files of the plan. For a later version, it has those of the earlier one.
   if (!earlier?.files) KNOWN_LISTS.addPlanned(layout.files, LOCAL_PATHS);
@@ -97,6 +97,12 @@ async function make(path: string, options: MakeTorrentOptions, mayPad = true): P
   const states = listStates(entries.length, (index) => entries[index].state);
   const skipped = leftOut.filter(({ reason }) => reason === 'invalid-name').map((each) => each.path);
   return { metainfo, manifest, manifestHash: manifestHash(manifest), folder, states, skipped, leftOut, follows };
+}
+
+/** The garbage of the hashing threads ends with them, and the next steps need the memory. glibc would keep it for new threads. */
+async function makeRoom(): Promise<void> {
+  await endIdleThreads();
+  (await loadNative(() => import('../../../net/linux/libc.ts')))?.releaseFreedMemory();
 }
 
 export function changedMeanwhile(path: string, cause?: unknown): SourceError {

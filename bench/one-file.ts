@@ -23,6 +23,8 @@ const ALL = Object.keys(CARRIERS) as Name[];
 const MIB = 2 ** 20;
 /** The speed that `send` should reach, relative to `share`. */
 const OF_SHARE = 0.6;
+/** The time that `send` may take, relative to each rival. */
+const OF_RIVAL = { scp: 0.8, croc: 1 };
 /** The memory that a transfer needs, relative to the file. */
 const MEMORY_SHARE = 1.3;
 
@@ -108,7 +110,7 @@ function asText(results: ReadonlyMap<Name, readonly Carried[]>, mib: number): st
   const [send, share] = [rows.get('send'), rows.get('share')];
   const verdicts = (['scp', 'croc'] as const).flatMap((name) => {
     const rival = rows.get(name);
-    const target = { text: `until the command has ended: send / ${name}`, bound: 1, atLeast: false };
+    const target = { text: `until the command has ended: send / ${name}`, bound: OF_RIVAL[name], atLeast: false };
     return send && rival ? [verdictOf(target, send.endedS / rival.endedS)] : [];
   });
   const ofShare = { text: 'speed: send / share', bound: OF_SHARE, atLeast: true };

@@ -32,7 +32,7 @@ const USAGE = `usage: npm run bench:public -- [options]     (as root, for its ne
 /** The addresses of the clients, which are reserved for benchmarks and documentation. */
 const ROUTES = ['route add local 198.18.0.0/15 dev lo', 'route add local 2001:db8::/32 dev lo'];
 const PEERS_PER_CONTENT = 4;
-/** Lets the compiler of Swarmkeeper see each load before it counts. */
+/** Lets the compiler of Swarmkeeper see the load before it counts. Each thread compiles its own code, and gets a second more. */
 const WARM_UP_SECONDS = 2;
 
 /** For each core. A receive buffer of 8 MiB holds this many. */
@@ -109,7 +109,7 @@ async function main(): Promise<number> {
     const entrant = { name, threads, server, clients, rounds: { again: [], mix: [], queued: [] } };
     entrants.push(entrant);
     check(entrant, 'fill', await clients.ask('fill'));
-    if (name === 'swarmkeeper') await clients.ask(`${loads.includes('mix') ? 'mix' : 'again'} ${WARM_UP_SECONDS}`);
+    if (name === 'swarmkeeper') await clients.ask(`${loads.includes('mix') ? 'mix' : 'again'} ${WARM_UP_SECONDS + threads}`);
     await finishedSeconds(entrant, true);
   }
   for (let round = 1; round <= rounds; round++) {

@@ -24,11 +24,11 @@ export const SERVERS = {
   swarmkeeper: {
     mode: 'dual',
     missing: () => false,
-    start: (directory, _, threads) =>
-      startPinned(
-        [LAUNCHER, 'tracker', '--json', '--port', '0', '--data', directory, '--serve-threads', `${threads}`],
-        announcedPort,
-      ),
+    start(directory, _, threads) {
+      // Instances with the same name would form one cluster.
+      const own = ['--data', directory, '--cluster', `bench-${threads}`, '--serve-threads', `${threads}`];
+      return startPinned([LAUNCHER, 'tracker', '--json', '--port', '0', ...own], announcedPort);
+    },
   },
   opentracker: {
     // Debian builds it without IPv6.

@@ -95,7 +95,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} answers as many requests as one core can"
-          description: The next peak will make clients wait. Raise --interval, or use a machine with faster cores.
+          description: The next peak will make clients wait. Raise --serve-threads or --interval, or use a machine with faster cores.
 
       - alert: SwarmkeeperFewDescriptors
         expr: process_open_fds / process_max_fds > 0.8 and on (job, instance) swarmkeeper_build_info

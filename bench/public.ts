@@ -109,7 +109,8 @@ async function main(): Promise<number> {
     const entrant = { name, threads, server, clients, rounds: { again: [], mix: [], queued: [] } };
     entrants.push(entrant);
     check(entrant, 'fill', await clients.ask('fill'));
-    if (name === 'swarmkeeper') await clients.ask(`${loads.includes('mix') ? 'mix' : 'again'} ${WARM_UP_SECONDS + threads}`);
+    if (name === 'swarmkeeper')
+      await clients.ask(`${loads.includes('mix') ? 'mix' : 'again'} ${WARM_UP_SECONDS + threads}`);
     await finishedSeconds(entrant, true);
   }
   for (let round = 1; round <= rounds; round++) {

@@ -7,11 +7,3 @@ export interface BoundSocket {
   readonly host: string;
   readonly port: number;
 }
-
-/** How a port is shared, see linux/shared-port.ts. */
-export interface Sharing {
-  /** The number of further sockets. */
-  readonly count: number;
-  /** Whether all that one address sends must reach the same socket. Otherwise the kernel also divides it by the sender's port. */
-  readonly byAddress: boolean;
-}

@@ -34,10 +34,19 @@ export class StallWatch {
     return ms;
   }
 
-  /** Counts the stall of another thread, whose input this one is about to process, unless this one has stalled as long. */
-  include(delayMs: number): void {
-    const ms = delayMs - this.delayMs();
-    if (ms > STALL_MS) this.#add(performance.now(), ms);
+  /** Describes the delay of what this thread reads now, if there is one, for `include`. */
+  current(): SharedStall | undefined {
+    const ms = this.delayMs();
+    return ms === 0 ? undefined : { ms, wokeAt: this.lastStall + processClockOffset() };
+  }
+
+  /** Counts the stall of another thread, whose input this one is about to process, except for what this one has counted already. */
+  include(other: SharedStall): void {
+    this.#look(performance.now());
+    const wokeAt = other.wokeAt - processClockOffset();
+    const overlapWith = (own: Stall) => Math.min(wokeAt, own.wokeAt) - Math.max(wokeAt - other.ms, own.wokeAt - own.ms);
+    const ms = this.#stalls.reduce((rest, own) => rest - Math.max(0, overlapWith(own)), other.ms);
+    if (ms > STALL_MS) this.#add(wokeAt, ms);
   }
 
   #look(now: number): void {
@@ -51,6 +60,13 @@ export class StallWatch {
     this.#stalls.push({ wokeAt, ms, turns: 0, caughtUpAt: Number.POSITIVE_INFINITY });
     if (this.#stalls.length > MOST_STALLS) this.#stalls.shift();
   }
+}
+
+/** `wokeAt` is in milliseconds of `process.hrtime`, which all threads share. */
+export type SharedStall = Pick<Stall, 'ms' | 'wokeAt'>;
+
+function processClockOffset(): number {
+  return Number(process.hrtime.bigint()) / 1e6 - performance.now();
 }
 
 interface Stall {

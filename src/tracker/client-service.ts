@@ -1,7 +1,7 @@
 import type { TargetParser } from '../bittorrent/tracker-target.ts';
 import type { MemberId, ReplicatedLog } from '../cluster/replicated-log.ts';
 import type { UdpSocket } from '../net/udp/udp-socket.ts';
-import { StallWatch } from '../runtime/stall-watch.ts';
+import { type SharedStall, StallWatch } from '../runtime/stall-watch.ts';
 import { LocalPeers } from './answering/local-peers.ts';
 import { LogGroups } from './answering/log-group.ts';
 import { PeerInfoSender, type PeerInfoSenderOptions } from './answering/peer-info-sender.ts';
@@ -144,8 +144,8 @@ export class ClientService {
     this.#receiver.delegate = delegate;
   }
 
-  takeDelay(delayMs: number): void {
-    if (delayMs > 0) this.#stalls.include(delayMs);
+  takeStall(stall: SharedStall): void {
+    this.#stalls.include(stall);
   }
 
   takeTouches(touches: Uint8Array): void {

@@ -81,6 +81,7 @@ async function main(options: ServeOptions): Promise<void> {
   let publishedAt = performance.now();
 
   const parseTarget = targetParser(options.announceUrls);
+  // From here to the subscription, nothing may wait. The service would answer slaves from a state that lacks the end of the log.
   const service = new ClientService({
     log,
     state,
@@ -93,15 +94,6 @@ async function main(options: ServeOptions): Promise<void> {
     tablesAreBehind: () => lag.isTooLarge,
   });
   const { groups, http, requests } = service;
-  const readers = await startReaders(options, service, log, logger);
-  /** The addresses of the client port, and those of other ports. */
-  const addresses = { own: options.hosts, more: [] as readonly string[] };
-  const useAddresses = (changed: Partial<typeof addresses>) => {
-    const { own, more } = Object.assign(addresses, changed);
-    service.localPeers.hosts = [...own, ...more];
-    readers?.useHosts([...own, ...more]);
-  };
-  useAddresses({});
   const duties = new MasterDuties(log, state, new Expiry(state.table, groups, counters, intervalSeconds));
   const askForPrivacy = becomePrivate(users, (request) => requests.ask(request), logger);
 
@@ -126,6 +118,15 @@ async function main(options: ServeOptions): Promise<void> {
     },
   });
 
+  const readers = await startReaders(options, service, log, logger);
+  /** The addresses of the client port, and those of other ports. */
+  const addresses = { own: options.hosts, more: [] as readonly string[] };
+  const useAddresses = (changed: Partial<typeof addresses>) => {
+    const { own, more } = Object.assign(addresses, changed);
+    service.localPeers.hosts = [...own, ...more];
+    readers?.useHosts([...own, ...more]);
+  };
+  useAddresses({});
   const proxies = new TrustedProxies(options.trustedProxies, (message) => logger.warn(message));
   const sockets = await ClientSockets.open(
     options,

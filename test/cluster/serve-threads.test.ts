@@ -3,6 +3,7 @@ import { after, before, describe, test } from 'node:test';
 import { EVENT_STARTED, EVENT_STOPPED } from '../../src/bittorrent/bep15.ts';
 import { underLoad } from '../faults/stage.ts';
 import { announceQuery, httpAnnounce } from '../harness/http-tracker.ts';
+import { startCluster } from '../harness/start-cluster.ts';
 import {
   runSwarmkeeper,
   type SwarmkeeperInstance,
@@ -120,4 +121,23 @@ test('members with one, two and three serve threads lose nothing when masters st
       paused.resume();
     },
   );
+});
+
+test('a master that is elected while its threads start answers nobody before it has the whole log', {
+  skip,
+}, async () => {
+  await using cluster = await startCluster({ args: THREE, electionTimeoutMs: 1_000 });
+  const master = await cluster.master();
+  const [behind, other] = await cluster.slaves();
+  await behind.stop();
+  const infoHash = newInfoHash();
+  await waitFor('a change', () => httpAnnounce(master.clientPort, announceQuery(infoHash, 1)));
+  await Promise.all([master, other].map((instance) => instance.stop('SIGKILL')));
+  // Only the former master has the change, in its log and perhaps not in its tables. So it is elected.
+  const { clientPort } = await cluster.restart(cluster.instances.indexOf(behind));
+  const restarted = cluster.restart(cluster.instances.indexOf(master));
+  const first = await waitFor('an answer', () => httpAnnounce(clientPort, announceQuery(infoHash, 0))).finally(
+    () => restarted,
+  );
+  assert.equal(first.leechers, 1);
 });

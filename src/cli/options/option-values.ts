@@ -108,11 +108,11 @@ export function compactSeconds(value: string): number {
   return wholeNumber(value, 1, 86_400);
 }
 
-/** Size of the log to keep, MiB. */
 export function serveThreads(value: string): number {
   return wholeNumber(value, 1, MOST_SERVE_THREADS);
 }
 
+/** Size of the log to keep, MiB. */
 export function keptLogMib(value: string): number {
   return wholeNumber(value, 1, MOST_LOG_MIB);
 }

@@ -1,20 +1,20 @@
 import type { AddressFamily } from '../address.ts';
-import type { BoundSocket, Sharing } from '../bound-socket.ts';
+import type { BoundSocket } from '../bound-socket.ts';
 import * as libc from './libc.ts';
 
 /**
- * Opens further sockets on the address and port of a bound one (SO_REUSEPORT), among which the kernel divides the clients.
+ * Opens `count` further sockets on the address and port of a bound one (SO_REUSEPORT). All that one address sends reaches the same socket.
  *
  * The first socket gets the option only now. Binding it has thus failed if another program had the port, even one that shares ports.
  * @param open returns another socket that has the option and is bound like the first; closes it before it throws
  * @throws {SocketError} after closing the further sockets
  */
-export function sharePort(first: BoundSocket, { count, byAddress }: Sharing, open: () => number): BoundSocket[] {
+export function sharePort(first: BoundSocket, count: number, open: () => number): BoundSocket[] {
   const others: BoundSocket[] = [];
   try {
     allowSharing(first.fd);
     while (others.length < count) others.push({ ...first, fd: open() });
-    if (byAddress && !libc.attachFilter(first.fd, steering(first.family, count), libc.SO_ATTACH_REUSEPORT_CBPF)) {
+    if (!libc.attachFilter(first.fd, steering(first.family, count), libc.SO_ATTACH_REUSEPORT_CBPF)) {
       throw libc.systemError('cannot divide clients among sockets');
     }
     return others;

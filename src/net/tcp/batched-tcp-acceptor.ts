@@ -1,5 +1,5 @@
 import { type AddressFamily, familyOf } from '../address.ts';
-import type { BoundSocket, Sharing } from '../bound-socket.ts';
+import type { BoundSocket } from '../bound-socket.ts';
 import * as libc from '../linux/libc.ts';
 import { allowSharing, sharePort } from '../linux/shared-port.ts';
 import { ENDPOINT_BYTES } from '../udp/datagram-slots.ts';
@@ -85,10 +85,10 @@ class BatchedTcpAcceptor implements TcpAcceptor {
     return libc.pollReadable(fd, onReadable);
   }
 
-  share(sharing: Sharing): BoundSocket[] {
+  share(count: number): BoundSocket[] {
     const { family, port } = this;
     const host = this.#host;
-    return sharePort({ fd: this.#fd, family, host, port }, sharing, () => listenOn(family, host, port, true).fd);
+    return sharePort({ fd: this.#fd, family, host, port }, count, () => listenOn(family, host, port, true).fd);
   }
 
   close(): void {

@@ -1,5 +1,5 @@
 import type { AddressFamily } from '../address.ts';
-import type { BoundSocket, Sharing } from '../bound-socket.ts';
+import type { BoundSocket } from '../bound-socket.ts';
 
 /**
  * A listening TCP socket for requests of one packet that get one reply. Each connection is handed over with its first bytes
@@ -16,7 +16,7 @@ export interface TcpAcceptor {
   /** Calls back while there is data to receive. Close the handle before closing the descriptor or handing it on. */
   watch(fd: number, onReadable: () => void): { close(): void };
   /** Opens sockets on the same port for other threads, see `sharePort`. */
-  share?(sharing: Sharing): BoundSocket[];
+  share?(count: number): BoundSocket[];
   /** Stops listening. Connections that were handed over stay open. Can be called twice. */
   close(): void;
 }

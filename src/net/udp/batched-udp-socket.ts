@@ -1,5 +1,5 @@
 import { type AddressFamily, familyOf } from '../address.ts';
-import type { BoundSocket, Sharing } from '../bound-socket.ts';
+import type { BoundSocket } from '../bound-socket.ts';
 import { keepJoined } from '../discovery/keep-joined.ts';
 import { multicastInterface } from '../discovery/multicast-interface.ts';
 import { FloodFilter } from '../linux/flood-filter.ts';
@@ -124,9 +124,9 @@ class BatchedUdpSocket implements UdpSocket {
     this.#queued = 0;
   }
 
-  share(sharing: Sharing): BoundSocket[] {
+  share(count: number): BoundSocket[] {
     const { family, host, port } = this;
-    return sharePort({ fd: this.#fd, family, host, port }, sharing, () => {
+    return sharePort({ fd: this.#fd, family, host, port }, count, () => {
       const fd = openDescriptor(family, false);
       allowSharing(fd);
       libc.bindSocket(fd, family, host, port);

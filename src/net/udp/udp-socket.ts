@@ -1,5 +1,5 @@
 import type { AddressFamily } from '../address.ts';
-import type { BoundSocket, Sharing } from '../bound-socket.ts';
+import type { BoundSocket } from '../bound-socket.ts';
 import type { DatagramSlots } from './datagram-slots.ts';
 
 /**
@@ -36,7 +36,7 @@ export interface UdpSocket {
   /** Discards the queued datagrams. */
   drop(): void;
   /** Opens sockets on the same port for other threads, see `sharePort`. Only with the native calls. */
-  share?(sharing: Sharing): BoundSocket[];
+  share?(count: number): BoundSocket[];
   /** Sends the queued datagrams, stops receiving and releases the port. Can be called twice. */
   close(): void;
 }

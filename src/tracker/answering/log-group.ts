@@ -69,6 +69,12 @@ export class LogGroups {
     return this.#writers[this.#open].hasRoom;
   }
 
+  /** True while many operations wait for the groups in flight, unless those seem to be stuck. */
+  get isCrowded(): boolean {
+    const since = this.#waitingSince[this.#open];
+    return this.writer.bytes > MAX_BATCH_BYTES / 4 && performance.now() - since < STUCK_MS;
+  }
+
   /** When a proposed group was first ready to be proposed, in milliseconds of `performance.now`. */
   waitingSince(group: number): number {
     return this.#waitingSince[group];
@@ -150,3 +156,4 @@ export const MAX_BATCHES_UNDER_WAY = 2;
 export const GROUPS = MAX_BATCHES_UNDER_WAY + 1;
 export const MAX_BATCH_BYTES = 256 << 10;
 const MAX_GATHERING_TURNS = 4;
+const STUCK_MS = 500;

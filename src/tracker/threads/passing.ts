@@ -107,7 +107,13 @@ export class Passing {
     this.#closeBundle();
     const number = this.#peers.nextGroup();
     this.#sent.push({ number, work: this.#unsentWork });
-    this.#post({ number, delayMs: this.#stalls.delayMs(), touches: this.#touches.take(), requests: this.#requests });
+    this.#post({
+      number,
+      work: this.#unsentWork,
+      stall: this.#stalls.current(),
+      touches: this.#touches.take(),
+      requests: this.#requests,
+    });
     this.#unsentWork = 0;
     this.#requests = [];
   }

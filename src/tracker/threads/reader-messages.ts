@@ -1,6 +1,7 @@
 import type { MessagePort } from 'node:worker_threads';
 import type { MemberId } from '../../cluster/replicated-log.ts';
 import type { BoundSocket } from '../../net/bound-socket.ts';
+import type { SharedStall } from '../../runtime/stall-watch.ts';
 import type { Counters } from '../counters.ts';
 import type { ServeOptions } from '../serve-messages.ts';
 import type { SharedWithReaders } from './shared-facts.ts';
@@ -42,8 +43,10 @@ export type Replies = {
 export interface Passed {
   /** Grows by one with each message. */
   readonly number: number;
-  /** For how long stalls of the reader may have delayed the requests. */
-  readonly delayMs: number;
+  /** How much it holds. A datagram counts as 1. */
+  readonly work: number;
+  /** A stall of the reader that may have delayed the requests. */
+  readonly stall: SharedStall | undefined;
   /** See touches.ts. Their announces are earlier than any of the same peer in `requests`. */
   readonly touches: Uint8Array | undefined;
   /** In order of arrival. */

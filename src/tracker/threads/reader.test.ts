@@ -74,6 +74,31 @@ test('announces that a stall of the reader alone has delayed are dropped, except
   assert.deepEqual([idsOf(reader.replies), master.state.table.peers], [[0, 2], 0]);
 });
 
+test('a stall of both threads counts once, even if the reader reports it after the writer has caught up', async (t) => {
+  const { cluster, master, reader, settle } = await stage(t);
+  reader.stalls.turn();
+  master.service.turn();
+  cluster.freeze(10_000);
+  for (let turn = 0; turn < 3; turn++) master.service.turn();
+  reader.socket.arrive(cluster.announce(1, { port: 2 }));
+  await settle();
+  assert.deepEqual(idsOf(reader.replies), [0, 1]);
+});
+
+test('a burst of changes that is larger than all batches waits for the log, and none is dropped', async (t) => {
+  const { cluster, master, reader } = await stage(t);
+  const changes = Array.from({ length: 64 }, (_, i) => cluster.announce(1, { left: BigInt(i % 2) }));
+  for (let batch = 1; batch <= 240; batch++) {
+    reader.socket.arrive(...changes);
+    if (batch % 16 === 0) reader.post();
+  }
+  for (let turn = 1; turn <= 200; turn++) {
+    await cluster.pass(1);
+    if (turn % 20 === 0) cluster.commit();
+  }
+  assert.deepEqual([master.counters[COUNTER.announcesDropped], reader.replies.length], [0, 1 + 240 * 64]);
+});
+
 test('a reader drops requests instead of piling them up for a writer that takes none', async (t) => {
   const { cluster, reader } = await stage(t);
   const changes = Array.from({ length: 64 }, (_, i) => cluster.announce(i, { port: 2 + i }));

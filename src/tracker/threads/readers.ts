@@ -1,7 +1,7 @@
 import type { LogClient } from '../../cluster/engine/log-client.ts';
 import { ANSWER_FOREVER } from '../../cluster/engine/log-messages.ts';
 import type { MemberId } from '../../cluster/replicated-log.ts';
-import type { BoundSocket, Sharing } from '../../net/bound-socket.ts';
+import type { BoundSocket } from '../../net/bound-socket.ts';
 import * as libc from '../../net/linux/libc.ts';
 import type { TcpAcceptor } from '../../net/tcp/tcp-acceptor.ts';
 import type { UdpSocket } from '../../net/udp/udp-socket.ts';
@@ -17,7 +17,6 @@ import {
   newProgress,
   type Passed,
   type PassedRequests,
-  PROCESSED,
   type Progress,
   type Protocol,
   type ReaderCalls,
@@ -25,6 +24,7 @@ import {
   type Replies,
   TURNS,
 } from './reader-messages.ts';
+import { Taking } from './taking.ts';
 import { type Senders, WriterTcpAcceptor, WriterUdpSocket } from './writer-sockets.ts';
 
 interface ReaderThread {
@@ -45,11 +45,11 @@ export class Readers implements SocketSharing, Senders {
   readonly #service: ClientService;
   readonly #log: LogClient;
   readonly #logger: Logger;
-  readonly #hasProxies: boolean;
   readonly #sockets = new Map<number, WriterUdpSocket>();
   readonly #acceptors = new Map<number, WriterTcpAcceptor>();
   /** All datagrams of a slave go to one reader, which keeps their order. */
   readonly #ofSlave = new Map<MemberId, ReaderThread>();
+  readonly #taking: Taking;
   #nextId = 0;
   #nextSender = 0;
   #isClosing = false;
@@ -59,7 +59,7 @@ export class Readers implements SocketSharing, Senders {
     this.#service = service;
     this.#log = log;
     this.#logger = logger;
-    this.#hasProxies = options.trustedProxies.length > 0;
+    this.#taking = new Taking(service, (requests, progress) => this.#takeRequests(requests, progress));
     this.#threads = options.readers.map((reader, at) => this.#start(`serve-${at + 2}`, options, reader));
     this.failed = Promise.race(this.#threads.map(({ calls }) => calls.failed));
     service.delegateForwarded((slave, bundle) => this.#delegate(slave, bundle));
@@ -71,7 +71,7 @@ export class Readers implements SocketSharing, Senders {
 
   shareUdp(own: UdpSocket): UdpSocket {
     const id = this.#nextId++;
-    const release = this.#share(id, 'udp', own, true);
+    const release = this.#share(id, 'udp', own);
     if (release === undefined) return own;
     this.#sockets.set(id, new WriterUdpSocket(id, own, this, release));
     return this.#sockets.get(id)!;
@@ -79,8 +79,7 @@ export class Readers implements SocketSharing, Senders {
 
   shareTcp(own: TcpAcceptor): TcpAcceptor {
     const id = this.#nextId++;
-    // A proxy brings many clients from one address, and does not keep their order anyway.
-    const release = this.#share(id, 'tcp', own, !this.#hasProxies);
+    const release = this.#share(id, 'tcp', own);
     if (release === undefined) return own;
     this.#acceptors.set(id, new WriterTcpAcceptor(id, own, this, release));
     return this.#acceptors.get(id)!;
@@ -106,7 +105,9 @@ export class Readers implements SocketSharing, Senders {
     if (this.#isClosing || backlogOf(this.#threads[this.#nextSender]) >= MOST_SENDING) return undefined;
     // A slave passes on the replies of the master.
     if (this.#log.status.role !== 'master') return this.#log.mayAnswer() ? undefined : ANSWER_FOREVER;
-    return this.#log.answerUntil() || undefined;
+    const until = this.#log.answerUntil();
+    // Replies that miss the end of the lease are lost, so hand over none that are likely to.
+    return until - process.hrtime.bigint() > LEASE_MARGIN_NS ? until : undefined;
   }
 
   send(replies: Replies): void {
@@ -121,6 +122,7 @@ export class Readers implements SocketSharing, Senders {
     this.#isClosing = true;
     this.#service.delegateForwarded(undefined);
     await Promise.all(this.#threads.map(({ calls }) => calls.end(CLOSE_GRACE_MS)));
+    this.#taking.takeAll();
   }
 
   #start(name: string, options: ServeOptions, { log, counters }: ServeOptions['readers'][number]): ReaderThread {
@@ -133,16 +135,16 @@ export class Readers implements SocketSharing, Senders {
       workerData,
       transfer: [log],
       toError: (error) => error ?? new Error('a serve thread ended'),
-      onNotice: (passed) => this.#take(progress, passed),
+      onNotice: (passed) => this.#taking.add(progress, passed),
     });
     return { calls, progress, given: 0, turns: 0, silentLooks: 0 };
   }
 
   /** Gives each reader a socket like this one. @returns a function that closes them, or undefined if the system has refused */
-  #share(id: number, protocol: Protocol, own: Shareable, byAddress: boolean): (() => void) | undefined {
+  #share(id: number, protocol: Protocol, own: Shareable): (() => void) | undefined {
     let sockets: BoundSocket[];
     try {
-      sockets = own.share!({ count: this.#threads.length, byAddress });
+      sockets = own.share!(this.#threads.length);
     } catch (error) {
       this.#logger.warn(
         `only one thread serves ${protocol.toUpperCase()} port ${own.port}: ${(error as Error).message}`,
@@ -168,15 +170,6 @@ export class Readers implements SocketSharing, Senders {
     thread.calls.tell('answer', slave, bundle);
   }
 
-  #take(progress: Progress, { number, delayMs, touches, requests }: Passed): void {
-    const service = this.#service;
-    service.takeDelay(delayMs);
-    if (touches !== undefined) service.takeTouches(touches);
-    for (const each of requests) this.#takeRequests(each, progress);
-    service.finishTaking();
-    Atomics.store(progress, PROCESSED, number);
-  }
-
   #takeRequests(requests: PassedRequests, progress: Progress): void {
     if ('slave' in requests) {
       this.#service.takeForwarded(requests.slave, requests.bundle);
@@ -194,7 +187,7 @@ export class Readers implements SocketSharing, Senders {
 
 interface Shareable {
   readonly port: number;
-  share?(sharing: Sharing): BoundSocket[];
+  share?(count: number): BoundSocket[];
 }
 
 function backlogOf({ given, progress }: ReaderThread): number {
@@ -204,5 +197,6 @@ function backlogOf({ given, progress }: ReaderThread): number {
 /** Messages that may wait for one reader. */
 const MOST_SENDING = 16;
 const MOST_FORWARDED = 4_096;
+const LEASE_MARGIN_NS = 100_000_000n;
 /** Less than the serve thread has to end. */
 const CLOSE_GRACE_MS = 1_000;

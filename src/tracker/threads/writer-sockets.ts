@@ -31,6 +31,7 @@ export class WriterUdpSocket implements UdpSocket {
   #queued = 0;
   /** True during a batch from this thread's own socket. Those replies are its share of the work. */
   #isOwnBatch = false;
+  #isClosed = false;
 
   constructor(id: number, own: UdpSocket, senders: Senders, onClose: () => void) {
     this.family = own.family;
@@ -87,7 +88,7 @@ export class WriterUdpSocket implements UdpSocket {
   flush(): void {
     const count = this.#queued;
     this.#queued = 0;
-    const until = this.#isOwnBatch || count < FEWEST_DATAGRAMS ? undefined : this.#senders.deadline();
+    const until = this.#isOwnBatch || this.#isClosed || count < FEWEST_DATAGRAMS ? undefined : this.#senders.deadline();
     if (until === undefined) {
       this.#own.flush();
       return;
@@ -103,6 +104,7 @@ export class WriterUdpSocket implements UdpSocket {
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#own.close();
     this.#onClose();
   }

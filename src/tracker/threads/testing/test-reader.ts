@@ -7,8 +7,9 @@ import { newCounters } from '../../counters.ts';
 import { TEST_LIMITS, type TestInstance } from '../../testing/test-cluster.ts';
 import { Passing } from '../passing.ts';
 import { Reader } from '../reader.ts';
-import { newProgress, type Passed, PROCESSED } from '../reader-messages.ts';
+import { newProgress, type Passed } from '../reader-messages.ts';
 import { ReaderUdp } from '../reader-udp.ts';
+import { Taking } from '../taking.ts';
 import { WriterUdpSocket } from '../writer-sockets.ts';
 
 /** A reader of a test instance, without a thread. What it passes on reaches the writer only when the test says so. */
@@ -16,7 +17,7 @@ export class TestReader {
   readonly socket = new MemorySocket(4);
   readonly counters = newCounters();
   readonly stalls = new StallWatch();
-  readonly #instance: TestInstance;
+  readonly #taking: Taking;
   readonly #ofWriter = new MemorySocket(4);
   readonly #writer: WriterUdpSocket;
   readonly #progress = newProgress();
@@ -26,7 +27,7 @@ export class TestReader {
   constructor(instance: TestInstance) {
     const { service, log } = instance;
     const { socket, counters, stalls } = this;
-    this.#instance = instance;
+    this.#taking = new Taking(service, (requests) => 'bundle' in requests && this.#writer.take(requests.bundle));
     this.#writer = new WriterUdpSocket(0, this.#ofWriter, { deadline: () => undefined, send() {} }, () => {});
     service.serve(this.#writer);
     const reader = new Reader({
@@ -51,16 +52,15 @@ export class TestReader {
     return [...this.ownReplies, ...this.#ofWriter.sent.map(({ bytes }) => parseReply(bytes, 4))];
   }
 
-  /** Lets the writer take all that the reader has passed on. */
-  deliver(): void {
-    const { service } = this.#instance;
+  /** Sends what the reader has passed on. The writer takes it in its own time. */
+  post(): void {
     this.#passing.flush();
-    for (const { number, delayMs, touches, requests } of this.#passed.splice(0)) {
-      service.takeDelay(delayMs);
-      if (touches !== undefined) service.takeTouches(touches);
-      for (const each of requests) if ('bundle' in each) this.#writer.take(each.bundle);
-      service.finishTaking();
-      this.#progress[PROCESSED] = number;
-    }
+    for (const passed of this.#passed.splice(0)) this.#taking.add(this.#progress, passed);
+  }
+
+  /** Lets the writer take all of it now. */
+  deliver(): void {
+    this.post();
+    this.#taking.takeAll();
   }
 }

@@ -34,7 +34,7 @@ if (isMainThread && HOME && !NODE_COMPILE_CACHE) {
   const cache = join(XDG_CACHE_HOME || join(HOME, '.cache'), 'swarmkeeper/node');
   try {
     fs.mkdirSync(cache, { recursive: true, mode: 0o700 });
-    enableCompileCache(cache);
+    if (!process.geteuid || fs.statSync(cache).uid === process.geteuid()) enableCompileCache(cache);
   } catch {
     // The start is only slower.
   }

@@ -12,8 +12,8 @@ import { describePeer, describeRunningPeer, identityLines, peerLines } from '../
 import { savedKeyFile, saveKey } from '../sending-key.ts';
 import { TransferView } from '../view/transfer-view.ts';
 
-/** How long a peer that has the folder may take to tell its process. */
-const ANSWER_MS = 2_000;
+/** How long a peer that has the folder may take to tell its process. It may have to load its routes first. */
+const ANSWER_MS = 5_000;
 
 type Options = Parameters<typeof backgroundPeer>[0];
 

@@ -1,7 +1,7 @@
 /** Writes for each peer that lacks our new pieces, unless pieces arrive so quickly that they cause more. */
 export const WRITES_PER_SECOND = 1;
 /** After a quiet time, this many are told immediately. That is enough for all sessions of a download. */
-export const MOST_WRITES_AT_ONCE = 120;
+export const MOST_WRITES_AT_ONCE = 80;
 /** So that a new piece spreads, this share of the peers hears of it immediately, up to WRITES_PER_PIECE of them. */
 const SHARE_TOLD = 1 / 4;
 export const WRITES_PER_PIECE = 3;

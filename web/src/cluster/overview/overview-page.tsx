@@ -31,13 +31,13 @@ export function OverviewPage() {
       <Card title="Members" note={<QuorumNote />} flush>
         <MembersTable />
       </Card>
+      <ThreadLoads />
       <div class="overview-columns">
         <RateCharts />
         <Card title="History" flush>
           <ClusterTimeLine />
         </Card>
       </div>
-      <ThreadLoads />
     </Page>
   );
 }

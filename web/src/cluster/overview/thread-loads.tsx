@@ -15,7 +15,7 @@ export function ThreadLoads() {
             <div key={name}>
               <dt>{name}</dt>
               <dd>
-                <ProgressBar label={`Load of the thread ${name}`} value={Math.min(load, 1)} />
+                <ProgressBar label={`Load of the thread ${name}`} value={load} text={`${Math.round(100 * load)}%`} />
               </dd>
             </div>
           ))}

@@ -1,5 +1,6 @@
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
 import { openPeer } from '../../peer/control/open-peer.ts';
+import { returnFreedMemory } from './freed-memory.ts';
 import { type PeerCommandOptions, type PeerPurpose, peerOptionsOf } from './peer-options.ts';
 import { secretPaths } from './secret-paths.ts';
 import { TransferView } from './view/transfer-view.ts';
@@ -14,6 +15,8 @@ export async function withPeer(
   work: (peer: LocalPeer, view: TransferView) => Promise<void>,
   view = new TransferView(options.json === true),
 ): Promise<void> {
+  // A command that follows, watches or seeds may run for weeks.
+  returnFreedMemory();
   try {
     const peer = await openPeer(peerOptionsOf(options, { ...purpose, secretPaths: await secretPaths(options) }));
     view.follow(peer);

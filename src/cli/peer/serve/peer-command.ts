@@ -29,6 +29,7 @@ import type { OptionsOf } from '../../options/options-of.ts';
 import { stopSignal } from '../../stop-signal.ts';
 import { openLog } from '../../terminal/log.ts';
 import { printJson, printLine } from '../../terminal/output.ts';
+import { returnFreedMemory } from '../freed-memory.ts';
 import { DEFAULT_API_PORT, LINK_PORT, peerOptionsOf, peerRunningCommand } from '../peer-options.ts';
 import { notedSettings, peerSettings } from '../peer-settings.ts';
 import { describePeer, identityLines } from '../running/peer-description.ts';
@@ -36,7 +37,6 @@ import { secretPaths } from '../secret-paths.ts';
 import { keyHints, sendingKey, withoutKeyOption } from '../sending-key.ts';
 import { renamedLines, warningOf } from '../view/peer-warning.ts';
 import { defaultDownloadFolders } from './download-folders.ts';
-import { returnFreedMemory } from './freed-memory.ts';
 import { PeerNews } from './peer-news.ts';
 import { remotePagesOf } from './remote-pages.ts';
 

@@ -1,6 +1,6 @@
-import { loadNative } from '../../../net/platform.ts';
+import { loadNative } from '../../net/platform.ts';
 
-const LOOK_MS = 30_000;
+export const LOOK_MS = 30_000;
 /** The peer is quiet if its main thread works for less than this share of the time. A busy one would soon need the memory again. */
 const QUIET_SHARE = 0.05;
 
@@ -13,7 +13,7 @@ export function returnFreedMemory(): void {
   const look = async () => {
     const { utilization } = performance.eventLoopUtilization(last);
     last = performance.eventLoopUtilization();
-    if (utilization < QUIET_SHARE) (await loadNative(() => import('../../../net/linux/libc.ts')))?.releaseFreedMemory();
+    if (utilization < QUIET_SHARE) (await loadNative(() => import('../../net/linux/libc.ts')))?.releaseFreedMemory();
   };
   setInterval(look, LOOK_MS).unref();
 }

@@ -1,52 +1,5 @@
-import assert from 'node:assert/strict';
-import { type TestContext, test } from 'node:test';
-import { parseInfoHash } from '../../src/bittorrent/info-hash.ts';
-import { startCluster } from '../harness/start-cluster.ts';
-import { TrackerApi } from '../harness/tracker-api.ts';
-import { waitFor } from '../harness/wait-for.ts';
-import { Stage } from './stage.ts';
-
-const PEERS = 10;
-/** The seeder offers a crowd at most 1.25 copies, however slowly the programs run. Without exchange it is ten. */
-const MOST_COPIES = 1.5;
-
-/** Many times more than a peer requests in advance. */
-const SIZE = 32 * 1024 * 1024;
+import { test } from 'node:test';
+import { assertFewCopies, MOST_COPIES, PEERS } from './seeder-copies.ts';
 
 test(`${PEERS} peers on a network of 3 MiB/s exchange data: the seeder sends less than ${MOST_COPIES} copies`, (t) =>
   assertFewCopies(t, ['--upload-rate', '3072']));
-
-test(`${PEERS} peers that download as fast as the machine can: the seeder sends less than ${MOST_COPIES} copies`, (t) =>
-  assertFewCopies(t, []));
-
-/** @param args for all programs */
-async function assertFewCopies(t: TestContext, args: readonly string[]): Promise<void> {
-  await using cluster = await startCluster({ instances: 1 });
-  const stage = await Stage.open(t, cluster);
-  await stage.write('wanted', SIZE);
-  // The seeder returns only when all peers wait for it. Otherwise the speed at which programs start would decide the result.
-  const first = await stage.share(stage.path('wanted'));
-  const [{ sha1, torrent }] = first.shared;
-  first.process.kill('SIGINT');
-  await first.process.ended();
-  const gets = Array.from({ length: PEERS }, (_, i) =>
-    stage.run('get', torrent, '-o', stage.path(`out-${i}`), ...args),
-  );
-  const api = new TrackerApi(await cluster.master());
-  await waitFor('all peers to wait', async () => (await api.content(parseInfoHash(sha1)))?.leechers === PEERS);
-  const { process: sharing } = await stage.share(stage.path('wanted'), ...args);
-  for (const get of gets) {
-    await get.until('the download is complete', () => get.jsonLines.some(({ event }) => event === 'done'));
-  }
-  const reports = () => sharing.jsonLines.filter(({ event }) => event === 'sharing');
-  const before = reports().length;
-  await Promise.all(gets.map((_, i) => stage.assertSame('wanted', `out-${i}/wanted`)));
-  // The next report may have been on its way already.
-  const last = await sharing.until('it reports the final number of sent bytes', () => {
-    const all = reports();
-    return all[before + 1] ?? (all.at(-1)?.bytesPerSecond === 0 ? all.at(-1) : undefined);
-  });
-  const copies = Number(last.sent) / SIZE;
-  t.diagnostic(`the seeder sent ${copies.toFixed(2)} copies`);
-  assert.ok(copies >= 1 && copies < MOST_COPIES, `the seeder sent ${copies.toFixed(2)} copies`);
-}

@@ -165,8 +165,9 @@ describe('0.0.0.0 and :: include addresses that appear later', { skip: missingFo
     }
     await says(slave, 'new address 10.69.0.103', () => add(name, '10.69.0.103'));
     await assertServes(slave, '10.69.0.103');
-    // Each spare address has a UDP and a TCP socket. The new address and the connections of this test need a few more.
-    await waitFor('the other sockets to be closed', () => descriptors() <= before + 2 * SPARE_ADDRESSES + 10);
+    // Each spare address and the new one have a UDP and a TCP socket for each serve thread. The connections of this test need a few more.
+    const sockets = 2 * Number(process.env.SWARMKEEPER_SERVE_THREADS ?? 1) * (SPARE_ADDRESSES + 1);
+    await waitFor('the other sockets to be closed', () => descriptors() <= before + sockets + 8);
   });
 
   test('a tracker is not ready while another program has its port at a new address', async () => {

@@ -12,7 +12,7 @@ import { describeMachine, machineLine } from './machine.ts';
 import { median } from './median.ts';
 import { names, positive, runBenchmark, UsageError } from './options.ts';
 import { type Clients, startClients, type Tally } from './public/clients.ts';
-import { SERVERS, type ServerName } from './public/servers.ts';
+import { type PublicServer, SERVERS, type ServerName } from './public/servers.ts';
 import type { RunningServer } from './server.ts';
 import { aligned, format } from './table.ts';
 import { type Verdict, verdictLines, verdictOf } from './target.ts';
@@ -115,21 +115,25 @@ async function main(): Promise<number> {
   }
   for (let round = 1; round <= rounds; round++) {
     for (const load of loads) {
-      for (const entrant of entrants) {
+      for (const entrant of takingPart(entrants, load)) {
         const result = await measure(entrant, load, seconds);
         check(entrant, LOADS[load], result);
         entrant.rounds[load].push(result);
       }
-      const rates = entrants.map((each) => `${labelOf(each)} ${format(each.rounds[load].at(-1)!.rate, 0)}`);
+      const rates = takingPart(entrants, load).map((each) => `${labelOf(each)} ${format(each.rounds[load].at(-1)!.rate, 0)}`);
       console.log(`round ${round}, ${LOADS[load]}: ${rates.join(', ')}`);
     }
   }
   for (const entrant of entrants) {
     if (entrant.name !== 'echo') check(entrant, 'census', await entrant.clients.ask('census'));
   }
-  for (const load of loads) console.log(['', ...tableOf(entrants, load)].join('\n'));
+  for (const load of loads) console.log(['', ...tableOf(takingPart(entrants, load), load)].join('\n'));
   console.log(['', ...entrants.flatMap(sharesOf), '', ...verdictLines(verdictsOf(entrants)), ...faults].join('\n'));
   return faults.length === 0 ? 0 : 1;
+}
+
+function takingPart(entrants: readonly Entrant[], load: Load): Entrant[] {
+  return entrants.filter(({ name }) => load !== 'queued' || !(SERVERS[name] as PublicServer).endsIfSuspended);
 }
 
 async function measure(entrant: Entrant, load: Load, seconds: number): Promise<Round> {

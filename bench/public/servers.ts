@@ -10,6 +10,8 @@ import { hashesOf, type Mode, type Population } from './clients.ts';
 
 export interface PublicServer {
   readonly mode: Mode;
+  /** True if it exits when it is suspended and resumed, so that its queues cannot be filled. */
+  readonly endsIfSuspended?: boolean;
   /** Returns what is missing and how to install it, or false. */
   missing(): string | false;
   /** @param directory an empty folder @param threads that answer clients */
@@ -39,6 +41,7 @@ export const SERVERS = {
   },
   aquatic_udp: {
     mode: 'dual',
+    endsIfSuspended: true,
     missing: () => missingAquatic('aquatic_udp'),
     start: (directory, _, threads) =>
       startAquatic(

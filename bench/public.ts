@@ -12,7 +12,7 @@ import { describeMachine, machineLine } from './machine.ts';
 import { median } from './median.ts';
 import { names, positive, runBenchmark, UsageError } from './options.ts';
 import { type Clients, startClients, type Tally } from './public/clients.ts';
-import { type PublicServer, SERVERS, type ServerName } from './public/servers.ts';
+import { SERVERS, type ServerName } from './public/servers.ts';
 import type { RunningServer } from './server.ts';
 import { aligned, format } from './table.ts';
 import { type Verdict, verdictLines, verdictOf } from './target.ts';
@@ -35,7 +35,7 @@ const PEERS_PER_CONTENT = 4;
 /** Lets the compiler of Swarmkeeper see the load before it counts. Each thread compiles its own code, and gets a second more. */
 const WARM_UP_SECONDS = 2;
 
-/** For each core. A receive buffer of 8 MiB holds this many. */
+/** For each receive queue, up to one for each core. A receive buffer of 8 MiB holds this many. */
 const QUEUED_REQUESTS = 16_000;
 
 /** The DB thread makes a checkpoint after half a second without changes. */
@@ -133,17 +133,17 @@ async function main(): Promise<number> {
 }
 
 function takingPart(entrants: readonly Entrant[], load: Load): Entrant[] {
-  return entrants.filter(({ name }) => load !== 'queued' || !(SERVERS[name] as PublicServer).endsIfSuspended);
+  return entrants.filter(({ name, threads }) => load !== 'queued' || SERVERS[name].queues(threads) > 0);
 }
 
 async function measure(entrant: Entrant, load: Load, seconds: number): Promise<Round> {
-  const { server, clients, threads } = entrant;
+  const { name, server, clients, threads } = entrant;
   if (load === 'queued') {
     await clients.ask('again 0.1');
     allowCpus(server, BOTH_CPUS);
   }
   const [before, threadsBefore] = [processSeconds(server.pid), threadSeconds(server.pid)];
-  const queued = QUEUED_REQUESTS * Math.min(threads, BOTH_CPUS.length);
+  const queued = QUEUED_REQUESTS * Math.min(SERVERS[name].queues(threads), BOTH_CPUS.length);
   const tally = await clients.ask(
     load === 'queued' ? `queued ${seconds} ${server.pid} ${queued}` : `${load} ${seconds}`,
   );
@@ -151,7 +151,7 @@ async function measure(entrant: Entrant, load: Load, seconds: number): Promise<R
   allowCpus(server, [SERVER_CPU]);
   const shares = threadSeconds(server.pid)
     .entries()
-    .map(([name, now]) => [name, (now - (threadsBefore.get(name) ?? 0)) / used] as const);
+    .map(([thread, now]) => [thread, (now - (threadsBefore.get(thread) ?? 0)) / used] as const);
   return { ...tally, rate: answersOf(tally) / used, shares: new Map(shares) };
 }
 

@@ -10,8 +10,8 @@ import { hashesOf, type Mode, type Population } from './clients.ts';
 
 export interface PublicServer {
   readonly mode: Mode;
-  /** True if it exits when it is suspended and resumed, so that its queues cannot be filled. */
-  readonly endsIfSuspended?: boolean;
+  /** Returns how many receive queues can be filled while it is suspended. */
+  queues(threads: number): number;
   /** Returns what is missing and how to install it, or false. */
   missing(): string | false;
   /** @param directory an empty folder @param threads that answer clients */
@@ -25,6 +25,7 @@ const withLargeBuffers = () => ['env', `LD_PRELOAD=${compileLargeBuffers()}`] as
 export const SERVERS = {
   swarmkeeper: {
     mode: 'dual',
+    queues: (threads) => threads,
     missing: () => false,
     start(directory, _, threads) {
       // Instances with the same name would form one cluster.
@@ -35,13 +36,16 @@ export const SERVERS = {
   opentracker: {
     // Debian builds it without IPv6.
     mode: 'ipv4',
+    // Its workers share a socket.
+    queues: () => 1,
     missing: () => missingPrograms('opentracker'),
     start: (directory, population, threads) =>
       startOpentracker(directory, hashesOf(population), withLargeBuffers(), threads),
   },
   aquatic_udp: {
     mode: 'dual',
-    endsIfSuspended: true,
+    // It exits when it is resumed.
+    queues: () => 0,
     missing: () => missingAquatic('aquatic_udp'),
     start: (directory, _, threads) =>
       startAquatic(
@@ -53,6 +57,7 @@ export const SERVERS = {
   },
   echo: {
     mode: 'echo',
+    queues: () => 1,
     missing: () => false,
     start: () => startPinned([...withLargeBuffers(), compileEcho()], announcedPort),
   },

@@ -120,7 +120,9 @@ async function main(): Promise<number> {
         check(entrant, LOADS[load], result);
         entrant.rounds[load].push(result);
       }
-      const rates = takingPart(entrants, load).map((each) => `${labelOf(each)} ${format(each.rounds[load].at(-1)!.rate, 0)}`);
+      const rates = takingPart(entrants, load).map(
+        (each) => `${labelOf(each)} ${format(each.rounds[load].at(-1)!.rate, 0)}`,
+      );
       console.log(`round ${round}, ${LOADS[load]}: ${rates.join(', ')}`);
     }
   }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DeliveryWait, LATECOMERS_MS, NAMESAKES_MS, PATIENCE_MS } from './delivery.ts';
+import { DeliveryWait, LATECOMERS_MS, PATIENCE_MS } from './delivery.ts';
 import type { MachineStatus } from './peer-control.ts';
 
 const inStates = (...states: MachineStatus['state'][]): MachineStatus[] =>
@@ -34,13 +34,6 @@ test('the wait leaves time for latecomers, and ends if nobody answers', () => {
   assert.equal(wait.isOver(inStates('done'), 1_000 + LATECOMERS_MS), true);
   const lonely = new DeliveryWait(0);
   assert.deepEqual([lonely.isOver([], PATIENCE_MS - 1), lonely.isOver([], PATIENCE_MS)], [false, true]);
-});
-
-test('machines that were named one by one leave less time, which a namesake begins anew', () => {
-  const wait = new DeliveryWait(0, () => true);
-  const [one, two] = [inStates('done'), inStates('done', 'done')];
-  const looks = [wait.isOver(one, 0), wait.isOver(one, NAMESAKES_MS - 1), wait.isOver(two, NAMESAKES_MS)];
-  assert.deepEqual([...looks, wait.isOver(two, 2 * NAMESAKES_MS)], [false, false, false, true]);
 });
 
 test('a mistake is not waited for, but the other machines are', () => {

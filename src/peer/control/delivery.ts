@@ -9,16 +9,6 @@ const LOOK_MS = 200;
 export const PATIENCE_MS = 30_000;
 /** Nobody knows how many machines have a label. No new one may have answered for this long before the wait ends. */
 export const LATECOMERS_MS = 3_000;
-/** A name or an address seldom stands for a second machine, such as a clone. In this time, that has had two offers, even over Wi-Fi. */
-export const NAMESAKES_MS = 1_600;
-/** The table of a peer in this process is cheap to read. The wait looks at it this often, for each machine in it. */
-const LOCAL_LOOK_MS = 20;
-
-/** What a caller knows whose peer runs in its own process. */
-export interface LocalWait {
-  /** Returns true if the targets are the names or addresses of exactly these machines, so that none seems to be a label. */
-  areNamed(machines: readonly MachineStatus[]): boolean;
-}
 
 /** Some machines do not have what was offered to them. */
 export class NotEverywhereError<Machine extends MachineStatus = MachineStatus> extends PeerError {
@@ -55,9 +45,8 @@ export function delivery(machines: () => Promise<MachineStatus[]>): Delivery {
 export async function everywhere<Machine extends MachineStatus>(
   machines: () => Promise<Machine[]>,
   { signal, onProgress }: WaitOptions<Machine[]> = {},
-  local?: LocalWait,
 ): Promise<Machine[]> {
-  const wait = new DeliveryWait(performance.now(), local?.areNamed);
+  const wait = new DeliveryWait(performance.now());
   for (;;) {
     signal?.throwIfAborted();
     const all = await machines();
@@ -67,21 +56,19 @@ export async function everywhere<Machine extends MachineStatus>(
       if (missing.length === 0 && all.length > 0) return all;
       throw new NotEverywhereError(missing, all.length);
     }
-    await sleep(local ? Math.min(LOOK_MS, LOCAL_LOOK_MS * Math.max(1, all.length)) : LOOK_MS);
+    await sleep(LOOK_MS);
   }
 }
 
 /** Decides when nothing more can be expected of the machines. */
 export class DeliveryWait {
   readonly #startedAtMs: number;
-  readonly #areNamed: LocalWait['areNamed'];
   /** Since when each silent machine has been so, by id. */
   #silentAtMs = new Map<string, number>();
   #answering = 0;
   #latestAtMs: number;
 
-  constructor(nowMs: number, areNamed: LocalWait['areNamed'] = () => false) {
-    this.#areNamed = areNamed;
+  constructor(nowMs: number) {
     this.#startedAtMs = nowMs;
     this.#latestAtMs = nowMs;
   }
@@ -96,7 +83,6 @@ export class DeliveryWait {
     this.#silentAtMs = new Map(silent.map(({ id }) => [id, this.#silentAtMs.get(id) ?? nowMs]));
     if (all.some(({ state }) => state === 'asked' || state === 'downloading')) return false;
     const waitingSince = all.length === 0 ? [this.#startedAtMs] : [...this.#silentAtMs.values()];
-    if (waitingSince.some((atMs) => nowMs - atMs < PATIENCE_MS)) return false;
-    return nowMs - this.#latestAtMs >= (this.#areNamed(all) ? NAMESAKES_MS : LATECOMERS_MS);
+    return waitingSince.every((atMs) => nowMs - atMs >= PATIENCE_MS) && nowMs - this.#latestAtMs >= LATECOMERS_MS;
   }
 }

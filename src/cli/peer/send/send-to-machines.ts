@@ -1,7 +1,6 @@
 import { hasFailed } from '../../../peer/control/completion.ts';
 import { everywhere, isRemembered, NotEverywhereError } from '../../../peer/control/delivery.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
-import { isCalled } from '../../../peer/control/machine-names.ts';
 import type { MachineStatus } from '../../../peer/control/peer-control.ts';
 import { shownName } from '../../../runtime/visible-text.ts';
 import { CommandError, EXIT_FAILED } from '../../command-error.ts';
@@ -97,10 +96,7 @@ export class SendToMachines {
    *   soon as `signalled` resolves
    */
   async everywhere(signalled: Promise<unknown> = new Promise(() => {})): Promise<void> {
-    const areNamed = (all: readonly MachineStatus[]) =>
-      this.#to.every((target) => all.some(({ name, host }) => host !== null && isCalled({ name, host }, target))) &&
-      all.every(({ name, host }) => host !== null && this.#to.some((target) => isCalled({ name, host }, target)));
-    const waited = everywhere(async () => this.#downloads(), { signal: this.#closing.signal }, { areNamed });
+    const waited = everywhere(async () => this.#downloads(), { signal: this.#closing.signal });
     try {
       await Promise.race([waited, signalled.then(() => Promise.reject(interrupted()))]);
       process.off('exit', failAtExit);

@@ -141,7 +141,7 @@ export class FirstCopy {
     this.#announceAll(session);
   }
 
-  /** @returns false if it was no receiver */
+  /** @returns false if it was not a receiver */
   #forget(session: PeerSession): boolean {
     if (!this.#receivers.delete(session)) return false;
     this.#resting.delete(session);

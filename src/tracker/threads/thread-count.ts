@@ -1,4 +1,4 @@
-/** More threads would only wait for the one that changes the table. */
+/** The one thread that changes the table is full long before this many. */
 export const MOST_SERVE_THREADS = 64;
 
 /**

@@ -187,7 +187,7 @@ function tellWaiting(line: string, name: string, folder: string, view: TransferV
   view.say([line], { event: 'waiting', name, folder: resolve(folder) });
 }
 
-/** Returns the request for the version that has replaced an incomplete download. What has arrived counts for it. */
+/** Returns the request for the version that has replaced an incomplete download. It reuses the data received so far. */
 async function requestForSuccessor(
   peer: LocalPeer,
   former: string,

@@ -86,7 +86,7 @@ export class TlsLink implements PeerLink {
   readonly isEncrypted = true;
   readonly #stream: LinkStream;
   readonly #socket: TLSSocket;
-  /** Writes that TLS has not got completely, oldest first, with the parts that are left. */
+  /** Writes not yet passed to TLS in full, oldest first, with the parts that are left. */
   readonly #waiting: { readonly parts: Uint8Array[]; readonly done: (() => void) | undefined }[] = [];
   #waitingBytes = 0;
   #isEncrypting = false;

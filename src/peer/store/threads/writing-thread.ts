@@ -57,7 +57,7 @@ interface OpenContent {
   readonly requireDisks: () => void;
   /** See `fullPathOf`. */
   readonly fullPath: string;
-  /** Undefined before the first cold chunk, and null if the system has no such writes. */
+  /** Undefined before the first chunk that may bypass the page cache, and null if the system has no such writes. */
   direct?: DirectWrites | null;
   groupTimer?: NodeJS.Timeout | undefined;
   /** The error of a group that ended between requests. The next request reports it. */

@@ -248,6 +248,7 @@ export class VersionedPath {
         // A work folder that cannot be tidied up does no harm.
         this.inTurn(async () => this.#state === state && (await this.#cancel('staged'))).catch(() => {});
       },
+      onEnded: () => contents.get(sha1)?.disconnect(),
     };
   }
 

@@ -33,6 +33,8 @@ export interface NextVersion extends UpdateStyle {
   readonly lacksManifest: () => boolean;
   /** Called when its files are in place, and it is an ordinary content. */
   readonly onSwitched: (handOver: HandOver) => void;
+  /** Called if the stage ends before that. It must close the download, which would take refused calls for a fault of the disk. */
+  readonly onEnded: () => void;
 }
 
 export interface StageOptions {
@@ -103,10 +105,12 @@ export class Stage {
     this.#next = next;
   }
 
-  /** Stages nothing more, and waits for a switch under way. If the content is still staged then, close its download before `release`. */
+  /** Lets a switch under way finish, and then stages nothing more. */
   async end(): Promise<void> {
+    // Not `isStaged`: the next switch could begin before its promise has settled.
+    while (this.#switching) await this.#switching.catch(() => {});
+    if (!this.#isEnded) this.#next?.onEnded();
     this.#isEnded = true;
-    await this.isStaged();
   }
 
   /** Unlocks the work folder, and deletes it if it is empty. @returns true if it has a switch for `recover`; nothing is dropped then */

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import { Worker } from 'node:worker_threads';
 import { openSqliteFile, openSqliteReader, requireLevel, type SqliteFormat } from './sqlite-file.ts';
 import { temporaryFolder } from './testing/storage-faults.ts';
 
@@ -43,6 +45,20 @@ describe('formats of SQLite files', () => {
     assert.equal(db.prepare('PRAGMA user_version').get()!.user_version, 3);
     db.exec("INSERT INTO AUTHOR VALUES ('Ada')");
     db.close();
+  });
+
+  it('waits for another connection that is creating the same file', async () => {
+    const path = join(temporaryFolder(), 'notes.db');
+    const other = new Worker(
+      `const db = new (require('node:sqlite').DatabaseSync)(${JSON.stringify(path)});
+      db.exec('BEGIN IMMEDIATE');
+      require('node:worker_threads').parentPort.postMessage('locked');
+      setTimeout(() => db.close(), 200);`,
+      { eval: true },
+    );
+    await once(other, 'message');
+    using db = openSqliteFile(path, { ...FIRST, pragmas: 'PRAGMA busy_timeout = 60000' });
+    assert.equal(db.prepare('PRAGMA journal_mode').get()!.journal_mode, 'wal');
   });
 
   it('does not change a file of a later release and says what to do', () => {

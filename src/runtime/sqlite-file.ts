@@ -228,7 +228,13 @@ function isEmpty(db: DatabaseSync): boolean {
 }
 
 function create(db: DatabaseSync, format: SqliteFormat): void {
-  db.exec('PRAGMA journal_mode = WAL');
+  try {
+    db.exec('PRAGMA journal_mode = WAL');
+  } catch (error) {
+    if (diagnose(error).code !== 'IN_USE') throw error;
+    // Another process is creating the file too. A transaction waits for it, but a change of the journal ignores `busy_timeout`.
+    db.exec('BEGIN IMMEDIATE; ROLLBACK; PRAGMA journal_mode = WAL');
+  }
   db.exec('BEGIN IMMEDIATE');
   // Another process may have created the tables in the meantime.
   if (isEmpty(db)) {

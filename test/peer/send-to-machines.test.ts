@@ -189,6 +189,19 @@ test('a missing key and a mistyped label end `send` with their cause', async (t)
   );
 });
 
+test('the cause is also told if the machine answers only after a warning that nobody does', async (t) => {
+  const stage = await Stage.open(t, cluster);
+  const { process: peer } = await startPeer(stage, 'one', '--label', 'library');
+  await stage.write('notes.txt', 1_000);
+  peer.kill('SIGSTOP');
+  const send = stage.run('send', stage.path('notes.txt'), '--to', 'libary');
+  await send.until('it warns', () => send.stderr.includes('no machine answers at all'));
+  peer.kill('SIGCONT');
+  const { code, stderr } = await send.ended();
+  assert.equal(code, 1);
+  assert.match(stderr, /did you mean "library"/);
+});
+
 test('`accept --all` sorts by sender and leaves mirrors waiting, and `remove --finished` keeps the files', async (t) => {
   const stage = await Stage.open(t, cluster);
   await startPeer(stage, 'teacher');

@@ -48,7 +48,7 @@ export class SendToMachines {
   readonly #purpose: Purpose;
   /** By sha1. */
   readonly #sent = new Map<string, Sent>();
-  /** The ids of the machines that were named as missing. */
+  /** The machines that were named as missing, by `missOf`. */
   readonly #missed = new Set<string>();
   /** The ids of the machines that were named because their key differs. */
   readonly #leftOut = new Set<string>();
@@ -186,13 +186,13 @@ export class SendToMachines {
 
   /** A terminal shows this in its table. */
   #tellIfMissed(machine: MachineStatus): void {
-    const { id, state, reason, mistake } = machine;
+    const { state, reason, mistake } = machine;
     // The wait ends with this mistake, unless other machines keep it going.
     if (mistake && this.#purpose === 'wait' && this.#downloads().every((each) => each.mistake)) return;
     const isInTable = watchedTerminal() && !this.#json && this.#purpose !== 'follow';
     const isUnexplained = reason === null && this.#purpose !== 'follow';
-    if (state !== 'silent' || isUnexplained || this.#missed.has(id) || isInTable) return;
-    this.#missed.add(id);
+    if (state !== 'silent' || isUnexplained || this.#missed.has(missOf(machine)) || isInTable) return;
+    this.#missed.add(missOf(machine));
     this.#view.warn(silentLine(machine));
   }
 }
@@ -213,10 +213,15 @@ export function interrupted(): CommandError {
   );
 }
 
-/** @param told the ids of the machines that a warning has named already */
+/** A late answer can show that the silence of a machine is the user's mistake. That is news, even after a warning. */
+function missOf({ id, mistake }: MachineStatus): string {
+  return `${id} ${mistake}`;
+}
+
+/** @param told the machines that a warning has named already, by `missOf` */
 function mistaken({ missing, code }: NotEverywhereError, told: ReadonlySet<string>): CommandError {
   const lines = [...new Set(missing.map(silentLine))];
-  const isTold = missing.every(({ id }) => told.has(id));
+  const isTold = missing.every((each) => told.has(missOf(each)));
   return Object.assign(new CommandError(code, lines.join('; ')), { lines: isTold ? ['nothing was sent'] : lines });
 }
 

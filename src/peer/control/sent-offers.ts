@@ -7,7 +7,7 @@ import type { PrivateSenderOptions } from '../sending/private/private-sender.ts'
 import type { Recipients } from '../sending/recipients.ts';
 import type { Peer } from './peer.ts';
 import type { MachineStatus, NearbyMachine } from './peer-control.ts';
-import { closedError, PeerError } from './peer-error.ts';
+import { closedError, PeerError, unknownContent } from './peer-error.ts';
 
 const SEEN_FILE = 'machines.json';
 
@@ -35,7 +35,7 @@ export class SentOffers {
   /**
    * Offers a content. If it is offered already, that is a new offer: the machines check it again, and ask again.
    * A sent content is offered privately, and the machines of its earlier offer get nothing more unless this one includes them.
-   * @throws {PeerError} NOT_COMPLETE, PRIVATE, CLOSED
+   * @throws {PeerError} NOT_COMPLETE, PRIVATE, CLOSED; NOT_FOUND if it is removed meanwhile
    */
   async offer(
     content: PeerContent,
@@ -47,6 +47,7 @@ export class SentOffers {
     if (isPrivate && !sent) throw new PeerError('PRIVATE', 'peers of a private torrent meet only at its trackers');
     const { PrivateSender } = await import('../sending/private/private-sender.ts');
     const offers = await this.#opened();
+    if (!this.#peer.contents.get(sha1)) throw unknownContent(sha1);
     const { key } = this.#options;
     const carrier = sent && new PrivateSender({ peer: this.#peer, key, content, to, ...choices });
     // Receivers compare it with the torrent, so it includes pad files.

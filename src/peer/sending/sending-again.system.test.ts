@@ -129,3 +129,10 @@ test('a machine is listed with its labels, and is missed once it has gone', asyn
     [['pc-7', 'silent']],
   );
 });
+
+test('a content that is removed while the sockets for its offer open is not offered', async (t) => {
+  const { sender, sha1 } = await twoPeers(t, generateMemberKey());
+  const refused = assert.rejects(sender.offer(sha1, ['lab']), { code: 'NOT_FOUND' });
+  await Promise.all([sender.remove(sha1), refused]);
+  assert.deepEqual(sender.sentOffers.status(sha1), { to: [], machines: [] });
+});

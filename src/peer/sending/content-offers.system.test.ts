@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { testNetwork } from '../../../test/harness/test-network.ts';
 import { waitFor } from '../../../test/harness/wait-for.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
@@ -11,6 +12,7 @@ import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { openPeer } from '../control/open-peer.ts';
 import { Network } from '../discovery/network/network.ts';
 import { ContentOffers } from './content-offers.ts';
+import { OfferListener } from './offer-listener.ts';
 import { ReceivedOffers } from './received-offers.ts';
 
 const HOST = '127.0.0.1';
@@ -57,4 +59,34 @@ test('a machine that receives nothing is noticed, also with the Map of Node 24',
   t.after(() => offers.close());
   offers.offer({ infoHash: randomBytes(20), name: 'exam.txt', size: 10 }, ['pc-7']);
   assert.deepEqual(await waitFor('a stalled machine', () => stalled[0]), { host: HOST, port: 2 });
+});
+
+test('the list waits longer for a first machine, and a stall does not use up its time', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout', 'setInterval', 'Date'] });
+  const realNow = performance.now.bind(performance);
+  t.mock.method(performance, 'now', () => realNow() + Date.now());
+  const pass = async (ms: number, stepMs: number) => {
+    for (let leftMs = ms; leftMs > 0; leftMs -= stepMs) {
+      t.mock.timers.tick(stepMs);
+      await nextTurn();
+    }
+  };
+  const network = new Network({ group: testNetwork().group, interfaces: [HOST] });
+  t.after(() => network.close());
+  const common = { discovery: { network, meetings: [] }, key: null };
+  const offers = await ContentOffers.open({ ...common, port: 1 });
+  t.after(() => offers.close());
+  const listed = offers.machines();
+  await pass(1_800, 50);
+  const machine = { name: 'pc-7', labels: [], folder: 'data' };
+  const listener = new OfferListener({ ...common, port: 2, machine, onOffer: () => {} });
+  t.after(() => listener.close());
+  await listener.listen();
+  await pass(3_000, 3_000);
+  await waitFor('the answer', async () => (await offers.machines()).length > 0);
+  await pass(3_000, 50);
+  assert.deepEqual(
+    (await listed).map(({ name }) => name),
+    ['pc-7'],
+  );
 });

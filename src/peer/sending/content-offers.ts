@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { deriveKey } from '../../cluster/transport/member-key.ts';
+import { pause } from '../discovery/trackers/with-timeout.ts';
 import { type ListedMachine, MachineRoll } from './machine-roll.ts';
 import { type FoundMachine, MachineSearch, type MachineSearchOptions } from './machine-search.ts';
 import { ENTRY_BYTES } from './message-fields.ts';
@@ -19,6 +19,7 @@ const REPEAT_MS = 1_000;
 /** How long a new search for machines takes in one network, and how long it continues after the last request for the list. */
 const LIST_MS = 1_500;
 const LISTING_MS = 30_000;
+const LOOK_MS = 50;
 /** A machine that receives nothing for this long may be unable to connect, so the sender tries it from its side. */
 const STALLED_MS = 2_000;
 
@@ -143,11 +144,13 @@ export class ContentOffers {
   async machines(): Promise<ListedMachine[]> {
     this.#listedAtMs = performance.now();
     const sinceMs = this.#searchesSinceMs ?? this.#seek();
-    for (;;) {
-      const leftMs = sinceMs + LIST_MS + this.#search.slownessMs - performance.now();
-      if (leftMs <= 0) return this.#roll.listed;
-      await sleep(leftMs, undefined, { signal: this.#closing.signal });
+    // A machine whose firewall drops multicast DNS may need a second to make itself known, so an empty list gets twice the time.
+    const listMs = () => LIST_MS + Math.max(this.#search.slownessMs, this.#search.present.length === 0 ? LIST_MS : 0);
+    // Counted, because the answers of a time in which this process stood still are not read yet.
+    for (let waitedMs = performance.now() - sinceMs; waitedMs < listMs(); waitedMs += LOOK_MS) {
+      await pause(LOOK_MS, this.#closing.signal);
     }
+    return this.#roll.listed;
   }
 
   /** Can be called twice. */

@@ -56,6 +56,12 @@ it('does not let the others wait for the pieces of a machine that hardly uploads
   assert.ok(Math.max(...others) < 2.5, `the last of the others took ${Math.max(...others)} times the bound`);
 });
 
+it('does not let a crowd whose machines all upload slowly wait long for an idle seeder', async () => {
+  const { times } = await simulateSwarm({ ...fast, machines: 4, stingy: 4, bytesPerSecond: 25_000_000 });
+  // The bound is 0.35 s. They would need 25 s to supply each other.
+  assert.ok(Math.max(...times) < 25, `the last machine took ${Math.max(...times)} times the bound`);
+});
+
 it('serves machines that cannot reach each other, a few seconds later at most', async () => {
   for (const islands of [2, fast.machines]) {
     const { times } = await simulateSwarm({ ...fast, islands });

@@ -8,8 +8,8 @@ import type { PeerSession } from './peer-session.ts';
 const MOST_PIECES = 65_536;
 /** This many receivers that report their supply are a crowd. Among fewer, a slow one would hold too large a part of the content. */
 export const CROWD = 4;
-/** A crowd has at least this long to pass the first copy around. */
-export const LEAST_HOLD_MS = 60_000;
+/** A crowd has at least this long to pass the first copy around. One that uploads slowly waits this long while we are idle. */
+export const LEAST_HOLD_MS = 5_000;
 
 /**
  * Sends the first copy of a content that only we have. It hides our pieces from the peers, and announces each piece to one of them.

@@ -521,7 +521,7 @@ export class Download implements DownloadStatus {
     this.#tell({ type: 'taken' });
   }
 
-  /** Starts seeding once all wanted pieces are present and durable. */
+  /** Starts seeding once all wanted pieces are present and durable. It must not reject. */
   async #finishIfDone(): Promise<void> {
     const mayFinish = () => this.#state !== 'paused' && this.#state !== 'seeding' && !this.#closed;
     if (!this.picker.isDone || !mayFinish()) return;
@@ -535,7 +535,9 @@ export class Download implements DownloadStatus {
       this.#failed(error as StoreError);
       return;
     }
-    if (changed.length > 0) return await this.#checkAgain(changed);
+    if (changed.length > 0) return await this.#checkAgain(changed).catch((error) => this.#failed(error));
+    // Hashing has begun meanwhile, and the download continues when that is over.
+    if (this.doubtful.pieces.count > 0) return;
     this.#hasRechecked = false;
     if (!mayFinish()) return;
     // The user may have chosen more files meanwhile.

@@ -66,6 +66,13 @@ async function resumed(t: TestContext): Promise<Scene> {
   return await scene(t, content, { folder: first.folder });
 }
 
+/** The same with other times for `a`, so that it is hashed again at the end. */
+async function touched(t: TestContext): Promise<Scene> {
+  const at = await resumed(t);
+  utimesSync(pathOf(at, 'a'), 1, 1);
+  return at;
+}
+
 /** Writes the note into a file, and keeps its length. @param to another path, as an editor that replaces the file uses */
 async function edit(at: Scene, name: string, offset: number, to = name): Promise<void> {
   const bytes = readFileSync(pathOf(at, name));
@@ -229,6 +236,54 @@ describe('A file of an incomplete download', { concurrency: true }, () => {
     await offerAll(at);
     await at.finished();
     assert.deepEqual([at.download.connections.downMeter.total, at.download.restored], [content.info.size, []]);
+  });
+
+  it('is hashed to the end if its times changed, even if the download tries twice to finish', async (t) => {
+    const at = await touched(t);
+    const { storage } = at.manager;
+    const [finish, check] = [storage.finish.bind(storage), storage.check.bind(storage)];
+    const finishes = t.mock.method(storage, 'finish').mock;
+    finishes.mockImplementationOnce((...values) => {
+      // The end of a wait for the manifest makes it try again.
+      queueMicrotask(() => at.download.seekManifest());
+      return finish(...values);
+    });
+    const states = new Set<string>();
+    t.mock.method(storage, 'check', async (sha1: string, piece: number) => {
+      await until('the second attempt', () => finishes.callCount() > 1);
+      await finishes.calls[1].result;
+      return await check(sha1, piece).finally(() => states.add(at.download.state));
+    });
+    await offerAll(at);
+    await at.finished();
+    assert.deepEqual([...states], ['checking']);
+  });
+
+  it('may be hashed again at the end while the download is removed', async (t) => {
+    const at = await touched(t);
+    const { storage } = at.manager;
+    const check = storage.check.bind(storage);
+    const checks = t.mock.method(storage, 'check', async (sha1: string, piece: number) => {
+      await at.manager.remove(sha1);
+      return await check(sha1, piece);
+    }).mock;
+    await offerAll(at);
+    await until('it is hashed', () => checks.callCount() > 0);
+    await assert.rejects(checks.calls[0].result!, { code: 'NOT_OPEN' });
+    await at.manager.close();
+    assert.equal(at.download.reason, undefined);
+  });
+
+  it('pauses the download if it cannot be hashed again at the end', async (t) => {
+    const at = await touched(t);
+    const { mock } = t.mock.method(at.manager.storage, 'check', () =>
+      Promise.reject(Object.assign(new Error('content/a cannot be read'), { code: 'EIO' })),
+    );
+    await offerAll(at);
+    await assertStopped(at, 'EIO', 'a');
+    mock.restore();
+    await at.download.resume();
+    await at.finished();
   });
 
   it('does not count as complete if it was replaced by a copy, which later pieces would miss', async (t) => {

@@ -17,7 +17,7 @@ const FILLS_UNDER_WAY = 8;
 
 /** What the filler needs from its download. */
 export interface FillerOwner {
-  readonly download: DownloadStatus;
+  readonly download: DownloadStatus & { readonly isClosed: boolean };
   readonly earlier: EarlierVersions | undefined;
   hasManifest(): boolean;
   loadManifest(): Promise<Uint8Array | undefined>;
@@ -81,7 +81,8 @@ export class PieceFiller implements LocalBytes {
   /** Finds out what can be filled. Call it again for each new manifest. It never rejects. */
   async prepare(): Promise<void> {
     const { download, earlier } = this.#owner;
-    if (download.picker.isDone) return;
+    // After the last `release`, nobody would free the thread of the earlier versions.
+    if (download.picker.isDone || download.isClosed) return;
     const preparation = ++this.#preparation;
     this.#stage = 'preparing';
     try {

@@ -16,6 +16,8 @@ import { waitFor } from '../harness/wait-for.ts';
 /** Longer than the stall after which an open tracker drops announces by UDP. */
 const LONG_FREEZE_MS = 5_200;
 const SHORT_FREEZE_MS = 1_500;
+/** Longer than a slave holds a request, and half as long as it waits for the master's reply. */
+const MEDIUM_FREEZE_MS = 2_500;
 const KINDS = ['one request', 'keep-alive', 'HTTPS'] as const;
 
 /** A client's connection. All kinds but the first have had a reply, so the main thread serves them. */
@@ -82,12 +84,17 @@ test('announces that wait through a stall', async (t) => {
     `/announce?${announceQuery(infoHash, port, { event })}`;
 
   await t.test('without a stall, a client may close its sending side, or hang up after `stopped`', async () => {
+    const halfClose = async (kind: (typeof KINDS)[number], infoHash: Uint8Array) => {
+      const connection = await open(kind);
+      await connection.send(announce(infoHash, 1));
+      connection.end();
+      return connection.status();
+    };
+    // The main thread has just loaded the routes. On a busy machine, that takes long enough to be a stall.
+    await waitFor('the main thread to catch up', async () => (await halfClose('keep-alive', newInfoHash())) === 200);
     for (const kind of KINDS) {
       const infoHash = newInfoHash();
-      const halfClosing = await open(kind);
-      await halfClosing.send(announce(infoHash, 1));
-      halfClosing.end();
-      assert.equal(await halfClosing.status(), 200, kind);
+      assert.equal(await halfClose(kind, infoHash), 200, kind);
       const leaving = await open(kind);
       await leaving.send(announce(infoHash, 1, 'stopped'));
       leaving.hangUp();
@@ -98,7 +105,7 @@ test('announces that wait through a stall', async (t) => {
   for (const [name, frozen, asked, freezeMs] of [
     ['a slave', slave, slave, LONG_FREEZE_MS],
     ['the master', master, master, SHORT_FREEZE_MS],
-    ['the master behind a slave', master, slave, SHORT_FREEZE_MS],
+    ['the master behind a slave', master, slave, MEDIUM_FREEZE_MS],
   ] as const) {
     await t.test(`when ${name} wakes up, only \`stopped\` and the announces of waiting clients count`, async () => {
       const [ABANDONED, STOPPING, WAITING, BY_UDP] = [1, 2, 3, 4];

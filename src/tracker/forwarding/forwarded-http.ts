@@ -62,7 +62,7 @@ export class ForwardedHttp {
     const ip = this.#localPeers.listedAs(sender);
     const now = performance.now();
     const sentAt = now - Math.max(client.delayMs, this.#stalls.delayMs());
-    const wait = { client, readAt: now, sentAt, confirmedAt: sentAt, stall: undefined };
+    const wait = { client, readAt: now, sentAt, confirmedAt: sentAt, stall: undefined, isExtended: false };
     const request: Request = { path: '/announce', query, ip: ip.slice(), respond, until: now + HOLD_MS, wait };
     const later = this.#later.size === 0 ? undefined : this.#later.get(subjectOf(request));
     if (later === undefined) {
@@ -147,12 +147,21 @@ export class ForwardedHttp {
     else this.#frontEnd.refuseAbandoned(request.respond);
   }
 
-  /** An instance that has stalled only wants to know that the client still waits, so ask it again immediately. */
+  /**
+   * An instance that has stalled only wants to know that the client still waits, so ask it again immediately. It names no stall for a
+   * `stopped`. A master also needs a moment to renew its lease after a stall, so the time for holding these announces begins again.
+   */
   #refused(request: Request, stall: number | undefined): void {
-    if (request.wait === undefined || stall === undefined) {
+    const { query, wait } = request;
+    const now = performance.now();
+    if (wait !== undefined && !wait.isExtended && (stall !== undefined || isKeptStop(query, now - wait.sentAt))) {
+      wait.isExtended = true;
+      request.until = now + HOLD_MS;
+    }
+    if (wait === undefined || stall === undefined) {
       this.#hold(request);
     } else {
-      request.wait.stall = stall;
+      wait.stall = stall;
       this.#serve(request);
     }
   }
@@ -183,7 +192,7 @@ interface Request {
   readonly ip: Uint8Array;
   readonly respond: RespondHttp;
   /** When to stop holding the request, in milliseconds of `performance.now`. */
-  readonly until: number;
+  until: number;
   /** Only for announces. A late scrape does no harm. */
   readonly wait?: Wait;
   /** Set by `subjectOf`. */
@@ -200,6 +209,8 @@ interface Wait {
   confirmedAt: number;
   /** See `Problem.stall`. */
   stall: number | undefined;
+  /** `Request.until` is extended only once. */
+  isExtended: boolean;
 }
 
 const PATIENT_CLIENT: HttpClient = { delayMs: 0, isWaiting: async () => true };

@@ -88,6 +88,14 @@ const DELAYS: Record<string, (scene: Scene, send: (to: TestInstance) => Client) 
     scene.freeze(scene.master);
     return client;
   },
+  async 'in a member connection of a frozen master that must renew its lease'(scene, send) {
+    const client = send(scene.slave);
+    scene.freeze(scene.master);
+    scene.master.log.setMayAnswer(false);
+    await scene.links.settle();
+    scene.master.log.setMayAnswer(true);
+    return client;
+  },
   async 'in a member connection of a frozen relay'(scene, send) {
     await scene.links.loseMaster(scene.slave);
     const client = send(scene.slave);
@@ -170,6 +178,18 @@ for (const way of ['UDP', 'HTTP'] as const) {
     scene.send(way, scene.master, 'stopped');
     await scene.links.settle();
     assert.equal(scene.peers, 1);
+  });
+}
+
+for (const event of ['started', 'stopped'] as const) {
+  test(`an HTTP client gets 503 for \`${event}\` if a master that froze does not get its lease back`, async (t) => {
+    const scene = await Scene.open(t);
+    const client = scene.send('HTTP', scene.slave, event);
+    scene.freeze(scene.master);
+    scene.master.log.setMayAnswer(false);
+    // Each round takes 100 ms.
+    for (let round = 0; round < 25; round++) await scene.links.settle();
+    assert.equal(client.status, 503);
   });
 }
 

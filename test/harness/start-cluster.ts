@@ -25,7 +25,7 @@ export interface ClusterOptions extends RunOptions {
   readonly network?: TestNetwork;
 }
 
-/** An instance that was stopped with SIGSTOP does not reply. Do not wait longer for it. */
+/** An instance that was stopped with SIGSTOP does not reply. The search for the master does not wait longer for it. */
 const ANSWER_MS = 1_000;
 
 /**
@@ -191,13 +191,13 @@ export class TestCluster implements AsyncDisposable {
 
   /** The cluster's status as seen by each instance that replies in time. */
   async #views(): Promise<(Cluster & { instance: SwarmkeeperInstance })[]> {
-    const asked = this.living.map(async (instance) => ({ ...(await statusOf(instance)), instance }));
+    const asked = this.living.map(async (instance) => ({ ...(await statusOf(instance, ANSWER_MS)), instance }));
     const answers = await Promise.allSettled(asked);
     return answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
   }
 }
 
-function statusOf({ clientPort }: SwarmkeeperInstance): Promise<Cluster> {
+function statusOf({ clientPort }: SwarmkeeperInstance, timeoutMs = DEADLINE_MS): Promise<Cluster> {
   const address = { host: '127.0.0.1', port: clientPort };
-  return askApi(address, '/api/v1/cluster', ClusterSchema, { timeoutMs: ANSWER_MS });
+  return askApi(address, '/api/v1/cluster', ClusterSchema, { timeoutMs });
 }

@@ -6,6 +6,7 @@ import { get } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
+import { repeated } from '../../src/cli/admin/repeated.ts';
 import { newCertificate, writeCertificate } from '../harness/certificate.ts';
 import { announceQuery, httpGet, scrapeQuery } from '../harness/http-tracker.ts';
 import { exchange } from '../harness/raw-connection.ts';
@@ -131,5 +132,7 @@ test('a slave forwards them by HTTP to a master of 0.3.0', async () => {
   });
   await site.change(master, 'users', { users: [{ id: 'ann', passkey: KEY }] });
   await using slave = await startSwarmkeeper({ network, args: ['--expect', '2', ...ARGS] });
+  // A new instance listens before it has found the master.
+  await repeated(() => site.user(slave, 'ann'));
   await useShapes(slave, byFastPath);
 });

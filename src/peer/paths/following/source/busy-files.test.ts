@@ -104,7 +104,9 @@ describe('a file that is open for writing', { skip: process.platform !== 'linux'
     await sleep(200);
     await using second = await open(at.path('films/2'), 'w');
     await second.write(Buffer.alloc(2_000_000, 1));
-    assert.match((await reports('STILL_CHANGING')).message, /films\/2 is still being written/);
+    // If the patience ends before the first scan, the first message names only the folder.
+    const isNamed = async () => /films\/2 is still being written/.test((await reports('STILL_CHANGING')).message);
+    await waitFor('the name of the file', isNamed);
     await at.write('films/a', 'ab');
     await sleep(1_000);
     await second.close();

@@ -61,6 +61,7 @@ export class WatchingPeer implements AsyncDisposable {
     const [{ paths, contents, versions, keys }, path] = [this.peer, this.path(name)];
     /** The files of each version, as `PATH:LENGTH` with spaces between them. */
     const published: string[] = [];
+    let lastNumber = 0;
     const share = async (how: ShareOptions) => {
       await beforeHashing?.();
       const shared = await paths.share(path, how);
@@ -68,6 +69,9 @@ export class WatchingPeer implements AsyncDisposable {
         .download!.info.files.filter(({ kind }) => kind === 'file')
         .map(({ path, length }) => `${path.slice(1).join('/')}:${length}`)
         .sort();
+      // A file that was closed just before its scan is hashed again later, which makes no new version.
+      if (shared.version!.number === lastNumber) return shared;
+      lastNumber = shared.version!.number;
       if (published.push(files.join(' ')) === 1) await afterSharing?.();
       return shared;
     };
@@ -81,7 +85,7 @@ export class WatchingPeer implements AsyncDisposable {
       isDirect: false,
       isPaused: false,
     } as const;
-    // Even after half of this quiet, files count as settled, so no scan is published twice.
+    // Even after half of this quiet, files count as settled, unless they were busy.
     const first = { ...options, pace: { quietMs: 60, pollMs: 50, rescanMs: NEVER_MS, ...pace } };
     const parts = { contents, versions, keys, share, own: undefined, hashes: this.hashes, onChange: () => {} };
     const { policy: following, publishFirst } = watcherOf(saved, first, parts);

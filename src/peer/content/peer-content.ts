@@ -51,7 +51,7 @@ export interface PeerSources extends AnnounceTargets {
 export interface ContentHost {
   readonly peerId: Uint8Array;
   readonly address: PeerEndpoint | undefined;
-  readonly storage: Pick<Storage, 'saveVersion'>;
+  readonly storage: Pick<Storage, 'saveVersion' | 'staged'>;
   /** Opens the files of a content. The download is not started. @throws {StoreError} */
   openDownload(content: PeerContent, options: AddOptions): Promise<Download>;
   /** Returns a search for its metadata (BEP 9), which is not started. */
@@ -137,6 +137,11 @@ export class PeerContent implements AnnouncedContent {
   /** Whether it has begun as an update, whose job resumes it after a restart. */
   get isStaged(): boolean {
     return this.#options.beforeOpening !== undefined;
+  }
+
+  /** Whether an update is putting its files in place. */
+  get isSwitching(): boolean {
+    return this.#manager.storage.staged(this.sha1)?.isSwitching ?? false;
   }
 
   /** Whether the user has yet to look at its files and decide. */

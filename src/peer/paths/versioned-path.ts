@@ -119,7 +119,11 @@ export class VersionedPath {
    */
   update(wanted: WantedContent, options: UpdateOptions = {}): Promise<PeerContent> {
     return this.inTurn(async () => {
-      const isStaged = this.next !== formatInfoHash(wanted.infoHash) && (await this.#begin(wanted, options, true));
+      const [sha1, state, { version }] = [formatInfoHash(wanted.infoHash), this.#state, options];
+      // A later version of the staged sha1 has another manifest. That is too late for a switch under way, and takes another update.
+      if (version && state.name === 'updating' && state.sha1 === sha1 && (await state.stage.isStaged()))
+        this.#parts.contents.get(sha1)?.expectVersion(version);
+      const isStaged = this.next !== sha1 && (await this.#begin(wanted, options, true));
       if (!isStaged) return await this.#download(wanted, options);
       try {
         const staged = { ...options, replaces: this.present, beforeOpening: async () => {} };
@@ -160,7 +164,7 @@ export class VersionedPath {
       const handOver = await this.#whileLocked('staged', async (stage) => {
         this.#requireNotElsewhere(await stage.previous());
         await this.#earlier();
-        this.#stopWriting();
+        await this.#stopWriting();
         return await stage.revert(this.present!);
       });
       const { sha1, metainfo } = handOver.record;
@@ -319,9 +323,10 @@ export class VersionedPath {
     this.present = record?.sha1;
   }
 
-  #stopWriting(): void {
+  async #stopWriting(): Promise<void> {
     const download = this.#listed(this.present)?.download;
     if (download && download.state !== 'seeding') download.pause('an update replaces it', 'UPDATING');
+    await download?.written();
   }
 
   /** A download that merely lacks pieces resumes. One with edits needs an update, which keeps them. */

@@ -337,6 +337,11 @@ export class Download implements DownloadStatus {
     this.connections.disconnectAll('the download is paused');
   }
 
+  /** Waits until the pieces that have arrived are written. A paused download writes no others. Never rejects. */
+  async written(): Promise<void> {
+    await Promise.all(this.#takes);
+  }
+
   /**
    * Resumes the download. If a file was changed, truncated or removed, hashes everything first.
    * @param overwrite true allows replacing existing files of the user

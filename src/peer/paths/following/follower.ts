@@ -278,14 +278,9 @@ export class Follower implements Policy {
   }
 
   async #arrive(content: PeerContent, version: Version): Promise<void> {
-    const isKnown = this.#progress.name === 'whole' && this.#progress.content === content;
-    if (isKnown && version.number === this.#saved.version?.number) return;
-    const known = new Set(this.#saved.kept.map(({ keptAs }) => keptAs));
-    const added = (content.update?.kept ?? []).filter(({ keptAs }) => !known.has(keptAs));
-    const last = [...this.#saved.kept, ...added].slice(-MAX_LISTED);
-    // The user has dealt with those that are gone.
-    const found = await Promise.all(last.map(({ keptAs }) => lstat(keptAs).catch(() => undefined)));
-    this.#saved = { ...this.#saved, version, kept: last.filter((_, at) => found[at]) };
+    if (this.#hasArrived(content) && version.number === this.#saved.version?.number) return;
+    const kept = await this.#keptWith(content);
+    this.#saved = { ...this.#saved, version, kept };
     this.#progress = { name: 'whole', content };
     this.#retry = { delayMs: FIRST_RETRY_MS };
     this.#lookAtMs = performance.now() + LOOK_MS;
@@ -293,10 +288,24 @@ export class Follower implements Policy {
     this.#tell();
   }
 
+  #hasArrived(content: PeerContent): boolean {
+    return this.#progress.name === 'whole' && this.#progress.content === content;
+  }
+
+  /** Returns the kept files to list, with those that the switch to a content has added. */
+  async #keptWith({ update }: PeerContent): Promise<SavedFollow['kept']> {
+    const known = new Set(this.#saved.kept.map(({ keptAs }) => keptAs));
+    const added = (update?.kept ?? []).filter(({ keptAs }) => !known.has(keptAs));
+    const last = [...this.#saved.kept, ...added].slice(-MAX_LISTED);
+    // The user has dealt with those that are gone.
+    const found = await Promise.all(last.map(({ keptAs }) => lstat(keptAs).catch(() => undefined)));
+    return last.filter((_, at) => found[at]);
+  }
+
   async #fetch(version: Version): Promise<void> {
     const { contents, updateIn, remove } = this.#parts;
     const [path, { sha1, folder, savedAs, peers, files, isAtomic }] = [this.#path, this.saved];
-    const first = contents.get(sha1);
+    const [first, overtaken] = [contents.get(sha1), this.#content];
     const [name, trackers] = [first?.name ?? savedAs, first?.tiers.flat() ?? []];
     const neighbours = this.#swarm?.hints ?? [];
     const wanted = { infoHash: parseInfoHash(version.sha1), name, trackers, peers: [], neighbours };
@@ -306,6 +315,11 @@ export class Follower implements Policy {
     if (path && (isAtomic || (await path.record()))) {
       path.requireForeign(version.key);
       await path.update(wanted, options);
+      // Its switch may have ended meanwhile. It will never count as arrived, but the user must hear what it has renamed.
+      if (overtaken?.update?.kept.length && !this.#hasArrived(overtaken)) {
+        const kept = await this.#keptWith(overtaken);
+        this.#saved = { ...this.#saved, kept };
+      }
     } else {
       // Nothing of the first version has arrived yet.
       await contents.replacing(sha1, async () => {

@@ -21,8 +21,8 @@ export interface NextVersion extends UpdateStyle {
   readonly sha1: string;
   /** The sha1 that it replaces; undefined for the first version of `--atomic`. */
   readonly from: string | undefined;
-  /** Called before the rows of `from` are read. From then on, nothing may write to its files. */
-  readonly onOpen?: (() => void) | undefined;
+  /** Called before the rows of `from` are read. Once it resolves, nothing may write to its files. */
+  readonly onOpen?: (() => Promise<void>) | undefined;
   /** The user's choice of files. Without it, the old choice carries over. */
   readonly wants?: Parameters<typeof unwantedFiles>[1] | undefined;
   /** Rejects if the place cannot be changed now. */
@@ -131,6 +131,10 @@ export class Stage {
     return this.#next?.sha1;
   }
 
+  get isSwitching(): boolean {
+    return this.#switching !== undefined;
+  }
+
   /** Waits for a switch under way, whose caller reports its failure. */
   async isStaged(): Promise<boolean> {
     while (this.#switching) await this.#switching.catch(() => {});
@@ -147,7 +151,7 @@ export class Stage {
   async open(wanted: ContentToOpen, pieceCount: number): Promise<OpenContent> {
     const { sha1, metainfo } = wanted;
     const { from, onOpen, wants, isAtomic, keepsReplaced, leavesEdits } = this.#next!;
-    onOpen?.();
+    await onOpen?.();
     const old = from === undefined ? undefined : await this.#options.writing.call('liveRecord', from);
     const same = from === sha1 ? old : undefined;
     this.manifest = same?.manifest;

@@ -6,6 +6,7 @@ import { ContentVersion, type VersionOptions } from './content-version.ts';
 export interface VersionOwner {
   readonly sha1: string;
   readonly isPrivate: boolean;
+  readonly isSwitching: boolean;
   /** Undefined until the metadata is known. */
   readonly download:
     | { readonly isShared: boolean; readonly state: string; readonly picker: { readonly isDone: boolean } }
@@ -51,9 +52,9 @@ export class VersionKeeper implements SessionVersion {
   }
 
   hear(bytes: Uint8Array, sender: PeerEndpoint | undefined): void {
-    const { download, isPrivate } = this.#owner;
-    // The key of a complete download is pinned.
-    if (download?.isShared || download?.state === 'seeding') return;
+    const { download, isPrivate, isSwitching } = this.#owner;
+    // The key of a complete download is pinned, and a switch under way takes no other manifest.
+    if (download?.isShared || download?.state === 'seeding' || isSwitching) return;
     this.#change(() => this.known.hear(bytes, isPrivate, sender));
   }
 

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
-import { EventEmitter } from 'node:events';
-import type { ServerResponse } from 'node:http';
+import { EventEmitter, once } from 'node:events';
+import { createServer, type ServerResponse } from 'node:http';
+import { connect } from 'node:net';
 import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { EventStreams, HEARTBEAT_MS, MAX_STREAMS } from './event-stream.ts';
 
 class FakeResponse extends EventEmitter {
@@ -43,6 +45,24 @@ test('refuses streams above the limit until one closes', () => {
   assert.throws(() => streams.open(fake()), { code: 'TOO_MANY', statusCode: 503 });
   responses[7].emit('close');
   streams.open(fake());
+});
+
+test('a stream closes even if its client left before it was opened', async (t) => {
+  const server = createServer();
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close());
+  const client = connect(server.address().port, '127.0.0.1');
+  client.write('GET / HTTP/1.1\r\nHost: a\r\n\r\n');
+  const [, response] = await once(server, 'request');
+  client.destroy();
+  await once(response, 'close');
+
+  const streams = new EventStreams();
+  const onClose = t.mock.fn();
+  streams.open(response).onClose(onClose);
+  await setImmediate();
+  assert.equal(onClose.mock.callCount(), 1);
+  for (let count = 0; count < MAX_STREAMS; count++) streams.open(fake());
 });
 
 test('sends a keepalive after a long silence, and not before', (t) => {

@@ -50,7 +50,9 @@ export class EventStream {
   }
 
   onClose(listener: () => void): void {
-    this.#response.once('close', listener);
+    // The client may have left while its route was waiting, for example for the switch to a new version.
+    if (this.#response.closed) queueMicrotask(listener);
+    else this.#response.once('close', listener);
   }
 
   /** @param json one line of JSON */

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer, request } from 'node:http';
 import { test } from 'node:test';
 import { encode } from '../../src/bittorrent/bencode.ts';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
@@ -143,6 +145,40 @@ test('only `peer --background` leaves options or a key for later commands, and o
   // The peer runs already, and the key is saved all the same.
   const saved = await run(['peer', '--background', '--key-file', keyFile]);
   assert.deepEqual([saved.event, saved], ['saved-key', await run(['key'])]);
+});
+
+test('`share --watch --background` reports the next version if that has already replaced the first', async (t) => {
+  const stage = await Stage.open(t);
+  const peer = stage.run('peer', '--api-port', '0');
+  const { apiPort } = await peer.until('its start', () => peer.jsonLines.find(({ event }) => event === 'listening'));
+  // The command reaches the peer through this server, which holds its request for the torrent.
+  const [asked, replaced] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const relay = createServer(async (incoming, response) => {
+    const { method, url: path, headers } = incoming;
+    if (path!.endsWith('/torrent')) {
+      asked.resolve();
+      await replaced.promise;
+    }
+    const target = { host: '127.0.0.1', port: apiPort, method, path, headers, agent: false };
+    incoming.pipe(request(target, (reply) => reply.pipe(response.writeHead(reply.statusCode!))));
+  });
+  await once(relay.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => relay.close());
+  const note = stage.path('data/peer/api.json');
+  writeFileSync(note, JSON.stringify({ ...JSON.parse(readFileSync(note, 'utf8')), port: relay.address().port }));
+
+  await stage.write('task', 100);
+  const share = stage.run('share', stage.path('task'), '--watch', '--background');
+  await Promise.race([asked.promise, share.ended()]);
+  await stage.write('saved', 200);
+  renameSync(stage.path('saved'), stage.path('task'));
+  const { sha1 } = await peer.until('the next version', () => peer.jsonLines.find(({ version }) => version === 2));
+  replaced.resolve();
+  const { code, stderr } = await share.ended();
+  assert.equal(code, 0, stderr);
+  const told = share.jsonLines.at(-1)!;
+  assert.deepEqual([told.sha1, told.version, told.size], [sha1, 2, 200]);
+  assert.ok(told.magnet.includes(sha1) && existsSync(told.torrent));
 });
 
 test('two peers that want the usual port both run, but neither makes `status` succeed without a tracker', async (t) => {

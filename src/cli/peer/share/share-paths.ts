@@ -171,7 +171,7 @@ async function handOver(paths: readonly string[], sharing: Sharing): Promise<voi
   let first: SharedContent | undefined;
   const jobs = paths.map((path) => async () => {
     const content = await hash(path, sharing);
-    await publish(path, content, sharing);
+    await publishPresent(path, content, sharing);
     const { trackers } = parseMagnet(content.magnet);
     if (options.announce?.some((url) => !trackers.includes(url))) {
       view.warn(
@@ -239,6 +239,19 @@ async function publish(path: string, content: SharedContent, sharing: Sharing): 
     { event: 'seeding', sha1, name, size, path: path === piped ? PIPE : path, magnet, torrent, port, version, key },
   );
   if (link) lines?.printLink(sha1, link, view);
+}
+
+/** As `publish`, but if the user's peer watches the path and has already replaced this version, it publishes the present one. */
+async function publishPresent(path: string, content: SharedContent, sharing: Sharing): Promise<void> {
+  try {
+    await publish(path, content, sharing);
+  } catch (error) {
+    if ((error as CommandError).code !== 'NOT_FOUND') throw error;
+    const { sha1, size } = await sharing.peer.status(content.sha1);
+    if (sha1 === content.sha1 || size === null) throw error;
+    const magnet = formatMagnet({ ...parseMagnet(content.magnet), infoHash: parseInfoHash(sha1), size });
+    await publishPresent(path, { ...content, sha1, size, magnet }, sharing);
+  }
 }
 
 function torrentPath(sha1: string, { torrents, data }: ShareOptions): string {

@@ -47,7 +47,10 @@ test('a teacher needs only the pages for a whole lesson', { skip: browserMissing
       await room.accept(pupils.slice(0, 2));
       await assertCopy('pc-02/Downloads/from-teacher/exam/task', 'teacher/exam/task');
 
-      await card('On this machine').getByRole('link', { name: 'exam' }).click();
+      // The page may still show the row of the first version.
+      const [{ sha1 }] = teacher.peer.contents;
+      const link = card('On this machine').getByRole('link', { name: 'exam' });
+      await link.and(page.locator(`[href="/downloads/${sha1}"]`)).click();
       await card('Machines').getByText('Sent to lab-a: 2 of 2 have it').waitFor();
       assert.doesNotMatch(await page.getByRole('main').ariaSnapshot(), /shar(e|ing)|tracker/i);
     });

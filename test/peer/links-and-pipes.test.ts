@@ -88,7 +88,9 @@ test('a link serves browsers, `get` and other clients until `share` ends', async
     async () => {
       const readers = { java: 'java -m jdk.jartool/sun.tools.jar.Main x', bsdtar: 'bsdtar xf -' };
       for (const [name, reader] of Object.entries(readers)) {
-        const line = `mkdir ${name}; cd ${name}; curl -sSf ${folder.url}photos.zip | LC_ALL=C.UTF-8 ${reader}`;
+        // Java does not read the directory at the end, and curl would fail to write it to a closed pipe.
+        const unpack = `{ LC_ALL=C.UTF-8 ${reader} && cat > /dev/null; }`;
+        const line = `mkdir ${name}; cd ${name}; curl -sSf ${folder.url}photos.zip | ${unpack}`;
         const { code, stderr } = await shell(t, stage, line).ended();
         assert.equal(code, 0, stderr);
         await stage.assertSame('photos', `${name}/photos`);

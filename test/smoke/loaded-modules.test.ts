@@ -9,10 +9,20 @@ import { Stage } from '../peer/stage.ts';
 /** The program without a command: its own few files, and those of Commander. */
 const MOST_WITHOUT_COMMAND = 32;
 
+/** Node makes stderr non-blocking, so a write must be repeated while the test has not read the earlier ones. */
 const REPORTER = `
   import { writeSync } from 'node:fs';
   import { registerHooks } from 'node:module';
-  registerHooks({ load: (url, context, next) => (writeSync(2, 'loaded ' + url + '\\n'), next(url, context)) });`;
+  function report(url) {
+    for (;;) {
+      try {
+        return writeSync(2, 'loaded ' + url + '\\n');
+      } catch (error) {
+        if (error.code !== 'EAGAIN') throw error;
+      }
+    }
+  }
+  registerHooks({ load: (url, context, next) => (report(url), next(url, context)) });`;
 
 const env = { ...process.env, NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(REPORTER)}` };
 

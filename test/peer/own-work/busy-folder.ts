@@ -42,9 +42,10 @@ export async function followWhileProgramsWork(t: TestContext, seed: number, vers
     const moments = randomMoments(random);
     // The next version then meets whatever the last kill has left.
     const staysDown = random.chance(0.25) && moments.length > 0 && number < versions;
-    const published = stage.publish(() => writeVersion(stage.source, number, random));
-    for (const moment of moments) await follower.killAt(moment, published);
-    await published;
+    let published: Promise<number> | undefined;
+    const publish = () => (published ??= stage.publish(() => writeVersion(stage.source, number, random)));
+    for (const moment of moments) await follower.killAt(moment, publish);
+    await publish();
     if (!staysDown) await follower.catchesUp();
   }
 
@@ -94,21 +95,19 @@ class Follower {
     assert.deepEqual(publishedIn(this.#stage.copy), publishedIn(this.#stage.source));
   }
 
-  /** Kills the follower at this moment, or when it has the version, if that is earlier. */
-  async killAt(moment: Moment, published: Promise<unknown>): Promise<void> {
+  /** Publishes the version, and kills the follower at this moment, or when it has the version, if that is earlier. */
+  async killAt(moment: Moment, publish: () => Promise<unknown>): Promise<void> {
     const { copy, source } = this.#stage;
     let isKilled = false;
-    for (const top of [copy, source]) this.#knownTrees.add(JSON.stringify(publishedIn(top)));
-    const tree = readTree(copy, isNotPublished);
-    const process = this.#running();
-    // If strace is killed while it starts, it leaves a stopped child behind, which keeps the pipes open.
-    await process.until('strace starts it', () => readFileSync(`/proc/${process.pid}/comm`, 'utf8') !== 'strace\n');
     const kill = () => {
       isKilled = true;
-      process.kill('SIGKILL');
+      this.#process?.kill('SIGKILL');
     };
+    // The copy can be read and watched only now, while the follower is idle or down.
+    this.#knownTrees.add(JSON.stringify(publishedIn(copy)));
     using triggers = new DisposableStack();
     if ('atChange' in moment) {
+      const tree = readTree(copy, isNotPublished);
       let changes = 0;
       const hear = (_: string, name: string | null) =>
         !isNotPublished(name!) && ++changes === moment.atChange && kill();
@@ -116,6 +115,12 @@ class Follower {
         triggers.adopt(watch(join(copy, folder), hear), (watcher) => watcher.close());
       }
     }
+    const published = publish();
+    this.#knownTrees.add(JSON.stringify(publishedIn(source)));
+    const process = this.#running();
+    // If strace is killed while it starts, it leaves a stopped child behind, which keeps the pipes open.
+    const comm = `/proc/${process.pid}/comm`;
+    await process.until('strace starts it', () => isKilled || readFileSync(comm, 'utf8') !== 'strace\n');
     await published;
     if ('afterMs' in moment) triggers.use(setTimeout(kill, moment.afterMs));
     await this.#until(() => isKilled || this.#hasNewest);

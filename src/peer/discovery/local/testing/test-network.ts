@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { TestContext } from 'node:test';
 import { setImmediate as settle } from 'node:timers/promises';
+import { Random } from '../../../../../sim/random.ts';
 import { parseInfoHash } from '../../../../bittorrent/info-hash.ts';
 import { formatEndpoint, type PeerEndpoint } from '../../../../bittorrent/magnet.ts';
 import { DEFAULT_GROUP } from '../../../../bittorrent/tracker-service.ts';
@@ -45,6 +46,10 @@ export class TestNetwork {
     // Not `mock.method`, which would record a million calls.
     performance.now = Date.now;
     t.after(() => Reflect.deleteProperty(performance, 'now'));
+    // Peers answer the roll after a random time. With a seed, times and counts are the same in each run.
+    const { random } = Math;
+    Math.random = new Random(1).next;
+    t.after(() => Object.assign(Math, { random }));
   }
 
   async pass(ms: number, stepMs = STEP_MS): Promise<void> {

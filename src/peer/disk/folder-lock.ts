@@ -28,7 +28,8 @@ export function lockFolder(folder: string): { release(): void } {
   else if (statSync(path).size === 0) makePrivate(path);
   const db = new DatabaseSync(path);
   try {
-    db.exec('BEGIN EXCLUSIVE');
+    // Not EXCLUSIVE, which takes a further step. Two processes that begin together could both fail.
+    db.exec('BEGIN IMMEDIATE');
   } catch (cause) {
     db.close();
     throw new FolderInUseError(folder, cause);

@@ -219,18 +219,23 @@ export class Download implements DownloadStatus {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Hashes unverified pieces, then downloads or seeds. A pause interrupts it until `resume`. @throws {StoreError} */
+  /** Hashes unverified pieces, then downloads or seeds. A pause or an error interrupts it until `resume`. @throws {StoreError} */
   async start(): Promise<void> {
     if (this.#closed) return;
     const isSettled = this.#isSettled;
     this.#isSettled = false;
     this.#setState('checking');
-    await this.doubtful.check(
-      () => !this.#closed && this.#state === 'checking',
-      (piece) => {
-        if (!this.have.has(piece)) this.#got(piece);
-      },
-    );
+    try {
+      await this.doubtful.check(
+        () => !this.#closed && this.#state === 'checking',
+        (piece) => {
+          if (!this.have.has(piece)) this.#got(piece);
+        },
+      );
+    } catch (error) {
+      this.pause((error as StoreError).message, (error as StoreError).code);
+      throw error;
+    }
     if (this.#state !== 'checking' || this.doubtful.pieces.count > 0 || this.#closed) return;
     if (isSettled && !this.publisher.isHeld && !this.manifest.holdsDone()) this.#seed();
     else await this.#goOn();

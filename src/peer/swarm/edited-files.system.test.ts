@@ -274,13 +274,15 @@ describe('A file of an incomplete download', { concurrency: true }, () => {
     assert.equal(at.download.reason, undefined);
   });
 
-  it('pauses the download if it cannot be hashed again at the end', async (t) => {
+  it('pauses the download if it cannot be hashed again at the end, or at a resume', async (t) => {
     const at = await touched(t);
     const { mock } = t.mock.method(at.manager.storage, 'check', () =>
       Promise.reject(Object.assign(new Error('content/a cannot be read'), { code: 'EIO' })),
     );
     await offerAll(at);
     await assertStopped(at, 'EIO', 'a');
+    await assert.rejects(at.download.resume(), { code: 'EIO' });
+    assert.deepEqual([at.download.state, at.download.reasonCode], ['paused', 'EIO']);
     mock.restore();
     await at.download.resume();
     await at.finished();

@@ -476,7 +476,8 @@ export class Download implements DownloadStatus {
       return await this.#finishIfDone();
     }
     await this.#claim();
-    if (this.#state !== 'checking' || this.#closed) return;
+    // Hashing may have begun meanwhile. Another state would end it, and the download could never finish.
+    if (this.#state !== 'checking' || this.doubtful.pieces.count > 0 || this.#closed) return;
     if (this.#isGone) {
       this.#mustRecheck = true;
       return this.pause();

@@ -259,6 +259,21 @@ describe('A file of an incomplete download', { concurrency: true }, () => {
     assert.deepEqual([...states], ['checking']);
   });
 
+  it('is hashed to the end if that begins while a resume claims the files', async (t) => {
+    const at = await scene(t);
+    const { download, manager } = at;
+    await deliver(at, FIRST_PIECES);
+    download.pause();
+    await download.written();
+    const check = manager.storage.check.bind(manager.storage);
+    t.mock.method(manager.storage, 'check', (sha1: string, piece: number) => resuming.then(() => check(sha1, piece)));
+    const [hashing, resuming] = [download.recheck(), download.resume()];
+    await hashing;
+    assert.deepEqual([download.state, [...download.doubtful.pieces]], ['downloading', []]);
+    await offerAll(at);
+    await at.finished();
+  });
+
   it('may be hashed again at the end while the download is removed', async (t) => {
     const at = await touched(t);
     const { storage } = at.manager;

@@ -21,6 +21,15 @@ describe('The order of starting', { concurrency: 4 }, () => {
     await waitFor('the end of the wait', () => pupil.awaited.all.length === 0);
   });
 
+  it('leaves a name that is added while the peer stops to the next run', async (t) => {
+    const room = new Room(t);
+    const first = await room.open('pupil');
+    const { mock: gets } = t.mock.method(first, 'get');
+    await Promise.all([first.awaited.add({ name: 'lesson', folder: room.path('pupil') }), first.close()]);
+    assert.equal(gets.callCount(), 0);
+    assert.partialDeepStrictEqual((await room.open('pupil')).awaited.all, [{ name: 'lesson' }]);
+  });
+
   it('does not leave an unattended download waiting for a version that is gone', async (t) => {
     const room = new Room(t);
     const [teacher, pupil] = await Promise.all([room.open('teacher'), room.open('pupil')]);

@@ -30,6 +30,7 @@ export class AwaitedNames {
   readonly #peer: Getter;
   readonly #jobs: Jobs<Awaited>;
   readonly #waits = new Map<string, { view: AwaitedName; stop: AbortController; ended: Promise<unknown> }>();
+  #isClosed = false;
 
   constructor(peer: Getter, jobs: Jobs<Awaited>) {
     this.#peer = peer;
@@ -63,6 +64,7 @@ export class AwaitedNames {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
     await Promise.all(this.all.map(({ id }) => this.#stop(id)));
   }
 
@@ -75,7 +77,7 @@ export class AwaitedNames {
   }
 
   async #wait(view: AwaitedName, { name, ...options }: Awaited, signal: AbortSignal): Promise<void> {
-    while (!signal.aborted) {
+    while (!signal.aborted && !this.#isClosed) {
       try {
         await this.#peer.get(name, { ...options, follow: true, isRepeated: true, signal });
         await this.#jobs.save(view.id, undefined);

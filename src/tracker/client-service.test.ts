@@ -319,3 +319,45 @@ describe('a connect that arrives before the first master has stored the secret i
     });
   }
 });
+
+describe('while many announces wait for a slow log, and the lease has gaps', () => {
+  const COUNT = 200;
+  const urlData = `/announce?size=1&name=${'n'.repeat(255)}`;
+
+  async function crowded(t, at) {
+    const cluster = new TestCluster(t);
+    const { log } = cluster.instances[0];
+    const instance = cluster.instances[at];
+    for (let id = 0; id < COUNT; id++) {
+      instance.socket.arrive(
+        cluster.announce(id, { urlData, left: 0n, infoHash: new Uint8Array(20).fill(id % 4), port: 1 + id }),
+      );
+    }
+    for (let gap = 0; gap < 3; gap++) {
+      await cluster.pass(20);
+      log.setMayAnswer(false);
+      instance.socket.arrive({ ...CLIENT, bytes: encodeConnectRequest(COUNT + gap) });
+      await cluster.pass(300);
+      log.setMayAnswer(true);
+    }
+    return { cluster, instance };
+  }
+
+  for (const [at, where] of ['the master', 'a slave'].entries()) {
+    test(`each request to ${where} is answered once`, async (t) => {
+      const { cluster, instance } = await crowded(t, at);
+      await cluster.settle();
+      const ids = instance.replies.map(({ transactionId }) => transactionId);
+      assert.deepEqual([ids.length, new Set(ids).size], [COUNT + 3, COUNT + 3]);
+    });
+  }
+
+  test('requests that change nothing are answered within a second, even if the log stays stuck', async (t) => {
+    const { cluster, instance } = await crowded(t, 0);
+    await cluster.pass(1_000);
+    assert.deepEqual(
+      instance.replies.map(({ action }) => action),
+      ['connect', 'connect', 'connect'],
+    );
+  });
+});

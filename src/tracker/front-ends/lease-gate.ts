@@ -1,5 +1,5 @@
 import type { ReplicatedLog } from '../../cluster/replicated-log.ts';
-import type { LogGroups } from '../answering/log-group.ts';
+import { type LogGroups, MAX_BATCH_BYTES } from '../answering/log-group.ts';
 import type { TrackerState } from '../state/tracker-state.ts';
 
 /**
@@ -20,6 +20,8 @@ export class LeaseGate {
   #isClosed = false;
   /** Runs while this instance is the master and the gate is closed, because no event reports the return of the lease. */
   #polling: NodeJS.Timeout | undefined;
+  /** Defined if the gate has closed on a crowded open group: `LogGroups.proposed` at that time, and how often to wait for the next. */
+  #crowd: { readonly proposed: number; polls: number } | undefined;
 
   /** @param answerHeld passes the held requests to the front ends again */
   constructor(log: ReplicatedLog, groups: LogGroups, state: TrackerState, answerHeld: () => void) {
@@ -51,6 +53,8 @@ export class LeaseGate {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    const { writer, proposed } = this.#groups;
+    this.#crowd = writer.bytes > CROWDED_BYTES ? { proposed, polls: CROWDED_MS / POLL_MS } : undefined;
     for (const group of this.#groups.unsettled) for (const handBack of this.#handBacks) handBack(group);
     this.#poll();
   }
@@ -58,6 +62,8 @@ export class LeaseGate {
   /** Answers the held requests and admits new ones, if this instance has the lease. Do not call this from a front end. */
   tryToOpen(): void {
     if (!this.#isClosed || !this.#isReady()) return;
+    // The held announces would be written into the same group again, and those that do not fit would be dropped.
+    if (this.#crowd?.proposed === this.#groups.proposed && --this.#crowd.polls > 0) return;
     this.#isClosed = false;
     this.#poll();
     this.#answerHeld();
@@ -75,3 +81,6 @@ export class LeaseGate {
 }
 
 const POLL_MS = 2;
+const CROWDED_BYTES = MAX_BATCH_BYTES / 16;
+/** After this time the log seems to be stuck, and requests that change nothing must not wait for it. */
+const CROWDED_MS = 1_000;

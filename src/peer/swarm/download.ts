@@ -535,7 +535,9 @@ export class Download implements DownloadStatus {
   /** Starts seeding once all wanted pieces are present and durable. It must not reject. */
   async #finishIfDone(): Promise<void> {
     const mayFinish = () => this.#state !== 'paused' && this.#state !== 'seeding' && !this.#closed;
-    if (!this.picker.isDone || !mayFinish()) return;
+    // While pieces are being hashed, the download continues when that is over.
+    const isHashing = () => this.doubtful.pieces.count > 0;
+    if (!this.picker.isDone || !mayFinish() || isHashing()) return;
     if (this.publisher.holds() || this.manifest.holdsDone()) return this.#setState('downloading');
     const { hash } = this.manifest;
     let changed: readonly number[];
@@ -547,8 +549,7 @@ export class Download implements DownloadStatus {
       return;
     }
     if (changed.length > 0) return await this.#checkAgain(changed).catch((error) => this.#failed(error));
-    // Hashing has begun meanwhile, and the download continues when that is over.
-    if (this.doubtful.pieces.count > 0) return;
+    if (isHashing()) return;
     this.#hasRechecked = false;
     if (!mayFinish()) return;
     // The user may have chosen more files meanwhile.

@@ -77,7 +77,7 @@ test('an update leaves nothing of the pieces that the download before it was abo
   t.mock.method(Storage.prototype, 'put', async function (...values) {
     arrived.resolve();
     await paused;
-    await twoAnswersOf(this);
+    await twoAnswers(() => this.contents());
     return await put.apply(this, values);
   });
   await student.start(await teacher.publish({ 'old/file': 'one' }), teacher);
@@ -98,27 +98,31 @@ function problemsOf(t) {
 /** Holds a step of a stage at its first look at the disk, until a promise resolves. Resolves when the step waits. */
 function hold(t, step, until) {
   const held = Promise.withResolvers();
-  const { requireUpdatable } = Storage.prototype;
-  let isDue = false;
-  before(t, Stage.prototype, step, () => {
-    isDue = true;
+  const [{ [step]: run }, { requireUpdatable }] = [Stage.prototype, VersionedPath.prototype];
+  // Others look at the disk too, and `until` may depend on them.
+  let isInStep = false;
+  t.mock.method(Stage.prototype, step, function () {
+    isInStep = true;
+    const result = run.call(this);
+    isInStep = false;
+    return result;
   });
-  t.mock.method(Storage.prototype, 'requireUpdatable', async function (...values) {
-    const waits = isDue;
-    isDue = false;
-    await requireUpdatable.apply(this, values);
-    if (!waits) return;
+  t.mock.method(VersionedPath.prototype, 'requireUpdatable', async function (...values) {
+    const waits = isInStep;
+    const record = await requireUpdatable.apply(this, values);
+    if (!waits) return record;
     held.resolve();
     await until;
-    await twoAnswersOf(this);
+    await twoAnswers(() => this.record());
+    return record;
   });
   return held.promise;
 }
 
 /** Lets whoever has ended a wait get ahead, even if that needs an answer of the database. */
-async function twoAnswersOf(storage) {
-  await storage.contents();
-  await storage.contents();
+async function twoAnswers(askDatabase) {
+  await askDatabase();
+  await askDatabase();
 }
 
 function nextCall(t, prototype, name) {

@@ -11,8 +11,8 @@ import type { State } from './state.ts';
  * membership and from the members that are heard. So a new master continues where the last one stopped.
  *
  * - An instance that asks to join becomes a learner.
- * - The number of voters stays odd unless two learners have caught up (1 -> 3 -> 5 -> 7), or a voter has been dead for
- *   replaceAfterMs and one learner has caught up to replace it.
+ * - The number of voters stays odd unless all are heard and two learners have caught up (1 -> 3 -> 5 -> 7), or a voter has been
+ *   dead for replaceAfterMs and one learner has caught up to replace it.
  * - An even number is temporary. A dead voter is removed, which completes a replacement; otherwise a learner is promoted. If
  *   neither is possible for evenVotersMs, a voter is demoted.
  * - A learner that has been dead for replaceAfterMs is removed.
@@ -101,9 +101,12 @@ export class Reconfiguration {
       if (learners.length < state.limits.learners) return { change: 'add-learner', member };
     }
     const ready = learners.filter((id) => this.caughtUp(id));
-    const dead = voters.find((id) => this.isGone(id));
+    const goneVoters = voters.filter((id) => this.isGone(id));
+    const dead = goneVoters.find((id) => this.unwanted.has(id)) ?? goneVoters.at(0);
     if (voters.length % 2 === 1) {
-      const grow = voters.length + 2 <= state.limits.voters && ready.length >= 2;
+      // One of the learners may be the silent voter with a new disk.
+      const allHeard = voters.every((id) => id === state.self.member || this.answers(id));
+      const grow = allHeard && voters.length + 2 <= state.limits.voters && ready.length >= 2;
       const replace = dead !== undefined && ready.length >= 1;
       if (grow || replace) return { change: 'promote', member: ready[0] };
       if (dead !== undefined && this.unwanted.has(dead) && voters.length > LEAST_VOTERS) {
@@ -158,6 +161,12 @@ export class Reconfiguration {
     const matchOf = (id: MemberId) => this.replication.progress.get(id)?.match ?? 0;
     const others = this.state.membership.current.voters.filter((id) => id !== this.state.self.member);
     return others.reduce((behind, id) => (matchOf(id) <= matchOf(behind) ? id : behind));
+  }
+
+  /** A new master counts silence from its election, so the member must also have acknowledged something. */
+  private answers(member: MemberId): boolean {
+    const match = this.replication.progress.get(member)?.match ?? 0;
+    return match > 0 && this.silentFor(member) <= this.state.timing.livenessMs;
   }
 
   private caughtUp(member: MemberId): boolean {

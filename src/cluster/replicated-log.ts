@@ -147,6 +147,8 @@ export interface ClusterStatus {
   readonly tooOld?: readonly string[];
   /** How many more instances must start before they found a cluster with this one; 0 or missing if it has found a cluster. */
   readonly awaited?: number;
+  /** True until this instance has caught up, and the changes of the membership that make it a voter or a spare are committed. */
+  readonly isJoining?: boolean;
   readonly members: readonly MemberStatus[];
 }
 
@@ -187,7 +189,7 @@ const REMOVAL_REASONS: Readonly<Record<RemovalCode, string>> = {
   NO_MEMBER: 'is not a member of the cluster',
   MEMBER_ALIVE: 'is alive and would join again immediately: stop it first',
   MEMBER_NEEDED:
-    'is one of few voters, and no other instance has caught up to take its place: start another instance first',
+    'is needed for a safe majority, and no other instance has caught up to take its place: start another instance first',
 };
 
 /** The log's storage failed (full disk, failed sync, corruption). Nothing more is acknowledged. */

@@ -8,6 +8,7 @@ export interface Obstacle {
     | 'ETCD_FULL'
     | 'NO_MASTER'
     | 'CATCHING_UP'
+    | 'NOT_VOTING'
     | 'DISK_HANGS'
     | 'NOT_LISTENING'
     | 'NOT_PRIVATE';
@@ -49,7 +50,8 @@ export function findObstacle(
 
 /**
  * Returns why the cluster cannot rely on this instance yet, or undefined if it can: the instance serves clients, has caught up with the
- * master and can write to its disk. Then the next instance may be stopped, for example to upgrade it.
+ * master, can write to its disk, and votes if its vote is needed. Once that holds for all instances, the next one may be stopped. The death
+ * of another instance does not delay a voter, so that a load balancer keeps using the survivors.
  * @param missesAddress whether the instance cannot listen on an address that its wildcard stands for
  */
 export function findDelay(status: ClusterStatus, mayAnswer: boolean, missesAddress = false): Obstacle | undefined {
@@ -74,6 +76,23 @@ export function findDelay(status: ClusterStatus, mayAnswer: boolean, missesAddre
   }
   if (own.problems?.includes('disk-hangs')) {
     return { code: 'DISK_HANGS', message: 'this instance is waiting for its disk' };
+  }
+  if (status.isJoining) return { code: 'CATCHING_UP', message: 'this instance is still joining the cluster' };
+  return own.voter ? undefined : findMissingVote(status);
+}
+
+/** An instance without a vote is ready only as a spare: beside voters that are all alive and can lose one of them. */
+function findMissingVote({ members }: ClusterStatus): Obstacle | undefined {
+  const voters = members.filter(({ voter }) => voter);
+  if (voters.some(({ alive }) => !alive)) {
+    return {
+      code: 'NOT_VOTING',
+      message:
+        'this instance does not vote yet; it replaces a dead one after --replace-after, or after `swarmkeeper members remove NAME`',
+    };
+  }
+  if (voters.length === 1) {
+    return { code: 'NOT_VOTING', message: 'this instance does not vote until a third one has joined the cluster' };
   }
   return undefined;
 }

@@ -41,7 +41,7 @@ export function healthRoute(tracker: Tracker): FastifyPluginAsyncZod {
     check(
       '/readyz',
       'getReadiness',
-      'Check whether this instance also has caught up with the master, so that the next one may be restarted',
+      'Check whether this instance also has caught up and votes if it must, so that the next one may be stopped',
       'Wait before you stop another instance',
       () => tracker.delay(),
     );

@@ -31,6 +31,8 @@ export interface SelfView {
   readonly tooOld?: readonly string[];
   /** See `ClusterStatus.awaited`. */
   readonly awaited?: number;
+  /** See `ClusterStatus.isJoining`. */
+  readonly isJoining?: boolean;
 }
 
 /** What this instance knows about a living one beside its keepalives. */
@@ -69,6 +71,7 @@ export function clusterStatus(
     quorum: self.quorum ?? majority(membership.voters.length),
     tooOld: self.tooOld ?? [],
     awaited: self.awaited ?? 0,
+    isJoining: self.isJoining ?? false,
     members: ids.map((id) =>
       id === self.id
         ? ownStatus(self, isVoter(membership, id))

@@ -10,6 +10,7 @@ import type { ClusterStatus, MemberId } from '../replicated-log.ts';
 import type { MemberTransport } from '../transport/member-transport.ts';
 import type { DiskContent } from './disk-messages.ts';
 import type { FeatureLevels } from './feature-levels.ts';
+import { OwnPlace } from './own-place.ts';
 
 export interface OwnStatusOptions {
   readonly cluster: string;
@@ -36,10 +37,17 @@ export class OwnStatus {
   /** 0 while unknown. */
   clientPort: number;
   readonly #options: OwnStatusOptions;
+  readonly #place: OwnPlace;
 
   constructor(options: OwnStatusOptions) {
     this.#options = options;
     this.clientPort = options.clientPort;
+    this.#place = new OwnPlace(options.stored.identity.member);
+  }
+
+  /** Call it after each step of the core. @returns whether the status has changed */
+  stepped(core: Core): boolean {
+    return this.#place.update(core, () => this.#masterCommit(core));
   }
 
   /** Returns what the other members hear from this one. */
@@ -77,6 +85,7 @@ export class OwnStatus {
       supportedLevel: levels.supported,
       problems: health.own,
       awaited: awaited(),
+      isJoining: this.#place.isJoining,
       tooOld:
         id === undefined || core === undefined ? [] : levels.tooOld(id, core.level, now()).map(({ host }) => host),
     };
@@ -99,6 +108,12 @@ export class OwnStatus {
   silentMs(member: MemberId): number {
     const views = this.#viewsOf(member);
     return views.length === 0 ? 0 : Math.min(...views.map(({ silentMs }) => silentMs));
+  }
+
+  #masterCommit({ role, master, commitIndex }: Core): number | undefined {
+    if (master === null) return undefined;
+    if (role === 'master') return commitIndex;
+    return this.#viewsOf(master).find(({ state }) => state === 'alive')?.keepalive?.commitIndex;
   }
 
   /** Returns the recent runs of a member. */

@@ -409,6 +409,7 @@ export class RaftEngine implements LogEngine {
     this.#noticeStall(at);
     this.#events.stepped(effects, core, at);
     this.#removals.look(core, at);
+    if (this.#status.stepped(core)) this.#statusChanged = true;
     if (this.#statusChanged || core.level !== this.#shownLevel) this.#showStatus();
   }
 

@@ -13,12 +13,12 @@ export const sealedDatagrams: Target = {
   covers: ['cluster/transport/datagram-seal.ts'],
   refusals: [],
   sample: (random) => {
-    const seal = new DatagramSeal(random.chance(0.8) ? KEY : null, 'films');
+    const seal = new DatagramSeal({ key: random.chance(0.8) ? KEY : null }, 'films');
     return random.chance(0.9) ? seal.seal(CONTENT) : seal.seal(anyBytes(random, 1_200));
   },
   check(input, random) {
-    new DatagramSeal(null, 'films').open(input);
-    const receiver = new DatagramSeal(KEY, 'films');
+    new DatagramSeal({ key: null }, 'films').open(input);
+    const receiver = new DatagramSeal({ key: KEY }, 'films');
     const opened = receiver.open(input);
     if (typeof opened === 'string') return;
     const forged = Uint8Array.from(input);

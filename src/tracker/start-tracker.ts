@@ -123,6 +123,7 @@ function startLog({ etcd, expect, ...options }: TrackerOptions): Promise<Running
     network: options.network,
     clientPort: options.port,
     key: options.key,
+    secondKey: options.secondKey,
     featureLevel: NEWEST_LEVEL,
     logging: options.logging ?? SILENT,
     ...(options.keepLogBytes !== undefined && { keepLogBytes: options.keepLogBytes }),

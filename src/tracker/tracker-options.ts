@@ -1,5 +1,5 @@
 import type { EtcdAccess } from '../cluster/etcd/etcd.ts';
-import type { MemberKey } from '../cluster/transport/member-key.ts';
+import type { MemberKeys } from '../cluster/transport/member-key.ts';
 import type { MemberNetwork } from '../cluster/transport/open-transport.ts';
 import type { LogSettings } from '../runtime/logger.ts';
 import type { SourceLimits } from './answering/source-quota.ts';
@@ -7,7 +7,7 @@ import type { WebSocketSettings } from './front-ends/websocket/websocket-front-e
 import type { ListenAddress } from './listen-address.ts';
 import type { MulticastGroup } from './tracker.ts';
 
-export interface TrackerOptions {
+export interface TrackerOptions extends MemberKeys {
   /** The cluster's name. */
   readonly cluster: string;
   /** The name by which users know this instance. */
@@ -24,8 +24,6 @@ export interface TrackerOptions {
   readonly expect: number;
   /** The group for multicast requests from peers; none by default. */
   readonly group?: MulticastGroup | undefined;
-  /** The cluster's secret. With null, members can connect only on the loopback interface. */
-  readonly key: MemberKey | null;
   /** Keeps the log in etcd. By default the instances keep it themselves. */
   readonly etcd?: EtcdAccess | undefined;
   /** A stall that is shorter than this causes no election, in milliseconds: 300 (the default) to 60,000. */

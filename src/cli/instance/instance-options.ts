@@ -2,7 +2,12 @@ import { homedir, networkInterfaces } from 'node:os';
 import { isAbsolute, join, resolve } from 'node:path';
 import { Command, type CommandUnknownOpts, Option } from '@commander-js/extra-typings';
 import { LOGIN_VARIABLE } from '../../cluster/transport/jms/broker-address.ts';
-import { KEY_VARIABLE, type MemberKey, readMemberKey } from '../../cluster/transport/member-key.ts';
+import {
+  KEY_VARIABLE,
+  type MemberKey,
+  readMemberKey,
+  SECOND_KEY_VARIABLE,
+} from '../../cluster/transport/member-key.ts';
 import { isLoopback } from '../../net/address.ts';
 import type { SourceLimits } from '../../tracker/answering/source-quota.ts';
 import type { MulticastGroup } from '../../tracker/tracker.ts';
@@ -178,6 +183,10 @@ export function instanceCommand(name: string) {
     .option('--json', 'Print one JSON object per line instead of text');
   // The compiler cannot follow a longer chain, so further options need their type in `InstanceOptions`.
   command.option(
+    '--second-key-file <file>',
+    `File with a key that is accepted from other instances too, while you replace the cluster's key (or set ${SECOND_KEY_VARIABLE}); see docs/operating/maintenance.md`,
+  );
+  command.option(
     '--serve-threads <n>',
     'Number of threads that answer clients, on Linux (default: two fewer than the cores, from 1 to 12)',
     serveThreads,
@@ -261,7 +270,10 @@ export function singleInstanceCommand(name: string) {
 }
 
 /** The parsed options of every command that runs instances. */
-export type InstanceOptions = OptionsOf<typeof instanceCommand> & { readonly serveThreads?: number };
+export type InstanceOptions = OptionsOf<typeof instanceCommand> & {
+  readonly secondKeyFile?: string;
+  readonly serveThreads?: number;
+};
 
 /** The parsed options of a command that runs a single instance. */
 export type SingleInstanceOptions = OptionsOf<typeof singleInstanceCommand> & InstanceOptions;
@@ -281,6 +293,25 @@ export function requiredKey(options: InstanceOptions, command: CommandUnknownOpt
     );
   }
   return key;
+}
+
+/**
+ * Returns the key that is accepted beside `key`, if one was given.
+ * @throws {MemberKeyError} if it is invalid
+ * @throws {CommanderError} for wrong usage
+ */
+export function secondKeyOf(
+  options: InstanceOptions,
+  key: MemberKey | null,
+  command: CommandUnknownOpts,
+): MemberKey | undefined {
+  const secondKey = readMemberKey(options.secondKeyFile, process.env, SECOND_KEY_VARIABLE);
+  if (secondKey === undefined) return undefined;
+  if (key === null) command.error("error: a second key needs a first one: give the cluster's key with --key-file");
+  if (key.equals(secondKey)) {
+    command.error('error: both keys are the same: give the old and the new key, or leave out --second-key-file');
+  }
+  return secondKey;
 }
 
 /** A hint may name only options that the command has. */

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { CommandUnknownOpts, Option } from '@commander-js/extra-typings';
 import type { Api } from '../../api/tracker/server.ts';
+import type { MemberKeys } from '../../cluster/transport/member-key.ts';
 import { changeLevel, type Logger } from '../../runtime/logger.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import { accessOf, type CheckedFiles, checkOptions } from '../options/checked-options.ts';
@@ -40,6 +41,8 @@ export class Reload {
   /** The options in force. */
   #options: SingleInstanceOptions;
   #tokens: Tokens | undefined;
+  /** The keys with which the instance started. */
+  #keys: MemberKeys | undefined;
   #parts: ChangeableParts | undefined;
   #running: Promise<void> | undefined;
   /** Somebody asked while the instance was starting, or during a reload. */
@@ -51,9 +54,10 @@ export class Reload {
   }
 
   /** Allows changes, now that all parts run. */
-  begin(parts: ChangeableParts, tokens: Tokens): void {
+  begin(parts: ChangeableParts, files: CheckedFiles): void {
     this.#parts = parts;
-    this.#tokens = tokens;
+    this.#tokens = files;
+    this.#keys = files;
     if (this.#isWanted) void this.ask();
   }
 
@@ -96,6 +100,9 @@ export class Reload {
       this.#options = { ...inForce, ...Object.fromEntries(names.map((name) => [name, options[name]])) };
 
       logger.answer(`read the configuration again: ${news.join(', ') || 'nothing has changed that can change now'}`);
+      if (!isDeepStrictEqual([files.key, files.secondKey], [this.#keys?.key, this.#keys?.secondKey])) {
+        logger.warn('restart this instance to change its keys; see docs/operating/maintenance.md');
+      }
       if (others.length === 0) return;
       logger.warn(`restart this instance to change ${others.map(({ long }) => long).join(', ')}`);
     } catch (error) {

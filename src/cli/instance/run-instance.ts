@@ -76,7 +76,7 @@ export async function runInstance(
   operatorFiles = new OperatorFiles(options);
   for (const warning of operatorFiles.warnings) logger.warn(warning);
   await waitForNetwork(options, logger);
-  const { key, certificate, network, etcd } = files;
+  const { key, secondKey, certificate, network, etcd } = files;
   (await loadNative(() => import('../../net/linux/malloc-thresholds.ts')))?.fixMallocThresholds();
   logger.info(`starting ${name} of cluster ${cluster} with its data in ${dataDir}`);
   const tracker = await startTracker({
@@ -89,6 +89,7 @@ export async function runInstance(
     expect,
     group,
     key,
+    secondKey,
     etcd,
     electionTimeoutMs: options.electionTimeout,
     replaceAfterMs: replaceAfter === undefined ? undefined : replaceAfter * 1_000,

@@ -2,18 +2,17 @@ import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import type { AccessSettings } from '../../api/access/api-access.ts';
 import type { CertificateFiles } from '../../api/tls/certificate-files.ts';
 import type { EtcdAccess } from '../../cluster/etcd/etcd.ts';
-import type { MemberKey } from '../../cluster/transport/member-key.ts';
+import type { MemberKeys } from '../../cluster/transport/member-key.ts';
 import type { MemberNetwork } from '../../cluster/transport/open-transport.ts';
 import { checkAnnounceUrls } from '../instance/announce-urls.ts';
 import { checkEtcd, etcdAccessOf } from '../instance/etcd-access.ts';
-import { requiredKey, type SingleInstanceOptions } from '../instance/instance-options.ts';
+import { requiredKey, type SingleInstanceOptions, secondKeyOf } from '../instance/instance-options.ts';
 import { checkAddresses, checkBrokers, memberNetworkOf } from '../instance/member-network.ts';
 import { adminToken, viewerToken } from './access-tokens.ts';
 import { certificateOf } from './tls-options.ts';
 
 /** What the files that the options name contain. */
-export interface CheckedFiles {
-  readonly key: MemberKey | null;
+export interface CheckedFiles extends MemberKeys {
   readonly adminToken: string | undefined;
   readonly viewerToken: string | undefined;
   /** For HTTPS, if it is served. */
@@ -47,6 +46,7 @@ export async function checkOptions(options: SingleInstanceOptions, command: Comm
   checkAnnounceUrls(options, command);
   return {
     key,
+    secondKey: secondKeyOf(options, key, command),
     adminToken: await adminToken(options.adminTokenFile),
     viewerToken: await viewerToken(options.viewerTokenFile),
     certificate: await certificateOf(options, command),

@@ -7,7 +7,7 @@ import { configurationPath, type WhichPeer } from './running/peer-data.ts';
 
 /** The options, of any command, that name a data folder or a file with a secret. */
 const SECRET_OPTIONS = [
-  ...['data', 'key-file', 'tls-key', 'etcd-key'],
+  ...['data', 'key-file', 'second-key-file', 'tls-key', 'etcd-key'],
   ...['admin-token-file', 'viewer-token-file', 'broker-login-file', 'etcd-login-file'],
 ];
 

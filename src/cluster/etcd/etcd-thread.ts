@@ -41,6 +41,7 @@ async function run(options: EtcdLogOptions): Promise<void> {
     cluster: clusterUuid,
     self: { member, boot: bootCount, nonce: randomInt(2 ** 32) },
     key,
+    secondKey: options.secondKey,
     electionTimeoutMs,
     warn: (message) => logger.warn(message),
   });

@@ -21,6 +21,8 @@ export interface EtcdLogOptions {
   readonly clientPort: number;
   /** The cluster's secret; null restricts the cluster to loopback. */
   readonly key?: MemberKey | null;
+  /** See `MemberKeys`. */
+  readonly secondKey?: MemberKey | undefined;
   /** The highest feature level that this program supports. Default: 1. */
   readonly featureLevel?: number;
   /** The size of the log that etcd keeps between two snapshots. Default: 64 MiB. */

@@ -32,6 +32,7 @@ async function run(options: RaftLogOptions): Promise<void> {
     cluster: null,
     self: { member: identity.member, boot: identity.bootCount, nonce: randomInt(2 ** 32) },
     key,
+    secondKey: options.secondKey,
     electionTimeoutMs: options.electionTimeoutMs,
     warn: (message) => logger.warn(message),
   });

@@ -20,6 +20,8 @@ export interface RaftLogOptions {
   readonly expect: number;
   /** The cluster's secret; null restricts the cluster to loopback. */
   readonly key?: MemberKey | null;
+  /** See `MemberKeys`. */
+  readonly secondKey?: MemberKey | undefined;
   /**
    * The highest feature level that this program supports. The cluster gets the highest one that all members support, see
    * `ClusterStatus.featureLevel`. Default: 1.

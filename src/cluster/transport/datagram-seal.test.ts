@@ -9,8 +9,8 @@ const contents = fc.uint8Array({ maxLength: 1_000 });
 
 test('holders of the key can open sealed datagrams, numbered by their counter', () => {
   for (const shared of [key, null]) {
-    const from = new DatagramSeal(shared, 'c');
-    const to = new DatagramSeal(shared, 'c');
+    const from = new DatagramSeal({ key: shared }, 'c');
+    const to = new DatagramSeal({ key: shared }, 'c');
     let counter = 0;
     fc.assert(
       fc.property(contents, (content) => {
@@ -25,8 +25,8 @@ test('holders of the key can open sealed datagrams, numbered by their counter', 
 });
 
 test('refuses a datagram with a single changed bit', () => {
-  const from = new DatagramSeal(key, 'c');
-  const to = new DatagramSeal(key, 'c');
+  const from = new DatagramSeal({ key }, 'c');
+  const to = new DatagramSeal({ key }, 'c');
   fc.assert(
     fc.property(contents, fc.nat(), fc.nat({ max: 7 }), (content, at, bit) => {
       const datagram = from.seal(content);
@@ -38,19 +38,20 @@ test('refuses a datagram with a single changed bit', () => {
 });
 
 test('treats a wrong key, a wrong cluster name and a mix of sealed and plain as forged', () => {
-  const to = new DatagramSeal(key, 'c');
+  const to = new DatagramSeal({ key }, 'c');
   for (const from of [
-    new DatagramSeal(generateMemberKey(), 'c'),
-    new DatagramSeal(key, 'd'),
-    new DatagramSeal(null, 'c'),
+    new DatagramSeal({ key: generateMemberKey() }, 'c'),
+    new DatagramSeal({ key }, 'd'),
+    new DatagramSeal({ key: null }, 'c'),
   ]) {
     assert.equal(to.open(from.seal(Buffer.from('x'))), 'forged');
-    if (from !== to) assert.equal(typeof new DatagramSeal(null, 'c').open(to.seal(Buffer.from('x'))), 'string');
+    if (from !== to)
+      assert.equal(typeof new DatagramSeal({ key: null }, 'c').open(to.seal(Buffer.from('x'))), 'string');
   }
 });
 
 test('two processes never use the same key and nonce, and the content is not visible', () => {
-  const [a, b] = [new DatagramSeal(key, 'c'), new DatagramSeal(key, 'c')];
+  const [a, b] = [new DatagramSeal({ key }, 'c'), new DatagramSeal({ key }, 'c')];
   assert.notDeepEqual(a.salt, b.salt);
   const content = Buffer.from('the same content every time');
   const sealed = [a.seal(content), a.seal(content), b.seal(content)].map((bytes) => Buffer.from(bytes));
@@ -60,7 +61,7 @@ test('two processes never use the same key and nonce, and the content is not vis
 });
 
 test('treats foreign bytes as malformed and recognizes its own datagrams', () => {
-  const seal = new DatagramSeal(key, 'c');
+  const seal = new DatagramSeal({ key }, 'c');
   assert.equal(seal.open(seal.seal(Buffer.from('x'))), 'own');
   assert.equal(seal.open(new Uint8Array(0)), 'malformed');
   assert.equal(seal.open(new Uint8Array(MAX_DATAGRAM_BYTES + 1)), 'malformed');

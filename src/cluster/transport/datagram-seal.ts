@@ -1,5 +1,6 @@
-import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto';
-import { deriveKey, type MemberKey } from './member-key.ts';
+import { createHmac, randomBytes } from 'node:crypto';
+import { decrypt, encrypt, NONCE_BYTES, TAG_BYTES } from './cipher.ts';
+import { deriveKeys, type MemberKeys } from './member-key.ts';
 import { MAX_PEERS } from './member-transport.ts';
 
 /**
@@ -22,15 +23,15 @@ export class DatagramSeal {
   readonly salt: Uint8Array = randomBytes(SALT_BYTES);
   /** The last counter used. */
   counter = 0;
-  readonly #secret: Buffer | null;
+  readonly #secrets: readonly Buffer[];
   readonly #ownKey: Buffer | null;
   /** Keys of senders by salt, newest last. */
   readonly #keys = new Map<string, Buffer>();
 
   /** @param purpose datagrams sealed for one purpose cannot be opened for another */
-  constructor(key: MemberKey | null, clusterName: string, purpose = 'datagrams') {
-    this.#secret = key === null ? null : deriveKey(key, clusterName, purpose);
-    this.#ownKey = this.#secret === null ? null : senderKey(this.#secret, this.salt);
+  constructor(keys: MemberKeys, clusterName: string, purpose = 'datagrams') {
+    this.#secrets = deriveKeys(keys, clusterName, purpose);
+    this.#ownKey = keys.key === null ? null : senderKey(this.#secrets[0], this.salt);
   }
 
   seal(content: Uint8Array): Uint8Array {
@@ -40,9 +41,7 @@ export class DatagramSeal {
     head.set(this.salt, SALT_AT);
     head.writeBigUInt64BE(BigInt(++this.counter), COUNTER_AT);
     if (this.#ownKey === null) return Buffer.concat([head, content]);
-    const cipher = createCipheriv(CIPHER, this.#ownKey, nonceOf(head), { authTagLength: TAG_BYTES });
-    cipher.setAAD(head, { plaintextLength: content.length });
-    return Buffer.concat([head, cipher.update(content), cipher.final(), cipher.getAuthTag()]);
+    return encrypt(this.#ownKey, nonceOf(head), head, content);
   }
 
   /** Opens a datagram. Does not check whether it is a replay: see ReplayWindow. */
@@ -52,27 +51,23 @@ export class DatagramSeal {
     if (!MAGIC.every((byte, i) => head[i] === byte)) return 'malformed';
     const salt = head.subarray(SALT_AT, COUNTER_AT);
     if (salt.equals(this.salt)) return 'own';
-    if (head[SEALED_AT] !== (this.#secret === null ? 0 : 1)) return 'forged';
+    if (head[SEALED_AT] !== (this.#ownKey === null ? 0 : 1)) return 'forged';
     const counter = Number(head.readBigUInt64BE(COUNTER_AT));
     if (!Number.isSafeInteger(counter)) return 'malformed';
     const from = salt.toString('latin1');
     const body = datagram.subarray(HEAD_BYTES);
-    if (this.#secret === null) return { salt: from, counter, content: Uint8Array.from(body) };
+    if (this.#ownKey === null) return { salt: from, counter, content: Uint8Array.from(body) };
     if (body.length < TAG_BYTES) return 'malformed';
     const known = this.#keys.get(from);
-    const key = known ?? senderKey(this.#secret, salt);
-    try {
-      const decipher = createDecipheriv(CIPHER, key, nonceOf(head), { authTagLength: TAG_BYTES });
-      decipher.setAuthTag(body.subarray(body.length - TAG_BYTES));
-      decipher.setAAD(head, { plaintextLength: body.length - TAG_BYTES });
-      const content = decipher.update(body.subarray(0, body.length - TAG_BYTES));
-      decipher.final();
+    const candidates = known === undefined ? this.#secrets.map((secret) => senderKey(secret, salt)) : [known];
+    for (const key of candidates) {
+      const content = decrypt(key, nonceOf(head), head, body);
+      if (content === undefined) continue;
       // Remember only senders that hold the key.
       if (known === undefined) this.#remember(from, key);
       return { salt: from, counter, content };
-    } catch {
-      return 'forged';
     }
+    return 'forged';
   }
 
   #remember(salt: string, key: Buffer): void {
@@ -99,9 +94,6 @@ const SEALED_AT = 4;
 const SALT_AT = 5;
 const COUNTER_AT = SALT_AT + SALT_BYTES;
 const HEAD_BYTES = COUNTER_AT + 8;
-const TAG_BYTES = 16;
-const NONCE_BYTES = 12;
-const CIPHER = 'chacha20-poly1305';
 /** Fits in an Ethernet frame over IPv6, even through a tunnel or two. */
 export const MAX_DATAGRAM_BYTES = 1_200;
 

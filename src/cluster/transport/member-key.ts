@@ -8,7 +8,16 @@ import { readUserText, type UserText } from '../../runtime/user-text.ts';
  */
 export type MemberKey = KeyObject;
 
+/** The keys of an instance. */
+export interface MemberKeys {
+  /** Seals all that the instance sends. Null restricts the cluster to loopback. */
+  readonly key: MemberKey | null;
+  /** Accepted from others too, while the cluster's key is being replaced. */
+  readonly secondKey?: MemberKey | undefined;
+}
+
 export const KEY_VARIABLE = 'SWARMKEEPER_KEY';
+export const SECOND_KEY_VARIABLE = 'SWARMKEEPER_SECOND_KEY';
 const KEY_BYTES = 32;
 const HEX_DIGITS = KEY_BYTES * 2;
 /** A key file is one line. Anything much longer is some other file. */
@@ -51,10 +60,14 @@ export function parseMemberKey(text: string, source = 'the key'): MemberKey {
 }
 
 /**
- * Reads the key of this instance from the file, or else from SWARMKEEPER_KEY. Returns undefined if neither is given.
+ * Reads the key of this instance from the file, or else from the variable. Returns undefined if neither is given.
  * @throws {MemberKeyError} if the file cannot be read or the key is invalid
  */
-export function readMemberKey(keyFile: string | undefined, environment: NodeJS.ProcessEnv): MemberKey | undefined {
+export function readMemberKey(
+  keyFile: string | undefined,
+  environment: NodeJS.ProcessEnv,
+  variable = KEY_VARIABLE,
+): MemberKey | undefined {
   if (keyFile !== undefined) {
     let file: UserText;
     try {
@@ -70,8 +83,8 @@ export function readMemberKey(keyFile: string | undefined, environment: NodeJS.P
       return parseMemberKey(file.text, keyFile);
     }
   }
-  const given = environment[KEY_VARIABLE];
-  return given === undefined || given === '' ? undefined : parseMemberKey(given, KEY_VARIABLE);
+  const given = environment[variable];
+  return given === undefined || given === '' ? undefined : parseMemberKey(given, variable);
 }
 
 /**
@@ -80,4 +93,11 @@ export function readMemberKey(keyFile: string | undefined, environment: NodeJS.P
  */
 export function deriveKey(key: MemberKey, clusterName: string, purpose: string): Buffer {
   return Buffer.from(hkdfSync('sha256', key, clusterName, `swarmkeeper 1 ${purpose}`, KEY_BYTES));
+}
+
+/** Derives the keys that an instance accepts for one purpose. It sends with the first. Without a key, there are none. */
+export function deriveKeys({ key, secondKey }: MemberKeys, clusterName: string, purpose: string): Buffer[] {
+  if (key === null) return [];
+  const accepted = secondKey === undefined ? [key] : [key, secondKey];
+  return accepted.map((each) => deriveKey(each, clusterName, purpose));
 }

@@ -3,6 +3,7 @@ import { randomInt, randomUUID } from 'node:crypto';
 import { describe, it, type TestContext } from 'node:test';
 import { waitFor } from '../../../test/harness/wait-for.ts';
 import type { ClusterId, Incarnation } from '../consensus/identity.ts';
+import { generateMemberKey, type MemberKeys } from './member-key.ts';
 import {
   MAX_BROADCAST_BYTES,
   MAX_KIND,
@@ -20,11 +21,11 @@ export const ELECTION_TIMEOUT_MS = 30_000;
 
 /** A network for one test, without any other members. Its transports have ELECTION_TIMEOUT_MS. */
 export interface TestNetwork {
-  /** @param other another cluster name, or a key that is not the network's */
+  /** @param other another cluster name, or other keys than the network's */
   open(
     self: Incarnation,
     cluster: ClusterId | null,
-    other?: { name?: string; wrongKey?: true },
+    other?: { name?: string; keys?: MemberKeys },
   ): Promise<MemberTransport>;
   close(): Promise<void>;
 }
@@ -79,7 +80,7 @@ export function describeMemberTransport(name: string, createNetwork: () => Promi
       network: TestNetwork,
       self = incarnation(),
       cluster: ClusterId | null = CLUSTER,
-      other?: { name?: string; wrongKey?: true },
+      other?: { name?: string; keys?: MemberKeys },
     ): Promise<Member> => {
       const transport = await network.open(self, cluster, other);
       const heard = hearing();
@@ -320,10 +321,42 @@ export function describeMemberTransport(name: string, createNetwork: () => Promi
       assert.ok(more.datagrams.every(({ body }) => Buffer.from(body).toString() === 'theirs'));
     });
 
+    it('connects instances that are at most one step apart in replacing the key', async (t) => {
+      const old = generateMemberKey();
+      const next = generateMemberKey();
+      const steps = [{ key: old }, { key: old, secondKey: next }, { key: next, secondKey: old }, { key: next }];
+      for (let step = 1; step < steps.length; step++) {
+        const network = await networkOf(t);
+        const mixed = [steps[step - 1], steps[step], steps[step - 1], steps[step]];
+        const members = await Promise.all(mixed.map((keys) => join(network, incarnation(), CLUSTER, { keys })));
+        const othersOf = (member: Member) => members.filter((other) => other !== member);
+        for (const member of members) await connected(member, ...othersOf(member));
+        for (const member of members) {
+          member.transport.broadcast(Buffer.from('to all'));
+          for (const { self } of othersOf(member)) member.transport.send(self, 1, Buffer.from('to you'));
+        }
+        for (const { messages, datagrams, transport } of members) {
+          await until(() => messages.length === 3 && datagrams.length === 3, 'all messages and datagrams');
+          assert.equal(transport.counters.datagramsForged + transport.counters.handshakesFailed, 0);
+        }
+      }
+    });
+
+    it('accepts no third key beside a second one', async (t) => {
+      const network = await networkOf(t);
+      const keys = { key: generateMemberKey(), secondKey: generateMemberKey() };
+      const member = await join(network, incarnation(), CLUSTER, { keys });
+      await join(network, incarnation(), CLUSTER, {
+        keys: { key: generateMemberKey(), secondKey: generateMemberKey() },
+      });
+      await until(() => refusedCount(member.transport.counters) > 0, 'a refusal');
+      assert.deepEqual(member.events, []);
+    });
+
     it('accepts no instance without the key', async (t) => {
       const network = await networkOf(t);
       const [a, b] = await pairOf(network);
-      const stranger = await join(network, incarnation(), CLUSTER, { wrongKey: true });
+      const stranger = await join(network, incarnation(), CLUSTER, { keys: { key: generateMemberKey() } });
       await until(() => refusedCount(a.transport.counters) > 0, 'a refusal');
       stranger.transport.broadcast(Buffer.from('let me in'));
       a.transport.broadcast(Buffer.from('hello'));

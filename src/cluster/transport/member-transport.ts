@@ -1,6 +1,6 @@
 import type { ClusterId, Incarnation, MemberId } from '../consensus/identity.ts';
 import type { MemberConnection } from '../replicated-log.ts';
-import type { MemberKey } from './member-key.ts';
+import type { MemberKeys } from './member-key.ts';
 
 /**
  * How the members of one cluster talk to each other, over any kind of network.
@@ -69,13 +69,11 @@ export interface MemberTransport {
 }
 
 /** What every transport is told about the member that opens it. */
-export interface TransportOptions {
+export interface TransportOptions extends MemberKeys {
   readonly clusterName: string;
   /** Null if the member belongs to no cluster yet. */
   readonly cluster: ClusterId | null;
   readonly self: Incarnation;
-  /** The cluster's secret. */
-  readonly key: MemberKey | null;
   /** No connection is given up because a peer or a broker stalls for less than this. */
   readonly electionTimeoutMs?: number | undefined;
   /** Receives an occasional summary of what was refused and why. */

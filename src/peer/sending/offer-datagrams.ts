@@ -18,7 +18,7 @@ export class OfferSeal {
   readonly #seal: DatagramSeal;
 
   constructor(key: MemberKey | null) {
-    this.#seal = new DatagramSeal(key, '', 'offers');
+    this.#seal = new DatagramSeal({ key }, '', 'offers');
   }
 
   seal(message: Message): Uint8Array {

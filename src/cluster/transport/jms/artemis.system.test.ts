@@ -123,7 +123,7 @@ describe('members that talk through Artemis', { skip: missingArtemis() }, () => 
         publisher.publish(body);
       });
     };
-    const seal = new DatagramSeal(key, 'parrot');
+    const seal = new DatagramSeal({ key }, 'parrot');
     const members = new Set<string>();
     await repeating('swarmkeeper.parrot.members', (body) => {
       const opened = seal.open(body);

@@ -37,7 +37,7 @@ import type { BrokerConnection } from './broker-connection.ts';
 import { BrokerKeeper } from './broker-keeper.ts';
 import type { Frame } from './frame-queue.ts';
 import { type KnownPeer, KnownPeers } from './known-peers.ts';
-import { LinkSeal, linkSecret, type Part, readHead } from './link-seal.ts';
+import { LinkSeal, linkSecrets, type Part, readHead } from './link-seal.ts';
 import { MemberLink } from './member-link.ts';
 import {
   decodeAnnouncement,
@@ -88,7 +88,7 @@ class JmsTransport implements MemberTransport {
   readonly port = 0;
   readonly counters: TransportCounters = noCounts();
   readonly #options: JmsOptions;
-  readonly #secret: Buffer;
+  readonly #secrets: readonly Buffer[];
   readonly #seal: DatagramSeal;
   readonly #keeper: BrokerKeeper;
   readonly #refusals: RefusalLog;
@@ -108,13 +108,13 @@ class JmsTransport implements MemberTransport {
   #closing: Promise<void> | undefined;
 
   constructor(options: JmsOptions) {
-    const { clusterName, cluster, self, host, key, brokers, login, ca, warn = () => {} } = options;
+    const { clusterName, cluster, self, host, brokers, login, ca, warn = () => {} } = options;
     this.#options = options;
     this.self = self;
     this.host = host;
     this.#card = { clusterName, cluster, incarnation: self, host, port: this.port };
-    this.#secret = linkSecret(key, clusterName);
-    this.#seal = new DatagramSeal(key, clusterName);
+    this.#secrets = linkSecrets(options, clusterName);
+    this.#seal = new DatagramSeal(options, clusterName);
     this.#refusals = new RefusalLog(this.counters, warn);
     this.#brokerCount = brokers.length;
     this.#keeper = new BrokerKeeper({
@@ -427,7 +427,7 @@ class JmsTransport implements MemberTransport {
 
   #sealWith(publicKey: Uint8Array): LinkSeal | undefined {
     try {
-      return new LinkSeal(this.#secret, this.#presence!.session, publicKey);
+      return new LinkSeal(this.#secrets, this.#presence!.session, publicKey);
     } catch {
       return undefined;
     }

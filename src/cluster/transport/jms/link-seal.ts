@@ -1,13 +1,6 @@
-import {
-  createCipheriv,
-  createDecipheriv,
-  createPublicKey,
-  diffieHellman,
-  generateKeyPairSync,
-  hkdfSync,
-  type KeyObject,
-} from 'node:crypto';
-import { deriveKey, type MemberKey } from '../member-key.ts';
+import { createPublicKey, diffieHellman, generateKeyPairSync, hkdfSync, type KeyObject } from 'node:crypto';
+import { decrypt, encrypt, NONCE_BYTES, TAG_BYTES } from '../cipher.ts';
+import { deriveKeys, type MemberKeys } from '../member-key.ts';
 
 /**
  * The time of one run at one broker, from connecting to disconnecting. Its public key identifies it, and is new every time.
@@ -32,9 +25,9 @@ export class OwnSession {
   }
 }
 
-/** The secret that all links of a cluster depend on. Without a cluster key, it protects nothing. */
-export function linkSecret(key: MemberKey | null, clusterName: string): Buffer {
-  return key === null ? Buffer.alloc(PUBLIC_KEY_BYTES) : deriveKey(key, clusterName, 'broker links');
+/** The secrets that all links of a cluster depend on; see `deriveKeys`. Without a cluster key, they protect nothing. */
+export function linkSecrets(keys: MemberKeys, clusterName: string): Buffer[] {
+  return keys.key === null ? [Buffer.alloc(PUBLIC_KEY_BYTES)] : deriveKeys(keys, clusterName, 'broker links');
 }
 
 /**
@@ -57,16 +50,17 @@ export function linkSecret(key: MemberKey | null, clusterName: string): Buffer {
 export class LinkSeal {
   readonly #head: Buffer;
   readonly #sendKey: Buffer;
-  readonly #receiveKey: Buffer;
+  /** One for each accepted key of the cluster, until a message has shown which of them the other session uses. */
+  #receiveKeys: readonly Buffer[];
 
   /** @throws Error if `theirs` is not a public key */
-  constructor(secret: Buffer, own: OwnSession, theirs: Uint8Array) {
+  constructor(secrets: readonly Buffer[], own: OwnSession, theirs: Uint8Array) {
     const shared = own.agree(theirs);
-    const keyOf = (from: Uint8Array, to: Uint8Array) =>
+    const keyOf = (secret: Buffer, from: Uint8Array, to: Uint8Array) =>
       Buffer.from(hkdfSync('sha256', shared, secret, Buffer.concat([PURPOSE, from, to]), KEY_BYTES));
     this.#head = Buffer.concat([MAGIC, own.publicKey, theirs.subarray(0, RECEIVER_BYTES)]);
-    this.#sendKey = keyOf(own.publicKey, theirs);
-    this.#receiveKey = keyOf(theirs, own.publicKey);
+    this.#sendKey = keyOf(secrets[0], own.publicKey, theirs);
+    this.#receiveKeys = secrets.map((secret) => keyOf(secret, theirs, own.publicKey));
   }
 
   seal(part: Part, content: Uint8Array): Uint8Array {
@@ -74,27 +68,19 @@ export class LinkSeal {
     head.set(this.#head);
     head.writeUInt32BE(part.greeting ? (part.round | GREETING) >>> 0 : part.round, NONCE_AT);
     head.writeBigUInt64BE(BigInt(part.counter), NONCE_AT + 4);
-    const nonce = head.subarray(NONCE_AT);
-    const cipher = createCipheriv(CIPHER, this.#sendKey, nonce, { authTagLength: TAG_BYTES });
-    cipher.setAAD(head, { plaintextLength: content.length });
-    return Buffer.concat([head, cipher.update(content), cipher.final(), cipher.getAuthTag()]);
+    return encrypt(this.#sendKey, head.subarray(NONCE_AT), head, content);
   }
 
   /** Returns the content, or undefined if the other session did not seal it. */
   open(message: Uint8Array): Uint8Array | undefined {
     const head = message.subarray(0, HEAD_BYTES);
-    const end = message.length - TAG_BYTES;
-    try {
-      const nonce = head.subarray(NONCE_AT);
-      const decipher = createDecipheriv(CIPHER, this.#receiveKey, nonce, { authTagLength: TAG_BYTES });
-      decipher.setAuthTag(message.subarray(end));
-      decipher.setAAD(head, { plaintextLength: end - HEAD_BYTES });
-      const content = decipher.update(message.subarray(HEAD_BYTES, end));
-      decipher.final();
+    for (const key of this.#receiveKeys) {
+      const content = decrypt(key, head.subarray(NONCE_AT), head, message.subarray(HEAD_BYTES));
+      if (content === undefined) continue;
+      this.#receiveKeys = [key];
       return content;
-    } catch {
-      return undefined;
     }
+    return undefined;
   }
 }
 
@@ -134,8 +120,5 @@ const SPKI_HEAD = Buffer.from('302a300506032b656e032100', 'hex');
 const RECEIVER_AT = MAGIC.length + PUBLIC_KEY_BYTES;
 const RECEIVER_BYTES = 8;
 const NONCE_AT = RECEIVER_AT + RECEIVER_BYTES;
-const NONCE_BYTES = 12;
 const HEAD_BYTES = NONCE_AT + NONCE_BYTES;
-const TAG_BYTES = 16;
 const KEY_BYTES = 32;
-const CIPHER = 'chacha20-poly1305';

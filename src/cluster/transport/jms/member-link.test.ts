@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ASK_MS, CHUNK_BYTES, WINDOW_BYTES } from './bounds.ts';
 import type { Frame } from './frame-queue.ts';
-import { LinkSeal, linkSecret, OwnSession, readHead } from './link-seal.ts';
+import { LinkSeal, linkSecrets, OwnSession, readHead } from './link-seal.ts';
 import { MemberLink } from './member-link.ts';
 
 /** One end of a link whose messages wait until the test delivers or drops them. */
@@ -13,7 +13,7 @@ class End {
   link!: MemberLink;
 
   connect({ session }: End): void {
-    const seal = new LinkSeal(linkSecret(null, 'test'), this.session, session.publicKey);
+    const seal = new LinkSeal(linkSecrets({ key: null }, 'test'), this.session, session.publicKey);
     const publisher = { ready: true, publish: (message: Uint8Array) => this.sent.push(message), close: () => {} };
     this.link = new MemberLink(session, seal, publisher);
     this.link.up = true;

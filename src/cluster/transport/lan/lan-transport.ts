@@ -130,10 +130,10 @@ class LanTransport implements MemberTransport, IntroductionsHost {
     this.host = host;
     this.#card = { clusterName, cluster, incarnation: self, host, port };
     this.#sealed = key !== null;
-    this.#seal = new DatagramSeal(key, clusterName);
+    this.#seal = new DatagramSeal(options, clusterName);
     this.handshakeMs = patienceMs(HANDSHAKE_MS, options);
     this.#silentMs = patienceMs(SILENT_MS, options);
-    this.streams = new MemberStreams(key, clusterName, this.counters, this.handshakeMs);
+    this.streams = new MemberStreams(options, clusterName, this.counters, this.handshakeMs);
     this.#refusals = new RefusalLog(this.counters, warn);
     this.#connector = new Connector(this);
     this.#introductions = new Introductions(this, members);

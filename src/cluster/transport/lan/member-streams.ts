@@ -8,7 +8,7 @@ import {
   type TLSSocket,
 } from 'node:tls';
 import { isLoopback, isWildcard } from '../../../net/address.ts';
-import { deriveKey, type MemberKey } from '../member-key.ts';
+import { deriveKeys, type MemberKeys } from '../member-key.ts';
 import { type TransportCounters, TransportError } from '../member-transport.ts';
 import { MAX_UNPROVEN } from './bounds.ts';
 
@@ -22,6 +22,10 @@ import { MAX_UNPROVEN } from './bounds.ts';
  */
 export class MemberStreams {
   readonly #key: Buffer | null;
+  /** The name under which this instance offers its key. */
+  readonly #identity: string;
+  /** The accepted keys, by their names. */
+  readonly #accepted: ReadonlyMap<string, Buffer>;
   /** Created once, because a dial that checks whether a process is alive must not wait for it. */
   readonly #context: SecureContext | undefined;
   readonly #counters: TransportCounters;
@@ -31,10 +35,14 @@ export class MemberStreams {
   #server: Server | undefined;
   #host = '';
 
-  constructor(key: MemberKey | null, clusterName: string, counters: TransportCounters, handshakeMs: number) {
+  constructor(keys: MemberKeys, clusterName: string, counters: TransportCounters, handshakeMs: number) {
     this.#handshakeMs = handshakeMs;
-    this.#key = key === null ? null : deriveKey(key, clusterName, 'connections');
-    if (key !== null) this.#context = createSecureContext(TLS);
+    const secrets = deriveKeys(keys, clusterName, 'connections');
+    const names = deriveKeys(keys, clusterName, 'key name').map((name) => `${IDENTITY} ${name.toString('hex')}`);
+    this.#key = secrets.at(0) ?? null;
+    this.#identity = secrets.length > 1 ? names[0] : IDENTITY;
+    this.#accepted = new Map(names.map((name, i) => [name, secrets[i]]));
+    if (this.#key !== null) this.#context = createSecureContext(TLS);
     this.#counters = counters;
   }
 
@@ -88,7 +96,7 @@ export class MemberStreams {
       ...from,
       secureContext: this.#context,
       noDelay: true,
-      pskCallback: () => ({ psk: key, identity: IDENTITY }),
+      pskCallback: () => ({ psk: key, identity: this.#identity }),
       // There is no certificate to check: both ends prove that they hold the key.
       checkServerIdentity: () => undefined,
     };
@@ -120,7 +128,7 @@ export class MemberStreams {
       ...TLS,
       ...NO_HALF_OPEN,
       handshakeTimeout: this.#handshakeMs,
-      pskCallback: (_socket, identity) => (identity === IDENTITY ? this.#key : null),
+      pskCallback: (_socket, identity) => (identity === IDENTITY ? this.#key : (this.#accepted.get(identity) ?? null)),
     });
     server.on('secureConnection', accept);
     server.on('tlsClientError', ({ code }: NodeJS.ErrnoException, socket) => {
@@ -149,6 +157,7 @@ export class MemberStreams {
 }
 
 const NO_HALF_OPEN = { allowHalfOpen: false } as const;
+/** Stands for the key with which the acceptor sends. An instance with one key offers this name, the only one that 0.4.0 knows. */
 const IDENTITY = 'swarmkeeper member';
 /**
  * There are no certificates, so none are trusted. A pre-shared key that names no hash allows only suites with SHA-256 (RFC 8446

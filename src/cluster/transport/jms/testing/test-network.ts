@@ -1,6 +1,6 @@
 import { randomInt } from 'node:crypto';
 import type { TestBroker } from '../../../../../test/harness/brokers/broker.ts';
-import { generateMemberKey, type MemberKey } from '../../member-key.ts';
+import type { MemberKey } from '../../member-key.ts';
 import { ELECTION_TIMEOUT_MS, type TestNetwork } from '../../member-transport.conformance.ts';
 import type { MemberTransport } from '../../member-transport.ts';
 import { openJmsTransport } from '../jms-transport.ts';
@@ -10,7 +10,7 @@ export function networkAt({ url, login }: TestBroker, key: MemberKey | null): Te
   const own = randomInt(2 ** 32);
   const open: MemberTransport[] = [];
   return {
-    async open(self, cluster, { name = 'conformance', wrongKey } = {}) {
+    async open(self, cluster, { name = 'conformance', keys = { key } } = {}) {
       const transport = openJmsTransport({
         clusterName: `${name}-${own}`,
         cluster,
@@ -19,7 +19,7 @@ export function networkAt({ url, login }: TestBroker, key: MemberKey | null): Te
         brokers: [url],
         login,
         electionTimeoutMs: ELECTION_TIMEOUT_MS,
-        key: wrongKey ? generateMemberKey() : key,
+        ...keys,
       });
       open.push(transport);
       return transport;

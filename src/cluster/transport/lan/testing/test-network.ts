@@ -1,6 +1,6 @@
 import { freePorts } from '../../../../../test/harness/free-ports.ts';
 import { testNetwork } from '../../../../../test/harness/test-network.ts';
-import { generateMemberKey, type MemberKey } from '../../member-key.ts';
+import type { MemberKey } from '../../member-key.ts';
 import { ELECTION_TIMEOUT_MS, type TestNetwork } from '../../member-transport.conformance.ts';
 import type { MemberTransport } from '../../member-transport.ts';
 import { type LanOptions, openLanTransport } from '../lan-transport.ts';
@@ -24,8 +24,7 @@ export async function createNetwork(key: MemberKey | null, reach?: 'unicast only
     return { port, ...newGroup(), members: [{ host: 'localhost', port: first }] };
   };
   return {
-    async open(self, cluster, { name = 'conformance', wrongKey } = {}) {
-      const theirs = wrongKey ? generateMemberKey() : key;
+    async open(self, cluster, { name = 'conformance', keys = { key } } = {}) {
       const place = reach === undefined ? { port: 0, ...group } : aloneInItsGroup(name);
       const transport = await openLanTransport({
         clusterName: name,
@@ -33,7 +32,7 @@ export async function createNetwork(key: MemberKey | null, reach?: 'unicast only
         self,
         host: '127.0.0.1',
         ...place,
-        key: theirs,
+        ...keys,
         electionTimeoutMs: ELECTION_TIMEOUT_MS,
       });
       open.push(transport);

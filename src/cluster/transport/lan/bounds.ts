@@ -42,8 +42,10 @@ export const GREET_MS = 250;
 export const MAX_GREET_MS = 5_000;
 /** How long the address of a lost member is greeted, if the operator did not give it. */
 export const REMEMBER_MS = 3_600_000;
-/** How often names of members are resolved while a member is missing. */
+/** How often a name is looked up while that fails, or while a member is missing. */
 export const RESOLVE_MS = 2_000;
+/** How often it is looked up otherwise. It may gain the addresses of members that this instance has never heard of. */
+export const RECHECK_MS = 10_000;
 /** The most addresses of members to remember. */
 export const MAX_KNOWN_ADDRESSES = 32;
 /** How often members tell each other who else is there, if multicast does not reach all of them. */

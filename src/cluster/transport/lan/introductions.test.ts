@@ -4,7 +4,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import type { Card } from '../card.ts';
 import { incarnation } from '../member-transport.conformance.ts';
 import type { Peer } from '../member-transport.ts';
-import { MAX_GREET_MS, MAX_KNOWN_ADDRESSES, RESOLVE_MS, WARN_MS } from './bounds.ts';
+import { MAX_GREET_MS, MAX_KNOWN_ADDRESSES, RECHECK_MS, RESOLVE_MS, WARN_MS } from './bounds.ts';
 import { Introductions, type MemberAddress } from './introductions.ts';
 
 const SELF = incarnation();
@@ -27,9 +27,13 @@ function stage(given: readonly MemberAddress[], instances: Record<string, Card>,
       done(instances[address]);
     },
     warn: (message: string) => warnings.push(message),
-    introduced: (card: Card) => linked.push({ ...card, connection: 'unicast' }),
+    greeted: (card: Card) => linked.push({ ...card, connection: 'unicast' }),
   };
-  const introductions = new Introductions(host, given, async (name) => names[name]);
+  const introductions = new Introductions(
+    host,
+    given,
+    async (name) => names[name] ?? Promise.reject({ code: 'ENOTFOUND' }),
+  );
   const live = async (ms: number) => {
     for (const end = now + ms; now < end; now += 50) {
       introductions.tick(now);
@@ -87,4 +91,54 @@ test('members are greeted where they were before, ever more rarely and for a lim
   assert.equal(greeted.length, MAX_KNOWN_ADDRESSES);
   await live(60_000);
   assert.ok(greeted.length < MAX_KNOWN_ADDRESSES * (60_000 / MAX_GREET_MS + 8), `${greeted.length}`);
+});
+
+const named = (...hosts: string[]) => hosts.map((host) => ({ host, port: 6968 }));
+const THREE = {
+  '10.0.0.1': cardAt('10.0.0.1', 6968, SELF),
+  '10.0.0.2': cardAt('10.0.0.2'),
+  '10.0.0.3': cardAt('10.0.0.3'),
+};
+
+test('a name that fails is reported once and looked up again, whatever the other names do', async () => {
+  const names = { one: ['10.0.0.1'] };
+  const { introductions, linked, warnings, live } = stage(named('one', 'two', 'three'), THREE, names);
+  await live(2 * RESOLVE_MS);
+  assert.equal(warnings.length, 2);
+  assert.match(warnings[0], /^the name two \(--member\) cannot be looked up \(ENOTFOUND\)/);
+  assert.equal(introductions.isSearching, true, 'the others may have a cluster, so it must not found one');
+  for (const [name, address] of Object.entries({ two: '10.0.0.2', three: '10.0.0.3' })) {
+    names[name] = [address];
+    await live(2 * RESOLVE_MS);
+    assert.equal(linked.at(-1).host, address);
+    assert.equal(warnings.at(-1), `the name ${name} (--member) works now: it means ${address}`);
+  }
+});
+
+test('a name for all members that gains their addresses one by one leads to all of them', async () => {
+  const names = { films: ['10.0.0.1'] };
+  const { linked, warnings, live } = stage(named('films'), THREE, names);
+  await live(2 * WARN_MS);
+  assert.match(warnings.join(), /^the name films \(--member\) leads to 10\.0\.0\.1:6968, where no other instance/);
+  names.films = ['10.0.0.1', '10.0.0.2'];
+  await live(2 * RESOLVE_MS);
+  assert.equal(linked.length, 1);
+  names.films = Object.keys(THREE);
+  await live(RECHECK_MS);
+  assert.equal(linked.length, 2);
+});
+
+test('a name that leads nowhere is reported once, although other members answer', async () => {
+  const names = { one: ['10.0.0.1'], two: ['::2', '10.0.0.2'], three: ['10.0.0.9'] };
+  const { warnings, live } = stage(named('one', 'two', 'three'), THREE, names);
+  await live(3 * WARN_MS);
+  assert.equal(warnings.length, 1);
+  assert.match(warnings[0], /^the name three \(--member\) leads to 10\.0\.0\.9:6968/);
+});
+
+test('a lookup that hangs delays no other member', async () => {
+  const names = { slow: new Promise(() => {}), two: ['10.0.0.2'] };
+  const { linked, live } = stage(named('slow', 'two', '10.0.0.3'), THREE, names);
+  await live(200);
+  assert.equal(linked.length, 2);
 });

@@ -1,17 +1,8 @@
-import { lookup } from 'node:dns/promises';
-import { isIP } from 'node:net';
-import { authority, unmapped } from '../../../net/address.ts';
+import { authority } from '../../../net/address.ts';
 import { type Card, incarnationKey } from '../card.ts';
 import type { Peer } from '../member-transport.ts';
-import {
-  GREET_MS,
-  MAX_GREET_MS,
-  MAX_KNOWN_ADDRESSES,
-  MAX_WARN_MS,
-  REMEMBER_MS,
-  RESOLVE_MS,
-  WARN_MS,
-} from './bounds.ts';
+import { GREET_MS, MAX_GREET_MS, MAX_KNOWN_ADDRESSES, MAX_WARN_MS, REMEMBER_MS, WARN_MS } from './bounds.ts';
+import { type Resolve, WatchedName } from './watched-name.ts';
 
 /** The address of a member: an IP address, or a name with one or more of them. */
 export interface MemberAddress {
@@ -29,8 +20,17 @@ export interface IntroductionsHost {
   greet(host: string, port: number, done: (card: Card | undefined) => void): void;
   /** Tells the operator. */
   warn(message: string): void;
-  /** An instance of this cluster is at the address in its card. */
-  introduced(card: Card): void;
+  /** An instance of this cluster has answered a greeting with its card. */
+  greeted(card: Card): void;
+}
+
+/** A member that the operator has named. */
+interface Given extends MemberAddress {
+  readonly name: WatchedName;
+  /** The addresses of the name that have contacts. */
+  addresses: readonly string[];
+  /** When to report that the name leads nowhere; undefined while it leads somewhere, and infinite after the report. */
+  reportAt: number | undefined;
 }
 
 /** An IP address and port where a member was, or should be. */
@@ -55,22 +55,22 @@ interface Contact {
  */
 export class Introductions {
   readonly #host: IntroductionsHost;
-  readonly #given: readonly MemberAddress[];
+  readonly #given: readonly Given[];
   readonly #contacts = new Map<string, Contact>();
   readonly #self: string;
-  readonly #lookup: (name: string) => Promise<readonly string[]>;
   /** The time of the last tick. */
   #now = 0;
   #warnAt = Number.POSITIVE_INFINITY;
   #warnPauseMs = WARN_MS;
-  #resolveAt = 0;
-  #resolving = false;
   #closed = false;
 
-  constructor(host: IntroductionsHost, given: readonly MemberAddress[], lookup = addressesOf) {
-    this.#lookup = lookup;
+  constructor(host: IntroductionsHost, given: readonly MemberAddress[], resolve?: Resolve) {
     this.#host = host;
-    this.#given = given;
+    const warn = (message: string) => this.#host.warn(message);
+    this.#given = given.map(({ host, port, isToJoin = false }) => {
+      const name = new WatchedName({ host, option: isToJoin ? '--join' : '--member', warn, resolve });
+      return { host, port, isToJoin, name, addresses: [], reportAt: undefined };
+    });
     this.#self = incarnationKey(host.self);
   }
 
@@ -78,8 +78,9 @@ export class Introductions {
   tick(now: number): void {
     this.#now = now;
     if (this.#given.length === 0 && this.#contacts.size === 0) return;
+    this.#followNames();
     this.#complain();
-    let missing = this.#contacts.size === 0;
+    let missing = this.#host.peers().length === 0;
     for (const [key, contact] of this.#contacts) {
       if (this.#isPresent(contact)) {
         contact.pauseMs = GREET_MS;
@@ -92,8 +93,10 @@ export class Introductions {
       contact.greeting = true;
       this.#host.greet(contact.host, contact.port, (card) => this.#greeted(contact, card));
     }
-    // A member that is missing may have another address by now.
-    if (missing && !this.#resolving && now >= this.#resolveAt) void this.#resolve();
+    for (const given of this.#given) {
+      given.name.tick(now, missing);
+      this.#reportDeadEnd(given);
+    }
   }
 
   /** See `MemberTransport`. An address to join that is this instance's own counts as reached. */
@@ -107,8 +110,8 @@ export class Introductions {
   get isSearching(): boolean {
     if (this.isWaitingToJoin) return true;
     if (this.#given.length === 0 || this.#host.peers().length > 0) return false;
-    const contacts = [...this.#contacts.values()];
-    return contacts.length === 0 || contacts.some(({ who }) => who !== this.#self);
+    if (this.#given.some(({ addresses }) => addresses.length === 0)) return true;
+    return this.#contacts.values().some(({ who }) => who !== this.#self);
   }
 
   /** Remembers where a member is linked, in case it is lost and no longer finds this instance by itself. */
@@ -135,13 +138,32 @@ export class Introductions {
     }
   }
 
+  /** Reports once that a name has had addresses for a while, but no member there. */
+  #reportDeadEnd(given: Given): void {
+    const { name, addresses, port } = given;
+    if (name.isAddress) return;
+    const contacts = addresses.flatMap((host) => this.#contacts.get(keyOf({ host, port })) ?? []);
+    // A list may contain this instance's own name. But a single name must also lead to the others.
+    const mustFindOthers = this.#given.length === 1 && this.#host.peers().length === 0;
+    const leadsToMember = !mustFindOthers && contacts.some((contact) => this.#isPresent(contact));
+    if (leadsToMember || name.fails || addresses.length === 0) {
+      given.reportAt = undefined;
+      return;
+    }
+    given.reportAt ??= this.#now + WARN_MS;
+    if (this.#now < given.reportAt) return;
+    given.reportAt = Number.POSITIVE_INFINITY;
+    const places = addresses.map((host) => authority(host, port)).join(', ');
+    this.#host.warn(`${name.label} leads to ${places}, where no other instance of this cluster answers. Trying again`);
+  }
+
   #greeted(contact: Contact, card: Card | undefined): void {
     if (this.#closed) return;
     contact.greeting = false;
     contact.who = card && incarnationKey(card.incarnation);
     contact.greetAt = this.#now + contact.pauseMs;
     contact.pauseMs = Math.min(contact.pauseMs * 2, MAX_GREET_MS);
-    if (card !== undefined && contact.who !== this.#self) this.#host.introduced(card);
+    if (card !== undefined && contact.who !== this.#self) this.#host.greeted(card);
   }
 
   #isPresent({ host, port, who }: Contact): boolean {
@@ -151,25 +173,15 @@ export class Introductions {
       .some((peer) => (peer.host === host && peer.port === port) || incarnationKey(peer.incarnation) === who);
   }
 
-  async #resolve(): Promise<void> {
-    this.#resolving = true;
-    const found = await Promise.all(
-      this.#given.map(async (given) => {
-        if (isIP(given.host) !== 0) return [given];
-        // A name that does not exist yet will be tried again: its members may start later.
-        const addresses = await this.#lookup(given.host).catch(() => []);
-        return addresses.map((host) => ({ ...given, host }));
-      }),
-    );
-    if (this.#closed) return;
-    this.#resolving = false;
-    this.#resolveAt = this.#now + RESOLVE_MS;
-    const current = new Set(found.flat().map(keyOf));
+  /** Brings the contacts up to date with the latest lookups. */
+  #followNames(): void {
+    if (this.#given.every(({ name, addresses }) => name.addresses === addresses)) return;
+    for (const given of this.#given) given.addresses = given.name.addresses;
+    const found = this.#given.flatMap((given) => given.addresses.map((host) => ({ ...given, host })));
+    const current = new Set(found.map(keyOf));
     // Addresses that a name no longer has belong to members that moved.
-    if (current.size > 0) {
-      for (const [key, contact] of this.#contacts) if (contact.given && !current.has(key)) this.#contacts.delete(key);
-    }
-    for (const address of found.flat()) this.#add(address, true);
+    for (const [key, contact] of this.#contacts) if (contact.given && !current.has(key)) this.#contacts.delete(key);
+    for (const address of found) this.#add(address, true);
   }
 
   #add({ host, port, isToJoin = false }: MemberAddress, given: boolean): void {
@@ -193,11 +205,6 @@ export class Introductions {
     const oldest = [...this.#contacts].find(([other, contact]) => !contact.given && other !== key) ?? [key];
     this.#contacts.delete(oldest[0]);
   }
-}
-
-/** Returns all IP addresses of a name. Fails if there are none. */
-export async function addressesOf(name: string): Promise<readonly string[]> {
-  return (await lookup(name, { all: true })).map(({ address }) => unmapped(address));
 }
 
 function keyOf({ host, port }: MemberAddress): string {

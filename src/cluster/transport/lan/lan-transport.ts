@@ -62,7 +62,7 @@ import { Introductions, type IntroductionsHost, type MemberAddress } from './int
 import { type DatagramWay, type KnownPeer, type Link, PeerBook } from './known-peer.ts';
 import { decodeDatagram, encodeDatagram } from './member-datagram.ts';
 import { MemberStreams } from './member-streams.ts';
-import { followMulticastHost, ownAddress } from './own-address.ts';
+import { OwnAddress } from './own-address.ts';
 
 export interface LanOptions extends TransportOptions {
   /** An address of this machine that the other members can reach. Without a key it must be a loopback address. */
@@ -89,20 +89,20 @@ export const DEFAULT_MEMBER_GROUP_PORT = 6970;
  */
 export async function openLanTransport(options: LanOptions): Promise<MemberTransport> {
   const { clusterName, group = DEFAULT_MEMBER_GROUP, groupPort = DEFAULT_MEMBER_GROUP_PORT } = options;
-  const host = await ownAddress(options);
+  const address = await OwnAddress.find(options);
   requireClusterName(clusterName);
-  const transport = new LanTransport(options, host);
+  const transport = new LanTransport(options, address);
   await transport.open(group, groupPort);
   return transport;
 }
 
 class LanTransport implements MemberTransport, IntroductionsHost {
   readonly self: Incarnation;
-  readonly host: string;
   readonly counters: TransportCounters = noCounts();
   readonly book = new PeerBook();
   readonly streams: MemberStreams;
   readonly handshakeMs: number;
+  readonly #address: OwnAddress;
   readonly #silentMs: number;
   readonly #sealed: boolean;
   readonly #seal: DatagramSeal;
@@ -122,13 +122,12 @@ class LanTransport implements MemberTransport, IntroductionsHost {
   readonly #foreignClusters = new ForeignClusters();
   #closing: Promise<void> | undefined;
 
-  /** @param host where the others reach this instance */
-  constructor(options: LanOptions, host: string) {
+  constructor(options: LanOptions, address: OwnAddress) {
     const { clusterName, cluster, self, port, key, warn = () => {}, members = [] } = options;
     this.#options = options;
     this.self = self;
-    this.host = host;
-    this.#card = { clusterName, cluster, incarnation: self, host, port };
+    this.#address = address;
+    this.#card = { clusterName, cluster, incarnation: self, host: address.current, port };
     this.#sealed = key !== null;
     this.#seal = new DatagramSeal(options, clusterName);
     this.handshakeMs = patienceMs(HANDSHAKE_MS, options);
@@ -146,7 +145,7 @@ class LanTransport implements MemberTransport, IntroductionsHost {
       else this.#connector.accept(socket, proven);
     });
     this.#card = { ...this.#card, port: advertise?.port ?? port };
-    const groupHost = followMulticastHost(host, this.host);
+    const groupHost = () => this.#address.multicastHost();
     const onDatagram = this.#hear.bind(this);
     const needed = members.length === 0 && advertise === undefined;
     const warnOf = (error: Error) => warn(`${error.message}; continuing without multicast`);
@@ -157,6 +156,10 @@ class LanTransport implements MemberTransport, IntroductionsHost {
       this.streams.close();
       throw error;
     }
+  }
+
+  get host(): string {
+    return this.#card.host;
   }
 
   get port(): number {
@@ -334,8 +337,15 @@ class LanTransport implements MemberTransport, IntroductionsHost {
     else done(undefined);
   }
 
+  /** The instance knows best where it is: its advertised name may have moved since it was last linked. */
+  greeted(card: Card): void {
+    const peer = this.book.get(card.incarnation);
+    if (peer?.link === null && this.isReachable(card.host)) peer.card = card;
+    this.#introduced(card);
+  }
+
   /** A member, or the instance itself, says that it is at the address in the card. A dead peer is alive after all if it says so itself. */
-  introduced(card: Card): void {
+  #introduced(card: Card): void {
     if (card.clusterName !== this.#card.clusterName || !this.isReachable(card.host) || card.port === 0) return;
     if (incarnationKey(card.incarnation) === incarnationKey(this.self)) return;
     if (isForeign(card, this.#card)) {
@@ -372,7 +382,7 @@ class LanTransport implements MemberTransport, IntroductionsHost {
       else if (kind === MEMBERS) {
         for (const card of decodeMembers(body)) {
           // A member that introduces a dead peer has not noticed its death yet.
-          if (!this.book.get(card.incarnation)?.dead) this.introduced(card);
+          if (!this.book.get(card.incarnation)?.dead) this.#introduced(card);
         }
       } else if (kind === GOODBYE) {
         this.unlink(peer, decodeGoodbye(body) === 'stopping' ? 'stopped' : 'foreign');
@@ -521,6 +531,9 @@ class LanTransport implements MemberTransport, IntroductionsHost {
       if (silentMs > this.#silentMs || link.strandedTicks >= STRANDED_TICKS) this.unlink(peer, 'silent');
     }
     this.counters.datagramsUnsent = this.#datagrams.unsent;
+    if (this.#address.follow(now, this.book.linked.length === 0)) {
+      this.#card = { ...this.#card, host: this.#address.current };
+    }
     this.#introductions.tick(now);
     if (now - this.#introducedAt >= INTRODUCE_MS) {
       if (this.book.linked.some(({ connection }) => connection === 'unicast')) this.#introduce();

@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
 import { generateMemberKey } from '../member-key.ts';
-import { ownAddress } from './own-address.ts';
+import { RECHECK_MS, RESOLVE_MS } from './bounds.ts';
+import { OwnAddress } from './own-address.ts';
 
 const key = generateMemberKey();
+const ownAddress = async (options, resolve) => (await OwnAddress.find(options, resolve)).current;
 
 test('advertises the address of a name on which the instance listens, and that other machines can reach', async () => {
   const both = ['2001:db8::1', '192.0.2.1'];
@@ -31,4 +34,31 @@ test('warns if the name that it advertises means this machine only', async () =>
   assert.deepEqual(warnings, []);
   assert.equal(await open('films'), '127.0.1.1');
   assert.match(warnings.join(), /films means 127\.0\.1\.1\. Advertise the IP address instead/);
+});
+
+test('waits for its advertised name, and then follows it', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const warnings: string[] = [];
+  let addresses: string[] | undefined;
+  const finding = OwnAddress.find(
+    { host: '0.0.0.0', advertise: { host: 'films' }, key, warn: (message) => warnings.push(message) },
+    async () => addresses ?? Promise.reject({ code: 'EAI_AGAIN' }),
+  );
+  await turn();
+  assert.match(warnings.join(), /^the name films \(--advertise\) cannot be looked up \(EAI_AGAIN\)/);
+  addresses = ['192.0.2.1'];
+  t.mock.timers.tick(RESOLVE_MS);
+  const own = await finding;
+
+  let now = 0;
+  const after = async (next) => {
+    addresses = next;
+    now += RECHECK_MS;
+    own.follow(now, false);
+    await turn();
+    return [own.follow(now, false), own.current];
+  };
+  assert.deepEqual(await after(['192.0.2.2', '192.0.2.1']), [false, '192.0.2.1'], 'the order means nothing');
+  assert.deepEqual(await after(undefined), [false, '192.0.2.1'], 'the name server is down');
+  assert.deepEqual(await after(['192.0.2.2']), [true, '192.0.2.2']);
 });

@@ -16,6 +16,8 @@ const PEER_CONTROL = '^src/peer/control/peer-control\\.ts$';
 const VISIBLE_TEXT = '^src/runtime/visible-text\\.ts$';
 /** Parses and formats addresses, without I/O. */
 const ADDRESS = '^src/net/address\\.ts$';
+/** The warnings that `status` and the pages share. */
+const WARNINGS = '^src/api/warnings/';
 const forbid = (from, to) => ({
   name: `${from}-does-not-import-${to.join('-')}`,
   severity: 'error',
@@ -55,7 +57,13 @@ module.exports = {
       name: 'pages-know-the-api-by-its-schemas',
       severity: 'error',
       from: { path: '^web/src/' },
-      to: { path: '^(src|sim|test|bench)/', pathNot: [SCHEMAS, CONTENT, VISIBLE_TEXT, ADDRESS] },
+      to: { path: '^(src|sim|test|bench)/', pathNot: [SCHEMAS, CONTENT, VISIBLE_TEXT, ADDRESS, WARNINGS] },
+    },
+    {
+      name: 'warnings-run-in-a-browser',
+      severity: 'error',
+      from: { path: WARNINGS },
+      to: { pathNot: [WARNINGS, SCHEMAS, ADDRESS, '^src/cluster/waiting-text\\.ts$'] },
     },
     {
       name: 'schemas-import-declarations-only',

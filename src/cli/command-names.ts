@@ -23,6 +23,7 @@ export const COMMAND_NAMES = [
   'up',
   'tracker',
   'events',
+  'members',
   'step-down',
   'admission',
   'site',

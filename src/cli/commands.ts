@@ -122,6 +122,11 @@ export const COMMANDS = {
     summary: 'Show what happened to the cluster',
     load: async () => (await import('./admin/events-command.ts')).eventsCommand(),
   },
+  members: {
+    heading: TRACKER,
+    summary: 'List the members of the cluster, or remove one',
+    load: async () => (await import('./admin/members-command.ts')).membersCommand(),
+  },
   'step-down': {
     heading: TRACKER,
     summary: 'Make the master hand over to another instance',

@@ -124,6 +124,7 @@ export async function runEveryCommand({ program, env = process.env, folder }: In
   assert.equal((await api.admission('deny')).mode, 'deny');
   await ask('site', '--upload-factor', '2');
   await ask('users', 'add', 'ann');
+  await ask('members');
   await ask('step-down');
   await waitFor('another master', async () => {
     const { master, self } = await api.cluster();

@@ -163,6 +163,9 @@ test('each command does its job', async (t) => {
       assert.match(await ask('users', 'add', 'ann', '--may-leech', 'no'), /^The passkey of ann is [0-9a-f]{32}\./);
       assert.match(await ask('users', 'list'), /^ann +0 B .*\s+(rules: )?may only seed$/m);
     },
+    async members() {
+      assert.match(await ask('members'), /^\S+ +master +yes +yes +127\.0\.0\.1:\d+ +[0-9a-f]{8}$/m);
+    },
     async 'step-down'() {
       const before = await cluster.master();
       await ask('step-down');

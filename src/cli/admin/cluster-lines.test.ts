@@ -56,22 +56,29 @@ test('warns of dead members, and of nothing when all is well', () => {
   );
   assert.match(
     dead,
-    /^two is dead \(last heard 700 ms ago\): start it again, or replace it by starting another instance/,
+    /^two is dead \(last heard 700 ms ago\): start it again \(.*\), or replace it by starting another instance/,
   );
   assert.deepEqual(none, []);
 });
 
-test('advises a replacement only for a dead member that lacks one and can get one', () => {
+test('advises to remove a dead member only if the cluster can afford it', () => {
   const advice = (cluster: Cluster) =>
-    clusterWarnings(cluster).flatMap((warning) => /^\w+ is dead \(.*?\): start it again(.*)$/.exec(warning)?.[1] ?? []);
+    clusterWarnings(cluster).flatMap(
+      (warning) =>
+        /^\w+ is dead \(.*?\): start it again \(.*?\)(.*)$/.exec(warning.replace(/ remove \S+/, ' remove NAME'))?.[1] ??
+        [],
+    );
   const of = (quorum: number, ...others: Partial<MemberStatus>[]) => advice({ ...clusterOf(...others), quorum });
   const dead = { name: 'dead', alive: false };
   const spare = { name: 'new', voter: false, role: 'learner' } as const;
-  const replace = ', or replace it by starting another instance with an empty data folder';
-  const replaced = ', or wait until new takes its place (see --replace-after)';
-  const removed = ', or wait until the cluster removes it (see --replace-after)';
+  const replace =
+    ', or replace it by starting another instance with an empty data folder (`swarmkeeper tracker --data NEW-FOLDER …`)';
+  const remove = 'run `swarmkeeper members remove NAME --tracker 127.0.0.1:6969`';
+  const replaced = `, or let new take its place: wait for --replace-after, or ${remove}`;
+  const removed = `; if it is gone for good, ${remove}`;
   assert.deepEqual(of(2, dead, {}, spare), [replaced]);
-  assert.deepEqual(of(3, dead, dead, {}, {}, spare), [replaced, replace], 'one spare replaces one member');
+  assert.deepEqual(of(3, dead, dead, {}, {}, spare), [replaced, removed], 'one spare replaces one member');
+  assert.deepEqual(of(3, dead, dead, {}, {}), [removed, removed], 'five voters can shrink to three');
   assert.deepEqual(of(2, dead, {}, { ...spare, alive: false }), [replace, removed], 'a dead spare replaces nobody');
   assert.deepEqual(of(3, dead, {}, {}), [removed], 'the replacement has its vote already');
   assert.deepEqual(of(2, dead, dead, spare), ['', ''], 'nobody can be replaced without a majority');
@@ -88,7 +95,7 @@ test('warns of replicas that differ at the same log index', () => {
   );
   assert.match(
     warning,
-    /^the instances have different data after change 5: two aaaaaaaa, three bbbbbbbb; stop the one that differs/,
+    /^the instances have different data after change 5 \(two aaaaaaaa, three bbbbbbbb\): stop the one that differs/,
   );
   assert.deepEqual(none, []);
 });
@@ -96,13 +103,15 @@ test('warns of replicas that differ at the same log index', () => {
 test('names the members that an upgrade has left out', () => {
   const mixed = clusterOf({ name: 'two', supportedLevel: 1 }, { name: 'three', supportedLevel: 2 });
   assert.deepEqual(clusterWarnings({ ...mixed, featureLevel: 1 }), [
-    'the cluster runs different releases, and works like the oldest of them: upgrade two',
+    'the cluster runs different releases, and works like the oldest of them: upgrade two, for example with `apt install ./swarmkeeper_VERSION_ARCHITECTURE.deb`',
   ]);
 });
 
 test('says whether a master can be elected when there is none', () => {
   const electing = { ...clusterOf({}, {}), master: null };
-  assert.deepEqual(clusterWarnings(electing), ['there is no master at the moment: the instances are electing one']);
+  assert.deepEqual(clusterWarnings(electing), [
+    'there is no master at the moment: the instances are electing one; if that lasts, `swarmkeeper events --tracker 127.0.0.1:6969` shows why',
+  ]);
   const lost = { ...clusterOf({ alive: false }, { alive: false }), master: null };
   assert.match(
     clusterWarnings(lost)[0],
@@ -119,4 +128,43 @@ test('says how many instances must still start to form the cluster', () => {
   const [waiting, ...others] = clusterWarnings({ ...clusterOf(), master: null, members: [], awaited: 1 });
   assert.match(waiting, /^waiting for 1 more instance to form the cluster: start/);
   assert.deepEqual(others, []);
+});
+
+test('a removal names the id if the name is ambiguous, or a shell would change it', () => {
+  const argumentsFor = (...names) =>
+    clusterWarnings(clusterOf(...names.map((name) => ({ name, alive: false })), {}, {}), 'films:80').map(
+      (warning) => /members remove (.*) --tracker films:80`$/.exec(warning)[1],
+    );
+  assert.deepEqual(argumentsFor('films-4', 'films-5.example'), ['films-4', 'films-5.example']);
+  for (const names of [
+    ['twin', 'twin'],
+    ['a b', '$(c)'],
+    ['--json', ''],
+  ]) {
+    assert.deepEqual(argumentsFor(...names), ['id-0', 'id-1']);
+  }
+});
+
+test('without a majority, advises a backup of the living member that has the most data', () => {
+  const dead = { alive: false, appliedIndex: 9n };
+  const cluster = clusterOf(dead, dead, { voter: false, appliedIndex: 7n, clientPort: 7777 });
+  const [warning] = clusterWarnings({ ...cluster, master: null });
+  assert.match(warning, /`swarmkeeper backup FILE --tracker 127\.0\.0\.1:7777`.*`swarmkeeper restore FILE/);
+});
+
+test('every warning names a command', () => {
+  const problems = ['disk-hangs', 'not-serving', 'older-data', 'old-program', 'etcd-full', 'etcd-filling', 'newer'];
+  const clusters = [
+    { ...clusterOf(), awaited: 2 },
+    { ...clusterOf(), members: [] },
+    { ...clusterOf({}, {}), master: null },
+    { ...clusterOf({ alive: false }, { alive: false }), master: null },
+    { ...clusterOf(), tooOld: ['192.0.2.1'], earlierCluster: '192.0.2.2' },
+    clusterOf({ problems }, { lag: 5_000n, supportedLevel: 1 }),
+    clusterOf({ stateHash: 'aa' }, { stateHash: 'bb' }),
+    clusterOf({ voter: false }),
+  ];
+  const warnings = clusters.flatMap((cluster) => clusterWarnings(cluster));
+  assert.equal(warnings.length, 19);
+  for (const warning of warnings) assert.match(warning, /`(swarmkeeper|systemctl|apt|etcd|etcdctl) [^`]+`/);
 });

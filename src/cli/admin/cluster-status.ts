@@ -15,7 +15,7 @@ export async function printCluster(
   more: object = {},
 ): Promise<void> {
   const cluster = await askApi(tracker, '/api/v1/cluster', ClusterSchema);
-  const warnings = clusterWarnings(cluster);
+  const warnings = clusterWarnings(cluster, authority(tracker.host, tracker.port));
   const events = why ? await pastEvents(tracker) : [];
   const change = lastMasterChange(events);
   const stalls = stallAdvice(events, Date.now());

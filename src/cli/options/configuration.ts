@@ -22,6 +22,7 @@ const INHERITED: Readonly<Record<string, readonly string[]>> = {
   admission: ['group'],
   site: ['group'],
   users: ['group'],
+  members: ['group'],
   'step-down': ['group'],
 } satisfies Partial<Record<CommandName, readonly string[]>>;
 

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Cluster, Member } from '../../../../src/api/schemas.ts';
-import { healthOf, LAGGING_ENTRIES } from './cluster-health.ts';
+import { LAGGING_ENTRIES } from '../../../../src/api/warnings/cluster-warnings.ts';
+import { healthOf } from './cluster-health.ts';
 
 function member(id: string, told: Partial<Member> = {}): Member {
   return {
@@ -41,18 +42,18 @@ function clusterOf(members: Member[], told: Partial<Cluster> = {}): Cluster {
   };
 }
 
-const kinds = (cluster: Cluster) => healthOf(cluster).findings.map(({ kind }) => kind);
+const kinds = (cluster: Cluster) => healthOf(cluster).warnings.map(({ kind }) => kind);
 
 test('three members in agreement are healthy and can lose one', () => {
-  const { state, quorum, maySpare, findings } = healthOf(clusterOf([member('a'), member('b'), member('c')]));
-  assert.deepEqual([state, quorum, maySpare, findings], ['healthy', 2, 1, []]);
+  const { state, quorum, maySpare, warnings } = healthOf(clusterOf([member('a'), member('b'), member('c')]));
+  assert.deepEqual([state, quorum, maySpare, warnings], ['healthy', 2, 1, []]);
 });
 
 test('reports a dead member, after which three voters cannot lose another', () => {
   const health = healthOf(clusterOf([member('a'), member('b', { alive: false }), member('c')]));
   assert.deepEqual([health.state, health.maySpare], ['degraded', 0]);
   assert.deepEqual(
-    health.findings.map(({ kind }) => kind),
+    health.warnings.map(({ kind }) => kind),
     ['dead'],
   );
 });
@@ -62,8 +63,8 @@ test('reports a lost quorum before everything else', () => {
   const health = healthOf(clusterOf([member('a'), member('b', dead), member('c', dead)], { master: null }));
   assert.equal(health.state, 'no-quorum');
   assert.deepEqual(
-    health.findings.map(({ kind }) => kind),
-    ['no-quorum', 'dead'],
+    health.warnings.map(({ kind }) => kind),
+    ['no-quorum', 'dead', 'dead'],
   );
 });
 
@@ -80,7 +81,12 @@ test('reports an election while a majority has no master', () => {
 test('reports a voter that is far behind, but not a learner that is catching up', () => {
   const behind = { lag: LAGGING_ENTRIES + 1, appliedIndex: 3, stateHash: 'bb' };
   assert.deepEqual(kinds(clusterOf([member('a'), member('b', behind)])), ['lagging']);
-  assert.deepEqual(kinds(clusterOf([member('a'), member('b', { ...behind, voter: false, role: 'learner' })])), []);
+  assert.deepEqual(
+    kinds(
+      clusterOf([member('a'), member('b', { ...behind, voter: false, role: 'learner' }), member('c'), member('d')]),
+    ),
+    [],
+  );
   assert.deepEqual(kinds(clusterOf([member('a'), member('b', { ...behind, lag: LAGGING_ENTRIES })])), []);
 });
 

@@ -1,6 +1,7 @@
 import type { Member } from '../../../../src/api/schemas.ts';
+import { LAGGING_ENTRIES } from '../../../../src/api/warnings/cluster-warnings.ts';
 import { Badge } from '../../components/badge.tsx';
-import { differs, LAGGING_ENTRIES } from './cluster-health.ts';
+import { differs } from './cluster-health.ts';
 
 export function RoleBadge({ member: { role } }: { member: Member }) {
   switch (role) {

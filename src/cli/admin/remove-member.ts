@@ -1,0 +1,69 @@
+import { setTimeout as pause } from 'node:timers/promises';
+import { type Cluster, ClusterSchema, type Member } from '../../api/schemas.ts';
+import { warningsOf } from '../../api/warnings/cluster-warnings.ts';
+import { nameOf, plainText } from '../../api/warnings/phrase.ts';
+import { authority } from '../../net/address.ts';
+import { CommandError } from '../command-error.ts';
+import type { AdminAccess } from './admin-access.ts';
+import { askApi } from './api-client.ts';
+import { SHORT_ID } from './cluster-lines.ts';
+import { RETRY_MS, repeated } from './repeated.ts';
+
+/**
+ * How often to ask again after the master has refused. It counts a member as alive for half a second after its stop, and a replacement
+ * needs a moment to catch up. So a script that has just stopped or started an instance would be refused by chance.
+ */
+const MORE_TRIES = 8;
+/** Longer than the master waits for the members to agree. */
+const REMOVAL_MS = 15_000;
+
+/**
+ * Removes the member with this name or id, and returns it.
+ * @throws {CommandError} NO_MAJORITY; MEMBER_ALIVE and MEMBER_NEEDED if the master refuses; as `findMember` and `askApi`
+ */
+export async function removeMember(access: AdminAccess, name: string): Promise<Member> {
+  const { tracker } = access;
+  const cluster = await askApi(tracker, '/api/v1/cluster', ClusterSchema);
+  const member = findMember(cluster, name);
+  const lost = warningsOf(cluster, authority(tracker.host, tracker.port)).find(({ kind }) => kind === 'no-quorum');
+  if (lost !== undefined) {
+    throw new CommandError('NO_MAJORITY', `no member can be removed without a master: ${plainText(lost.advice)}`);
+  }
+  const path = `/api/v1/cluster/members/${encodeURIComponent(member.id)}`;
+  const remove = (adminToken: string | undefined) =>
+    askApi(tracker, path, ClusterSchema, { method: 'DELETE', adminToken, timeoutMs: REMOVAL_MS });
+  for (let tries = 0; ; tries++) {
+    try {
+      await repeated(() => access.ask(remove));
+      return member;
+    } catch (cause) {
+      const { code, message } = cause as CommandError;
+      // An earlier try with an unknown outcome has removed it, or the cluster itself has.
+      if (code === 'NO_MEMBER' && !member.alive) return member;
+      if (code !== 'MEMBER_ALIVE' && code !== 'MEMBER_NEEDED') throw cause;
+      if (tries === MORE_TRIES) throw new CommandError(code, message.split(member.id).join(nameOf(member)), { cause });
+    }
+    await pause(RETRY_MS);
+  }
+}
+
+/**
+ * Finds a member by its name, or by its id as `members` shows it. A replacement often has the name of the dead member, so dead ones come first.
+ * @throws {CommandError} NO_MEMBER, AMBIGUOUS
+ */
+export function findMember({ members }: Pick<Cluster, 'members'>, name: string): Member {
+  const matching = members.filter(
+    (each) => each.name === name || (name.length >= SHORT_ID && each.id.startsWith(name)),
+  );
+  const dead = matching.filter(({ alive }) => !alive);
+  const found = dead.length > 0 ? dead : matching;
+  if (found.length === 1) return found[0];
+  if (found.length > 1) {
+    const ids = found.map(({ id }) => id).join(', ');
+    throw new CommandError('AMBIGUOUS', `${found.length} members are called ${name}; give one of their IDs: ${ids}`);
+  }
+  const all = members.map(nameOf).join(', ');
+  const hasUnnamed = members.some((each) => each.name === '');
+  const hint = hasUnnamed ? '. This instance knows only the ID of a member that died before its start' : '';
+  throw new CommandError('NO_MEMBER', `no member is called ${name}; the members are ${all}${hint}`);
+}

@@ -40,6 +40,12 @@ export class Random {
     return list[Math.floor(this.next() * list.length)];
   }
 
+  shuffled<T>(list: readonly T[]): T[] {
+    const shuffled: T[] = [];
+    for (const item of list) shuffled.splice(this.integer(0, shuffled.length), 0, item);
+    return shuffled;
+  }
+
   /** An exponentially distributed time with this mean. */
   exponential(mean: number): number {
     return -mean * Math.log(1 - this.next());

@@ -28,6 +28,7 @@ const PARTS: Record<string, (seed: number) => boolean | Promise<boolean>> = {
   // These kill real processes, so no seed can repeat them exactly.
   kills: () =>
     runFiles(importing('system', '/rounds.ts'), 1, { ...FULL_LOAD, SOAK_ROUNDS_FACTOR: String(FAULTS_FACTOR) }),
+  maintenance: (seed) => runFiles(importing('system', '/maintain.ts'), 1, { SEED: String(seed) }),
   faults: (seed) => runFiles([underLoad[seed % underLoad.length]], 1, FULL_LOAD),
 };
 

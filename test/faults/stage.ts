@@ -113,6 +113,8 @@ export class Stage implements AsyncDisposable {
   readonly network = testNetwork();
   readonly members = new Map<string, StageMember>();
   readonly load: ClusterLoad;
+  /** Earlier instances with the names of present ones. Their logs are checked too. */
+  readonly #replaced: StageMember[] = [];
   readonly #options: StageOptions;
   readonly #place: Topology;
   readonly #folder: string;
@@ -174,7 +176,7 @@ export class Stage implements AsyncDisposable {
     return this.members.get(name)!;
   }
 
-  /** Starts another instance. */
+  /** Starts another instance, or a stopped one with the options and the place that it has now. */
   async add(name: string): Promise<StageMember> {
     const own = this.#options.members?.[name];
     const member = new StageMember(name, {
@@ -187,6 +189,8 @@ export class Stage implements AsyncDisposable {
       electionTimeoutMs: this.#options.electionTimeoutMs,
     });
     await member.start();
+    const earlier = this.members.get(name);
+    if (earlier !== undefined) this.#replaced.push(earlier);
     this.members.set(name, member);
     return member;
   }
@@ -239,7 +243,7 @@ export class Stage implements AsyncDisposable {
   async end(): Promise<void> {
     const ended = await Promise.all(this.alive.map(({ instance }) => instance.stop()));
     for (const { code, signal, stderr } of ended) assert.deepEqual([code, signal], [0, null], stderr);
-    for (const { name, stderr } of this.members.values()) {
+    for (const { name, stderr } of [...this.#replaced, ...this.members.values()]) {
       const lines = withoutStalls(stderr).split('\n');
       const unexpected = lines.filter((line) => line !== '' && !this.#options.warnings?.test(line));
       assert.deepEqual(unexpected, [], `${name} has logged something unexpected`);

@@ -9,6 +9,7 @@ import {
   ContentDetailSchema,
   type Contents,
   ContentsSchema,
+  HealthSchema,
 } from '../../src/api/schemas.ts';
 import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
 import { askApi } from '../../src/cli/admin/api-client.ts';
@@ -37,6 +38,18 @@ export class TrackerApi {
       const self = cluster.members.find(({ id }) => id === cluster.self);
       return self?.appliedIndex === cluster.commitIndex && self.stateHash !== '' ? cluster : undefined;
     });
+  }
+
+  /** Returns `ok` if `/readyz` says so, and otherwise the code of the reason. */
+  readiness(): Promise<string> {
+    return this.#get('/readyz', HealthSchema).then(
+      ({ status }) => status,
+      ({ code }) => code,
+    );
+  }
+
+  async ready(): Promise<void> {
+    await waitFor(`/readyz at port ${this.#port}`, () => this.#get('/readyz', HealthSchema));
   }
 
   /** Returns all contents, from as many pages as necessary. */

@@ -54,7 +54,17 @@ test('SIGHUP applies what can change, and says what needs a restart', async () =
   await fetch(`${url}/api/v1/cluster/step-down`, { method: 'POST', headers: { authorization } });
   await process.until('a message of another thread', () => /cannot hand over and remains/.test(process.stderr));
 
+  const keyFile = join(folder.path, 'films.key');
+  await writeFile(keyFile, '0123456789abcdef'.repeat(4));
+  const withKey = `[tracker]\nadmin-token-file = ${JSON.stringify(token)}\nkey-file = ${JSON.stringify(keyFile)}\n`;
+  const secondKey = `second-key-file = ${JSON.stringify(keyFile)}`;
+  assert.doesNotMatch(process.stderr, /change its keys/);
+  await writeFile(config, withKey);
+  await reload(/restart this instance to change its keys/);
+
   for (const [text, problem] of [
+    [withKey + secondKey, /nothing has changed: both keys are the same/],
+    [`[tracker]\n${secondKey}`, /nothing has changed: a second key needs a first one/],
     ['[tracker]\nlog-level = "loud"', /nothing has changed: .*loud.*tracker\.toml/],
     ['[tracker', /nothing has changed: .*is not valid TOML/],
     ['[tracker]\nhost = "192.0.2.1"', /nothing has changed: 192\.0\.2\.1 is not a loopback address/],

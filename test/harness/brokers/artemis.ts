@@ -14,14 +14,14 @@ export interface ArtemisBroker extends TestBroker {
   readonly certificate: string | undefined;
 }
 
-export async function startArtemis({ tls = false } = {}): Promise<ArtemisBroker> {
+export async function startArtemis({ tls = false, host = '127.0.0.1' } = {}): Promise<ArtemisBroker> {
   const folder = await temporaryFolder();
   const [port, tlsPort] = freePorts(2);
   const etc = join(folder.path, 'etc');
   await mkdir(etc);
   const certificate = tls ? await makeCertificate(etc) : undefined;
   const acceptors = [
-    `<acceptor name="amqp">tcp://127.0.0.1:${port}?protocols=AMQP</acceptor>`,
+    `<acceptor name="amqp">tcp://${host}:${port}?protocols=AMQP</acceptor>`,
     ...(tls
       ? [
           `<acceptor name="amqps">tcp://127.0.0.1:${tlsPort}?protocols=AMQP;sslEnabled=true;keyStorePath=${join(etc, KEY_STORE)};keyStorePassword=${STORE_PASSWORD}</acceptor>`,

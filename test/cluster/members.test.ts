@@ -1,0 +1,79 @@
+import assert from 'node:assert/strict';
+import { rm } from 'node:fs/promises';
+import { test } from 'node:test';
+import { Stage } from '../faults/stage.ts';
+import { runSwarmkeeper } from '../harness/start-swarmkeeper.ts';
+import { waitFor } from '../harness/wait-for.ts';
+
+const at = ({ clientPort }) => ['--tracker', `127.0.0.1:${clientPort}`];
+
+/** Waits until `status` advises a command that begins with these words, and returns its arguments. */
+function advised(member, words) {
+  return waitFor(`the advice to run ${words}`, async () => {
+    const { stdout } = await runSwarmkeeper(['status', ...at(member)]);
+    return new RegExp(`\`swarmkeeper (${words} .*?)\``).exec(stdout)?.[1].split(' ');
+  });
+}
+
+async function refusalOf(member, name) {
+  const { code, stderr } = await runSwarmkeeper(['members', 'remove', name, ...at(member)]);
+  assert.equal(code, 1);
+  return stderr;
+}
+
+test('the commands that status names repair a lost disk, and a majority that is lost for good', async (t) => {
+  await using stage = await Stage.open({ args: ['--replace-after', '3600'] });
+  await stage.begin();
+  const master = await stage.master();
+  const [slave, victim] = stage.alive.filter((member) => member !== master);
+  await stage.play(async () => {});
+
+  await t.test('a member stays if it runs, or if the cluster needs it', async () => {
+    assert.match(await refusalOf(slave, victim.name), new RegExp(`: ${victim.name} is alive.*stop it first`));
+    await victim.kill();
+    assert.match(await refusalOf(slave, victim.name), /is needed for a safe majority.*start another instance first/);
+    assert.equal((await master.api.cluster()).members.length, 3);
+  });
+
+  await t.test('a replacement is ready after the removal, and the survivors all the time', async () => {
+    await rm(victim.dataDir, { recursive: true });
+    await victim.start();
+    await waitFor('the replacement to catch up', async () => {
+      const states = await Promise.all([master, slave, victim].map(({ api }) => api.readiness()));
+      assert.ok(!states.slice(0, 2).some((state) => /NOT_VOTING|CATCHING_UP/.test(state)), states.join());
+      assert.notEqual(states[2], 'ok');
+      return states.join() === 'ok,ok,NOT_VOTING';
+    });
+    const removal = await runSwarmkeeper(await advised(slave, 'members remove'));
+    assert.deepEqual([removal.code, removal.stdout], [0, `Removed ${victim.name} from the cluster.\n`]);
+    await victim.api.ready();
+    const { stdout } = await runSwarmkeeper(['members', '--json', ...at(victim)]);
+    const listed = stdout
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line));
+    assert.deepEqual(listed.map(({ name, voter }) => `${name} ${voter}`).sort(), ['a true', 'b true', 'c true']);
+  });
+
+  await t.test('the last survivor has all data for a new cluster, also after its restart', async () => {
+    await Promise.all([master.kill(), victim.kill()]);
+    await slave.instance.stop();
+    await slave.start();
+    const backup = await advised(slave, 'backup');
+    const restore = await advised(slave, 'restore');
+    const lost = (await slave.api.cluster()).members.find(({ alive }) => !alive);
+    assert.match(await refusalOf(slave, lost.id), /without a master.*swarmkeeper backup/);
+
+    const paths = { FILE: stage.folderOf('films.backup'), 'NEW-FOLDER': stage.folderOf('restored') };
+    const run = async (args) => {
+      const { code, stderr } = await runSwarmkeeper(args.map((arg) => paths[arg] ?? arg));
+      assert.equal(code, 0, stderr);
+    };
+    await run(backup);
+    await slave.instance.stop();
+    await run(restore);
+    const restored = await stage.add('restored');
+    await restored.api.ready();
+    await stage.load.verify(restored.api, 'the new cluster');
+  });
+});

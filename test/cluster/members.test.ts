@@ -21,7 +21,7 @@ async function refusalOf(member, name) {
   return stderr;
 }
 
-test('the commands that status names repair a lost disk, and a majority that is lost for good', async (t) => {
+test('the commands that status names repair a lost disk, and a majority that is permanently lost', async (t) => {
   await using stage = await Stage.open({ args: ['--replace-after', '3600'] });
   await stage.begin();
   const master = await stage.master();

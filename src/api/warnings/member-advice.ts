@@ -29,7 +29,7 @@ export function adviceForDead(members: readonly Member[], quorum: number, tracke
     if (spare !== undefined) {
       return phrase`${restart}, or let ${named(spare)} take its place: wait for --replace-after, or run ${remove}`;
     }
-    if (!member.voter || surplus-- > 0) return phrase`${restart}; if it is gone for good, run ${remove}`;
+    if (!member.voter || surplus-- > 0) return phrase`${restart}; if it will not return, run ${remove}`;
     return phrase`${restart}, or replace it by starting another instance with an empty data folder (${START_EMPTY})`;
   };
   return new Map(dead.map((member) => [member, adviceFor(member)]));
@@ -43,7 +43,7 @@ export function adviceWithoutMajority(members: readonly Member[], self: string, 
   const source = best === undefined ? tracker : authority(best.address, best.clientPort);
   const backup = command(`swarmkeeper backup FILE --tracker ${source}`);
   const restore = command('swarmkeeper restore FILE --data NEW-FOLDER');
-  return phrase`start the dead ones again, since electing a master takes a majority. If they run, check the network and the logs. If their data is lost for good, run ${backup}, stop all instances, and make a new cluster with ${restore}`;
+  return phrase`start the dead ones again, since electing a master takes a majority. If they run, check the network and the logs. If their data is permanently lost, run ${backup}, stop all instances, and make a new cluster with ${restore}`;
 }
 
 /** Returns the name if no other dead member has it and every shell takes it as one word, and otherwise the id. */

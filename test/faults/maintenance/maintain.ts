@@ -9,6 +9,8 @@ import { MACHINES, Site } from './site.ts';
 
 /** Chooses the order of the tasks and of the instances, and which are killed. `npm run test:soak` tries other seeds. */
 export const SEED = Number(process.env.SEED ?? 1);
+/** The limit for a test that hangs. Here, six subtests with 23 starts of instances share it. */
+export const TIMEOUT_MS = 450_000;
 
 /** Does every task of maintenance once, under load. The checks of the stage follow each task. */
 export async function maintain(t: TestContext, transport: 'udp' | 'jms'): Promise<void> {

@@ -6,6 +6,9 @@ import { waitFor } from '../../harness/wait-for.ts';
 import type { Stage } from '../stage.ts';
 import { INSTANCES, type Site } from './site.ts';
 
+/** More than can have been in flight when an instance stopped. */
+const NEW_ANNOUNCES = 50;
+
 /** Maintains a cluster. Only `/readyz` and the advice of `status` tell it when to take the next step. */
 export class Operator {
   readonly #stage: Stage;
@@ -93,7 +96,7 @@ export class Operator {
     for (const name of this.#running()) {
       await this.#stop(name);
       await whileStopped?.(name);
-      await this.#stage.serves();
+      await this.#stage.load.acknowledges(NEW_ANNOUNCES);
       await this.#start([name]);
       await this.#ready([name]);
     }

@@ -1,5 +1,7 @@
 import { test } from 'node:test';
 import { missingForLan } from '../../network/lan.ts';
-import { maintain, SEED } from './maintain.ts';
+import { maintain, SEED, TIMEOUT_MS } from './maintain.ts';
 
-test(`a cluster outlives its maintenance, with seed ${SEED}`, { skip: missingForLan() }, (t) => maintain(t, 'udp'));
+const options = { skip: missingForLan(), timeout: TIMEOUT_MS };
+
+test(`a cluster outlives its maintenance, with seed ${SEED}`, options, (t) => maintain(t, 'udp'));

@@ -1,13 +1,17 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { stripVTControlCharacters } from 'node:util';
 import type { Settings } from '../../src/api/schemas.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { withoutStalls } from '../harness/log-lines.ts';
 import { childrenOf, isRunning } from '../harness/processes.ts';
+import { missingPrograms } from '../harness/programs.ts';
+import { RunningProcess } from '../harness/running-process.ts';
 import {
   type Listening,
   runSwarmkeeper,
+  SWARMKEEPER,
   SwarmkeeperProcess,
   startSwarmkeeper,
   temporaryFolder,
@@ -113,6 +117,23 @@ test("up also runs a peer, and its instances link to the peer's pages; the clust
     each.kill('SIGTERM');
     assert.equal((await each.ended()).code, 0);
   }
+});
+
+test('the greeting of `npm start` fits 24 rows of 80 columns', { skip: missingPrograms('script') }, async () => {
+  await using folder = await temporaryFolder();
+  const args = ['up', '--port', '0', '--peer-port', '0', '--data', folder.path, '--name', 'n', ...testNetwork().args];
+  const command = `stty rows 24 cols 80; npm_lifecycle_event=start TERM=xterm exec ${SWARMKEEPER} ${args.join(' ')}`;
+  await using terminal = new RunningProcess('script', ['--quiet', '--command', command, '/dev/null']);
+  const shown = (part: RegExp) => part.exec(stripVTControlCharacters(terminal.stdout).replaceAll('\r', ''))?.[0];
+  const greeting = await terminal.until('the greeting', () => shown(/^Cluster .*?^Press Ctrl-C.*?\n/ms));
+  const master = await terminal.until('the master', () => shown(/^.* is the master now\.\n/m));
+  const view = await terminal.until('all instances', () => shown(/\ncluster (.+\n)+\nNAME.*\n(n-.*\n){3}\n.*\n/));
+  const screen = greeting + master + view;
+  const rows = screen.split('\n').flatMap((line) => line.match(/.{1,80}/g) ?? '');
+  assert.ok(rows.length <= 24, screen);
+  const [up] = await childrenOf(terminal.pid);
+  process.kill(up, 'SIGINT');
+  await terminal.ended();
 });
 
 test('up stops its peer when it stops', async () => {

@@ -17,6 +17,8 @@ import { PeerProcess } from './peer-process.ts';
 export interface ClusterPlan {
   readonly cluster: string;
   readonly group: MulticastGroup;
+  /** The folder that contains the data of all instances. */
+  readonly data: string;
   readonly instances: readonly InstancePlan[];
   readonly peer: PeerPlan | undefined;
   /** HOST:PORT of members on other machines, whose cluster the instances join. */
@@ -234,9 +236,9 @@ class ClusterRun {
     await Promise.all(living.filter(isMaster).map((instance) => instance.stop()));
   }
 
-  /** Prints the tracker addresses to put into torrents and where the pages are. */
+  /** Prints the pages and the tracker addresses. For `npm start`, these lines and the live view must fit 24 rows of 80 columns. */
   #welcome(): void {
-    const { cluster, group, instances, joins, invitation, json } = this.#plan;
+    const { cluster, group, data, joins, invitation, json } = this.#plan;
     const listening = this.#instances.map((each) => each.listening!);
     if (json && invitation) {
       const command = joiningCommand(invitation, listening[0]) ?? null;
@@ -247,22 +249,14 @@ class ClusterRun {
     const counted = count === 1 ? '1 instance' : `${count} instances`;
     if (joins.length === 0) printLine(`Cluster ${cluster} is running with ${counted} on this machine.`);
     else printLine(`Joining cluster ${cluster} at ${joins.join(', ')} with ${counted} on this machine.`);
-    printLine();
+    const { hosts, clientPort } = listening[0];
     const peerPages = this.#peer?.listening?.url;
-    if (peerPages !== undefined) {
-      printLine('Start here, in your browser:');
-      printLine(`Share and download: ${peerPages}`);
-      printLine();
-    }
-    printLine('Tracker addresses for your torrents:');
-    for (const { listening } of this.#instances) {
-      printLine(`  ${announceUrls(listening!.hosts[0], listening!.clientPort)}`);
-    }
-    printLine(`  udp://${formatGroup(group)}/announce  (for clients that support multicast)`);
-    printLine();
-    const { hosts, clientPort } = this.#instances[0].listening!;
     printLine(`Cluster pages:      ${pagesUrl(hosts[0], clientPort)}`);
-    printLine(`Data:               ${instances.map(({ dataDir }) => dataDir).join(', ')}`);
+    if (peerPages !== undefined) printLine(`Share and download: ${peerPages}`);
+    printLine(`Data:               ${data}`);
+    printLine('Tracker addresses for your torrents:');
+    for (const each of listening) printLine(`  ${announceUrls(each.hosts[0], each.clientPort)}`);
+    printLine(`  udp://${formatGroup(group)}/announce  (for clients that support multicast)`);
     printLine();
     if (hosts.every(isLoopback)) {
       const how = process.env.npm_lifecycle_event === 'start' ? 'run `npm start -- --lan`' : 'add --lan';

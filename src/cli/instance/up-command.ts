@@ -120,7 +120,8 @@ async function planOf(options: UpOptions, command: CommandUnknownOpts): Promise<
     return { name, dataDir, port: options.port === 0 ? 0 : options.port + i, args };
   });
   const invitation = lan && invitationOf(options, command);
-  return { cluster, group, instances, peer: options.peer && peerPlanOf(options), joins: others, invitation, json };
+  const peer = options.peer && peerPlanOf(options);
+  return { cluster, group, data, instances, peer, joins: others, invitation, json };
 }
 
 function invitationOf({ keyFile, transport, engine }: UpOptions, command: CommandUnknownOpts): Invitation {

@@ -125,7 +125,10 @@ export class PeerInfoRequester {
     } finally {
       searching.abort();
     }
-    const ignored = this.notice === undefined ? '' : ` (${this.notice})`;
+    const { unidentified } = this.#link;
+    const pending = unidentified && `the tracker at ${formatEndpoint(unidentified)} answers by UDP, but not by HTTP`;
+    const reason = this.notice ?? pending;
+    const ignored = reason === undefined ? '' : ` (${reason})`;
     throw new TrackerError(
       'NO_TRACKER',
       `no tracker answers ${this.#whereAsked}${ignored}: start one with \`swarmkeeper up --lan\`, or name an instance with --tracker HOST:PORT`,

@@ -4,8 +4,13 @@ import { authority } from '../../../net/address.ts';
 import { httpGet } from '../trackers/http-get.ts';
 import { stopped, TrackerError } from '../trackers/tracker-error.ts';
 
-/** A tracker that takes longer to say which cluster it belongs to counts as one that does not say it. */
+/** Time limit of one request. If it passes, that says nothing about the cluster: either machine may be busy. */
 export const IDENTITY_TIMEOUT_MS = 2_000;
+/**
+ * After this many timeouts in a row, a tracker counts as one that does not say its identity; a firewall may admit only UDP. This is
+ * a count and not a time, so that one long stall of the peer cannot use it up.
+ */
+export const IDENTITY_TRIES = 5;
 const MAX_IDENTITY_BYTES = 64 * 1024;
 /** Releases 0.1.0 and 0.2.0 have only the second route. It has no ID, and they may refuse it to strangers. */
 const ROUTES = ['/api/v1/identity', '/api/v1/settings'];
@@ -19,16 +24,23 @@ export interface ClusterIdentity {
   readonly group?: string | undefined;
 }
 
-/** Asks a tracker over HTTP which cluster it belongs to. @throws {TrackerError} STOPPED */
-export async function askIdentity({ host, port }: PeerEndpoint, signal: AbortSignal): Promise<ClusterIdentity> {
+/**
+ * Asks a tracker over HTTP which cluster it belongs to. Returns undefined if the request times out.
+ * @throws {TrackerError} STOPPED
+ */
+export async function askIdentity(
+  { host, port }: PeerEndpoint,
+  signal: AbortSignal,
+): Promise<ClusterIdentity | undefined> {
   const options = { signal, maxBytes: MAX_IDENTITY_BYTES, timeoutMs: IDENTITY_TIMEOUT_MS, follow: refuseRedirect };
   try {
     for (const route of ROUTES) {
       const { status, body } = await httpGet(`http://${authority(host, port)}${route}`, options);
       if (status === 200) return parseIdentity(body);
     }
-  } catch {
+  } catch (error) {
     if (signal.aborted) throw stopped(signal);
+    if (error instanceof TrackerError && error.code === 'NO_ANSWER') return undefined;
   }
   return {};
 }

@@ -16,7 +16,7 @@ import { udpAnswer, udpFields } from '../trackers/udp-fields.ts';
 import { CONNECTION_ID_MS } from '../trackers/udp-trackers.ts';
 import { type UdpAnswer, type UdpTransaction, UdpTransactions } from '../trackers/udp-transactions.ts';
 import { withTimeout } from '../trackers/with-timeout.ts';
-import { askIdentity } from './cluster-identity.ts';
+import { askIdentity, IDENTITY_TRIES } from './cluster-identity.ts';
 import { type Candidate, ClusterSearch, connectionOf } from './cluster-search.ts';
 import { type ClusterLookup, ClusterSockets, staysHere, type TrackerMemory } from './cluster-sockets.ts';
 import { type ClusterEvent, OwnCluster } from './own-cluster.ts';
@@ -69,6 +69,7 @@ export class ClusterLink {
   #returning: AbortController | undefined;
   /** Why the current search has not taken a tracker that answered. */
   #objection: string | undefined;
+  #unidentified: PeerEndpoint | undefined;
   readonly #memory: TrackerMemory | undefined;
   readonly #onEvent: (event: LinkEvent) => void;
   #silentSinceMs: number | undefined = performance.now();
@@ -94,6 +95,11 @@ export class ClusterLink {
   /** Tells the user that this peer uses another cluster than its own, or why it ignores one; undefined if neither is so. */
   get notice(): string | undefined {
     return this.#master ? this.#own.adoption : this.#objection;
+  }
+
+  /** A tracker that has answered the current search, but not yet the request for its identity. */
+  get unidentified(): PeerEndpoint | undefined {
+    return this.#unidentified;
   }
 
   /** The instance that replied last; undefined during a search. */
@@ -224,7 +230,8 @@ export class ClusterLink {
     const answer = await this.#transactions.ask('connect', encodeConnectRequest, asking);
     const connection = answer && connectionOf(answer);
     if (connection) {
-      const renewed = { ...master, ...connection, identity: await this.#finder.identify(connection, signal) };
+      const identity = (await this.#finder.identify(connection, signal)) ?? {};
+      const renewed = { ...master, ...connection, identity };
       if (this.#master === master && this.#own.objection(renewed, 0) === undefined) this.#use(renewed);
     }
     this.#lost(master);
@@ -242,7 +249,10 @@ export class ClusterLink {
     this.#returning?.abort();
     const startedAtMs = performance.now();
     const told = new Set<string>();
-    const accepts = (candidate: Candidate) => {
+    const accepts = (candidate: Candidate, isPending: boolean) => {
+      this.#unidentified = isPending ? candidate.endpoint : undefined;
+      // It may belong to the peer's own cluster, so neither warn about it nor adopt it as another one.
+      if (isPending) return this.#own.objection(candidate, 0) === undefined;
       const silentMs = performance.now() - startedAtMs;
       const message = this.#own.objection(candidate, silentMs);
       if (message === undefined) return true;
@@ -263,6 +273,7 @@ export class ClusterLink {
     this.#master = master;
     this.#hasFoundAny = true;
     this.#objection = undefined;
+    this.#unidentified = undefined;
     this.#silentSinceMs = undefined;
     clearTimeout(this.#outageTimer);
     this.#returning?.abort();
@@ -282,7 +293,10 @@ export class ClusterLink {
 
   /** Asks the peer's own cluster for its identity, which it was not asked for or did not tell in time. */
   async #learnName({ endpoint }: Candidate): Promise<void> {
-    this.#own.learn(await askIdentity(endpoint, this.#closing.signal));
+    for (let tries = 0; tries < IDENTITY_TRIES; tries++) {
+      const identity = await askIdentity(endpoint, this.#closing.signal);
+      if (identity !== undefined) return this.#own.learn(identity);
+    }
   }
 
   /** Searches for the peer's own cluster while it uses another one. */
@@ -298,7 +312,8 @@ export class ClusterLink {
   async #leaveLoopback({ endpoint: except }: Candidate): Promise<void> {
     this.#returning = new AbortController();
     const signal = AbortSignal.any([this.#closing.signal, this.#returning.signal]);
-    const accepts = (each: Candidate) => !isLoopback(each.endpoint.host) && this.#own.mayMoveTo(each);
+    const accepts = (each: Candidate, isPending: boolean) =>
+      !isPending && !isLoopback(each.endpoint.host) && this.#own.mayMoveTo(each);
     const found = await this.#finder.find({ signal, accepts, except, isFirst: true });
     if (signal.aborted) return;
     const change = this.#own.moveTo(found);

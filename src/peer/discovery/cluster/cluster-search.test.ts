@@ -19,13 +19,11 @@ const { lo } = os.networkInterfaces();
 os.networkInterfaces = () => ({ lo });
 syncBuiltinESMExports();
 
-// Time passes 25 times as fast.
+// Time passes 25 times as fast. Only the limit for HTTP requests stays real.
 const FASTER = 25;
 const [realNow, realTimeout] = [performance.now.bind(performance), setTimeout];
 performance.now = () => realNow() * FASTER;
 globalThis.setTimeout = ((ring: () => void, ms: number) => realTimeout(ring, ms / FASTER)) as typeof setTimeout;
-// Every cluster here answers HTTP requests. On a busy machine, their time limit would make one look as if it had no identity.
-AbortSignal.timeout = () => new AbortController().signal;
 
 describe('clusters on one port', { concurrency: true }, () => {
   for (const way of WAYS) {

@@ -9,7 +9,7 @@ import {
   type UdpTransactions,
 } from '../trackers/udp-transactions.ts';
 import { pause, withTimeout } from '../trackers/with-timeout.ts';
-import { askIdentity, type ClusterIdentity } from './cluster-identity.ts';
+import { askIdentity, type ClusterIdentity, IDENTITY_TRIES } from './cluster-identity.ts';
 import { type ClusterSockets, staysHere } from './cluster-sockets.ts';
 import type { OwnCluster, Responder } from './own-cluster.ts';
 
@@ -46,8 +46,11 @@ export type Candidate = Connection & Responder;
 
 export interface FindOptions {
   readonly signal: AbortSignal;
-  /** Called for each reply, so several times for a tracker that is not accepted. */
-  accepts(candidate: Candidate): boolean;
+  /**
+   * Called for each reply, so several times for a tracker that is not accepted.
+   * @param isPending true if its identity is empty only because a request timed out, and a later one may still get it
+   */
+  accepts(candidate: Candidate, isPending: boolean): boolean;
   /** A tracker whose replies do not count. */
   readonly except?: PeerEndpoint;
   /** True if no such tracker has ever answered. */
@@ -86,10 +89,14 @@ export class ClusterSearch {
     const checks = new Map<string, Promise<void>>();
     const accepted: Candidate[] = [];
     const first = Promise.withResolvers<Candidate>();
-    const check = async (connection: Connection, isInGroup: boolean) => {
+    const timeouts = new Map<string, number>();
+    const check = async (key: string, connection: Connection, isInGroup: boolean) => {
       this.#promising.add(connection);
-      const candidate = { ...connection, isInGroup, identity: await this.identify(connection, signal) };
-      if (!accepts(candidate)) return void this.#promising.delete(connection);
+      const identity = await this.identify(connection, signal);
+      if (identity !== undefined) timeouts.delete(key);
+      const isPending = identity === undefined && countTimeout(timeouts, key) < IDENTITY_TRIES;
+      const candidate = { ...connection, isInGroup, identity: identity ?? {} };
+      if (!accepts(candidate, isPending)) return void this.#promising.delete(connection);
       accepted.push(candidate);
       first.resolve(candidate);
     };
@@ -98,7 +105,7 @@ export class ClusterSearch {
       const at = endpointKey(answer.from);
       const key = `${answer.socket.host} ${at} ${isInGroup}`;
       if (!connection || checks.has(key) || checks.size >= MAX_CHECKS || (except && at === endpointKey(except))) return;
-      const checked = check(connection, isInGroup).catch(first.reject);
+      const checked = check(key, connection, isInGroup).catch(first.reject);
       checks.set(
         key,
         checked.finally(() => checks.delete(key)),
@@ -123,8 +130,8 @@ export class ClusterSearch {
     }
   }
 
-  /** Learns which cluster a tracker belongs to. @throws {TrackerError} STOPPED */
-  async identify(connection: Connection, signal: AbortSignal): Promise<ClusterIdentity> {
+  /** Learns which cluster a tracker belongs to; undefined if the request times out. @throws {TrackerError} STOPPED */
+  async identify(connection: Connection, signal: AbortSignal): Promise<ClusterIdentity | undefined> {
     const own = this.#own.identity;
     // The user named this tracker, so its cluster becomes the peer's own, whichever it is.
     if (own === undefined && this.#sockets.isByAddress) return {};
@@ -196,6 +203,15 @@ export class ClusterSearch {
       Number(aId > bId) - Number(aId < bId)
     );
   }
+}
+
+/** Returns how many requests to this tracker have now timed out in a row. Keeps the counts of at most MAX_CHECKS trackers. */
+function countTimeout(timeouts: Map<string, number>, key: string): number {
+  const count = (timeouts.get(key) ?? 0) + 1;
+  timeouts.set(key, count);
+  const [oldest] = timeouts.keys();
+  if (timeouts.size > MAX_CHECKS) timeouts.delete(oldest);
+  return count;
 }
 
 /** Returns undefined if the reply gives no connection. */

@@ -29,6 +29,8 @@ export interface TestCluster {
   readonly endpoint: PeerEndpoint;
   readonly udp: TestUdpTracker;
   isSilent: boolean;
+  /** While true, HTTP requests get no reply. */
+  isBusy: boolean;
   /** How often it was asked for its identity. */
   questions: number;
   /** The requests that named a content, even those that it ignored. */
@@ -45,6 +47,7 @@ export async function openTestCluster(t: TestContext, options: TestClusterOption
   const clusterId = newClusterId(options.foundedAt);
   const http = createServer(({ url }, response) => {
     if (url === '/api/v1/identity') cluster.questions++;
+    if (cluster.isBusy) return;
     if (url !== `/api/v1/${says}`) response.writeHead(says === 'nothing' ? 401 : 404).end();
     else response.end(JSON.stringify(says === 'identity' ? { ...settings, clusterId } : settings));
   });
@@ -54,6 +57,7 @@ export async function openTestCluster(t: TestContext, options: TestClusterOption
     endpoint: { host: LOOPBACK, port },
     udp,
     isSilent: false,
+    isBusy: false,
     questions: 0,
     get told() {
       return udp.announces;

@@ -22,7 +22,7 @@ export async function installRelease(release: Release, folder: string): Promise<
   execFileSync('git', ['archive', '--output', archive, release.commit], { cwd: ROOT });
   execFileSync('tar', ['-xf', archive, '-C', folder]);
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
-  execFileSync(process.execPath, ['build.ts'], { cwd: folder });
+  execFileSync(process.execPath, ['--run', 'build:program'], { cwd: folder });
   // The launcher would prefer the source.
   rmSync(join(folder, 'src'), { recursive: true });
   return join(folder, 'bin/swarmkeeper');

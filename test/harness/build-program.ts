@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { ROOT } from '../tiers.ts';
 
-const INPUTS = ['src/**/*.ts', 'build.ts', 'packaging/bundle/*.ts', 'package-lock.json'];
+const INPUTS = ['src/**/*.ts', 'packaging/build.ts', 'packaging/bundle/*.ts', 'package-lock.json'];
 /** The build writes this file last. */
 const LAST_OUTPUT = 'dist/LICENSES.txt';
 
@@ -21,5 +21,5 @@ export async function buildProgram(): Promise<void> {
   const changedMs = (path: string) => statSync(join(ROOT, path), { throwIfNoEntry: false })?.mtimeMs ?? 0;
   const builtMs = changedMs(LAST_OUTPUT);
   if (globSync(INPUTS, { cwd: ROOT }).every((path) => changedMs(path) < builtMs)) return;
-  await promisify(execFile)(process.execPath, ['build.ts'], { cwd: ROOT });
+  await promisify(execFile)(process.execPath, ['packaging/build.ts'], { cwd: ROOT });
 }

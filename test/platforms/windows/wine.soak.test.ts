@@ -23,7 +23,7 @@ test('the executable for Windows, under Wine', { skip: missingWine() }, async (t
 async function build(folder: string): Promise<string> {
   const [executable, scratch] = [join(folder, 'swarmkeeper.exe'), join(folder, 'build')];
   mkdirSync(scratch);
-  execFileSync(process.execPath, [join(ROOT, 'build.ts')]);
+  execFileSync(process.execPath, [join(ROOT, 'packaging/build.ts')]);
   await buildExecutable(PLATFORMS.find(({ name }) => name === 'win-x64')!, executable, scratch);
   return executable;
 }

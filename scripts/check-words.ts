@@ -30,7 +30,7 @@ const files = execFileSync('git', ['ls-files', '*.ts', '*.tsx', '*.md', '*.mjs',
 });
 let found = 0;
 for (const file of files.trim().split('\n')) {
-  if (file === 'check-words.ts') continue;
+  if (file === 'scripts/check-words.ts') continue;
   for (const [index, line] of readFileSync(file, 'utf8').split('\n').entries()) {
     for (const [phrase, advice] of PHRASES) {
       const match = phrase.exec(line);

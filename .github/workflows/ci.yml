@@ -1,0 +1,34 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    container:
+      # .ci/run installs packages of Debian 12. Node 20 is the oldest release that the README allows.
+      image: node:20-bookworm
+      # The system tests create network namespaces and mounts, and need an init that reaps orphaned processes.
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # The tests of upgrades take the earlier releases from the history.
+          fetch-depth: 0
+          persist-credentials: false
+      # Git refuses a repository that belongs to another user.
+      - run: chown -R root:root .
+      - run: .ci/run
+        env:
+          HOME: /root

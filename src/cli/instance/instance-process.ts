@@ -3,7 +3,6 @@ import { type Listening, ListeningSchema } from './listening-line.ts';
 
 export interface InstanceProcessOptions {
   readonly name: string;
-  readonly dataDir: string;
   /** Arguments of `tracker`, without `--port` and `--json`. */
   readonly args: readonly string[];
   readonly port: number;
@@ -13,9 +12,7 @@ export interface InstanceProcessOptions {
 
 /** A `tracker` process. */
 export class InstanceProcess extends ChildCommand<Listening> {
-  readonly dataDir: string;
-
-  constructor({ name, dataDir, args, port, onLog }: InstanceProcessOptions) {
+  constructor({ name, args, port, onLog }: InstanceProcessOptions) {
     super({
       name,
       words: ['tracker', ...args],
@@ -25,6 +22,5 @@ export class InstanceProcess extends ChildCommand<Listening> {
       portOf: ({ clientPort }) => clientPort,
       onLog,
     });
-    this.dataDir = dataDir;
   }
 }

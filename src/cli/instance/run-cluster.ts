@@ -40,7 +40,6 @@ export interface InstancePlan {
   readonly name: string;
   /** Port for clients; 0 picks a free one. */
   readonly port: number;
-  readonly dataDir: string;
   /** Arguments of `tracker`, without `--port` and `--json`. */
   readonly args: readonly string[];
 }

@@ -117,7 +117,7 @@ async function planOf(options: UpOptions, command: CommandUnknownOpts): Promise<
     // Without an IPv4 address, the instances cannot find each other by multicast.
     const first = i > 0 && firstPort > 0 ? ['--member', authority(host, firstPort)] : [];
     const args = [...common, ...own, ...memberPort, ...first, ...others.flatMap((each) => ['--join', each])];
-    return { name, dataDir, port: options.port === 0 ? 0 : options.port + i, args };
+    return { name, port: options.port === 0 ? 0 : options.port + i, args };
   });
   const invitation = lan && invitationOf(options, command);
   const peer = options.peer && peerPlanOf(options);

@@ -5,8 +5,11 @@ import { execFileSync } from 'node:child_process';
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { bundleProgram } from './bundle/bundle-program.ts';
+import { BILL_OF_MATERIALS, billOfMaterials } from './bundle/bill-of-materials.ts';
+import { bundleProgram, INSTALLED } from './bundle/bundle-program.ts';
+import { librariesOf, libraryIn } from './bundle/libraries.ts';
 import { licencesOf } from './bundle/licences.ts';
+import { pageModules } from './bundle/page-modules.ts';
 import { ROOT } from './root.ts';
 
 const dist = join(ROOT, 'dist');
@@ -16,5 +19,9 @@ for (const name of await readdir(dist)) {
 }
 const tsc = join(createRequire(import.meta.url).resolve('typescript/package.json'), '../bin/tsc');
 execFileSync(process.execPath, [tsc, '--project', join(ROOT, 'tsconfig.types.json')], { stdio: 'inherit' });
-const modules = await bundleProgram(dist);
-await writeFile(join(dist, 'LICENSES.txt'), licencesOf(modules));
+const inProgram = librariesOf(await bundleProgram(dist));
+const inPages = librariesOf(await pageModules());
+const installed = INSTALLED.map((name) => libraryIn(join(ROOT, 'node_modules', name)));
+const libraries = [...inProgram, ...inPages, ...installed];
+await writeFile(join(dist, BILL_OF_MATERIALS), billOfMaterials(libraryIn(ROOT), libraries));
+await writeFile(join(dist, 'LICENSES.txt'), licencesOf(inProgram));

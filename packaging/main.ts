@@ -2,11 +2,21 @@
 // --only KIND limits it to executable, debian or container, and --out FOLDER chooses another folder.
 
 import { createHash } from 'node:crypto';
-import { chmodSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  copyFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
 import { programVersion } from '../src/runtime/program-version.ts';
+import { BILL_OF_MATERIALS } from './bundle/bill-of-materials.ts';
 import { buildContainerFiles } from './container/build-container-files.ts';
 import { buildDebianPackage } from './debian/build-debian-package.ts';
 import { buildExecutable } from './executable/build-executable.ts';
@@ -46,6 +56,8 @@ const linux = platforms.filter(({ name }) => name.startsWith('linux'));
 if (kinds.includes('container') && linux.length > 0) {
   await build('container', (output, scratch) => buildContainerFiles(linux, output, scratch));
 }
+// Each package contains this list, but scanners cannot read it inside an executable.
+copyFileSync(join(ROOT, 'dist', BILL_OF_MATERIALS), join(folder, `swarmkeeper-${version}.cdx.json`));
 writeFileSync(join(folder, 'SHA256SUMS'), checksums());
 
 function requireKnown(names: readonly string[], known: readonly string[]): void {

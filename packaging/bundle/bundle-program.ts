@@ -5,7 +5,7 @@ import { ROOT } from '../root.ts';
 import { writeProgram } from './write-program.ts';
 
 /** npm installs these with the program. All other libraries are dev dependencies, and become part of the bundles. */
-const INSTALLED = Object.keys(JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')).dependencies);
+export const INSTALLED = Object.keys(JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')).dependencies);
 /** Libraries try to load these, and work without them. */
 const OPTIONAL = ['bufferutil', 'utf-8-validate', 'supports-color'];
 /** Fastify loads these only for features that `createApp` replaces, or that only tests use. They are three times its own size. */

@@ -25,7 +25,7 @@ export async function buildPackage(
 ): Promise<string> {
   await buildProgram();
   await run(process.execPath, ['packaging/main.ts', platform, '--only', kind, '--out', folder], { cwd: ROOT });
-  const [name, ...others] = readdirSync(folder).filter((each) => each !== 'SHA256SUMS');
+  const [name, ...others] = readdirSync(folder).filter((each) => each !== 'SHA256SUMS' && !each.endsWith('.cdx.json'));
   assert.deepEqual(others, []);
   return join(folder, name);
 }

@@ -115,6 +115,19 @@ test('every bundled library comes with its licence', () => {
   assert.ok(licences.includes(read('node_modules/zod/LICENSE').trim()));
 });
 
+test('the bill of materials lists the libraries of the program and of the pages, and no tool', () => {
+  const { components } = JSON.parse(read('dist/swarmkeeper.cdx.json'));
+  const listed = components.map(({ purl }) => purl);
+  const urlOf = (name: string, version: string) => `pkg:npm/${name.replace('@', '%40')}@${version}`;
+  const installed = (name: string) => urlOf(name, JSON.parse(read(`node_modules/${name}/package.json`)).version);
+  const bundled = [...read('dist/LICENSES.txt').matchAll(/^={80}\n(\S+) (\S+) \(/gm)];
+  assert.ok(bundled.length > 10);
+  for (const [, name, version] of bundled) assert.ok(listed.includes(urlOf(name, version)), name);
+  for (const name of ['@preact/signals-core', 'uplot', 'smol-toml']) assert.ok(listed.includes(installed(name)), name);
+  for (const name of ['vite', 'typescript', 'pino']) assert.ok(!listed.includes(installed(name)), name);
+  assert.equal(new Set(listed).size, listed.length);
+});
+
 test('only known modules ask where they are, because bundling moves them', () => {
   const exclude = ['src/**/*.test.ts', 'src/**/*.conformance.ts', 'src/**/testing'];
   const asking = globSync('src/**/*.ts', { cwd: ROOT, exclude }).filter((file) =>

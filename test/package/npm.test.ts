@@ -18,6 +18,7 @@ test("the tarball runs every command after a global installation with this machi
     'dist/program.js',
     'LICENSE',
     'dist/LICENSES.txt',
+    'dist/swarmkeeper.cdx.json',
     'dist/web/index.html',
     'dist/web/peer.html',
   ]) {

@@ -1,0 +1,78 @@
+import { randomBytes } from 'node:crypto';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Command } from './command.ts';
+
+export const HOST = '127.0.0.1';
+const PEER_GROUP_PORT = 7969;
+const MEMBER_GROUP_PORT = 7970;
+const POLL_MS = 25;
+/** No step needs this long, even on a busy machine. */
+const DEADLINE_MS = 60_000;
+
+/** A temporary folder and the commands that run in it. Their cluster and its multicast groups are new, so they meet no other. */
+export class Sandbox {
+  readonly folder = mkdtempSync(join(tmpdir(), 'swarmkeeper-demo-'));
+  readonly memberGroup = randomGroup(MEMBER_GROUP_PORT);
+  readonly #peerGroup = randomGroup(PEER_GROUP_PORT);
+  readonly #cluster = `demo-${randomBytes(3).toString('hex')}`;
+  readonly #commands: Command[] = [];
+  readonly #signal: AbortSignal;
+
+  /** @param signal ends all waiting */
+  constructor(signal: AbortSignal) {
+    this.#signal = signal;
+  }
+
+  /** The last warnings and errors of each command. */
+  get log(): string {
+    return this.#commands.flatMap(({ name, log }) => log.map((line) => `${name}: ${line}\n`)).join('');
+  }
+
+  path(...names: string[]): string {
+    return join(this.folder, ...names);
+  }
+
+  /** Starts a command on a free port of loopback, with `path(name)` as its data folder. */
+  start(name: string, args: readonly string[]): Command {
+    const network = ['--cluster', this.#cluster, '--group', this.#peerGroup, '--host', HOST, '--port', '0'];
+    const command = new Command(name, [...args, ...network, '--data', this.path(name)], environment(this.folder));
+    this.#commands.push(command);
+    return command;
+  }
+
+  /**
+   * Calls `look` until it has a result.
+   * @throws Error at the deadline, if a command fails meanwhile, or if the signal aborts
+   */
+  async waitFor<T>(what: string, look: () => Promise<T | false | undefined> | T | false | undefined): Promise<T> {
+    const endMs = performance.now() + DEADLINE_MS;
+    while (performance.now() < endMs) {
+      const failed = this.#commands.find(({ hasFailed }) => hasFailed);
+      if (failed) throw new Error(`${failed.name} has ended unexpectedly`);
+      const result = await look();
+      if (result) return result;
+      await sleep(POLL_MS, undefined, { signal: this.#signal });
+    }
+    throw new Error(`gave up waiting for ${what} after ${DEADLINE_MS / 1_000} seconds`);
+  }
+
+  /** Ends all commands, and deletes the folder. */
+  async close(): Promise<void> {
+    await Promise.all(this.#commands.map((command) => command.kill()));
+    rmSync(this.folder, { recursive: true, force: true });
+  }
+}
+
+function environment(folder: string): NodeJS.ProcessEnv {
+  // These variables set options, and could lead to the user's own cluster.
+  const harmless = Object.entries(process.env).filter(([name]) => !name.startsWith('SWARMKEEPER_'));
+  // Servers leave their tokens in TMPDIR, and a killed one cannot remove them.
+  return { ...Object.fromEntries(harmless), TMPDIR: folder };
+}
+
+function randomGroup(port: number): string {
+  return `239.254.${randomBytes(2).join('.')}:${port}`;
+}

@@ -5,7 +5,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { RELEASES } from '../test/upgrades/releases.ts';
+import { LAST_RELEASE } from '../test/upgrades/releases.ts';
 import { noiseLines, watchOthers } from './cpu-use.ts';
 import { describeMachine, machineLine } from './machine.ts';
 import { names, positive, runBenchmark } from './options.ts';
@@ -51,9 +51,8 @@ await runBenchmark(async () => {
   for (const name of Object.keys(process.env)) if (/^(XDG|SWARMKEEPER)_/.test(name)) delete process.env[name];
   process.env.NODE_COMPILE_CACHE = join(folder, 'cache');
 
-  const release = RELEASES.at(-1)!;
   const launchers = {
-    before: await installRelease(release, join(folder, 'before')),
+    before: await installRelease(LAST_RELEASE, join(folder, 'before')),
     now: await installCheckout(join(folder, 'now')),
   };
   const runRound = async (sizes: Sizes, sides: readonly (keyof typeof launchers)[]): Promise<Round> => {
@@ -75,7 +74,7 @@ await runBenchmark(async () => {
     rounds.push(await runRound(values.short ? SHORT : FULL, rounds.length % 2 ? ['now', 'before'] : ['before', 'now']));
     roundMs = performance.now() - began;
   }
-  const { table, grown } = compare(rounds, release.version);
+  const { table, grown } = compare(rounds, LAST_RELEASE.version);
   const verdict = grown.length > 0 ? grown : ['Nothing has grown by more than a tenth.'];
   const head = `${machineLine(describeMachine())}; rounds: ${rounds.length}`;
   console.log([head, '', ...table, '', ...verdict, ...noiseLines(othersShare())].join('\n'));

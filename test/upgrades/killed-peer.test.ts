@@ -59,7 +59,8 @@ for (const release of releasesFrom('0.3.0')) {
       readdirSync(stage.path('old/peer')).filter((name) =>
         /^(contents|following)\.json$|^(updates|followed)$/.test(name),
       );
-    assert.equal(jobFiles().length, 4);
+    // Later releases keep their jobs in the database.
+    assert.equal(jobFiles().length, release.version === '0.3.0' ? 4 : 0);
 
     write('notes', { page: 'two', secret: 'still mine' });
     peers.upgrade();

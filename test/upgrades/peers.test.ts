@@ -99,7 +99,7 @@ for (const release of RELEASES) {
     const before = read();
     assert.equal(before.CONTENT.length, 2);
     PeerDatabase.open(file).close();
-    assert.deepEqual(read(MOVED), before);
+    assert.deepEqual(read('TORRENT' in before ? {} : MOVED), before);
 
     await using resumed = start(stage, SWARMKEEPER, 'getter', 'get', ...args);
     const { fetched } = doneOf(await resumed.ended());

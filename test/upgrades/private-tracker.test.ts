@@ -20,7 +20,7 @@ import { newInfoHash } from '../harness/udp-client.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { type Instance, keyOf, Site } from '../private/site.ts';
 import { SteadyClient } from '../private/steady-client.ts';
-import { programOf, releasesFrom } from './releases.ts';
+import { programOf, type Release, releasesFrom } from './releases.ts';
 
 const [RELEASE] = releasesFrom('0.3.0');
 const SITE = { uploadFactor: 2, peersPerContent: 1 };
@@ -200,8 +200,12 @@ test('a private cluster of 0.3.0 is upgraded one instance at a time, and no byte
   await stage.agreed();
 });
 
-test('the data folder and a backup of a private 0.3.0 open whole', async () => {
-  const program = await programOf(RELEASE);
+for (const release of releasesFrom('0.3.0')) {
+  test(`the data folder and a backup of a private ${release.version} open whole`, () => opensWhole(release));
+}
+
+async function opensWhole(release: Release): Promise<void> {
+  const program = await programOf(release);
   await using stage = await Stage.open({ program, instances: 1 });
   await stage.begin();
   const [member] = stage.alive;
@@ -239,7 +243,7 @@ test('the data folder and a backup of a private 0.3.0 open whole', async () => {
     await community.assertTotals([instance], instance === member ? site : new Site());
     await community.assertLimit(instance);
   }
-});
+}
 
 /** Once the master has accepted a change of the new level, it logs reports of that level too. */
 async function reachLevel4(site: Site, instance: Instance): Promise<void> {

@@ -1,4 +1,5 @@
 // Programs that were written for a release keep working, so no command, option, route or field may disappear.
+// The last release passed these tests too, so its promises include those of all earlier ones.
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -9,7 +10,7 @@ import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import { SWARMKEEPER, startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { ROOT } from '../tiers.ts';
 import { type Age, mixedPeers } from './mixed-peers.ts';
-import { programOf, RELEASES, releasesFrom } from './releases.ts';
+import { LAST_RELEASE, programOf } from './releases.ts';
 
 const LIBRARY_TYPES = 'src/peer/control/peer-control.ts';
 
@@ -21,65 +22,57 @@ function assertKept(before: Iterable<string>, now: Iterable<string>): void {
   assert.deepEqual([...promised.difference(new Set(now))], []);
 }
 
-// Release 0.1.0 does not export its commands. Release 0.2.0 has all of them.
-for (const release of releasesFrom('0.2.0')) {
-  test(`every command and option of ${release.version} still exists`, async () => {
-    assertKept(await commandLinesOf(await programOf(release)), await commandLinesOf(SWARMKEEPER));
-  });
-}
+test(`every command and option of ${LAST_RELEASE.version} still exists`, async () => {
+  assertKept(await commandLinesOf(await programOf(LAST_RELEASE)), await commandLinesOf(SWARMKEEPER));
+});
 
-for (const release of RELEASES) {
-  test(`the tracker's API still has every route, parameter and field of ${release.version}`, async () => {
-    await using old = await startSwarmkeeper({ program: await programOf(release) });
-    await using tracker = await startSwarmkeeper();
-    assertKept(await apiAt(old.url), await apiAt(tracker.url));
-  });
+test(`the tracker's API still has every route, parameter and field of ${LAST_RELEASE.version}`, async () => {
+  await using old = await startSwarmkeeper({ program: await programOf(LAST_RELEASE) });
+  await using tracker = await startSwarmkeeper();
+  assertKept(await apiAt(old.url), await apiAt(tracker.url));
+});
 
-  test(`the peer's API still has every route, parameter and field of ${release.version}`, async (t) => {
-    await using peers = await mixedPeers(t, release);
-    const apiOf = async (machine: Age) => {
-      const peer = peers.run(machine, 'peer', '--api-port', '0', '--downloads', peers.stage.path('in'));
-      const { apiPort } = await peer.until('it listens', () => peer.jsonLines.find((line) => line.apiPort));
-      return await apiAt(`http://127.0.0.1:${apiPort}`);
-    };
-    assertKept(await apiOf('old'), await apiOf('new'));
-  });
-}
+test(`the peer's API still has every route, parameter and field of ${LAST_RELEASE.version}`, async (t) => {
+  await using peers = await mixedPeers(t, LAST_RELEASE);
+  const apiOf = async (machine: Age) => {
+    const peer = peers.run(machine, 'peer', '--api-port', '0', '--downloads', peers.stage.path('in'));
+    const { apiPort } = await peer.until('it listens', () => peer.jsonLines.find((line) => line.apiPort));
+    return await apiAt(`http://127.0.0.1:${apiPort}`);
+  };
+  assertKept(await apiOf('old'), await apiOf('new'));
+});
 
-for (const release of releasesFrom('0.3.0')) {
-  test(`the library still has every type, method and field of ${release.version}`, async () => {
-    await using folder = await temporaryFolder();
-    const old = fileOf(await programOf(release), LIBRARY_TYPES);
-    const names = Array.from(
-      readFileSync(old, 'utf8').matchAll(/^export (?:interface|type) (\w+) /gm),
-      ([, name]) => name,
-    );
-    assert.ok(names.includes('PeerControl'));
-    const lines = [
-      `import type * as Old from ${JSON.stringify(old)};`,
-      `import type * as New from ${JSON.stringify(join(ROOT, LIBRARY_TYPES))};`,
-      ...names.map((name) => `export type ${name} = Pick<New.${name}, keyof Old.${name}>;`),
-    ];
-    writeFileSync(join(folder.path, 'kept.mts'), lines.join('\n'));
-    const tsc = [join(ROOT, 'node_modules/typescript/bin/tsc'), '--noEmit', '--allowImportingTsExtensions'];
-    const { status, stdout } = spawnSync(process.execPath, [...tsc, '--target', 'esnext', 'kept.mts'], {
-      cwd: folder.path,
-      encoding: 'utf8',
-    });
-    assert.equal(status, 0, stdout);
+test(`the library still has every type, method and field of ${LAST_RELEASE.version}`, async () => {
+  await using folder = await temporaryFolder();
+  const old = fileOf(await programOf(LAST_RELEASE), LIBRARY_TYPES);
+  const names = Array.from(
+    readFileSync(old, 'utf8').matchAll(/^export (?:interface|type) (\w+) /gm),
+    ([, name]) => name,
+  );
+  assert.ok(names.includes('PeerControl'));
+  const lines = [
+    `import type * as Old from ${JSON.stringify(old)};`,
+    `import type * as New from ${JSON.stringify(join(ROOT, LIBRARY_TYPES))};`,
+    ...names.map((name) => `export type ${name} = Pick<New.${name}, keyof Old.${name}>;`),
+  ];
+  writeFileSync(join(folder.path, 'kept.mts'), lines.join('\n'));
+  const tsc = [join(ROOT, 'node_modules/typescript/bin/tsc'), '--noEmit', '--allowImportingTsExtensions'];
+  const { status, stdout } = spawnSync(process.execPath, [...tsc, '--target', 'esnext', 'kept.mts'], {
+    cwd: folder.path,
+    encoding: 'utf8',
   });
-}
+  assert.equal(status, 0, stdout);
+});
 
 /** Returns a line for each command and each of its options, such as `swarmkeeper get --follow`. */
 async function commandLinesOf(program: string): Promise<string[]> {
-  const { COMMANDS, createProgram } = await import(fileOf(program, 'src/cli/program.ts'));
+  const { createProgram } = await import(fileOf(program, 'src/cli/program.ts'));
   const linesOf = (command: CommandUnknownOpts, name: string): string[] => [
     name,
     ...command.options.flatMap(({ short, long }) => [short, long].filter(Boolean).map((flag) => `${name} ${flag}`)),
     ...command.commands.flatMap((inner) => linesOf(inner, `${name} ${inner.name()}`)),
   ];
-  // Up to release 0.3.0, that file had the table of commands, and the caller passed it in.
-  return linesOf(await createProgram(COMMANDS && Object.entries(COMMANDS)), 'swarmkeeper');
+  return linesOf(await createProgram(), 'swarmkeeper');
 }
 
 /** Returns a line for each route of an API, and for each parameter, field and named value in its requests and replies. */

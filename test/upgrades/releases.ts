@@ -19,7 +19,10 @@ export const RELEASES: readonly Release[] = [
   { version: '0.1.0', commit: '58084bb', level: 1 },
   { version: '0.2.0', commit: '1971003', level: 2 },
   { version: '0.3.0', commit: 'bcc293bf', level: 3 },
+  { version: '0.4.0', commit: '7e812829', level: 4 },
 ];
+
+export const LAST_RELEASE: Release = RELEASES.at(-1)!;
 
 /** Returns the releases from `version` on. */
 export function releasesFrom(version: string): readonly Release[] {

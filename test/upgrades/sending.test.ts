@@ -8,10 +8,13 @@ import { DIRECTIONS, mixedPeers } from './mixed-peers.ts';
 import { releasesFrom } from './releases.ts';
 
 for (const release of releasesFrom('0.3.0')) {
+  const isFirst = release.version === '0.3.0';
   // Each `send` spends seconds waiting for further machines, so the tests run together.
   describe(`send, beside ${release.version}`, { concurrency: true }, () => {
     for (const [from, to] of DIRECTIONS) {
-      for (const hasKey of [true, false]) {
+      const onlyMirrors = isFirst && to === 'old';
+      // Accepting by a code is slow, so only the release that differs most is tested without a key.
+      for (const hasKey of isFirst ? [true, false] : [true]) {
         const who =
           from === 'old' ? `${release.version} sends to a new peer` : `a new peer sends to ${release.version}`;
         test(`${who} ${hasKey ? 'with' : 'without'} a key: a file, a folder twice, and again after an upgrade`, async (t) => {
@@ -54,11 +57,10 @@ for (const release of releasesFrom('0.3.0')) {
           };
           await sendFolder({ task: 'one', same: 'same', 'gone/file': 'gone', link: '-> same' });
           writeFileSync(join(arrived, 'notes'), 'mine');
-          // That release can only mirror.
-          const mirror = to === 'old' ? ['--mirror'] : [];
+          const mirror = onlyMirrors ? ['--mirror'] : [];
           const second = await sendFolder({ task: 'second', same: 'same', 'added/file': 'added' }, ...mirror);
           assert.deepEqual(readEntries(arrived), second);
-          if (to === 'old') {
+          if (onlyMirrors) {
             await sendFolder({ task: 'beside' });
             const beside = entriesOf({ task: 'beside' });
             assert.deepEqual([readEntries(arrived), readEntries(`${arrived} (2)`)], [second, beside]);
@@ -72,8 +74,8 @@ for (const release of releasesFrom('0.3.0')) {
           }
           const third = await sendFolder({ task: 'the third', same: 'same' });
           // The later of two copies is updated.
-          if (to === 'old') assert.equal(readEntries(`${arrived} (2)`).get('task'), 'the third');
-          assert.deepEqual(readEntries(arrived), to === 'old' ? second : third);
+          if (onlyMirrors) assert.equal(readEntries(`${arrived} (2)`).get('task'), 'the third');
+          assert.deepEqual(readEntries(arrived), onlyMirrors ? second : third);
           await stage.assertSame('answer.bin', join('in', file));
         });
       }

@@ -8,7 +8,7 @@ import { parse } from 'smol-toml';
 import { createProgram } from '../../src/cli/program.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
-const FOLDERS = '{bench,docs,fuzz,packaging,sim,src,test,web}';
+const FOLDERS = '{bench,demo,docs,fuzz,packaging,sim,src,test,web}';
 const MAX_GUIDE_WORDS = 5000;
 const CODE_BLOCK = /^ *```(\w*)\n(.*?)^ *```/gms;
 /** Options of other programs that the manual names without their command. */

@@ -1,13 +1,28 @@
+import { availableParallelism, totalmem } from 'node:os';
+
 /** The one thread that changes the table is full long before this many. */
 export const MOST_SERVE_THREADS = 64;
 
-/**
- * Returns how many threads serve clients unless the operator says so. Two cores stay for the log, the tables and the kernel.
- * @param cores those that the process may use; `availableParallelism` includes the limit of a container
- */
-export function defaultServeThreads(cores: number): number {
-  return Math.min(Math.max(1, cores - 2), MOST_BY_DEFAULT);
+/** What the process may use. */
+export interface Resources {
+  readonly cores: number;
+  readonly memoryBytes: number;
 }
 
-/** Each thread takes memory, and few trackers need more. */
+/** Returns how many threads serve clients unless the operator says so. Two cores stay for the log, the tables and the kernel. */
+export function defaultServeThreads({ cores, memoryBytes }: Resources = ownResources()): number {
+  const byMemory = Math.floor(memoryBytes / MEMORY_BYTES_PER_THREAD);
+  return Math.max(1, Math.min(cores - 2, byMemory, MOST_BY_DEFAULT));
+}
+
+/** Includes the limits of a container or a systemd unit. */
+function ownResources(): Resources {
+  // Without a limit, Node returns 0 or a huge number.
+  const limitBytes = process.constrainedMemory() || Number.POSITIVE_INFINITY;
+  return { cores: availableParallelism(), memoryBytes: Math.min(limitBytes, totalmem()) };
+}
+
+/** Few trackers need more. */
 const MOST_BY_DEFAULT = 12;
+/** A further thread takes about an eighth of this, so most of the memory stays for the peers. */
+const MEMORY_BYTES_PER_THREAD = 128 << 20;

@@ -1,4 +1,3 @@
-import { availableParallelism } from 'node:os';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import { newToken } from '../../api/access/local-token.ts';
@@ -96,7 +95,7 @@ export async function runInstance(
     keepLogBytes: keepLog === undefined ? undefined : keepLog * BYTES_PER_MIB,
     dataDir,
     intervalSeconds: options.interval,
-    serveThreads: options.serveThreads ?? defaultServeThreads(availableParallelism()),
+    serveThreads: options.serveThreads ?? defaultServeThreads(),
     isPrivate: options.private,
     announceUrls: options.announceUrl,
     sourceLimits: sourceLimitsOf(options),

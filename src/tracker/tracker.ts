@@ -304,6 +304,7 @@ export const COUNTERS = {
   reportsLogged: 'announces of a private tracker whose counters were logged',
   refusedAsPrivate: 'requests refused by a private tracker: no valid passkey, or a rule for the user or client',
   downloadsCompleted: 'completed downloads in the changes that this instance has applied',
+  udpDroppedByKernel: 'UDP requests that the kernel dropped: the receive buffer was full, or their source floods',
 } as const;
 
 export type CounterName = keyof typeof COUNTERS;

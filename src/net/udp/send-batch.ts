@@ -35,8 +35,8 @@ export class SendBatch {
   readonly #controls: Uint32Array;
   readonly #vectors: Uint32Array;
   readonly #messagesAt: number;
-  readonly #vectorsAt: number;
-  /** Addresses of each slot's bytes and endpoint, as low and high halves. */
+  /** Addresses of each vector, and of each slot's bytes and endpoint, as low and high halves. */
+  readonly #vectorsAt: Uint32Array;
   readonly #bytesAt: Uint32Array;
   readonly #endpointsAt: Uint32Array;
 
@@ -55,7 +55,7 @@ export class SendBatch {
     this.#controls = new Uint32Array(capacity * CONTROL_WORDS);
     this.#vectors = new Uint32Array(capacity * VECTOR_WORDS);
     this.#messagesAt = libc.addressOf(new Uint8Array(this.#messages.buffer));
-    this.#vectorsAt = libc.addressOf(new Uint8Array(this.#vectors.buffer));
+    this.#vectorsAt = addresses(libc.addressOf(new Uint8Array(this.#vectors.buffer)), VECTOR_WORDS * 4, capacity);
     this.#bytesAt = addresses(libc.addressOf(slots.bytes), slots.stride, capacity);
     this.#endpointsAt = addresses(libc.addressOf(slots.endpoints), ENDPOINT_BYTES, capacity);
     const controls = addresses(libc.addressOf(new Uint8Array(this.#controls.buffer)), CONTROL_WORDS * 4, capacity);
@@ -188,12 +188,11 @@ export class SendBatch {
     const slot = this.#firstOf[group];
     const size = this.#sizeOf[group];
     const at = group * MESSAGE_WORDS;
-    const vectors = this.#vectorsAt + start * VECTOR_WORDS * 4;
     this.#startOf[group] = start;
     this.#messages[at + ENDPOINT] = this.#endpointsAt[slot * 2];
     this.#messages[at + ENDPOINT + 1] = this.#endpointsAt[slot * 2 + 1];
-    this.#messages[at + VECTORS] = vectors % 2 ** 32;
-    this.#messages[at + VECTORS + 1] = vectors / 2 ** 32;
+    this.#messages[at + VECTORS] = this.#vectorsAt[start * 2];
+    this.#messages[at + VECTORS + 1] = this.#vectorsAt[start * 2 + 1];
     this.#messages[at + VECTOR_COUNT] = size;
     this.#messages[at + CONTROL_LENGTH] = size > 1 ? CONTROL_WORDS * 4 : 0;
     this.#controls[group * CONTROL_WORDS + 4] = this.#slots.lengths[slot];

@@ -73,6 +73,15 @@ groups:
           summary: The tracker drops announces
           description: The disks are too slow for the load, or the tables are full. See docs/operating/limits.md.
 
+      # The kernel also counts damaged datagrams, and a few of those are normal.
+      - alert: SwarmkeeperKernelDropsRequests
+        expr: rate(swarmkeeper_udp_dropped_by_kernel_total[5m]) > 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The kernel of {{ $labels.instance }} drops {{ $value | humanize }} UDP requests a second
+          description: Allow a large receive buffer with `sysctl -w net.core.rmem_max=8388608`, and restart the instance. If its serve threads are busy, raise --serve-threads or --interval.
+
       - alert: SwarmkeeperSlowAnswers
         expr: histogram_quantile(0.99, sum by (job, le) (rate(swarmkeeper_answer_seconds_bucket[5m]))) > 0.25
         for: 10m

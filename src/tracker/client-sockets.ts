@@ -100,6 +100,12 @@ export class ClientSockets {
     );
   }
 
+  /** Returns how many requests the kernel has dropped since the last call. */
+  takeKernelDrops(): number {
+    const served = [...this.#own.values(), ...this.#moreUdp.values(), ...this.#shared.values()];
+    return served.reduce((sum, { udp }) => sum + (udp.takeKernelDrops?.() ?? 0), 0);
+  }
+
   /** Serves these addresses from now on. Calls must not overlap. @returns the addresses on which a socket could not be opened */
   async follow(hosts: readonly string[]): Promise<OpenFailure[]> {
     const own = await this.#own.follow(hosts);
@@ -188,13 +194,14 @@ export class ClientSockets {
     return [...bindings.values()].map((binding) => JSON.stringify(binding));
   }
 
-  async #openShared(key: string): Promise<Closable> {
+  async #openShared(key: string): Promise<ServedUdp> {
     const { host, broadcast } = bindingOf(key);
     const { host: group, port } = this.#group!;
     const own = this.#own.get(host)!.udp;
     const socket = await openUdpSocket({ host, port, ...(broadcast === undefined ? { group } : { broadcast }) });
     const frontEnd = this.#frontEnds.group(socket, own);
     return {
+      udp: socket,
       close() {
         frontEnd.close();
         socket.close();

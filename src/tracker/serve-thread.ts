@@ -207,6 +207,7 @@ async function main(options: ServeOptions): Promise<void> {
     counters[COUNTER.batchesApplied] = state.batches;
     counters[COUNTER.downloadsCompleted] = state.downloads;
     counters[COUNTER.udpUnsent] = sockets.unsent;
+    counters[COUNTER.udpDroppedByKernel] += sockets.takeKernelDrops();
     counters[GAUGE_SWARMS] = state.table.swarms.size;
     counters[GAUGE_PEERS] = state.table.peers;
     counters[GAUGE_SEEDERS] = state.table.seeders;

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
 import { EVENT_STARTED, EVENT_STOPPED } from '../../src/bittorrent/bep15.ts';
+import { SOCKET_BUFFER_BYTES } from '../../src/net/udp/udp-socket.ts';
 import { underLoad } from '../faults/stage.ts';
 import { announceQuery, httpAnnounce } from '../harness/http-tracker.ts';
 import { startCluster } from '../harness/start-cluster.ts';
@@ -101,6 +103,32 @@ describe('an instance with three serve threads', { skip, concurrency: 1 }, () =>
     assert.match(stderr, /in use/);
   });
 });
+
+test('requests that the kernel drops are counted once, for the sockets of all threads', { skip }, async () => {
+  await using instance = await startSwarmkeeper({ args: THREE });
+  const large = new Uint8Array(60_000);
+  // The kernel grants twice the size that a socket asks for.
+  const overflowing = (2.5 * SOCKET_BUFFER_BYTES) / large.length;
+  instance.process.kill('SIGSTOP');
+  for (const localAddress of ADDRESSES) {
+    await using client = await UdpClient.open('127.0.0.1', instance.clientPort, { localAddress });
+    for (let sent = 0; sent < overflowing; sent++) await client.send(large);
+  }
+  instance.process.kill('SIGCONT');
+  const drops = kernelDropsAt(instance.clientPort);
+  assert.equal(drops.filter((count) => count > 0).length, 3);
+  const total = drops.reduce((sum, count) => sum + count);
+  const api = new TrackerApi(instance);
+  await waitFor(`${total} drops`, async () => (await api.metric('udp_dropped_by_kernel_total')) === total);
+});
+
+/** Returns the kernel's own count for each socket on this port of 127.0.0.1. */
+function kernelDropsAt(port: number): number[] {
+  const local = `0100007F:${port.toString(16).toUpperCase().padStart(4, '0')}`;
+  const lines = readFileSync('/proc/net/udp', 'latin1').split('\n');
+  const sockets = lines.map((line) => line.trim().split(/\s+/));
+  return sockets.filter((fields) => fields[1] === local).map((fields) => Number(fields.at(-1)));
+}
 
 test('members with one, two and three serve threads lose nothing when masters stop, die and pause', { skip }, (t) => {
   const threads = (count: number) => ({ args: ['--serve-threads', String(count)] });

@@ -63,3 +63,18 @@ tests:
       - expr: count(ALERTS{alertname="SwarmkeeperSlowDisk", instance="b", alertstate="firing"})
         eval_time: 20m
         exp_samples: [{ labels: "{}", value: 1 }]
+
+  - name: an instance whose kernel keeps dropping requests is named, but not for one burst or a few damaged datagrams
+    interval: 1m
+    input_series:
+      - { series: 'swarmkeeper_udp_dropped_by_kernel_total{job="films", instance="a"}', values: "0+3000x20" }
+      - { series: 'swarmkeeper_udp_dropped_by_kernel_total{job="films", instance="b"}', values: "0x7 50000x12" }
+      - { series: 'swarmkeeper_udp_dropped_by_kernel_total{job="films", instance="c"}', values: "0+5x20" }
+    alert_rule_test:
+      - eval_time: 11m
+        alertname: SwarmkeeperKernelDropsRequests
+        exp_alerts:
+          - exp_labels: { severity: warning, job: films, instance: a }
+            exp_annotations:
+              summary: The kernel of a drops 50 UDP requests a second
+              description: Allow a large receive buffer with `sysctl -w net.core.rmem_max=8388608`, and restart the instance. If its serve threads are busy, raise --serve-threads or --interval.

@@ -62,6 +62,7 @@ export class Samples {
       http: perSecond('httpAnnounces', 'httpScrapes', 'httpFailures'),
       forwarded: perSecond('udpForwarded', 'httpForwarded'),
       dropped: perSecond('announcesDropped', 'refusedWhileFull', 'udpUnsent'),
+      droppedByKernel: perSecond('udpDroppedByKernel'),
       p50Ms: latencyPercentile(answers, 0.5),
       p99Ms: latencyPercentile(answers, 0.99),
       commitP50Ms: latencyPercentile(commits, 0.5),

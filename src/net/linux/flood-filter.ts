@@ -1,6 +1,7 @@
 import type { AddressFamily } from '../address.ts';
 import { type DatagramSlots, ENDPOINT_ADDRESS, ENDPOINT_WORDS } from '../udp/datagram-slots.ts';
 import * as libc from './libc.ts';
+import { ReceiveBuffer } from './receive-buffer.ts';
 
 /**
  * Prevents one sender from filling a socket's receive buffer at the expense of all others. A full buffer drops datagrams of every
@@ -18,7 +19,7 @@ export class FloodFilter {
   readonly #fd: number;
   readonly #family: AddressFamily;
   readonly #received: DatagramSlots;
-  readonly #memory = new Uint32Array(MEMORY_WORDS);
+  readonly #buffer: ReceiveBuffer;
   /** Restricted sources, the latest last. */
   #sources: Source[] = [];
   #suspect: Source | undefined;
@@ -35,6 +36,7 @@ export class FloodFilter {
     this.#fd = fd;
     this.#family = family;
     this.#received = received;
+    this.#buffer = new ReceiveBuffer(fd);
   }
 
   /**
@@ -44,13 +46,12 @@ export class FloodFilter {
    * @param isBehind true if the reader cannot keep up, although it empties the buffer
    */
   look(read: number, count: number, isBehind: boolean): void {
-    // Kernels before 4.12 do not report this. Then no source is restricted.
-    if (!libc.readOption(this.#fd, libc.SOL_SOCKET, libc.SO_MEMINFO, this.#memory)) return;
-    const dropped = (this.#memory[DROPS] - this.#lastDropped) >>> 0;
+    if (!this.#buffer.update()) return;
+    const dropped = this.#buffer.dropped - this.#lastDropped;
     const taken = read - this.#lastRead;
-    this.#lastDropped = this.#memory[DROPS];
+    this.#lastDropped = this.#buffer.dropped;
     this.#lastRead = read;
-    const isCrowded = this.#memory[BYTES_QUEUED] >= this.#memory[BYTES_ALLOWED] * CROWDED_SHARE;
+    const isCrowded = this.#buffer.usedShare >= CROWDED_SHARE;
     // In a small batch, two datagrams from one client prove nothing.
     if ((!isCrowded && !isBehind) || count < this.#received.capacity / 2) return;
 
@@ -80,15 +81,15 @@ export class FloodFilter {
     this.#sources = this.#sources.filter((known) => known.high !== high || known.low !== low).slice(1 - MOST_SOURCES);
     this.#sources.push({ high, low });
     if (this.#timer !== undefined) return;
-    this.#droppedBefore = this.#memory[DROPS];
+    this.#droppedBefore = this.#buffer.dropped;
     this.#timer = setInterval(() => this.#review(), REVIEW_MS).unref();
   }
 
   /** Lifts the restrictions once the flood is over. The kernel's count of drops includes what the filter drops. */
   #review(): void {
-    libc.readOption(this.#fd, libc.SOL_SOCKET, libc.SO_MEMINFO, this.#memory);
-    const dropped = (this.#memory[DROPS] - this.#droppedBefore) >>> 0;
-    this.#droppedBefore = this.#memory[DROPS];
+    this.#buffer.update();
+    const dropped = this.#buffer.dropped - this.#droppedBefore;
+    this.#droppedBefore = this.#buffer.dropped;
     if (dropped > FLOOD_DATAGRAMS) return;
     clearInterval(this.#timer);
     this.#timer = undefined;
@@ -107,12 +108,6 @@ interface Source {
   readonly high: number;
   readonly low: number;
 }
-
-/** Fields of SO_MEMINFO (SK_MEMINFO_RMEM_ALLOC, _RCVBUF and _DROPS of linux/sock_diag.h). */
-const MEMORY_WORDS = 9;
-const BYTES_QUEUED = 0;
-const BYTES_ALLOWED = 1;
-const DROPS = 8;
 
 /** Check for a flood only if the buffer is at least this full. Absorbing short bursts is its purpose. */
 const CROWDED_SHARE = 1 / 2;

@@ -4,6 +4,7 @@ import { keepJoined } from '../discovery/keep-joined.ts';
 import { multicastInterface } from '../discovery/multicast-interface.ts';
 import { FloodFilter } from '../linux/flood-filter.ts';
 import * as libc from '../linux/libc.ts';
+import { ReceiveBuffer } from '../linux/receive-buffer.ts';
 import { allowSharing, sharePort } from '../linux/shared-port.ts';
 import { SOCKADDR_BYTES } from '../linux/socket-address.ts';
 import { DatagramSlots, ENDPOINT_BYTES } from './datagram-slots.ts';
@@ -67,6 +68,7 @@ class BatchedUdpSocket implements UdpSocket {
   #queued = 0;
   #closed = false;
   #floods: FloodFilter;
+  #buffer: ReceiveBuffer;
   readonly #stopJoining: (() => void) | undefined;
   /** Number of datagrams received so far. */
   #count = 0;
@@ -86,6 +88,7 @@ class BatchedUdpSocket implements UdpSocket {
     // A socket bound to the group's address receives nothing that was sent to an address of this machine.
     this.port = this.#isBorrowed ? port : libc.bindSocket(this.#fd, family, shared ?? host, port);
     this.#floods = new FloodFilter(this.#fd, family, this.received);
+    this.#buffer = new ReceiveBuffer(this.#fd);
     if (group !== undefined && joinedOn !== undefined) {
       libc.joinGroup(this.#fd, group, joinedOn);
       this.#stopJoining = keepJoined(
@@ -124,6 +127,13 @@ class BatchedUdpSocket implements UdpSocket {
     this.#queued = 0;
   }
 
+  takeKernelDrops(): number {
+    if (this.#closed) return 0;
+    const before = this.#buffer.dropped;
+    this.#buffer.update();
+    return this.#buffer.dropped - before;
+  }
+
   share(count: number): BoundSocket[] {
     const { family, host, port } = this;
     return sharePort({ fd: this.#fd, family, host, port }, count, () => {
@@ -159,6 +169,7 @@ class BatchedUdpSocket implements UdpSocket {
     this.#closeDescriptor();
     this.#fd = fd;
     this.#floods = new FloodFilter(fd, this.family, this.received);
+    this.#buffer = new ReceiveBuffer(fd);
     this.#count = 0;
     if (this.#poll !== undefined) this.start(this.#onBatch);
   }

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { waitFor } from '../../../test/harness/wait-for.ts';
 import { writeEndpoint } from '../linux/socket-address.ts';
@@ -5,7 +6,7 @@ import { openBatchedUdpSocket } from './batched-udp-socket.ts';
 import { ENDPOINT_BYTES } from './datagram-slots.ts';
 import { openDgramUdpSocket } from './dgram-udp-socket.ts';
 import { udpSocketConformance } from './udp-socket.conformance.ts';
-import { BATCH_SLOTS } from './udp-socket.ts';
+import { BATCH_SLOTS, SEND_STRIDE, SOCKET_BUFFER_BYTES } from './udp-socket.ts';
 
 udpSocketConformance('the batched socket', openBatchedUdpSocket);
 udpSocketConformance('the dgram socket', openDgramUdpSocket);
@@ -33,4 +34,26 @@ test('the batched socket is polled again after any number of full batches in a r
     sendBatch();
     await waitFor(`${batches} batches`, () => toReceive === 0);
   }
+});
+
+test('the batched socket reports each datagram that did not fit its buffer, once', async (t) => {
+  const [socket, sender] = [0, 0].map((port) => openBatchedUdpSocket({ host: '127.0.0.1', port }));
+  for (const each of [socket, sender]) t.after(() => each.close());
+  const sent = Math.ceil((2.5 * SOCKET_BUFFER_BYTES) / SEND_STRIDE);
+  for (let i = 0; i < sent; i++) {
+    writeEndpoint(sender.outgoing.endpoints, sender.reserve() * ENDPOINT_BYTES, 4, socket.host, socket.port);
+    sender.queue(SEND_STRIDE);
+  }
+  sender.flush();
+  let received = 0;
+  let dropped = 0;
+  socket.start((count) => {
+    received += count;
+  });
+  await waitFor('all datagrams to be received or dropped', () => {
+    dropped += socket.takeKernelDrops!();
+    return received + dropped === sent;
+  });
+  assert.ok(dropped > 0);
+  assert.equal(socket.takeKernelDrops!(), 0);
 });

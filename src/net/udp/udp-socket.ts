@@ -35,6 +35,8 @@ export interface UdpSocket {
   flush(): void;
   /** Discards the queued datagrams. */
   drop(): void;
+  /** Returns how many arriving datagrams the kernel has dropped since the last call. Only with the native calls. */
+  takeKernelDrops?(): number;
   /** Opens sockets on the same port for other threads, see `sharePort`. Only with the native calls. */
   share?(count: number): BoundSocket[];
   /** Sends the queued datagrams, stops receiving and releases the port. Can be called twice. */

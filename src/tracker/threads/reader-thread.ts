@@ -51,6 +51,7 @@ async function main(options: ReaderOptions): Promise<void> {
     stalls.turn();
     Atomics.add(progress, TURNS, 1);
     counters[COUNTER.udpUnsent] = sockets.values().reduce((sum, socket) => sum + socket.unsent, unsent);
+    for (const socket of sockets.values()) counters[COUNTER.udpDroppedByKernel] += socket.takeKernelDrops?.() ?? 0;
     const { user, system } = process.threadCpuUsage();
     counters[GAUGE_SERVE_CPU_SECONDS] = (user + system) / 1e6;
   }, STALL_TURN_MS);

@@ -103,6 +103,10 @@ export class WriterUdpSocket implements UdpSocket {
     this.#own.drop();
   }
 
+  takeKernelDrops(): number {
+    return this.#own.takeKernelDrops?.() ?? 0;
+  }
+
   close(): void {
     this.#isClosed = true;
     this.#own.close();

@@ -1,6 +1,7 @@
 import { useEffect, useId, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
 import { themeChanges } from '../theme.ts';
+import { loneIndexes } from './lone-values.ts';
 
 export interface ChartSeries {
   readonly label: string;
@@ -175,7 +176,8 @@ function optionsOf(options: {
           label,
           stroke,
           width: 1.5,
-          points: { show: false },
+          // uPlot draws the points that the filter returns even if `show` is false.
+          points: { show: false, filter: (plot, row) => loneIndexes(plot.data[row]), size: 5, fill: stroke },
           ...(area && { fill: colour(`--chart-${number}`, 0.14) }),
           ...(dashed && { dash: [5, 4] }),
         };

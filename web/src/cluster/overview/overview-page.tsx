@@ -8,6 +8,7 @@ import { cluster, localTime, ownSamples, samples } from '../../live/cluster-live
 import { PeerPagesButton } from '../peer-pages.tsx';
 import { healthOf } from './cluster-health.ts';
 import { ClusterTimeLine } from './cluster-time-line.tsx';
+import { KernelDropBanners } from './kernel-drop-banners.tsx';
 import { MembersTable } from './members-table.tsx';
 import { RateCharts } from './rate-charts.tsx';
 import { ThreadLoads } from './thread-loads.tsx';
@@ -27,17 +28,18 @@ export function OverviewPage() {
         </>
       }
     >
+      <KernelDropBanners />
       <Numbers />
       <Card title="Members" note={<QuorumNote />} flush>
         <MembersTable />
       </Card>
-      <ThreadLoads />
       <div class="overview-columns">
         <RateCharts />
         <Card title="History" flush>
           <ClusterTimeLine />
         </Card>
       </div>
+      <ThreadLoads />
     </Page>
   );
 }

@@ -1,0 +1,28 @@
+import type { Sample } from '../../../../src/api/event-schemas.ts';
+import { Banner } from '../../components/banner.tsx';
+import { formatCompact } from '../../formatting/numbers.ts';
+import { ownSamples } from '../../live/cluster-live.ts';
+import { masterSamples } from '../../live/master-samples.ts';
+import { peakOfKernelDrops } from './kernel-drops.ts';
+
+/** Warns if requests are lost before this instance or the master can read them. */
+export function KernelDropBanners() {
+  return (
+    <>
+      <KernelDropBanner instance="This instance" samples={ownSamples.value} />
+      <KernelDropBanner instance="The master" samples={masterSamples.value ?? []} />
+    </>
+  );
+}
+
+function KernelDropBanner({ instance, samples }: { instance: string; samples: readonly Sample[] }) {
+  const peak = peakOfKernelDrops(samples);
+  if (peak === undefined) return null;
+  return (
+    <Banner tone="warning" title={`${instance} gets more UDP requests than it can read`}>
+      In the last minute, its kernel dropped up to {formatCompact(peak)} a second. Allow a large receive buffer with{' '}
+      <code>sysctl -w net.core.rmem_max=8388608</code>, and restart the instance. If its serve threads are busy, raise{' '}
+      <code>--serve-threads</code> or <code>--interval</code>.
+    </Banner>
+  );
+}

@@ -1,0 +1,15 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Sample } from '../../../../src/api/event-schemas.ts';
+import { peakOfKernelDrops } from './kernel-drops.ts';
+
+const sample = (seconds: number, droppedByKernel?: number) => ({ at: seconds * 1_000, droppedByKernel }) as Sample;
+
+test('warns for a minute after the kernel has dropped requests', () => {
+  assert.equal(peakOfKernelDrops([sample(1, 900), sample(2, 40), sample(60, 0)]), 900);
+  assert.equal(peakOfKernelDrops([sample(1, 900), sample(61, 0)]), undefined);
+});
+
+test('does not warn about a single datagram, without samples, or about a release that does not count', () => {
+  for (const samples of [[sample(1, 1)], [], [sample(1)]]) assert.equal(peakOfKernelDrops(samples), undefined);
+});

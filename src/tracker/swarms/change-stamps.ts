@@ -6,6 +6,22 @@
  * not use what it read. This is the global version clock of TL2 (Dice, Shalev and Shavit, 2006).
  *
  * Swarms share marks, chosen by the first word of the info-hash. So a mark also covers a swarm that does not exist yet.
+ *
+ * The table itself is read and written without `Atomics`, so this needs three orders:
+ *
+ * 1. A reader sees every change up to the number that it noted. The store in `publish` synchronizes with the load in `beginReading`, so
+ *    the ECMAScript memory model guarantees this.
+ * 2. The writer's mark is visible before its change of the table.
+ * 3. A reader has finished reading the table before it looks at the marks.
+ *
+ * With 2 and 3, a reader that saw any part of a change also sees its mark. ECMAScript has no fence for them. It would guarantee the result
+ * only if readers also wrote to the marks, and all threads would then contend for those cache lines. So 2 and 3 rest on V8, which moves
+ * no access to shared memory across a call of `Atomics`, and on the processor:
+ *
+ * - x64 keeps stores in order, and loads too.
+ * - On ARM64, V8 emits STLR for `Atomics.store` and LDAR for `Atomics.load`. STLR follows all earlier accesses, LDAR precedes all later
+ *   ones, and LDAR never overtakes STLR. So a store followed by a load is a full barrier, and both sides use that pair.
+ *   `Atomics.exchange` is not enough: it is LDAXR and then STLXR, and a later plain write may overtake the STLXR.
  */
 export class ChangeStamps {
   readonly #words: Int32Array;
@@ -52,16 +68,19 @@ export class ChangeStamps {
 
   /** Returns true if all that this thread has read about a swarm since `beginReading` is still valid. */
   isIntact(word: number): boolean {
-    // Other processors could otherwise look at the mark before they have finished reading the swarm.
-    if (NEEDS_FENCE) Atomics.add(FENCE, 0, 0);
-    return !this.#isNew(Atomics.load(this.#words, FIRST_MARK + (word & MARK_MASK))) && !this.#isNew(this.#words[ALL]);
+    // Order 3: this store and the load are the barrier. The plain read of ALL must follow them.
+    if (REORDERS_LOADS) Atomics.store(SCRATCH, 0, 0);
+    const mark = Atomics.load(this.#words, FIRST_MARK + (word & MARK_MASK));
+    return !this.#isNew(mark) && !this.#isNew(this.#words[ALL]);
   }
 
   #mark(at: number): void {
     const next = (this.#published + 1) | 0;
     this.#isChanging = true;
-    // Unlike a store, an exchange keeps the writes that follow from overtaking it.
-    if (this.#words[at] !== next) Atomics.exchange(this.#words, at, next);
+    if (this.#words[at] === next) return;
+    Atomics.store(this.#words, at, next);
+    // Order 2: this load completes the barrier.
+    Atomics.load(this.#words, at);
   }
 
   #isNew(mark: number): boolean {
@@ -77,5 +96,6 @@ const MARK_MASK = (1 << 12) - 1;
 export const STAMP_WORDS = FIRST_MARK + MARK_MASK + 1;
 const RENEWAL = 1 << 29;
 
-const NEEDS_FENCE = process.arch !== 'x64';
-const FENCE = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+const REORDERS_LOADS = process.arch !== 'x64';
+/** Each thread has its own. */
+const SCRATCH = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));

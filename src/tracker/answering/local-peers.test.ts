@@ -25,7 +25,7 @@ function given(local: LocalPeers, client: string, hosts: readonly string[]): str
   const store = family === 4 ? table.peers4 : table.peers6;
   for (const host of hosts) table.announce(swarm, store, announceFrom(host).addressWords, 0, true, false, 0);
   const out = new Uint16Array(1 + hosts.length * store.stride);
-  store.copy(swarm, 0, hosts.length, out, 1);
+  store.copy(swarm, Int32Array.from(hosts.keys()), hosts.length, out, 1);
   const count = local.adapt(announceFrom(client), store, swarm, out, 1, hosts.length);
   const peers = readCompactPeers(new Uint8Array(out.buffer, 2, count * store.stride * 2), family);
   return peers.map(({ host }) => host).sort();

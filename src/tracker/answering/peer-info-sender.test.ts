@@ -162,6 +162,16 @@ test('the interval is spread by a tenth, over the contents of one peer and over 
   }
 });
 
+test('a leecher gets as many peers as it asks for, however few of them are seeders or leechers', async () => {
+  const ports = Array.from({ length: 60 }, (_, i) => i + 1);
+  for (const seeders of [0, 1, 30, 50, 59]) {
+    const swarm = new Swarm();
+    await swarm.enter(ports.slice(seeders));
+    if (seeders > 0) await swarm.enter(ports.slice(0, seeders), { left: 0 });
+    assert.equal(new Set(await swarm.given(60, {})).size, 50, `${seeders} seeders`);
+  }
+});
+
 describe('a peer that starts with nothing left', () => {
   const started = { event: 'started', left: 0 } as const;
   for (const family of [4, 6] as const) {

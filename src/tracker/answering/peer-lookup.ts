@@ -3,6 +3,7 @@ import type { ServedState } from '../state/served-state.ts';
 import type { PeerStore } from '../swarms/peer-store.ts';
 import type { Announce } from './announce.ts';
 import type { LocalPeers } from './local-peers.ts';
+import { PeerSampler } from './peer-sampler.ts';
 
 /** The half of the Peer Info Sender that only reads: it finds an announce's swarm, compares the two, and selects peers for the reply. */
 export class PeerLookup {
@@ -19,7 +20,7 @@ export class PeerLookup {
   readonly #spreadSeconds: number;
   readonly #touchAfterSeconds: number;
   readonly #confirmAfterSeconds: number;
-  #random = 0x9e3779b9;
+  readonly #sampler = new PeerSampler();
 
   constructor(state: ServedState, localPeers: LocalPeers, intervalSeconds: number) {
     this.#state = state;
@@ -107,18 +108,19 @@ export class PeerLookup {
     const own = family === announce.family ? this.slot : -1;
     const wanted = this.wantedBy(announce, limit);
     const seeders = store.seedersOf(this.swarm);
-    const leechers = store.countOf(this.swarm) - seeders;
+    const peers = store.countOf(this.swarm);
     let copied: number;
     // With a magnet link, clients such as aria2 also start with zero bytes left. They need a peer that has the metadata.
     if (announce.left === 0 && announce.event !== EVENT_STARTED) {
-      copied = this.#copyWindow(store, own, seeders, leechers, wanted, out, at);
-    } else if (seeders + leechers <= wanted) {
-      copied = this.#copyWindow(store, own, 0, seeders + leechers, wanted, out, at);
+      copied = this.#copySample(store, own, seeders, peers, wanted, out, at);
+    } else if (peers <= wanted) {
+      copied = this.#copySample(store, own, 0, peers, wanted, out, at);
     } else {
       // Return half of each kind, and more of one if there are too few of the other.
-      const fromSeeders = Math.min(seeders, Math.max(wanted >> 1, wanted - leechers));
-      copied = this.#copyWindow(store, own, 0, seeders, fromSeeders, out, at);
-      copied += this.#copyWindow(store, own, seeders, leechers, wanted - copied, out, at + copied * store.stride);
+      const otherLeechers = peers - seeders - (own >= seeders ? 1 : 0);
+      const fromSeeders = Math.max(wanted >> 1, wanted - otherLeechers);
+      copied = this.#copySample(store, own, 0, seeders, fromSeeders, out, at);
+      copied += this.#copySample(store, own, seeders, peers, wanted - copied, out, at + copied * store.stride);
     }
     return this.#localPeers.adapt(announce, store, this.swarm, out, at, copied);
   }
@@ -133,47 +135,19 @@ export class PeerLookup {
     return ofOldest <= this.#touchAfterSeconds ? ofOldest : now - store.seen[store.startOf(swarm) + this.slot];
   }
 
-  /** Copies `wanted` consecutive peers, from a random slot in the range on, wrapping at its end. Omits the slot `own`. */
-  #copyWindow(
+  /** Copies up to `wanted` peers from the slots `first` to `end - 1`, but not from `own`. @returns their number */
+  #copySample(
     store: PeerStore,
     own: number,
     first: number,
-    count: number,
+    end: number,
     wanted: number,
     out: Uint16Array,
     at: number,
   ): number {
-    if (count === 0 || wanted <= 0) return 0;
-    const { stride } = store;
-    const start = this.#below(count);
-    const copied = Math.min(wanted, count);
-    const upToEnd = Math.min(copied, count - start);
-    store.copy(this.swarm, first + start, upToEnd, out, at);
-    if (upToEnd < copied) store.copy(this.swarm, first, copied - upToEnd, out, at + upToEnd * stride);
-
-    const self = own - first;
-    if (self < 0 || self >= count) return copied;
-    const distance = self < start ? self - start + count : self - start;
-    if (distance >= copied) return copied;
-    // The announcing peer was copied too. Replace it with the next peer, or with the last one if all were copied.
-    const place = at + distance * stride;
-    if (copied < count) {
-      const next = start + copied;
-      store.copy(this.swarm, first + (next < count ? next : next - count), 1, out, place);
-      return copied;
-    }
-    out.copyWithin(place, at + (copied - 1) * stride, at + copied * stride);
-    return copied - 1;
-  }
-
-  /** Returns a random integer below `count`. Uses xorshift32, since it must be fast but not secret. */
-  #below(count: number): number {
-    let x = this.#random;
-    x ^= x << 13;
-    x ^= x >>> 17;
-    x ^= x << 5;
-    this.#random = x;
-    return Math.floor((x >>> 0) * 2 ** -32 * count);
+    const count = this.#sampler.choose(first, end, wanted, own);
+    store.copy(this.swarm, this.#sampler.chosen, count, out, at);
+    return count;
   }
 }
 

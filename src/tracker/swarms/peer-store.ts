@@ -9,8 +9,7 @@ import type { TableMemory } from './table-memory.ts';
 
 /**
  * Stores the peers of all swarms for one IP version, as compact addresses in wire format. It uses typed arrays instead of an
- * object per peer. The peers of a swarm are stored in one region, seeders before leechers, so that a reply is a copy of
- * consecutive peers.
+ * object per peer. The peers of a swarm are stored in one region, seeders before leechers, so that each kind is a range of slots.
  *
  * A peer is identified by its swarm and its slot there (0 to count - 1). Adding or removing a peer, or changing it between seeder
  * and leecher, moves at most two other peers of the swarm. Slots are valid until the next change of the swarm.
@@ -182,12 +181,20 @@ export class PeerStore {
     this.allSeeders = 0;
   }
 
-  /** Copies the addresses of `count` slots, starting with `slot`. */
-  copy(swarm: number, slot: number, count: number, out: Uint16Array, to: number): void {
+  /** Copies the addresses in the first `count` of these slots. */
+  copy(swarm: number, slots: Int32Array, count: number, out: Uint16Array, at: number): void {
     const { words, stride } = this;
-    const from = (this.startOf(swarm) + slot) * stride;
-    const length = count * stride;
-    for (let word = 0; word < length; word++) out[to + word] = words[from + word];
+    const start = this.startOf(swarm);
+    for (let peer = 0; peer < count; peer++) {
+      const from = (start + slots[peer]) * stride;
+      const to = at + peer * stride;
+      // Both strides are multiples of three, and a loop over single words is much slower.
+      for (let word = 0; word < stride; word += 3) {
+        out[to + word] = words[from + word];
+        out[to + word + 1] = words[from + word + 1];
+        out[to + word + 2] = words[from + word + 2];
+      }
+    }
   }
 
   isSeeder(swarm: number, slot: number): boolean {

@@ -1,3 +1,4 @@
+import { PeerSampler } from '../../answering/peer-sampler.ts';
 import type { Id, SwarmCounts } from './client-messages.ts';
 
 /** Who may get an offer. The order is part of the messages between instances. */
@@ -16,6 +17,8 @@ export interface SwarmPeer {
   /** Its index among the seeders or the leechers. */
   place: number;
 }
+
+const SAMPLER = new PeerSampler();
 
 /** The peers of one content that are connected to this instance. */
 export class WebSwarm<Peer extends SwarmPeer> implements SwarmCounts {
@@ -67,18 +70,19 @@ export class WebSwarm<Peer extends SwarmPeer> implements SwarmCounts {
     this.add(peer);
   }
 
-  /** Returns up to `wanted` different peers: neighbours from a random position. */
+  /** Returns up to `wanted` different peers from all over the swarm. */
   pick(audience: Audience, wanted: number, except?: Peer): Peer[] {
-    const size = sizeOf(this, audience);
-    const seeders = audience === 'leechers' ? 0 : this.seeders;
-    const start = Math.floor(Math.random() * size);
-    const picked: Peer[] = [];
-    for (let i = 0; i < size && picked.length < wanted; i++) {
-      const at = (start + i) % size;
-      const peer = at < seeders ? this.#seeders[at] : this.#leechers[at - seeders];
-      if (peer !== except) picked.push(peer);
-    }
-    return picked;
+    const { seeders } = this;
+    const first = audience === 'leechers' ? seeders : 0;
+    const count = SAMPLER.choose(first, first + sizeOf(this, audience), wanted, this.#indexOf(except));
+    const indexes = SAMPLER.chosen.subarray(0, count);
+    return Array.from(indexes, (index) => (index < seeders ? this.#seeders[index] : this.#leechers[index - seeders]));
+  }
+
+  /** Returns the peer's index in a list of the seeders and then the leechers, or -1 if it is not in the swarm. */
+  #indexOf(peer: Peer | undefined): number {
+    if (peer === undefined || this.#listOf(peer)[peer.place] !== peer) return -1;
+    return peer.isSeeder ? peer.place : this.seeders + peer.place;
   }
 
   #listOf({ isSeeder }: Peer): Peer[] {

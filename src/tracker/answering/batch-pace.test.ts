@@ -1,6 +1,14 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { BatchPace, ENOUGH_OPERATIONS, GATHER_MS, UNPACED_BATCHES } from './batch-pace.ts';
+import {
+  BACKLOG_GATHER_MS,
+  BACKLOG_LASTS_MS,
+  BACKLOG_OPERATIONS,
+  BatchPace,
+  ENOUGH_OPERATIONS,
+  GATHER_MS,
+  UNPACED_BATCHES,
+} from './batch-pace.ts';
 
 const MS = 2_000;
 
@@ -8,7 +16,11 @@ const MS = 2_000;
  * Runs for MS milliseconds on a log that commits each batch within one of them.
  * @param arriving returns the operations of the next millisecond, given the number that was committed in the last one
  */
-function run(t: TestContext, arriving: (committed: number, now: number) => number) {
+function run(
+  t: TestContext,
+  arriving: (committed: number, now: number) => number,
+  hasBacklog = (_now: number) => false,
+) {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   let now = 0;
   t.mock.method(performance, 'now', () => now);
@@ -29,6 +41,7 @@ function run(t: TestContext, arriving: (committed: number, now: number) => numbe
     if (open === 0) openedAt = now;
     open += arriving(committed, now);
     committed = 0;
+    if (hasBacklog(now)) pace.noteBacklog(now);
     send();
     now++;
     t.mock.timers.tick(1);
@@ -56,3 +69,20 @@ for (const clients of [1, 16]) {
     assert.ok(operations > 0.95 * clients * MS, `${operations} operations`);
   });
 }
+
+const always = () => true;
+
+test('changes share fewer batches during a backlog, but an endless one does not hold them', (t) => {
+  const { batches, longestWaitMs } = run(t, () => 5, always);
+  assert.ok(batches <= 1 + MS / BACKLOG_GATHER_MS, `${batches} batches`);
+  assert.ok(longestWaitMs <= BACKLOG_GATHER_MS);
+});
+
+test('a large batch does not wait for a backlog', (t) => {
+  assert.equal(run(t, () => BACKLOG_OPERATIONS, always).longestWaitMs, 0);
+});
+
+test('a batch stops waiting when the backlog is over', (t) => {
+  const isBurst = (now: number) => now % 10 === 0;
+  assert.equal(run(t, (_, now) => Number(isBurst(now)), isBurst).longestWaitMs, BACKLOG_LASTS_MS);
+});

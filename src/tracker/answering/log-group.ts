@@ -96,6 +96,11 @@ export class LogGroups {
     this.#listeners[this.#open].push(listener);
   }
 
+  /** Lets the open group gather longer, see `BatchPace`. */
+  noteBacklog(): void {
+    this.#pace.noteBacklog(performance.now());
+  }
+
   /** Proposes the open group, unless it is empty, too many are in flight, or it should gather more. Call this after each batch of requests. */
   send(): void {
     const group = this.#open;

@@ -96,6 +96,8 @@ export class UdpFrontEnd {
     }
     const { announces } = replies;
     const ms = timed ? performance.now() - began : 0;
+    // After a full batch, more requests probably wait. If they are mostly changes, a delay would only leave the thread without work.
+    if (arrived === BATCH_SLOTS && replies.queued > BATCH_SLOTS / 2) this.#groups.noteBacklog();
     // Propose first, so that as little as possible happens between the last check of the lease and the sending.
     this.#groups.send();
     if (!replies.send(this.#gate.mayAnswer())) {

@@ -87,6 +87,11 @@ export class UdpReplies {
     this.#maxPeers = Math.floor((MAX_REPLY_BYTES - ANNOUNCE_REPLY_HEADER_BYTES) / (socket.family === 4 ? 6 : 18));
   }
 
+  /** The number of replies that wait for `send`. */
+  get queued(): number {
+    return this.#connects + this.announces + this.#scrapes + this.#errors;
+  }
+
   /**
    * Classifies the requests of a batch and finds the swarms of all announces before any is answered. With a million peers, each
    * access to a swarm and to its peers misses the cache. In short loops the processor can wait for many of them in parallel.

@@ -160,7 +160,7 @@ describe('DatabaseFollower under load', () => {
     return { ...parts, wait, arrive, lag, last: () => index };
   }
 
-  it('never lets small tables wait longer', (t) => {
+  it('does not let small tables gather in a rush', (t) => {
     assert.equal(rushing(t, LARGE_TABLES_BYTES - 1).arrive(30, 4 * RUSH_BYTES_PER_SECOND), 0);
   });
 
@@ -168,25 +168,27 @@ describe('DatabaseFollower under load', () => {
     assert.equal(rushing(t).arrive(30, RUSH_BYTES_PER_SECOND - 1), 0);
   });
 
-  it('gathers for seconds if transactions of large tables take long, but only while entries arrive', (t) => {
-    const { follower, deliver, wait, progress } = rushing(t, LARGE_TABLES_BYTES, 2 * GATHER_MS);
-    const stepMs = GATHER_MS / 2;
-    const written = new Set<bigint>();
-    for (let index = 1; index <= 45; index++) {
-      deliver(announces(index, 1));
+  for (const bytes of [LARGE_TABLES_BYTES / 2, LARGE_TABLES_BYTES]) {
+    it(`gathers for seconds if transactions take long, but only while entries arrive (${bytes >> 20} MiB)`, (t) => {
+      const { follower, deliver, wait, progress } = rushing(t, bytes, 2 * GATHER_MS);
+      const stepMs = GATHER_MS / 2;
+      const written = new Set<bigint>();
+      for (let index = 1; index <= 45; index++) {
+        deliver(announces(index, 1));
+        wait(stepMs);
+        written.add(progress.appliedIndex);
+      }
+      const entries = BigInt(LONGEST_GATHER_MS / stepMs);
+      assert.deepEqual([...written], [1n, 1n + entries, 1n + 2n * entries]);
       wait(stepMs);
-      written.add(progress.appliedIndex);
-    }
-    const entries = BigInt(LONGEST_GATHER_MS / stepMs);
-    assert.deepEqual([...written], [1n, 1n + entries, 1n + 2n * entries]);
-    wait(stepMs);
-    assert.equal(progress.appliedIndex, 45n);
+      assert.equal(progress.appliedIndex, 45n);
 
-    deliver(announces(46, 1));
-    follower.flush(46n, () => {});
-    wait(1);
-    assert.equal(progress.appliedIndex, 46n, 'a reader waits for no gathering and no rest');
-  });
+      deliver(announces(46, 1));
+      follower.flush(46n, () => {});
+      wait(1);
+      assert.equal(progress.appliedIndex, 46n, 'a reader waits for no gathering and no rest');
+    });
+  }
 
   it('writes a backlog in full transactions without a rest, also while a reader waits for its end', (t) => {
     const { follower, deliver, wait, progress } = rushing(t, LARGE_TABLES_BYTES, GATHER_MS);

@@ -20,7 +20,7 @@ const TOTALS_GATHER_MS = 4_000;
 const SHORT_WORK_MS = 5;
 const SHORT_GATHER_MS = 50;
 /**
- * In large tables nearly every change of a small transaction writes pages of its own. So they gather this many times as long as the last
+ * Nearly every change of a small transaction writes pages of its own. So the tables gather this many times as long as the last
  * transaction took, up to a limit, while entries keep arriving.
  */
 const GATHER_PER_WORK = 20;
@@ -48,8 +48,8 @@ export interface FollowedLog {
 
 /**
  * Applies the log to the tables without slowing down the instance: it uses large transactions, and after each one it rests as
- * long as the transaction took. `flush` skips the rest, and so does a backlog. Large tables gather for seconds under load, and for
- * minutes in a rush (rush.ts).
+ * long as the transaction took. `flush` skips the rest, and so does a backlog. The tables gather for seconds under load, and large ones
+ * for minutes in a rush (rush.ts).
  */
 export class DatabaseFollower {
   readonly #db: TrackerDatabase;
@@ -200,7 +200,6 @@ export class DatabaseFollower {
   #gatherUntil(now: number): number {
     if (this.#workMs < SHORT_WORK_MS) return this.#oldest + SHORT_GATHER_MS;
     const usual = this.#oldest + (this.#db.writesTotals ? TOTALS_GATHER_MS : GATHER_MS);
-    if (this.#db.bytes < LARGE_TABLES_BYTES) return usual;
     const long = this.#oldest + Math.min(GATHER_PER_WORK * this.#workMs, LONGEST_GATHER_MS);
     return Math.max(usual, Math.min(long, now + GATHER_MS));
   }

@@ -32,7 +32,7 @@ export class Rush {
 export const RUSH_BYTES_PER_SECOND = 256 << 10;
 /** The rate is the average over this long. The tables also stop gathering if no entry arrives for this long. */
 export const RUSH_SAMPLE_MS = 2_000;
-/** Smaller tables, with up to about 250,000 peers, are cheap to rewrite. They never gather for long. */
+/** Smaller tables, with up to about 250,000 peers, are cheap to rewrite. They never gather for minutes. */
 export const LARGE_TABLES_BYTES = 32 << 20;
 /** In a rush, a transaction starts after this long, or when the waiting entries take this much memory. */
 export const RUSH_GATHER_MS = 300_000;

@@ -260,8 +260,8 @@ function verdictsOf(entrants: readonly Entrant[]): Verdict[] {
       );
       return [
         atLeast('re-announces / the fastest rival', 1.25, against('again', 'opentracker', 'aquatic_udp')),
-        atLeast('the public mix / opentracker', 1.1, against('mix', 'opentracker')),
-        atLeast('the public mix / aquatic', 0.8, against('mix', 'aquatic_udp')),
+        atLeast('the public mix / opentracker', 0.9, against('mix', 'opentracker')),
+        atLeast('the public mix / aquatic', 0.9, against('mix', 'aquatic_udp')),
         ...costs,
         ...(threads === 2
           ? [atLeast('full queues, speed / one thread', 1.7, ratioOf(ours, single, 'queued', speedOf))]

@@ -30,7 +30,7 @@ enum {
   SOURCES = 12500, /* a fifth has IPv6 */
   BATCH = 64,
   DATAGRAM_BYTES = 1500,
-  NUMWANT = 30,
+  MOST_WANTED = 30,
   MOST_SCRAPED = 5,
   BUFFER_BYTES = 32 << 20,
   NOBODY = -1,
@@ -76,14 +76,15 @@ struct sender {
 static uint32_t contents, peers_per_source;
 static bool is_dual, is_echo;
 static struct peer *peers;
-static struct size *sizes;
+/* For each content, the peers of the first SOURCES_4 sources, and those of the others. */
+static struct size (*sizes)[2];
 static struct source sources[SOURCES];
 static struct sender senders[2];
 static enum phase phase;
 static double now, end;
 static uint32_t in_flight;
 static struct tally {
-  uint64_t answers[3], changes, peers_returned, retransmitted, errors, miscounted;
+  uint64_t answers[3], by_version[2], changes, peers_returned, retransmitted, errors, miscounted;
 } tally;
 
 static void fail(const char *what) {
@@ -192,17 +193,31 @@ static void begin(uint32_t s, int action, int length) {
   put32(source->request + 12, ++source->serial << 16 | s);
 }
 
-static void count_peer(struct peer peer, int change) {
-  *(peer.is_seeder ? &sizes[peer.content].seeders : &sizes[peer.content].leechers) += (uint32_t)change;
+static struct size *size_of(uint32_t s, struct peer peer) { return &sizes[peer.content][s >= SOURCES_4]; }
+
+static void count_peer(uint32_t s, struct peer peer, int change) {
+  struct size *size = size_of(s, peer);
+  *(peer.is_seeder ? &size->seeders : &size->leechers) += (uint32_t)change;
+}
+
+/*
+ * Some trackers give a peer itself, or give seeders to a seeder. A client asks only for as many peers as every tracker gives it, so that
+ * all replies are equally long. It asks for at least one, because aquatic takes 0 for its default.
+ */
+static uint32_t wanted_by(uint32_t s, struct peer peer, int event) {
+  const struct size *size = size_of(s, peer);
+  uint32_t useful = peer.is_seeder ? size->leechers : size->seeders + size->leechers - 1;
+  if (event == STOPPED || useful == 0) return 1;
+  return useful < MOST_WANTED ? useful : MOST_WANTED;
 }
 
 static void announce(uint32_t s, uint32_t k, int event) {
   uint32_t index = k * SOURCES + s;
   struct peer *peer = &peers[index];
   if (event == STARTED) *peer = (struct peer){.content = any_content(), .is_seeder = below(2)};
-  if (event == COMPLETED || event == STOPPED) count_peer(*peer, -1);
+  if (event == COMPLETED || event == STOPPED) count_peer(s, *peer, -1);
   if (event == COMPLETED) peer->is_seeder = true;
-  if (event == COMPLETED || event == STARTED) count_peer(*peer, 1);
+  if (event == COMPLETED || event == STARTED) count_peer(s, *peer, 1);
   tally.changes += event != NONE;
   uint8_t *request = sources[s].request;
   begin(s, ANNOUNCE, 98);
@@ -212,7 +227,7 @@ static void announce(uint32_t s, uint32_t k, int event) {
   put32(request + 44, index);
   put32(request + 68, peer->is_seeder ? 0 : 1000000);
   put32(request + 80, (uint32_t)event);
-  put32(request + 92, NUMWANT);
+  put32(request + 92, wanted_by(s, *peer, event));
   request[96] = (uint8_t)((1024 + k) >> 8);
   request[97] = (uint8_t)(1024 + k);
 }
@@ -279,7 +294,7 @@ static bool is_well_formed(uint32_t s, const uint8_t *reply, uint32_t length) {
   if (source->action == CONNECT) return length == 16;
   if (source->action == SCRAPE) return length == 8 + 12 * ((uint32_t)source->length - 16) / 20;
   uint32_t peer_bytes = has_ipv6(s) ? 18 : 6;
-  if (length < 20 || (length - 20) % peer_bytes != 0 || length > 20 + NUMWANT * peer_bytes) return false;
+  if (length < 20 || (length - 20) % peer_bytes != 0 || length > 20 + MOST_WANTED * peer_bytes) return false;
   tally.peers_returned += (length - 20) / peer_bytes;
   return true;
 }
@@ -298,6 +313,7 @@ static void take(const uint8_t *reply, uint32_t length) {
   if (source->length == 0 || memcmp(reply + 4, source->request + 12, 4) != 0) return;
   if (is_echo || is_well_formed(s, reply, length)) tally.answers[source->action]++;
   else tally.errors++;
+  tally.by_version[has_ipv6(s)]++;
   source->has_just_connected = source->action == CONNECT;
   if (source->action == CONNECT) {
     memcpy(source->connection, reply + 8, 8);
@@ -333,10 +349,14 @@ static void retransmit(void) {
   }
 }
 
+static struct size sum_of(struct size a, struct size b) { return (struct size){a.seeders + b.seeders, a.leechers + b.leechers}; }
+
+static bool are_equal(struct size a, struct size b) { return a.seeders == b.seeders && a.leechers == b.leechers; }
+
 static void compare_census(void) {
   for (uint32_t i = 0; i < contents; i++) {
-    struct size a = found[0][i], b = found[1][i], sum = {a.seeders + b.seeders, a.leechers + b.leechers};
-    tally.miscounted += memcmp(&a, &sizes[i], sizeof a) != 0 && memcmp(&sum, &sizes[i], sizeof a) != 0;
+    struct size expected = sum_of(sizes[i][0], sizes[i][1]);
+    tally.miscounted += !are_equal(found[0][i], expected) && !are_equal(sum_of(found[0][i], found[1][i]), expected);
   }
 }
 
@@ -349,16 +369,20 @@ static void report(double duration, double idle) {
   fflush(stdout);
 }
 
+/* A server that reads two sockets in turn would get half of its requests by IPv6. Delaying those sources keeps them at their share. */
+static bool is_ipv6_ahead(void) {
+  return phase == MIX && now < end && tally.by_version[1] * SOURCES_4 > tally.by_version[0] * (SOURCES - SOURCES_4);
+}
+
 static void run(double duration) {
   tally = (struct tally){0};
   double began = now = seconds(), heard_at = now, checked_at = now, idle = 0;
   end = now + duration;
   for (uint32_t s = 0; s < SOURCES; s++) sources[s].step = 0;
   for (uint32_t s = 0; s < SOURCES; s++) advance(s);
-  for (uint32_t round = 0; in_flight > 0 && now - heard_at < GIVE_UP_SECONDS; round++) {
-    /* While both senders have replies waiting, this keeps IPv6 at a fifth of the requests. */
+  while (in_flight > 0 && now - heard_at < GIVE_UP_SECONDS) {
     int count = receive(&senders[0]);
-    if (is_dual && (round % 4 == 0 || count < BATCH)) count += receive(&senders[1]);
+    if (is_dual && !is_ipv6_ahead()) count += receive(&senders[1]);
     now = seconds();
     if (count > 0) heard_at = now;
     if (count < BATCH / 4) {
@@ -445,7 +469,7 @@ int main(int argc, char **argv) {
   is_echo = strcmp(argv[4], "echo") == 0;
   peers = calloc((size_t)peers_per_source * SOURCES, sizeof *peers);
   sizes = calloc(contents, sizeof *sizes);
-  for (int i = 0; i < 2; i++) found[i] = calloc(contents, sizeof *sizes);
+  for (int i = 0; i < 2; i++) found[i] = calloc(contents, sizeof *found[i]);
   if (!peers || !sizes || !found[0] || !found[1]) fail("clients: calloc");
   for (uint32_t s = 0; s < SOURCES; s++) sources[s] = (struct source){.gone = NOBODY, .connected_at = -CONNECTION_SECONDS};
   for (int i = 0; i <= is_dual; i++) open_sender(&senders[i], i, (uint16_t)atoi(argv[1]));

@@ -44,14 +44,12 @@ export class PeerSampler {
 /** More than any reply holds. */
 const MOST_CHOSEN = 256;
 
-/** xorshift32, since the numbers must be fast but not secret. */
+/** A linear congruential generator, since the numbers must be fast but not secret. Only its high bits are good. */
 function nextRandom(last: number): number {
-  let x = last ^ (last << 13);
-  x ^= x >>> 17;
-  return x ^ (x << 5);
+  return (Math.imul(last, 1_664_525) + 1_013_904_223) | 0;
 }
 
-/** Scales 32 random bits to an integer below `bound`. */
+/** Scales the high bits of a random number to an integer below `bound`. */
 function below(bound: number, random: number): number {
-  return ((random >>> 0) * 2 ** -32 * bound) | 0;
+  return ((random >>> 1) * 2 ** -31 * bound) | 0;
 }

@@ -185,14 +185,14 @@ export class PeerStore {
   copy(swarm: number, slots: Int32Array, count: number, out: Uint16Array, at: number): void {
     const { words, stride } = this;
     const start = this.startOf(swarm);
-    for (let peer = 0; peer < count; peer++) {
-      const from = (start + slots[peer]) * stride;
-      const to = at + peer * stride;
-      // Both strides are multiples of three, and a loop over single words is much slower.
-      for (let word = 0; word < stride; word += 3) {
-        out[to + word] = words[from + word];
-        out[to + word + 1] = words[from + word + 1];
-        out[to + word + 2] = words[from + word + 2];
+    // Each pass copies three words of every peer, so IPv4 needs only one. A short loop for each peer is much slower.
+    for (let word = 0; word < stride; word += 3) {
+      for (let peer = 0; peer < count; peer++) {
+        const from = (start + slots[peer]) * stride + word;
+        const to = at + peer * stride + word;
+        out[to] = words[from];
+        out[to + 1] = words[from + 1];
+        out[to + 2] = words[from + 2];
       }
     }
   }

@@ -5,7 +5,7 @@ import type { MulticastGroup } from '../../tracker/tracker.ts';
 import { CommandError } from '../command-error.ts';
 import { formatGroup } from '../options/option-values.ts';
 import { stopSignal } from '../stop-signal.ts';
-import { LiveView, viewLines } from '../terminal/live-view.ts';
+import { LiveView } from '../terminal/live-view.ts';
 import { printError, printJson, printLine, watchedTerminal } from '../terminal/output.ts';
 import { type ChildEnd, formatCommand, howItEnded } from './child-command.ts';
 import { type ClusterView, ClusterWatch } from './cluster-watch.ts';
@@ -13,6 +13,7 @@ import { InstanceProcess } from './instance-process.ts';
 import { type Invitation, invitationLines, joiningCommand } from './lan-cluster.ts';
 import { announceUrls, pagesUrl } from './listening.ts';
 import { PeerProcess } from './peer-process.ts';
+import { viewLines } from './view-lines.ts';
 
 export interface ClusterPlan {
   readonly cluster: string;

@@ -1,0 +1,36 @@
+import { clusterLines, clusterWarnings } from '../admin/cluster-lines.ts';
+import type { Column } from '../terminal/table.ts';
+import type { ClusterView, MemberRow } from './cluster-watch.ts';
+
+/** An instance that has ended, and the command line that restarts it. */
+export interface DeadInstance {
+  readonly name: string;
+  readonly command: string;
+}
+
+/** Returns the lines that show the cluster. Rates are averages since the previous view. */
+export function viewLines(
+  before: ClusterView | undefined,
+  now: ClusterView | undefined,
+  dead: readonly DeadInstance[],
+): string[] {
+  const deadLines = dead.map(({ name, command }) => `${name} is not running. To restart it: ${command}`);
+  if (now === undefined) return ['', 'No instance answers.', ...deadLines];
+  const announces = before === undefined ? 0 : Math.max(0, now.announces - before.announces);
+  const elapsedMs = before === undefined ? 0 : now.atMs - before.atMs;
+  const perSecond = elapsedMs > 0 ? Math.round((announces * 1_000) / elapsedMs) : 0;
+  return [
+    '',
+    ...clusterLines(now, [PID_COLUMN]),
+    '',
+    `contents ${now.contents}  peers ${now.peers} (${now.seeders} complete)  announces ${now.announces} (${perSecond} per second)`,
+    ...clusterWarnings(now).map((warning) => `warning: ${warning}`),
+    ...deadLines,
+  ];
+}
+
+const PID_COLUMN: Column<MemberRow> = {
+  title: 'PID',
+  align: 'right',
+  cell: ({ pid }) => (pid === undefined ? '-' : String(pid)),
+};

@@ -26,7 +26,7 @@ export interface OpenPeerOptions
   readonly command?: string | undefined;
   /** The default download folder. */
   readonly downloads: string;
-  readonly cluster: Omit<ClusterLookup, 'memory' | 'lastCluster'>;
+  readonly cluster: Omit<ClusterLookup, 'memory' | 'lastCluster' | 'warn'>;
   /** The cluster's key, for offers between machines. */
   readonly key?: MemberKey | null | undefined;
   /** Other data folders, and files with keys, tokens or passwords. They are never shared or sent. */
@@ -77,15 +77,18 @@ async function assemble(options: OpenPeerOptions, { path: dataFolder, release }:
   const lastCluster =
     remembers && !cluster.instances ? new ClusterFile(join(dataFolder, 'cluster.json'), cluster.group) : undefined;
   const { host, port, transport, localDiscovery, encryption } = options;
+  const logger = new Logger(logging, 'peer');
+  // A lasting peer may start before the name server does. Without a log, nobody would learn of a wrong name, so the start fails.
+  const warn = remembers && options.logging ? (message: string) => logger.warn(message) : undefined;
   const peer = await Peer.open({
     dataFolder,
-    pathKeys: new PathKeys(join(data, PATH_KEYS_FILE), new Logger(logging, 'peer')),
-    hashes: new HashMemory(join(data, HASHES_FOLDER), new Logger(logging, 'peer')),
+    pathKeys: new PathKeys(join(data, PATH_KEYS_FILE), logger),
+    hashes: new HashMemory(join(data, HASHES_FOLDER), logger),
     own: { paths: [data, dataFolder, ...(options.secretPaths ?? [])], key },
-    logger: new Logger(logging, 'peer'),
+    logger,
     storage,
     remembers,
-    cluster: { ...cluster, memory, lastCluster },
+    cluster: { ...cluster, memory, lastCluster, warn },
     host,
     port,
     transport,

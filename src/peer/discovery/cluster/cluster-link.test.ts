@@ -113,6 +113,22 @@ test('asks instances over both address families without waiting for a name that 
   }
 });
 
+test('a lasting peer starts although the name of its tracker fails, says so once, and keeps searching', async () => {
+  await using tracker = await TestUdpTracker.open('::1');
+  const warnings: string[] = [];
+  const instances = [{ host: UNKNOWN_NAME, port: 1 }];
+  const link = await openLink({ group: testNetwork().group, instances, warn: (message) => warnings.push(message) });
+  try {
+    const located = link.locate(NEVER);
+    link.learn([{ host: '::1', port: tracker.port }]);
+    assert.equal((await located).port, tracker.port);
+    assert.equal(warnings.length, 1);
+    assert.match(warnings[0], /x\.invalid cannot be looked up: \w+\. Trying again$/);
+  } finally {
+    link.close();
+  }
+});
+
 /** A group with several instances, one of which replies, and a link to it. */
 class Scene implements AsyncDisposable {
   readonly link: ClusterLink;

@@ -23,6 +23,8 @@ export interface ClusterLookup {
   readonly interfaces?: readonly string[] | undefined;
   /** Instances to ask instead of the group, by address or host name. */
   readonly instances?: readonly PeerEndpoint[] | undefined;
+  /** Is told when one of those names begins to fail. Without it, the start fails if none of them can be looked up. */
+  readonly warn?: ((message: string) => void) | undefined;
   /** Instances that answered earlier. They are asked too if the group is silent. */
   readonly memory?: TrackerMemory | undefined;
   /** The name of the only cluster to use. */
@@ -62,6 +64,8 @@ export class ClusterSockets {
   readonly #instances = new Map<string, PeerEndpoint>();
   /** Instances that named the group by multicast DNS. */
   readonly #advertised = new Set<string>();
+  /** Names whose last lookup failed. */
+  readonly #failing = new Set<string>();
   #targets: readonly PeerEndpoint[] = [];
   #mdns: ReturnType<Network['borrowMdns']> | undefined;
   /** What multicast DNS has said during this search. */
@@ -124,6 +128,8 @@ export class ClusterSockets {
     const failures = await (this.isByAddress ? this.#lookUp(signal) : this.#followInterfaces());
     if (this.all.length > 0 || this.#closed) return;
     const [cause] = failures;
+    // Each search looks the names up again.
+    if (this.isByAddress && this.#failing.size > 0 && this.#lookup.warn) return;
     if (cause instanceof TrackerError) throw cause;
     const why = cause?.message ?? 'it has no IPv4 address';
     throw new TrackerError('BAD_INTERFACE', `the cluster cannot be asked from this machine: ${why}`, { cause });
@@ -191,7 +197,11 @@ export class ClusterSockets {
   async #lookUp(signal: AbortSignal): Promise<readonly Error[]> {
     const failures: Error[] = [];
     const looked = [...this.#instances.values()].map(async ({ host, port }): Promise<PeerEndpoint[]> => {
-      const addresses = await addressesOf(host, signal);
+      const addresses = await addressesOf(host, signal).catch((error: Error) => {
+        if (!signal.aborted) this.#reportFailure(host, error);
+        throw error;
+      });
+      this.#failing.delete(host);
       return [...addresses.values()].map((address) => ({ host: address, port }));
     });
     const targets: PeerEndpoint[] = [];
@@ -204,6 +214,11 @@ export class ClusterSockets {
       await this.#toInstances.add(ANY_HOST[family]).catch((error: Error) => failures.push(error));
     }
     return failures;
+  }
+
+  #reportFailure(host: string, { message }: Error): void {
+    if (!this.#failing.has(host)) this.#lookup.warn?.(`${message}. Trying again`);
+    this.#failing.add(host);
   }
 
   async #followInterfaces(): Promise<readonly Error[]> {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Random } from '../../sim/random.ts';
+import { decodeContacts, encodeContacts } from '../../src/cluster/engine/member-contacts.ts';
 import { decodeProblems, encodeProblems } from '../../src/cluster/engine/member-health.ts';
 import { decodeKeepalive, encodeKeepalive } from '../../src/cluster/fault-tolerance/keepalive.ts';
 import { decodeLevels, encodeLevels } from '../../src/cluster/raft/feature-levels.ts';
@@ -79,6 +80,10 @@ const CODECS: readonly Codec[] = [
     rewrite: (bytes) => encodeProblems(decodeProblems(bytes)),
   },
   {
+    sample: (random) => encodeContacts(Array(random.integer(0, 3)).fill('01234567-89ab-4def-8123-456789abcdef')),
+    rewrite: (bytes) => encodeContacts(decodeContacts(bytes)),
+  },
+  {
     sample: (random) => encodeLevels({ supported: random.integer(0, 0xffff), cluster: 1 }),
     rewrite: (bytes) => encodeLevels(decodeLevels(bytes)),
   },
@@ -112,6 +117,7 @@ export const memberMessages: Target = {
     'cluster/fault-tolerance/keepalive.ts',
     'cluster/raft/feature-levels.ts',
     'cluster/raft/genesis-codec.ts',
+    'cluster/engine/member-contacts.ts',
     'cluster/engine/member-health.ts',
     'cluster/transport/card.ts',
     'cluster/transport/jms/messages.ts',

@@ -147,7 +147,7 @@ export interface ClusterStatus {
   readonly tooOld?: readonly string[];
   /** How many more instances must start before they found a cluster with this one; 0 or missing if it has found a cluster. */
   readonly awaited?: number;
-  /** True until this instance has caught up, and the changes of the membership that make it a voter or a spare are committed. */
+  /** True until this instance has caught up and reached the living voters, and its place as a voter or a spare is committed. */
   readonly isJoining?: boolean;
   readonly members: readonly MemberStatus[];
 }

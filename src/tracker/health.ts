@@ -77,7 +77,13 @@ export function findDelay(status: ClusterStatus, mayAnswer: boolean, missesAddre
   if (own.problems?.includes('disk-hangs')) {
     return { code: 'DISK_HANGS', message: 'this instance is waiting for its disk' };
   }
-  if (status.isJoining) return { code: 'CATCHING_UP', message: 'this instance is still joining the cluster' };
+  if (status.isJoining) {
+    return {
+      code: 'CATCHING_UP',
+      message:
+        'this instance is still joining the cluster; if that lasts, it cannot reach all living voters: check their keys and the network',
+    };
+  }
   return own.voter ? undefined : findMissingVote(status);
 }
 

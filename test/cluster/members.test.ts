@@ -77,3 +77,26 @@ test('the commands that status names repair a lost disk, and a majority that is 
     await stage.load.verify(restored.api, 'the new cluster');
   });
 });
+
+test('an instance is not ready if it changes its key while a slave has missed the round before', async () => {
+  const old = '0123456789abcdef'.repeat(4);
+  const next = 'fedcba9876543210'.repeat(4);
+  const withKeys = (key, second = '') => ({ env: { SWARMKEEPER_KEY: key, SWARMKEEPER_SECOND_KEY: second } });
+  const members = { a: withKeys(old, next), b: withKeys(old), c: withKeys(old, next) };
+  await using stage = await Stage.open({ instances: 1, members });
+  await stage.begin();
+  const [b, c] = await Promise.all([stage.add('b'), stage.add('c')]);
+  await stage.voters(3);
+  await c.instance.stop();
+  members.c = withKeys(next, old);
+  const early = await stage.add('c');
+  await waitFor('c to be refused by b', () => /refused from the members' network/.test(b.stderr));
+  await waitFor('c to follow the master', async () => (await early.api.readiness()) !== 'NO_MASTER');
+  await early.api.settled();
+  assert.equal(await early.api.readiness(), 'CATCHING_UP');
+
+  await b.instance.stop();
+  members.b = withKeys(old, next);
+  await stage.add('b');
+  for (const { api } of stage.alive) await api.ready();
+});

@@ -13,6 +13,7 @@ import { removeMember } from './remove-member.ts';
 const HELP = `
 Stop an instance before you remove it. Its data folder stays as it is.
 A voter is removed only if three voters remain, and a majority of them is alive.
+With etcd, any stopped member can be removed.
 
 Example:
   swarmkeeper members

@@ -9,9 +9,11 @@ import type { Keepalive } from '../fault-tolerance/keepalive.ts';
 import type { DisconnectReason, MemberTransport, Peer } from '../transport/member-transport.ts';
 import { MalformedError } from '../transport/wire.ts';
 import type { EventRecorder } from './event-recorder.ts';
+import { MemberContacts } from './member-contacts.ts';
 import {
   KIND_CLIENT,
   KIND_CONSENSUS,
+  KIND_CONTACTS,
   KIND_ECHO,
   KIND_GENESIS,
   KIND_HEALTH,
@@ -47,6 +49,7 @@ export interface MemberWatchOptions {
 
 /** Receives messages from the other instances and tracks whether they are alive: the network side of the engine. */
 export class MemberWatch {
+  readonly contacts: MemberContacts;
   readonly #options: MemberWatchOptions;
   readonly #faultTolerance: FaultTolerance;
   readonly #others = new OtherClusters(() => performance.now());
@@ -56,6 +59,7 @@ export class MemberWatch {
   constructor(options: MemberWatchOptions) {
     this.#options = options;
     const { transport, describe, graceMs = 0 } = options;
+    this.contacts = new MemberContacts(transport);
     this.#roundTrips = new RoundTrips(transport);
     this.#faultTolerance = new FaultTolerance({
       transport,
@@ -70,6 +74,7 @@ export class MemberWatch {
     const listener = this.#faultTolerance.listening({
       connected: (peer) => {
         this.#options.onConnected(peer);
+        this.contacts.connected(peer);
         this.meet();
       },
       disconnected: (peer, reason) => this.#disconnected(peer, reason),
@@ -97,10 +102,12 @@ export class MemberWatch {
     });
   }
 
-  /** Tells the core which members of its cluster this instance is connected to. */
+  /** Tells the core and the others which members of its cluster this instance is connected to. */
   meet(): void {
-    const members = this.#options.transport.peers().filter(({ cluster }) => cluster !== null);
-    this.#tell({ type: 'contacts', members: [...new Set(members.map(({ incarnation }) => incarnation.member))] });
+    const peers = this.#options.transport.peers().filter(({ cluster }) => cluster !== null);
+    const members = [...new Set(peers.map(({ incarnation }) => incarnation.member))];
+    if (!this.#over) this.contacts.say(members);
+    this.#tell({ type: 'contacts', members });
   }
 
   /** Returns the address of a cluster with the same name that was founded before `own`; undefined if none is in reach. */
@@ -176,6 +183,9 @@ export class MemberWatch {
           return;
         case KIND_LEVELS:
           this.#options.onLevels(from, body);
+          return;
+        case KIND_CONTACTS:
+          this.contacts.heard(from, body);
           return;
         case KIND_ECHO:
           this.#roundTrips.heard(from, body, this.#options.now());

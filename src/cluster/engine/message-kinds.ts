@@ -13,6 +13,8 @@ export const KIND_REMINDER = 5;
 export const KIND_LEVELS = 6;
 /** Measures the round trip, see round-trips.ts. */
 export const KIND_ECHO = 7;
+/** Whom the sender is connected to, see member-contacts.ts. */
+export const KIND_CONTACTS = 8;
 
 export function kindOf({ type }: Message): number {
   return type === 'reminder' ? KIND_REMINDER : KIND_CONSENSUS;

@@ -6,9 +6,11 @@ import { OwnPlace } from './own-place.ts';
 /** Returns a function that shows the member a membership, with one letter for each member, and tells whether it is still joining. */
 function joining(self) {
   const place = new OwnPlace(self);
-  return (voters, learners, { index, commitIndex = index, masterCommit = commitIndex }) => {
+  return (voters, learners, { index, commitIndex = index, masterCommit = commitIndex, unreached = [] }) => {
     const membership = membershipOf([...voters], [...learners]);
-    place.update({ membership: { membership, index }, commitIndex }, () => masterCommit ?? undefined);
+    place.update({ membership: { membership, index }, commitIndex }, () =>
+      masterCommit === null ? undefined : { commitIndex: masterCommit, unreached },
+    );
     return place.isJoining;
   };
 }
@@ -34,4 +36,11 @@ test('a member that was removed while it was away does not trust its old vote', 
   assert.equal(isJoining('abc', '', { index: 1, masterCommit: null }), true);
   assert.equal(isJoining('abc', '', { index: 1, masterCommit: 5 }), true);
   assert.equal(isJoining('abd', 'c', { index: 5 }), false);
+});
+
+test('a restarted voter must once reach the voters that the master reaches', () => {
+  const isJoining = joining('c');
+  assert.equal(isJoining('abc', 'd', { index: 1, unreached: ['b'] }), true);
+  assert.equal(isJoining('abc', 'd', { index: 1, unreached: ['d'] }), false, 'a spare elects nobody');
+  assert.equal(isJoining('abc', 'd', { index: 1, unreached: ['b'] }), false, 'it noticed a death before the master');
 });

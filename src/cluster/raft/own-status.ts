@@ -10,7 +10,7 @@ import type { ClusterStatus, MemberId } from '../replicated-log.ts';
 import type { MemberTransport } from '../transport/member-transport.ts';
 import type { DiskContent } from './disk-messages.ts';
 import type { FeatureLevels } from './feature-levels.ts';
-import { OwnPlace } from './own-place.ts';
+import { type MasterView, OwnPlace } from './own-place.ts';
 
 export interface OwnStatusOptions {
   readonly cluster: string;
@@ -47,7 +47,7 @@ export class OwnStatus {
 
   /** Call it after each step of the core. @returns whether the status has changed */
   stepped(core: Core): boolean {
-    return this.#place.update(core, () => this.#masterCommit(core));
+    return this.#place.update(core, () => this.#masterView(core));
   }
 
   /** Returns what the other members hear from this one. */
@@ -110,10 +110,12 @@ export class OwnStatus {
     return views.length === 0 ? 0 : Math.min(...views.map(({ silentMs }) => silentMs));
   }
 
-  #masterCommit({ role, master, commitIndex }: Core): number | undefined {
+  #masterView({ role, master, commitIndex }: Core): MasterView | undefined {
     if (master === null) return undefined;
-    if (role === 'master') return commitIndex;
-    return this.#viewsOf(master).find(({ state }) => state === 'alive')?.keepalive?.commitIndex;
+    if (role === 'master') return { commitIndex, unreached: [] };
+    const keepalive = this.#viewsOf(master).find(({ state }) => state === 'alive')?.keepalive;
+    if (!keepalive) return undefined;
+    return { commitIndex: keepalive.commitIndex, unreached: this.#options.members.contacts.onlyOf(master) };
   }
 
   /** Returns the recent runs of a member. */

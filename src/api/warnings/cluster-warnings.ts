@@ -98,7 +98,9 @@ function* aboutData({ members }: KnownCluster): Iterable<ClusterWarning> {
 
 function* aboutDead(cluster: KnownCluster, tracker: string): Iterable<ClusterWarning> {
   for (const [dead, advice] of adviceForDead(cluster.members, quorumOf(cluster), tracker)) {
-    yield { kind: 'dead', dead, cause: phrase`${named(dead)} is dead`, advice };
+    const isUnheard = dead.address === '';
+    const doubt = isUnheard ? '. If it runs, check the network and the keys' : '';
+    yield { kind: 'dead', dead, cause: phrase`${named(dead)} is dead`, advice: phrase`${advice}${doubt}` };
   }
 }
 

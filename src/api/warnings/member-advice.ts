@@ -24,7 +24,8 @@ export function adviceForDead(members: readonly Member[], quorum: number, tracke
   let surplus = voters.length - LEAST_VOTERS;
   const adviceFor = (member: Member): Phrase => {
     if (!hasMajority) return restart;
-    const remove = command(`swarmkeeper members remove ${argumentFor(member, dead)} --tracker ${tracker}`);
+    const removal = command(`swarmkeeper members remove ${argumentFor(member, dead)} --tracker ${tracker}`);
+    const remove = phrase`${removal} on the machine at that address, or with the admin token`;
     const spare = member.voter ? spares.shift() : undefined;
     if (spare !== undefined) {
       return phrase`${restart}, or let ${named(spare)} take its place: wait for --replace-after, or run ${remove}`;
@@ -43,7 +44,7 @@ export function adviceWithoutMajority(members: readonly Member[], self: string, 
   const source = best === undefined ? tracker : authority(best.address, best.clientPort);
   const backup = command(`swarmkeeper backup FILE --tracker ${source}`);
   const restore = command('swarmkeeper restore FILE --data NEW-FOLDER');
-  return phrase`start the dead ones again, since electing a master takes a majority. If they run, check the network and the logs. If their data is permanently lost, run ${backup}, stop all instances, and make a new cluster with ${restore}`;
+  return phrase`start the dead ones again, since electing a master takes a majority. If they run, check the network, the keys and the logs. If their data is permanently lost, run ${backup}, stop all instances, and make a new cluster with ${restore}`;
 }
 
 /** Returns the name if no other dead member has it and every shell takes it as one word, and otherwise the id. */

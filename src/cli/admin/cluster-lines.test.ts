@@ -73,7 +73,8 @@ test('advises to remove a dead member only if the cluster can afford it', () => 
   const spare = { name: 'new', voter: false, role: 'learner' } as const;
   const replace =
     ', or replace it by starting another instance with an empty data folder (`swarmkeeper tracker --data NEW-FOLDER …`)';
-  const remove = 'run `swarmkeeper members remove NAME --tracker 127.0.0.1:6969`';
+  const remove =
+    'run `swarmkeeper members remove NAME --tracker 127.0.0.1:6969` on the machine at that address, or with the admin token';
   const replaced = `, or let new take its place: wait for --replace-after, or ${remove}`;
   const removed = `; if it will not return, ${remove}`;
   assert.deepEqual(of(2, dead, {}, spare), [replaced]);
@@ -133,7 +134,7 @@ test('says how many instances must still start to form the cluster', () => {
 test('a removal names the id if the name is ambiguous, or a shell would change it', () => {
   const argumentsFor = (...names) =>
     clusterWarnings(clusterOf(...names.map((name) => ({ name, alive: false })), {}, {}), 'films:80').map(
-      (warning) => /members remove (.*) --tracker films:80`$/.exec(warning)[1],
+      (warning) => /members remove (.*) --tracker films:80`/.exec(warning)[1],
     );
   assert.deepEqual(argumentsFor('films-4', 'films-5.example'), ['films-4', 'films-5.example']);
   for (const names of [
@@ -150,6 +151,11 @@ test('without a majority, advises a backup of the living member that has the mos
   const cluster = clusterOf(dead, dead, { voter: false, appliedIndex: 7n, clientPort: 7777 });
   const [warning] = clusterWarnings({ ...cluster, master: null });
   assert.match(warning, /`swarmkeeper backup FILE --tracker 127\.0\.0\.1:7777`.*`swarmkeeper restore FILE/);
+});
+
+test('a member that was never heard may run with another key', () => {
+  const [warning] = clusterWarnings(clusterOf({ alive: false, address: '' }, {}));
+  assert.match(warning, /If it runs, check the network and the keys$/);
 });
 
 test('every warning names a command', () => {

@@ -109,13 +109,14 @@ function MasterNote() {
 function Numbers() {
   const sample = samples.value.at(-1);
   const own = ownSamples.value.at(-1);
-  const { votersAlive, voters, maySpare } = health.value;
+  const { votersAlive, voters, quorum, maySpare } = health.value;
+  const reserve = maySpare === 0 ? 'cannot lose another' : `can lose ${maySpare} more`;
   return (
     <StatTiles label="Cluster statistics">
       <StatTile
         label="Voting instances"
         value={`${votersAlive} / ${voters}`}
-        detail={maySpare === 0 ? 'cannot lose another' : `can lose ${maySpare} more`}
+        detail={votersAlive < quorum ? `a master needs ${quorum}` : reserve}
       />
       <StatTile label="Contents" value={told(sample?.contents)} detail="with peers" />
       <StatTile

@@ -54,10 +54,13 @@ export class DatagramSockets {
 
   send(datagram: Uint8Array, peers: Iterable<KnownPeer>): void {
     this.#multicast?.send(datagram);
+    // A member may have taken the address of a lost one. It would report a second datagram as a replay.
+    const addresses = new Set<string>();
     for (const peer of peers) {
       // A peer that was lost is told too, so that it notices when the network is back.
       if (peer.hearsMulticast || peer.dead || !peer.wasLinked) continue;
-      this.#unicast?.send(datagram, peer.host, peer.port);
+      if (!addresses.has(peer.address)) this.#unicast?.send(datagram, peer.host, peer.port);
+      addresses.add(peer.address);
       // A firewall may let only the connection through. The receiver ignores what it already has.
       const connection = peer.link?.connection;
       if (connection && connection.queuedBytes <= MAX_RELAY_QUEUED_BYTES) connection.send(COPY, datagram);

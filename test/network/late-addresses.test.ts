@@ -71,11 +71,11 @@ describe('0.0.0.0 and :: include addresses that appear later', { skip: missingFo
   }
 
   /** Announces by UDP and scrapes by HTTP. The UDP socket is connected, so it accepts replies only from the address that it asked. */
-  async function assertServes({ clientPort }: SwarmkeeperInstance, host: string): Promise<void> {
+  async function assertServes({ clientPort }: SwarmkeeperInstance, host: string, probe = '/readyz'): Promise<void> {
     const localAddress = host.includes(':') ? CLIENT_V6 : lan.host(CLIENT).address;
     await using client = await UdpClient.open(host, clientPort, { localAddress });
     assert.equal((await client.announce({ infoHash: newInfoHash() })).leechers, 1);
-    for (const path of [`/scrape?info_hash=${'a'.repeat(20)}`, '/readyz']) {
+    for (const path of [`/scrape?info_hash=${'a'.repeat(20)}`, probe]) {
       assert.equal((await fetch(`http://${authority(host, clientPort)}${path}`)).status, 200, `${path} at ${host}`);
     }
   }
@@ -164,7 +164,10 @@ describe('0.0.0.0 and :: include addresses that appear later', { skip: missingFo
       await says(slave, `no longer has the address 172.17.${round}.${each}`, remove);
     }
     await says(slave, 'new address 10.69.0.103', () => add(name, '10.69.0.103'));
-    await assertServes(slave, '10.69.0.103');
+    await assertServes(slave, '10.69.0.103', '/healthz');
+    // The second of two instances is never ready. An address that it cannot listen on would be reported first.
+    const slaveApi = new TrackerApi({ host: '10.69.0.103', clientPort: slave.clientPort });
+    await waitFor('only its vote to be missing', async () => (await slaveApi.readiness()) === 'NOT_VOTING');
     // Each spare address and the new one have a UDP and a TCP socket for each serve thread. The connections of this test need a few more.
     const sockets = 2 * Number(process.env.SWARMKEEPER_SERVE_THREADS ?? 1) * (SPARE_ADDRESSES + 1);
     await waitFor('the other sockets to be closed', () => descriptors() <= before + sockets + 8);

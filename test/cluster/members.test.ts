@@ -81,8 +81,12 @@ test('the commands that status names repair a lost disk, and a majority that is 
 test('an instance is not ready if it changes its key while a slave has missed the round before', async () => {
   const old = '0123456789abcdef'.repeat(4);
   const next = 'fedcba9876543210'.repeat(4);
-  const withKeys = (key, second = '') => ({ env: { SWARMKEEPER_KEY: key, SWARMKEEPER_SECOND_KEY: second } });
-  const members = { a: withKeys(old, next), b: withKeys(old), c: withKeys(old, next) };
+  const withKeys = (key, second = '') => ({
+    args: ['--expect', '3'],
+    env: { SWARMKEEPER_KEY: key, SWARMKEEPER_SECOND_KEY: second },
+  });
+  // Only a may found a cluster alone, so it is the master.
+  const members = { a: { ...withKeys(old, next), args: [] }, b: withKeys(old), c: withKeys(old, next) };
   await using stage = await Stage.open({ instances: 1, members });
   await stage.begin();
   const [b, c] = await Promise.all([stage.add('b'), stage.add('c')]);

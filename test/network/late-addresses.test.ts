@@ -103,7 +103,10 @@ describe('0.0.0.0 and :: include addresses that appear later', { skip: missingFo
       // On Linux, a portable socket hears its group on all interfaces, so each of them would send a reply.
       if (portable === '1') {
         // The system lists a new interface only once it runs, which may be after the instance has started.
-        await waitFor('it to serve the bridge', () => readToken('172.17.0.1', instance.clientPort));
+        const { listening, process } = instance;
+        const servesBridge = () =>
+          listening.hosts.includes('172.17.0.1') || process.stderr.includes('new address 172.17.0.1');
+        await waitFor('it to serve the bridge', servesBridge);
         await says(instance, 'no longer has the address 172.17.0.1', () => lan.ip(name, 'link del docker0'));
       }
       await says(instance, `new address ${address}`, () => add(name));

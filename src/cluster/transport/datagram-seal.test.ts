@@ -51,7 +51,8 @@ test('treats a wrong key, a wrong cluster name and a mix of sealed and plain as 
 });
 
 test('two processes never use the same key and nonce, and the content is not visible', () => {
-  const [a, b] = [new DatagramSeal({ key }, 'c'), new DatagramSeal({ key }, 'c')];
+  const a = new DatagramSeal({ key }, 'c');
+  const b = new DatagramSeal({ key }, 'c');
   assert.notDeepEqual(a.salt, b.salt);
   const content = Buffer.from('the same content every time');
   const sealed = [a.seal(content), a.seal(content), b.seal(content)].map((bytes) => Buffer.from(bytes));

@@ -12,7 +12,8 @@ udpSocketConformance('the batched socket', openBatchedUdpSocket);
 udpSocketConformance('the dgram socket', openDgramUdpSocket);
 
 test('the batched socket is polled again after any number of full batches in a row', async (t) => {
-  const [socket, sender] = [0, 0].map((port) => openBatchedUdpSocket({ host: '127.0.0.1', port }));
+  const socket = openBatchedUdpSocket({ host: '127.0.0.1', port: 0 });
+  const sender = openBatchedUdpSocket({ host: '127.0.0.1', port: 0 });
   for (const each of [socket, sender]) t.after(() => each.close());
   let toSend = 0;
   let toReceive = 0;
@@ -37,7 +38,8 @@ test('the batched socket is polled again after any number of full batches in a r
 });
 
 test('the batched socket reports each datagram that did not fit its buffer, once', async (t) => {
-  const [socket, sender] = [0, 0].map((port) => openBatchedUdpSocket({ host: '127.0.0.1', port }));
+  const socket = openBatchedUdpSocket({ host: '127.0.0.1', port: 0 });
+  const sender = openBatchedUdpSocket({ host: '127.0.0.1', port: 0 });
   for (const each of [socket, sender]) t.after(() => each.close());
   const sent = Math.ceil((2.5 * SOCKET_BUFFER_BYTES) / SEND_STRIDE);
   for (let i = 0; i < sent; i++) {

@@ -2,20 +2,19 @@ import { STATUS_CODES } from 'node:http';
 import type { Socket } from 'node:net';
 import type { FastifyError, FastifyReply, FastifyRequest } from 'fastify';
 import { hidePasskeys } from '../bittorrent/tracker-target.ts';
+import { CodedError } from '../runtime/coded-error.ts';
 import type { ErrorReply } from './schemas.ts';
 
 /** An error that is sent to the client with its own status and code. */
-export class ApiError extends Error {
+export class ApiError extends CodedError {
   override readonly name = 'ApiError';
   readonly statusCode: number;
-  readonly code: string;
   /** See `ErrorSchema`. */
   readonly meant: string | undefined;
 
   constructor(statusCode: number, code: string, message: string, meant?: string) {
-    super(message);
+    super(code, message);
     this.statusCode = statusCode;
-    this.code = code;
     this.meant = meant;
   }
 }

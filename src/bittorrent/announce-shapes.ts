@@ -1,12 +1,16 @@
 // Further shapes of announce URL, which an operator names so that the torrent files of an earlier tracker keep working. A shape is a
 // URL with KEY in the place of the passkey, such as `/sq/KEY/announce` or `/bt/announce.php?uk=KEY`.
 
+import { CodedError } from '../runtime/coded-error.ts';
 import { joinedQuery, PASSKEY_PATTERN, parseTrackerTarget, type TargetParser } from './tracker-target.ts';
 
 /** The message says what is wrong with a shape. It does not repeat the shape, which may contain a real passkey. */
-export class AnnounceShapeError extends Error {
-  readonly code = 'INVALID_ANNOUNCE_SHAPE';
+export class AnnounceShapeError extends CodedError<'INVALID_ANNOUNCE_SHAPE'> {
   override readonly name = 'AnnounceShapeError';
+
+  constructor(message: string, options?: ErrorOptions) {
+    super('INVALID_ANNOUNCE_SHAPE', message, options);
+  }
 }
 
 export interface AnnounceShape {

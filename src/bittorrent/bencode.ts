@@ -6,6 +6,8 @@
 // Strings are returned as views of the input. Dictionary keys are byte strings, with one character per byte. They sort like
 // their bytes, can hold an info-hash, and equal the string literals of the BEPs' ASCII keys.
 
+import { CodedError } from '../runtime/coded-error.ts';
+
 export const DEFAULT_MAX_BYTES = 16 * 1024 * 1024;
 export const DEFAULT_MAX_DEPTH = 100;
 /** Limits the memory that an input can cost, since two bytes are enough for an empty dictionary. */
@@ -66,15 +68,13 @@ export type BencodeErrorCode =
   | 'TOO_MANY_VALUES'
   | 'NOT_ENCODABLE';
 
-export class BencodeError extends Error {
-  readonly code: BencodeErrorCode;
+export class BencodeError extends CodedError<BencodeErrorCode> {
   /** Where in the input the error is. For `encode`: the number of bytes written before it. */
   readonly offset: number;
   override readonly name = 'BencodeError';
 
   constructor(code: BencodeErrorCode, offset: number, message: string) {
-    super(`${message}, at byte ${offset}`);
-    this.code = code;
+    super(code, `${message}, at byte ${offset}`);
     this.offset = offset;
   }
 }

@@ -6,6 +6,7 @@
 // with the `write...` functions, which return the number of bytes written. The client side returns objects.
 
 import type { AddressFamily } from '../net/address.ts';
+import { CodedError } from '../runtime/coded-error.ts';
 import { encodeUrlData } from './bep41.ts';
 import { IPV4_PEER_BYTES, IPV6_PEER_BYTES, type PeerAddress, readCompactPeers } from './compact-peers.ts';
 import { INFO_HASH_BYTES } from './info-hash.ts';
@@ -236,14 +237,8 @@ export type TrackerReply =
   | { action: 'error'; transactionId: number; message: string };
 
 /** A datagram is not a valid reply of a UDP tracker, or a request has invalid fields. */
-export class UdpTrackerError extends Error {
-  readonly code: 'MALFORMED_REPLY' | 'INVALID_REQUEST';
+export class UdpTrackerError extends CodedError<'MALFORMED_REPLY' | 'INVALID_REQUEST'> {
   override readonly name = 'UdpTrackerError';
-
-  constructor(code: UdpTrackerError['code'], message: string) {
-    super(message);
-    this.code = code;
-  }
 }
 
 export function encodeConnectRequest(transactionId: number): Uint8Array {

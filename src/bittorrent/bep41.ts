@@ -2,6 +2,8 @@
 // neither length nor content. The only one in use is URL data: path and query of the tracker's URL, in pieces of at most
 // 255 bytes. libtorrent sends `/announce`; aria2 sends two stray zero bytes.
 
+import { CodedError } from '../runtime/coded-error.ts';
+
 export const OPTION_END = 0;
 export const OPTION_NOP = 1;
 export const OPTION_URL_DATA = 2;
@@ -9,9 +11,12 @@ export const MAX_URL_DATA_PIECE_BYTES = 255;
 /** Longer URL data is ignored. A name of 255 bytes takes up to 765 bytes when every byte is percent-encoded. */
 export const MAX_URL_DATA_BYTES = 2048;
 
-export class UrlDataError extends Error {
-  readonly code = 'INVALID_URL_DATA';
+export class UrlDataError extends CodedError<'INVALID_URL_DATA'> {
   override readonly name = 'UrlDataError';
+
+  constructor(message: string, options?: ErrorOptions) {
+    super('INVALID_URL_DATA', message, options);
+  }
 }
 
 /**

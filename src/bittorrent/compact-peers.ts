@@ -1,4 +1,5 @@
 import { type AddressFamily, formatIpv4, formatIpv6, IPV4_BYTES, IPV6_BYTES } from '../net/address.ts';
+import { CodedError } from '../runtime/coded-error.ts';
 
 // Compact peers, as trackers and peers exchange them: an IPv4 address of 4 bytes (BEP 23) or an IPv6 address of 16 bytes (BEP 7),
 // then a port of 2 bytes, all in network order.
@@ -13,9 +14,12 @@ export interface PeerAddress {
   port: number;
 }
 
-export class CompactPeersError extends Error {
-  readonly code = 'INVALID_COMPACT_PEERS';
+export class CompactPeersError extends CodedError<'INVALID_COMPACT_PEERS'> {
   override readonly name = 'CompactPeersError';
+
+  constructor(message: string, options?: ErrorOptions) {
+    super('INVALID_COMPACT_PEERS', message, options);
+  }
 }
 
 /**

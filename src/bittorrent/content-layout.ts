@@ -1,6 +1,7 @@
 // The layout of a torrent (BEP 3): its files are concatenated, and the result is split into pieces of equal length. Pad files
 // (BEP 47) are zeros between the files, which give a file a certain position in its first piece. They are never written to disk.
 
+import { CodedError } from '../runtime/coded-error.ts';
 import { checkPaths, type PathRules } from './torrent-paths.ts';
 
 /** Longer pieces are refused, because each piece is verified in memory. */
@@ -44,14 +45,8 @@ export interface ContentLayout {
 
 export type ContentLayoutErrorCode = 'INVALID_PIECE_LENGTH' | 'TOO_MANY_PIECES' | 'TOO_MANY_FILES' | 'INVALID_LENGTH';
 
-export class ContentLayoutError extends Error {
-  readonly code: ContentLayoutErrorCode;
+export class ContentLayoutError extends CodedError<ContentLayoutErrorCode> {
   override readonly name = 'ContentLayoutError';
-
-  constructor(code: ContentLayoutErrorCode, message: string) {
-    super(message);
-    this.code = code;
-  }
 }
 
 /** Returns the length of a piece in bytes. The piece must exist. */

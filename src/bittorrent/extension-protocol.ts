@@ -3,6 +3,7 @@
 // the request queue, the size of the metadata (BEP 9) and the listening port.
 
 import { formatIp, parseIp } from '../net/address.ts';
+import { CodedError } from '../runtime/coded-error.ts';
 import { BencodeDictionary, type BencodeInput, type BencodeValue, decodePrefix, encode } from './bencode.ts';
 
 export const EXTENDED_HANDSHAKE = 0;
@@ -40,9 +41,12 @@ export interface ExtendedHandshake {
   readonly version?: Uint8Array;
 }
 
-export class ExtensionProtocolError extends Error {
-  readonly code = 'MALFORMED_EXTENDED_MESSAGE';
+export class ExtensionProtocolError extends CodedError<'MALFORMED_EXTENDED_MESSAGE'> {
   override readonly name = 'ExtensionProtocolError';
+
+  constructor(message: string, options?: ErrorOptions) {
+    super('MALFORMED_EXTENDED_MESSAGE', message, options);
+  }
 }
 
 /** Returns the payload of a handshake. */

@@ -8,6 +8,7 @@
 //
 // A request is refused only if its meaning is unclear. An odd value of an optional field counts as if the field were missing.
 
+import { CodedError } from '../runtime/coded-error.ts';
 import { decodeContentName, decodeContentSize } from './content-query.ts';
 import { INFO_HASH_BYTES } from './info-hash.ts';
 import { BAD_ESCAPE, NO_ROOM, percentDecode } from './percent-encoding.ts';
@@ -52,9 +53,12 @@ export interface AnnounceQuery {
 export const UNKNOWN_LEFT = Number.MAX_SAFE_INTEGER;
 
 /** An invalid request. The tracker sends the message to the client as `failure reason`. */
-export class TrackerRequestError extends Error {
-  readonly code = 'INVALID_TRACKER_REQUEST';
+export class TrackerRequestError extends CodedError<'INVALID_TRACKER_REQUEST'> {
   override readonly name = 'TrackerRequestError';
+
+  constructor(message: string, options?: ErrorOptions) {
+    super('INVALID_TRACKER_REQUEST', message, options);
+  }
 }
 
 /**

@@ -6,6 +6,7 @@
 // bytes. With less room a function throws before it writes anything.
 
 import { formatIpv4, formatIpv6, IPV4_BYTES, IPV6_BYTES } from '../net/address.ts';
+import { CodedError } from '../runtime/coded-error.ts';
 import { IPV4_PEER_BYTES, IPV6_PEER_BYTES } from './compact-peers.ts';
 import { INFO_HASH_BYTES } from './info-hash.ts';
 
@@ -38,14 +39,8 @@ export interface ScrapeReplyEntry {
 }
 
 /** A reply has invalid fields or does not fit. This is a mistake of the caller, not of the client. */
-export class TrackerReplyError extends Error {
-  readonly code: 'NO_ROOM' | 'INVALID_REPLY';
+export class TrackerReplyError extends CodedError<'NO_ROOM' | 'INVALID_REPLY'> {
   override readonly name = 'TrackerReplyError';
-
-  constructor(code: TrackerReplyError['code'], message: string) {
-    super(message);
-    this.code = code;
-  }
 }
 
 export function announceReplyRoom(reply: AnnounceReply, compact: boolean): number {

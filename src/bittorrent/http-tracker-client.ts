@@ -3,6 +3,7 @@
 // http-query.ts and http-reply.ts.
 
 import { type AddressFamily, formatIp, parseIp } from '../net/address.ts';
+import { CodedError } from '../runtime/coded-error.ts';
 import { BencodeDictionary, type BencodeValue, decodePrefix } from './bencode.ts';
 import { IPV4_PEER_BYTES, IPV6_PEER_BYTES, type PeerAddress, readCompactPeers } from './compact-peers.ts';
 import { type ContentQuery, formatContentQuery } from './content-query.ts';
@@ -51,15 +52,13 @@ export interface HttpAnnounceReply {
 
 export type HttpTrackerErrorCode = 'INVALID_URL' | 'MALFORMED_REPLY' | 'REFUSED';
 
-export class HttpTrackerError extends Error {
-  readonly code: HttpTrackerErrorCode;
+export class HttpTrackerError extends CodedError<HttpTrackerErrorCode> {
   /** For REFUSED: when to announce again, or `never`; undefined if the tracker does not say (BEP 31). */
   readonly retryAfterSeconds: number | 'never' | undefined;
   override readonly name = 'HttpTrackerError';
 
   constructor(code: HttpTrackerErrorCode, message: string, retryAfterSeconds?: number | 'never') {
-    super(message);
-    this.code = code;
+    super(code, message);
     this.retryAfterSeconds = retryAfterSeconds;
   }
 }

@@ -2,14 +2,19 @@
 // 40 lowercase hexadecimal digits in the database and in text for users. In the code, `infoHash` has the bytes and `sha1` the digits,
 // like the database column and the API field.
 
+import { CodedError } from '../runtime/coded-error.ts';
+
 export const INFO_HASH_BYTES = 20;
 export const INFO_HASH_DIGITS = 2 * INFO_HASH_BYTES;
 /** Ends the refusal of a torrent or link that has only the longer hash of version 2 (BEP 52). */
 export const VERSIONS_SUPPORTED = 'version 1 and hybrids are supported, so ask for one of these or use another client';
 
-export class InfoHashError extends Error {
-  readonly code = 'INVALID_INFO_HASH';
+export class InfoHashError extends CodedError<'INVALID_INFO_HASH'> {
   override readonly name = 'InfoHashError';
+
+  constructor(message: string, options?: ErrorOptions) {
+    super('INVALID_INFO_HASH', message, options);
+  }
 }
 
 /**

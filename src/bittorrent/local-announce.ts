@@ -1,6 +1,7 @@
 // BEP 14: peers on one network tell each other by multicast which contents they have, in a text like the head of an HTTP request.
 
 import { authority } from '../net/address.ts';
+import { CodedError } from '../runtime/coded-error.ts';
 import { INFO_HASH_DIGITS } from './info-hash.ts';
 
 /** Longer datagrams could be fragmented. */
@@ -18,9 +19,12 @@ export interface LocalAnnounce {
   readonly cookie: string | undefined;
 }
 
-export class LocalAnnounceError extends Error {
+export class LocalAnnounceError extends CodedError<'MALFORMED_ANNOUNCE'> {
   override readonly name = 'LocalAnnounceError';
-  readonly code = 'MALFORMED_ANNOUNCE';
+
+  constructor(message: string, options?: ErrorOptions) {
+    super('MALFORMED_ANNOUNCE', message, options);
+  }
 }
 
 /** @param group the multicast group that it is sent to */

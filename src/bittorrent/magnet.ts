@@ -1,4 +1,5 @@
 import { authority } from '../net/address.ts';
+import { CodedError } from '../runtime/coded-error.ts';
 // Magnet links (BEP 9): an info-hash and hints for finding its peers. `xt=urn:btih:` has the hash in hexadecimal or base32,
 // `dn` a name, `tr` trackers, `x.pe` peers, `so` the selected files (BEP 53), `xl` the size. Unknown and invalid fields are
 // ignored, since the hash alone is enough to start.
@@ -39,14 +40,8 @@ export type MagnetErrorCode =
   | 'INVALID_INFO_HASH'
   | 'UNSUPPORTED_VERSION';
 
-export class MagnetError extends Error {
-  readonly code: MagnetErrorCode;
+export class MagnetError extends CodedError<MagnetErrorCode> {
   override readonly name = 'MagnetError';
-
-  constructor(code: MagnetErrorCode, message: string) {
-    super(message);
-    this.code = code;
-  }
 }
 
 /** @throws {MagnetError} */

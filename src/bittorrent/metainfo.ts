@@ -5,6 +5,7 @@
 // accept small mistakes of other programs, and to read them as libtorrent 2.0 does: keys out of order or twice, trailing bytes, optional
 // fields of a wrong type. test/peer-clients/odd-torrents.test.ts compares the two.
 
+import { CodedError } from '../runtime/coded-error.ts';
 import {
   BencodeDictionary,
   BencodeError,
@@ -72,14 +73,8 @@ export interface Metainfo {
 
 export type MetainfoErrorCode = 'MISSING_FIELD' | 'INVALID_FIELD' | 'UNSUPPORTED_VERSION' | 'PIECES_MISMATCH';
 
-export class MetainfoError extends Error {
-  readonly code: MetainfoErrorCode;
+export class MetainfoError extends CodedError<MetainfoErrorCode> {
   override readonly name = 'MetainfoError';
-
-  constructor(code: MetainfoErrorCode, message: string) {
-    super(message);
-    this.code = code;
-  }
 }
 
 /**

@@ -3,6 +3,7 @@
 //
 // Writers write at `offset` and return the offset after the message. peer-wire-parser.ts reads messages.
 
+import { CodedError } from '../runtime/coded-error.ts';
 import { INFO_HASH_BYTES } from './info-hash.ts';
 
 export const PEER_ID_BYTES = 20;
@@ -70,14 +71,8 @@ export type PeerWireErrorCode =
   | 'BITFIELD_LENGTH';
 
 /** A peer sent something that is not a message. Nothing after it can be read. */
-export class PeerWireError extends Error {
-  readonly code: PeerWireErrorCode;
+export class PeerWireError extends CodedError<PeerWireErrorCode> {
   override readonly name = 'PeerWireError';
-
-  constructor(code: PeerWireErrorCode, message: string) {
-    super(message);
-    this.code = code;
-  }
 }
 
 export function encodeHandshake(handshake: Handshake): Uint8Array {

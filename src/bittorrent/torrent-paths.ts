@@ -4,6 +4,8 @@
 // Paths that lead out of the folder, and duplicate paths, are always refused. Names that only some systems cannot store (reserved
 // names and characters of Windows, names that differ only in case) are refused depending on the caller's rules.
 
+import { CodedError } from '../runtime/coded-error.ts';
+
 /** Maximum length of one name in UTF-8. This is the usual limit of file systems. */
 export const MAX_NAME_BYTES = 255;
 /** Maximum length of a path in UTF-8, with separators. Linux allows 4,096 bytes, which leaves room for the download folder. */
@@ -35,14 +37,8 @@ export type TorrentPathErrorCode =
   | 'CASE_CLASH'
   | 'FILE_AND_FOLDER';
 
-export class TorrentPathError extends Error {
-  readonly code: TorrentPathErrorCode;
+export class TorrentPathError extends CodedError<TorrentPathErrorCode> {
   override readonly name = 'TorrentPathError';
-
-  constructor(code: TorrentPathErrorCode, message: string) {
-    super(message);
-    this.code = code;
-  }
 }
 
 /**

@@ -1,3 +1,5 @@
+import { CodedError } from '../runtime/coded-error.ts';
+
 /**
  * The only interface between the tracker and the cluster: a log of opaque batches. Each batch is committed once, in one order,
  * and is durable on a quorum. The tracker knows nothing about how the engine achieves that.
@@ -153,22 +155,20 @@ export interface ClusterStatus {
 }
 
 /** This instance is not the master. `master` is the member to ask, if known. */
-export class NotMasterError extends Error {
+export class NotMasterError extends CodedError<'NOT_MASTER'> {
   override readonly name = 'NotMasterError';
-  readonly code = 'NOT_MASTER';
   readonly master: MemberId | undefined;
   constructor(master: MemberId | undefined) {
-    super(master === undefined ? 'there is no master now; try again' : `not the master; ask ${master}`);
+    super('NOT_MASTER', master === undefined ? 'there is no master now; try again' : `not the master; ask ${master}`);
     this.master = master;
   }
 }
 
 /** The batch may or may not become part of the log. */
-export class UncertainError extends Error {
+export class UncertainError extends CodedError<'UNCERTAIN'> {
   override readonly name = 'UncertainError';
-  readonly code = 'UNCERTAIN';
   constructor(reason: string) {
-    super(`the outcome of the change is unknown: ${reason}`);
+    super('UNCERTAIN', `the outcome of the change is unknown: ${reason}`);
   }
 }
 
@@ -176,12 +176,10 @@ export class UncertainError extends Error {
 export type RemovalCode = 'NO_MEMBER' | 'MEMBER_ALIVE' | 'MEMBER_NEEDED';
 
 /** The member was not removed. */
-export class RemovalError extends Error {
+export class RemovalError extends CodedError<RemovalCode> {
   override readonly name = 'RemovalError';
-  readonly code: RemovalCode;
   constructor(code: RemovalCode, member: MemberId) {
-    super(`${member} ${REMOVAL_REASONS[code]}`);
-    this.code = code;
+    super(code, `${member} ${REMOVAL_REASONS[code]}`);
   }
 }
 
@@ -193,10 +191,9 @@ const REMOVAL_REASONS: Readonly<Record<RemovalCode, string>> = {
 };
 
 /** The log's storage failed (full disk, failed sync, corruption). Nothing more is acknowledged. */
-export class LogFailedError extends Error {
+export class LogFailedError extends CodedError<'LOG_FAILED'> {
   override readonly name = 'LogFailedError';
-  readonly code = 'LOG_FAILED';
   constructor(reason: string, options?: ErrorOptions) {
-    super(reason, options);
+    super('LOG_FAILED', reason, options);
   }
 }

@@ -1,6 +1,7 @@
 import { accessSync, closeSync, constants, existsSync, openSync, readSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
+import { CodedError } from './coded-error.ts';
 import { systemReason } from './file-problem.ts';
 import { makeFolder } from './make-folder.ts';
 import { createPrivateFile, makePrivate, PRIVATE_FOLDER } from './private-files.ts';
@@ -36,13 +37,11 @@ export type StorageCode =
   | 'STORAGE_FAILED';
 
 /** A file cannot be opened, read or written. The message names the file and says what to do. */
-export class StorageError extends Error {
+export class StorageError extends CodedError<StorageCode> {
   override readonly name = 'StorageError';
-  readonly code: StorageCode;
   readonly path: string;
   constructor(code: StorageCode, path: string, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
+    super(code, message, options);
     this.path = path;
   }
 }

@@ -2,6 +2,7 @@
 // PowerShell save the same text in many ways, and all of them must give the same result.
 
 import { closeSync, openSync, readSync } from 'node:fs';
+import { CodedError } from './coded-error.ts';
 
 /** More than any configuration, key or bundle of certificates has. Anything longer is some other file. */
 const DEFAULT_MAX_BYTES = 4 << 20;
@@ -25,14 +26,8 @@ export interface UserText {
 }
 
 /** A file is not the text that was expected. Like `fileProblem`, the message continues a sentence that names the file. */
-export class UserTextError extends Error {
+export class UserTextError extends CodedError<'TOO_LONG' | 'NOT_UNICODE'> {
   override readonly name = 'UserTextError';
-  readonly code: 'TOO_LONG' | 'NOT_UNICODE';
-
-  constructor(code: UserTextError['code'], message: string) {
-    super(message);
-    this.code = code;
-  }
 }
 
 /**

@@ -2,6 +2,7 @@ import { authority, isWildcard } from '../net/address.ts';
 import type { TrustedProxies } from '../net/proxies/trusted-proxies.ts';
 import { type OpenFailure, SocketSet, TOO_MANY } from '../net/udp/socket-set.ts';
 import { expandWildcards, FOLLOW_MS, isAbsent } from '../net/wildcard-hosts.ts';
+import { CodedError } from '../runtime/coded-error.ts';
 import type { Logger } from '../runtime/logger.ts';
 import { tryTcp, tryUdp } from './check-client-ports.ts';
 import { listenForClients, type TcpListener } from './front-ends/tcp-listener.ts';
@@ -25,14 +26,11 @@ export interface MorePortsOptions extends ListenSettings {
 }
 
 /** An instance cannot listen at one of its additional addresses. */
-export class ListenError extends Error {
+export class ListenError extends CodedError {
   override readonly name = 'ListenError';
-  /** The system's error code. */
-  readonly code: string;
   constructor({ key, code }: OpenFailure) {
     const { protocol, host, port } = addressOfKey(key);
-    super(`cannot listen on ${protocol}://${authority(host, port)}: ${REASONS[code] ?? code}`);
-    this.code = code;
+    super(code, `cannot listen on ${protocol}://${authority(host, port)}: ${REASONS[code] ?? code}`);
   }
 }
 

@@ -3,6 +3,7 @@ import type { MessagePort } from 'node:worker_threads';
 import { parseIp } from '../net/address.ts';
 import { loadNative } from '../net/platform.ts';
 import type { OpenFailure } from '../net/udp/socket-set.ts';
+import { CodedError } from '../runtime/coded-error.ts';
 import { STALL_TURN_MS, StallWatch } from '../runtime/stall-watch.ts';
 import { ThreadCalls } from '../runtime/thread-calls.ts';
 import type { ThrownError } from '../runtime/thread-messages.ts';
@@ -16,12 +17,10 @@ import type { AdmissionChange, HandedConnection, TrackerHttpReply, TrackerHttpRe
 import type { PrivateChange } from './users/records.ts';
 
 /** The serve thread failed or refused a request; `code` is the code of the cause, e.g. NOT_MASTER. */
-export class ServeError extends Error {
+export class ServeError extends CodedError {
   override readonly name = 'ServeError';
-  readonly code: string;
   constructor({ code, message }: Problem, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
+    super(code, message, options);
   }
 }
 

@@ -4,6 +4,7 @@ import { type LogClient, lagOf } from '../cluster/engine/log-client.ts';
 import type { RunningLog } from '../cluster/engine/running-log.ts';
 import type { ClusterStatus } from '../cluster/replicated-log.ts';
 import type { WildcardWatch } from '../net/wildcard-hosts.ts';
+import { CodedError } from '../runtime/coded-error.ts';
 import { Logger, SILENT } from '../runtime/logger.ts';
 import { DEFAULT_SOURCE_LIMITS, type SourceLimits } from './answering/source-quota.ts';
 import type { Backups } from './backup/backups.ts';
@@ -51,11 +52,11 @@ import { ABOUT_CLIENTS, levelProblem } from './users/required-level.ts';
 const WHOLE_SHA1 = /^[0-9a-f]{40}$/;
 
 /** The instance has stopped, except for threads that wait for a disk. Only the disk can end that wait. */
-export class DiskHangsError extends Error {
+export class DiskHangsError extends CodedError<'DISK_HANGS'> {
   override readonly name = 'DiskHangsError';
-  readonly code = 'DISK_HANGS';
   constructor(folder: string) {
     super(
+      'DISK_HANGS',
       `the disk with ${folder} does not respond, so the instance stopped without it; no acknowledged change is lost. ` +
         'Check the disk. The process ends when the disk responds',
     );

@@ -3,6 +3,7 @@ import { stat } from 'node:fs/promises';
 import { createSecureContext } from 'node:tls';
 import type { FastifyBaseLogger } from 'fastify';
 import { formatIp, parseIp } from '../../net/address.ts';
+import { CodedError } from '../../runtime/coded-error.ts';
 import { fileProblem } from '../../runtime/file-problem.ts';
 import { readUserText } from '../../runtime/user-text.ts';
 
@@ -13,9 +14,12 @@ export interface Certificate {
 }
 
 /** A certificate or its key cannot be used. The message says what to do. */
-export class CertificateError extends Error {
+export class CertificateError extends CodedError<'BAD_CERTIFICATE'> {
   override readonly name = 'CertificateError';
-  readonly code = 'BAD_CERTIFICATE';
+
+  constructor(message: string, options?: ErrorOptions) {
+    super('BAD_CERTIFICATE', message, options);
+  }
 }
 
 export interface CertificatePaths {

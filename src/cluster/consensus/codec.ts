@@ -1,12 +1,12 @@
+import { CodedError } from '../../runtime/coded-error.ts';
 import type { Entry } from './entry.ts';
 import { FIRST_LEVEL, type Membership, membershipOf } from './membership.ts';
 import type { Envelope, Message, SnapshotMeta } from './messages.ts';
 
 /** The bytes are not a message: truncated, of another version, or with inconsistent lengths. */
-export class CodecError extends Error {
-  readonly code = 'CONSENSUS_CODEC';
+export class CodecError extends CodedError<'CONSENSUS_CODEC'> {
   constructor(what: string) {
-    super(`not a consensus message: ${what}`);
+    super('CONSENSUS_CODEC', `not a consensus message: ${what}`);
     this.name = 'CodecError';
   }
 }

@@ -1,3 +1,5 @@
+import { CodedError } from '../../runtime/coded-error.ts';
+
 /** Times of the protocol, in milliseconds of the monotonic clock handed to `step`. */
 export interface Timing {
   /** A master speaks to every member at least this often. */
@@ -128,10 +130,9 @@ export const DEFAULT_LIMITS: Limits = {
 };
 
 /** The times contradict each other. The message names the broken rule. */
-export class TimingError extends Error {
-  readonly code = 'CONSENSUS_TIMING';
+export class TimingError extends CodedError<'CONSENSUS_TIMING'> {
   constructor(rule: string) {
-    super(`consensus timing refused: ${rule}`);
+    super('CONSENSUS_TIMING', `consensus timing refused: ${rule}`);
     this.name = 'TimingError';
   }
 }

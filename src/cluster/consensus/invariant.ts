@@ -1,8 +1,9 @@
+import { CodedError } from '../../runtime/coded-error.ts';
+
 /** The state of the core is impossible. The host must stop the member, since continuing could lose acknowledged data. */
-export class InvariantError extends Error {
-  readonly code = 'CONSENSUS_INVARIANT';
+export class InvariantError extends CodedError<'CONSENSUS_INVARIANT'> {
   constructor(what: string) {
-    super(`consensus invariant broken: ${what}; stop this instance and report it`);
+    super('CONSENSUS_INVARIANT', `consensus invariant broken: ${what}; stop this instance and report it`);
     this.name = 'InvariantError';
   }
 }

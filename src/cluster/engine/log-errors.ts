@@ -1,30 +1,32 @@
+import { CodedError } from '../../runtime/coded-error.ts';
 import { type MemberId, NotMasterError, RemovalError, UncertainError } from '../replicated-log.ts';
 import type { Refusal, Rejection } from './log-messages.ts';
 
 // Errors that mean a proposal is not in the log and never will be, like NotMasterError: nothing was written to any disk.
 
 /** The instance is stopping, or this client was closed. */
-export class LogClosedError extends Error {
+export class LogClosedError extends CodedError<'LOG_CLOSED'> {
   override readonly name = 'LogClosedError';
-  readonly code = 'LOG_CLOSED';
   constructor() {
-    super('the log is closed; the change was not made');
+    super('LOG_CLOSED', 'the log is closed; the change was not made');
   }
 }
 
 /** Too many proposals are already waiting for the disk. */
-export class LogOverloadedError extends Error {
+export class LogOverloadedError extends CodedError<'LOG_OVERLOADED'> {
   override readonly name = 'LogOverloadedError';
-  readonly code = 'LOG_OVERLOADED';
   constructor(waiting: number) {
-    super(`${waiting} changes wait for the log already; the change was not made, try again later`);
+    super('LOG_OVERLOADED', `${waiting} changes wait for the log already; the change was not made, try again later`);
   }
 }
 
 /** The log does not have the next entry that a subscriber needs: it was trimmed, or does not exist yet. */
-export class LogGapError extends Error {
+export class LogGapError extends CodedError<'LOG_GAP'> {
   override readonly name = 'LogGapError';
-  readonly code = 'LOG_GAP';
+
+  constructor(message: string, options?: ErrorOptions) {
+    super('LOG_GAP', message, options);
+  }
 }
 
 /** Returns the message of a `LogGapError` for a subscriber at `after` and a log with the entries `first` to `last`. */

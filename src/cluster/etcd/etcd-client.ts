@@ -3,6 +3,7 @@ import { type ClientRequest, Agent as HttpAgent, request as httpRequest, type In
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import type { SecureContext } from 'node:tls';
 import { clientTls, isUntrusted } from '../../net/client-tls.ts';
+import { CodedError } from '../../runtime/coded-error.ts';
 import { TransportError } from '../transport/member-transport.ts';
 import type { Contact } from './contact.ts';
 
@@ -26,20 +27,18 @@ export interface EtcdLogin {
 }
 
 /** etcd refused a request. The same request would fail again. */
-export class EtcdRefusalError extends Error {
+export class EtcdRefusalError extends CodedError<number> {
   override readonly name = 'EtcdRefusalError';
-  readonly code: number;
   /** @param code the status code of gRPC */
-  constructor(code: number, message: string) {
-    super(message);
-    this.code = code;
-  }
 }
 
 /** No node responded in time. The request may have taken effect. */
-export class EtcdUnreachableError extends Error {
+export class EtcdUnreachableError extends CodedError<'ETCD_UNREACHABLE'> {
   override readonly name = 'EtcdUnreachableError';
-  readonly code = 'ETCD_UNREACHABLE';
+
+  constructor(message: string, options?: ErrorOptions) {
+    super('ETCD_UNREACHABLE', message, options);
+  }
 }
 
 /** A reply, and when its request was sent, in milliseconds of the process's monotonic clock. */

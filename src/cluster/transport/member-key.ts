@@ -1,4 +1,5 @@
 import { createSecretKey, hkdfSync, type KeyObject, randomBytes } from 'node:crypto';
+import { CodedError } from '../../runtime/coded-error.ts';
 import { fileProblem } from '../../runtime/file-problem.ts';
 import { readUserText, type UserText } from '../../runtime/user-text.ts';
 
@@ -23,9 +24,12 @@ const HEX_DIGITS = KEY_BYTES * 2;
 /** A key file is one line. Anything much longer is some other file. */
 const LONGEST_FILE_BYTES = 4096;
 
-export class MemberKeyError extends Error {
+export class MemberKeyError extends CodedError<'BAD_KEY'> {
   override readonly name = 'MemberKeyError';
-  readonly code = 'BAD_KEY';
+
+  constructor(message: string, options?: ErrorOptions) {
+    super('BAD_KEY', message, options);
+  }
 }
 
 export function generateMemberKey(): MemberKey {

@@ -1,3 +1,4 @@
+import { CodedError } from '../../runtime/coded-error.ts';
 import type { ClusterId, Incarnation, MemberId } from '../consensus/identity.ts';
 import type { MemberConnection } from '../replicated-log.ts';
 import type { MemberKeys } from './member-key.ts';
@@ -245,11 +246,6 @@ export const MAX_PEERS = 64;
 export const FOREIGN_REPORT_MS = 60_000;
 
 /** The transport could not be opened. `code` is the system's, or says which option is invalid. */
-export class TransportError extends Error {
+export class TransportError extends CodedError {
   override readonly name = 'TransportError';
-  readonly code: string;
-  constructor(code: string, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
-  }
 }

@@ -1,6 +1,7 @@
 import { familyOf } from '../../net/address.ts';
 import { endpointHost, writeEndpoint } from '../../net/linux/socket-address.ts';
 import { ENDPOINT_ADDRESS, ENDPOINT_BYTES } from '../../net/udp/datagram-slots.ts';
+import { CodedError } from '../../runtime/coded-error.ts';
 import type { Incarnation } from '../consensus/identity.ts';
 
 /**
@@ -9,9 +10,12 @@ import type { Incarnation } from '../consensus/identity.ts';
  */
 
 /** The bytes do not follow the sender's format. */
-export class MalformedError extends Error {
+export class MalformedError extends CodedError<'MALFORMED'> {
   override readonly name = 'MalformedError';
-  readonly code = 'MALFORMED';
+
+  constructor(message: string, options?: ErrorOptions) {
+    super('MALFORMED', message, options);
+  }
 }
 
 export class WireReader {

@@ -1,3 +1,4 @@
+import { CodedError } from '../../runtime/coded-error.ts';
 import type { AddressFamily } from '../address.ts';
 import type { BoundSocket } from '../bound-socket.ts';
 import type { DatagramSlots } from './datagram-slots.ts';
@@ -63,13 +64,8 @@ export interface UdpSocketOptions {
 }
 
 /** A socket could not be opened or bound. `code` is the system's error code, e.g. EADDRINUSE. */
-export class SocketError extends Error {
+export class SocketError extends CodedError {
   override readonly name = 'SocketError';
-  readonly code: string;
-  constructor(code: string, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
-  }
 }
 
 /** Datagrams per batch: enough that the cost of the system calls hardly matters. */

@@ -1,6 +1,11 @@
-export class BitfieldError extends Error {
-  readonly code = 'INVALID_BITFIELD';
+import { CodedError } from '../../runtime/coded-error.ts';
+
+export class BitfieldError extends CodedError<'INVALID_BITFIELD'> {
   override readonly name = 'BitfieldError';
+
+  constructor(message: string, options?: ErrorOptions) {
+    super('INVALID_BITFIELD', message, options);
+  }
 }
 
 /** A set of pieces that can only be asked about. */

@@ -6,6 +6,7 @@ import { INFO_HASH_DIGITS, parseInfoHash } from '../../bittorrent/info-hash.ts';
 import { type Magnet, type MagnetError, type PeerEndpoint, parseMagnet } from '../../bittorrent/magnet.ts';
 import { MAX_METAINFO_BYTES } from '../../bittorrent/metainfo.ts';
 import { checkPath } from '../../bittorrent/torrent-paths.ts';
+import { CodedError } from '../../runtime/coded-error.ts';
 import { fileProblem } from '../../runtime/file-problem.ts';
 import type { Version } from '../base/versions/version.ts';
 import type { NameMatch } from '../discovery/cluster/find-content.ts';
@@ -49,14 +50,8 @@ export interface WantedContent {
 export type WantedErrorCode = 'NO_SUCH_FILE' | 'CANNOT_FETCH' | 'NOT_A_TORRENT' | 'BAD_MAGNET' | 'BAD_NAME';
 
 /** The user's input does not identify a content. */
-export class WantedError extends Error {
+export class WantedError extends CodedError<WantedErrorCode> {
   override readonly name = 'WantedError';
-  readonly code: WantedErrorCode;
-
-  constructor(code: WantedErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
-  }
 }
 
 /**

@@ -1,14 +1,9 @@
+import { CodedError } from '../../runtime/coded-error.ts';
 import type { ContentStatus } from './peer-control.ts';
 
 /** A peer refuses or cannot do what it was asked. The message says what is wrong and what to do. */
-export class PeerError extends Error {
+export class PeerError extends CodedError {
   override readonly name: string = 'PeerError';
-  readonly code: string;
-
-  constructor(code: string, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
-  }
 }
 
 /** A problem has stopped a download. */

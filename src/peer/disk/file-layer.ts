@@ -1,3 +1,5 @@
+import { CodedError } from '../../runtime/coded-error.ts';
+
 /** Names relative to the download folder, as checked by torrent-paths.ts. */
 export type FilePath = readonly string[];
 
@@ -81,14 +83,12 @@ export type FileErrorCode =
   | 'FILE_FAILED';
 
 /** A file of a content cannot be read or written. The message names the file and says what to do. */
-export class FileError extends Error {
+export class FileError extends CodedError<FileErrorCode> {
   override readonly name = 'FileError';
-  readonly code: FileErrorCode;
   readonly path: string;
 
   constructor(code: FileErrorCode, path: string, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
+    super(code, message, options);
     this.path = path;
   }
 }

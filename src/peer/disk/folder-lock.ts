@@ -1,18 +1,18 @@
 import { existsSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
+import { CodedError } from '../../runtime/coded-error.ts';
 import { makeFolder } from '../../runtime/make-folder.ts';
 import { createPrivateFile, makePrivate, PRIVATE_FOLDER } from '../../runtime/private-files.ts';
 
 export const LOCK_FILE = 'lock.db';
 
 /** Another process uses the folder. */
-export class FolderInUseError extends Error {
+export class FolderInUseError extends CodedError<'IN_USE'> {
   override readonly name = 'FolderInUseError';
-  readonly code = 'IN_USE';
 
   constructor(folder: string, cause: unknown) {
-    super(`another peer uses ${folder}: stop it, or choose another folder with --data`, { cause });
+    super('IN_USE', `another peer uses ${folder}: stop it, or choose another folder with --data`, { cause });
   }
 }
 

@@ -1,17 +1,8 @@
-/** An offer cannot be accepted. */
-export class OfferError extends Error {
-  override readonly name = 'OfferError';
-  readonly code:
-    | 'SENDER_GONE'
-    | 'NOT_CONFIRMED'
-    | 'NOT_AS_OFFERED'
-    | 'AMBIGUOUS_OFFER'
-    | 'NOT_IN_BULK'
-    | 'PRIVATE'
-    | 'ELSEWHERE';
+import { CodedError } from '../../runtime/coded-error.ts';
 
-  constructor(code: OfferError['code'], message: string) {
-    super(message);
-    this.code = code;
-  }
+/** An offer cannot be accepted. */
+export class OfferError extends CodedError<
+  'SENDER_GONE' | 'NOT_CONFIRMED' | 'NOT_AS_OFFERED' | 'AMBIGUOUS_OFFER' | 'NOT_IN_BULK' | 'PRIVATE' | 'ELSEWHERE'
+> {
+  override readonly name = 'OfferError';
 }

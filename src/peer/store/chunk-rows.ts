@@ -1,6 +1,7 @@
 import { pieceBytes } from '../../bittorrent/content-layout.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
+import { CodedError } from '../../runtime/coded-error.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
 import { Bitfield } from '../base/bitfield.ts';
 import type { FileStamps, PeerDatabase } from './database.ts';
@@ -22,13 +23,12 @@ export interface DoubtedChunks {
 }
 
 /** A group of chunks did not reach the disk. No rows were written for them, and the store no longer counts them. */
-export class LostChunksError extends Error {
+export class LostChunksError extends CodedError<'CHUNKS_LOST'> {
   override readonly name = 'LostChunksError';
-  readonly code = 'CHUNKS_LOST';
   readonly pieces: readonly number[];
 
   constructor(pieces: readonly number[], cause: unknown) {
-    super(`${pieces.length} chunks did not reach the disk: ${(cause as Error).message}`, { cause });
+    super('CHUNKS_LOST', `${pieces.length} chunks did not reach the disk: ${(cause as Error).message}`, { cause });
     this.pieces = pieces;
   }
 }

@@ -1,3 +1,4 @@
+import { CodedError } from '../../runtime/coded-error.ts';
 import type { Download } from './download.ts';
 
 /** How much is read at a time, bytes. */
@@ -6,9 +7,12 @@ const STEP_BYTES = 256 * 1024;
 const AHEAD_BYTES = 8 * 1024 * 1024;
 
 /** The stream ended because the missing pieces will not arrive. */
-export class StreamEndedError extends Error {
+export class StreamEndedError extends CodedError<'STREAM_ENDED'> {
   override readonly name = 'StreamEndedError';
-  readonly code = 'STREAM_ENDED';
+
+  constructor(message: string, options?: ErrorOptions) {
+    super('STREAM_ENDED', message, options);
+  }
 }
 
 /**

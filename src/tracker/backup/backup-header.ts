@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { isClusterName } from '../../cluster/cluster-name.ts';
+import { CodedError } from '../../runtime/coded-error.ts';
 
 /** The version of the format that this program writes. It reads all up to this one. */
 export const BACKUP_VERSION = 1;
@@ -26,13 +27,8 @@ const HeaderSchema = z.object({
 export type BackupHeader = z.infer<typeof HeaderSchema>;
 
 /** A file is not a backup that this program can restore. */
-export class BackupError extends Error {
+export class BackupError extends CodedError<'NOT_A_BACKUP' | 'NEWER_VERSION' | 'DAMAGED_BACKUP' | 'NOT_EMPTY'> {
   override readonly name = 'BackupError';
-  readonly code: 'NOT_A_BACKUP' | 'NEWER_VERSION' | 'DAMAGED_BACKUP' | 'NOT_EMPTY';
-  constructor(code: BackupError['code'], message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
-  }
 }
 
 export function formatBackupHeader(header: BackupHeader): Uint8Array {

@@ -2,6 +2,7 @@ import { open, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { BACKUP_COPY, SNAPSHOT_FOLDER } from '../../cluster/engine/snapshot-files.ts';
+import { CodedError } from '../../runtime/coded-error.ts';
 import { LARGE_READS, packed } from '../../runtime/packed-file.ts';
 import { programVersion } from '../../runtime/program-version.ts';
 import type { DatabaseClient } from '../tables/database-client.ts';
@@ -9,11 +10,13 @@ import type { Backup } from '../tracker.ts';
 import { BACKUP_VERSION, type BackupHeader, formatBackupHeader } from './backup-header.ts';
 
 /** Another backup of this instance is still in progress. */
-export class BackupRunningError extends Error {
+export class BackupRunningError extends CodedError<'BACKUP_RUNNING'> {
   override readonly name = 'BackupRunningError';
-  readonly code = 'BACKUP_RUNNING';
   constructor() {
-    super('this instance is already making a backup; wait until it is finished, or ask another instance');
+    super(
+      'BACKUP_RUNNING',
+      'this instance is already making a backup; wait until it is finished, or ask another instance',
+    );
   }
 }
 

@@ -1,3 +1,4 @@
+import { CodedError } from '../../runtime/coded-error.ts';
 import { ThreadCalls } from '../../runtime/thread-calls.ts';
 import { workerUrl } from '../../runtime/worker-url.ts';
 import type { DumpFormat } from './dump-formats.ts';
@@ -9,13 +10,8 @@ export interface DumpCalls {
 }
 
 /** A dump cannot be made. */
-export class DumpError extends Error {
+export class DumpError extends CodedError<'CLOSED' | 'DUMP_FAILED'> {
   override readonly name = 'DumpError';
-  readonly code: 'CLOSED' | 'DUMP_FAILED';
-  constructor(code: DumpError['code'], message: string) {
-    super(message);
-    this.code = code;
-  }
 }
 
 /** Keeps the dumps that `make` returns, so that clients cannot cause more than a fixed share of work. Makes one at a time. */

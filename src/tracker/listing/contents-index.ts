@@ -1,4 +1,5 @@
 import { formatInfoHash, INFO_HASH_BYTES } from '../../bittorrent/info-hash.ts';
+import { CodedError } from '../../runtime/coded-error.ts';
 import { type ContentNumber, type ContentsSort, contentNumbers } from '../content.ts';
 import type { ContentsOrder } from '../tracker.ts';
 import { formatCursor, parseCursor } from './cursor.ts';
@@ -30,11 +31,11 @@ export interface IndexPage {
 }
 
 /** There are more contents than MAX_CONTENTS. */
-export class TooManyContentsError extends Error {
+export class TooManyContentsError extends CodedError<'TOO_MANY_CONTENTS'> {
   override readonly name = 'TooManyContentsError';
-  readonly code = 'TOO_MANY_CONTENTS';
   constructor() {
     super(
+      'TOO_MANY_CONTENTS',
       `there are more than ${MAX_CONTENTS} contents, too many to search and sort; list them in the order of their sha1`,
     );
   }

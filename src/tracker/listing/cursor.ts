@@ -1,3 +1,4 @@
+import { CodedError } from '../../runtime/coded-error.ts';
 import type { ContentsSort } from '../content.ts';
 
 // A cursor says where a page of searched or sorted contents ended. It is `SHA1.` of the last content, followed by the value by
@@ -5,11 +6,10 @@ import type { ContentsSort } from '../content.ts';
 // has changed.
 
 /** A client sent an invalid cursor, or one for another order. */
-export class CursorError extends Error {
+export class CursorError extends CodedError<'BAD_CURSOR'> {
   override readonly name = 'CursorError';
-  readonly code = 'BAD_CURSOR';
   constructor() {
-    super('`after` must be the `next` of the page before, of the same query');
+    super('BAD_CURSOR', '`after` must be the `next` of the page before, of the same query');
   }
 }
 

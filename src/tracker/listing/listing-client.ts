@@ -1,3 +1,4 @@
+import { CodedError } from '../../runtime/coded-error.ts';
 import { type LogSettings, SILENT } from '../../runtime/logger.ts';
 import { ThreadCalls } from '../../runtime/thread-calls.ts';
 import type { ThrownError } from '../../runtime/thread-messages.ts';
@@ -7,12 +8,10 @@ import type { ListedPage } from './index-keeper.ts';
 import type { ListingCalls, ListingThreadOptions } from './listing-messages.ts';
 
 /** Contents cannot be searched or sorted (now). `code` says why. */
-export class ListingError extends Error {
+export class ListingError extends CodedError {
   override readonly name = 'ListingError';
-  readonly code: string;
   constructor(code: string, reason: string) {
-    super(reason);
-    this.code = code;
+    super(code, reason);
   }
 }
 

@@ -1,5 +1,6 @@
 import { parseInfoHash } from '../../bittorrent/info-hash.ts';
 import { NotMasterError, type ReplicatedLog } from '../../cluster/replicated-log.ts';
+import { CodedError } from '../../runtime/coded-error.ts';
 import type { AdmissionChange, AdmissionMode } from '../tracker.ts';
 import type { ClusterClock } from './cluster-clock.ts';
 import { type ContentAdmission, MAX_LISTED } from './content-admission.ts';
@@ -14,9 +15,12 @@ import {
 } from './operations.ts';
 
 /** The admission list is full. */
-export class AdmissionError extends Error {
+export class AdmissionError extends CodedError<'ADMISSION_LIST_FULL'> {
   override readonly name = 'AdmissionError';
-  readonly code = 'ADMISSION_LIST_FULL';
+
+  constructor(message: string, options?: ErrorOptions) {
+    super('ADMISSION_LIST_FULL', message, options);
+  }
 }
 
 /**

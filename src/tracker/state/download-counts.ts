@@ -1,5 +1,6 @@
 import { parseInfoHash } from '../../bittorrent/info-hash.ts';
 import { NotMasterError, type ReplicatedLog } from '../../cluster/replicated-log.ts';
+import { CodedError } from '../../runtime/coded-error.ts';
 import { LEVELS } from '../feature-levels.ts';
 import { DEFAULT_LIMITS } from '../swarms/swarm-table.ts';
 import { BatchWriter, MAX_OPERATION_BYTES } from './operations.ts';
@@ -13,13 +14,8 @@ export const MAX_DOWNLOAD_COUNTS = 2_000;
 /** Leaves room for further downloads in the table's 31 bits. */
 export const MAX_DOWNLOADS = 1_000_000_000;
 
-export class DownloadCountsError extends Error {
+export class DownloadCountsError extends CodedError<'OLD_MEMBERS' | 'TABLE_FULL'> {
   override readonly name = 'DownloadCountsError';
-  readonly code: 'OLD_MEMBERS' | 'TABLE_FULL';
-  constructor(code: DownloadCountsError['code'], message: string) {
-    super(message);
-    this.code = code;
-  }
 }
 
 /** Returns why the cluster cannot take download counts yet. An earlier release can read neither the request nor the operation. */

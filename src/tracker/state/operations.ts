@@ -28,6 +28,7 @@
  */
 
 import { PATH_KEY_BYTES, PUBLICATION_SIGNATURE } from '../../bittorrent/publication.ts';
+import { CodedError } from '../../runtime/coded-error.ts';
 
 export const BATCH_VERSION = 1;
 /** version 1, reserved 7 (zero), cluster time 8 (float64 milliseconds). */
@@ -88,9 +89,12 @@ export const MAX_NAME_BYTES = 255;
 export const UNKNOWN_SIZE = -1;
 
 /** A batch cannot be read because it is corrupt or a newer version of the program wrote it. */
-export class BatchError extends Error {
+export class BatchError extends CodedError<'BAD_BATCH'> {
   override readonly name = 'BatchError';
-  readonly code = 'BAD_BATCH';
+
+  constructor(message: string, options?: ErrorOptions) {
+    super('BAD_BATCH', message, options);
+  }
 }
 
 /** Builds one batch in a buffer of fixed capacity. */

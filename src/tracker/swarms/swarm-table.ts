@@ -1,3 +1,4 @@
+import { CodedError } from '../../runtime/coded-error.ts';
 import { LEVELS } from '../feature-levels.ts';
 import { whole } from './growing-array.ts';
 import { HASH_WORDS, InfoHashIndex } from './info-hash-index.ts';
@@ -234,11 +235,10 @@ export const FORGET_AFTER_SECONDS = 24 * 3600;
 const ARENA_SLACK = 6;
 
 /** The table has no room. This means that the limits were not checked before the operation was logged. */
-export class TableFullError extends Error {
+export class TableFullError extends CodedError<'TABLE_FULL'> {
   override readonly name = 'TableFullError';
-  readonly code = 'TABLE_FULL';
   constructor(what: 'swarms' | 'peers') {
-    super(`the table of ${what} is full`);
+    super('TABLE_FULL', `the table of ${what} is full`);
   }
 }
 

@@ -1,4 +1,5 @@
 import type { DatabaseSync, StatementSync } from 'node:sqlite';
+import { CodedError } from '../../runtime/coded-error.ts';
 import type { Content } from '../content.ts';
 import type { ReadPage } from './select-contents.ts';
 
@@ -19,12 +20,12 @@ export function createNameIndex(db: DatabaseSync): void {
   db.exec(`CREATE INDEX IF NOT EXISTS SWARM_NAME ON SWARM (name) WHERE name IS NOT NULL`);
 }
 
-export class TooManyMatchesError extends Error {
+export class TooManyMatchesError extends CodedError<'TOO_MANY_MATCHES'> {
   override readonly name = 'TooManyMatchesError';
-  readonly code = 'TOO_MANY_MATCHES';
 
   constructor(name: string) {
     super(
+      'TOO_MANY_MATCHES',
       `more than ${MAX_PREFIX_MATCHES} contents start with ${JSON.stringify(name)}; give more of the name, or the sha1`,
     );
   }

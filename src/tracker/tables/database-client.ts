@@ -1,4 +1,5 @@
 import type { MessagePort } from 'node:worker_threads';
+import { CodedError } from '../../runtime/coded-error.ts';
 import { SILENT } from '../../runtime/logger.ts';
 import { ThreadCalls } from '../../runtime/thread-calls.ts';
 import { workerUrl } from '../../runtime/worker-url.ts';
@@ -12,12 +13,10 @@ import {
 } from './database-messages.ts';
 
 /** An error of the database thread that is not caused by its file. */
-export class DatabaseError extends Error {
+export class DatabaseError extends CodedError {
   override readonly name = 'DatabaseError';
-  readonly code: string;
   constructor(code: string, reason: string) {
-    super(reason);
-    this.code = code;
+    super(code, reason);
   }
 }
 

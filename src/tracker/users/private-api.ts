@@ -1,21 +1,12 @@
+import { CodedError } from '../../runtime/coded-error.ts';
 import type { PrivateChange } from './records.ts';
 import type { PrivateReader } from './tables/private-reader.ts';
 
 /** A change was refused as a whole. */
-export class PrivateChangeError extends Error {
+export class PrivateChangeError extends CodedError<
+  'NOT_MASTER' | 'OLD_MEMBERS' | 'PASSKEY_TAKEN' | 'HASH_TAKEN' | 'NO_USER' | 'TOO_MANY_USERS' | 'OVERLOADED'
+> {
   override readonly name = 'PrivateChangeError';
-  readonly code:
-    | 'NOT_MASTER'
-    | 'OLD_MEMBERS'
-    | 'PASSKEY_TAKEN'
-    | 'HASH_TAKEN'
-    | 'NO_USER'
-    | 'TOO_MANY_USERS'
-    | 'OVERLOADED';
-  constructor(code: PrivateChangeError['code'], message: string) {
-    super(message);
-    this.code = code;
-  }
 }
 
 export type PrivateQuestion = Exclude<keyof PrivateReader, 'close'>;

@@ -9,15 +9,19 @@ import rhea, {
   type Session,
 } from 'rhea';
 import { clientTls, isUntrusted } from '../../../net/client-tls.ts';
+import { CodedError } from '../../../runtime/coded-error.ts';
 import { CONNECT_MS, CREDIT, GOODBYE_MS } from './bounds.ts';
 import { type BrokerAccess, type BrokerAddress, LOGIN_VARIABLE } from './broker-address.ts';
 import { dataOf } from './data-section.ts';
 import { type Dialect, dialectOf, RABBITMQ_3 } from './dialect.ts';
 
 /** The broker cannot be used. The message completes the sentence "the broker URL ...". */
-export class BrokerError extends Error {
+export class BrokerError extends CodedError<'BROKER'> {
   override readonly name = 'BrokerError';
-  readonly code = 'BROKER';
+
+  constructor(message: string, options?: ErrorOptions) {
+    super('BROKER', message, options);
+  }
 }
 
 /**

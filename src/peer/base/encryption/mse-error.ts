@@ -1,3 +1,5 @@
+import { CodedError } from '../../../runtime/coded-error.ts';
+
 export type MseErrorCode =
   /** The peer did not encrypt, and encryption is required. */
   | 'NOT_ENCRYPTED'
@@ -12,12 +14,6 @@ export type MseErrorCode =
   | 'TOO_MANY_EXCHANGES';
 
 /** The encrypted handshake failed. Close the connection. */
-export class MseError extends Error {
+export class MseError extends CodedError<MseErrorCode> {
   override readonly name = 'MseError';
-  readonly code: MseErrorCode;
-
-  constructor(code: MseErrorCode, message: string) {
-    super(message);
-    this.code = code;
-  }
 }

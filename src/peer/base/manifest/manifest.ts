@@ -3,6 +3,7 @@
 
 import type { ContentFile } from '../../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import { CodedError } from '../../../runtime/coded-error.ts';
 
 export const MANIFEST_MAGIC = 0x53574d46; // "SWMF"
 export const MANIFEST_VERSION = 1;
@@ -90,14 +91,8 @@ export interface ChunkSizes {
 
 export type ManifestErrorCode = 'MALFORMED' | 'UNSUPPORTED_VERSION' | 'TOO_LARGE' | 'OTHER_TORRENT' | 'BAD_PATH';
 
-export class ManifestError extends Error {
+export class ManifestError extends CodedError<ManifestErrorCode> {
   override readonly name = 'ManifestError';
-  readonly code: ManifestErrorCode;
-
-  constructor(code: ManifestErrorCode, message: string) {
-    super(message);
-    this.code = code;
-  }
 }
 
 /** Returns 8, 64 and 128 KiB, each doubled `scale` times. */

@@ -1,4 +1,5 @@
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { CodedError } from '../../../runtime/coded-error.ts';
 
 /**
  * Carries bytes between peers over TCP, uTP or memory. This file says what an implementation must guarantee;
@@ -116,12 +117,6 @@ export type PeerTransportErrorCode =
   | 'CANNOT_LISTEN'
   | 'BROKEN';
 
-export class PeerTransportError extends Error {
+export class PeerTransportError extends CodedError<PeerTransportErrorCode> {
   override readonly name = 'PeerTransportError';
-  readonly code: PeerTransportErrorCode;
-
-  constructor(code: PeerTransportErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
-  }
 }

@@ -1,6 +1,7 @@
 import { realpathSync, statSync } from 'node:fs';
 import { lstat, realpath } from 'node:fs/promises';
 import { join } from 'node:path';
+import { CodedError } from '../../../runtime/coded-error.ts';
 import { systemReason } from '../../../runtime/file-problem.ts';
 import { forEachAtOnce } from '../../../runtime/for-each-at-once.ts';
 import { compareNames } from '../../../runtime/name-order.ts';
@@ -28,9 +29,12 @@ interface Entry {
 const LOOKING = 16;
 
 /** The share folder does not exist or cannot be read. */
-export class ShareFolderError extends Error {
+export class ShareFolderError extends CodedError<'NO_SHARE_FOLDER'> {
   override readonly name = 'ShareFolderError';
-  readonly code = 'NO_SHARE_FOLDER';
+
+  constructor(message: string, options?: ErrorOptions) {
+    super('NO_SHARE_FOLDER', message, options);
+  }
 }
 
 /**

@@ -1,3 +1,5 @@
+import { CodedError } from '../../../runtime/coded-error.ts';
+
 export type TrackerErrorCode =
   /** The tracker did not reply in time, after all attempts. */
   | 'NO_ANSWER'
@@ -24,15 +26,13 @@ export type TrackerErrorCode =
   | 'STOPPED';
 
 /** A tracker could not be reached, or its reply was an error or unusable. */
-export class TrackerError extends Error {
+export class TrackerError extends CodedError<TrackerErrorCode> {
   override readonly name = 'TrackerError';
-  readonly code: TrackerErrorCode;
   /** When to ask the tracker again, if it says so (BEP 31). Infinity means never. */
   readonly retryAfterMs: number | undefined;
 
   constructor(code: TrackerErrorCode, message: string, options: ErrorOptions & { retryAfterMs?: number } = {}) {
-    super(message, options);
-    this.code = code;
+    super(code, message, options);
     this.retryAfterMs = options.retryAfterMs;
   }
 }

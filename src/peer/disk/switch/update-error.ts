@@ -1,3 +1,5 @@
+import { CodedError } from '../../../runtime/coded-error.ts';
+
 export type UpdateErrorCode =
   /** The folder has no download of that name. */
   | 'NO_EARLIER'
@@ -17,14 +19,8 @@ export type UpdateErrorCode =
   | 'SUPERSEDED'
   | 'REMOVED';
 
-export class UpdateError extends Error {
+export class UpdateError extends CodedError<UpdateErrorCode> {
   override readonly name = 'UpdateError';
-  readonly code: UpdateErrorCode;
-
-  constructor(code: UpdateErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
-  }
 }
 
 export function sharedError(path: string): UpdateError {

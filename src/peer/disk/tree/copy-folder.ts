@@ -12,6 +12,7 @@ import {
 import { basename, dirname, join, sep } from 'node:path';
 import type { ContentFile } from '../../../bittorrent/content-layout.ts';
 import { isStorable } from '../../../bittorrent/torrent-paths.ts';
+import { CodedError } from '../../../runtime/coded-error.ts';
 import type { ManifestLink } from '../../base/manifest/manifest.ts';
 import { identityOf, isNumber } from '../file-identity.ts';
 import { LOCAL_PATHS } from '../local-paths.ts';
@@ -45,9 +46,12 @@ export interface Found {
 }
 
 /** A reason not to create something, in words for the user. */
-export class Refusal extends Error {
+export class Refusal extends CodedError<'REFUSED'> {
   override readonly name = 'Refusal';
-  readonly code = 'REFUSED';
+
+  constructor(message: string, options?: ErrorOptions) {
+    super('REFUSED', message, options);
+  }
 }
 
 /** Reaches the entries of a copy without passing any link, and tells this peer's from the user's. Paths are inside the copy. */

@@ -1,5 +1,6 @@
 import { MAX_METAINFO_BYTES } from '../../../bittorrent/metainfo.ts';
 import type { SourceFile } from '../../../bittorrent/metainfo-create.ts';
+import { CodedError } from '../../../runtime/coded-error.ts';
 import type { Attributes, ManifestFolder } from '../../base/manifest/manifest.ts';
 import type { FileCopies, FileState, FollowedLinks } from '../file-layer.ts';
 import type { OwnData } from './own-data.ts';
@@ -99,14 +100,8 @@ export type SourceErrorCode =
   | 'ABORTED';
 
 /** A file or folder cannot be shared. The message names it and says what to do. */
-export class SourceError extends Error {
+export class SourceError extends CodedError<SourceErrorCode> {
   override readonly name = 'SourceError';
-  readonly code: SourceErrorCode;
-
-  constructor(code: SourceErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
-  }
 }
 
 export const SHARE_LESS = 'share its folders one by one, or pack it into an archive';

@@ -2,6 +2,7 @@ import { encode } from '../../../bittorrent/bencode.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { SENT_SECRET_BYTES } from '../../../bittorrent/metainfo.ts';
 import { formatIp, parseIp, withoutZone } from '../../../net/address.ts';
+import { CodedError } from '../../../runtime/coded-error.ts';
 import * as field from '../message-fields.ts';
 
 /** The length of a commitment, a nonce, a proof and a pass. */
@@ -61,9 +62,12 @@ const MESSAGES = {
 export type ChannelMessage = field.MessageOf<typeof MESSAGES>;
 export type Terms = field.MessageOf<typeof MESSAGES, 'terms'>;
 
-export class ChannelError extends Error {
+export class ChannelError extends CodedError<'BAD_CHANNEL'> {
   override readonly name = 'ChannelError';
-  readonly code = 'BAD_CHANNEL';
+
+  constructor(message: string, options?: ErrorOptions) {
+    super('BAD_CHANNEL', message, options);
+  }
 }
 
 /** Encodes a message as its length in two bytes and a bencoded dictionary. */

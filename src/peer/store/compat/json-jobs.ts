@@ -3,6 +3,7 @@
 import { readdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { z } from 'zod';
+import { CodedError } from '../../../runtime/coded-error.ts';
 import type { PeerDatabase } from '../database.ts';
 import type { JobKind } from '../jobs.ts';
 
@@ -66,9 +67,12 @@ const UPDATE = z.object({
   mounts: texts.optional(),
 });
 
-export class JsonJobsError extends Error {
+export class JsonJobsError extends CodedError<'CORRUPT_FILE'> {
   override readonly name = 'JsonJobsError';
-  readonly code = 'CORRUPT_FILE';
+
+  constructor(message: string, options?: ErrorOptions) {
+    super('CORRUPT_FILE', message, options);
+  }
 }
 
 /**

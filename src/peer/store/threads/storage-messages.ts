@@ -1,3 +1,4 @@
+import { CodedError } from '../../../runtime/coded-error.ts';
 import type { LogSettings } from '../../../runtime/logger.ts';
 import type { Bitfield } from '../../base/bitfield.ts';
 import type { SentBytes } from '../../base/zeros.ts';
@@ -220,15 +221,13 @@ export interface FinishedContent {
 }
 
 /** An error from one of the store's threads, with the code of the original error (`FileError`, `StorageError`, ...). */
-export class StoreError extends Error {
+export class StoreError extends CodedError {
   override readonly name = 'StoreError';
-  readonly code: string;
   /** With CHUNKS_LOST: the chunks that must be downloaded again. */
   readonly pieces: readonly number[];
 
   constructor({ code = 'STORE_FAILED', message, pieces = [] }: StoreFailure) {
-    super(message);
-    this.code = code;
+    super(code, message);
     this.pieces = pieces;
   }
 }

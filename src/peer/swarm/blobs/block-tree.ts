@@ -8,6 +8,7 @@
 import { hash } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { ByteRange } from '../../../bittorrent/blob-messages.ts';
+import { CodedError } from '../../../runtime/coded-error.ts';
 import { cutPoint } from '../../base/manifest/cut-point.ts';
 
 /** Other sizes would still work with every peer, but their blocks would not match. */
@@ -26,9 +27,12 @@ export type BlockTree = readonly Uint8Array[];
 export type KnownBlocks = ReadonlyMap<string, Uint8Array>;
 
 /** The sender's levels do not fit together. */
-export class BlobError extends Error {
+export class BlobError extends CodedError<'BAD_BLOB'> {
   override readonly name = 'BlobError';
-  readonly code = 'BAD_BLOB';
+
+  constructor(message: string, options?: ErrorOptions) {
+    super('BAD_BLOB', message, options);
+  }
 }
 
 export async function buildTree(blob: Uint8Array): Promise<BlockTree> {

@@ -1,3 +1,5 @@
+import { CodedError } from '../../../runtime/coded-error.ts';
+
 export type WebErrorCode =
   /** The rules for addresses from strangers forbid the URL (`../../base/named-by-strangers.ts`). */
   | 'NOT_ALLOWED'
@@ -9,15 +11,13 @@ export type WebErrorCode =
   | 'FAILED';
 
 /** A web server did not send what we asked for. The message is a clause, such as `it answers with HTTP status 404`. */
-export class WebError extends Error {
+export class WebError extends CodedError<WebErrorCode> {
   override readonly name = 'WebError';
-  readonly code: WebErrorCode;
   /** When to ask again, if the server says so. */
   readonly retryAfterMs: number | undefined;
 
   constructor(code: WebErrorCode, message: string, options: ErrorOptions & { retryAfterMs?: number | undefined } = {}) {
-    super(message, options);
-    this.code = code;
+    super(code, message, options);
     this.retryAfterMs = options.retryAfterMs;
   }
 }

@@ -1,3 +1,5 @@
+import { CodedError } from '../../../runtime/coded-error.ts';
+
 /**
  * The messages between WebTorrent clients and a tracker: JSON in which info-hashes and IDs are strings with one character for each
  * byte. README.md lists them.
@@ -44,12 +46,11 @@ export interface Subject {
   readonly infoHash?: Id | undefined;
 }
 
-export class ClientMessageError extends Error {
+export class ClientMessageError extends CodedError<'BAD_MESSAGE'> {
   override readonly name = 'ClientMessageError';
-  readonly code = 'BAD_MESSAGE';
   readonly subject: Subject;
   constructor(message: string, subject: Subject = { type: 'announce' }) {
-    super(message);
+    super('BAD_MESSAGE', message);
     this.subject = subject;
   }
 }

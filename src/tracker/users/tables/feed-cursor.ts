@@ -1,10 +1,7 @@
-export class CursorError extends Error {
+import { CodedError } from '../../../runtime/coded-error.ts';
+
+export class CursorError extends CodedError<'BAD_CURSOR' | 'FOREIGN_CURSOR'> {
   override readonly name = 'CursorError';
-  readonly code: 'BAD_CURSOR' | 'FOREIGN_CURSOR';
-  constructor(code: CursorError['code'], message: string) {
-    super(message);
-    this.code = code;
-  }
 }
 
 /** The ID of the feed, and the number of the last operation that the reader has seen. `0` is the beginning of every feed. */

@@ -23,6 +23,12 @@ export class Random {
     return (t >>> 0) / 2 ** 32;
   };
 
+  readonly bytes = (length: number): Buffer => {
+    const bytes = Buffer.alloc(length);
+    for (let at = 0; at < length; at++) bytes[at] = 256 * this.next();
+    return bytes;
+  };
+
   between(min: number, max: number): number {
     return min + (max - min) * this.next();
   }

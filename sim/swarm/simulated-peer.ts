@@ -6,6 +6,7 @@ import type { DownloadState, DownloadStatus } from '../../src/peer/swarm/downloa
 import { RateLimiter } from '../../src/peer/swarm/exchange/rate-limiter.ts';
 import { Judge } from '../../src/peer/swarm/judge.ts';
 import { PiecePicker } from '../../src/peer/swarm/picking/piece-picker.ts';
+import { Scope } from '../../src/runtime/scope.ts';
 import type { Random } from '../random.ts';
 import type { Timeline } from '../timeline.ts';
 import { connect, type Machine } from './links.ts';
@@ -20,6 +21,7 @@ const VERIFY_MS = 3;
  * what `Download` does with a verified piece.
  */
 export class SimulatedPeer implements DownloadStatus {
+  readonly scope = Scope.root();
   readonly machine: Machine;
   readonly info: TorrentInfo;
   readonly have: Bitfield;

@@ -2,6 +2,8 @@ import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { addressKind, isOwnAddress } from '../../net/address-kind.ts';
 import { boundByDescriptors } from '../../net/descriptor-limit.ts';
+import type { Timer } from '../../runtime/clock.ts';
+import { Scope } from '../../runtime/scope.ts';
 import { EncryptingTransport, type EncryptionMode } from '../base/encryption/encrypting-transport.ts';
 import { PskTls } from '../base/encryption/psk-tls.ts';
 import { SentKeys } from '../base/encryption/sent-keys.ts';
@@ -43,6 +45,8 @@ const TICK_MS = 1_000;
 export interface DownloadManagerOptions {
   /** The folder of `peer.db`, created if it does not exist. */
   readonly dataFolder: string;
+  /** Default: one with the system's clock and random numbers, and no log. */
+  readonly scope?: Scope | undefined;
   /** The storage of that folder, if it is open already. The manager closes it. */
   readonly storage?: Storage;
   /** Default: TCP. */
@@ -87,14 +91,11 @@ export interface TransferRates {
  * ```
  */
 export class DownloadManager implements ContentHost {
+  readonly scope: Scope;
   /** 20 bytes, chosen at random at each start. */
   readonly peerId = newPeerId();
   readonly contents = new ContentRegistry();
-  readonly traffic: Traffic = {
-    sessions: new Set(),
-    downMeter: new SpeedMeter(performance.now()),
-    upMeter: new SpeedMeter(performance.now()),
-  };
+  readonly traffic: Traffic;
   /** Encrypted connections for sent contents and their offers. */
   readonly pskTls: PskTls;
   readonly sentKeys: SentKeys<PeerContent>;
@@ -111,7 +112,7 @@ export class DownloadManager implements ContentHost {
   readonly #handshakes = new Handshakes();
   readonly #uploadLimiter: RateLimiter;
   readonly #downloadLimiter: RateLimiter;
-  readonly #timer: NodeJS.Timeout;
+  readonly #timer: Timer;
   readonly #stop = new AbortController();
   #otherSwarms: OtherSwarms | undefined;
   #listener: PeerListener | undefined;
@@ -120,6 +121,12 @@ export class DownloadManager implements ContentHost {
 
   constructor(options: DownloadManagerOptions) {
     this.#options = options;
+    this.scope = options.scope?.child() ?? Scope.root();
+    this.traffic = {
+      sessions: new Set(),
+      downMeter: new SpeedMeter(this.scope.clock.now()),
+      upMeter: new SpeedMeter(this.scope.clock.now()),
+    };
     const transport = options.transport ?? new TcpPeerTransport();
     this.pskTls = new PskTls(transport);
     this.sentKeys = new SentKeys(this.pskTls, (link, content) => {
@@ -142,8 +149,8 @@ export class DownloadManager implements ContentHost {
       applied: (sha1, notCopied) => this.reportNotCopied(sha1, notCopied),
       manifestSaved: (sha1, hash) => this.download(sha1)?.manifest.replace(hash),
     });
-    this.#uploadLimiter = new RateLimiter(options.uploadRate ?? Number.POSITIVE_INFINITY, performance.now());
-    this.#downloadLimiter = new RateLimiter(options.downloadRate ?? Number.POSITIVE_INFINITY, performance.now());
+    this.#uploadLimiter = new RateLimiter(options.uploadRate ?? Number.POSITIVE_INFINITY, this.scope.clock.now());
+    this.#downloadLimiter = new RateLimiter(options.downloadRate ?? Number.POSITIVE_INFINITY, this.scope.clock.now());
     this.#blobServer = new BlobServer(this.#uploadLimiter);
     this.#incomingHandshakes = new IncomingHandshakes((infoHash, link) => {
       const content = this.contents.get(formatInfoHash(infoHash));
@@ -155,7 +162,7 @@ export class DownloadManager implements ContentHost {
       this.contents.wake(content);
       return content.download.connections.open(link);
     }, this.pskTls);
-    this.#timer = setInterval(() => this.#tick(), TICK_MS);
+    this.#timer = this.scope.every(TICK_MS, () => this.#tick());
   }
 
   /** The address that this peer listens on; undefined before `listen`. */
@@ -170,7 +177,7 @@ export class DownloadManager implements ContentHost {
 
   /** Changes the limits for all contents together, with immediate effect. Omitted limits stay as they are. */
   setRates({ upload, download }: Partial<TransferRates>): void {
-    const now = performance.now();
+    const now = this.scope.clock.now();
     if (upload !== undefined) this.#uploadLimiter.setRate(upload, now);
     if (download !== undefined) this.#downloadLimiter.setRate(download, now);
     for (const { download } of this.contents.active) download?.connections.ratesChanged();
@@ -268,8 +275,9 @@ export class DownloadManager implements ContentHost {
       traffic: this.traffic,
       peerId: this.peerId,
       port: () => this.#listener?.port,
-      now: () => performance.now(),
-      random: Math.random,
+      scope: content.scope,
+      now: this.scope.clock.now,
+      random: this.scope.random.next,
       uploadLimiter: this.#uploadLimiter,
       downloadLimiter: this.#downloadLimiter,
       uploadSlots,
@@ -329,13 +337,14 @@ export class DownloadManager implements ContentHost {
   }
 
   async #close(): Promise<void> {
-    clearInterval(this.#timer);
+    this.#timer.cancel();
     this.#stop.abort();
     this.#incomingHandshakes.close();
     this.#blobServer.close();
     for (const content of this.contents.all) content.disconnect();
     await this.#listener?.close();
     await this.storage.close();
+    await this.scope.close();
   }
 
   #earlierVersions(
@@ -383,7 +392,7 @@ export class DownloadManager implements ContentHost {
   /** Returns whether to accept a connection. If all slots are taken, closes a less useful session of any content. */
   #hasRoomFor({ remote }: PeerLink): boolean {
     if (this.#connections < MAX_CONNECTIONS) return true;
-    const idle = sessionToEnd(this.traffic.sessions, remote.host, performance.now());
+    const idle = sessionToEnd(this.traffic.sessions, remote.host, this.scope.clock.now());
     idle?.close(ROOM_NEEDED);
     return idle !== undefined;
   }
@@ -391,7 +400,7 @@ export class DownloadManager implements ContentHost {
   #tick(): void {
     this.#connectCrowdedOut();
     for (const content of this.contents.active) {
-      if (content.tick(performance.now())) this.#connect(content);
+      if (content.tick(this.scope.clock.now())) this.#connect(content);
       else this.contents.rest(content);
     }
   }
@@ -402,11 +411,11 @@ export class DownloadManager implements ContentHost {
     search?.askMore();
     while (candidates.size > 0 && connections?.acceptsPeers && connections.seeksPeers) {
       if (!this.#mayConnect) return void this.#crowdedOut.add(content);
-      const endpoint = candidates.next(performance.now(), (each) => this.#handshakes.isFree(each, wake));
+      const endpoint = candidates.next(this.scope.clock.now(), (each) => this.#handshakes.isFree(each, wake));
       if (!endpoint) return;
       // A tracker that knows several addresses of ours returns the others.
       if (this.#isHere(endpoint)) candidates.forget(endpoint);
-      else if (connections.isConnectedTo(endpoint)) candidates.ended(performance.now(), endpoint, true);
+      else if (connections.isConnectedTo(endpoint)) candidates.ended(this.scope.clock.now(), endpoint, true);
       else void this.#connectTo(content, connections, endpoint);
     }
   }
@@ -437,10 +446,10 @@ export class DownloadManager implements ContentHost {
       greeted = session?.greeted;
       if (session) session.start();
       else link.close();
-      if (!session) connections.candidates.ended(performance.now(), endpoint, false);
+      if (!session) connections.candidates.ended(this.scope.clock.now(), endpoint, false);
     } catch {
       // Most known addresses belong to peers that have left. Try this one again later.
-      connections.candidates.ended(performance.now(), endpoint, false);
+      connections.candidates.ended(this.scope.clock.now(), endpoint, false);
     } finally {
       this.#connecting--;
     }

@@ -5,6 +5,7 @@ import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { Metainfo, Sent } from '../../bittorrent/metainfo.ts';
 import { encodeMetainfo } from '../../bittorrent/metainfo-create.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import type { Bitfield } from '../base/bitfield.ts';
 import type { Version } from '../base/versions/version.ts';
 import type { AnnouncedContent, AnnouncingStatus, Progress } from '../discovery/announcement.ts';
@@ -49,6 +50,7 @@ export interface PeerSources extends AnnounceTargets {
 
 /** What the Download Manager does for each of its contents. */
 export interface ContentHost {
+  readonly scope: Scope;
   readonly peerId: Uint8Array;
   readonly address: PeerEndpoint | undefined;
   readonly storage: Pick<Storage, 'saveVersion' | 'staged'>;
@@ -65,6 +67,7 @@ export interface ContentHost {
  * it is paused, by the user or because of an error, the trackers are told that this peer has left.
  */
 export class PeerContent implements AnnouncedContent {
+  readonly scope: Scope;
   readonly infoHash: Uint8Array;
   /** The info-hash, 40 digits. */
   readonly sha1: string;
@@ -96,6 +99,7 @@ export class PeerContent implements AnnouncedContent {
   #closed = false;
 
   constructor(manager: ContentHost, sources: PeerSources, options: PeerContentOptions) {
+    this.scope = manager.scope.child();
     this.#manager = manager;
     this.#sources = sources;
     this.#presence = new ContentPresence(this, sources);
@@ -426,6 +430,7 @@ export class PeerContent implements AnnouncedContent {
     this.search?.close();
     this.headStart?.end();
     this.#download?.close();
+    void this.scope.close();
   }
 
   /** Tells the trackers that this peer has left. Uploads continue until `disconnect`. May be called more than once. */

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
 import { Logger, type LogSettings, SILENT } from '../../runtime/logger.ts';
+import { type Environment, Scope } from '../../runtime/scope.ts';
 import { ClusterFile } from '../discovery/cluster/cluster-file.ts';
 import type { ClusterLookup } from '../discovery/cluster/cluster-sockets.ts';
 import { lockFolder } from '../disk/folder-lock.ts';
@@ -36,6 +37,8 @@ export interface OpenPeerOptions
   readonly downloadRate?: number | undefined;
   /** How its threads log; by default they do not. */
   readonly logging?: LogSettings | undefined;
+  /** Replaces the system's clock and random numbers, in tests and simulations. */
+  readonly environment?: Partial<Environment> | undefined;
 }
 
 /** The folder of a peer's state, while the peer uses it. */
@@ -60,6 +63,7 @@ export async function openPeer(options: OpenPeerOptions): Promise<LocalPeer> {
 
 async function assemble(options: OpenPeerOptions, { path: dataFolder, release }: StateFolder): Promise<LocalPeer> {
   const { data = dataFolder, keeps, cluster, key = null, uploadRate, downloadRate, logging = SILENT } = options;
+  const scope = Scope.root({ logger: new Logger(logging, 'peer'), ...options.environment });
   // The storage threads start while the rest of the peer loads.
   const storage = new Storage(dataFolder, logging);
   const [{ Peer }, { LocalPeer }, { PATH_KEYS_FILE, PathKeys }, { HASHES_FOLDER, HashMemory }, memory] =
@@ -77,7 +81,7 @@ async function assemble(options: OpenPeerOptions, { path: dataFolder, release }:
   const lastCluster =
     remembers && !cluster.instances ? new ClusterFile(join(dataFolder, 'cluster.json'), cluster.group) : undefined;
   const { host, port, transport, localDiscovery, encryption } = options;
-  const logger = new Logger(logging, 'peer');
+  const { logger } = scope;
   // A lasting peer may start before the name server does. Without a log, nobody would learn of a wrong name, so the start fails.
   const warn = remembers && options.logging ? (message: string) => logger.warn(message) : undefined;
   const peer = await Peer.open({
@@ -85,7 +89,7 @@ async function assemble(options: OpenPeerOptions, { path: dataFolder, release }:
     pathKeys: new PathKeys(join(data, PATH_KEYS_FILE), logger),
     hashes: new HashMemory(join(data, HASHES_FOLDER), logger),
     own: { paths: [data, dataFolder, ...(options.secretPaths ?? [])], key },
-    logger,
+    scope,
     storage,
     remembers,
     cluster: { ...cluster, memory, lastCluster, warn },

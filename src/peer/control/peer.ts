@@ -1,4 +1,4 @@
-import { Logger, SILENT } from '../../runtime/logger.ts';
+import { Scope } from '../../runtime/scope.ts';
 import { openPeerTransport } from '../base/transport/open-peer-transport.ts';
 import type { PeerTransportError } from '../base/transport/peer-transport.ts';
 import type { TransportMode } from '../base/transport/transport-mode.ts';
@@ -38,7 +38,6 @@ export interface PeerOptions extends DiscoveryOptions, Omit<DownloadManagerOptio
   readonly hashes?: HashMemory | undefined;
   /** What is never shared or sent. */
   readonly own?: OwnData | undefined;
-  readonly logger?: Logger | undefined;
   /** Resumes all contents of earlier runs, and saves what the next run needs to do the same. Only one process may use this. */
   readonly remembers?: boolean;
 }
@@ -55,6 +54,8 @@ export interface PeerOptions extends DiscoveryOptions, Omit<DownloadManagerOptio
  * ```
  */
 export class Peer {
+  /** Owns all work of this peer, and closes last. */
+  readonly scope: Scope;
   readonly discovery: Discovery;
   readonly manager: DownloadManager;
   readonly contents: ContentList;
@@ -66,7 +67,8 @@ export class Peer {
   #closed: Promise<void> | undefined;
 
   /** @throws {TrackerError} BAD_INTERFACE {@link PeerTransportError} {@link StoreError} */
-  static async open(options: PeerOptions): Promise<Peer> {
+  static async open(given: PeerOptions): Promise<Peer> {
+    const options = { ...given, scope: given.scope ?? Scope.root() };
     const listeners = new Set<(event: PeerEvent) => void>();
     const onEvent = (event: PeerEvent) => {
       for (const listener of listeners) listener(event);
@@ -89,13 +91,14 @@ export class Peer {
   }
 
   private constructor(
-    { dataFolder, pathKeys: keys, hashes, own, remembers = false, logger = new Logger(SILENT, 'peer') }: PeerOptions,
+    { dataFolder, pathKeys: keys, hashes, own, remembers = false, scope }: PeerOptions & { readonly scope: Scope },
     manager: DownloadManager,
     discovery: Discovery,
     listeners: Set<(event: PeerEvent) => void>,
   ) {
     const { cluster, trackers, neighbours, network } = discovery;
     network.onMoved((addresses) => this.#moved(addresses));
+    this.scope = scope;
     this.#listeners = listeners;
     this.discovery = discovery;
     this.manager = manager;
@@ -105,12 +108,15 @@ export class Peer {
     const sources = { cluster, trackers, neighbours, pathKeys: keys, warned };
     this.contents = new ContentList(manager, sources);
     const { peerId, transport } = manager;
-    const member = { peerId, port: this.port, transport, identity: dataFolder, random: Math.random };
+    const member = { peerId, port: this.port, transport, identity: dataFolder, random: scope.random.next, scope };
     this.versions = new VersionNetwork({ ...member, cluster, neighbours });
     manager.sharePort(this.versions);
     const { contents, versions } = this;
     const publisher = keys && new Publisher(keys, versions, (warning) => this.#tell(warning));
-    this.paths = new Paths({ manager, contents, versions, keys, publisher, hashes, own, logger }, remembers);
+    this.paths = new Paths(
+      { manager, contents, versions, keys, publisher, hashes, own, scope, logger: scope.logger },
+      remembers,
+    );
   }
 
   /** The port that this peer listens on. */
@@ -152,7 +158,10 @@ export class Peer {
       this.discovery.neighbours?.close();
       await this.contents.close();
     } finally {
-      await this.discovery.close().finally(() => this.manager.close());
+      await this.discovery
+        .close()
+        .finally(() => this.manager.close())
+        .finally(() => this.scope.close());
     }
   }
 }

@@ -1,4 +1,5 @@
 import type { Logger } from '../../runtime/logger.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import type { ContentList } from '../content/content-list.ts';
 import type { DownloadManager } from '../content/download-manager.ts';
 import type { PathKeys } from '../content/signing/path-keys.ts';
@@ -18,6 +19,7 @@ export interface FollowedRequest {
 
 /** What all paths of a peer use. */
 export interface PathParts {
+  readonly scope: Scope;
   readonly manager: DownloadManager;
   readonly contents: ContentList;
   readonly versions: VersionNetwork;

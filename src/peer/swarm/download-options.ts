@@ -1,5 +1,6 @@
 import type { ContentFile } from '../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import type { EarlierVersions } from '../store/reuse/earlier-versions.ts';
 import type { Storage } from '../store/storage.ts';
 import type { OpenContent } from '../store/threads/storage-messages.ts';
@@ -23,6 +24,8 @@ export interface DownloadChoices {
 
 /** What a `Download` starts with. The Download Manager gathers it, mostly from the storage. */
 export interface DownloadOptions extends ConnectionsOptions, Omit<OpenContent, 'earlier'> {
+  /** That of its content. */
+  readonly scope: Scope;
   readonly info: TorrentInfo;
   readonly storage: Storage;
   readonly choices?: DownloadChoices | undefined;

@@ -1,4 +1,5 @@
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import type { Bitfield } from '../base/bitfield.ts';
 import type { ManifestExchange } from './blobs/manifest-exchange.ts';
 import type { SpeedMeter } from './exchange/speed-meter.ts';
@@ -10,6 +11,8 @@ export type DownloadState = 'checking' | 'downloading' | 'seeding' | 'paused';
 
 /** What all parts of a download can read. Only `Download` changes it. */
 export interface DownloadStatus {
+  /** That of its content. */
+  readonly scope: Scope;
   readonly info: TorrentInfo;
   readonly state: DownloadState;
   /** Whether the user shares it from their own files. */

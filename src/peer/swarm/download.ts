@@ -3,6 +3,7 @@ import { bytesIn, type ContentFile, contentBytes } from '../../bittorrent/conten
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import type { Bitfield } from '../base/bitfield.ts';
 import { wantedPieces } from '../base/file-choice.ts';
 import type { ManifestErrorCode } from '../base/manifest/manifest.ts';
@@ -64,6 +65,7 @@ export type DownloadEvent =
  * problem. `connections` exchanges the pieces with peers.
  */
 export class Download implements DownloadStatus {
+  readonly scope: Scope;
   readonly info: TorrentInfo;
   /** The info-hash, 40 digits. */
   readonly sha1: string;
@@ -112,6 +114,7 @@ export class Download implements DownloadStatus {
   constructor(options: DownloadOptions) {
     const { info, storage, have, now, random, choices = {} } = options;
     const { pieceLength } = info;
+    this.scope = options.scope;
     this.info = info;
     const sha1 = formatInfoHash(info.infoHash);
     this.sha1 = sha1;

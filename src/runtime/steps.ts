@@ -1,4 +1,6 @@
-// Long work is written once, as a generator that yields wherever it may pause. Its caller decides whether others get a turn there.
+import { type Clock, SYSTEM_CLOCK } from './clock.ts';
+
+// Long work is written once, as a generator that yields wherever it may pause. Its caller decides whether it does.
 
 /** The longest time for which `inTurns` keeps the thread, unless one step takes longer. */
 export const TURN_MS = 10;
@@ -20,12 +22,12 @@ export function atOnce<Result>(steps: Steps<Result>): Result {
 }
 
 /** Does the work, and lets the event loop run in between. Short work is done before this returns. */
-export async function inTurns<Result>(steps: Steps<Result>): Promise<Result> {
-  for (let endMs = performance.now() + TURN_MS; ; ) {
+export async function inTurns<Result>(steps: Steps<Result>, clock: Clock = SYSTEM_CLOCK): Promise<Result> {
+  for (let endMs = clock.now() + TURN_MS; ; ) {
     const step = steps.next();
     if (step.done) return step.value;
-    if (performance.now() < endMs) continue;
-    await new Promise((resolve) => setImmediate(resolve));
-    endMs = performance.now() + TURN_MS;
+    if (clock.now() < endMs) continue;
+    await new Promise<void>((resolve) => clock.soon(resolve));
+    endMs = clock.now() + TURN_MS;
   }
 }

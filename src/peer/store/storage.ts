@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type ContentLayout, fileAt } from '../../bittorrent/content-layout.ts';
 import { loadNative } from '../../net/platform.ts';
 import { type LogSettings, SILENT } from '../../runtime/logger.ts';
+import { Scope } from '../../runtime/scope.ts';
 import { inTurns, type Steps } from '../../runtime/steps.ts';
 import { ThreadCalls } from '../../runtime/thread-calls.ts';
 import { moving } from '../../runtime/thread-messages.ts';
@@ -101,7 +102,8 @@ export class Storage {
    * @param dataFolder contains `peer.db`; both are created if they do not exist
    * @param logging how the threads log; by default they do not
    */
-  constructor(dataFolder: string, logging: LogSettings = SILENT) {
+  constructor(dataFolder: string, owner: Scope | LogSettings = SILENT) {
+    const logging = owner instanceof Scope ? owner.logger.settings : owner;
     this.#reading = new Reading(logging);
     this.#writing = new ThreadCalls(workerUrl('./threads/writing-thread', import.meta.url), {
       workerData: { dataFolder, logging } satisfies WritingThreadOptions,

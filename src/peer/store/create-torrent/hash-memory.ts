@@ -12,6 +12,7 @@ import type { Logger } from '../../../runtime/logger.ts';
 import { makeFolder } from '../../../runtime/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
 import { replaceFile } from '../../../runtime/replace-file.ts';
+import { Scope } from '../../../runtime/scope.ts';
 import { filesOf, type Hashed, isSmall, unpack } from './torrent-plan.ts';
 
 /** The folder in the folder of the user's peers. All of them use it. */
@@ -49,9 +50,9 @@ export class HashMemory {
   /** The last write. One follows the other, because two shares may have the same path. */
   #writing: Promise<void> | undefined;
 
-  constructor(folder: string, logger: Logger) {
+  constructor(folder: string, scope: Scope | Logger) {
     this.#folder = folder;
-    this.#logger = logger;
+    this.#logger = scope instanceof Scope ? scope.logger : scope;
   }
 
   /** @param path absolute */

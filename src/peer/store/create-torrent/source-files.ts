@@ -1,5 +1,6 @@
 import { lstat, readlink, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
+import { Scope } from '../../../runtime/scope.ts';
 import { foundFile, nowNs } from '../../disk/tree/found-entries.ts';
 import { OwnDataCheck } from '../../disk/tree/own-data.ts';
 import { digestOf, FilePacker, filesIn, withFiles } from '../../disk/tree/packed-files.ts';
@@ -21,6 +22,8 @@ import { type Lease, OWN_THREAD, withLease } from '../threads/thread-pool.ts';
 export { type FoundFile, listTooLong, type Source, SourceError } from '../../disk/tree/source.ts';
 
 export interface ScanOptions extends ScanChoices {
+  /** Owns the work on the threads. By default, it belongs to no peer. */
+  readonly scope?: Scope | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -72,6 +75,7 @@ export async function findAgain(
   source: Source,
   paths: ReadonlySet<string>,
   signal?: AbortSignal,
+  _scope = Scope.root(),
 ): Promise<Source | undefined> {
   const textOf = ({ path }: Pick<FoundFile, 'path'>) => path.join('/');
   const folders = new Map(source.folders.map((folder) => [textOf(folder), folder]));

@@ -1,4 +1,5 @@
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { inTurns } from '../../../runtime/steps.ts';
 import { moving } from '../../../runtime/thread-messages.ts';
 import { sharedPathOf } from '../../base/manifest/manifest.ts';
@@ -16,6 +17,8 @@ const MOST_CHUNKED_COPIES = 4;
 const LEAST_CHUNKED_BYTES = 256 * 1024 * 1024;
 
 export interface EarlierVersionsOptions {
+  /** Of the download. Closing it has the effect of `forget`, and later searches fail. */
+  readonly scope?: Scope;
   /** Their sha1s, newest first. */
   readonly sha1s: readonly string[];
   /** See `Sought`. */

@@ -1,4 +1,5 @@
 import { availableParallelism } from 'node:os';
+import type { Scope } from '../../../runtime/scope.ts';
 import { ThreadCalls } from '../../../runtime/thread-calls.ts';
 import type { ParametersOf, ResultOf } from '../../../runtime/thread-messages.ts';
 import { workerUrl } from '../../../runtime/worker-url.ts';
@@ -87,7 +88,7 @@ export async function endIdleThreads(): Promise<void> {
  * Lets idle threads wait longer, for a caller that will make more torrents.
  * @returns a function that ends this; it may be called more than once
  */
-export function keepTorrentThread(): () => void {
+export function keepTorrentThread(_scope?: Scope): () => void {
   let isKept = true;
   keepers++;
   return () => {

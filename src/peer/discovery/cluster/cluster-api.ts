@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { MAX_CONTENT_NAME_BYTES } from '../../../bittorrent/content-query.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { authority } from '../../../net/address.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { httpGet } from '../trackers/http-get.ts';
 import { TrackerError } from '../trackers/tracker-error.ts';
 import { refuseRedirect } from './cluster-identity.ts';
@@ -17,6 +18,7 @@ export const MAX_FAILURES = 5;
 
 /** Finds instances to ask. */
 export interface InstanceFinder {
+  readonly scope?: Scope;
   /** Ends all requests. */
   readonly signal: AbortSignal;
   /** @throws {TrackerError} NO_TRACKER, STOPPED */
@@ -118,7 +120,7 @@ async function ask<Answer>(finder: InstanceFinder, path: string, schema: z.ZodTy
     let reply: Awaited<ReturnType<typeof httpGet>>;
     try {
       const limits = { maxBytes: MAX_ANSWER_BYTES, timeoutMs: API_TIMEOUT_MS, follow: refuseRedirect };
-      reply = await httpGet(`http://${at}${path}`, { ...limits, signal: finder.signal });
+      reply = await httpGet(`http://${at}${path}`, { ...limits, scope: finder.scope, signal: finder.signal });
     } catch (error) {
       const { code } = error as TrackerError;
       finder.forget(endpoint);

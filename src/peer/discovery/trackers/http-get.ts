@@ -2,12 +2,14 @@ import type { IncomingMessage, RequestOptions } from 'node:http';
 import { promisify } from 'node:util';
 import type { AddressFamily } from '../../../net/address.ts';
 import { clientTls } from '../../../net/client-tls.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { stopped, TrackerError } from './tracker-error.ts';
 
 export const HTTP_TIMEOUT_MS = 30_000;
 export const MAX_REDIRECTS = 5;
 
 export interface GetOptions {
+  readonly scope?: Scope | undefined;
   readonly signal: AbortSignal;
   /** Longest accepted body, in bytes, both before and after decompression. */
   readonly maxBytes: number;

@@ -1,6 +1,7 @@
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
 import { MAX_METAINFO_BYTES } from '../../../bittorrent/metainfo.ts';
+import { Scope } from '../../../runtime/scope.ts';
 import { WebClient } from './web-client.ts';
 import { statusError, WebError } from './web-error.ts';
 
@@ -14,7 +15,7 @@ const ACCEPT = 'application/x-bittorrent, */*;q=0.1';
  * Downloads a torrent file from a URL that the user typed.
  * @throws {WebError} or the reason of `cancel`
  */
-export async function fetchTorrent(url: URL, cancel?: AbortSignal): Promise<Uint8Array> {
+export async function fetchTorrent(url: URL, cancel?: AbortSignal, _scope: Scope = Scope.root()): Promise<Uint8Array> {
   const client = new WebClient();
   const stop = new AbortController();
   const signal = cancel ? AbortSignal.any([stop.signal, cancel]) : stop.signal;

@@ -1,5 +1,7 @@
 import { BlockList } from 'node:net';
 import { networkInterfaces } from 'node:os';
+import type { Clock } from '../runtime/clock.ts';
+import { SYSTEM_CLOCK } from '../runtime/clock.ts';
 import { formatIpv4, formatIpv6, IPV4_BYTES, parseIp, withoutZone } from './address.ts';
 
 /**
@@ -29,21 +31,25 @@ export function isIpv4LinkLocal(host: string): boolean {
 }
 
 /** Returns whether an interface of this machine has the address. */
-export function isOwnAddress(host: string): boolean {
-  const now = performance.now();
-  if (now - ownReadAtMs > OWN_ADDRESSES_MS) {
-    const all = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
-    own = new Set(all.map(({ address }) => withoutZone(address)));
-    ownReadAtMs = now;
-  }
-  const bytes = parseIp(withoutZone(host));
-  return bytes !== undefined && own.has(bytes.length === IPV4_BYTES ? formatIpv4(bytes) : formatIpv6(bytes));
+export const isOwnAddress = ownAddressCheck(() => networkInterfaces(), SYSTEM_CLOCK);
+
+/** Returns `isOwnAddress` for the machine with these interfaces. */
+export function ownAddressCheck(interfaces: typeof networkInterfaces, clock: Clock): (host: string) => boolean {
+  let own: ReadonlySet<string> = new Set();
+  let readAtMs = Number.NEGATIVE_INFINITY;
+  return (host) => {
+    if (clock.now() - readAtMs > OWN_ADDRESSES_MS) {
+      const all = Object.values(interfaces()).flatMap((each) => each ?? []);
+      own = new Set(all.map(({ address }) => withoutZone(address)));
+      readAtMs = clock.now();
+    }
+    const bytes = parseIp(withoutZone(host));
+    return bytes !== undefined && own.has(bytes.length === IPV4_BYTES ? formatIpv4(bytes) : formatIpv6(bytes));
+  };
 }
 
-/** Milliseconds to cache the addresses of this machine. They can change, but listing them costs more than the rest of a check. */
+/** How long to cache a machine's addresses. They can change, but listing them costs more than the rest of a check. */
 const OWN_ADDRESSES_MS = 5_000;
-let own: ReadonlySet<string> = new Set();
-let ownReadAtMs = Number.NEGATIVE_INFINITY;
 
 /** From the IANA registries of special-purpose addresses (RFC 6890 and its successors). */
 const KINDS: readonly (readonly [AddressKind, BlockList])[] = [

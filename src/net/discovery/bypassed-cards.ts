@@ -53,7 +53,7 @@ function neighbourOf(own: NetworkInterfaceInfo, twins: readonly string[]): strin
 }
 
 /** Returns the address from which datagrams to a host leave; undefined without a route. */
-async function sourceTowards(host: string): Promise<string | undefined> {
+export async function sourceTowards(host: string): Promise<string | undefined> {
   const socket = createSocket('udp4');
   try {
     socket.connect(DISCARD_PORT, host);

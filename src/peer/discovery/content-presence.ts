@@ -1,11 +1,13 @@
+import { formatInfoHash } from '../../bittorrent/info-hash.ts';
+import { backoffMs } from '../../runtime/backoff.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
+import { Scope } from '../../runtime/scope.ts';
 import { AnnouncingEverywhere, type Askable } from './announce-everywhere.ts';
-import type { AnnouncedContent, AnnounceEvents, Announcing } from './announcement.ts';
+import type { AnnouncedContent, AnnounceEvents } from './announcement.ts';
 import { withTimeout } from './trackers/with-timeout.ts';
 
-/** If no connected peer has anything we need, ask the trackers for more peers after this time. The delay doubles each time. */
-const FIRST_HUNGER_MS = 5_000;
-const LONGEST_HUNGER_MS = 30_000;
+/** When to ask the trackers for more peers, while no connected peer has anything we need. */
+const HUNGER = { firstMs: 5_000, longestMs: 30_000 };
 /** How long the `stopped` announce waits for the reply to the first announce. */
 const FIRST_ANSWER_MS = 1_000;
 /** A tracker may word its warning differently each time. */
@@ -20,48 +22,134 @@ interface PresentContent extends AnnouncedContent {
   readonly tiers: readonly (readonly string[])[];
 }
 
+/** How a content wants to be announced. */
+export interface PresenceOptions extends Omit<Askable, keyof AnnounceTargets> {
+  /** The first announce waits for this. It must not reject. */
+  readonly turn?: Promise<void> | undefined;
+}
+
+export interface PresenceEvents extends Required<AnnounceEvents> {
+  /** The announces have begun. */
+  entered?(): void;
+}
+
+interface DesiredPresence {
+  readonly options: PresenceOptions;
+  readonly events: PresenceEvents;
+  /** True once `options.turn` has resolved. */
+  isDue: boolean;
+}
+
+interface Present {
+  readonly kind: 'present';
+  readonly announcing: AnnouncingEverywhere;
+  /** Resolves once a tracker has replied or failed. */
+  readonly answered: Promise<void>;
+}
+
+type State = typeof ABSENT | Present | { readonly kind: 'leaving'; readonly farewell: Promise<void> };
+
+const ABSENT = { kind: 'absent' } as const;
+
 /**
- * The announces of one content, which enters and leaves its swarm whenever it is resumed and paused. Each stay is one `Announcing`.
- * This class keeps them in order, so that trackers never get `started` and `stopped` the wrong way round.
+ * The announces of one content. The content only says whether it wants to be present. The state follows in a circle,
+ * absent -> present -> leaving -> absent, so trackers never get `started` and `stopped` the wrong way round.
  */
 export class ContentPresence {
   readonly #content: PresentContent;
   readonly #targets: AnnounceTargets;
+  readonly #scope: Scope;
   readonly #warnings = new LazySet<string>();
-  #announcing: AnnouncingEverywhere | undefined;
-  /** Settles once a tracker has replied or failed. */
-  #answered: Promise<void> = Promise.resolve();
-  #farewell: Promise<unknown> = Promise.resolve();
-  #hungerMs = FIRST_HUNGER_MS;
+  #desired: DesiredPresence | undefined;
+  /** Only `#step` changes it. */
+  #state: State = ABSENT;
+  #hungryRequests = 0;
   #hungryAtMs = 0;
 
-  constructor(content: PresentContent, targets: AnnounceTargets) {
+  /** @param scope the content's. Once it is closed, no announces begin, but `setAbsent` still tells the trackers */
+  constructor(content: PresentContent, targets: AnnounceTargets, scope: Scope = Scope.root()) {
     this.#content = content;
     this.#targets = targets;
+    this.#scope = scope;
   }
 
   /** Undefined while the content is not announced. */
   get announcing(): AnnouncingEverywhere | undefined {
-    return this.#announcing;
+    return this.#state.kind === 'present' ? this.#state.announcing : undefined;
   }
 
-  /** The last `stopped` announce. Later announces must not overtake it. */
-  get farewell(): Promise<unknown> {
-    return this.#farewell;
+  /** Resolves once the trackers know of the last `setAbsent`, or have had a few seconds to acknowledge it. */
+  get farewell(): Promise<void> {
+    return this.#state.kind === 'leaving' ? this.#state.farewell : Promise.resolve();
   }
 
-  /** Resolves when `enter` may be called. @param turn something else to wait for first */
+  /**
+   * Has the content announced, but not before this returns. Until the announces begin, the latest call counts. After
+   * that, a call changes nothing: for other trackers, call `setAbsent` first.
+   * @param events gets each warning only once, however often the content leaves and returns
+   */
+  setPresent(options: PresenceOptions, events: PresenceEvents): void {
+    if (this.#state.kind === 'present') return;
+    const desired = { options, events, isDue: false };
+    this.#desired = desired;
+    void Promise.resolve(options.turn).then(() => {
+      desired.isDue = true;
+      this.#step();
+    });
+  }
+
+  /** Ends the announces. Trackers get `stopped`, even if `setPresent` follows immediately. */
+  setAbsent(): void {
+    this.#desired = undefined;
+    this.#step();
+  }
+
+  /** @deprecated use `setPresent` */
   ready(turn: Promise<void> | undefined): Promise<unknown> {
-    return turn?.then(() => this.#farewell) ?? this.#farewell;
+    return turn?.then(() => this.farewell) ?? this.farewell;
   }
 
-  /** Announces the content until `leave`. It must not be announced already. `events` gets each warning only once, over all stays. */
-  enter(ownTrackers: Omit<Askable, keyof AnnounceTargets>, events: Required<AnnounceEvents>): void {
+  /** @deprecated use `setPresent` */
+  enter(options: PresenceOptions, events: PresenceEvents): void {
+    this.#desired = { options, events, isDue: true };
+    this.#step();
+  }
+
+  /** @deprecated use `setAbsent` */
+  leave(): void {
+    this.setAbsent();
+  }
+
+  /** Asks for more peers, at growing intervals. @param isHungry true if no connected peer has anything we need */
+  tick(nowMs: number, isHungry: boolean): void {
+    if (isHungry && nowMs < this.#hungryAtMs) return;
+    if (isHungry) this.announcing?.morePeers();
+    this.#hungryRequests = isHungry ? this.#hungryRequests + 1 : 0;
+    this.#hungryAtMs = nowMs + backoffMs(HUNGER, this.#hungryRequests);
+  }
+
+  /** Takes the next step towards what is desired. Not an async loop, which every idle content would keep in memory. */
+  #step(): void {
+    const state = this.#state;
+    const desired = this.#desired;
+    if (state.kind === 'absent' && desired?.isDue && !this.#scope.isClosed) {
+      this.#state = this.#enter(desired);
+      this.#log('announces begin');
+      desired.events.entered?.();
+    } else if (state.kind === 'present' && !desired) {
+      const farewell = this.#leave(state).finally(() => {
+        this.#state = ABSENT;
+        this.#step();
+      });
+      this.#state = { kind: 'leaving', farewell };
+    }
+  }
+
+  #enter({ options, events }: DesiredPresence): Present {
     const answered = Promise.withResolvers<void>();
-    this.#answered = answered.promise;
-    this.#announcing = new AnnouncingEverywhere(
+    const announcing = new AnnouncingEverywhere(
       this.#content,
-      { ...this.#targets, ...ownTrackers },
+      { ...this.#targets, ...options },
       {
         ...events,
         peers: (peers, source) => {
@@ -74,36 +162,26 @@ export class ContentPresence {
           events.warned(message);
         },
         failed: (error) => {
+          // The message may quote a passkey.
+          this.#log(`an announce failed: ${error.code}`);
           answered.resolve();
           events.failed(error);
         },
       },
     );
-  }
-
-  /** Tells the trackers that this peer has left, if the content is announced. `farewell` resolves when that is over. */
-  leave(): void {
-    const announcing = this.#announcing;
-    this.#announcing = undefined;
-    if (announcing) this.#farewell = this.#takeLeave(announcing, this.#answered);
-  }
-
-  /** Asks for more peers, at growing intervals. @param isHungry true if no connected peer has anything we need */
-  tick(nowMs: number, isHungry: boolean): void {
-    if (!isHungry) {
-      this.#hungerMs = FIRST_HUNGER_MS;
-      this.#hungryAtMs = nowMs + this.#hungerMs;
-    } else if (nowMs >= this.#hungryAtMs) {
-      this.#announcing?.morePeers();
-      this.#hungerMs = Math.min(2 * this.#hungerMs, LONGEST_HUNGER_MS);
-      this.#hungryAtMs = nowMs + this.#hungerMs;
-    }
+    return { kind: 'present', announcing, answered: answered.promise };
   }
 
   /** Waits for the first announce. If `stopped` overtook it, the tracker would list this peer until it expires. */
-  async #takeLeave(announcing: Announcing, answered: Promise<void>): Promise<void> {
+  async #leave({ announcing, answered }: Present): Promise<void> {
     const expectedForMs = this.#content.tiers.length === 0 ? this.#targets.cluster?.expectedForMs : undefined;
-    await withTimeout(Math.min(FIRST_ANSWER_MS, expectedForMs ?? FIRST_ANSWER_MS), NEVER_RAISED, answered);
-    await announcing.stop();
+    const waitMs = Math.min(FIRST_ANSWER_MS, expectedForMs ?? FIRST_ANSWER_MS);
+    await withTimeout(waitMs, NEVER_RAISED, answered);
+    const isAcknowledged = await announcing.stop();
+    this.#log(isAcknowledged ? 'announces ended' : 'announces ended, but a tracker did not acknowledge it');
+  }
+
+  #log(message: string): void {
+    this.#scope.logger.debug(`${formatInfoHash(this.#content.infoHash)}: ${message}`);
   }
 }

@@ -1,4 +1,5 @@
 import { parseInfoHash } from '../../bittorrent/info-hash.ts';
+import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { isLoopback } from '../../net/address.ts';
 import type { Version } from '../base/versions/version.ts';
 import type { ContentsPage, ContentsQuery, ListedContent } from './cluster/cluster-api.ts';
@@ -15,6 +16,7 @@ import type { NearbyContent } from './local/nearby-contents.ts';
 import type { Neighbourhood } from './local/neighbourhood.ts';
 import { besideCluster, mergedPage } from './merged-list.ts';
 import type { PeerInfoRequester } from './peer-info-requester.ts';
+import { type PeersOfLink, peersOfLink } from './peers-of-link.ts';
 import { ConcurrencyLimit } from './trackers/concurrency-limit.ts';
 import { TrackerError } from './trackers/tracker-error.ts';
 import { pause, withTimeout } from './trackers/with-timeout.ts';
@@ -151,6 +153,11 @@ export class Directory {
     if (!this.#neighbours) return undefined;
     const { found, isAnswered } = await (await this.#listOf(this.#neighbours)).nearby;
     return { names: [...new Set(found.all.flatMap(({ name }) => name ?? []))], isAnswered };
+  }
+
+  /** Looks up the peers that a magnet link names. */
+  peersOfLink(named: readonly PeerEndpoint[]): Promise<PeersOfLink> {
+    return peersOfLink(named);
   }
 
   close(): void {

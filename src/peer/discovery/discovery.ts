@@ -1,5 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isLoopback } from '../../net/address.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import type { PeerTransport } from '../base/transport/peer-transport.ts';
 import type { LinkEvent } from './cluster/cluster-link.ts';
 import type { ClusterLookup } from './cluster/cluster-sockets.ts';
@@ -9,6 +10,7 @@ import { Neighbourhood } from './local/neighbourhood.ts';
 import { mdnsMeeting } from './machines/mdns-meeting.ts';
 import type { Meeting } from './machines/meeting.ts';
 import { trackerMeeting } from './machines/tracker-meeting.ts';
+import type { MachineNetwork } from './network/machine-network.ts';
 import { type MdnsBlocked, Network } from './network/network.ts';
 import { PeerInfoRequester } from './peer-info-requester.ts';
 import { TrackerClient } from './trackers/tracker-client.ts';
@@ -22,6 +24,8 @@ export interface DiscoveryOptions {
   readonly host?: string | undefined;
   /** Finds names and peers in the same network without a tracker, and opens firewalls for them. Default: true. */
   readonly localDiscovery?: boolean | undefined;
+  /** Default: the real one. */
+  readonly network?: MachineNetwork | undefined;
 }
 
 /** All the ways in which one peer finds contents, peers and machines, on one `Network`. */
@@ -38,9 +42,13 @@ export class Discovery {
   readonly transport: PeerTransport;
 
   /** Call `cluster.open` next. */
-  constructor(options: DiscoveryOptions, transport: PeerTransport, onEvent: (event: DiscoveryEvent) => void) {
-    const { cluster, host, localDiscovery = true } = options;
-    const network = new Network({ ...cluster, host, onBlocked: onEvent });
+  constructor(
+    options: DiscoveryOptions & { readonly scope: Scope },
+    transport: PeerTransport,
+    onEvent: (event: DiscoveryEvent) => void,
+  ) {
+    const { cluster, host, scope, localDiscovery = true } = options;
+    const network = new Network({ ...cluster, host, scope, machine: options.network, onBlocked: onEvent });
     const prefersNetwork = localDiscovery && !isLoopback(host ?? '');
     this.network = network;
     this.neighbours = localDiscovery ? new Neighbourhood({ network, transport, onBlockage: onEvent }) : undefined;

@@ -1,5 +1,6 @@
 import { isIP } from 'node:net';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
+import { Scope } from '../../runtime/scope.ts';
 import { mayTellOf } from '../base/named-by-strangers.ts';
 import { addressesOf, type LookUp } from './trackers/tracker-address.ts';
 
@@ -16,10 +17,16 @@ export interface PeersOfLink {
 }
 
 /** Looks up the peers in a magnet link, and separates those that must not be contacted. Ignores unknown names. */
-export async function peersOfLink(named: readonly PeerEndpoint[], lookUp?: LookUp): Promise<PeersOfLink> {
+export async function peersOfLink(
+  named: readonly PeerEndpoint[],
+  lookUp?: LookUp,
+  parent = Scope.root(),
+): Promise<PeersOfLink> {
   const peers: PeerEndpoint[] = [];
   const refused: PeerEndpoint[] = [];
-  const signal = AbortSignal.timeout(NAMES_MS);
+  const scope = parent.child();
+  const { signal } = scope;
+  scope.after(NAMES_MS, () => void scope.close());
   const names = new Set(named.map(({ host }) => host).filter((host) => isIP(host) === 0));
   const wanted = new Set([...names].slice(0, MAX_NAMES));
   await Promise.all(
@@ -31,6 +38,6 @@ export async function peersOfLink(named: readonly PeerEndpoint[], lookUp?: LookU
       peers.push(...allowed);
       if (allowed.length < found.length) refused.push(peer);
     }),
-  );
+  ).finally(() => scope.close());
   return { peers, refused };
 }

@@ -1,11 +1,20 @@
+import type { Clock } from '../../../runtime/clock.ts';
+import { SYSTEM_CLOCK } from '../../../runtime/clock.ts';
+
 /** Limits how often something is sent: `burst` times in a row after a pause, and then `perSecond` times a second. */
 export class Allowance {
   readonly #burst: number;
   readonly #perSecond: number;
+  readonly #clock: Clock;
   #left: number;
-  #countedAtMs = performance.now();
+  #countedAtMs: number;
 
-  constructor({ burst, perSecond }: { readonly burst: number; readonly perSecond: number }) {
+  constructor(
+    { burst, perSecond }: { readonly burst: number; readonly perSecond: number },
+    clock: Clock = SYSTEM_CLOCK,
+  ) {
+    this.#clock = clock;
+    this.#countedAtMs = clock.now();
     this.#burst = burst;
     this.#perSecond = perSecond;
     this.#left = burst;
@@ -13,7 +22,7 @@ export class Allowance {
 
   /** How many may be sent now, with a fraction. */
   get left(): number {
-    const now = performance.now();
+    const now = this.#clock.now();
     this.#left = Math.min(this.#burst, this.#left + ((now - this.#countedAtMs) * this.#perSecond) / 1_000);
     this.#countedAtMs = now;
     return this.#left;

@@ -3,6 +3,7 @@ import { networkInterfaces } from 'node:os';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { DEFAULT_GROUP, groupText } from '../../../bittorrent/tracker-service.ts';
 import { isLoopback } from '../../../net/address.ts';
+import { ownAddressCheck } from '../../../net/address-kind.ts';
 import { AddressWatch, reachableAddresses } from '../../../net/address-watch.ts';
 import {
   type InterfaceChoice,
@@ -14,6 +15,9 @@ import { MdnsSocket, type ResponseListener } from '../../../net/discovery/mdns-s
 import type { MdnsTrouble } from '../../../net/discovery/mdns-trouble.ts';
 import { type MulticastSocket, openMulticastSocket } from '../../../net/discovery/multicast-socket.ts';
 import { type Closable, SocketSet } from '../../../net/udp/socket-set.ts';
+import { Scope } from '../../../runtime/scope.ts';
+import type { MachineNetwork } from './machine-network.ts';
+import { SYSTEM_NETWORK } from './machine-network.ts';
 import { ANY_HOST, type OnDatagram, openRequestSocket, type RequestSocket } from './request-socket.ts';
 
 const DOMAIN = '_swarmkeeper-peer._udp.local';
@@ -45,6 +49,10 @@ export interface NetworkSettings extends InterfaceChoice {
   readonly onBlocked?: (blocked: MdnsBlocked) => void;
   /** The cluster's multicast group. Peers with different groups do not hear each other, as they do not find each other's clusters. */
   readonly group: PeerEndpoint;
+  /** Default: the real one. */
+  readonly machine?: MachineNetwork | undefined;
+  /** By default, the network has a root scope of its own. */
+  readonly scope?: Scope | undefined;
   /** For tests: the links, and what opens their sockets. */
   readonly system?: typeof SYSTEM;
 }
@@ -83,6 +91,11 @@ export class Sockets<Socket extends Closable> extends SocketSet<Socket> {
 /** Knows this machine's interfaces, and owns the sockets with which a peer finds the cluster, its neighbours and machines. */
 export class Network {
   readonly settings: NetworkSettings;
+  readonly machine: MachineNetwork;
+  /** Closes with the network. Every way of finding works in a scope below it. */
+  readonly scope: Scope;
+  /** Returns whether any interface of the machine has the address. */
+  readonly isOwnAddress: (host: string) => boolean;
   readonly #system: typeof SYSTEM;
   readonly #sockets = new Set<Sockets<Closable>>();
   readonly #listeners = new Set<(added: readonly string[]) => void>();
@@ -94,6 +107,9 @@ export class Network {
 
   constructor(settings: NetworkSettings) {
     this.settings = settings;
+    this.machine = settings.machine ?? SYSTEM_NETWORK;
+    this.scope = settings.scope?.child() ?? Scope.root();
+    this.isOwnAddress = ownAddressCheck(this.machine.interfaces, this.scope.clock);
     this.#system = settings.system ?? SYSTEM;
     this.#seen = this.#look();
   }

@@ -96,7 +96,7 @@ test('follows a limited number of redirects, but never from https to http', asyn
     FIELDS,
     NEVER,
   );
-  await assert.rejects(downgraded, { code: 'MALFORMED_REPLY', message: /from https to http/ });
+  await assert.rejects(downgraded, { code: 'MALFORMED_REPLY', message: /from https to http/i });
 });
 
 test('requires a trusted certificate over https', async () => {

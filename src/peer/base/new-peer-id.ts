@@ -1,13 +1,13 @@
-import { randomBytes } from 'node:crypto';
 import { programVersion } from '../../runtime/program-version.ts';
+import { type RandomSource, SYSTEM_RANDOM } from '../../runtime/random-source.ts';
 
 /** Returns a random peer ID of 20 bytes that names this client and its version, such as `-Sk0200-` for 0.2.0 (BEP 20). */
-export function newPeerId(): Uint8Array {
+export function newPeerId(random: RandomSource = SYSTEM_RANDOM): Uint8Array {
   const numbers = programVersion().split(/\D/, 3).map(Number);
   // One character for each number; those above 9 are letters.
   const version = numbers.map((number) => Math.min(number, 35).toString(36).toUpperCase()).join('');
   const prefix = Buffer.from(`-Sk${version}0-`);
-  return new Uint8Array(Buffer.concat([prefix, randomBytes(20 - prefix.length)]));
+  return new Uint8Array(Buffer.concat([prefix, random.bytes(20 - prefix.length)]));
 }
 
 /** Returns whether a peer ID names any release of this client. */

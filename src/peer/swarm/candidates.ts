@@ -1,5 +1,10 @@
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
+import { backoffMs } from '../../runtime/backoff.ts';
+import { codeOf } from '../../runtime/coded-error.ts';
 import { LazyMap } from '../../runtime/lazy-collections.ts';
+import { RecentMap } from '../../runtime/recent-map.ts';
+import { failureReason } from '../base/transport/failure-reason.ts';
+import { isNearby } from '../base/transport/nearby.ts';
 
 /** Peer addresses kept for one content. */
 export const MAX_CANDIDATES = 2000;
@@ -16,6 +21,17 @@ export const RETRY_MS = 1_000;
 export const LONGEST_RETRY_MS = 60_000;
 /** Wait after a useful connection. */
 export const AFTER_USE_MS = 15_000;
+/** Addresses that are kept in reserve after MAX_FAILURES. A connected peer refuses us at all its other addresses. */
+const MAX_RESERVE = 64;
+/** Addresses that are tried early because one connection has failed. */
+export const MAX_ALTERNATIVES = 16;
+const RETRIES = { firstMs: RETRY_MS, longestMs: LONGEST_RETRY_MS };
+
+export interface PeerFailure {
+  readonly endpoint: PeerEndpoint;
+  /** A phrase such as `connection refused`. */
+  readonly reason: string;
+}
 
 export interface KnownPeer extends PeerEndpoint {
   /** True if the user named it. It may be the only source, and may be switched on at any time, so it is retried forever. */
@@ -34,6 +50,8 @@ interface Candidate {
   nextTryMs: number;
   /** True while connecting or connected. */
   busy: boolean;
+  /** True if the last attempt reached a peer, even one that refused us. */
+  wasReached: boolean;
 }
 
 /**
@@ -41,8 +59,12 @@ interface Candidate {
  * all others, so that a hostile peer cannot keep us from trying the others for long.
  */
 export class Candidates {
+  /** Why the latest attempt failed, or the latest connection was lost. The address may be forgotten since. */
+  lastFailure: PeerFailure | undefined;
   /** Least recently tried first. */
   readonly #byName = new LazyMap<string, Candidate>();
+  /** None of these is in `#byName`. */
+  #reserve: RecentMap<string, Candidate> | undefined;
   #hearsay = 0;
   /** Whose turn it is. */
   #isHearsayNext = false;
@@ -73,7 +95,16 @@ export class Candidates {
     }
     if (there || this.#byName.size >= MAX_CANDIDATES || (isHearsay && this.#hearsay >= MAX_HEARSAY)) return false;
     if (isHearsay) this.#hearsay++;
-    this.#byName.set(name, { endpoint: { host, port }, isNamed, isHearsay, failures: 0, nextTryMs: 0, busy: false });
+    this.#reserve?.delete(name);
+    this.#byName.set(name, {
+      endpoint: { host, port },
+      isNamed,
+      isHearsay,
+      failures: 0,
+      nextTryMs: 0,
+      busy: false,
+      wasReached: false,
+    });
     return true;
   }
 
@@ -97,16 +128,37 @@ export class Candidates {
     return found.endpoint;
   }
 
-  /** Records that connecting failed or the connection ended. @param useful true if the connection was worth repeating */
+  /** Records that a connection ended. @param useful true if it was worth repeating */
   ended(nowMs: number, endpoint: PeerEndpoint, useful: boolean): void {
-    const name = formatEndpoint(endpoint);
-    const candidate = this.#byName.get(name);
-    if (!candidate) return;
-    candidate.busy = false;
-    candidate.failures = useful ? 0 : candidate.failures + 1;
-    const waitMs = Math.min(LONGEST_RETRY_MS, RETRY_MS * 2 ** (candidate.failures - 1));
-    candidate.nextTryMs = nowMs + (useful ? AFTER_USE_MS : waitMs);
-    if (candidate.failures >= MAX_FAILURES && !candidate.isNamed) this.forget(endpoint);
+    this.#release(nowMs, endpoint, useful ? 'useful' : 'useless');
+  }
+
+  /** Records that connecting failed. @param error of `PeerTransport.connect` */
+  failed(nowMs: number, endpoint: PeerEndpoint, error: unknown): void {
+    if (codeOf(error) !== 'ABORTED') this.lastFailure = { endpoint, reason: failureReason(error) };
+    this.#release(nowMs, endpoint, 'unreached');
+  }
+
+  /**
+   * Makes the addresses due that may lead to the peer of a failing connection. That includes its own address, where
+   * another transport or route may work. A peer that refuses us does not say who it is, so the others are a guess.
+   */
+  retryAlternatives(failing: PeerEndpoint): void {
+    const own = this.#byName.get(formatEndpoint(failing));
+    if (own) own.busy = false;
+    const alternatives = [...this.#byName.values(), ...(this.#reserve?.values() ?? [])]
+      .map((candidate) => ({ candidate, signs: signsOfSamePeer(candidate, failing) }))
+      .filter(({ signs }) => signs >= ENOUGH_SIGNS)
+      .sort((a, b) => Number(a.candidate.busy) - Number(b.candidate.busy) || b.signs - a.signs);
+    for (const { candidate } of alternatives.slice(0, MAX_ALTERNATIVES)) {
+      candidate.failures = 0;
+      this.add({ ...candidate.endpoint, isHearsay: candidate.isHearsay, isWaiting: true });
+    }
+  }
+
+  /** Frees the addresses that only `retryAlternatives` would use. */
+  forgetReserve(): void {
+    this.#reserve = undefined;
   }
 
   has(endpoint: PeerEndpoint): boolean {
@@ -115,6 +167,7 @@ export class Candidates {
 
   /** Removes all addresses except those that the user named. */
   forgetFound(): void {
+    this.forgetReserve();
     for (const { endpoint, isNamed } of this.#byName.values()) if (!isNamed) this.forget(endpoint);
   }
 
@@ -129,4 +182,30 @@ export class Candidates {
     if (this.#byName.get(name)?.isHearsay) this.#hearsay--;
     this.#byName.delete(name);
   }
+
+  #release(nowMs: number, endpoint: PeerEndpoint, outcome: 'useful' | 'useless' | 'unreached'): void {
+    const name = formatEndpoint(endpoint);
+    const candidate = this.#byName.get(name);
+    if (!candidate) return;
+    candidate.busy = false;
+    candidate.wasReached = outcome !== 'unreached';
+    candidate.nextTryMs = nowMs + (outcome === 'useful' ? AFTER_USE_MS : backoffMs(RETRIES, candidate.failures));
+    candidate.failures = outcome === 'useful' ? 0 : candidate.failures + 1;
+    if (candidate.failures < MAX_FAILURES || candidate.isNamed) return;
+    this.forget(endpoint);
+    if (!candidate.wasReached && !isNearby(endpoint.host)) return;
+    this.#reserve ??= new RecentMap(MAX_RESERVE);
+    this.#reserve.set(name, candidate);
+  }
+}
+
+/** One sign is too little: in a public swarm, hundreds of dead addresses have the same port. */
+const ENOUGH_SIGNS = 2;
+
+function signsOfSamePeer({ endpoint, isNamed, wasReached, failures }: Candidate, failing: PeerEndpoint): number {
+  const hasSamePort = endpoint.port === failing.port;
+  if (hasSamePort && endpoint.host === failing.host) return Number.POSITIVE_INFINITY;
+  const hasRefused = wasReached && failures > 0;
+  const signs = [hasSamePort, hasRefused, isNearby(endpoint.host)].filter(Boolean).length;
+  return isNamed ? signs + ENOUGH_SIGNS : signs;
 }

@@ -3,7 +3,7 @@ import type { ExchangedPeer } from '../../bittorrent/peer-exchange.ts';
 import { peerPriority } from '../../bittorrent/peer-priority.ts';
 import type { Block } from '../../bittorrent/peer-wire.ts';
 import { isSwarmkeeper } from '../base/new-peer-id.ts';
-import type { PeerLink } from '../base/transport/peer-transport.ts';
+import type { PeerLink, PeerTransport } from '../base/transport/peer-transport.ts';
 import type { BlobChannel } from './blobs/blob-channel.ts';
 import type { BlockSource } from './block-source.ts';
 import { Candidates } from './candidates.ts';
@@ -43,6 +43,8 @@ export interface Traffic {
 export interface ConnectionsOptions {
   /** Default: none so far. */
   readonly candidates?: Candidates;
+  /** Hears of links that deliver nothing. */
+  readonly transport?: Pick<PeerTransport, 'avoid'>;
   readonly traffic?: Traffic;
   readonly headStart?: HeadStart | undefined;
   /** Our own, 20 bytes. */

@@ -1,3 +1,5 @@
+import { Scope } from '../../runtime/scope.ts';
+
 /** The neighbours have this long to answer, and to send everything. Time in which this peer works on its own files does not count. */
 export const ANSWER_MS = 500;
 export const HEAD_START_MS = 2_000;
@@ -28,29 +30,33 @@ export interface HeadStartOwner {
  */
 export class HeadStart {
   readonly #owner: HeadStartOwner;
-  readonly #timer = setInterval(() => this.#step(), STEP_MS);
+  /** Open while it runs. */
+  readonly #scope: Scope;
   #waitedMs = 0;
   #isAnswered = false;
   #endedMs = Number.POSITIVE_INFINITY;
 
-  constructor(owner: HeadStartOwner) {
+  constructor(owner: HeadStartOwner, scope: Scope = Scope.root()) {
     this.#owner = owner;
+    this.#scope = scope.child();
+    this.#scope.every(STEP_MS, () => this.#step());
   }
 
   get isRunning(): boolean {
-    return this.#endedMs === Number.POSITIVE_INFINITY;
+    return !this.#scope.isClosed;
   }
 
   /** True while other peers may exist that could not connect yet. */
   get isMeeting(): boolean {
-    return performance.now() < this.#endedMs + MEETING_MS;
+    return this.#scope.clock.now() < this.#endedMs + MEETING_MS;
   }
 
   /** Can be called twice. */
   end(): void {
     if (!this.isRunning) return;
-    clearInterval(this.#timer);
-    this.#endedMs = performance.now();
+    void this.#scope.close();
+    this.#scope.logger.debug(`the head start of the neighbours ended after ${this.#waitedMs} ms of waiting`);
+    this.#endedMs = this.#scope.clock.now();
     this.#owner.ended();
   }
 

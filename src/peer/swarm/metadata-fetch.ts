@@ -3,6 +3,7 @@ import type { BlobStatus } from '../../bittorrent/blob-messages.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { MAX_METADATA_BYTES } from '../../bittorrent/metadata-exchange.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import type { PeerLink, PeerLinkEvents, PeerTransport } from '../base/transport/peer-transport.ts';
 import { sha1 } from '../store/local-metainfo.ts';
 import type { BlobChannel, BlobHolder } from './blobs/blob-channel.ts';
@@ -35,10 +36,11 @@ const PASS_ON_MS = 10_000;
 const SEARCH_OVER = new DOMException('the search for metadata is over', 'AbortError');
 
 export interface MetadataFetchOptions {
+  readonly scope?: Scope;
   /** 20 bytes. */
   readonly infoHash: Uint8Array;
   readonly peerId: Uint8Array;
-  readonly transport: Pick<PeerTransport, 'connect'>;
+  readonly transport: Pick<PeerTransport, 'connect' | 'avoid'>;
   /** Call `askMore` after adding some. */
   readonly candidates: Candidates;
   readonly handshakes: Handshakes;

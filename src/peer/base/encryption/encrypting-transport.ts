@@ -1,9 +1,15 @@
-import { randomBytes } from 'node:crypto';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { sourceNetwork } from '../../../net/source-network.ts';
 import { Quota } from '../../../runtime/quota.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
-import type { ConnectOptions, PeerLink, PeerListener, PeerTransport } from '../transport/peer-transport.ts';
+import { Scope } from '../../../runtime/scope.ts';
+import type {
+  ConnectOptions,
+  PeerLink,
+  PeerListener,
+  PeerTransport,
+  TransportName,
+} from '../transport/peer-transport.ts';
 import { initiate, respond } from './mse-handshake.ts';
 import { NegotiatedLink, type Opening } from './negotiated-link.ts';
 
@@ -33,11 +39,13 @@ export interface EncryptingTransportOptions {
 export class EncryptingTransport implements PeerTransport {
   readonly #inner: PeerTransport;
   readonly #options: EncryptingTransportOptions;
+  readonly #scope: Scope;
   readonly #exchanges = new Quota(EXCHANGES);
   /** By endpoint. */
   readonly #beginnings = new RecentMap<string, Beginning>(MAX_REMEMBERED);
 
-  constructor(inner: PeerTransport, options: EncryptingTransportOptions) {
+  constructor(inner: PeerTransport, options: EncryptingTransportOptions, scope: Scope = Scope.root()) {
+    this.#scope = scope;
     this.#inner = inner;
     this.#options = options;
   }
@@ -49,7 +57,7 @@ export class EncryptingTransport implements PeerTransport {
     const name = formatEndpoint(endpoint);
     const encrypted = async (): Promise<Opening> => ({
       link: await this.#inner.connect(endpoint, options),
-      negotiate: (firstBytes) => initiate({ infoHash, requiresRc4, firstBytes, random: randomBytes }),
+      negotiate: (firstBytes) => initiate({ infoHash, requiresRc4, firstBytes, random: this.#scope.random.bytes }),
     });
     if (requiresRc4) return new NegotiatedLink(await encrypted());
     // If this attempt fails, the next one tries both kinds again.
@@ -72,6 +80,10 @@ export class EncryptingTransport implements PeerTransport {
     return new NegotiatedLink({ link, replied, again });
   }
 
+  avoid(endpoint: PeerEndpoint, transport: TransportName | undefined): void {
+    this.#inner.avoid?.(endpoint, transport);
+  }
+
   listen(host: string, port: number, onLink: (link: PeerLink) => void): Promise<PeerListener> {
     const { mode, findInfoHash } = this.#options;
     return this.#inner.listen(host, port, (link) => {
@@ -79,7 +91,7 @@ export class EncryptingTransport implements PeerTransport {
         requiresRc4: mode === 'require',
         findInfoHash,
         mayExchangeKeys: () => this.#exchanges.take(sourceNetwork(link.remote.host)),
-        random: randomBytes,
+        random: this.#scope.random.bytes,
       };
       onLink(new NegotiatedLink({ link, negotiate: () => respond(options) }));
     });

@@ -1,13 +1,17 @@
 import { constants, hkdfSync } from 'node:crypto';
 import type { SecureContext, TLSSocket } from 'node:tls';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { codeOf } from '../../../runtime/coded-error.ts';
+import { Scope } from '../../../runtime/scope.ts';
 import {
   CONNECT_TIMEOUT_MS,
   type ConnectOptions,
+  describeLink,
   type PeerLink,
   type PeerLinkEvents,
   type PeerTransport,
   PeerTransportError,
+  type PeerTransportErrorCode,
 } from '../transport/peer-transport.ts';
 import { LinkStream, TlsLink } from './tls-link.ts';
 
@@ -56,11 +60,13 @@ interface Listener {
  */
 export class PskTls {
   readonly #transport: PeerTransport;
+  readonly #scope: Scope;
   /** By the identity of their keys. */
   readonly #listeners = new Map<string, Listener>();
   #context: SecureContext | undefined;
 
-  constructor(transport: PeerTransport) {
+  constructor(transport: PeerTransport, scope: Scope = Scope.root()) {
+    this.#scope = scope;
     this.#transport = transport;
   }
 
@@ -86,27 +92,34 @@ export class PskTls {
       rejectUnauthorized: true,
     });
     const { promise, resolve, reject } = Promise.withResolvers<TlsLink>();
-    const fail = (cause?: unknown) => {
+    const name = formatEndpoint(endpoint);
+    const giveUp = (code: PeerTransportErrorCode, message: string, cause?: unknown) => {
       socket.destroy();
-      const message = `${formatEndpoint(endpoint)} did not prove the key for an encrypted connection`;
-      reject(new PeerTransportError(signal?.aborted ? 'ABORTED' : 'BROKEN', message, { cause }));
+      reject(new PeerTransportError(code, message, { cause }));
     };
+    const abort = () => giveUp('ABORTED', `connecting to ${name} was cancelled`);
+    const fail = (cause?: unknown) =>
+      giveUp('BROKEN', stream.failure?.message ?? `${name} did not prove the key for an encrypted connection`, cause);
     socket.on('error', fail).once('close', fail);
     socket.once('secureConnect', () => {
       if (!hasProvenKey(socket)) return fail();
       socket.off('error', fail).off('close', fail);
       resolve(new TlsLink(stream, socket));
     });
-    const timer = setTimeout(fail, timeoutMs);
-    signal?.addEventListener('abort', fail);
-    if (signal?.aborted) fail();
+    const timer = this.#scope.after(timeoutMs, () => {
+      this.#transport.avoid?.(endpoint, stream.link.transport);
+      giveUp('TIMED_OUT', `${name} did not finish the encrypted handshake within ${timeoutMs} ms`);
+    });
+    const stop = signal ? AbortSignal.any([signal, this.#scope.signal]) : this.#scope.signal;
+    stop.addEventListener('abort', abort);
+    if (stop.aborted) abort();
     const link = await promise.finally(() => {
-      clearTimeout(timer);
-      signal?.removeEventListener('abort', fail);
+      timer.cancel();
+      stop.removeEventListener('abort', abort);
     });
     // A bad record may arrive together with the end of the handshake. `exported` would then throw.
     if (socket.destroyed) {
-      throw new PeerTransportError('BROKEN', `the connection to ${formatEndpoint(endpoint)} broke after its handshake`);
+      throw new PeerTransportError('BROKEN', `the connection to ${name} broke after its handshake`);
     }
     return link;
   }
@@ -128,7 +141,10 @@ export class PskTls {
         return this.#listeners.get(named)?.psk ?? null;
       },
     });
-    server.on('tlsClientError', (_error, socket) => socket.destroy());
+    server.on('tlsClientError', (error, socket) => {
+      this.#scope.logger.debug(`${describeLink(link)} refused: TLS failed with ${codeOf(error) ?? error.message}`);
+      socket.destroy();
+    });
     server.on('secureConnection', (socket) => {
       const secured = new TlsLink(stream, socket);
       const listener = this.#listeners.get(identity);

@@ -32,6 +32,7 @@ export class LinkStream extends Duplex {
   /** The number of writes that the link was given, and that it has sent. */
   writesBegun = 0;
   writesSent = 0;
+  arrivedBytes = 0;
 
   /** The caller passes the events of the link to these. */
   readonly events: PeerLinkEvents = {
@@ -73,6 +74,7 @@ export class LinkStream extends Duplex {
   }
 
   #receive(bytes: Uint8Array): void {
+    this.arrivedBytes += bytes.length;
     // The link reuses the memory. TLS copies the bytes during the event, but a queue needs a copy of its own.
     if (this.readableFlowing && this.readableLength === 0) this.emit('data', bytes);
     else if (!this.destroyed) this.push(Buffer.from(bytes));
@@ -121,6 +123,10 @@ export class TlsLink implements PeerLink {
 
   get unsentBytes(): number {
     return this.#waitingBytes + this.#socket.writableLength + this.#stream.link.unsentBytes;
+  }
+
+  get arrivedBytes(): number {
+    return this.#stream.arrivedBytes;
   }
 
   /** Returns bytes that both ends of this connection get, and nobody else (RFC 8446 §7.5). */

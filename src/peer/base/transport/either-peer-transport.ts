@@ -1,6 +1,6 @@
-import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
+import { Scope } from '../../../runtime/scope.ts';
 import { isNearby } from './nearby.ts';
 import {
   type ConnectOptions,
@@ -17,6 +17,9 @@ const HEAD_START_MS = 1_000;
 const ADMITTED_HEAD_START_MS = 100;
 /** Peers for which we remember the transport that worked. */
 const MAX_REMEMBERED = 1_000;
+/** How long a transport that delivered nothing comes second. */
+export const AVOID_MS = 5 * 60_000;
+const OTHER = { tcp: 'utp', utp: 'tcp' } as const;
 /** Free TCP ports to try until the UDP port of the same number is free too. */
 const PORT_TRIES = 10;
 
@@ -28,40 +31,51 @@ export class EitherPeerTransport implements PeerTransport {
   readonly #transports: Readonly<Record<TransportName, PeerTransport>>;
   readonly #worked = new RecentMap<string, TransportName>(MAX_REMEMBERED);
   readonly #admitted = new RecentMap<string, true>(MAX_REMEMBERED);
+  readonly #avoided = new RecentMap<string, { transport: TransportName; untilMs: number }>(MAX_REMEMBERED);
+  readonly #scope: Scope;
 
-  constructor(transports: Readonly<Record<TransportName, PeerTransport>>) {
+  constructor(transports: Readonly<Record<TransportName, PeerTransport>>, scope: Scope = Scope.root()) {
     this.#transports = transports;
+    this.#scope = scope;
   }
 
   async connect(endpoint: PeerEndpoint, options: ConnectOptions = {}): Promise<PeerLink> {
     const name = formatEndpoint(endpoint);
-    const likely = this.#worked.get(name) ?? (isNearby(endpoint.host) ? 'tcp' : 'utp');
-    const winner = new AbortController();
-    const signal = options.signal ? AbortSignal.any([options.signal, winner.signal]) : winner.signal;
+    const detour = this.#detourTo(name);
+    const likely = detour ?? this.#worked.get(name) ?? (isNearby(endpoint.host) ? 'tcp' : 'utp');
+    const race = this.#scope.child();
+    const signal = options.signal ? AbortSignal.any([options.signal, race.signal]) : race.signal;
     const attempt = async (transport: TransportName) => {
       const link = await this.#transports[transport].connect(endpoint, { ...options, signal });
       // Both may succeed at the same time.
-      if (winner.signal.aborted) link.close();
-      else this.#worked.set(name, transport);
-      winner.abort();
+      if (race.isClosed) link.close();
+      else if (!detour) this.#worked.set(name, transport);
+      void race.close();
       return link;
     };
     const first = attempt(likely);
     const second = async () => {
-      const headStartMs = this.#admitted.has(name) ? ADMITTED_HEAD_START_MS : HEAD_START_MS;
-      await Promise.race([first, delay(headStartMs, undefined, { signal })]).catch(() => {});
+      const headStartMs = this.#admitted.has(name) && !detour ? ADMITTED_HEAD_START_MS : HEAD_START_MS;
+      await Promise.race([Promise.allSettled([first]), race.sleep(headStartMs, signal)]);
       // After a stall, the timer fires before the event loop learns that the first attempt has succeeded.
-      await nextTurn();
+      await new Promise<void>((resolve) => race.clock.soon(resolve));
       signal.throwIfAborted();
-      return await attempt(likely === 'tcp' ? 'utp' : 'tcp');
+      return await attempt(OTHER[likely]);
     };
     try {
       return await Promise.any([first, second()]);
     } catch (cause) {
-      const errors = (cause as AggregateError).errors.filter((error) => error instanceof PeerTransportError);
+      const { errors } = cause as AggregateError;
       // That a peer refused is better to know than that it did not answer.
-      throw errors.find(({ code }) => code !== 'TIMED_OUT') ?? errors[0];
+      throw errors.find((error) => error instanceof PeerTransportError && error.code !== 'TIMED_OUT') ?? errors[0];
+    } finally {
+      void race.close();
     }
+  }
+
+  avoid(endpoint: PeerEndpoint, transport: TransportName | undefined): void {
+    if (!transport) return;
+    this.#avoided.set(formatEndpoint(endpoint), { transport, untilMs: this.#scope.clock.now() + AVOID_MS });
   }
 
   admit(endpoint: PeerEndpoint): void {
@@ -91,5 +105,11 @@ export class EitherPeerTransport implements PeerTransport {
         if (!isTaken || wanted !== 0 || tries === PORT_TRIES) throw error;
       }
     }
+  }
+
+  /** Returns the transport that replaces an avoided one. */
+  #detourTo(name: string): TransportName | undefined {
+    const avoided = this.#avoided.get(name);
+    return avoided && this.#scope.clock.now() < avoided.untilMs ? OTHER[avoided.transport] : undefined;
   }
 }

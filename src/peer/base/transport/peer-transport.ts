@@ -1,4 +1,4 @@
-import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { CodedError } from '../../../runtime/coded-error.ts';
 
 /**
@@ -26,6 +26,8 @@ export interface PeerTransport {
   admit?(endpoint: PeerEndpoint): void;
   /** Calls the listener when such a datagram of another peer arrives. There is one listener at a time. */
   onAdmitted?(listener: (by: PeerEndpoint) => void): void;
+  /** Reports that a link to this address delivered nothing. For a while, `connect` tries the other transport first. */
+  avoid?(endpoint: PeerEndpoint, transport: TransportName | undefined): void;
 }
 
 /** How bytes travel between peers. */
@@ -88,6 +90,8 @@ export interface PeerLink {
   readonly isEncrypted?: boolean;
   /** Bytes that `write` accepted and the link has not sent yet. */
   readonly unsentBytes: number;
+  /** Bytes that have arrived. Defined if the link may hold them back for long, as TLS does until a record is whole. */
+  readonly arrivedBytes?: number;
   /** Starts reading. Call it once. */
   start(events: PeerLinkEvents): void;
   /**
@@ -107,6 +111,11 @@ export interface PeerLink {
   resume(): void;
   /** Closes both directions; unsent bytes may be lost. Can be called twice. */
   close(): void;
+}
+
+/** Names a link for the log, such as `connection to 192.0.2.1:6881 over tcp`. */
+export function describeLink({ incoming, remote, transport }: PeerLink): string {
+  return `connection ${incoming ? 'from' : 'to'} ${formatEndpoint(remote)} over ${transport ?? 'memory'}`;
 }
 
 export type PeerTransportErrorCode =

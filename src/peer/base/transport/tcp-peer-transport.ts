@@ -2,8 +2,9 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { unmapped } from '../../../net/address.ts';
+import { codeOf } from '../../../runtime/coded-error.ts';
+import { connectInTime } from './connect-in-time.ts';
 import {
-  CONNECT_TIMEOUT_MS,
   type ConnectOptions,
   type PeerLink,
   type PeerListener,
@@ -19,25 +20,19 @@ const BACKLOG = 128;
 /** Connects peers over TCP. */
 export class TcpPeerTransport implements PeerTransport {
   async connect(endpoint: PeerEndpoint, options: ConnectOptions = {}): Promise<PeerLink> {
-    const { timeoutMs = CONNECT_TIMEOUT_MS, signal } = options;
-    const timeout = AbortSignal.timeout(timeoutMs);
-    const link = new TcpPeerLink(endpoint, undefined);
-    const name = formatEndpoint(endpoint);
-    try {
-      link.socket.connect({ host: endpoint.host, port: endpoint.port });
-      await once(link.socket, 'connect', { signal: signal ? AbortSignal.any([signal, timeout]) : timeout });
-    } catch (cause) {
-      link.socket.destroy();
-      if (signal?.aborted) throw new PeerTransportError('ABORTED', `connecting to ${name} was cancelled`, { cause });
-      if (timeout.aborted) {
-        throw new PeerTransportError('TIMED_OUT', `${name} did not answer within ${timeoutMs} ms`, { cause });
+    return await connectInTime(endpoint, options, async (signal) => {
+      const link = new TcpPeerLink(endpoint, undefined);
+      try {
+        link.socket.connect({ host: endpoint.host, port: endpoint.port });
+        await once(link.socket, 'connect', { signal });
+      } catch (error) {
+        link.socket.destroy();
+        if (codeOf(error) === 'ECONNREFUSED') options.onRefused?.();
+        throw error;
       }
-      const reason = (cause as NodeJS.ErrnoException).code ?? (cause as Error).message;
-      if (reason === 'ECONNREFUSED') options.onRefused?.();
-      throw new PeerTransportError('UNREACHABLE', `${name} cannot be reached: ${reason}`, { cause });
-    }
-    link.socket.setNoDelay(true);
-    return link;
+      link.socket.setNoDelay(true);
+      return link;
+    });
   }
 
   async listen(host: string, port: number, onLink: (link: PeerLink) => void): Promise<PeerListener> {

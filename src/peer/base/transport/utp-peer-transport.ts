@@ -5,8 +5,8 @@ import type { SocketError } from '../../../net/udp/udp-socket.ts';
 import { UtpSocket } from '../../../net/utp/utp-socket.ts';
 import type { UtpStream } from '../../../net/utp/utp-stream.ts';
 import { untilAborted } from '../../../runtime/until-aborted.ts';
+import { connectInTime } from './connect-in-time.ts';
 import {
-  CONNECT_TIMEOUT_MS,
   type ConnectOptions,
   type PeerLink,
   type PeerListener,
@@ -28,26 +28,17 @@ export class UtpPeerTransport implements PeerTransport {
   #onAdmitted: ((by: PeerEndpoint) => void) | undefined;
 
   async connect(endpoint: PeerEndpoint, options: ConnectOptions = {}): Promise<PeerLink> {
-    const { timeoutMs = CONNECT_TIMEOUT_MS, signal } = options;
-    const name = formatEndpoint(endpoint);
-    const timeout = AbortSignal.timeout(timeoutMs);
-    const stop = signal ? AbortSignal.any([signal, timeout]) : timeout;
-    let stream: UtpStream | undefined;
-    try {
-      stream = await this.#request(endpoint, stop);
-      const outcome = await untilAborted(stream.ready, stop);
-      if (outcome === 'open') return new UtpPeerLink(endpoint, stream);
-      throw new PeerTransportError('UNREACHABLE', `${name} cannot be reached: ${outcome ?? 'closed'}`);
-    } catch (cause) {
-      stream?.close();
-      if (cause instanceof PeerTransportError) throw cause;
-      if (signal?.aborted) throw new PeerTransportError('ABORTED', `connecting to ${name} was cancelled`, { cause });
-      if (timeout.aborted) {
-        throw new PeerTransportError('TIMED_OUT', `${name} did not answer within ${timeoutMs} ms`, { cause });
+    return await connectInTime(endpoint, options, async (signal) => {
+      const stream = await this.#request(endpoint, signal);
+      try {
+        const outcome = await untilAborted(stream.ready, signal);
+        if (outcome === 'open') return new UtpPeerLink(endpoint, stream);
+        throw new Error(outcome ?? 'closed');
+      } catch (error) {
+        stream.close();
+        throw error;
       }
-      const reason = (cause as NodeJS.ErrnoException).code ?? (cause as Error).message;
-      throw new PeerTransportError('UNREACHABLE', `${name} cannot be reached: ${reason}`, { cause });
-    }
+    });
   }
 
   /** Listens on both IPv4 and IPv6 if `host` is `::`, as TCP does. */

@@ -1,6 +1,7 @@
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { type BlobAnswer, type BlobQuestion, PART_BYTES } from '../../../bittorrent/blob-messages.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import type { RateLimiter } from '../exchange/rate-limiter.ts';
 import { type BlockTree, buildTree, TOP_BYTES } from './block-tree.ts';
 import { Referrals } from './referrals.ts';
@@ -45,7 +46,7 @@ export class BlobServer {
   #preparing: Promise<unknown> = Promise.resolve();
   #turn: Promise<void> = Promise.resolve();
 
-  constructor(uploadLimiter: RateLimiter) {
+  constructor(uploadLimiter: RateLimiter, _scope?: Scope) {
     this.#limiter = uploadLimiter;
   }
 

@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto';
 import { basename, dirname, join, resolve } from 'node:path';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { ResumeOptions } from '../content/content-list.ts';
@@ -94,7 +93,7 @@ export class Paths {
     const shared = sharePath(
       path,
       { own, createdBy: 'Swarmkeeper', ...options },
-      { manager, publisher, pathKeys, hashes, add, remove: this.#remove },
+      { scope: this.#parts.scope, manager, publisher, pathKeys, hashes, add, remove: this.#remove },
     );
     const ended: Promise<unknown> = shared.catch(ignore).then(() => this.#sharing.delete(ended));
     this.#sharing.add(ended);
@@ -117,7 +116,14 @@ export class Paths {
       await former?.close();
       const { exclude, followLinks, trackers, signal } = options;
       const nothingYet = { role: 'watch', sha1: '', mounts: [], isDirect: false, isPaused: false } as const;
-      const saved = { ...nothingYet, id: former?.saved.id ?? newId(), path: path.path, exclude, followLinks, trackers };
+      const saved = {
+        ...nothingYet,
+        id: former?.saved.id ?? this.#newId(),
+        path: path.path,
+        exclude,
+        followLinks,
+        trackers,
+      };
       const { policy, publishFirst } = this.#watcher(saved, options);
       const shared = await publishFirst(AbortSignal.any([this.#closing.signal, ...(signal ? [signal] : [])])).catch(
         (error) => {
@@ -161,7 +167,16 @@ export class Paths {
     const former = this.#policyOf(sha1);
     const isSame = former?.sha1s.includes(sha1) && (former.state.key ?? publisher) === (publisher ?? former.state.key);
     const peers = options.peers.map(({ host, port }) => ({ host, port }));
-    const saved = { ...options, role: 'follow', id: newId(), sha1, folder, isPaused, peers, kept: [] } as SavedFollow;
+    const saved = {
+      ...options,
+      role: 'follow',
+      id: this.#newId(),
+      sha1,
+      folder,
+      isPaused,
+      peers,
+      kept: [],
+    } as SavedFollow;
     const path = this.#pathOf(content);
     const free = path?.policy ? undefined : path;
     if (free && !isSame && free.next !== sha1) free.present = sha1;
@@ -276,6 +291,10 @@ export class Paths {
     const path = updating ?? (deletesFiles && savedAs !== undefined ? this.at({ folder, savedAs }) : undefined);
     if (deletesFiles && isLive) await path?.deleteVersions();
   };
+
+  #newId(): string {
+    return this.#parts.scope.random.bytes(ID_BYTES).toString('hex');
+  }
 
   #at(path: string): VersionedPath {
     return this.at({ folder: dirname(path), savedAs: basename(path) });
@@ -392,10 +411,6 @@ export class Paths {
 function isAt(content: PeerContent, path: VersionedPath | undefined, { role }: SavedPolicy): boolean {
   const name = content.savedAs ?? (role === 'watch' && !content.saveAs ? content.name : undefined);
   return name === path?.place.savedAs && content.folder === path?.place.folder && !content.isPrivate;
-}
-
-function newId(): string {
-  return randomBytes(ID_BYTES).toString('hex');
 }
 
 function ignore(): void {}

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { contentBytes } from '../../bittorrent/content-layout.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import { inTurns } from '../../runtime/steps.ts';
 import { haveSameChunks } from '../base/manifest/compare-manifests.ts';
 import { readManifest } from '../base/manifest/parse-manifest.ts';
@@ -22,7 +23,7 @@ import {
 import { readMetainfo } from '../store/local-metainfo.ts';
 import type { Publisher } from './versions/publisher.ts';
 
-export interface ShareOptions extends Omit<MakeTorrentOptions, 'sent' | 'isWatched'> {
+export interface ShareOptions extends Omit<MakeTorrentOptions, 'scope' | 'sent' | 'isWatched'> {
   /** The name of this machine, to make it a sent content (`PeerContent.sent`). Needs `PeerOptions.pathKeys`. */
   readonly sentBy?: string | undefined;
   /** See `AddOptions.areCopies`. */
@@ -39,6 +40,7 @@ export interface SharedPath extends Pick<MadeTorrent, 'metainfo' | 'skipped' | '
 
 /** The parts of a `Peer` that sharing needs. */
 interface SharingPeer {
+  readonly scope: Scope;
   readonly manager: Pick<DownloadManager, 'contents' | 'storage'>;
   readonly publisher: Publisher | undefined;
   readonly pathKeys: PathKeys | undefined;
@@ -56,12 +58,12 @@ const copiesOf = new WeakMap<PeerContent, FileCopies>();
  * @throws as `makeTorrent`; {@link StoreError}; ABORTED also if the content is removed while its files are opened or checked
  */
 export async function sharePath(path: string, options: ShareOptions, peer: SharingPeer): Promise<SharedPath> {
-  const { manager, publisher } = peer;
+  const { scope, manager, publisher } = peer;
   const { sentBy } = options;
   const sent = sentBy === undefined ? undefined : (info: Uint8Array) => peer.pathKeys!.sent(sentBy, info);
   // Only a watcher brings a scan of its own.
   const isWatched = options.source !== undefined;
-  const torrent = await makeTorrent(path, { ...options, sent, isWatched, memory: peer.hashes });
+  const torrent = await makeTorrent(path, { ...options, scope, sent, isWatched, memory: peer.hashes });
   const { metainfo, manifest, folder, states, skipped, leftOut } = torrent;
   const { info } = readMetainfo(metainfo);
   const { infoHash } = info;
@@ -117,8 +119,13 @@ export async function sharePath(path: string, options: ShareOptions, peer: Shari
 }
 
 /** Returns whether a content has the same bytes in the same files as a torrent. A new name of a file need not change any piece. */
-async function hasSameFiles(content: PeerContent, { metainfo, manifest }: MadeTorrent, { manager }: SharingPeer) {
-  const [theirs, { info }] = [content.download?.info, readMetainfo(metainfo)];
+async function hasSameFiles(
+  content: PeerContent,
+  { metainfo, manifest }: MadeTorrent,
+  { scope, manager }: SharingPeer,
+) {
+  const theirs = content.download?.info;
+  const { info } = readMetainfo(metainfo);
   if (!theirs || contentBytes(theirs) !== contentBytes(info)) return false;
   if (isDeepStrictEqual(theirs.files, info.files) && theirs.pieceLength === info.pieceLength) {
     return Buffer.compare(theirs.pieceHashes, info.pieceHashes) === 0;
@@ -126,7 +133,9 @@ async function hasSameFiles(content: PeerContent, { metainfo, manifest }: MadeTo
   // A version of a watched folder may have the same files in other pieces.
   const stored = await manager.storage.manifestBytes(content.sha1);
   if (!stored) return false;
-  return haveSameChunks(await inTurns(readManifest(stored, theirs)), await inTurns(readManifest(manifest, info)));
+  const theirManifest = await inTurns(readManifest(stored, theirs), scope.clock);
+  const ourManifest = await inTurns(readManifest(manifest, info), scope.clock);
+  return haveSameChunks(theirManifest, ourManifest);
 }
 
 function hasKeyOf(content: PeerContent, version: Version | undefined): boolean {

@@ -9,8 +9,8 @@ import type { PathParts } from '../path-parts.ts';
 import type { UpdateOptions } from '../update/update-job.ts';
 import type { VersionedPath } from '../versioned-path.ts';
 import type { Following } from '../versions/version-network.ts';
-import { Doorbell } from './doorbell.ts';
 import { problemOfContent, problemOfEdits } from './follower-problems.ts';
+import { Notifier } from './notifier.ts';
 import {
   type FollowingState,
   MAX_LISTED,
@@ -32,7 +32,7 @@ const LOOK_MS = 5_000;
 /** In a large folder, the pause after a look is this many times as long as the look. */
 const PAUSE_PER_LOOK = 40;
 
-export interface FollowerParts extends Pick<PathParts, 'contents' | 'versions'> {
+export interface FollowerParts extends Pick<PathParts, 'scope' | 'contents' | 'versions'> {
   /** Returns the path of a download; undefined if only its torrent can tell. */
   pathOf(content: PeerContent): VersionedPath | undefined;
   /** See `Paths.updateIn`. */
@@ -54,7 +54,8 @@ type Progress =
 /** The policy of `--follow`: keeps a download at the newest version of its publisher. */
 export class Follower implements Policy {
   readonly #parts: FollowerParts;
-  readonly #bell = new Doorbell();
+  readonly #now: () => number;
+  readonly #notifier = new Notifier();
   /** Undefined until the torrent of a first download has told its name. `#saved.sha1` names the download until then. */
   #path: VersionedPath | undefined;
   #saved: SavedFollow;
@@ -67,13 +68,15 @@ export class Follower implements Policy {
   #checked: { readonly reason: string | undefined } | undefined;
   #heard: { readonly content: PeerContent; readonly forget: () => void } | undefined;
   /** When to look at the files again, on the monotonic clock. */
-  #lookAtMs = performance.now() + LOOK_MS;
+  #lookAtMs: number;
   #run: { readonly stop: AbortController; readonly ended: Promise<void> } | undefined;
 
   constructor(saved: SavedFollow, path: VersionedPath | undefined, parts: FollowerParts) {
     this.#saved = saved;
     this.#path = path;
     this.#parts = parts;
+    this.#now = parts.scope.clock.now;
+    this.#lookAtMs = this.#now() + LOOK_MS;
     this.#progress = saved.version ? { name: 'whole', content: undefined } : { name: 'fetching' };
   }
 
@@ -106,7 +109,7 @@ export class Follower implements Policy {
     return there.version?.key !== ours.key || there.version.number < ours.number;
   }
 
-  readonly wake = this.#bell.ring;
+  readonly wake = this.#notifier.notify;
 
   async restore(): Promise<boolean> {
     await this.#lookAtFiles();
@@ -147,8 +150,12 @@ export class Follower implements Policy {
   async #loop(stop: AbortSignal): Promise<void> {
     while (!stop.aborted) {
       try {
-        await this.#bell.wait(stop, Math.min(this.#retry.atMs ?? this.#lookAtMs, this.#lookAtMs) - performance.now());
-        if (performance.now() >= this.#lookAtMs) await this.#lookAtFiles();
+        await this.#notifier.wait(
+          this.#parts.scope,
+          Math.min(this.#retry.atMs ?? this.#lookAtMs, this.#lookAtMs) - this.#now(),
+          stop,
+        );
+        if (this.#now() >= this.#lookAtMs) await this.#lookAtFiles();
         await this.#step();
       } catch (error) {
         if (stop.aborted) break;
@@ -162,7 +169,7 @@ export class Follower implements Policy {
 
   /** Finds edits, deletions and a disk that has gone. Never rejects. */
   async #lookAtFiles(): Promise<void> {
-    const beganMs = performance.now();
+    const beganMs = this.#now();
     const download = this.#isThere ? this.#content?.download : undefined;
     try {
       if ((await this.#path?.record())?.away !== undefined) this.#checked = undefined;
@@ -170,7 +177,7 @@ export class Follower implements Policy {
     } catch (error) {
       download?.filesFailed(error as StoreError);
     }
-    const nowMs = performance.now();
+    const nowMs = this.#now();
     this.#lookAtMs = nowMs + Math.min(LONGEST_RETRY_MS, Math.max(LOOK_MS, PAUSE_PER_LOOK * (nowMs - beganMs)));
   }
 
@@ -179,7 +186,7 @@ export class Follower implements Policy {
     await this.#path?.settled();
     if (!this.isReplaced) await this.#observe();
     const isRetry = this.#retry.atMs !== undefined;
-    if (isRetry && performance.now() < this.#retry.atMs!) return;
+    if (isRetry && this.#now() < this.#retry.atMs!) return;
     this.#retry.atMs = undefined;
     await this.#requireFolder();
     // The end of a task wakes the loop.
@@ -283,7 +290,7 @@ export class Follower implements Policy {
     this.#saved = { ...this.#saved, version, kept };
     this.#progress = { name: 'whole', content };
     this.#retry = { delayMs: FIRST_RETRY_MS };
-    this.#lookAtMs = performance.now() + LOOK_MS;
+    this.#lookAtMs = this.#now() + LOOK_MS;
     // Tell of this version, even if the next one begins immediately.
     this.#tell();
   }
@@ -334,7 +341,7 @@ export class Follower implements Policy {
   }
 
   #retryLater(): void {
-    this.#retry.atMs = performance.now() + this.#retry.delayMs;
+    this.#retry.atMs = this.#now() + this.#retry.delayMs;
     this.#retry.delayMs = Math.min(LONGEST_RETRY_MS, 2 * this.#retry.delayMs);
   }
 

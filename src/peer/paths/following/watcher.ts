@@ -10,7 +10,7 @@ export interface WatchOptions
     Pick<ShareOptions, 'onProgress' | 'onSecrets' | 'signal'>,
     Pick<WatchParts, 'pace' | 'watchFolder'> {}
 
-export interface WatcherParts extends Pick<PathParts, 'contents' | 'versions' | 'own' | 'hashes' | 'keys'> {
+export interface WatcherParts extends Pick<PathParts, 'scope' | 'contents' | 'versions' | 'own' | 'hashes' | 'keys'> {
   share(options: ShareOptions): Promise<SharedPath>;
   onChange(): void;
 }
@@ -29,7 +29,12 @@ export function watcherOf(saved: SavedWatch, options: WatchOptions, parts: Watch
   /** Defined during `publishFirst`. */
   let first: { shared?: SharedPath } | undefined;
   const policy = new WatchedSource(saved, {
-    ...{ own, hashes, pace, watchFolder, onChange },
+    scope: parts.scope,
+    own,
+    hashes,
+    pace,
+    watchFolder,
+    onChange,
     content: (sha1) => contents.get(sha1),
     keepPublishing: (key) => versions.keepPublishing(key),
     hasVersions: async () => {

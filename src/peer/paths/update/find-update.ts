@@ -15,7 +15,7 @@ import type { Paths } from '../paths.ts';
 import type { VersionedPath } from '../versioned-path.ts';
 import type { UpdateInOptions } from './update-job.ts';
 
-type Peer = Pick<PathParts, 'contents' | 'versions'> & { readonly paths: Paths };
+type Peer = Pick<PathParts, 'scope' | 'contents' | 'versions'> & { readonly paths: Paths };
 
 export interface UpdateRequest {
   /** What the user typed; undefined for the bytes of a torrent file. */
@@ -96,7 +96,7 @@ export async function startUpdate(
     : path.update(wanted, { ...options, version }));
   const { publisher } = options;
   if (publisher === undefined || content.isPausedByHand) return content;
-  await publisherChecked(content, signal);
+  await publisherChecked(peer, content, signal);
   const savedAs = content.savedAs ?? content.saveAs;
   const isUnproven = content.versions.awaitedKey !== undefined && content.update?.state === 'updating';
   if (!isUnproven || savedAs === undefined) return content;
@@ -107,15 +107,19 @@ export async function startUpdate(
 }
 
 /** Resolves when the named key is proven, or the content is paused, or no peer has turned up in time. */
-async function publisherChecked(content: PeerContent, signal: AbortSignal): Promise<void> {
+async function publisherChecked({ scope }: Peer, content: PeerContent, signal: AbortSignal): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   const look = () => (content.versions.awaitedKey === undefined || content.state === 'paused') && resolve();
-  const timer = setTimeout(resolve, PUBLISHER_VERDICT_MS);
-  const forget = content.on(({ type }) => (type === 'metainfo' ? timer.refresh() : look()));
+  let timer = scope.after(PUBLISHER_VERDICT_MS, resolve);
+  const forget = content.on(({ type }) => {
+    if (type !== 'metainfo') return void look();
+    timer.cancel();
+    timer = scope.after(PUBLISHER_VERDICT_MS, resolve);
+  });
   look();
   await untilAborted(promise, signal).finally(() => {
     forget();
-    clearTimeout(timer);
+    timer.cancel();
   });
 }
 

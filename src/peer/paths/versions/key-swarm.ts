@@ -2,8 +2,10 @@
 // Reports go the other way, along the shortest route to the publisher, which each member works out from those of its neighbours.
 // Along that route, each member also names the followers that it is in touch with, so the publisher soon knows who is away.
 
-import { randomBytes } from 'node:crypto';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { Backoff } from '../../../runtime/backoff.ts';
+import type { Timer } from '../../../runtime/clock.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import {
   encodeVersion,
   parseVersion,
@@ -12,7 +14,7 @@ import {
   type Version,
 } from '../../base/versions/version.ts';
 import type { MemberLink } from './member-link.ts';
-import { ENOUGH_NEIGHBOURS, Members, type SwarmHost, WANTED_NEIGHBOURS } from './members.ts';
+import { ENOUGH_NEIGHBOURS, Members, type MembersEvents, type SwarmHost, WANTED_NEIGHBOURS } from './members.ts';
 import {
   ID_BYTES,
   MAX_BELOW,
@@ -51,6 +53,7 @@ export class KeySwarm {
   newest: Version;
   /** Another genuine version with the same number. */
   rival: Version | undefined;
+  readonly #scope: Scope;
   readonly #host: SwarmHost;
   readonly #events: KeySwarmEvents;
   /** Defined while this member is the publisher. */
@@ -62,21 +65,24 @@ export class KeySwarm {
   #reportedMs = 0;
   /** The reports to pass on, by their `run`. */
   readonly #waiting = new Map<string, MachineReport>();
-  #gathering: NodeJS.Timeout | undefined;
-  #searchMs = FIRST_SEARCH_MS;
-  #searchAtMs = performance.now() + FIRST_SEARCH_MS;
+  #gathering: Timer | undefined;
+  readonly #searchDelay = new Backoff({ firstMs: FIRST_SEARCH_MS, longestMs: LONGEST_SEARCH_MS });
+  #searchAtMs = 0;
   /** Since when there is no route. */
-  #lostMs = performance.now();
+  #lostMs = 0;
 
-  constructor(infoHash: Uint8Array, known: Version, host: SwarmHost, events: KeySwarmEvents) {
+  constructor(infoHash: Uint8Array, known: Version, host: SwarmHost, events: KeySwarmEvents, parent: Scope) {
+    this.#scope = parent.child();
     this.newest = known;
     this.#host = host;
     this.#events = events;
-    this.members = new Members(infoHash, host, {
+    const listeners: MembersEvents = {
       opened: (member) => this.#tell(member),
       heard: (member, message) => this.#hear(member, message),
       closed: () => this.#reroute(),
-    });
+    };
+    this.members = new Members(infoHash, host, listeners, this.#scope);
+    this.#beginSearch();
   }
 
   /** Whether this member is the publisher, or has a route to it. */
@@ -101,7 +107,7 @@ export class KeySwarm {
 
   setPublisher(isPublisher: boolean): void {
     if (isPublisher === (this.#publisherId !== undefined)) return;
-    this.#publisherId = isPublisher ? randomBytes(ID_BYTES).toString('hex') : undefined;
+    this.#publisherId = isPublisher ? this.#scope.random.bytes(ID_BYTES).toString('hex') : undefined;
     this.#reroute();
   }
 
@@ -141,16 +147,20 @@ export class KeySwarm {
     if (this.#route && this.members.count > 0) return;
     if (nowMs - this.#lostMs >= FIRST_SEARCH_MS && this.members.hasUntried) this.members.connect(WANTED_NEIGHBOURS);
     if (nowMs < this.#searchAtMs) return;
-    this.#searchMs = Math.min(2 * this.#searchMs, LONGEST_SEARCH_MS);
-    this.#searchAtMs = nowMs + this.#searchMs;
+    this.#searchAtMs = nowMs + this.#searchDelay.next();
     this.members.connect(1);
     if (!this.#publisherId) this.#events.search();
   }
 
   close(): void {
     this.endReports();
-    this.members.close();
-    clearTimeout(this.#gathering);
+    void this.#scope.close();
+  }
+
+  #beginSearch(): void {
+    this.#lostMs = this.#scope.clock.now();
+    this.#searchDelay.reset();
+    this.#searchAtMs = this.#lostMs + this.#searchDelay.next();
   }
 
   #isNews(version: Version): boolean {
@@ -161,7 +171,7 @@ export class KeySwarm {
   #hear(member: MemberLink, { state, reports = [] }: SwarmMessage): void {
     for (const bytes of [state?.version, state?.rival]) {
       if (!bytes || this.#take(bytes)) continue;
-      member.close();
+      member.close('it sent a forged version');
       return;
     }
     const [host] = member.link.remote.host.split('%');
@@ -182,18 +192,15 @@ export class KeySwarm {
   }
 
   #reroute(): void {
-    const [before, formerParent] = [this.#route, this.#parent];
+    const before = this.#route;
+    const formerParent = this.#parent;
     const reaching = this.#publisherId ? [] : this.members.greeted.filter((member) => hopsOf(member) < MAX_HOPS);
     const least = Math.min(...reaching.map(hopsOf));
     const nearest = reaching.filter((member) => hopsOf(member) === least);
     this.#parent = nearest.find((member) => member === formerParent) ?? nearest.at(0);
     const publisher = this.#publisherId ?? this.#parent?.state?.route?.publisher;
     this.#route = publisher === undefined ? undefined : { publisher, hops: this.#parent ? least + 1 : 0 };
-    if (before && !this.#route) {
-      this.#lostMs = performance.now();
-      this.#searchMs = FIRST_SEARCH_MS;
-      this.#searchAtMs = this.#lostMs + FIRST_SEARCH_MS;
-    }
+    if (before && !this.#route) this.#beginSearch();
     const isOtherRoute = publisher !== before?.publisher || this.#route?.hops !== before?.hops;
     // The last report may have been lost on the former route.
     if (isOtherRoute || this.#parent !== formerParent) this.#sendOwnReport();
@@ -201,7 +208,7 @@ export class KeySwarm {
   }
 
   #sendOwnReport(): void {
-    this.#reportedMs = performance.now();
+    this.#reportedMs = this.#scope.clock.now();
     if (!this.#ownReport) return;
     this.#waiting.set(this.#ownReport.run, this.#ownReport);
     this.#gather();
@@ -215,12 +222,14 @@ export class KeySwarm {
   }
 
   #gather(): void {
-    this.#gathering ??= setTimeout(() => {
-      this.#gathering = undefined;
-      this.#closeSpare();
-      for (const member of this.members.all) this.#tell(member);
-      this.#sendReports();
-    }, GATHER_MS).unref();
+    this.#gathering ??= this.#scope.after(GATHER_MS, () => this.#sendGathered()).unref();
+  }
+
+  #sendGathered(): void {
+    this.#gathering = undefined;
+    this.#closeSpare();
+    for (const member of this.members.all) this.#tell(member);
+    this.#sendReports();
   }
 
   #sendReports(): void {
@@ -241,7 +250,8 @@ export class KeySwarm {
       const needsUs = hopsOf(member) > hops;
       const isSpare = !member.link.incoming && !needsUs && this.members.count > ENOUGH_NEIGHBOURS;
       // With fewer neighbours, this member would only connect again.
-      if (isSpare || (isCrowdedPublisher(member) && this.members.count > WANTED_NEIGHBOURS)) member.close();
+      if (isSpare || (isCrowdedPublisher(member) && this.members.count > WANTED_NEIGHBOURS))
+        member.close('it is not needed');
     }
   }
 

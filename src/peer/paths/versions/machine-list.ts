@@ -1,3 +1,4 @@
+import type { Clock } from '../../../runtime/clock.ts';
 import { compareNames } from '../../../runtime/name-order.ts';
 import { visibleText } from '../../../runtime/visible-text.ts';
 import { MachineIds } from '../../discovery/machine-ids.ts';
@@ -35,7 +36,12 @@ interface Entry extends Pick<MachineReport, 'run' | 'serial' | 'isTracked'> {
 export class MachineList {
   /** The one that reported last comes last. */
   readonly #byId = new Map<string, Entry>();
+  readonly #clock: Clock;
   #ids = new MachineIds();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
 
   /** By name. */
   get all(): MachineVersion[] {
@@ -47,20 +53,19 @@ export class MachineList {
     return this.#byId.values().some(({ machine }) => machine.isPresent);
   }
 
-  /** @param nowMs a time of `performance.now()` */
-  hear(report: MachineReport, nowMs: number): void {
+  hear(report: MachineReport): void {
     const { run, serial, isTracked, name, host = '', number, state, problem } = report;
     const id = this.#idOf(report);
     const before = this.#byId.get(id);
     if (before?.run === run && before.serial > serial) return;
-    const machine = { id, name: visibleText(name), host, number, state, lastSeenMs: Date.now() };
+    const machine = { id, name: visibleText(name), host, number, state, lastSeenMs: this.#clock.unixMs() };
     this.#byId.delete(id);
     this.#byId.set(id, {
       machine: { ...machine, ...(problem && { problem: visibleText(problem) }), isPresent: state !== 'left' },
       run,
       serial,
       isTracked,
-      heardMs: nowMs,
+      heardMs: this.#clock.now(),
     });
     if (this.#byId.size > MAX_LISTED_MACHINES) this.#byId.delete(this.#byId.keys().next().value!);
   }
@@ -74,7 +79,7 @@ export class MachineList {
       if (isReached) entry.heardMs = nowMs;
       const isPresent = machine.state !== 'left' && nowMs - entry.heardMs < (entry.isTracked ? MISSING_MS : SILENCE_MS);
       hasChanged ||= isPresent !== machine.isPresent;
-      entry.machine = { ...machine, isPresent, ...(isReached && { lastSeenMs: Date.now() }) };
+      entry.machine = { ...machine, isPresent, ...(isReached && { lastSeenMs: this.#clock.unixMs() }) };
     }
     return hasChanged;
   }

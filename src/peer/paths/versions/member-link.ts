@@ -1,6 +1,7 @@
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { encodeHandshake, HANDSHAKE_BYTES, mayBeHandshake, readHandshake } from '../../../bittorrent/peer-wire.ts';
+import type { Clock } from '../../../runtime/clock.ts';
 import type { PeerLink, PeerLinkEvents } from '../../base/transport/peer-transport.ts';
 import { Allowance } from '../../discovery/local/allowance.ts';
 import {
@@ -28,11 +29,12 @@ const REPORTS = { burst: 2_000, perSecond: 40 };
 const LENGTH_BYTES = 4;
 
 export interface MemberLinkOwner {
+  readonly clock: Clock;
   readonly infoHash: Uint8Array;
   readonly peerId: Uint8Array;
   /** `member.state` is up to date already. */
   heard(member: MemberLink, message: SwarmMessage): void;
-  closed(member: MemberLink): void;
+  closed(member: MemberLink, reason: string): void;
 }
 
 /** The connection to one other member of a key's swarm. */
@@ -47,14 +49,14 @@ export class MemberLink implements PeerLinkEvents {
   /** True if we closed it because the member had stopped sending. */
   fellSilent = false;
   readonly #owner: MemberLinkOwner;
-  readonly #messages = new Allowance(MESSAGES);
-  readonly #reports = new Allowance(REPORTS);
+  readonly #messages: Allowance;
+  readonly #reports: Allowance;
   /** Received bytes that are no whole message yet. */
   #held: Buffer = Buffer.alloc(0);
   /** The last state that was sent, encoded. */
   #told: Uint8Array | undefined;
-  #sentMs = performance.now();
-  #heardMs = performance.now();
+  #sentMs: number;
+  #heardMs: number;
   /** Whether our last state promised beats. */
   #beats = false;
   #isClosed = false;
@@ -63,6 +65,10 @@ export class MemberLink implements PeerLinkEvents {
   constructor(link: PeerLink, owner: MemberLinkOwner) {
     this.link = link;
     this.#owner = owner;
+    this.#messages = new Allowance(MESSAGES, owner.clock);
+    this.#reports = new Allowance(REPORTS, owner.clock);
+    this.#sentMs = owner.clock.now();
+    this.#heardMs = this.#sentMs;
     const features = { extended: false, fast: false, dht: false };
     link.write([encodeHandshake({ infoHash: owner.infoHash, peerId: owner.peerId, features })]);
   }
@@ -80,7 +86,7 @@ export class MemberLink implements PeerLinkEvents {
     if (this.#told && Buffer.compare(bytes, this.#told) === 0) return;
     this.#told = bytes;
     // The member owes beats only from now on.
-    if (state.beats && !this.#beats) this.#heardMs = performance.now();
+    if (state.beats && !this.#beats) this.#heardMs = this.#owner.clock.now();
     this.#beats = state.beats === true;
     this.#send(bytes);
   }
@@ -94,7 +100,7 @@ export class MemberLink implements PeerLinkEvents {
     this.fellSilent = nowMs - this.#heardMs >= (isBeating ? MISSED_BEATS_MS : this.state ? SILENCE_MS : GREETING_MS);
     // All links beat in the same tick, so that an idle machine wakes its network seldom.
     const everyMs = isBeating ? BEAT_MS : KEEP_ALIVE_MS;
-    if (this.fellSilent) this.close();
+    if (this.fellSilent) this.close('it fell silent');
     else if (Math.floor(nowMs / everyMs) > Math.floor(this.#sentMs / everyMs)) this.#send(new Uint8Array(0));
   }
 
@@ -104,7 +110,7 @@ export class MemberLink implements PeerLinkEvents {
     if (this.id === undefined && !this.#takeHandshake()) return;
     while (!this.#isClosed && this.#held.length >= LENGTH_BYTES) {
       const end = LENGTH_BYTES + this.#held.readUInt32BE(0);
-      if (end > LENGTH_BYTES + MAX_MESSAGE_BYTES) this.close();
+      if (end > LENGTH_BYTES + MAX_MESSAGE_BYTES) this.close('its message is too long');
       if (this.#isClosed || this.#held.length < end) return;
       const payload = this.#held.subarray(LENGTH_BYTES, end);
       this.#held = this.#held.subarray(end);
@@ -116,24 +122,24 @@ export class MemberLink implements PeerLinkEvents {
 
   closed(): void {
     this.hasHungUp ||= !this.#isClosed;
-    this.close();
+    this.close('it hung up');
   }
 
   /** Can be called twice. */
-  close(): void {
+  close(reason: string): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.link.close();
-    this.#owner.closed(this);
+    this.#owner.closed(this, reason);
   }
 
   #takeHandshake(): boolean {
-    if (!mayBeHandshake(this.#held, 0, this.#held.length)) this.close();
+    if (!mayBeHandshake(this.#held, 0, this.#held.length)) this.close('it sent no handshake');
     if (this.#isClosed || this.#held.length < HANDSHAKE_BYTES) return false;
     const { infoHash, peerId } = readHandshake(this.#held, 0);
     this.#held = this.#held.subarray(HANDSHAKE_BYTES);
     this.id = formatInfoHash(peerId);
-    if (Buffer.compare(infoHash, this.#owner.infoHash) !== 0) this.close();
+    if (Buffer.compare(infoHash, this.#owner.infoHash) !== 0) this.close('it named another swarm');
     return !this.#isClosed;
   }
 
@@ -141,20 +147,20 @@ export class MemberLink implements PeerLinkEvents {
     const message = payload.length === 0 ? {} : parseSwarmMessage(payload);
     this.state = message?.state ?? this.state;
     if (!message || !this.state || !this.#messages.take()) {
-      this.close();
+      this.close(message && this.state ? 'it sent too many messages' : 'it sent an invalid message');
       return;
     }
-    this.#heardMs = performance.now();
+    this.#heardMs = this.#owner.clock.now();
     this.#owner.heard(this, { state: message.state, reports: message.reports?.filter(() => this.#reports.take()) });
   }
 
   #send(payload: Uint8Array): void {
-    if (this.link.unsentBytes > MAX_UNSENT_BYTES) this.close();
+    if (this.link.unsentBytes > MAX_UNSENT_BYTES) this.close('it reads too slowly');
     if (this.#isClosed) return;
     const bytes = Buffer.alloc(LENGTH_BYTES + payload.length);
     bytes.writeUInt32BE(payload.length);
     bytes.set(payload, LENGTH_BYTES);
-    this.#sentMs = performance.now();
+    this.#sentMs = this.#owner.clock.now();
     this.link.write([bytes]);
   }
 }

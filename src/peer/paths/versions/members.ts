@@ -1,6 +1,8 @@
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { SilentConnections } from '../../../net/tcp/silent-connections.ts';
+import type { Clock } from '../../../runtime/clock.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import type { PeerLink, PeerLinkEvents, PeerTransport } from '../../base/transport/peer-transport.ts';
 import { Candidates, type KnownPeer } from '../../swarm/candidates.ts';
 import { MemberLink, type MemberLinkOwner } from './member-link.ts';
@@ -22,8 +24,6 @@ export interface SwarmHost {
   /** The port on which this peer listens. */
   readonly port: number;
   readonly transport: Pick<PeerTransport, 'connect'>;
-  /** Returns a number from 0 to below 1. */
-  readonly random: () => number;
   /** Limits the connections that others have opened. */
   readonly incoming: SilentConnections<MemberLink>;
 }
@@ -37,6 +37,7 @@ export interface MembersEvents {
 
 /** The connections of one member to others of its swarm, and the addresses for more. */
 export class Members implements MemberLinkOwner {
+  readonly clock: Clock;
   readonly infoHash: Uint8Array;
   readonly peerId: Uint8Array;
   /** Oldest first. */
@@ -48,17 +49,21 @@ export class Members implements MemberLinkOwner {
   readonly #untried = new Set<string>();
   /** The candidate of each connection that we opened. */
   readonly #dialled = new Map<MemberLink, PeerEndpoint>();
-  readonly #closing = new AbortController();
+  readonly #scope: Scope;
   #connecting = 0;
   /** The last neighbours that fell silent. */
   #silent: { readonly peer: KnownPeer; readonly sinceMs: number }[] = [];
   #retryAtMs = 0;
 
-  constructor(infoHash: Uint8Array, host: SwarmHost, events: MembersEvents) {
+  /** @param scope the connections end with it */
+  constructor(infoHash: Uint8Array, host: SwarmHost, events: MembersEvents, scope: Scope) {
+    this.#scope = scope;
+    this.clock = scope.clock;
     this.infoHash = infoHash;
     this.peerId = host.peerId;
     this.#host = host;
     this.#events = events;
+    scope.signal.addEventListener('abort', () => this.#closeAll('this peer leaves the swarm'));
   }
 
   /** Those that have told their state. */
@@ -77,7 +82,7 @@ export class Members implements MemberLinkOwner {
 
   add(peers: readonly KnownPeer[]): void {
     // Members that all chose the first or the last ones would form a star or a chain.
-    const drawn = peers.map((peer) => ({ peer, lot: this.#host.random() })).sort((a, b) => a.lot - b.lot);
+    const drawn = peers.map((peer) => ({ peer, lot: this.#scope.random.next() })).sort((a, b) => a.lot - b.lot);
     for (const { peer } of drawn) {
       const isNew = this.#candidates.add(peer) || (peer.isWaiting && this.#candidates.has(peer));
       if (isNew && !this.#isConnectedTo(peer)) this.#untried.add(formatEndpoint(peer));
@@ -88,6 +93,7 @@ export class Members implements MemberLinkOwner {
   /** Takes over a link that another member has opened. */
   accept(link: PeerLink): PeerLinkEvents {
     const member = new MemberLink(link, this);
+    this.#log(link.remote, 'accepted');
     this.#host.incoming.enter(member, link.remote.host);
     this.all.add(member);
     this.#events.opened(member);
@@ -96,16 +102,16 @@ export class Members implements MemberLinkOwner {
 
   /** Connects to at most this many more candidates, the untried ones first. */
   connect(count: number): void {
-    const nowMs = performance.now();
+    const nowMs = this.clock.now();
     const isFree = (each: PeerEndpoint) => !this.#isConnectedTo(each);
     const isUntried = (each: PeerEndpoint) => this.#untried.has(formatEndpoint(each)) && isFree(each);
-    for (let left = count; left > 0 && this.#connecting < MAX_CONNECTING && !this.#closing.signal.aborted; left--) {
+    for (let left = count; left > 0 && this.#connecting < MAX_CONNECTING && !this.#scope.isClosed; left--) {
       const untried = this.#candidates.next(nowMs, isUntried);
       if (!untried) this.#untried.clear();
       const endpoint = untried ?? this.#candidates.next(nowMs, isFree);
       if (!endpoint) return;
       this.#untried.delete(formatEndpoint(endpoint));
-      void this.#connectTo(endpoint);
+      this.#scope.spawn((signal) => this.#connectTo(endpoint, signal));
     }
   }
 
@@ -120,13 +126,8 @@ export class Members implements MemberLinkOwner {
 
   /** After a sleep or a move, connections are dead without a sign of it. New ones find that out sooner than waiting does. */
   moved(): void {
-    for (const member of this.all) member.close();
+    this.#closeAll('this machine has moved or slept');
     this.#candidates.retryAll();
-  }
-
-  close(): void {
-    this.#closing.abort();
-    for (const member of this.all) member.close();
   }
 
   heard(member: MemberLink, message: SwarmMessage): void {
@@ -134,7 +135,7 @@ export class Members implements MemberLinkOwner {
       // Trackers return our own address too.
       const own = this.#dialled.get(member);
       if (own) this.#candidates.forget(own);
-      member.close();
+      member.close('it is this peer');
       return;
     }
     const { endpoint } = member;
@@ -143,19 +144,20 @@ export class Members implements MemberLinkOwner {
     if (message.state) this.#closeTwin(member);
   }
 
-  closed(member: MemberLink): void {
+  closed(member: MemberLink, reason: string): void {
+    this.#log(member.link.remote, `disconnected: ${reason}`);
     const endpoint = this.#dialled.get(member);
-    if (endpoint && member.state) this.#candidates.ended(performance.now(), endpoint, true);
+    if (endpoint && member.state) this.#candidates.ended(this.clock.now(), endpoint, true);
     // A member that has hung up may be restarting, so try it again sooner than one that we could spare.
-    if (endpoint && (!member.state || member.hasHungUp)) this.#candidates.ended(performance.now(), endpoint, false);
+    if (endpoint && (!member.state || member.hasHungUp)) this.#candidates.ended(this.clock.now(), endpoint, false);
     if (member.fellSilent && member.state && member.endpoint) {
-      const silent = { peer: { ...member.endpoint, isWaiting: true }, sinceMs: performance.now() };
+      const silent = { peer: { ...member.endpoint, isWaiting: true }, sinceMs: this.clock.now() };
       this.#silent = [...this.#silent, silent].slice(-ENOUGH_NEIGHBOURS);
     }
     this.#dialled.delete(member);
     this.#host.incoming.leave(member);
     this.all.delete(member);
-    if (!this.#closing.signal.aborted) this.#events.closed(member);
+    if (!this.#scope.isClosed) this.#events.closed(member);
   }
 
   /** If both members have connected, the one with the smaller ID closes its connection. A copied ID at another address closes nothing. */
@@ -165,25 +167,38 @@ export class Members implements MemberLinkOwner {
       (other) =>
         other.id === id && other.link.incoming !== link.incoming && other.link.remote.host === link.remote.host,
     );
-    if (twin && this.all.has(member) && formatInfoHash(this.peerId) < id!) (link.incoming ? twin : member).close();
+    if (twin && this.all.has(member) && formatInfoHash(this.peerId) < id!)
+      (link.incoming ? twin : member).close('it is connected twice');
+  }
+
+  #closeAll(reason: string): void {
+    for (const member of this.all) member.close(reason);
+  }
+
+  #log(endpoint: PeerEndpoint, text: string): void {
+    this.#scope.logger.debug(
+      `versions ${formatInfoHash(this.infoHash).slice(0, 8)}: ${formatEndpoint(endpoint)} ${text}`,
+    );
   }
 
   #isConnectedTo({ host, port }: PeerEndpoint): boolean {
     return this.all.values().some(({ endpoint }) => endpoint?.host === host && endpoint.port === port);
   }
 
-  async #connectTo(endpoint: PeerEndpoint): Promise<void> {
-    const { signal } = this.#closing;
+  async #connectTo(endpoint: PeerEndpoint, signal: AbortSignal): Promise<void> {
     this.#connecting++;
     const options = { infoHash: this.infoHash, timeoutMs: CONNECT_MS, signal };
-    const link = await this.#host.transport.connect(endpoint, options).catch(() => undefined);
+    const link = await this.#host.transport
+      .connect(endpoint, options)
+      .catch((error) => void this.#log(endpoint, `not reached: ${error.message}`));
     this.#connecting--;
     if (!link || signal.aborted) {
       link?.close();
-      this.#candidates.ended(performance.now(), endpoint, false);
+      this.#candidates.ended(this.clock.now(), endpoint, false);
       return;
     }
     const member = new MemberLink(link, this);
+    this.#log(endpoint, 'connected');
     this.#dialled.set(member, endpoint);
     this.all.add(member);
     this.#events.opened(member);

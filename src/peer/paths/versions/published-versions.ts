@@ -22,7 +22,7 @@ export class PublishedVersions {
   readonly #bySwarm = new Map<string, Published>();
   /** The swarms by `hiddenInfoHash`, which is all that an encrypted handshake tells. */
   readonly #byHidden = new Map<string, string>();
-  #turn: Iterator<string> | undefined;
+  #cursor: Iterator<string> | undefined;
 
   /** @param swarm from `versionSwarmOf` */
   get(swarm: string): Published | undefined {
@@ -49,12 +49,12 @@ export class PublishedVersions {
   }
 
   /** Returns the next swarms, so that repeated calls go through all of them. */
-  nextInTurn(count: number): string[] {
+  nextBatch(count: number): string[] {
     const some: string[] = [];
     while (some.length < Math.min(count, this.#bySwarm.size)) {
-      this.#turn ??= this.#bySwarm.keys();
-      const { done, value } = this.#turn.next();
-      if (done) this.#turn = undefined;
+      this.#cursor ??= this.#bySwarm.keys();
+      const { done, value } = this.#cursor.next();
+      if (done) this.#cursor = undefined;
       else some.push(value);
     }
     return some;

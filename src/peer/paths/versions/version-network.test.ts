@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { parseInfoHash } from '../../../bittorrent/info-hash.ts';
 import { versionSwarmOf } from '../../../bittorrent/version-swarm.ts';
-import { newPeerId } from '../../base/new-peer-id.ts';
 import { testContent, testVersion } from '../../base/versions/testing/test-versions.ts';
 import { encodeVersion, type Version } from '../../base/versions/version.ts';
 import { LONGEST_SEARCH_MS, PUBLISHER_NEIGHBOURS } from './key-swarm.ts';
@@ -42,7 +41,8 @@ function listOf({ versions }: TestMember): string[] {
 async function stranger(swarm: TestSwarm, to: TestMember, swarmOf: Version = FIRST) {
   const link = await swarm.network.transport('10.0.9.9').connect(to.endpoint);
   const infoHash = parseInfoHash(versionSwarmOf(swarmOf.key));
-  const member = new MemberLink(link, { infoHash, peerId: newPeerId(), heard() {}, closed() {} });
+  const { clock, random } = swarm.scope;
+  const member = new MemberLink(link, { infoHash, clock, peerId: random.bytes(20), heard() {}, closed() {} });
   link.start(member);
   const say = async (version: Uint8Array) => {
     member.tell({ port: 1, version, isPublisher: false });
@@ -158,7 +158,8 @@ test('the publisher soon knows who is away and who is back, also of followers th
   await swarm.pass(2 * SILENCE_MS, 500);
   assert.deepEqual([...everAway], []);
   // The first ones pass on the reports of the others.
-  const [killed, ...unplugged] = [followers[0], followers[1], followers[2], followers[17], followers[29]];
+  const killed = followers[0];
+  const unplugged = [followers[1], followers[2], followers[17], followers[29]];
   await killed.stop();
   for (const { traffic } of unplugged) traffic.isUnplugged = true;
   await swarm.pass(TRUE_WITHIN_MS);

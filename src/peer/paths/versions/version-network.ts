@@ -1,16 +1,19 @@
-import { hash, randomBytes } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { hostname } from 'node:os';
 import { formatInfoHash, parseInfoHash } from '../../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { versionSwarmOf } from '../../../bittorrent/version-swarm.ts';
 import { boundByDescriptors } from '../../../net/descriptor-limit.ts';
 import { SilentConnections } from '../../../net/tcp/silent-connections.ts';
+import type { Timer } from '../../../runtime/clock.ts';
+import { Emitter } from '../../../runtime/emitter.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { untilAborted } from '../../../runtime/until-aborted.ts';
 import type { PeerLink, PeerLinkEvents } from '../../base/transport/peer-transport.ts';
 import { succession, type Version } from '../../base/versions/version.ts';
 import type { KnownPeer } from '../../swarm/candidates.ts';
-import { KeySwarm } from './key-swarm.ts';
+import { KeySwarm, type KeySwarmEvents } from './key-swarm.ts';
 import { MachineList, type MachineVersion } from './machine-list.ts';
 import type { MemberLink } from './member-link.ts';
 import { MemberSearch, type MemberSources } from './member-search.ts';
@@ -37,6 +40,7 @@ const MAX_JOINED_FOR_OTHERS = 200;
 const OBSERVED_AT_ONCE = 64;
 
 export interface VersionNetworkOptions extends Omit<SwarmHost, 'incoming'>, MemberSources {
+  readonly scope: Scope;
   /** Tells this peer from others on the same machine, and is the same in its next run. */
   readonly identity: string;
   /** The name under which publishers list this peer. Default: the host name. */
@@ -77,8 +81,8 @@ export interface Following {
 interface Joined {
   readonly swarm: KeySwarm;
   readonly search: MemberSearch;
-  /** Each is called after anything has changed in the swarm. */
-  readonly followers: Set<() => void>;
+  /** Emits after anything has changed in the swarm. */
+  readonly followers: Emitter;
   /** When it was last known to be of use. */
   usedMs: number;
 }
@@ -92,16 +96,19 @@ export class VersionNetwork {
   readonly #joined = new Map<string, Joined>();
   readonly #kept = new Map<string, number>();
   readonly #lists = new RecentMap<string, { readonly key: string; readonly list: MachineList }>(MAX_JOINED_FOR_OTHERS);
-  readonly #listeners = new Set<(key: string) => void>();
-  readonly #run = randomBytes(ID_BYTES).toString('hex');
-  readonly #closing = new AbortController();
+  readonly #machinesChanged = new Emitter<string>();
+  readonly #run: string;
+  readonly #scope: Scope;
   #serial = 0;
-  #timer: NodeJS.Timeout | undefined;
+  #timer: Timer | undefined;
 
   constructor(options: VersionNetworkOptions) {
     this.#options = options;
+    this.#scope = options.scope.child();
+    this.#run = this.#scope.random.bytes(ID_BYTES).toString('hex');
     const limits = { total: MAX_INCOMING, perSource: Math.ceil(MAX_INCOMING / 2) };
-    this.#host = { ...options, incoming: new SilentConnections<MemberLink>(limits, (member) => member.close()) };
+    const incoming = new SilentConnections<MemberLink>(limits, (member) => member.close('too many are connected'));
+    this.#host = { ...options, incoming };
     options.neighbours?.onUnknown((id) => void this.#joinAsPublisher(id));
     if (options.cluster) options.cluster.observed = () => this.#observed();
   }
@@ -111,7 +118,8 @@ export class VersionNetwork {
    * @throws {RangeError} for the version of a private content
    */
   follow(have: Version, { peers = [], onVersion, onProblem }: FollowOptions): Following {
-    let [told, toldRival] = [have, 0];
+    let told = have;
+    let toldRival = 0;
     const { swarm, leave } = this.#subscribe(have, peers, ({ newest, rival, informed }) => {
       const isNewer = succession(told, newest) === 'newer';
       if (isNewer) told = newest;
@@ -123,7 +131,8 @@ export class VersionNetwork {
     const { identity, machine: name = hostname() } = this.#options;
     // With the key in it, publishers cannot link the ID to that for other folders.
     const machine = hash('sha256', JSON.stringify([have.key, name, identity])).slice(0, 2 * ID_BYTES);
-    let [reported, isClosed] = ['', false];
+    let reported = '';
+    let isClosed = false;
     return {
       swarm,
       report: ({ number, state, problem }) => {
@@ -151,19 +160,21 @@ export class VersionNetwork {
     have: Version,
     options: Pick<FollowOptions, 'peers'> & { readonly signal?: AbortSignal | undefined } = {},
   ): Promise<VersionNews | undefined> {
-    const signal = AbortSignal.any([this.#closing.signal, ...(options.signal ? [options.signal] : [])]);
+    const signal = AbortSignal.any([this.#scope.signal, ...(options.signal ? [options.signal] : [])]);
     signal.throwIfAborted();
     const { promise, resolve } = Promise.withResolvers<void>();
-    let settling: NodeJS.Timeout | undefined;
+    let settling: Timer | undefined;
     const { swarm, leave } = this.#subscribe(have, options.peers ?? [], ({ hasPublisher }) => {
-      if (hasPublisher) settling ??= setTimeout(resolve, SETTLE_MS);
+      if (hasPublisher) settling ??= this.#scope.after(SETTLE_MS, resolve);
     });
-    const timer = setTimeout(resolve, NEWEST_WITHIN_MS);
-    await untilAborted(promise, signal).catch(() => {});
-    clearTimeout(timer);
-    clearTimeout(settling);
-    leave();
-    signal.throwIfAborted();
+    const timer = this.#scope.after(NEWEST_WITHIN_MS, resolve);
+    try {
+      await untilAborted(promise, signal);
+    } finally {
+      timer.cancel();
+      settling?.cancel();
+      leave();
+    }
     const isAnswered = swarm.hasPublisher || swarm.members.count > 0 || swarm.newest.number > have.number;
     return isAnswered ? { version: swarm.newest, peers: swarm.informed } : undefined;
   }
@@ -180,8 +191,8 @@ export class VersionNetwork {
     this.#changed(id, joined);
     if (this.#kept.has(id)) joined.search.joinCluster();
     if (joined.search.isInCluster) return;
-    // Without an answer, the next turn of `#observed` asks again.
-    const counted = this.#options.cluster?.count(parseInfoHash(id), this.#closing.signal);
+    // Without an answer, the next call of `#observed` asks again.
+    const counted = this.#options.cluster?.count(parseInfoHash(id), this.#scope.signal);
     counted?.then((counts) => this.#counted(id, counts)).catch(() => {});
   }
 
@@ -220,8 +231,7 @@ export class VersionNetwork {
 
   /** Calls the listener when `machines` may have changed for a key. @returns a function that removes it */
   onMachines(listener: (key: string) => void): () => void {
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
+    return this.#machinesChanged.on(listener);
   }
 
   /** Returns what takes over an incoming link; undefined if this peer has nothing to do with that swarm. */
@@ -246,14 +256,14 @@ export class VersionNetwork {
 
   /** Can be called twice. */
   close(): void {
-    this.#closing.abort(new DOMException('the peer was closed', 'AbortError'));
+    // The farewells need the connections, which end with the scope.
     for (const id of this.#joined.keys()) this.#leave(id);
-    clearInterval(this.#timer);
+    void this.#scope.close(new DOMException('the peer was closed', 'AbortError'));
   }
 
   #subscribe(have: Version, peers: readonly KnownPeer[], changed: (swarm: KeySwarm) => void) {
     if (have.isPrivate) throw new RangeError('the versions of a private content cannot be followed');
-    this.#closing.signal.throwIfAborted();
+    this.#scope.signal.throwIfAborted();
     const id = versionSwarmOf(have.key);
     const joined = this.#joinAsPublisher(id) ?? this.#join(id, have, true);
     const { swarm, search, followers } = joined;
@@ -261,40 +271,48 @@ export class VersionNetwork {
     search.becomeFollower();
     search.joinCluster();
     swarm.members.add(peers);
-    const follower = () => changed(swarm);
-    followers.add(follower);
-    queueMicrotask(() => followers.has(follower) && follower());
-    return { swarm, leave: () => void followers.delete(follower) };
+    const subscription = this.#scope.child();
+    subscription.signal.addEventListener(
+      'abort',
+      followers.on(() => changed(swarm)),
+    );
+    queueMicrotask(() => subscription.isClosed || changed(swarm));
+    return { swarm, leave: () => void subscription.close() };
   }
 
   /** Returns the swarm if this peer is a member already, or publishes its key. */
   #joinAsPublisher(id: string): Joined | undefined {
-    const [joined, published] = [this.#joined.get(id), this.#published.get(id)];
-    if (joined || !published || this.#closing.signal.aborted) return joined;
+    const joined = this.#joined.get(id);
+    const published = this.#published.get(id);
+    if (joined || !published || this.#scope.isClosed) return joined;
     const isWanted = published.content.state !== 'paused' && this.#joined.size < MAX_JOINED_FOR_OTHERS;
     if (!isWanted && !this.#kept.has(id)) return undefined;
     const entered = this.#join(id, published.version, false);
     // A `share` that was left running must not pass for the publisher.
-    void published.later?.(published.version).then((later) => later && entered.swarm.learn(later));
+    this.#scope.spawn(async () => {
+      const later = await published.later?.(published.version);
+      if (later) entered.swarm.learn(later);
+    });
     return entered;
   }
 
   #join(id: string, known: Version, isFollower: boolean): Joined {
-    const swarm = new KeySwarm(parseInfoHash(id), known, this.#host, {
+    const events: KeySwarmEvents = {
       changed: () => this.#changed(id, joined),
       search: () => joined.search.more(),
       reported: (reports) => {
-        const entry = this.#lists.get(id) ?? { key: known.key, list: new MachineList() };
+        const entry = this.#lists.get(id) ?? { key: known.key, list: new MachineList(this.#scope.clock) };
         this.#lists.set(id, entry);
-        for (const report of reports) entry.list.hear(report, performance.now());
-        for (const listener of this.#listeners) listener(known.key);
+        for (const report of reports) entry.list.hear(report);
+        this.#machinesChanged.emit(known.key);
       },
-    });
+    };
+    const swarm = new KeySwarm(parseInfoHash(id), known, this.#host, events, this.#scope);
     const search = new MemberSearch(swarm, this.#host, this.#options, isFollower);
-    const joined: Joined = { swarm, search, followers: new Set(), usedMs: performance.now() };
+    const joined: Joined = { swarm, search, followers: new Emitter(), usedMs: this.#scope.clock.now() };
     this.#joined.set(id, joined);
     swarm.setPublisher(!isFollower);
-    this.#timer ??= setInterval(() => this.#tick(performance.now()), TICK_MS).unref();
+    this.#timer ??= this.#scope.every(TICK_MS, () => this.#tick(this.#scope.clock.now())).unref();
     return joined;
   }
 
@@ -304,12 +322,12 @@ export class VersionNetwork {
       published && [swarm.newest, swarm.rival].find((each) => each && succession(published.version, each) !== 'same');
     swarm.setPublisher(published?.version.number === swarm.newest.number);
     if (other) published.outdone?.(other);
-    for (const follower of [...followers]) if (followers.has(follower)) follower();
+    followers.emit();
   }
 
   #observed() {
     return this.#published
-      .nextInTurn(OBSERVED_AT_ONCE)
+      .nextBatch(OBSERVED_AT_ONCE)
       .filter((id) => !this.#joined.get(id)?.search.isInCluster && this.#published.get(id)?.content.state !== 'paused')
       .map((id) => ({
         infoHash: parseInfoHash(id),
@@ -325,16 +343,17 @@ export class VersionNetwork {
     for (const [id, joined] of this.#joined) {
       const { swarm, followers } = joined;
       const isPublished = this.#published.get(id) !== undefined;
-      if (followers.size > 0 || this.#kept.has(id) || (isPublished && swarm.members.count > 0)) joined.usedMs = nowMs;
+      if (followers.hasListeners || this.#kept.has(id) || (isPublished && swarm.members.count > 0))
+        joined.usedMs = nowMs;
       if (nowMs - joined.usedMs >= (isPublished ? ALONE_MS : LINGER_MS)) this.#leave(id);
       else swarm.tick(nowMs);
     }
     for (const [id, { key, list }] of this.#lists) {
       if (!list.expire(nowMs, this.#joined.get(id)?.swarm.reached)) continue;
-      for (const listener of this.#listeners) listener(key);
+      this.#machinesChanged.emit(key);
     }
     if (this.#joined.size > 0 || this.#lists.values().some(({ list }) => list.hasPresent)) return;
-    clearInterval(this.#timer);
+    this.#timer?.cancel();
     this.#timer = undefined;
   }
 

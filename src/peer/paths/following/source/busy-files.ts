@@ -27,6 +27,7 @@ export interface BusyFile {
 }
 
 export interface BusySetting {
+  readonly nowMs: number;
   readonly pace: WatchPace;
   readonly copies: QuietCopies | undefined;
   /** The last version of this run. */
@@ -76,10 +77,10 @@ export async function aroundBusyFiles(
 function mayEndSoon(
   { path, sinceMs, isOutput }: BusyFile,
   source: Source,
-  { pace, published, others }: BusySetting,
+  { nowMs, pace, published, others }: BusySetting,
 ): boolean {
   if (isOutput) return false;
-  const lastedMs = performance.now() - sinceMs;
+  const lastedMs = nowMs - sinceMs;
   if (!published || !others) return lastedMs < pace.busyMs;
   const grownBytes = (fileIn(source.files, path)?.length ?? 0) - (fileIn(published.files, path)?.length ?? 0);
   const isCopy = grownBytes > COPY_BYTES;

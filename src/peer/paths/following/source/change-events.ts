@@ -3,6 +3,7 @@
 import { type FSWatcher, type WatchEventType, watch } from 'node:fs';
 import { realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join, sep } from 'node:path';
+import type { Clock } from '../../../../runtime/clock.ts';
 import { IGNORE_FILE, ignoreRules } from '../../../disk/tree/ignore-rules.ts';
 import type { Source } from '../../../disk/tree/source.ts';
 
@@ -11,12 +12,12 @@ import type { Source } from '../../../disk/tree/source.ts';
  * watch each shared folder ourselves.
  */
 const WATCHES_TREES = process.platform === 'darwin' || process.platform === 'win32';
-/** Folders that are looked at together, before other work gets its turn. */
+/** Folders that are looked at together, before other work may run. */
 const BATCH = 128;
 /** A folder that is gone or closed by now needs no watch: its parent reports that. */
 const HARMLESS = new Set(['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM']);
 
-/** Linux drops events without notice once 16,384 are waiting, and those that have waited all arrive in one turn. */
+/** Linux drops events without notice once 16,384 are waiting, and those that have waited all arrive in one burst. */
 const OVERFLOW_EVENTS = 10_000;
 
 /** Stands for the whole source, in place of a path inside it. */
@@ -41,14 +42,16 @@ type Target = { readonly folder: string } & (
 export class ChangeEvents {
   /** The system's code, such as ENOSPC, if some folders have no watch. */
   failure: string | undefined;
+  readonly #clock: Clock;
   readonly #onChange: ChangeListener;
   readonly #watchFolder: WatchFolder;
   /** By the path of the folder. A watch follows its folder when that is moved, so each one remembers which folder it has. */
   readonly #watches = new Map<string, { readonly identity: string; readonly watcher: FSWatcher }>();
   #isIgnored: (path: readonly string[], isFolder: boolean) => boolean = () => false;
-  #eventsInTurn = 0;
+  #eventsInBurst = 0;
 
-  constructor(onChange: ChangeListener, watchFolder: WatchFolder = watch) {
+  constructor(onChange: ChangeListener, clock: Clock, watchFolder: WatchFolder = watch) {
+    this.#clock = clock;
     this.#onChange = onChange;
     this.#watchFolder = watchFolder;
   }
@@ -99,8 +102,8 @@ export class ChangeEvents {
   }
 
   #hear(target: Target, type: WatchEventType, name: string | null): void {
-    if (this.#eventsInTurn++ === 0) setImmediate(() => (this.#eventsInTurn = 0));
-    if (this.#eventsInTurn === OVERFLOW_EVENTS) this.#onChange(undefined);
+    if (this.#eventsInBurst++ === 0) this.#clock.soon(() => (this.#eventsInBurst = 0));
+    if (this.#eventsInBurst === OVERFLOW_EVENTS) this.#onChange(undefined);
     if (name !== null && !this.#concernsSource(target, type, name)) return;
     // A new folder can get the inode of a deleted one, and not every disk records times of birth.
     if (name !== null && type === 'rename') this.#drop(join(target.folder, name));

@@ -1,21 +1,28 @@
 import assert from 'node:assert/strict';
-import { open } from 'node:fs/promises';
+import { mkdir, open, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { test } from 'node:test';
+import { temporaryFolder } from '../../../../runtime/testing/storage-faults.ts';
+import { testScope } from '../../../../runtime/testing/test-scope.ts';
 import { findSource } from '../../../store/create-torrent/source-files.ts';
-import { NEVER_MS, WatchingPeer } from '../testing/watching-peer.ts';
 import { filesBeingWritten } from './open-files.ts';
 
-test('finds a file that is open for writing', { skip: process.platform !== 'linux' }, async () => {
-  await using at = await WatchingPeer.open();
-  for (const name of ['in/read', 'in/a.log', 'in/sub/written', 'inside']) await at.write(name, 'a');
-  const source = await findSource(at.path('in'), { exclude: ['*.log'] });
-  await using _read = await open(at.path('in/read'), 'r');
-  await using _excluded = await open(at.path('in/a.log'), 'a');
-  await using _outside = await open(at.path('inside'), 'a');
-  const found = async (of = source, withinMs = NEVER_MS) => [...(await filesBeingWritten(of, withinMs)).keys()];
+const HOUR_MS = 3_600_000;
+
+test('finds a file that is open for writing', { skip: process.platform !== 'linux' }, async (t) => {
+  const { scope, clock } = testScope(t);
+  const top = temporaryFolder();
+  await mkdir(join(top, 'in/sub'), { recursive: true });
+  for (const name of ['in/read', 'in/a.log', 'in/sub/written', 'inside']) await writeFile(join(top, name), 'a');
+  const source = await findSource(join(top, 'in'), { scope, exclude: ['*.log'] });
+  await using _read = await open(join(top, 'in/read'), 'r');
+  await using _excluded = await open(join(top, 'in/a.log'), 'a');
+  await using _outside = await open(join(top, 'inside'), 'a');
+  const found = async (of = source) => [...(await filesBeingWritten(of, HOUR_MS, clock)).keys()];
   assert.deepEqual(await found(), []);
-  assert.deepEqual(await found(await findSource(at.path('inside'))), ['']);
-  await using _written = await open(at.path('in/sub/written'), 'r+');
+  assert.deepEqual(await found(await findSource(join(top, 'inside'), { scope })), ['']);
+  await using _written = await open(join(top, 'in/sub/written'), 'r+');
   assert.deepEqual(await found(), ['sub/written']);
-  assert.deepEqual(await found(source, 0), [], 'it has not changed for long');
+  clock.tick(2 * HOUR_MS);
+  assert.deepEqual(await found(), [], 'it has not changed for long');
 });

@@ -4,7 +4,7 @@
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { realpath, stat } from 'node:fs/promises';
 import { basename, join, sep } from 'node:path';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { Clock } from '../../../../runtime/clock.ts';
 import { orNothing } from '../../../disk/system-errors.ts';
 import { fileIn } from '../../../disk/tree/packed-files.ts';
 import type { Source } from '../../../disk/tree/source.ts';
@@ -20,29 +20,29 @@ const SWAP_FILE = /^\..*\.sw[a-p]$/;
  * @param withinMs files that have not changed for this long do not count: a database is always open. Our output always counts, because
  * each version adds a line to it
  */
-export async function filesBeingWritten(source: Source, withinMs: number): Promise<Map<string, boolean>> {
+export async function filesBeingWritten(source: Source, withinMs: number, clock: Clock): Promise<Map<string, boolean>> {
   const found = new Map<string, boolean>();
   if (process.platform !== 'linux') return found;
   const top = join(source.folder, source.name);
   const real = await realpath(top).catch(() => top);
-  for await (const { file, isOutput } of openForWriting(real)) {
+  for await (const { file, isOutput } of openForWriting(real, clock)) {
     const path = file.slice(real.length + 1);
     if (SWAP_FILE.test(basename(path)) || !fileIn(source.files, path)) continue;
     const stats = await stat(file).catch(() => undefined);
-    if (isOutput || (stats && Math.abs(Date.now() - stats.ctimeMs) < withinMs))
+    if (isOutput || (stats && Math.abs(clock.unixMs() - stats.ctimeMs) < withinMs))
       found.set(path, found.get(path) || isOutput);
   }
   return found;
 }
 
 /** Processes end and close files at any time, and those of other users cannot be read. @param top without links */
-async function* openForWriting(top: string): AsyncGenerator<{ file: string; isOutput: boolean }> {
-  let untilMs = performance.now() + SLICE_MS;
+async function* openForWriting(top: string, clock: Clock): AsyncGenerator<{ file: string; isOutput: boolean }> {
+  let untilMs = clock.now() + SLICE_MS;
   for (const pid of orNothing(() => readdirSync('/proc'))?.filter((name) => /^\d+$/.test(name)) ?? []) {
     for (const fd of orNothing(() => readdirSync(`/proc/${pid}/fd`)) ?? []) {
-      if (performance.now() > untilMs) {
-        await nextTurn();
-        untilMs = performance.now() + SLICE_MS;
+      if (clock.now() > untilMs) {
+        await new Promise<void>((resolve) => clock.soon(resolve));
+        untilMs = clock.now() + SLICE_MS;
       }
       const file = orNothing(() => readlinkSync(`/proc/${pid}/fd/${fd}`));
       if (file !== top && !file?.startsWith(top + sep)) continue;

@@ -1,5 +1,6 @@
 // When the paths changed that are not published yet. All times are on the monotonic clock.
 
+import type { Clock } from '../../../../runtime/clock.ts';
 import { EVERYTHING } from './change-events.ts';
 import type { WatchPace } from './watch-pace.ts';
 
@@ -15,10 +16,12 @@ export class PendingChanges {
   /** The files that were busy at the last look. The others do not wait for them to become quiet. */
   busy: ReadonlySet<string> = new Set();
   readonly #pace: WatchPace;
+  readonly #clock: Clock;
   /** The one that changed last comes last. */
   readonly #byPath = new Map<string, Period>();
 
-  constructor(pace: WatchPace) {
+  constructor(pace: WatchPace, clock: Clock) {
+    this.#clock = clock;
     this.#pace = pace;
   }
 
@@ -26,7 +29,7 @@ export class PendingChanges {
   get restless(): string[] {
     const { busyMs, longestQuietMs } = this.#pace;
     const isRestless = ({ firstMs, lastMs }: Period) =>
-      lastMs - firstMs > busyMs && performance.now() - lastMs < longestQuietMs;
+      lastMs - firstMs > busyMs && this.#clock.now() - lastMs < longestQuietMs;
     return [...this.#byPath]
       .filter(([path, period]) => path !== EVERYTHING && isRestless(period))
       .map(([path]) => path);
@@ -44,7 +47,7 @@ export class PendingChanges {
     const { others } = this;
     if (!others) return 0;
     const { quietMs, longestQuietMs } = this.#pace;
-    return others.lastMs + Math.min(longestQuietMs, quietMs + (others.lastMs - others.firstMs) / 2) - performance.now();
+    return others.lastMs + Math.min(longestQuietMs, quietMs + (others.lastMs - others.firstMs) / 2) - this.#clock.now();
   }
 
   /** Returns when the changes of a path began, which is now if none are known. */
@@ -53,7 +56,7 @@ export class PendingChanges {
     return this.#byPath.get(path)!.firstMs;
   }
 
-  note(path: string, period: Period = { firstMs: performance.now(), lastMs: performance.now() }): void {
+  note(path: string, period: Period = { firstMs: this.#clock.now(), lastMs: this.#clock.now() }): void {
     const before = this.#byPath.get(path) ?? period;
     this.#byPath.delete(path);
     this.#byPath.set(path, joined(before, period));
@@ -63,10 +66,10 @@ export class PendingChanges {
     this.note(EVERYTHING, itsPeriod);
   }
 
-  /** Forgets the changes that a scan at this time has seen, except those of busy files. */
+  /** Forgets the changes from before a scan that began at this time, except those of busy files. */
   forget(scannedMs: number): void {
     for (const [path, { lastMs }] of this.#byPath)
-      if (lastMs <= scannedMs && !this.busy.has(path)) this.#byPath.delete(path);
+      if (lastMs < scannedMs && !this.busy.has(path)) this.#byPath.delete(path);
   }
 }
 

@@ -41,7 +41,8 @@ export class QuietCopies {
     const file = last.entries[index] as FoundFile;
     if (file.length > MAX_COPY_BYTES || this.#lost.has(file)) return 'lost';
     const [from, to] = last.chunks.first.subarray(index);
-    const [lengths, hashes] = [last.chunks.lengths.subarray(from, to), last.chunks.hashes.subarray(from, to)];
+    const lengths = last.chunks.lengths.subarray(from, to);
+    const hashes = last.chunks.hashes.subarray(from, to);
     const copy = join(this.#memory.copiesOf(this.#top), hash('sha1', `${path} ${lengths} ${hashes}`));
     const hasChunks = to > from || file.length === 0;
     const isThere = await stat(copy).catch(() => false);

@@ -4,15 +4,16 @@ import { chmod, link, mkdir, mkdtemp, rename, rm, symlink, writeFile } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { testScope } from '../../../../runtime/testing/test-scope.ts';
 import { fileIn } from '../../../disk/tree/packed-files.ts';
 import { findSource } from '../../../store/create-torrent/source-files.ts';
-import { NEVER_MS } from '../testing/watching-peer.ts';
 import type { WatchFolder } from './change-events.ts';
 import { differences, SourceScanner } from './source-scanner.ts';
 import { WATCH_PACE } from './watch-pace.ts';
 
 /** A scanned folder that gets only the events that the test sends. */
 async function scanned(t: TestContext) {
+  const { scope } = testScope(t);
   const top = await mkdtemp(join(tmpdir(), 'swarmkeeper-scanner-'));
   const at = (path: string) => join(top, path);
   const write = async (path: string, text = 'changed') => {
@@ -26,13 +27,7 @@ async function scanned(t: TestContext) {
     listeners.set(folder, listener);
     return watch(folder);
   };
-  const scanner = new SourceScanner(
-    top,
-    { exclude: ['*.log'] },
-    { ...WATCH_PACE, rescanMs: NEVER_MS },
-    () => {},
-    watchFolder,
-  );
+  const scanner = new SourceScanner(top, { exclude: ['*.log'] }, WATCH_PACE, () => {}, scope, watchFolder);
   t.after(async () => {
     scanner.close();
     await rm(top, { recursive: true });
@@ -40,7 +35,7 @@ async function scanned(t: TestContext) {
   const scan = () => scanner.scan(t.signal);
   assert.deepEqual([(await scan()).unheard, (await scan()).unheard], [[''], []]);
   const tell = (path: string) => listeners.get(dirname(at(path)))!('rename', path.split('/').at(-1)!);
-  return { top, at, write, tell, scan, scanner };
+  return { scope, top, at, write, tell, scan, scanner };
 }
 
 test('looks only at the files that events name, and a full scan finds the rest', async (t) => {
@@ -83,7 +78,8 @@ for (const [name, paths, change] of CHANGES) {
     const folder = await scanned(t);
     await change(folder);
     for (const path of paths) folder.tell(path);
-    const [{ source }, whole] = [await folder.scan(), await findSource(folder.top)];
+    const { source } = await folder.scan();
+    const whole = await findSource(folder.top, { scope: folder.scope });
     assert.deepEqual([differences(source, whole), source.leftOut, source.secrets], [[], whole.leftOut, whole.secrets]);
   });
 }

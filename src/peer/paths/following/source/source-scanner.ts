@@ -1,6 +1,7 @@
 // Knows what a source contains. It looks only at the files that events name. Systems lose events without notice, so a slow full scan finds
 // the rest.
 
+import type { Scope } from '../../../../runtime/scope.ts';
 import { differentFiles } from '../../../disk/tree/packed-files.ts';
 import type { ScanChoices, Source } from '../../../disk/tree/source.ts';
 import { findAgain, findSource } from '../../../store/create-torrent/source-files.ts';
@@ -19,6 +20,7 @@ export class SourceScanner {
   readonly #path: string;
   readonly #choices: ScanChoices;
   readonly #pace: WatchPace;
+  readonly #scope: Scope;
   readonly #events: ChangeEvents;
   #last: Source | undefined;
   /** The paths that events have named since the last scan began. */
@@ -33,17 +35,20 @@ export class SourceScanner {
     choices: ScanChoices,
     pace: WatchPace,
     onChange: ChangeListener,
+    scope: Scope,
     watchFolder?: WatchFolder,
   ) {
     this.#path = path;
     this.#choices = choices;
     this.#pace = pace;
-    this.#events = new ChangeEvents((changed) => {
+    this.#scope = scope;
+    const listener: ChangeListener = (changed) => {
       if (changed === undefined) this.doubt();
       else this.#named.add(this.#named.size < MAX_NAMED ? changed : EVERYTHING);
       this.#isDeaf = false;
       onChange(changed);
-    }, watchFolder);
+    };
+    this.#events = new ChangeEvents(listener, scope.clock, watchFolder);
   }
 
   /** The time between full scans while events cannot be trusted, or something is wrong. */
@@ -55,7 +60,7 @@ export class SourceScanner {
   waitMs(atMostMs = Number.POSITIVE_INFINITY): number {
     if (this.#isDeaf || this.#events.failure) return this.pollMs;
     const soonMs = Math.max(atMostMs, this.scanMs / POLL_SHARE);
-    return Math.max(this.#pace.quietMs, Math.min(soonMs, this.#full.nextAtMs - performance.now()));
+    return Math.max(this.#pace.quietMs, Math.min(soonMs, this.#full.nextAtMs - this.#scope.clock.now()));
   }
 
   get problem(): Problem | undefined {
@@ -69,14 +74,18 @@ export class SourceScanner {
 
   /** @returns also the paths that have changed without an event. They may still be changing. @throws {SourceError} */
   async scan(signal: AbortSignal): Promise<{ source: Source; unheard: string[] }> {
-    const [last, named, beganMs] = [this.#last, this.#named, performance.now()];
+    const last = this.#last;
+    const named = this.#named;
+    const beganMs = this.#scope.clock.now();
     this.#named = new Set();
     this.#last = undefined;
     // The full scan explains an error better.
-    const found = last && named.size > 0 ? await findAgain(last, named, signal).catch(() => undefined) : last;
+    const found =
+      last && named.size > 0 ? await findAgain(last, named, signal, this.#scope).catch(() => undefined) : last;
+    const options = { ...this.#choices, signal, scope: this.#scope };
     const isDue = this.#isDeaf || beganMs >= this.#full.nextAtMs;
-    const source = found && !isDue ? found : await findSource(this.#path, { ...this.#choices, signal }, last?.files);
-    this.scanMs = performance.now() - beganMs;
+    const source = found && !isDue ? found : await findSource(this.#path, options, last?.files);
+    this.scanMs = this.#scope.clock.now() - beganMs;
     this.#last = source;
     if (source === found) return { source, unheard: [] };
 
@@ -87,7 +96,7 @@ export class SourceScanner {
     this.#isDeaf ||= unheard.length > 0 && this.#named.size === 0 && found !== undefined && this.#full.isCovered;
     const restMs = Math.max(this.#pace.rescanMs, this.scanMs / this.#pace.scanShare);
     // A change between the scan and a new watch would go unheard.
-    const nextAtMs = isCovered && unheard.length === 0 ? performance.now() + restMs : 0;
+    const nextAtMs = isCovered && unheard.length === 0 ? this.#scope.clock.now() + restMs : 0;
     this.#full = { tookMs: this.scanMs, nextAtMs, isCovered };
     return { source, unheard };
   }

@@ -5,14 +5,14 @@
 
 import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import type { Scope } from '../../../../runtime/scope.ts';
 import type { PeerContent } from '../../../content/peer-content.ts';
 import type { OwnData } from '../../../disk/tree/own-data.ts';
 import { fileIn } from '../../../disk/tree/packed-files.ts';
 import { type LeftOut, type LeftOutReason, type Source, SourceError } from '../../../disk/tree/source.ts';
 import type { HashMemory } from '../../../store/create-torrent/hash-memory.ts';
 import { keepTorrentThread } from '../../../store/threads/thread-pool.ts';
-import { Doorbell } from '../doorbell.ts';
+import { Notifier } from '../notifier.ts';
 import {
   type FollowingState,
   MAX_LISTED,
@@ -37,6 +37,7 @@ const RETRY_MS = 30_000;
 const INTENDED: ReadonlySet<LeftOutReason> = new Set(['excluded', 'ignored', 'temporary']);
 
 export interface WatchParts {
+  readonly scope: Scope;
   content(sha1: string): PeerContent | undefined;
   /** Shares exactly this scan, and returns its sha1. @throws as `Paths.share` */
   publish(source: Source, signal: AbortSignal): Promise<string>;
@@ -71,7 +72,8 @@ export class WatchedSource implements Policy {
   readonly #scanner: SourceScanner;
   readonly #changes: PendingChanges;
   readonly #copies: QuietCopies | undefined;
-  readonly #bell = new Doorbell();
+  readonly #now: () => number;
+  readonly #notifier = new Notifier();
   #saved: SavedWatch;
   #phase: Phase = { name: 'current' };
   #run: Run = { name: 'stopped', waitMs: 0 };
@@ -88,14 +90,16 @@ export class WatchedSource implements Policy {
     const { own, hashes, watchFolder } = parts;
     this.#saved = saved;
     this.#parts = parts;
+    this.#now = parts.scope.clock.now;
     this.#pace = { ...WATCH_PACE, ...parts.pace };
-    this.#changes = new PendingChanges(this.#pace);
+    this.#changes = new PendingChanges(this.#pace, parts.scope.clock);
     this.#copies = hashes && new QuietCopies(path, hashes);
     this.#scanner = new SourceScanner(
       path,
       { exclude, followLinks, own },
       this.#pace,
       (changed) => this.#heard(changed),
+      parts.scope,
       watchFolder,
     );
   }
@@ -125,11 +129,11 @@ export class WatchedSource implements Policy {
     const { path } = this.#saved;
     this.#saved = { ...this.#saved, isDirect: (await realpath(path).catch(() => path)) === path };
     // The second scan comes so late that it would need a new thread.
-    const releaseThread = keepTorrentThread();
+    const releaseThread = keepTorrentThread(this.#parts.scope);
     try {
       let waitMs = await this.#look(signal);
       while (this.#saved.sha1 === '') {
-        await this.#bell.wait(signal, waitMs);
+        await this.#notifier.wait(this.#parts.scope, waitMs, signal);
         waitMs = await this.#look(signal);
       }
       this.#run = { name: 'stopped', waitMs };
@@ -153,7 +157,7 @@ export class WatchedSource implements Policy {
     this.#run = {
       name: 'running',
       stop,
-      ended: this.#loop(stop.signal, this.#run.waitMs).finally(keepTorrentThread()),
+      ended: this.#loop(stop.signal, this.#run.waitMs).finally(keepTorrentThread(this.#parts.scope)),
     };
     this.#parts.onChange();
   }
@@ -179,7 +183,7 @@ export class WatchedSource implements Policy {
   async #loop(stop: AbortSignal, firstWaitMs: number): Promise<void> {
     for (let waitMs = firstWaitMs; !stop.aborted; ) {
       try {
-        await this.#bell.wait(stop, waitMs);
+        await this.#notifier.wait(this.#parts.scope, waitMs, stop);
         waitMs = await this.#look(stop);
       } catch (error) {
         if (!stop.aborted) waitMs = this.#lose(await lossBehind(error, this.path, this.#saved.mounts));
@@ -190,7 +194,7 @@ export class WatchedSource implements Policy {
   /** Scans the source once it is quiet, and publishes it if that is right. Returns the time until the next look. */
   async #look(stop: AbortSignal): Promise<number> {
     await this.#almostQuiet(stop);
-    const beganMs = performance.now();
+    const beganMs = this.#now();
     const { source, isConfirmed } = await this.#scan(stop);
     const content = this.#parts.content(this.#saved.sha1);
     const isNews = (scan: Source) => !content || isBroken(content) || !isSame(scan, this.#published?.source);
@@ -209,7 +213,7 @@ export class WatchedSource implements Policy {
         ? fileIn(published.files, path) !== undefined
         : last.files.some((file) => file.path.slice(1).join('/') === path) ||
           ((await this.#copies?.has(path)) ?? (await this.#parts.hasVersions()));
-    const setting = { pace: this.#pace, copies: this.#copies, published, mayBePublished, others };
+    const setting = { nowMs: this.#now(), pace: this.#pace, copies: this.#copies, published, mayBePublished, others };
     const version = await aroundBusyFiles(source, busy, setting);
     if ('isLasting' in version) {
       // Most files are closed soon.
@@ -218,9 +222,9 @@ export class WatchedSource implements Policy {
     }
     if (!isNews(version)) return this.#settle(version, beganMs);
     const phase = this.#phase;
-    if (phase.name === 'failed' && performance.now() < phase.retryAtMs && isSame(version, phase.source))
+    if (phase.name === 'failed' && this.#now() < phase.retryAtMs && isSame(version, phase.source))
       return this.#scanner.pollMs;
-    await sleep(Math.max(0, this.#changes.quietInMs), undefined, { signal: stop });
+    await this.#parts.scope.sleep(Math.max(0, this.#changes.quietInMs), stop);
     return await this.#publish(version, beganMs, stop);
   }
 
@@ -228,11 +232,11 @@ export class WatchedSource implements Policy {
   async #almostQuiet(stop: AbortSignal): Promise<void> {
     const leftMs = () => this.#changes.quietInMs - Math.min(this.#scanner.scanMs, this.#pace.quietMs / 2);
     for (let waitMs = leftMs(); waitMs > 0; waitMs = leftMs()) {
-      await sleep(waitMs, undefined, { signal: stop });
+      await this.#parts.scope.sleep(waitMs, stop);
       this.#waitFor(undefined, 0);
     }
     // These events are dealt with now.
-    await this.#bell.wait(stop, 0);
+    this.#notifier.clear();
   }
 
   async #scan(stop: AbortSignal): Promise<{ source: Source; isConfirmed: boolean }> {
@@ -243,7 +247,7 @@ export class WatchedSource implements Policy {
 
   /** Closing a file sends no event, so each look asks again. @param source undefined if it is as it was published */
   async #findBusy(source: Source | undefined): Promise<BusyFile[]> {
-    const open = source && (await filesBeingWritten(source, this.#pace.openFileMs));
+    const open = source && (await filesBeingWritten(source, this.#pace.openFileMs, this.#parts.scope.clock));
     const paths = [...new Set([...(open?.keys() ?? []), ...this.#changes.restless])];
     // A source that is a single file has no others.
     this.#changes.busy = new Set(paths.filter((path) => path !== EVERYTHING));
@@ -272,10 +276,11 @@ export class WatchedSource implements Policy {
       // It may have changed without an event, or the event is still on its way.
       this.#scanner.doubt();
       await this.#scan(stop);
-      if ((this.#changes.others?.lastMs ?? 0) >= scannedMs) return this.#pace.quietMs;
+      const { others } = this.#changes;
+      if (others && others.lastMs >= scannedMs) return this.#pace.quietMs;
       if (this.#saved.sha1 === '') throw error;
       this.#changes.forget(scannedMs);
-      this.#enter({ name: 'failed', problem: problemOf(error), source, retryAtMs: performance.now() + RETRY_MS });
+      this.#enter({ name: 'failed', problem: problemOf(error), source, retryAtMs: this.#now() + RETRY_MS });
       return this.#scanner.pollMs;
     }
   }
@@ -302,15 +307,15 @@ export class WatchedSource implements Policy {
       this.#changes.note(path);
       if (this.#changes.busy.has(path)) return;
       this.#outdated.abort();
-      if (this.#phase.name === 'current') this.#enter({ name: 'changing', sinceMs: performance.now() });
+      if (this.#phase.name === 'current') this.#enter({ name: 'changing', sinceMs: this.#now() });
     }
-    this.#bell.ring();
+    this.#notifier.notify();
   }
 
   /** The source is not quiet yet. Returns `waitMs`. @throws {SourceError} CHANGED if the user has waited too long for the first version */
   #waitFor(obstacle: Obstacle | undefined, waitMs: number): number {
-    const sinceMs = this.#phase.name === 'changing' ? this.#phase.sinceMs : performance.now();
-    const isLate = performance.now() - sinceMs > this.#pace.patienceMs;
+    const sinceMs = this.#phase.name === 'changing' ? this.#phase.sinceMs : this.#now();
+    const isLate = this.#now() - sinceMs > this.#pace.patienceMs;
     const isFirst = this.#saved.sha1 === '';
     const holdsOthers = obstacle?.isLasting && !isFirst && this.#changes.others !== undefined;
     let problem = this.#problem;
@@ -331,7 +336,7 @@ export class WatchedSource implements Policy {
     const leftOut = source.leftOut.filter(({ reason }) => !INTENDED.has(reason)).slice(0, MAX_LISTED);
     this.#published = { source, leftOut };
     this.#changes.forget(scannedMs);
-    this.#enter(this.#changes.others ? { name: 'changing', sinceMs: performance.now() } : { name: 'current' });
+    this.#enter(this.#changes.others ? { name: 'changing', sinceMs: this.#now() } : { name: 'current' });
     if (source.files.unsettled === 0)
       return this.#scanner.waitMs(this.#changes.busy.size > 0 ? this.#pace.pollMs : undefined);
     // A file that is not settled may change again without a new state.
@@ -342,7 +347,7 @@ export class WatchedSource implements Policy {
   #lose(problem: Problem): number {
     this.#scanner.forget();
     this.#changes.busy = new Set();
-    this.#changes.forget(performance.now());
+    this.#changes.forget(Number.POSITIVE_INFINITY);
     this.#enter({ name: 'lost', problem });
     return this.#scanner.pollMs;
   }

@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { testNetwork } from '../../../../../test/harness/test-network.ts';
 import { waitFor } from '../../../../../test/harness/wait-for.ts';
 import { Logger, SILENT } from '../../../../runtime/logger.ts';
+import { Scope } from '../../../../runtime/scope.ts';
 import { PathKeys } from '../../../content/signing/path-keys.ts';
 import { Peer } from '../../../control/peer.ts';
 import { HashMemory } from '../../../store/create-torrent/hash-memory.ts';
@@ -29,8 +30,10 @@ export class WatchingPeer implements AsyncDisposable {
 
   static async open(): Promise<WatchingPeer> {
     const root = await realpath(await mkdtemp(join(tmpdir(), 'swarmkeeper-watch-')));
-    const hashes = new HashMemory(join(root, 'hashes'), new Logger(SILENT, 'peer'));
+    const scope = Scope.root();
+    const hashes = new HashMemory(join(root, 'hashes'), scope);
     const peer = await Peer.open({
+      scope,
       hashes,
       dataFolder: join(root, 'peer'),
       pathKeys: new PathKeys(join(root, 'places.key'), new Logger(SILENT, 'peer')),
@@ -87,7 +90,16 @@ export class WatchingPeer implements AsyncDisposable {
     } as const;
     // Even after half of this quiet, files count as settled, unless they were busy.
     const first = { ...options, pace: { quietMs: 60, pollMs: 50, rescanMs: NEVER_MS, ...pace } };
-    const parts = { contents, versions, keys, share, own: undefined, hashes: this.hashes, onChange: () => {} };
+    const parts = {
+      scope: this.peer.scope,
+      contents,
+      versions,
+      keys,
+      share,
+      own: undefined,
+      hashes: this.hashes,
+      onChange: () => {},
+    };
     const { policy: following, publishFirst } = watcherOf(saved, first, parts);
     await publishFirst(new AbortController().signal);
     this.#opened.push(following);

@@ -1,7 +1,9 @@
-import { hash } from 'node:crypto';
 import type { TestContext } from 'node:test';
 import { setImmediate as settle } from 'node:timers/promises';
 import type { PeerEndpoint } from '../../../../bittorrent/magnet.ts';
+import type { Scope } from '../../../../runtime/scope.ts';
+import type { TestClock } from '../../../../runtime/testing/test-clock.ts';
+import { testScope } from '../../../../runtime/testing/test-scope.ts';
 import type { PeerLink } from '../../../base/transport/peer-transport.ts';
 import { MemoryPeerNetwork } from '../../../base/transport/testing/memory-peer-transport.ts';
 import type { Version } from '../../../base/versions/version.ts';
@@ -9,38 +11,39 @@ import { IncomingHandshakes } from '../../../swarm/incoming-handshakes.ts';
 import { VersionNetwork } from '../version-network.ts';
 
 const PORT = 6881;
-/** Enough for a message to cross any swarm of a test. */
-const TURNS = 40;
+/** The network needs at most this many rounds of the event loop to react to anything. */
+const QUIET_ROUNDS = 3;
 
 export type TestMember = Awaited<ReturnType<TestSwarm['machine']>>;
 
 /** Machines in one network in memory, with a clock that the test moves. They know only the addresses that the test tells them. */
 export class TestSwarm {
   readonly network = new MemoryPeerNetwork();
+  readonly scope: Scope;
+  readonly #clock: TestClock;
   readonly #t: TestContext;
   /** By address. */
   readonly #traffic = new Map<string, { isUnplugged: boolean }>();
   #count = 0;
-  #draws = 0;
-  /** The same numbers in each run. */
-  readonly #random = () => hash('sha1', String(this.#draws++), 'buffer').readUInt32BE() / 2 ** 32;
+  /** Rounds of the event loop since the last traffic. */
+  #quietRounds = 0;
 
   constructor(t: TestContext) {
     this.#t = t;
-    t.mock.timers.enable({ apis: ['setTimeout', 'setInterval', 'Date'] });
-    performance.now = Date.now;
-    t.after(() => Reflect.deleteProperty(performance, 'now'));
+    const { scope, clock } = testScope(t);
+    this.scope = scope;
+    this.#clock = clock;
   }
 
   /** Delivers what is under way. No time passes. */
   async deliver(): Promise<void> {
-    for (let turn = 0; turn < TURNS; turn++) await settle();
+    for (this.#quietRounds = 0; this.#quietRounds <= QUIET_ROUNDS; this.#quietRounds++) await settle();
   }
 
   async pass(ms: number, stepMs = 100): Promise<void> {
     await this.deliver();
     for (let left = ms; left > 0; left -= stepMs) {
-      this.#t.mock.timers.tick(stepMs);
+      this.#clock.tick(stepMs);
       await this.deliver();
     }
   }
@@ -53,10 +56,16 @@ export class TestSwarm {
     this.#traffic.set(endpoint.host, traffic);
     const reaches = ({ host }: PeerEndpoint) => !traffic.isUnplugged && !this.#traffic.get(host)?.isUnplugged;
     const metered = (link: PeerLink) => {
-      const [write, close] = [link.write.bind(link), link.close.bind(link)];
+      const write = link.write.bind(link);
+      const close = link.close.bind(link);
       link.write = (parts, done) => {
         for (const part of parts) traffic.sentBytes += part.length;
-        if (reaches(link.remote)) write(parts, done);
+        if (!reaches(link.remote)) return;
+        this.#quietRounds = 0;
+        write(parts, () => {
+          this.#quietRounds = 0;
+          done?.();
+        });
       };
       link.close = () => {
         if (reaches(link.remote)) close();
@@ -64,8 +73,8 @@ export class TestSwarm {
       return link;
     };
     const versions = new VersionNetwork({
-      peerId: hash('sha1', String(this.#random()), 'buffer'),
-      random: this.#random,
+      peerId: this.scope.random.bytes(20),
+      scope: this.scope,
       port: PORT,
       transport: {
         connect: async (to, options) => {
@@ -90,7 +99,8 @@ export class TestSwarm {
       versions.publish({ version, content: { state: 'seeding' }, outdone });
     /** Reports each version as whole, as soon as it hears of it. */
     const follow = (have: Version, others: readonly { readonly endpoint: PeerEndpoint }[]) => {
-      const [heard, problems] = [[] as number[], [] as string[]];
+      const heard: number[] = [];
+      const problems: string[] = [];
       const following = versions.follow(have, {
         peers: others.map((other) => ({ ...other.endpoint, isNamed: true })),
         onVersion: ({ version: { number } }) => {

@@ -1,0 +1,26 @@
+import { Emitter } from '../../../runtime/emitter.ts';
+import type { Scope } from '../../../runtime/scope.ts';
+
+/** Lets a loop sleep until something has happened. A notification while nobody waits ends the next wait at once. */
+export class Notifier {
+  readonly #notified = new Emitter();
+  #isPending = false;
+
+  readonly notify = (): void => {
+    this.#isPending = true;
+    this.#notified.emit();
+  };
+
+  /** Forgets the notifications so far. */
+  clear(): void {
+    this.#isPending = false;
+  }
+
+  /** Resolves after a notification or after the time. @throws the reason of the signal */
+  async wait(scope: Scope, atMostMs: number, signal = scope.signal): Promise<void> {
+    const timer = scope.after(atMostMs, this.notify);
+    await this.#notified.until(() => this.#isPending, signal).finally(() => timer.cancel());
+    this.clear();
+    signal.throwIfAborted();
+  }
+}

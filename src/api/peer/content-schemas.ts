@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { PIECE_ACTIVE, PIECE_HERE } from '../../peer/control/limits.ts';
 import { ContentSchema, ContentsSchema, Sha1Schema } from '../schemas.ts';
-import { bytes, count, flag, MAX_TEXT, newFolder, text } from './field-schemas.ts';
+import { bytes, count, flag, MAX_TEXT, newFolder, StallSchema, text } from './field-schemas.ts';
 import { FollowingSchema, VersionSchema } from './following-schemas.ts';
 
 /** Maximum number of peers, and of patterns, in a request. */
@@ -78,6 +78,7 @@ export const PeerContentSchema = z
       description:
         'The reason as a code. FILE_EXISTS or FOLDER_EXISTS: a file or folder of the user has the same name; resume with `overwrite`, `folder` or `saveAs`',
     }),
+    stall: StallSchema.optional(),
     isPrivate: z.boolean(),
     sentBy: z.string().optional().meta({
       description: 'Only for a content that was sent privately: the name of the sending machine, as it claims',

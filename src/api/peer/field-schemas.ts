@@ -19,3 +19,13 @@ export const flag = z
 export const newFolder = text
   .optional()
   .meta({ description: "Download folder, an absolute path; by default the peer's download folder" });
+
+export const StallSchema = z
+  .object({
+    code: z
+      .string()
+      .meta({ description: 'Such as NO_PEERS, UNREACHABLE or MISSING_PIECES. Later releases may add codes' }),
+    message: z.string(),
+    since: z.number().meta({ description: 'The last progress, Unix time in milliseconds' }),
+  })
+  .meta({ id: 'Stall', description: 'Why a transfer has made no progress for ten seconds. The peer keeps trying' });

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { testScope } from '../../runtime/testing/test-scope.ts';
 import type { EventStream } from './event-stream.ts';
 import { type PeerEventSources, PeerEvents } from './peer-events.ts';
 import { LOOK_MS, type PeerStatus } from './peer-schemas.ts';
@@ -33,7 +34,7 @@ class Listener {
 }
 
 function staged(t: TestContext) {
-  t.mock.timers.enable({ apis: ['setInterval'] });
+  const { clock } = testScope(t);
   const status = { port: 1 } as PeerStatus;
   const shares: { id: number; state: string }[] = [];
   const sources = {
@@ -43,8 +44,8 @@ function staged(t: TestContext) {
     history: { count: 0, view: () => ({ samples: [] }) },
     status: () => status,
   };
-  const events = new PeerEvents(sources as unknown as PeerEventSources);
-  return { events, shares, look: () => t.mock.timers.tick(LOOK_MS) };
+  const events = new PeerEvents(sources as unknown as PeerEventSources, clock);
+  return { events, shares, look: () => clock.tick(LOOK_MS) };
 }
 
 test('sends all changes in one message, and nothing without changes', (t) => {
@@ -74,7 +75,8 @@ test('sends all changes in one message, and nothing without changes', (t) => {
 
 test('sends a new snapshot to a client that fell behind, without delaying others', (t) => {
   const { events, shares, look } = staged(t);
-  const [slow, quick] = [new Listener(), new Listener()];
+  const slow = new Listener();
+  const quick = new Listener();
   for (const each of [slow, quick]) events.listen(each.stream);
   slow.isReady = false;
   for (let id = 1; id <= 5; id++) {
@@ -103,7 +105,8 @@ test('sends no new snapshot to a slow client that missed nothing', (t) => {
 
 test('starts new clients with a snapshot, and sends nothing to those that left', (t) => {
   const { events, shares, look } = staged(t);
-  const [first, second] = [new Listener(), new Listener()];
+  const first = new Listener();
+  const second = new Listener();
   events.listen(first.stream);
   shares.push({ id: 1, state: 'hashing' });
   events.listen(second.stream);

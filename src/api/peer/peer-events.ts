@@ -1,6 +1,8 @@
 import type { LocalPeer, StatusWatch } from '../../peer/control/local-peer.ts';
 import type { Shares } from '../../peer/control/service/shares.ts';
 import type { TransferHistory } from '../../peer/control/service/transfer-history.ts';
+import { type Clock, SYSTEM_CLOCK } from '../../runtime/clock.ts';
+import { Scope } from '../../runtime/scope.ts';
 import type { EventStream } from './event-stream.ts';
 import { LOOK_MS, type OfferView, type PeerStatus } from './peer-schemas.ts';
 
@@ -22,43 +24,46 @@ export interface PeerEventSources {
 }
 
 /**
- * Sends the events of a peer: first a `snapshot` of everything, then `changes` with everything that has changed since, in a
- * single message. A client that falls behind gets a new snapshot once it has caught up. Nothing is computed while no client is
- * connected.
+ * Sends the events of a peer: first a `snapshot` of everything, then `changes` with everything that has changed since,
+ * in a single message. A client that falls behind gets a new snapshot once it has caught up. Nothing is computed while
+ * no client is connected.
  */
 export class PeerEvents {
   readonly #sources: PeerEventSources;
-  readonly #listeners = new Set<EventStream>();
+  readonly #clients = new Set<EventStream>();
   /** Clients that missed changes. */
   readonly #behind = new WeakSet<EventStream>();
   /** The statuses that were last sent, as JSON, by sha1. */
   #contents = new Map<string, string>();
   #watch: StatusWatch | undefined;
   #told: Told | undefined;
-  #timer: NodeJS.Timeout | undefined;
+  readonly #clock: Clock;
+  /** Open while there are clients. */
+  #scope: Scope | undefined;
 
-  constructor(sources: PeerEventSources) {
+  constructor(sources: PeerEventSources, clock = SYSTEM_CLOCK) {
+    this.#clock = clock;
     this.#sources = sources;
   }
 
   listen(stream: EventStream): void {
     if (!this.#watch) {
       const { peer } = this.#sources;
+      this.#scope = Scope.root({ clock: this.#clock });
+      this.#scope.every(LOOK_MS, () => this.#look());
       this.#watch = peer.watchStatuses();
       this.#contents = new Map(peer.contents.map((each) => [each.sha1, JSON.stringify(each)]));
     }
     // Update the other clients first, so that all of them have the same state from here on.
     this.#look();
     stream.send('snapshot', this.#snapshot(this.#told ?? this.#now()));
-    this.#listeners.add(stream);
+    this.#clients.add(stream);
     stream.onClose(() => this.#forget(stream));
-    this.#timer ??= setInterval(() => this.#look(), LOOK_MS);
   }
 
   close(): void {
-    this.#listeners.clear();
-    clearInterval(this.#timer);
-    this.#timer = undefined;
+    this.#clients.clear();
+    void this.#scope?.close();
     this.#watch?.end();
     this.#watch = undefined;
     this.#told = undefined;
@@ -66,8 +71,8 @@ export class PeerEvents {
   }
 
   #forget(stream: EventStream): void {
-    this.#listeners.delete(stream);
-    if (this.#listeners.size === 0) this.close();
+    this.#clients.delete(stream);
+    if (this.#clients.size === 0) this.close();
   }
 
   #look(): void {
@@ -75,7 +80,7 @@ export class PeerEvents {
     const changes = this.#told && this.#changes(this.#told, now);
     this.#told = now;
     let snapshot: string | undefined;
-    for (const stream of this.#listeners) {
+    for (const stream of this.#clients) {
       if (!stream.isReady) {
         if (changes !== undefined) this.#behind.add(stream);
       } else if (this.#behind.delete(stream)) {
@@ -108,7 +113,8 @@ export class PeerEvents {
       if (items.length > 0) parts.push(`"${name}":${list(items)}`);
     };
     if (now.peer !== before.peer) parts.push(`"peer":${now.peer}`);
-    const [updated, removed]: string[][] = [[], []];
+    const updated: string[] = [];
+    const removed: string[] = [];
     for (const [sha1, status] of this.#watch?.take() ?? []) {
       const json = status && JSON.stringify(status);
       if (json === this.#contents.get(sha1)) continue;

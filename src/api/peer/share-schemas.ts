@@ -1,9 +1,10 @@
-// Sharing and sending: what to share, the progress of a share, uploads, the folders to choose from, and offers between machines.
+// Sharing and sending: what to share, the progress of a share, uploads, the folders to choose from, and offers between
+// machines.
 
 import { z } from 'zod';
 import { MAX_ENTRIES, TARGET_PATTERN } from '../../peer/control/limits.ts';
 import { Sha1Schema } from '../schemas.ts';
-import { bytes, count, MAX_NAME_BYTES, MAX_TEXT, newFolder, text } from './field-schemas.ts';
+import { bytes, count, MAX_NAME_BYTES, MAX_TEXT, newFolder, StallSchema, text } from './field-schemas.ts';
 
 /** Maximum number of names of machines, of trackers, and of patterns in a request. */
 const MAX_TARGETS = 1_000;
@@ -210,6 +211,7 @@ export const MachinesSchema = z
         bytesDone: bytes,
         bytesPerSecond: bytes,
         reason: z.string().nullable().meta({ description: 'Why it does not continue' }),
+        stall: StallSchema.optional(),
         mistake: z.enum(['key', 'name']).optional().meta({
           description: 'Only if it is `silent`, and waiting will not help: the keys differ, or the name is mistyped',
         }),

@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { KeyedQueue } from '../../runtime/queue.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import type { Jobs } from '../store/jobs.ts';
 import { isUnshared, RETRY_MS } from './completion.ts';
 import type { GetOptions } from './peer-control.ts';
@@ -25,14 +26,20 @@ export interface AwaitedName extends Pick<Awaited, 'name' | 'folder'> {
   problem: string | null;
 }
 
-/** The names that the peer will follow once somebody shares them, also after a restart. They have no sha1, so they are no contents. */
+/**
+ * The names that the peer will follow once somebody shares them, also after a restart. They have no sha1, so they are
+ * no contents.
+ */
 export class AwaitedNames {
   readonly #peer: Getter;
   readonly #jobs: Jobs<Awaited>;
-  readonly #waits = new Map<string, { view: AwaitedName; stop: AbortController; ended: Promise<unknown> }>();
-  #isClosed = false;
+  readonly #scope: Scope;
+  /** Adding and removing take turns for each ID. */
+  readonly #changes = new KeyedQueue<string>();
+  readonly #waits = new Map<string, { readonly view: AwaitedName; readonly scope: Scope }>();
 
-  constructor(peer: Getter, jobs: Jobs<Awaited>) {
+  constructor(peer: Getter, jobs: Jobs<Awaited>, scope: Scope) {
+    this.#scope = scope;
     this.#peer = peer;
     this.#jobs = jobs;
   }
@@ -49,51 +56,51 @@ export class AwaitedNames {
   /** Replaces an earlier request for the same path. @throws {PeerError} TOO_MANY; {@link StoreError} */
   async add(request: Awaited): Promise<AwaitedName> {
     const id = hash('sha1', join(request.folder, request.name));
-    await this.#stop(id);
-    if (this.#waits.size >= MAX_AWAITED) {
-      throw new PeerError('TOO_MANY', `the peer already waits for ${MAX_AWAITED} names; remove some of them`);
-    }
-    await this.#jobs.save(id, request);
-    return this.#begin(id, request);
+    return await this.#changes.run(id, async () => {
+      await this.#stop(id);
+      if (this.#waits.size >= MAX_AWAITED) {
+        throw new PeerError('TOO_MANY', `the peer already waits for ${MAX_AWAITED} names; remove some of them`);
+      }
+      await this.#jobs.save(id, request);
+      return this.#begin(id, request);
+    });
   }
 
   /** @throws {StoreError} */
   async remove(id: string): Promise<void> {
-    await this.#stop(id);
-    await this.#jobs.save(id, undefined);
-  }
-
-  async close(): Promise<void> {
-    this.#isClosed = true;
-    await Promise.all(this.all.map(({ id }) => this.#stop(id)));
+    await this.#changes.run(id, async () => {
+      await this.#stop(id);
+      await this.#jobs.save(id, undefined);
+    });
   }
 
   #begin(id: string, request: Awaited): AwaitedName {
     const view = { id, name: request.name, folder: request.folder, problem: null };
-    const stop = new AbortController();
-    this.#waits.get(id)?.stop.abort();
-    this.#waits.set(id, { view, stop, ended: this.#wait(view, request, stop.signal) });
+    const scope = this.#scope.child();
+    this.#waits.set(id, { view, scope });
+    scope.logger.debug(`waiting until somebody shares ${request.name}`);
+    scope.spawn(async (signal) => {
+      while (!(await this.#tryToFollow(view, request, signal))) await scope.sleep(RETRY_MS);
+      scope.logger.debug(`${request.name} is shared now`);
+      this.#waits.delete(id);
+      void scope.close();
+    });
     return view;
   }
 
-  async #wait(view: AwaitedName, { name, ...options }: Awaited, signal: AbortSignal): Promise<void> {
-    while (!signal.aborted && !this.#isClosed) {
-      try {
-        await this.#peer.get(name, { ...options, follow: true, isRepeated: true, signal });
-        await this.#jobs.save(view.id, undefined);
-        this.#waits.delete(view.id);
-        return;
-      } catch (error) {
-        view.problem = isUnshared(error) ? null : (error as Error).message;
-        await sleep(RETRY_MS, undefined, { signal }).catch(() => {});
-      }
+  async #tryToFollow(view: AwaitedName, { name, ...options }: Awaited, signal: AbortSignal): Promise<boolean> {
+    try {
+      await this.#peer.get(name, { ...options, follow: true, isRepeated: true, signal });
+      await this.#jobs.save(view.id, undefined);
+      return true;
+    } catch (error) {
+      view.problem = isUnshared(error) ? null : (error as Error).message;
+      return false;
     }
   }
 
   async #stop(id: string): Promise<void> {
-    const wait = this.#waits.get(id);
-    wait?.stop.abort();
-    await wait?.ended;
+    await this.#waits.get(id)?.scope.close();
     this.#waits.delete(id);
   }
 }

@@ -1,6 +1,7 @@
 // What "done" means for a download and for a share. Both implementations of `PeerControl` use it.
 
 import { join } from 'node:path';
+import type { Scope } from '../../runtime/scope.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
 import { NEEDS_THE_USER } from '../paths/following/policy.ts';
 import { PUBLISHER_VERDICT_MS } from '../swarm/versions/publisher-check.ts';
@@ -36,13 +37,13 @@ export interface StartedDownload {
   readonly hope?: ((signal: AbortSignal) => Promise<unknown>) | undefined;
 }
 
-export function contentHandle(peer: PeerControl, download: StartedDownload): ContentHandle {
+export function contentHandle(peer: PeerControl, download: StartedDownload, scope: Scope): ContentHandle {
   const { sha1, warnings, files, publisher } = download;
   return {
     sha1,
     warnings,
     async completed(options = {}): Promise<CompleteContent> {
-      const content = await seeding(peer, download, options);
+      const content = await seeding(peer, download, options, scope);
       if (files && !(await peer.files(content.sha1)).some(({ isWanted }) => isWanted)) {
         const message = `${content.name} has no file that matches ${files.join(' or ')}; check --files`;
         throw new PeerError('NO_SUCH_FILE', message);
@@ -62,23 +63,27 @@ export function contentHandle(peer: PeerControl, download: StartedDownload): Con
  * @returns false if no peer has turned up in time. The download then keeps waiting
  * @throws as `ContentHandle.completed`
  */
-export async function isFromPublisher(download: ContentHandle, key: string): Promise<boolean> {
-  const stop = new AbortController();
-  const timer = setTimeout(() => stop.abort(), PUBLISHER_VERDICT_MS);
+export async function isFromPublisher(download: ContentHandle, key: string, parent: Scope): Promise<boolean> {
+  const scope = parent.child();
+  const end = () => void scope.close();
+  let timer = scope.after(PUBLISHER_VERDICT_MS, end);
   let isProven = false;
   let hasMetadata = false;
   const onProgress = ({ version, savedAs }: ContentStatus) => {
-    if (savedAs !== null && !hasMetadata) timer.refresh();
+    if (savedAs !== null && !hasMetadata) {
+      timer.cancel();
+      timer = scope.after(PUBLISHER_VERDICT_MS, end);
+    }
     hasMetadata = savedAs !== null;
     isProven = version?.key === key;
-    if (isProven) stop.abort();
+    if (isProven) end();
   };
   try {
-    await download.completed({ signal: stop.signal, onProgress });
+    await download.completed({ signal: scope.signal, onProgress });
   } catch (error) {
-    if (!stop.signal.aborted) throw error;
+    if (!scope.isClosed) throw error;
   } finally {
-    clearTimeout(timer);
+    end();
   }
   return isProven;
 }
@@ -141,15 +146,16 @@ async function seeding(
   peer: PeerControl,
   { sha1, follow, hope, isFollowed }: StartedDownload,
   { signal, onProgress }: WaitOptions<ContentStatus>,
+  parent: Scope,
 ): Promise<ContentStatus> {
   const { promise, resolve, reject } = Promise.withResolvers<ContentStatus>();
   const removed = () => new PeerError('REMOVED', `the content ${sha1} was removed before it was complete`);
-  const over = new AbortController();
+  const scope = parent.child();
   const look = async () => {
     try {
       // An event may be older than a `resume` that the caller has just made, so only the present status counts.
       const content = await peer.status(sha1);
-      if (!over.signal.aborted) onProgress?.(content);
+      if (!scope.isClosed) onProgress?.(content);
       const following = isFollowed ? content.following : undefined;
       if (following && endsTheWait(following)) {
         const { code, message } = following.problem!;
@@ -164,14 +170,13 @@ async function seeding(
     }
   };
   const forget = follow(({ type }) => (type === 'closed' ? reject(closedError()) : void look()));
-  const timer = onProgress && setInterval(() => void look(), PROGRESS_MS);
+  if (onProgress) scope.every(PROGRESS_MS, () => void look());
   void look();
-  hope?.(over.signal).catch(reject);
+  hope?.(scope.signal).catch(reject);
   try {
     return await untilAborted(promise, signal);
   } finally {
-    over.abort();
     forget();
-    clearInterval(timer);
+    await scope.close();
   }
 }

@@ -1,25 +1,26 @@
 import { isDeepStrictEqual } from 'node:util';
+import { Emitter } from '../../runtime/emitter.ts';
 import type { ContentStatus, FollowingStatus, PeerEvent } from './peer-control.ts';
 
 type Listener = (event: PeerEvent) => void;
 
 /** What the listeners know about a content. */
-interface Told extends Pick<ContentStatus, 'state' | 'reason'> {
+interface Reported extends Pick<ContentStatus, 'state' | 'reason' | 'stall'> {
   /** `bytesDone` when it was last complete. */
   readonly completeBytes: number | undefined;
   readonly takenCount: number;
 }
 
 /**
- * Turns the statuses of contents into events, for both implementations of `PeerControl`. Listeners run in microtasks of their own, so
- * one that throws or calls the peer cannot interrupt a change.
+ * Turns the statuses of contents into events, for both implementations of `PeerControl`. Listeners run in microtasks of
+ * their own, so one that throws or calls the peer cannot interrupt a change.
  */
 export class ContentEvents {
-  readonly #told = new Map<string, Told>();
+  readonly #reported = new Map<string, Reported>();
   /** What the listeners know about watched and followed paths, by their ID. */
   readonly #followings = new Map<string, FollowingStatus>();
   /** By the sha1 that they listen to; undefined for all contents. */
-  readonly #listeners = new Map<string | undefined, Set<Listener>>();
+  readonly #listeners = new Map<string | undefined, Emitter<PeerEvent>>();
 
   get hasListeners(): boolean {
     return this.#listeners.size > 0;
@@ -27,18 +28,20 @@ export class ContentEvents {
 
   /** @param sha1 if given, the listener hears nothing about other contents */
   on(listener: Listener, sha1?: string): () => void {
-    const listeners = this.#listeners.get(sha1) ?? new Set();
-    // A function of its own, so that the same listener can be added twice.
-    const added: Listener = (event) => listeners.has(added) && listener(event);
-    this.#listeners.set(sha1, listeners.add(added));
+    const emitter = this.#listeners.get(sha1) ?? new Emitter();
+    this.#listeners.set(sha1, emitter);
+    let isListening = true;
+    const remove = emitter.on((event) => queueMicrotask(() => isListening && listener(event)));
     return () => {
-      if (listeners.delete(added) && listeners.size === 0) this.#listeners.delete(sha1);
+      remove();
+      if (isListening && !emitter.hasListeners) this.#listeners.delete(sha1);
+      isListening = false;
     };
   }
 
   /** Starts anew with these contents, without any event. */
   reset(contents: readonly ContentStatus[]): void {
-    this.#told.clear();
+    this.#reported.clear();
     this.#followings.clear();
     for (const content of contents) this.#remember(content);
     for (const { following } of contents) if (following) this.#followings.set(following.id, following);
@@ -47,20 +50,21 @@ export class ContentEvents {
   /** Reports how these contents differ from the known ones. */
   replace(contents: readonly ContentStatus[]): void {
     const present = new Set(contents.map(({ sha1 }) => sha1));
-    for (const sha1 of this.#told.keys()) if (!present.has(sha1)) this.remove(sha1);
+    for (const sha1 of this.#reported.keys()) if (!present.has(sha1)) this.remove(sha1);
     for (const content of contents) this.update(content);
   }
 
   /** Reports a content if it is new or has another state. */
   update(content: ContentStatus): void {
     const { sha1, state, reason, bytesDone, downloaded, reused = 0, taken } = content;
-    const before = this.#told.get(sha1);
+    const before = this.#reported.get(sha1);
     this.#remember(content);
-    if (before?.state !== state || before.reason !== reason) this.#tell({ type: 'state', content }, [undefined, sha1]);
+    if (before?.state !== state || before.reason !== reason) this.#emit({ type: 'state', content }, [undefined, sha1]);
+    if (before?.stall?.message !== content.stall?.message) this.#emit({ type: 'stall', content }, [undefined, sha1]);
     const hasArrived = state === 'seeding' && downloaded + reused > 0 && bytesDone > (before?.completeBytes ?? -1);
-    if (hasArrived) this.#tell({ type: 'done', content }, [undefined, sha1]);
+    if (hasArrived) this.#emit({ type: 'done', content }, [undefined, sha1]);
     if (taken?.isNew && taken.count > (before?.takenCount ?? 0))
-      this.#tell({ type: 'taken', content }, [undefined, sha1]);
+      this.#emit({ type: 'taken', content }, [undefined, sha1]);
     this.#updateFollowing(content);
   }
 
@@ -70,26 +74,26 @@ export class ContentEvents {
     const before = this.#followings.get(following.id);
     if (isDeepStrictEqual(following, before)) return;
     this.#followings.set(following.id, following);
-    this.#tell({ type: 'following', content }, [undefined, sha1]);
+    this.#emit({ type: 'following', content }, [undefined, sha1]);
     const isNew = following.version !== null && following.version !== before?.version;
-    if (isNew) this.#tell({ type: 'version', content }, [undefined, sha1]);
+    if (isNew) this.#emit({ type: 'version', content }, [undefined, sha1]);
   }
 
   remove(sha1: string): void {
-    this.#told.delete(sha1);
-    this.#tell({ type: 'removed', sha1 }, [undefined, sha1]);
+    this.#reported.delete(sha1);
+    this.#emit({ type: 'removed', sha1 }, [undefined, sha1]);
   }
 
   close(): void {
-    this.#tell({ type: 'closed' }, [...this.#listeners.keys()]);
+    this.#emit({ type: 'closed' }, [...this.#listeners.keys()]);
   }
 
-  #remember({ sha1, state, reason, bytesDone, taken }: ContentStatus): void {
-    const completeBytes = state === 'seeding' || taken ? bytesDone : this.#told.get(sha1)?.completeBytes;
-    this.#told.set(sha1, { state, reason, completeBytes, takenCount: taken?.count ?? 0 });
+  #remember({ sha1, state, reason, stall, bytesDone, taken }: ContentStatus): void {
+    const completeBytes = state === 'seeding' || taken ? bytesDone : this.#reported.get(sha1)?.completeBytes;
+    this.#reported.set(sha1, { state, reason, stall, completeBytes, takenCount: taken?.count ?? 0 });
   }
 
-  #tell(event: PeerEvent, to: readonly (string | undefined)[]): void {
-    for (const key of to) for (const listener of this.#listeners.get(key) ?? []) queueMicrotask(() => listener(event));
+  #emit(event: PeerEvent, to: readonly (string | undefined)[]): void {
+    for (const key of to) this.#listeners.get(key)?.emit(event);
   }
 }

@@ -1,6 +1,7 @@
 import { hostname } from 'node:os';
 import { formatMagnet } from '../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { CodeQuestion, PrivateSenderOptions } from '../sending/private/private-sender.ts';
 import { AwaitedNames } from './awaited-names.ts';
@@ -39,7 +40,6 @@ import { type Asked, UserMemory, type UserMemoryOptions } from './user-memory.ts
 export type { CodeQuestion, LocalGetOptions, PeerNotice, TorrentBytes };
 
 export interface LocalPeerOptions {
-  /** Where offers to other machines travel. */
   /** The cluster's key. Machines that have the same accept each other's offers without asking. */
   readonly key: MemberKey | null;
   /** The folder of this peer's state. */
@@ -58,14 +58,16 @@ export type LocalSendOptions = SendOptions & Pick<PrivateSenderOptions, 'confirm
 
 /** Follows the statuses of all contents at no cost for the idle ones. */
 export interface StatusWatch {
-  /** Returns the statuses that may have changed since the last call, by sha1; undefined for a content that was removed. */
+  /**
+   * Returns the statuses that may have changed since the last call, by sha1; undefined for a content that was removed.
+   */
   take(): Map<string, ContentStatus | undefined>;
   end(): void;
 }
 
 /**
- * `PeerControl` for a peer in this process, from `openPeer`. Its further members are for the commands and routes that run the peer, and
- * return plain data too.
+ * `PeerControl` for a peer in this process, from `openPeer`. Its further members are for the commands and routes that
+ * run the peer, and return plain data too.
  */
 export class LocalPeer implements PeerControl {
   readonly sentOffers: SentOffers;
@@ -74,19 +76,21 @@ export class LocalPeer implements PeerControl {
   readonly #peer: Peer;
   readonly #options: LocalPeerOptions;
   readonly #events = new ContentEvents();
-  readonly #closing = new AbortController();
+  /** Owns the requests and what they leave running. It closes before the layers below. */
+  readonly #scope: Scope;
   #service: PeerService | undefined;
   #closed: Promise<void> | undefined;
 
   constructor(peer: Peer, options: LocalPeerOptions) {
     this.#peer = peer;
     this.#options = options;
+    this.#scope = peer.scope.child();
     this.sentOffers = new SentOffers(peer, options);
-    this.awaited = new AwaitedNames(this, peer.manager.storage.jobs('awaited'));
-    this.#memory = options.user && new UserMemory(options.user, () => this.watchStatuses());
+    this.awaited = new AwaitedNames(this, peer.manager.storage.jobs('awaited'), this.#scope);
+    this.#memory = options.user && new UserMemory(options.user, () => this.watchStatuses(), this.#scope);
     const tell = (sha1: string) => {
       const content = peer.contents.get(sha1);
-      if (this.#closing.signal.aborted) return;
+      if (this.#scope.isClosed) return;
       this.sentOffers.changed(sha1);
       // The user's next command may come as soon as this one has said that it is done, or has failed.
       if (!content || content.state === 'seeding' || content.state === 'paused') this.#memory?.publish();
@@ -121,7 +125,7 @@ export class LocalPeer implements PeerControl {
     const news: string[] = [];
     const { onWarning = (message: string) => void news.push(message) } = options;
     const take = async (asked: Asked) => await this.#memory?.take(asked, onWarning);
-    const start = () => startDownload(this.#peer, { ...request, take });
+    const start = () => startDownload(this.#peer, { ...request, take, scope: this.#scope });
     const { isKnown, ...started } = await (this.#memory?.request(start) ?? start());
     const { sha1, warnings } = started;
     warnings.push(...news);
@@ -130,11 +134,11 @@ export class LocalPeer implements PeerControl {
       else warnings.push('the peer is already looking for this content; choose its files once they are known');
     }
     const follow = (listener: (event: PeerEvent) => void) => this.#events.on(listener, isFollowed ? undefined : sha1);
-    return contentHandle(this, { ...started, files: previous ? undefined : files, follow, isFollowed });
+    return contentHandle(this, { ...started, files: previous ? undefined : files, follow, isFollowed }, this.#scope);
   }
 
   async list(): Promise<ContentStatus[]> {
-    this.#closing.signal.throwIfAborted();
+    this.#scope.signal.throwIfAborted();
     return this.contents;
   }
 
@@ -291,7 +295,7 @@ export class LocalPeer implements PeerControl {
     const memory = this.#memory;
     const exclusively = <Result>(asked: Asked, start: () => Promise<Result>) =>
       memory?.request(() => memory.take(asked, () => {}).then(start)) ?? start();
-    const parts = { ...this.#options, peer: this.#peer, hash: this.#hash, exclusively };
+    const parts = { ...this.#options, peer: this.#peer, hash: this.#hash, exclusively, scope: this.#scope };
     this.#service = await PeerService.open(parts, options);
     return this.#service;
   }
@@ -316,7 +320,9 @@ export class LocalPeer implements PeerControl {
 
   readonly #hash: Hash = async (path, options) => {
     const { trackers = [], isPrivate = false, areCopies = false, exclude, followLinks, to, confirm, mirror } = options;
-    const [{ paths }, signal, isPublic] = [this.#peer, this.#signal(options.signal), !isPrivate && !to];
+    const { paths } = this.#peer;
+    const signal = this.#signal(options.signal);
+    const isPublic = !isPrivate && !to;
     if (options.watch && !isPublic) throw new PeerError('BAD_REQUEST', 'a private content cannot be watched');
     if (to?.length === 0) throw new PeerError('BAD_REQUEST', 'name at least one machine to send to');
     if (to && trackers.length > 0) throw new PeerError('BAD_REQUEST', 'what is sent privately can have no trackers');
@@ -325,7 +331,8 @@ export class LocalPeer implements PeerControl {
     const { onProgress } = options;
     const onSecrets = to ? undefined : options.onSecrets;
     const common = { exclude, followLinks, onSecrets, signal, ...(onProgress && { onProgress }) };
-    // Otherwise the next change would be published with the old options, and with files that the user has just excluded.
+    // Otherwise the next change would be published with the old options, and with files that the user has just
+    // excluded.
     const isWatched = options.watch || (isPublic && paths.isWatched(path));
     const { content, skipped, leftOut } = await (isWatched
       ? paths.watch(path, { ...common, trackers })
@@ -350,34 +357,37 @@ export class LocalPeer implements PeerControl {
     return this.#existing((await this.#peer.paths.shown(sha1))?.sha1 ?? sha1);
   }
 
-  /** Returns the watching or following of a sha1, if any. Such a path may have no content. @throws {PeerError} NOT_FOUND */
+  /**
+   * Returns the watching or following of a sha1, if any. Such a path may have no content.
+   * @throws {PeerError} NOT_FOUND
+   */
   #known(sha1: string): FollowingStatus | undefined {
-    this.#closing.signal.throwIfAborted();
+    this.#scope.signal.throwIfAborted();
     const following = this.#peer.paths.statusOf(sha1);
     if (!following) this.#existing(sha1);
     return following;
   }
 
   #existing(sha1: string): PeerContent {
-    this.#closing.signal.throwIfAborted();
+    this.#scope.signal.throwIfAborted();
     const content = this.#peer.contents.get(sha1);
     if (!content) throw unknownContent(sha1);
     return content;
   }
 
   #signal(signal: AbortSignal | undefined): AbortSignal {
-    return signal ? AbortSignal.any([signal, this.#closing.signal]) : this.#closing.signal;
+    return signal ? AbortSignal.any([signal, this.#scope.signal]) : this.#scope.signal;
   }
 
   async #close(): Promise<void> {
-    this.#closing.abort(closedError());
+    const stopped = this.#scope.close(closedError());
     this.#events.close();
     try {
-      await Promise.all([this.#service?.close(), this.sentOffers.close(), this.awaited.close()]);
+      await Promise.all([this.#service?.close(), this.sentOffers.close(), stopped]);
       await this.#peer.close();
     } finally {
       await this.#peer.paths.sharesEnded();
-      this.#memory?.close();
+      this.#memory?.release();
       await this.#options.release?.();
     }
   }

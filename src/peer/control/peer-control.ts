@@ -3,21 +3,26 @@
 // The interface of a peer. The library exports these types, so this file imports nothing, and may only grow.
 
 /**
- * A peer that shares and downloads contents, in this process or in another. A content is a file or a folder, and is identified by
- * its sha1. Relative paths start in the current folder of the caller.
+ * A peer that shares and downloads contents, in this process or in another. A content is a file or a folder, and is
+ * identified by its sha1. Relative paths start in the current folder of the caller.
  *
- * Errors have a `code`. Methods that take a sha1 reject with NOT_FOUND if the peer does not have the content, and all reject with
- * CLOSED after `close`.
+ * Errors have a `code`. Methods that take a sha1 reject with NOT_FOUND if the peer does not have the content, and all
+ * reject with CLOSED after `close`.
  *
- * A watched or followed path gets another sha1 with each version. `status`, `pause`, `resume`, `remove`, `stopFollowing` and
- * `followers` also take its first sha1 and its recent ones, and act on its present version.
+ * A watched or followed path gets another sha1 with each version. `status`, `pause`, `resume`, `remove`,
+ * `stopFollowing` and `followers` also take its first sha1 and its recent ones, and act on its present version.
  */
 export interface PeerControl extends AsyncDisposable {
-  /** Hashes a file or folder, and resolves once others can download it. It replaces an earlier version from the same path. */
+  /**
+   * Hashes a file or folder, and resolves once others can download it. It replaces an earlier version from the same
+   * path.
+   */
   share(path: string, options?: ShareOptions): Promise<SharedContent>;
   /**
-   * Starts a download. A content that the peer has already stays as it is and where it is; only `files` adds to its wanted files.
-   * @param content a name or the beginning of one from the cluster's list, a sha1, a magnet link, or the path or URL of a torrent file
+   * Starts a download. A content that the peer has already stays as it is and where it is; only `files` adds to its
+   * wanted files.
+   * @param content a name or the beginning of one from the cluster's list, a sha1, a magnet link, or the path or URL of
+   * a torrent file
    */
   get(content: string, options?: GetOptions): Promise<ContentHandle>;
   list(): Promise<ContentStatus[]>;
@@ -38,14 +43,15 @@ export interface PeerControl extends AsyncDisposable {
   /** Lists the other machines that run `swarmkeeper peer`. The first call after a pause takes a few seconds. */
   machines(): Promise<NearbyMachine[]>;
   /**
-   * Asks other machines that run `swarmkeeper peer` to download a complete content, for as long as this peer has it and runs.
-   * Each call makes them check again that they have it.
+   * Asks other machines that run `swarmkeeper peer` to download a complete content, for as long as this peer has it and
+   * runs. Each call makes them check again that they have it.
    * @param to names of machines, their labels or IP addresses, or `all`
    */
   offer(sha1: string, to: readonly string[], options?: OfferOptions): Promise<Delivery>;
   /**
-   * Hashes a file or folder and sends it privately: only these machines learn its name and get its bytes. Resolves once it is offered.
-   * `offer` sends the same content to other machines, privately too. Each call for a content shuts out the machines of the last one.
+   * Hashes a file or folder and sends it privately: only these machines learn its name and get its bytes. Resolves once
+   * it is offered. `offer` sends the same content to other machines, privately too. Each call for a content shuts out
+   * the machines of the last one.
    * @param to as for `offer`
    */
   send(path: string, to: readonly string[], options?: SendOptions): Promise<SentContent>;
@@ -53,7 +59,9 @@ export interface PeerControl extends AsyncDisposable {
   remove(sha1: string, options?: RemoveOptions): Promise<void>;
   /** Ends `watch` or `follow`. The content stays, with the version that it has. Does nothing for other contents. */
   stopFollowing(sha1: string): Promise<void>;
-  /** Lists the machines that follow a content that is shared here, with the version that each of them claims to have. */
+  /**
+   * Lists the machines that follow a content that is shared here, with the version that each of them claims to have.
+   */
   followers(sha1: string): Promise<FollowerStatus[]>;
   /** Calls the listener with each later event. Returns a function that removes it. */
   on(listener: (event: PeerEvent) => void): () => void;
@@ -61,7 +69,10 @@ export interface PeerControl extends AsyncDisposable {
   close(): Promise<void>;
 }
 
-/** `metadata`: looking for peers that know its files. `checking`: hashing files on the disk. `seeding`: complete and shared. */
+/**
+ * `metadata`: looking for peers that know its files. `checking`: hashing files on the disk. `seeding`: complete and
+ * shared.
+ */
 export type ContentState = 'metadata' | 'checking' | 'downloading' | 'seeding' | 'paused';
 
 /** A content at one moment. Amounts are in bytes, speeds in bytes per second. */
@@ -79,6 +90,8 @@ export interface ContentStatus {
   readonly reason: string | null;
   /** FILE_EXISTS and FOLDER_EXISTS mean that something of the user is in the way; see `ResumeOptions`. */
   readonly reasonCode: string | null;
+  /** Only after ten seconds without progress, and not while it is paused or complete. */
+  readonly stall?: Stall | undefined;
   readonly isPrivate: boolean;
   /** Only for a content of `send`: the name of the machine that sent it, as that machine claims. */
   readonly sentBy?: string | undefined;
@@ -91,12 +104,14 @@ export interface ContentStatus {
   /** Received and sent since the peer started. */
   readonly downloaded: number;
   readonly uploaded: number;
-  /** Did not have to be received, since the peer started: zeros, repeats and parts of earlier versions. Missing if none. */
+  /**
+   * Did not have to be received, since the peer started: zeros, repeats and parts of earlier versions. Missing if none.
+   */
   readonly reused?: number | undefined;
   readonly reuseSpeed?: number | undefined;
   /**
-   * True if all files are there, but no peer sent the links, empty folders, modes and times that the content is known to have.
-   * Another `get` of it tries again.
+   * True if all files are there, but no peer sent the links, empty folders, modes and times that the content is known
+   * to have. Another `get` of it tries again.
    */
   readonly isManifestMissing?: boolean | undefined;
   /** The links, folders, modes and times that could not be copied, for example to exFAT. Missing if there are none. */
@@ -129,6 +144,15 @@ export interface ContentStatus {
   readonly update?: UpdateStatus | undefined;
 }
 
+/** Why a transfer makes no progress. The peer keeps trying. */
+export interface Stall {
+  /** Such as NO_PEERS, UNREACHABLE or MISSING_PIECES. Later releases may add codes. */
+  readonly code: string;
+  readonly message: string;
+  /** The last progress, Unix time in milliseconds. */
+  readonly since: number;
+}
+
 /** Files that are no longer shared. That is no error: only `get` and `resume` download them again. */
 export interface TakenStatus {
   readonly count: number;
@@ -144,7 +168,10 @@ export interface UpdateStatus {
   /** `updating`: the folder still has that version. `unchanged`: it had the new one already, and needed no repair. */
   readonly state: 'updating' | 'updated' | 'unchanged';
   readonly kept: KeptFile[];
-  /** Only after a repeated `send`: the visible folder that has the files that the update replaced or deleted, and their number. */
+  /**
+   * Only after a repeated `send`: the visible folder that has the files that the update replaced or deleted, and their
+   * number.
+   */
   readonly replaced?: { readonly folder: string; readonly files: number } | undefined;
 }
 
@@ -183,7 +210,10 @@ export interface FollowingStatus {
   readonly problem: { readonly code: string; readonly message: string } | null;
   /** The last 100 files of the user that updates have given other names. */
   readonly kept: KeptFile[];
-  /** The first 100 entries of the source that are not published, without the excluded ones. `reason` is a `LeftOutReason`. */
+  /**
+   * The first 100 entries of the source that are not published, without the excluded ones. `reason` is a
+   * `LeftOutReason`.
+   */
   readonly leftOut: { readonly path: string; readonly reason: string }[];
 }
 
@@ -230,6 +260,8 @@ export type PeerEvent =
   | { readonly type: 'state'; readonly content: ContentStatus }
   /** A download has become complete. */
   | { readonly type: 'done'; readonly content: ContentStatus }
+  /** `content.stall` has appeared, changed or ended. */
+  | { readonly type: 'stall'; readonly content: ContentStatus }
   /** `content.taken` has more files. */
   | { readonly type: 'taken'; readonly content: ContentStatus }
   /** `content.following` has changed: its version, its state or its problem. */
@@ -247,7 +279,10 @@ export interface Address {
 
 /** What to share of a folder. Files named `.swarmkeeperignore` in it leave out more. */
 export interface SourceChoices {
-  /** Leaves out what matches one of these patterns, which have the syntax of `.gitignore`. They take precedence over ignore files. */
+  /**
+   * Leaves out what matches one of these patterns, which have the syntax of `.gitignore`. They take precedence over
+   * ignore files.
+   */
   readonly exclude?: readonly string[] | undefined;
   /** Shares the files and folders behind links that lead outside, instead of leaving these links out. */
   readonly followLinks?: boolean | undefined;
@@ -265,7 +300,10 @@ export type LeftOutReason =
   | 'unreadable'
   /** A torrent cannot contain its name. */
   | 'invalid-name'
-  /** A link that leads outside the folder. With `followLinks`, it is left out only if it leads to nothing, or in a circle. */
+  /**
+   * A link that leads outside the folder. With `followLinks`, it is left out only if it leads to nothing, or in a
+   * circle.
+   */
   | 'outside-link'
   | 'broken-link'
   | 'link-loop'
@@ -283,13 +321,19 @@ export type LeftOutReason =
   | 'ignored';
 
 export interface ShareOptions extends SourceChoices {
-  /** Publishes a new version whenever the path has changed and become quiet. A path that is watched already stays so without this. */
+  /**
+   * Publishes a new version whenever the path has changed and become quiet. A path that is watched already stays so
+   * without this.
+   */
   readonly watch?: boolean | undefined;
   /** URLs of trackers to put into the torrent, for other BitTorrent clients. */
   readonly trackers?: readonly string[] | undefined;
   /** Peers find each other only through `trackers`. */
   readonly isPrivate?: boolean | undefined;
-  /** Called before the hashing if the path has well-known secrets, such as `.env` or `.ssh`. They are shared, unless you cancel. */
+  /**
+   * Called before the hashing if the path has well-known secrets, such as `.env` or `.ssh`. They are shared, unless you
+   * cancel.
+   */
   readonly onSecrets?: ((paths: readonly string[]) => void) | undefined;
   /** Called with the bytes hashed so far, and the total. */
   readonly onProgress?: ((done: number, total: number) => void) | undefined;
@@ -315,8 +359,8 @@ export interface SendOptions extends Pick<ShareOptions, 'exclude' | 'followLinks
 
 export interface OfferOptions {
   /**
-   * Asks the machines to follow a content that is watched here. The offer then lasts through all its versions, and a machine is `done`
-   * while it follows and has a whole version. Machines with release 0.3.0 ignore it.
+   * Asks the machines to follow a content that is watched here. The offer then lasts through all its versions, and a
+   * machine is `done` while it follows and has a whole version. Machines with release 0.3.0 ignore it.
    */
   readonly follow?: boolean | undefined;
 }
@@ -339,31 +383,33 @@ export interface GetOptions {
   /** Adds the content without starting the download. */
   readonly paused?: boolean | undefined;
   /**
-   * Replaces the earlier download of that name in the folder, if there is one, once the new version is complete. Files that the user
-   * has added or edited are kept (`ContentStatus.update`). A name leads only to a later version from the same publisher; otherwise
-   * `get` rejects with OTHER_PUBLISHER.
+   * Replaces the earlier download of that name in the folder, if there is one, once the new version is complete. Files
+   * that the user has added or edited are kept (`ContentStatus.update`). A name leads only to a later version from the
+   * same publisher; otherwise `get` rejects with OTHER_PUBLISHER.
    */
   readonly update?: boolean | undefined;
   /**
-   * Like `update`, for programs that need whole versions. Each version gets a read-only folder of its own, and the path is a link to
-   * the newest one. The path must be free, or such a link already. It does not work with `files`.
+   * Like `update`, for programs that need whole versions. Each version gets a read-only folder of its own, and the path
+   * is a link to the newest one. The path must be free, or such a link already. It does not work with `files`.
    */
   readonly atomic?: boolean | undefined;
   /**
-   * Brings back the version that the last update replaced. `content` is then the name of the download in the folder. Rejects with
-   * NO_PREVIOUS, or with PARTLY_RESTORED if the user had edited or deleted some of its files.
+   * Brings back the version that the last update replaced. `content` is then the name of the download in the folder.
+   * Rejects with NO_PREVIOUS, or with PARTLY_RESTORED if the user had edited or deleted some of its files.
    */
   readonly previous?: boolean | undefined;
   /**
-   * Keeps it at the newest version of its publisher, and takes over an earlier download of that publisher. `completed` then waits
-   * through problems that the peer retries, and rejects with NO_VERSIONS or DISPUTED if the content cannot be followed.
+   * Keeps it at the newest version of its publisher, and takes over an earlier download of that publisher. `completed`
+   * then waits through problems that the peer retries, and rejects with NO_VERSIONS or DISPUTED if the content cannot
+   * be followed.
    */
   readonly follow?: boolean | undefined;
   /**
-   * The key of the only publisher whose versions count, 64 digits. By default it is the one that the first download names. Nothing
-   * is written until a peer has a version with this key. If peers have only the content, it is paused after ten seconds, and `completed`
-   * rejects with OTHER_PUBLISHER. If it would replace an earlier download, `get` itself waits and rejects, and that download stays as it
-   * is. With `follow`, this changes the publisher of a followed folder.
+   * The key of the only publisher whose versions count, 64 digits. By default it is the one that the first download
+   * names. Nothing is written until a peer has a version with this key. If peers have only the content, it is paused
+   * after ten seconds, and `completed` rejects with OTHER_PUBLISHER. If it would replace an earlier download, `get`
+   * itself waits and rejects, and that download stays as it is. With `follow`, this changes the publisher of a followed
+   * folder.
    */
   readonly publisher?: string | undefined;
   /** Cancels the search for a name. */
@@ -375,9 +421,9 @@ export interface ContentHandle {
   /** Things that the user should know, for example that other contents have the same name. */
   readonly warnings: readonly string[];
   /**
-   * Resolves once all wanted files are verified and on the disk. It keeps waiting while the user has paused the content.
-   * Rejects with PAUSED if a problem stops the download, with NO_SUCH_FILE if `files` matches nothing, with REMOVED or CLOSED, or
-   * with the reason of the signal.
+   * Resolves once all wanted files are verified and on the disk. It keeps waiting while the user has paused the
+   * content. Rejects with PAUSED if a problem stops the download, with NO_SUCH_FILE if `files` matches nothing, with
+   * REMOVED or CLOSED, or with the reason of the signal.
    */
   completed(options?: WaitOptions<ContentStatus>): Promise<CompleteContent>;
 }
@@ -385,6 +431,8 @@ export interface ContentHandle {
 export interface WaitOptions<Progress> {
   /** Ends the wait, but not the transfer. */
   readonly signal?: AbortSignal | undefined;
+  /** Rejects with TIMED_OUT and the reason after this long without progress. The transfer continues. */
+  readonly timeoutMs?: number | undefined;
   /** Called several times a second. */
   readonly onProgress?: ((progress: Progress) => void) | undefined;
 }
@@ -412,8 +460,8 @@ export interface RemoveOptions {
 export interface Delivery {
   machines(): Promise<MachineStatus[]>;
   /**
-   * Resolves once every machine has the content. Rejects with NOT_EVERYWHERE if no machine answers, or if the others are complete
-   * and one has declined, stopped or stays silent.
+   * Resolves once every machine has the content. Rejects with NOT_EVERYWHERE if no machine answers, or if the others
+   * are complete and one has declined, stopped or stays silent.
    */
   completed(options?: WaitOptions<MachineStatus[]>): Promise<MachineStatus[]>;
 }
@@ -430,11 +478,17 @@ export interface MachineStatus {
   readonly bytesPerSecond: number;
   /** Why it does not continue. */
   readonly reason: string | null;
-  /** Only if it is `silent`, and waiting will not help: the keys differ, or the name is mistyped. `reason` says more. */
+  /** Only if it is `downloading`, after ten seconds without progress. */
+  readonly stall?: Stall | undefined;
+  /**
+   * Only if it is `silent`, and waiting will not help: the keys differ, or the name is mistyped. `reason` says more.
+   */
   readonly mistake?: 'key' | 'name' | undefined;
   /** For both users to compare, if the content is sent privately and there is no key. */
   readonly code?: string | undefined;
-  /** The name of a folder beside the delivered one, where it keeps the files that this delivery has replaced or deleted. */
+  /**
+   * The name of a folder beside the delivered one, where it keeps the files that this delivery has replaced or deleted.
+   */
   readonly replaced?: { readonly folder: string; readonly files: number } | undefined;
 }
 

@@ -30,3 +30,8 @@ export function closedError(): PeerError {
 export function unknownContent(sha1: string): PeerError {
   return new PeerError('NOT_FOUND', `this peer does not have the content ${sha1}`);
 }
+
+/** @param subject what was awaited, such as the name of a content */
+export function timedOut(subject: string, timeoutMs: number, reason: string): PeerError {
+  return new PeerError('TIMED_OUT', `${subject} made no progress for ${timeoutMs / 1_000} s: ${reason}`);
+}

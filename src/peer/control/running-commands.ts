@@ -1,18 +1,23 @@
-// What the running peers of a user work on, in `running/` of the data folder. Each holds a lock there, which the system releases even
-// after `kill -9`. Rows of a process without its lock do not count, and are deleted by whoever finds them.
+// What the running peers of a user work on, in `running/` of the data folder. Each holds a lock there, which the system
+// releases even after `kill -9`. Rows of a process without its lock do not count, and are deleted by whoever finds
+// them.
 
-import { randomUUID } from 'node:crypto';
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
+import type { RandomSource } from '../../runtime/random-source.ts';
 import { closeQuietly, openSqliteFile, type SqliteFormat, storageError } from '../../runtime/sqlite-file.ts';
 import { FolderInUseError, lockFolder } from '../disk/folder-lock.ts';
 import type { ContentStatus } from './peer-control.ts';
 
 const FOLDER = 'running';
 const FILE = 'commands.db';
+const ID_BYTES = 16;
 
-/** An ITEM has the status of a content, or is a claim. `names` is a JSON list of what it stands for: a path, and a sha1 in a folder. */
+/**
+ * An ITEM has the status of a content, or is a claim. `names` is a JSON list of what it stands for: a path, and a sha1
+ * in a folder.
+ */
 const FORMAT: SqliteFormat = {
   what: 'the list of running commands',
   applicationId: 0x53575243, // "SWRC"
@@ -47,13 +52,14 @@ export interface Item {
 
 /** The entry of this process. All methods but `close` throw `StorageError`. */
 export class CommandEntry {
-  readonly #id = randomUUID();
+  readonly #id: string;
   readonly #folder: string;
   readonly #db: DatabaseSync;
   readonly #lock: { release(): void } | undefined;
 
   /** @param data the folder for the data of all peers of the user */
-  constructor(data: string, name: string) {
+  constructor(data: string, name: string, random: RandomSource) {
+    this.#id = random.bytes(ID_BYTES).toString('hex');
     this.#folder = join(data, FOLDER);
     this.#db = openList(this.#folder);
     try {

@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { encodeMetainfo } from '../../bittorrent/metainfo-create.ts';
 import { inTurns } from '../../runtime/steps.ts';
 import type { Manifest, ManifestInfo } from '../base/manifest/manifest.ts';
@@ -8,7 +7,10 @@ import type { StoreError } from '../store/threads/storage-messages.ts';
 import { StreamEndedError, streamContent } from '../swarm/content-stream.ts';
 import type { Download } from '../swarm/download.ts';
 
-/** A complete content as a web server offers it. It has the names of the torrent, whatever the files are called on this disk. */
+/**
+ * A complete content as a web server offers it. It has the names of the torrent, whatever the files are called on this
+ * disk.
+ */
 export interface ServedContent {
   readonly sha1: string;
   readonly name: string;
@@ -105,14 +107,16 @@ function detailsOf(download: Download, info: ManifestInfo): ServedContent['detai
 
 async function* upload(download: Download, start: number, end: number, signal: AbortSignal) {
   const { uploadLimiter: limiter, upMeter } = download.connections;
-  const isShared = () => download.state === 'seeding' && !download.isClosed;
+  const isShared = () => download.state === 'seeding' && !download.isClosed && !download.scope.isClosed;
   try {
     for await (let rest of streamContent(download, start, end, signal)) {
       while (rest.length > 0) {
         // Waits only for the bytes that others took before. Otherwise the fastest reader would get the whole rate.
         const dueMs = download.now() + limiter.waitMs(download.now());
         while (isShared() && download.now() < dueMs && !limiter.mayTake(download.now())) {
-          await sleep(Math.min(dueMs - download.now(), LONGEST_WAIT_MS), undefined, { signal });
+          const waitMs = Math.min(dueMs - download.now(), LONGEST_WAIT_MS);
+          // The checks below say why a wait was cut short.
+          await download.scope.sleep(waitMs, signal).catch(() => signal.throwIfAborted());
         }
         signal.throwIfAborted();
         if (!isShared()) throw new StreamEndedError(`${download.savedAs} is no longer shared`);

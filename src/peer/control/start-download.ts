@@ -4,6 +4,7 @@ import { hash } from 'node:crypto';
 import { resolve } from 'node:path';
 import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
 import { formatEndpoint } from '../../bittorrent/magnet.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
 import { fileFilter } from '../base/file-filter.ts';
 import { withAdvice, withGuesses } from '../content/missing-name.ts';
@@ -28,8 +29,8 @@ export interface LocalGetOptions extends GetOptions {
   /** Fetches only the metadata, then waits for `resume`. */
   readonly preview?: boolean | undefined;
   /**
-   * `completed` rejects with NO_TRACKER if no cluster answers, and nothing else names a peer or a tracker. It rejects as
-   * `whenSuperseded` if a name leads elsewhere before the download is complete.
+   * `completed` rejects with NO_TRACKER if no cluster answers, and nothing else names a peer or a tracker. It rejects
+   * as `whenSuperseded` if a name leads elsewhere before the download is complete.
    */
   readonly givesUp?: boolean | undefined;
   /** See `pauseIfSuperseded`. It applies to a plain download by name. */
@@ -55,6 +56,8 @@ interface Request extends LocalGetOptions {
   readonly what: string | TorrentBytes;
   /** The default download folder. */
   readonly downloads: string;
+  /** Owns what keeps running after the request. */
+  readonly scope: Scope;
   readonly signal: AbortSignal;
   /** See `UserMemory.take`. */
   readonly take: (asked: Asked) => Promise<boolean | undefined>;
@@ -66,14 +69,18 @@ interface Started extends Pick<StartedDownload, 'sha1' | 'hope' | 'publisher'> {
   readonly isKnown?: boolean | undefined;
 }
 
-/** @throws {PeerError} BAD_REQUEST, SHARED, ELSEWHERE, OTHER_PUBLISHER; as `findWanted`, `findUpdate` and `VersionedPath` */
+/**
+ * @throws {PeerError} BAD_REQUEST, SHARED, ELSEWHERE, OTHER_PUBLISHER; as `findWanted`, `findUpdate` and
+ * `VersionedPath`
+ */
 export async function startDownload(peer: Peer, request: Request): Promise<Started> {
   const { what, atomic, files, follow, previous } = request;
   if (atomic && files)
     throw new PeerError('BAD_REQUEST', 'an atomic download has whole versions, so its files cannot be chosen');
   if (previous && follow) throw new PeerError('BAD_REQUEST', 'the previous version cannot be followed');
   request.signal.throwIfAborted();
-  const [text, folder] = [typeof what === 'string' ? what : '', folderOf(request)];
+  const text = typeof what === 'string' ? what : '';
+  const folder = folderOf(request);
   if (!previous) {
     // An update finds its publisher even if nobody shares the name.
     if (request.update || atomic || follow) await request.take({ folder, savedAs: request.saveAs ?? text });
@@ -87,7 +94,8 @@ export async function startDownload(peer: Peer, request: Request): Promise<Start
 
 async function startOnce(peer: Peer, request: Request): Promise<Started> {
   const { what, signal, peers = [], files, publisher, atomic: isAtomic, follow: isFollowed, saveAs } = request;
-  const [text, folder] = [typeof what === 'string' ? what : undefined, folderOf(request)];
+  const text = typeof what === 'string' ? what : undefined;
+  const folder = folderOf(request);
   const isUpdate = request.update || isAtomic || isFollowed;
   // Updates run unattended. While the publisher is away, a longer name would be somebody else's content.
   const match = isUpdate ? 'whole' : 'start';
@@ -140,12 +148,14 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
     return isLink ? explainMissingDht(content, located, request.onWarning) : located;
   };
   const named = {
-    ...{ content, found, find: lookUp },
+    scope: request.scope,
+    content,
+    found,
+    find: lookUp,
     isFollowed: () => peer.paths.statusOf(content.sha1) !== undefined,
     received: () => peer.manager.traffic.downMeter.total,
   };
-  if (request.isUnattended && !isUpdate && found.saveAs !== undefined)
-    void pauseIfSuperseded(named, peer.contents, signal);
+  if (request.isUnattended && !isUpdate && found.saveAs !== undefined) pauseIfSuperseded(named, peer.contents);
   const hope = (over: AbortSignal) =>
     Promise.all([needsCluster && locate(), found.saveAs !== undefined && whenSuperseded(named, over)]);
   return { sha1: content.sha1, warnings, publisher, isKnown, hope: request.givesUp ? hope : undefined };
@@ -230,7 +240,8 @@ async function clusterOrNeighbours(peer: Peer, content: PeerContent): Promise<vo
 /** With patterns, the user may ask only for other files than those that were moved away. */
 function asksForTaken({ download }: PeerContent, patterns: readonly string[] | undefined): boolean {
   if (!patterns || !download) return true;
-  const [matches, { files }] = [fileFilter(patterns), download.info];
+  const matches = fileFilter(patterns);
+  const { files } = download.info;
   return download.taken.some(({ index }) => matches(files[index], index, files));
 }
 

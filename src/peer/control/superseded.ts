@@ -1,7 +1,8 @@
 // A shared path has one version at a time. A download that has missed its version would wait for it forever.
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
+import { codeOf } from '../../runtime/coded-error.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import { succession } from '../base/versions/version.ts';
 import type { ContentList } from '../content/content-list.ts';
 import type { PeerContent } from '../content/peer-content.ts';
@@ -29,6 +30,7 @@ export class SupersededError extends PeerError {
 }
 
 export interface NamedDownload {
+  readonly scope: Scope;
   readonly content: PeerContent;
   /** What its name led to, and the same search again. */
   readonly found: WantedContent;
@@ -44,11 +46,11 @@ export interface NamedDownload {
  * @throws {SupersededError} {@link PeerError} NO_LONGER_SHARED; the reason of the signal
  */
 export async function whenSuperseded(download: NamedDownload, signal: AbortSignal): Promise<never> {
-  const { content, found, find, isFollowed, received } = download;
+  const { scope, content, found, find, isFollowed, received } = download;
   for (let idleMs = 0; ; ) {
     const before = received();
     const waitMs = Math.min(LONGEST_LOOK_MS, Math.max(LOOK_MS, idleMs / 10));
-    await sleep(waitMs, undefined, { signal });
+    await scope.sleep(waitMs, signal);
     if (isFollowed() && content.version) continue;
     const isWaiting = content.state === 'metadata' || content.state === 'downloading';
     idleMs = isWaiting && received() === before ? idleMs + waitMs : 0;
@@ -69,20 +71,28 @@ export async function whenSuperseded(download: NamedDownload, signal: AbortSigna
   }
 }
 
-/** Pauses a download that nobody waits for, once its publisher has replaced it. Another publisher cannot end it. Never rejects. */
-export async function pauseIfSuperseded(download: NamedDownload, contents: ContentList, signal: AbortSignal) {
+/** Pauses a download that nobody waits for, once its publisher has replaced it. Another publisher cannot end it. */
+export function pauseIfSuperseded(download: NamedDownload, contents: ContentList): void {
   const { content, found } = download;
-  const isOver = () => signal.aborted || contents.get(content.sha1) !== content || content.state === 'seeding';
-  const over = new AbortController();
-  const forget = contents.on((sha1) => sha1 === content.sha1 && isOver() && over.abort());
-  while (!isOver() && !over.signal.aborted) {
-    const error = await whenSuperseded(download, AbortSignal.any([signal, over.signal])).catch((each: Error) => each);
-    if (error instanceof PeerError && error.code === 'NO_LONGER_SHARED') continue;
-    if (!(error instanceof SupersededError) || isOver() || content.state === 'paused') break;
+  const isOver = () => contents.get(content.sha1) !== content || content.state === 'seeding';
+  if (isOver()) return;
+  const scope = download.scope.child();
+  scope.defer(contents.on((sha1) => sha1 === content.sha1 && isOver() && void scope.close()));
+  scope.spawn(async (signal) => {
+    const { message, code } = await successorOf(download, signal);
+    signal.throwIfAborted();
+    void scope.close();
+    if (content.state === 'paused') return;
     const again = `\`swarmkeeper get ${found.name} --background\``;
-    if (content.download) content.download.pause(`${error.message}; run ${again} with --update`, error.code);
-    else content.failed(`${error.message}; remove this one, and run ${again}`);
-    break;
+    if (content.download) content.download.pause(`${message}; run ${again} with --update`, code);
+    else content.failed(`${message}; remove this one, and run ${again}`);
+  });
+}
+
+async function successorOf(download: NamedDownload, signal: AbortSignal): Promise<SupersededError> {
+  for (;;) {
+    const error = await whenSuperseded(download, signal).catch((each: unknown) => each);
+    if (error instanceof SupersededError) return error;
+    if (codeOf(error) !== 'NO_LONGER_SHARED') throw error;
   }
-  forget();
 }

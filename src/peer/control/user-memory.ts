@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import type { Scope } from '../../runtime/scope.ts';
 import { FolderInUseError, lockFolder } from '../disk/folder-lock.ts';
 import type { moveDownload as MoveDownload } from '../store/move-download.ts';
 import { isBetter, type StoredDownload, storedDownloads } from '../store/stored-downloads.ts';
@@ -36,28 +36,28 @@ export interface Asked {
 type Watch = { take(): Map<string, ContentStatus | undefined> };
 
 /**
- * Makes the peers of a user act as one. A download belongs to the peer that was last asked for it, with all that is known about its
- * files, its publisher and its version. No two peers write to one path.
+ * Makes the peers of a user act as one. A download belongs to the peer that was last asked for it, with all that is
+ * known about its files, its publisher and its version. No two peers write to one path.
  */
 export class UserMemory {
   readonly #options: UserMemoryOptions;
   readonly #watch: () => Watch;
   readonly #isBackground: boolean;
-  readonly #timer: NodeJS.Timeout;
+  readonly #scope: Scope;
   /** The IDs of the items in `#entry`. Those of claims are not sha1s. */
   readonly #claims = new Set<string>();
   readonly #published = new Set<string>();
   #changes: Watch | undefined;
   #entry: CommandEntry | undefined;
   #requests = 0;
-  #isClosed = false;
 
-  constructor(options: UserMemoryOptions, watch: () => Watch) {
+  constructor(options: UserMemoryOptions, watch: () => Watch, scope: Scope) {
+    this.#scope = scope;
     this.#options = options;
     this.#watch = watch;
     this.#isBackground = options.keeps === 'everything';
     if (!this.#isBackground) this.#changes = watch();
-    this.#timer = setInterval(() => this.publish(), PUBLISH_MS).unref();
+    scope.every(PUBLISH_MS, () => this.publish()).unref();
   }
 
   /** Runs a request that may `take` downloads. Its claims last until the statuses of its contents replace them. */
@@ -77,7 +77,7 @@ export class UserMemory {
    * @throws {PeerError} IN_USE, IN_BACKGROUND, ELSEWHERE; {@link StorageError}
    */
   async take(asked: Asked, warn: (message: string) => void): Promise<boolean> {
-    const { data, command, keeps } = this.#options;
+    const { data, keeps } = this.#options;
     if (keeps === 'nothing') return false;
     const folder = realFolder(asked.folder);
     const spellings = [...new Set([asked.folder, folder])];
@@ -91,11 +91,11 @@ export class UserMemory {
     const names = [asked.savedAs, asked.sha1, asked.name, found?.name, found?.sha1].flatMap((name) =>
       name ? join(folder, name) : [],
     );
-    if (this.#isClosed || names.length === 0) return false;
+    this.#scope.signal.throwIfAborted();
+    if (names.length === 0) return false;
     const path = join(asked.folder, found?.name ?? asked.savedAs ?? asked.name ?? asked.sha1!);
     this.#changes ??= this.#watch();
-    this.#entry ??= new CommandEntry(data, command);
-    const other = this.#entry.claim(names.join(), names);
+    const other = this.#openEntry().claim(names.join(), names);
     if (other?.name === 'peer') throw inBackground(path);
     if (other?.writes) {
       const who = `\`swarmkeeper ${other.name}\` (process ${other.pid})`;
@@ -105,10 +105,11 @@ export class UserMemory {
     if (from === undefined) return false;
     // Few downloads ever move, and that code loads the schemas of earlier releases.
     const { moveDownload } = await import('../store/move-download.ts');
-    const lock = this.#isBackground ? undefined : await lockBackground(from, path);
+    const lock = this.#isBackground ? undefined : await lockBackground(from, path, this.#scope);
     try {
+      this.#scope.signal.throwIfAborted();
       // It may have moved before the claim.
-      const download = this.#isClosed ? undefined : look(from);
+      const download = look(from);
       const isTaken = download !== undefined && this.#move(moveDownload, download, from, asked, other !== undefined);
       if (!isTaken || !lock) return false;
       warn(`${path} leaves your background peer; \`get --background\` hands it back`);
@@ -120,7 +121,7 @@ export class UserMemory {
 
   /** Tells the other peers and `list` what has changed. They can do without it, for example on a full disk. */
   publish(): void {
-    if (this.#isClosed || !this.#changes) return;
+    if (this.#scope.isClosed || !this.#changes) return;
     const items: [string, Item | undefined][] = [];
     for (const [sha1, status] of this.#changes.take()) {
       // The database of the background peer has all its other downloads, and `list` asks that peer itself.
@@ -131,18 +132,22 @@ export class UserMemory {
     }
     for (const id of this.#requests === 0 ? this.#claims : []) items.push([id, undefined]);
     try {
-      this.#entry ??= new CommandEntry(this.#options.data, this.#options.command);
-      if (items.length > 0) this.#entry.save(items);
+      const entry = this.#openEntry();
+      if (items.length > 0) entry.save(items);
       if (this.#requests === 0) this.#claims.clear();
-    } catch {
-      // See above.
+    } catch (error) {
+      this.#scope.logger.debug(`cannot update the list of running commands: ${(error as Error).message}`);
     }
   }
 
-  close(): void {
-    this.#isClosed = true;
-    clearInterval(this.#timer);
+  /** Gives up the claims. Call it after the scope has closed, and the peer has stopped writing. */
+  release(): void {
     this.#entry?.close();
+  }
+
+  #openEntry(): CommandEntry {
+    this.#entry ??= new CommandEntry(this.#options.data, this.#options.command, this.#scope.random);
+    return this.#entry;
   }
 
   /**
@@ -191,13 +196,13 @@ export class UserMemory {
 }
 
 /** @throws {PeerError} IN_BACKGROUND if that peer runs */
-async function lockBackground(folder: string, path: string): Promise<{ release(): void }> {
+async function lockBackground(folder: string, path: string, scope: Scope): Promise<{ release(): void }> {
   for (let tries = 1; tries <= LOCK_TRIES; tries++) {
     try {
       return lockFolder(folder);
     } catch (error) {
       if (!(error instanceof FolderInUseError)) throw error;
-      await sleep(LOCK_PAUSE_MS);
+      await scope.sleep(LOCK_PAUSE_MS);
     }
   }
   throw inBackground(path);

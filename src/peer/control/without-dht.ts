@@ -1,7 +1,7 @@
-// Elsewhere, a magnet link or torrent without trackers means "ask the DHT" (BEP 5), which this peer cannot do. It may also come from
-// `share`, whose contents the cluster and the neighbours know. So it is tried, and if nobody has it, the user learns why.
+// Elsewhere, a magnet link or torrent without trackers means "ask the DHT" (BEP 5), which this peer cannot do. It may
+// also come from `share`, whose contents the cluster and the neighbours know. So it is tried, and if nobody has it, the
+// user learns why.
 
-import { setTimeout as pause } from 'node:timers/promises';
 import type { PeerContent } from '../content/peer-content.ts';
 import { TrackerError } from '../discovery/trackers/tracker-error.ts';
 
@@ -25,7 +25,7 @@ export async function explainMissingDht(
     const message = `${cause}: ${REMEDY}. If it is shared in your network: ${error.message}`;
     throw new TrackerError('NO_TRACKER', message, { cause: error });
   });
-  await pause(PATIENCE_MS, undefined, { ref: false });
+  await new Promise<void>((resolve) => content.scope.after(PATIENCE_MS, resolve).unref());
   const { state, knownPeers, download } = content;
   if ((state === 'metadata' || state === 'downloading') && knownPeers === 0 && !download?.bytesDone) {
     warn?.(`${cause}; waiting until somebody in your network shares it. Otherwise, ${REMEDY}`);

@@ -1,7 +1,6 @@
 import { createReadStream, existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { basename, resolve } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import type { Awaited } from '../../../peer/control/awaited-names.ts';
 import { contentHandle, sharedContent } from '../../../peer/control/completion.ts';
@@ -26,8 +25,10 @@ import type {
   SharedContent,
   ShareOptions,
 } from '../../../peer/control/peer-control.ts';
-import { PeerError, unknownContent } from '../../../peer/control/peer-error.ts';
+import { closedError, PeerError, unknownContent } from '../../../peer/control/peer-error.ts';
 import { isTorrentPath } from '../../../peer/control/torrent-path.ts';
+import { Backoff } from '../../../runtime/backoff.ts';
+import { Scope } from '../../../runtime/scope.ts';
 import { FilesSchema, type FilesView, MAX_FILES_PAGE } from '../file-schemas.ts';
 import { AwaitedNamesSchema, type AwaitedNameView, FollowersSchema } from '../following-schemas.ts';
 import { LinkSchema, type LinkView } from '../links/link-schemas.ts';
@@ -47,8 +48,7 @@ import {
 import { type Asking, type PeerConnection, parsed } from './peer-connection.ts';
 
 /** How soon, and how seldom at most, to ask how far a share is. */
-const FIRST_LOOK_MS = 10;
-const LONGEST_LOOK_MS = 250;
+const LOOK_DELAYS = { firstMs: 10, longestMs: 250 };
 /** A snapshot has these fields too. */
 const ContentNewsSchema = PeerChangesSchema.pick({ contents: true, removedContents: true });
 
@@ -62,8 +62,8 @@ export class ConnectedPeer implements PeerControl {
   readonly #connection: PeerConnection;
   readonly #events = new ContentEvents();
   /** The stream of events. It is open only while somebody listens, because the peer works for it. */
-  #stream: { readonly ready: Promise<void>; readonly stop: AbortController } | undefined;
-  #isClosed = false;
+  #stream: { readonly ready: Promise<void>; readonly scope: Scope } | undefined;
+  readonly #scope = Scope.root();
 
   constructor(connection: PeerConnection) {
     this.#connection = connection;
@@ -106,7 +106,10 @@ export class ConnectedPeer implements PeerControl {
     return await this.#shared(id, path, { onProgress, signal });
   }
 
-  /** Returns the link of a complete content, and creates it if there is none. @param port by default the peer's choice */
+  /**
+   * Returns the link of a complete content, and creates it if there is none.
+   * @param port by default the peer's choice
+   */
   async link(sha1: string, port?: number): Promise<LinkView> {
     return await this.#json('PUT', `${at(sha1)}/link`, LinkSchema, { body: { port } });
   }
@@ -115,7 +118,8 @@ export class ConnectedPeer implements PeerControl {
   async #shared(id: number, path: string, options: ShareOptions): Promise<SharedContent> {
     const { onProgress, signal } = options;
     let { onSecrets } = options;
-    for (let waitMs = FIRST_LOOK_MS; !signal?.aborted; waitMs = Math.min(2 * waitMs, LONGEST_LOOK_MS)) {
+    const delays = new Backoff(LOOK_DELAYS);
+    while (!signal?.aborted) {
       const share = await this.#json('GET', `/shares/${id}`, ShareDetailsSchema);
       const { sha1, magnet, error, size } = share;
       if (error) throw new PeerError(error.code, error.message);
@@ -130,7 +134,7 @@ export class ConnectedPeer implements PeerControl {
         const leftOut = (leftOutEntries ?? skipped.map((path) => ({ path, reason: 'invalid-name' }))) as LeftOut[];
         return await sharedContent(this, path, { sha1, magnet, skipped, leftOut });
       }
-      await sleep(waitMs);
+      await this.#scope.sleep(delays.next());
     }
     await this.#bytes('DELETE', `/shares/${id}`);
     throw signal.reason;
@@ -142,7 +146,14 @@ export class ConnectedPeer implements PeerControl {
     const content =
       !previous && isTorrentPath(text) && (basename(text) !== text || existsSync(text)) ? resolve(text) : text;
     const body = {
-      ...{ content, saveAs, files, sequential, overwrite, update, previous, paused },
+      content,
+      saveAs,
+      files,
+      sequential,
+      overwrite,
+      update,
+      previous,
+      paused,
       folder: folder === undefined ? undefined : resolve(folder),
       follow: options.follow || undefined,
       atomic: options.atomic || undefined,
@@ -157,7 +168,7 @@ export class ConnectedPeer implements PeerControl {
     const isFollowed = options.follow;
     const follow = (listener: (event: PeerEvent) => void) => this.#listen(listener, isFollowed ? undefined : sha1);
     const publisher = previous || isFollowed ? undefined : options.publisher;
-    return contentHandle(this, { sha1, warnings, files, publisher, follow, isFollowed });
+    return contentHandle(this, { sha1, warnings, files, publisher, follow, isFollowed }, this.#scope);
   }
 
   /** Lets the peer follow a name once somebody shares it. */
@@ -280,10 +291,11 @@ export class ConnectedPeer implements PeerControl {
 
   /** The peer keeps running. */
   async close(): Promise<void> {
-    if (this.#isClosed) return;
-    this.#isClosed = true;
+    if (this.#scope.isClosed) return;
+    const closed = this.#scope.close(closedError());
     this.#connection.close();
     this.#events.close();
+    await closed;
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -303,20 +315,20 @@ export class ConnectedPeer implements PeerControl {
 
   #listen(listener: (event: PeerEvent) => void, sha1: string | undefined): () => void {
     const forget = this.#events.on(listener, sha1);
-    if (this.#stream === undefined && !this.#isClosed) {
+    if (this.#stream === undefined && !this.#scope.isClosed) {
       const ready = Promise.withResolvers<void>();
-      const stop = new AbortController();
-      this.#stream = { ready: ready.promise, stop };
+      const scope = this.#scope.child();
+      this.#stream = { ready: ready.promise, scope };
       // Without its events, a listener would wait forever, so the end of the stream is the end of the connection.
-      void this.#follow(stop.signal, ready.resolve)
+      void this.#follow(scope.signal, ready.resolve)
         .catch(() => {})
-        .then(() => (stop.signal.aborted ? undefined : this.close()))
+        .then(() => (scope.isClosed ? undefined : this.close()))
         .then(ready.resolve);
     }
     return () => {
       forget();
       if (this.#events.hasListeners) return;
-      this.#stream?.stop.abort();
+      void this.#stream?.scope.close();
       this.#stream = undefined;
     };
   }

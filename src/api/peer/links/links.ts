@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { authority, isLoopback, isWildcard } from '../../../net/address.ts';
 import { lanAddresses } from '../../../net/lan-addresses.ts';
 import { DEFAULT_LINK_PORT } from '../../../peer/control/limits.ts';
@@ -6,6 +5,8 @@ import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import { PeerError } from '../../../peer/control/peer-error.ts';
 import type { ServedContent } from '../../../peer/control/served-content.ts';
 import { systemReason } from '../../../runtime/file-problem.ts';
+import { Queue } from '../../../runtime/queue.ts';
+import { Scope } from '../../../runtime/scope.ts';
 import { formatLinkPath, newToken } from './link-path.ts';
 import type { LinkView } from './link-schemas.ts';
 import type { LinkServer } from './link-server.ts';
@@ -15,7 +16,10 @@ export const MAX_LINKS = 10_000;
 /** A longer name is left out of the address, so that its QR code fits a terminal. */
 const MAX_NAME_CHARACTERS = 50;
 const MAX_OTHER_URLS = 8;
-/** Another process may share a new version. Each request looks for one; so does a round through all links, with these pauses. */
+/**
+ * Another process may share a new version. Each request looks for one; so does a round through all links, with these
+ * pauses.
+ */
 const LOOK_PAUSE_MS = 1_000;
 const LOOKS_BETWEEN_PAUSES = 100;
 
@@ -29,7 +33,9 @@ export interface LinksOptions {
   readonly onWarning?: (message: string) => void;
 }
 
-/** The links of a peer. A link ends with its content, and with its version. The port is open only while there is a link. */
+/**
+ * The links of a peer. A link ends with its content, and with its version. The port is open only while there is a link.
+ */
 export class Links {
   readonly #peer: LocalPeer;
   readonly #options: LinksOptions;
@@ -38,9 +44,8 @@ export class Links {
   readonly #sha1s = new Map<string, string>();
   readonly #forget: () => void;
   #server: LinkServer | undefined;
-  /** Settles after the last change. Changes run one after another. */
-  #turn: Promise<unknown> = Promise.resolve();
-  #isClosed = false;
+  readonly #changes = new Queue();
+  readonly #scope = Scope.root();
   #isLooking = false;
 
   constructor(peer: LocalPeer, options: LinksOptions = {}) {
@@ -55,32 +60,35 @@ export class Links {
   async restore(): Promise<void> {
     const { file, port, onWarning } = this.#options;
     if (file === undefined) return;
-    await this.#inTurn(async () => {
-      const saved = await readSavedLinks(file);
-      if (saved === undefined) return;
-      const here = new Set(this.#peer.contents.map(({ sha1 }) => sha1));
-      const links = Object.entries(saved.tokens).filter(([sha1]) => here.has(sha1));
-      try {
-        if (links.length > 0) this.#server = await this.#listen(port, saved.port);
-      } catch (error) {
-        // Otherwise links that the user believes have ended would work again after the next start.
+    await this.#changes
+      .run(async () => {
+        const saved = await readSavedLinks(file);
+        if (saved === undefined) return;
+        const here = new Set(this.#peer.contents.map(({ sha1 }) => sha1));
+        const links = Object.entries(saved.tokens).filter(([sha1]) => here.has(sha1));
+        try {
+          if (links.length > 0) this.#server = await this.#listen(port, saved.port);
+        } catch (error) {
+          // Otherwise links that the user believes have ended would work again after the next start.
+          await this.#save();
+          throw error;
+        }
+        for (const [sha1, token] of links) this.#add(sha1, token);
+        const now = this.#server?.port ?? saved.port;
+        if (now !== saved.port) onWarning?.(`links have moved from port ${saved.port} to port ${now}`);
         await this.#save();
-        throw error;
-      }
-      for (const [sha1, token] of links) this.#add(sha1, token);
-      const now = this.#server?.port ?? saved.port;
-      if (now !== saved.port) onWarning?.(`links have moved from port ${saved.port} to port ${now}`);
-      await this.#save();
-    }).catch((error: Error) => onWarning?.(`the links of the last run do not work: ${error.message}`));
+      })
+      .catch((error: Error) => onWarning?.(`the links of the last run do not work: ${error.message}`));
   }
 
   /**
    * Returns the link of a complete content, and creates it if there is none.
    * @param port overrides that of the options
-   * @throws {PeerError} NOT_FOUND, PRIVATE, NOT_NOW, TOO_MANY, CANNOT_LISTEN; the system's error if the link cannot be saved
+   * @throws {PeerError} NOT_FOUND, PRIVATE, NOT_NOW, TOO_MANY, CANNOT_LISTEN; the system's error if the link cannot be
+   * saved
    */
   create(sha1: string, port = this.#options.port): Promise<LinkView> {
-    return this.#inTurn(async () => {
+    return this.#changes.run(async () => {
       const content = this.#peer.content(sha1);
       if (content.status.sentBy !== undefined) {
         throw new PeerError(
@@ -88,7 +96,7 @@ export class Links {
           'this content was sent privately, and a link is not encrypted; share its files instead',
         );
       }
-      if (!content.served || this.#isClosed) {
+      if (!content.served || this.#scope.isClosed) {
         throw new PeerError('NOT_NOW', 'only a complete content that is being shared can have a link');
       }
       if (await this.#peer.isOutdated(sha1)) {
@@ -131,7 +139,7 @@ export class Links {
 
   /** Ends the link of a content, if it has one, and breaks off its downloads. The same address never works again. */
   end(sha1: string): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#changes.run(async () => {
       if (!this.#tokens.has(sha1)) return;
       await this.#drop(sha1);
       await this.#save();
@@ -139,10 +147,9 @@ export class Links {
   }
 
   /** Stops serving. Saved links work again after `restore`. May be called more than once. */
-  close(): Promise<void> {
-    this.#isClosed = true;
+  async close(): Promise<void> {
     this.#forget();
-    return this.#inTurn(() => this.#stopListening());
+    await Promise.all([this.#scope.close(), this.#changes.run(() => this.#stopListening())]);
   }
 
   #hosts(): string[] {
@@ -155,16 +162,15 @@ export class Links {
   #add(sha1: string, token: string): void {
     this.#tokens.set(sha1, token);
     this.#sha1s.set(token, sha1);
-    if (!this.#isLooking) void this.#lookForVersions();
+    if (!this.#isLooking) this.#scope.spawn(() => this.#lookForVersions());
   }
 
   /** Ends outdated links that nobody requests, and so breaks off downloads that are under way. */
   async #lookForVersions(): Promise<void> {
     this.#isLooking = true;
-    while (this.#tokens.size > 0 && !this.#isClosed) {
+    while (this.#tokens.size > 0) {
       for (const [at, sha1] of [...this.#tokens.keys()].entries()) {
-        if (at % LOOKS_BETWEEN_PAUSES === 0) await sleep(LOOK_PAUSE_MS, undefined, { ref: false });
-        if (this.#isClosed) return;
+        if (at % LOOKS_BETWEEN_PAUSES === 0) await this.#scope.sleep(LOOK_PAUSE_MS);
         await this.#endIfOutdated(sha1);
       }
     }
@@ -228,13 +234,7 @@ export class Links {
   async #save(): Promise<void> {
     const { file } = this.#options;
     const port = this.#server?.port;
-    if (file === undefined || (this.#isClosed && port === undefined)) return;
+    if (file === undefined || (this.#scope.isClosed && port === undefined)) return;
     await saveLinks(file, port === undefined ? undefined : { port, tokens: Object.fromEntries(this.#tokens) });
-  }
-
-  #inTurn<Result>(change: () => Promise<Result>): Promise<Result> {
-    const changed = this.#turn.then(change);
-    this.#turn = changed.catch(() => {});
-    return changed;
   }
 }

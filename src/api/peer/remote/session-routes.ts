@@ -1,6 +1,7 @@
 import { finished } from 'node:stream';
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { z } from 'zod';
+import { Queue } from '../../../runtime/queue.ts';
 import { senderOf } from '../../access/client-address.ts';
 import { refuseForeignPages } from '../../access/foreign-pages.ts';
 import { WrongTries } from '../../access/wrong-tries.ts';
@@ -26,14 +27,12 @@ export function sessionRoutes(
 ): FastifyPluginAsyncZod {
   const tries = new WrongTries();
   let waiting = 0;
-  let last: Promise<unknown> = Promise.resolve();
+  const checks = new Queue();
   /** Checks one password at a time. */
   const check = async (attempt: string): Promise<boolean> => {
     if (waiting === MAX_WAITING) throw new ApiError(503, 'OVERLOADED', 'too many people are signing in; try again');
     waiting++;
-    const checked = last.then(() => password.matches(attempt));
-    last = checked.catch(() => {});
-    return await checked.finally(() => waiting--);
+    return await checks.run(() => password.matches(attempt)).finally(() => waiting--);
   };
   return async (app) => {
     app.route({

@@ -8,6 +8,7 @@ import type { CompleteContent, ContentHandle, ContentStatus } from '../../../pee
 import { PausedError } from '../../../peer/control/peer-error.ts';
 import { realFolder } from '../../../peer/control/peer-folder.ts';
 import { SupersededError } from '../../../peer/control/superseded.ts';
+import { Scope } from '../../../runtime/scope.ts';
 import { CommandError } from '../../command-error.ts';
 import { stopSignal } from '../../stop-signal.ts';
 import { errorLines, printJson, shownPath, watchedTerminal } from '../../terminal/output.ts';
@@ -231,7 +232,10 @@ function tellKept({ update }: ContentStatus, view: TransferView): void {
   for (const { line, event } of update?.kept.map(keptNews) ?? []) view.say([line], event);
 }
 
-/** Lets the running background peer do the work on a path that it has, and waits for it. @throws as `withBackgroundPeer` */
+/**
+ * Lets the running background peer do the work on a path that it has, and waits for it.
+ * @throws as `withBackgroundPeer`
+ */
 async function getInBackground(
   text: string,
   options: GetOptions,
@@ -242,7 +246,8 @@ async function getInBackground(
   const { withBackgroundPeer } = await import('../running/background-peer.ts');
   view.warn(`your background peer has ${text} in this folder, so it does the work, and keeps sharing it`);
   await withBackgroundPeer(options, peerSettings(command, null, 'given'), async (peer) => {
-    const [startedMs, before] = [performance.now(), await peer.list()];
+    const startedMs = performance.now();
+    const before = await peer.list();
     const { download } = await handOver(peer, text, options, view);
     const content = await download.completed({ signal });
     // That peer also remembers what it did for earlier commands.
@@ -301,7 +306,8 @@ async function handOver(
   const isPartlyWanted = size !== null && bytesLeft !== null && bytesDone + bytesLeft < size;
   if (isPartlyWanted && !options.files && !options.previous && !options.follow) await peer.choose(sha1, [''], true);
   if (content.state === 'paused') await peer.resume(sha1, { overwrite: options.overwrite });
-  const isUnchecked = options.publisher !== undefined && !(await isFromPublisher(download, options.publisher));
+  const isUnchecked =
+    options.publisher !== undefined && !(await isFromPublisher(download, options.publisher, Scope.root()));
   content = await peer.status(sha1);
   if (hasFailed(content)) throw stillPaused(content);
   if (isUnchecked)
@@ -316,7 +322,10 @@ function choicesOf({ output: folder, peer: peers, files, sequential, overwrite, 
   return { folder, peers, files, sequential, overwrite, update, previous, follow, atomic, publisher };
 }
 
-/** Alternatives if the user's own files or edits are in the way. They continue the reason, which ends with a first remedy. */
+/**
+ * Alternatives if the user's own files or edits are in the way. They continue the reason, which ends with a first
+ * remedy.
+ */
 const ADVICE: Readonly<Record<string, string>> = {
   FILE_EXISTS: ', replace it with --overwrite, or choose another folder with -o',
   FOLDER_EXISTS: ', or choose another folder with -o',

@@ -1,7 +1,8 @@
 import { realpath } from 'node:fs/promises';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { formatEndpoint } from '../../../bittorrent/magnet.ts';
 import { makeFolder } from '../../../runtime/make-folder.ts';
+import type { Scope } from '../../../runtime/scope.ts';
+import { untilAborted } from '../../../runtime/until-aborted.ts';
 import { ReceivedOffers, type ReceivedOffersOptions, type UndecidedOffer } from '../../sending/received-offers.ts';
 import type { Peer } from '../peer.ts';
 import { PeerError } from '../peer-error.ts';
@@ -36,6 +37,7 @@ export interface ServiceOptions {
 
 /** What the service gets from its `LocalPeer`. */
 export interface ServiceParts extends Pick<ReceivedOffersOptions, 'key' | 'downloads' | 'exclusively'> {
+  readonly scope: Scope;
   readonly peer: Peer;
   readonly hash: Hash;
   readonly dataFolder: string;
@@ -64,7 +66,10 @@ export interface ServiceStatus {
   readonly rates: Rates;
 }
 
-/** What a peer that runs for its user has besides its contents: its folders, shares and uploads under way, offers, and a history. */
+/**
+ * What a peer that runs for its user has besides its contents: its folders, shares and uploads under way, offers, and a
+ * history.
+ */
 export class PeerService {
   readonly folders: AllowedFolders;
   readonly shares: Shares;
@@ -74,7 +79,7 @@ export class PeerService {
   readonly #shareFolder: ShareFolder | undefined;
   readonly #browsed: ShareFolder | undefined;
   readonly #uploads: UploadFolder;
-  readonly #closing = new AbortController();
+  readonly #scope: Scope;
   readonly #surroundings: Surroundings;
   readonly #machine: ServiceStatus['machine'];
   #received: ReceivedOffers | undefined;
@@ -99,30 +104,32 @@ export class PeerService {
     return service;
   }
 
-  private constructor({ peer, hash, downloads, key }: ServiceParts, options: ServiceOptions) {
+  private constructor({ peer, hash, downloads, key, scope }: ServiceParts, options: ServiceOptions) {
     const { otherFolders = [], uploadFolder, shareFolder, homeFolder, machine } = options;
     this.#machine = machine && { name: machine.name, labels: [...machine.labels], hasKey: key !== null };
     this.#peer = peer;
     this.#downloads = [downloads, ...otherFolders];
     this.#shareFolder = shareFolder === undefined ? undefined : new ShareFolder(shareFolder);
     this.#browsed = this.#shareFolder ?? homeOf(homeFolder);
-    this.#uploads = new UploadFolder(uploadFolder);
+    this.#uploads = new UploadFolder(uploadFolder, scope.random);
+    this.#scope = scope.child();
     const share = this.#shareFolder?.path;
     this.folders = new AllowedFolders({ downloads: this.#downloads, uploads: this.#uploads.path, share });
-    this.shares = new Shares(hash, this.#uploads);
-    this.history = new TransferHistory(peer);
+    this.shares = new Shares(hash, this.#uploads, this.#scope);
+    this.history = new TransferHistory(peer, this.#scope);
     this.#surroundings = options.surroundings ?? {};
     // The pages show whether there is a cluster even before the peer shares anything.
-    void this.#repeat(async () => peer.discovery.cluster.tracker ?? (await peer.discovery.cluster.locate()));
+    this.#repeat(async () => peer.discovery.cluster.tracker ?? (await peer.discovery.cluster.locate()));
     // This may take long on a network disk, so requests never wait for it.
-    void this.#repeat(async () => {
+    this.#repeat(async () => {
       this.#freeBytes = await freeBytes(downloads);
     });
   }
 
   get status(): ServiceStatus {
     const { port, discovery, manager } = this.#peer;
-    const [{ rates }, { cluster }] = [manager, discovery];
+    const { rates } = manager;
+    const { cluster } = discovery;
     const tracker = cluster.tracker ? formatEndpoint(cluster.tracker) : null;
     const limit = (rate: number) => (Number.isFinite(rate) ? rate : null);
     return {
@@ -159,7 +166,10 @@ export class PeerService {
     throw new PeerError('NOT_ALLOWED', 'this peer has no share folder; start it with --share-folder DIR');
   }
 
-  /** Checks a path to share. If there is a share folder, the path must be inside it. @throws {PeerError} BAD_REQUEST, NOT_ALLOWED */
+  /**
+   * Checks a path to share. If there is a share folder, the path must be inside it.
+   * @throws {PeerError} BAD_REQUEST, NOT_ALLOWED
+   */
   async toShare(path: string): Promise<string> {
     const folder = this.#shareFolder;
     requireAbsolute(path, 'path');
@@ -200,16 +210,15 @@ export class PeerService {
 
   /** Cancels shares and uploads. May be called more than once. */
   async close(): Promise<void> {
-    this.#received?.close();
-    this.#closing.abort();
-    this.history.close();
-    await this.shares.close();
+    await Promise.all([this.#received?.close(), this.#scope.close()]);
   }
 
   /** Calls `look` again and again until the service is closed, also after a failure. */
-  async #repeat(look: () => Promise<unknown>): Promise<void> {
-    const { signal } = this.#closing;
-    while (!signal.aborted) await Promise.allSettled([look(), sleep(LOOK_EVERY_MS, undefined, { signal })]);
+  #repeat(look: () => Promise<unknown>): void {
+    this.#scope.spawn(async (signal) => {
+      while (!signal.aborted)
+        await Promise.allSettled([untilAborted(look(), signal), this.#scope.sleep(LOOK_EVERY_MS)]);
+    });
   }
 }
 

@@ -38,8 +38,8 @@ export class ShareFolderError extends CodedError<'NO_SHARE_FOLDER'> {
 }
 
 /**
- * A folder that pages may browse and share from. Paths that leave it, or lead through any link, are treated as if they did not
- * exist, so pages learn nothing about files elsewhere.
+ * A folder that pages may browse and share from. Paths that leave it, or lead through any link, are treated as if they
+ * did not exist, so pages learn nothing about files elsewhere.
  */
 export class ShareFolder {
   /** Absolute, without links. */
@@ -78,8 +78,8 @@ export class ShareFolder {
   async list(entry: string): Promise<FolderListing> {
     const folder = await this.resolve(entry);
     const { found, isComplete } = await visibleEntries(folder, (each) => each.isFile() || each.isDirectory()).catch(
-      () => {
-        throw notFound(entry);
+      (error) => {
+        throw error.code === 'ENOENT' || error.code === 'ENOTDIR' ? notFound(entry) : unreadable(entry, error);
       },
     );
     const entries: Entry[] = [];
@@ -105,4 +105,9 @@ function notFound(entry: string): PeerError {
     'NOT_FOUND',
     entry === '' ? 'the folder is missing' : `there is no ${JSON.stringify(entry)} in this folder`,
   );
+}
+
+function unreadable(entry: string, cause: Error): PeerError {
+  const what = entry === '' ? 'the folder' : JSON.stringify(entry);
+  return new PeerError('NOT_FOUND', `${what} cannot be read: ${systemReason(cause)}`, { cause });
 }

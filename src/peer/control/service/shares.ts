@@ -1,5 +1,6 @@
 import type { Readable } from 'node:stream';
 import { RecentMap } from '../../../runtime/recent-map.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { ConcurrencyLimit } from '../../discovery/trackers/concurrency-limit.ts';
 import type { PrivateSenderOptions } from '../../sending/private/private-sender.ts';
 import { groupLeftOut, type LeftOutGroup } from '../left-out.ts';
@@ -48,10 +49,10 @@ export interface TorrentChoices
 /** Creates a torrent from a file or folder, and adds it to the peer. */
 export type Hash = (path: string, options: ShareOptions & TorrentChoices) => Promise<Hashed>;
 
-/** A share, and the controller that cancels it. */
+/** A share, and the scope that ends with it. */
 interface Job {
   readonly view: ShareView;
-  readonly stop: AbortController;
+  readonly scope: Scope;
   readonly choices: TorrentChoices;
   hashed?: Hashed;
 }
@@ -63,16 +64,19 @@ export class Shares {
   readonly #hashFiles: Hash;
   readonly #uploads: UploadFolder;
   readonly #jobs = new Map<number, Job>();
-  /** The last MAX_UNDER_WAY shares that have ended, so that their clients learn the result even if the list has dropped them. */
+  /**
+   * The last MAX_UNDER_WAY shares that have ended, so that their clients learn the result even if the list has dropped
+   * them.
+   */
   readonly #ended = new RecentMap<number, Job>(MAX_UNDER_WAY);
-  readonly #running = new Set<Promise<void>>();
+  readonly #scope: Scope;
   readonly #hashing = new ConcurrencyLimit(MAX_HASHING);
   #receiving = 0;
   #nextId = 1;
-  /** Ends uploads of folders. */
-  readonly #stop = new AbortController();
 
-  constructor(hash: Hash, uploads: UploadFolder) {
+  /** @param scope cancels all unfinished shares when it closes */
+  constructor(hash: Hash, uploads: UploadFolder, scope: Scope) {
+    this.#scope = scope;
     this.#hashFiles = hash;
     this.#uploads = uploads;
   }
@@ -82,7 +86,10 @@ export class Shares {
     return [...this.#jobs.values()].map(({ view }) => view);
   }
 
-  /** Returns a share, with its magnet link and the names that were left out once it is done. @throws {PeerError} NOT_FOUND */
+  /**
+   * Returns a share, with its magnet link and the names that were left out once it is done.
+   * @throws {PeerError} NOT_FOUND
+   */
   find(id: number): ShareView & { magnet: string | null; skippedNames: string[]; leftOutEntries: LeftOut[] } {
     const job = this.#jobs.get(id) ?? this.#ended.get(id);
     if (!job) throw noShare(id);
@@ -106,14 +113,15 @@ export class Shares {
   async receive(name: string, size: number, body: Readable, to?: readonly string[]): Promise<ShareView> {
     this.#requireRoom();
     const job = this.#open(name, size, { ...UPLOADED, to });
-    const { view, stop } = job;
+    const { view, scope } = job;
     this.#receiving++;
     try {
-      view.path = await this.#uploads.receive(name, size, body, stop.signal, (bytes) => {
+      view.path = await this.#uploads.receive(name, size, body, scope.signal, (bytes) => {
         view.bytesReceived = bytes;
       });
     } catch (error) {
       fail(view, error);
+      void scope.close();
       throw error;
     } finally {
       this.#receiving--;
@@ -128,7 +136,7 @@ export class Shares {
     this.#requireRoom();
     this.#receiving++;
     try {
-      await this.#uploads.receiveInto(id, path, size, body, this.#stop.signal);
+      await this.#uploads.receiveInto(id, path, size, body, this.#scope.signal);
     } finally {
       this.#receiving--;
     }
@@ -148,14 +156,7 @@ export class Shares {
     const job = this.#jobs.get(id);
     if (!job) throw noShare(id);
     this.#jobs.delete(id);
-    job.stop.abort();
-  }
-
-  /** Cancels all shares that are not finished. */
-  async close(): Promise<void> {
-    this.#stop.abort();
-    for (const { stop } of this.#jobs.values()) stop.abort();
-    await Promise.all(this.#running);
+    void job.scope.close();
   }
 
   #requireRoom(): void {
@@ -164,8 +165,9 @@ export class Shares {
   }
 
   #open(path: string, size: number | null, choices: TorrentChoices): Job {
+    this.#scope.signal.throwIfAborted();
     const underWay = this.all.filter((view) => !isOver(view)).length;
-    if (underWay >= MAX_UNDER_WAY || this.#stop.signal.aborted) {
+    if (underWay >= MAX_UNDER_WAY) {
       throw new PeerError('TOO_MANY', `${MAX_UNDER_WAY} shares are already in progress; wait until some are finished`);
     }
     const isArriving = size !== null;
@@ -183,29 +185,28 @@ export class Shares {
       secrets: [],
       error: null,
     };
-    const job = { view, stop: new AbortController(), choices };
+    const job = { view, scope: this.#scope.child(), choices };
     this.#jobs.set(view.id, job);
     for (const { id } of this.all.filter(isOver).slice(0, -MAX_KEPT)) this.#jobs.delete(id);
     return job;
   }
 
   #run(job: Job): void {
-    const running = this.#hashing
-      .run(job.stop.signal, () => this.#hash(job))
+    void job.scope
+      .run((signal) => this.#hashing.run(signal, () => this.#hash(job)))
       .catch((error) => fail(job.view, error))
       .finally(() => {
-        this.#running.delete(running);
         this.#ended.set(job.view.id, job);
+        return job.scope.close();
       });
-    this.#running.add(running);
   }
 
   async #hash(job: Job): Promise<void> {
-    const { view, stop, choices } = job;
+    const { view, scope, choices } = job;
     view.state = 'hashing';
     job.hashed = await this.#hashFiles(view.path, {
       ...choices,
-      signal: stop.signal,
+      signal: scope.signal,
       onSecrets: (paths) => {
         view.secrets = paths.slice(0, MAX_SECRETS);
       },

@@ -1,3 +1,4 @@
+import type { Scope } from '../../../runtime/scope.ts';
 import { MAX_SAMPLES, SAMPLE_MS } from '../limits.ts';
 import type { Peer } from '../peer.ts';
 
@@ -18,15 +19,17 @@ export interface TransferView {
 export class TransferHistory {
   readonly #peer: Peer;
   readonly #samples: TransferSample[] = [];
-  readonly #timer: NodeJS.Timeout;
+  readonly #scope: Scope;
   #downloaded = 0;
   #uploaded = 0;
   #count = 0;
-  #at = Date.now();
+  #at: number;
 
-  constructor(peer: Peer) {
+  constructor(peer: Peer, scope: Scope) {
     this.#peer = peer;
-    this.#timer = setInterval(() => this.sample(), SAMPLE_MS);
+    this.#scope = scope;
+    this.#at = scope.clock.unixMs();
+    scope.every(SAMPLE_MS, () => this.#sample());
   }
 
   /** Number of samples taken so far, including those no longer kept. */
@@ -45,18 +48,15 @@ export class TransferHistory {
     };
   }
 
-  /** Takes a sample. The history's timer calls this every SAMPLE_MS. */
-  sample(): void {
+  #sample(): void {
     const { downMeter, upMeter } = this.#peer.manager.traffic;
-    const [down, up] = [downMeter.total, upMeter.total];
+    const down = downMeter.total;
+    const up = upMeter.total;
     this.#samples.push([down - this.#downloaded, up - this.#uploaded]);
-    [this.#downloaded, this.#uploaded] = [down, up];
+    this.#downloaded = down;
+    this.#uploaded = up;
     if (this.#samples.length > MAX_SAMPLES) this.#samples.shift();
     this.#count++;
-    this.#at = Date.now();
-  }
-
-  close(): void {
-    clearInterval(this.#timer);
+    this.#at = this.#scope.clock.unixMs();
   }
 }

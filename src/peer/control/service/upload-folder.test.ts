@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { type TestContext, test } from 'node:test';
+import { SYSTEM_RANDOM } from '../../../runtime/random-source.ts';
 import { UploadFolder } from './upload-folder.ts';
 
 const QUIET = new AbortController().signal;
@@ -19,7 +20,7 @@ async function emptyFolder(t: TestContext): Promise<string> {
 const body = (...parts: string[]) => Readable.from(parts.map((part) => Buffer.from(part)));
 
 test('shows a file under its name only once it is complete', async (t) => {
-  const folder = new UploadFolder(await emptyFolder(t));
+  const folder = new UploadFolder(await emptyFolder(t), SYSTEM_RANDOM);
   const told: number[] = [];
   const path = await folder.receive('a', 6, body('abc', 'def'), QUIET, (bytes) => told.push(bytes));
   assert.equal(path, join(folder.path, 'a'));
@@ -27,7 +28,7 @@ test('shows a file under its name only once it is complete', async (t) => {
 });
 
 test('leaves nothing behind of uploads with too few or too many bytes', async (t) => {
-  const folder = new UploadFolder(await emptyFolder(t));
+  const folder = new UploadFolder(await emptyFolder(t), SYSTEM_RANDOM);
   for (const size of [5, 7]) {
     await assert.rejects(folder.receive('a', size, body('abcdef'), QUIET, nobody), { code: 'INCOMPLETE' });
   }
@@ -35,13 +36,13 @@ test('leaves nothing behind of uploads with too few or too many bytes', async (t
 });
 
 test('refuses an upload that is too large for the disk before writing a byte', async (t) => {
-  const folder = new UploadFolder(await emptyFolder(t));
+  const folder = new UploadFolder(await emptyFolder(t), SYSTEM_RANDOM);
   await assert.rejects(folder.receive('a', Number.MAX_SAFE_INTEGER, body('x'), QUIET, nobody), { code: 'NO_ROOM' });
   assert.deepEqual(await readdir(folder.path), []);
 });
 
 test('refuses names that are hidden, too long or lead elsewhere, and numbers names that exist already', async (t) => {
-  const folder = new UploadFolder(await emptyFolder(t));
+  const folder = new UploadFolder(await emptyFolder(t), SYSTEM_RANDOM);
   for (const name of ['..', '.', 'a/b', '', '.swarmkeeper-unfinished', 'a\0', 'x'.repeat(256)]) {
     await assert.rejects(folder.receive(name, 1, body('x'), QUIET, nobody), { code: 'BAD_NAME' }, name);
   }
@@ -61,13 +62,14 @@ test('deletes unfinished uploads of an earlier run', async (t) => {
   await mkdir(join(path, '.swarmkeeper-unfinished'));
   await writeFile(join(path, '.swarmkeeper-unfinished/half'), 'x');
   await writeFile(join(path, 'whole'), 'x');
-  new UploadFolder(path);
+  new UploadFolder(path, SYSTEM_RANDOM);
   assert.deepEqual(await readdir(path), ['whole']);
 });
 
 test('shows an uploaded folder only once it is complete, and numbers a name that exists already', async (t) => {
-  const folder = new UploadFolder(await emptyFolder(t));
-  const [id, other] = [randomUUID(), randomUUID()];
+  const folder = new UploadFolder(await emptyFolder(t), SYSTEM_RANDOM);
+  const id = randomUUID();
+  const other = randomUUID();
   await folder.receiveInto(id, ['a', 'b'], 3, body('abc'), QUIET);
   await folder.receiveInto(id, ['c'], 0, body(), QUIET);
   for (const path of [['..', 'x'], ['a', ''], ['a/b'], []]) {

@@ -1,9 +1,9 @@
-import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, rmdirSync, rmSync } from 'node:fs';
 import { mkdir, open, rm, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { checkPath, TorrentPathError } from '../../../bittorrent/torrent-paths.ts';
+import type { RandomSource } from '../../../runtime/random-source.ts';
 import { renamePatiently, renamePatientlySync } from '../../../runtime/rename-patiently.ts';
 import { LOCAL_PATHS } from '../../disk/local-paths.ts';
 import { MAX_SAME_NAME, numberedName } from '../../store/ownership/saved-name.ts';
@@ -13,17 +13,21 @@ import { NameTakenError, PeerError } from '../peer-error.ts';
 export const RESERVE_BYTES = 64 * 1024 * 1024;
 /** Subfolder for unfinished uploads. It is on the same file system, so that files can be renamed, and hidden. */
 const UNFINISHED = '.swarmkeeper-unfinished';
+/** Random bytes in the name of a file there. */
+const NAME_BYTES = 16;
 
 /** The folder for uploaded files. A file appears under its name only once it is complete. */
 export class UploadFolder {
   /** Absolute. */
   readonly path: string;
   readonly #unfinished: string;
+  readonly #random: RandomSource;
   /** Bytes that uploads in progress have yet to write. */
   #expected = 0;
 
   /** Creates the folder if it is missing, and deletes unfinished uploads of an earlier run. */
-  constructor(path: string) {
+  constructor(path: string, random: RandomSource) {
+    this.#random = random;
     this.path = path;
     this.#unfinished = join(path, UNFINISHED);
     mkdirSync(path, { recursive: true });
@@ -86,7 +90,7 @@ export class UploadFolder {
     progress: (bytes: number) => void,
   ): Promise<string> {
     await this.#checkRoom(size);
-    const part = join(this.#unfinished, randomUUID());
+    const part = join(this.#unfinished, this.#random.bytes(NAME_BYTES).toString('hex'));
     const calledOff = () => new PeerError('ABORTED', `the upload of ${JSON.stringify(name)} was cancelled`);
     if (signal.aborted) throw calledOff();
     const stop = () => body.destroy(calledOff());

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { INFO_HASH_DIGITS, parseInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
+import { Scope } from '../../runtime/scope.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { ContentOffers, ContentOffersOptions } from '../sending/content-offers.ts';
 import type { PrivateSenderOptions } from '../sending/private/private-sender.ts';
@@ -19,16 +20,17 @@ export interface SentOffersOptions extends Pick<ContentOffersOptions, 'key'> {
 /** The contents that this peer offers to other machines. The sockets open with the first offer, which most peers never make. */
 export class SentOffers {
   readonly #peer: Peer;
+  readonly #scope: Scope;
   readonly #options: SentOffersOptions;
   #offers: Promise<ContentOffers> | undefined;
   /** By sha1. For an offer to follow, that is the beginning of the publisher's key. */
   readonly #sent = new Map<string, { readonly to: readonly string[]; readonly recipients: Recipients }>();
   /** The latest content of each offer to follow, by the same key. */
   readonly #watched = new Map<string, PeerContent>();
-  #isClosed = false;
 
   constructor(peer: Peer, options: SentOffersOptions) {
     this.#peer = peer;
+    this.#scope = peer.scope.child();
     this.#options = options;
   }
 
@@ -85,7 +87,7 @@ export class SentOffers {
   /** Returns whom a content is offered to, and how far the machines are; nobody if it is not offered. */
   status(sha1: string): { to: string[]; machines: MachineStatus[] } {
     const { to = [], recipients } = this.#sent.get(this.#idOf(sha1)) ?? {};
-    const machines = (recipients?.at(performance.now()) ?? []).map(({ host, reason, ...machine }) => ({
+    const machines = (recipients?.at(this.#scope.clock.now()) ?? []).map(({ host, reason, ...machine }) => ({
       ...machine,
       host: host ?? null,
       reason: reason ?? null,
@@ -104,9 +106,7 @@ export class SentOffers {
 
   /** See `PeerControl.machines`. */
   async machines(): Promise<NearbyMachine[]> {
-    return await (await this.#opened()).machines().catch((error) => {
-      throw this.#isClosed ? closedError() : error;
-    });
+    return await (await this.#opened()).machines();
   }
 
   /** Ends an offer. Machines that have begun to download continue. */
@@ -114,10 +114,8 @@ export class SentOffers {
     await Promise.all([sha1, this.#watchedAs(sha1) ?? sha1].map((id) => this.#end(id)));
   }
 
-  async close(): Promise<void> {
-    this.#isClosed = true;
-    // If opening failed, the call that caused it has reported that.
-    await this.#offers?.then((offers) => offers.close()).catch(() => {});
+  close(): Promise<void> {
+    return this.#scope.close(closedError());
   }
 
   async #end(id: string): Promise<void> {
@@ -137,9 +135,9 @@ export class SentOffers {
   }
 
   async #opened(): Promise<ContentOffers> {
-    if (!this.#isClosed) this.#offers ??= this.#open();
+    this.#offers ??= this.#scope.run(() => this.#open());
     const offers = await this.#offers;
-    if (offers === undefined || this.#isClosed) throw closedError();
+    this.#scope.signal.throwIfAborted();
     return offers;
   }
 
@@ -148,6 +146,7 @@ export class SentOffers {
     const { key, userFolder } = this.#options;
     const peer = this.#peer;
     return await ContentOffers.open({
+      scope: this.#scope,
       discovery: peer.discovery,
       key,
       port: peer.port,
@@ -184,5 +183,5 @@ export async function rememberedNames(userFolder: string): Promise<string[]> {
 
 async function seenMachines(userFolder: string) {
   const { SeenMachines } = await import('../sending/seen-machines.ts');
-  return new SeenMachines(join(userFolder, SEEN_FILE), '');
+  return new SeenMachines(join(userFolder, SEEN_FILE), '', Scope.root());
 }

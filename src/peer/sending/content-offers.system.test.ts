@@ -3,12 +3,13 @@ import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { testNetwork } from '../../../test/harness/test-network.ts';
 import { waitFor } from '../../../test/harness/wait-for.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { generateMemberKey } from '../../cluster/transport/member-key.ts';
+import { Scope } from '../../runtime/scope.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { testScope } from '../../runtime/testing/test-scope.ts';
 import { openPeer } from '../control/open-peer.ts';
 import { Network } from '../discovery/network/network.ts';
 import { ContentOffers } from './content-offers.ts';
@@ -40,12 +41,14 @@ test('a machine that receives nothing is noticed, also with the Map of Node 24',
   const newer = Object.getOwnPropertyDescriptor(Map.prototype, 'getOrInsert');
   Reflect.deleteProperty(Map.prototype, 'getOrInsert');
   t.after(() => newer && Object.defineProperty(Map.prototype, 'getOrInsert', newer));
+  const scope = Scope.root();
   const network = new Network({ group: testNetwork().group, interfaces: [HOST] });
   t.after(() => network.close());
-  const common = { discovery: { network, meetings: [] }, key: generateMemberKey() };
+  const common = { scope, discovery: { network, meetings: [] }, key: generateMemberKey() };
   const received = await ReceivedOffers.open({
     ...common,
     peer: {
+      scope,
       port: 2,
       discovery: common.discovery,
       contents: { get: () => undefined, download: () => new Promise(() => {}) },
@@ -62,29 +65,20 @@ test('a machine that receives nothing is noticed, also with the Map of Node 24',
 });
 
 test('the list waits longer for a first machine, and a stall does not use up its time', async (t) => {
-  t.mock.timers.enable({ apis: ['setTimeout', 'setInterval', 'Date'] });
-  const realNow = performance.now.bind(performance);
-  t.mock.method(performance, 'now', () => realNow() + Date.now());
-  const pass = async (ms: number, stepMs: number) => {
-    for (let leftMs = ms; leftMs > 0; leftMs -= stepMs) {
-      t.mock.timers.tick(stepMs);
-      await nextTurn();
-    }
-  };
+  const { scope, clock } = testScope(t);
   const network = new Network({ group: testNetwork().group, interfaces: [HOST] });
   t.after(() => network.close());
-  const common = { discovery: { network, meetings: [] }, key: null };
+  const common = { scope, discovery: { network, meetings: [] }, key: null };
   const offers = await ContentOffers.open({ ...common, port: 1 });
   t.after(() => offers.close());
   const listed = offers.machines();
-  await pass(1_800, 50);
+  await clock.advance(1_800);
   const machine = { name: 'pc-7', labels: [], folder: 'data' };
   const listener = new OfferListener({ ...common, port: 2, machine, onOffer: () => {} });
-  t.after(() => listener.close());
   await listener.listen();
-  await pass(3_000, 3_000);
+  clock.tick(3_000);
   await waitFor('the answer', async () => (await offers.machines()).length > 0);
-  await pass(3_000, 50);
+  await clock.advance(3_000);
   assert.deepEqual(
     (await listed).map(({ name }) => name),
     ['pc-7'],

@@ -1,11 +1,10 @@
-import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { deriveKey } from '../../cluster/transport/member-key.ts';
-import { pause } from '../discovery/trackers/with-timeout.ts';
-import { type ListedMachine, MachineRoll } from './machine-roll.ts';
-import { type FoundMachine, MachineSearch, type MachineSearchOptions } from './machine-search.ts';
+import type { Scope } from '../../runtime/scope.ts';
+import { type ListedMachine, MachineRoster } from './machine-roster.ts';
+import { type FoundMachine, MachineSearch, type MachineSearchOptions, type SearchEvents } from './machine-search.ts';
 import { ENTRY_BYTES } from './message-fields.ts';
 import { MAX_TARGETS_BYTES, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
 import type { PrivateSender } from './private/private-sender.ts';
@@ -57,21 +56,20 @@ interface Offered {
  * Offers contents to other machines where a peer runs, for as long as it is open, and collects their reports.
  *
  * ```ts
- * const offers = await ContentOffers.open({ discovery: peer.discovery, key: null, port: peer.port });
+ * const offers = await ContentOffers.open({ scope: peer.scope, discovery: peer.discovery, key: null, port: peer.port });
  * const recipients = offers.offer(content, ['lab-a']);
- * recipients.at(performance.now()); // [{ name: 'lab-a-01', state: 'downloading', ... }, ...]
+ * recipients.at(peer.scope.clock.now()); // [{ name: 'lab-a-01', state: 'downloading', ... }, ...]
  * ```
  */
 export class ContentOffers {
   readonly #options: ContentOffersOptions;
+  readonly #scope: Scope;
   readonly #search: MachineSearch;
-  readonly #roll: MachineRoll;
+  readonly #roster: MachineRoster;
   /** By sha1. */
   readonly #offered = new Map<string, Offered>();
   /** By the hash in their datagrams, which is not the sha1 for private contents. */
   readonly #announced = new Map<string, Offered>();
-  readonly #closing = new AbortController();
-  readonly #timer: NodeJS.Timeout;
   /** When the search began; undefined while it rests. */
   #searchesSinceMs: number | undefined;
   #listedAtMs = Number.NEGATIVE_INFINITY;
@@ -81,10 +79,10 @@ export class ContentOffers {
   static async open(options: ContentOffersOptions): Promise<ContentOffers> {
     const offers = new ContentOffers(options);
     try {
-      await offers.#search.open();
+      await offers.#scope.run(() => offers.#search.open());
       return offers;
     } catch (error) {
-      offers.close();
+      await offers.close();
       throw error;
     }
   }
@@ -92,16 +90,24 @@ export class ContentOffers {
   private constructor(options: ContentOffersOptions) {
     this.#options = options;
     const { seenFile, tracker = () => undefined } = options;
-    this.#search = new MachineSearch(options, {
+    const scope = options.scope.child();
+    const { clock } = scope;
+    this.#scope = scope;
+    const events: SearchEvents = {
       report: (report, host, reply) => this.#receive(report, host, reply),
       found: (machine) => {
-        this.#roll.found(machine);
+        this.#roster.found(machine);
         for (const offered of this.#offered.values()) this.#sendTo(machine, offered);
       },
+    };
+    this.#search = new MachineSearch({ ...options, scope }, events);
+    const seen = seenFile === undefined ? undefined : new SeenMachines(seenFile, circleOf(options), scope);
+    this.#roster = new MachineRoster({ clock, search: this.#search, seen, tracker, hasKey: options.key !== null });
+    scope.every(REPEAT_MS, () => this.#repeat());
+    scope.defer(() => {
+      for (const sha1 of this.#offered.keys()) this.withdraw(sha1);
+      this.#roster.save();
     });
-    const seen = seenFile === undefined ? undefined : new SeenMachines(seenFile, circleOf(options));
-    this.#roll = new MachineRoll({ search: this.#search, seen, tracker, hasKey: options.key !== null });
-    this.#timer = setInterval(() => this.#repeat(), REPEAT_MS);
   }
 
   /**
@@ -112,19 +118,22 @@ export class ContentOffers {
   offer(content: OfferedContent, to: readonly string[], carrier?: PrivateSender): Recipients {
     const sha1 = formatInfoHash(content.infoHash);
     if (this.#offered.get(sha1)?.carrier !== carrier) this.withdraw(sha1);
-    const known = () => (content.latest ? this.#roll.known.map(asFollower) : this.#roll.known);
-    const offeredAtMs = performance.now();
+    const known = () => (content.latest ? this.#roster.known.map(asFollower) : this.#roster.known);
+    const { clock, random, logger } = this.#scope;
+    logger.debug(`offering ${sha1} to ${to.join(', ')}`);
+    const offeredAtMs = clock.now();
     const searchedMs = (nowMs: number) => nowMs - offeredAtMs - this.#search.slownessMs;
-    const recipients = new Recipients(to, { ids: this.#roll.ids, known, searchedMs });
-    const [run, targets] = [randomBytes(TOKEN_BYTES), [...new Set(to.map(sentAs))]];
+    const recipients = new Recipients(to, { ids: this.#roster.ids, known, searchedMs, logger });
+    const run = random.bytes(TOKEN_BYTES);
+    const targets = [...new Set(to.map(sentAs))];
     const offered = { content, to: targets, run, recipients, carrier, stalledAtMs: new Map() };
     this.#offered.set(sha1, offered);
     this.#announced.set(formatInfoHash(carrier?.id ?? content.infoHash), offered);
     if (carrier) carrier.onReport = (report, host, code, reply) => this.#heard(offered, report, host, code, reply);
     // Once is enough for the many files of one command.
-    if (performance.now() - this.#begunAtMs >= REPEAT_MS) {
-      this.#begunAtMs = performance.now();
-      this.#roll.begin();
+    if (offeredAtMs - this.#begunAtMs >= REPEAT_MS) {
+      this.#begunAtMs = offeredAtMs;
+      this.#roster.begin();
       this.#search.hurry();
       this.#seek();
     }
@@ -135,36 +144,32 @@ export class ContentOffers {
   /** Ends an offer. Machines that have begun to download continue. */
   withdraw(sha1: string): void {
     const { carrier } = this.#offered.get(sha1) ?? {};
-    this.#offered.delete(sha1);
+    if (this.#offered.delete(sha1)) this.#scope.logger.debug(`the offer of ${sha1} has ended`);
     this.#announced.delete(carrier ? formatInfoHash(carrier.id) : sha1);
-    carrier?.close();
+    void carrier?.close();
   }
 
   /** Returns the machines that answer. It waits for them if nobody has asked lately. Rejects if this is closed meanwhile. */
   async machines(): Promise<ListedMachine[]> {
-    this.#listedAtMs = performance.now();
+    this.#listedAtMs = this.#scope.clock.now();
     const sinceMs = this.#searchesSinceMs ?? this.#seek();
     // A machine whose firewall drops multicast DNS may need a second to make itself known, so an empty list gets twice the time.
     const listMs = () => LIST_MS + Math.max(this.#search.slownessMs, this.#search.present.length === 0 ? LIST_MS : 0);
     // Counted, because the answers of a time in which this process stood still are not read yet.
-    for (let waitedMs = performance.now() - sinceMs; waitedMs < listMs(); waitedMs += LOOK_MS) {
-      await pause(LOOK_MS, this.#closing.signal);
+    for (let waitedMs = this.#scope.clock.now() - sinceMs; waitedMs < listMs(); waitedMs += LOOK_MS) {
+      await this.#scope.sleep(LOOK_MS);
     }
-    return this.#roll.listed;
+    return this.#roster.listed;
   }
 
   /** Can be called twice. */
-  close(): void {
-    clearInterval(this.#timer);
-    this.#closing.abort();
-    for (const sha1 of this.#offered.keys()) this.withdraw(sha1);
-    this.#roll.save();
-    this.#search.close();
+  close(): Promise<void> {
+    return this.#scope.close();
   }
 
   #repeat(): void {
-    this.#roll.tick();
-    if (this.#offered.size > 0 || performance.now() - this.#listedAtMs < LISTING_MS) this.#seek();
+    this.#roster.tick();
+    if (this.#offered.size > 0 || this.#scope.clock.now() - this.#listedAtMs < LISTING_MS) this.#seek();
     else if (this.#searchesSinceMs !== undefined) {
       this.#searchesSinceMs = undefined;
       this.#search.rest();
@@ -175,7 +180,7 @@ export class ContentOffers {
   /** @returns when the search began */
   #seek(): number {
     this.#search.tick(new Set(this.#offered.values().flatMap(({ to }) => to.filter(isAddress))));
-    this.#searchesSinceMs ??= performance.now();
+    this.#searchesSinceMs ??= this.#scope.clock.now();
     return this.#searchesSinceMs;
   }
 
@@ -213,10 +218,10 @@ export class ContentOffers {
     // With a key, no user is asked. The machine only waits for the answer to its challenge.
     const isChallenge = report.state === 'asked' && this.#options.key !== null;
     const state = isChallenge ? 'downloading' : report.state;
-    const now = performance.now();
+    const now = this.#scope.clock.now();
     const id = offered.recipients.heard({ ...report, state }, host, now, code);
     if (id === undefined) return;
-    this.#roll.reported(id, report, host);
+    this.#roster.reported(id, report, host);
     if (isChallenge) reply({ ...this.#offerOf(offered, [report.calledAs]), echo: report.challenge });
     const { stalledAtMs, content, carrier } = offered;
     if (report.state !== 'downloading' || report.bytesPerSecond > 0 || carrier) stalledAtMs.delete(id);

@@ -13,7 +13,12 @@ import { acceptNext, Machines } from './testing/machines.ts';
 async function liar(t: TestContext, key: MemberKey | null) {
   const machines = new Machines(t);
   const [sender, teacher] = await Promise.all(['sender', 'teacher'].map((each) => machines.open(each, key)));
-  const offers = await ContentOffers.open({ discovery: sender.peer.discovery, key, port: sender.peer.port });
+  const offers = await ContentOffers.open({
+    scope: sender.peer.scope,
+    discovery: sender.peer.discovery,
+    key,
+    port: sender.peer.port,
+  });
   t.after(() => offers.close());
   const write = (name: string) => {
     writeFileSync(machines.path(name), randomBytes(1_000));

@@ -2,6 +2,8 @@
 
 import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
+import type { Scope } from '../../runtime/scope.ts';
+import { untilAborted } from '../../runtime/until-aborted.ts';
 import { parseVersion, uncheckedVersion } from '../base/versions/version.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import { visibleName } from '../store/ownership/saved-name.ts';
@@ -25,8 +27,10 @@ export function firstSha1({ follow, infoHash }: Offer): string {
 
 /** Returns whether a repetition of an offer names a later version, and promises the same otherwise. */
 export function isLater(next: Offer, known: Offer): boolean {
-  const [number, before] = [next, known].map(({ follow }) => (follow && uncheckedVersion(follow)?.number) ?? 0);
-  return number > before && next.name === known.name && parseVersion(next.follow!)?.key === keyOf(known);
+  const numberOf = ({ follow }: Offer) => (follow && uncheckedVersion(follow)?.number) ?? 0;
+  return (
+    numberOf(next) > numberOf(known) && next.name === known.name && parseVersion(next.follow!)?.key === keyOf(known)
+  );
 }
 
 /** Returns the content by which the peer follows a key. */
@@ -39,8 +43,14 @@ export function followedBy({ contents, paths }: SendingPeer, key: string): PeerC
 /**
  * Waits for a follower of the offered name to take the content. An ordinary offer does not name its publisher, and may be the next
  * version: a download of its own would put that beside the followed folder, which could then never get it.
+ * @throws the reason of the scope's signal
  */
-export async function yieldToFollower({ contents, paths }: SendingPeer, offer: Offer, folder: string): Promise<void> {
+export async function yieldToFollower(
+  { contents, paths }: SendingPeer,
+  offer: Offer,
+  folder: string,
+  scope: Scope,
+): Promise<void> {
   const sha1 = formatInfoHash(offer.infoHash);
   const follows = (each: PeerContent) => {
     const status = each.name === offer.name && each.folder === folder ? paths.statusOf(each.sha1) : undefined;
@@ -49,10 +59,9 @@ export async function yieldToFollower({ contents, paths }: SendingPeer, offer: O
   if (contents.get(sha1) || !contents.all.some(follows)) return;
   const { promise, resolve } = Promise.withResolvers<void>();
   const forget = contents.on((changed) => changed === sha1 && resolve());
-  const timer = setTimeout(resolve, HEAD_START_MS).unref();
-  await promise;
-  forget();
-  clearTimeout(timer);
+  const timer = scope.after(HEAD_START_MS, resolve).unref();
+  await untilAborted(promise, scope.signal).finally(forget);
+  timer.cancel();
 }
 
 export function followerProgress({ paths }: SendingPeer, content: PeerContent): Progress {

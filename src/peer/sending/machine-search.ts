@@ -1,7 +1,8 @@
-import { randomBytes } from 'node:crypto';
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
 import { isOwnAddress } from '../../net/address-kind.ts';
+import type { Timer } from '../../runtime/clock.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import type { Discovery } from '../discovery/discovery.ts';
 import { MAX_MACHINES } from '../discovery/machine-ids.ts';
 import type { Seeking } from '../discovery/machines/meeting.ts';
@@ -26,6 +27,8 @@ const FORGOTTEN_MS = 120_000;
 const MAX_MET = 1_000;
 
 export interface MachineSearchOptions {
+  /** The sockets close with it. */
+  readonly scope: Scope;
   readonly discovery: Pick<Discovery, 'network' | 'meetings'>;
   /** With a key, only machines that have it receive the offers, and they start without asking their users. */
   readonly key: MemberKey | null;
@@ -51,10 +54,11 @@ export interface FoundMachine {
 /** A sender's side: finds the machines in all possible ways, and carries offers and reports. */
 export class MachineSearch {
   readonly #options: MachineSearchOptions;
+  readonly #scope: Scope;
   readonly #events: SearchEvents;
   readonly #seal: OfferSeal;
   readonly #plain = new OfferSeal(null);
-  readonly #run: Uint8Array = randomBytes(TOKEN_BYTES);
+  readonly #run: Uint8Array;
   readonly #group: PeerEndpoint;
   readonly #sockets: Sockets<RequestSocket>;
   /** By process. */
@@ -64,15 +68,18 @@ export class MachineSearch {
   #mailbox: RequestSocket | undefined;
   #seekings: readonly Seeking[] = [];
   #ticks = 0;
-  #repeats: readonly NodeJS.Timeout[] = [];
+  #repeats: readonly Timer[] = [];
 
   constructor(options: MachineSearchOptions, events: SearchEvents) {
     this.#options = options;
+    this.#scope = options.scope;
+    this.#run = options.scope.random.bytes(TOKEN_BYTES);
     this.#events = events;
     this.#seal = new OfferSeal(options.key);
     const { network } = options.discovery;
     this.#group = offerGroup(network.settings.group);
     this.#sockets = network.askGroup(this.#group.host, (...received) => this.#receive(...received));
+    this.#scope.defer(() => this.#sockets.close());
   }
 
   /** @throws {SocketError} if no UDP socket can be opened */
@@ -80,14 +87,16 @@ export class MachineSearch {
     const { network, meetings } = this.#options.discovery;
     const mailbox = await network.openMailbox(0, (...received) => this.#receive(...received));
     this.#mailbox = mailbox;
+    this.#scope.defer(() => mailbox.close());
     this.#seekings = meetings.map((meeting) => meeting.seek(mailbox.port, (machine) => this.#meet(machine)));
+    this.#scope.defer(() => this.rest());
     // Without IPv4 there is no group, and the other ways remain.
     await this.#sockets.refresh();
   }
 
   /** The machines that answer. */
   get present(): FoundMachine[] {
-    const now = performance.now();
+    const now = this.#scope.clock.now();
     return [...this.#found.values()].filter(({ heardAtMs }) => now - heardAtMs < PRESENT_MS);
   }
 
@@ -115,7 +124,7 @@ export class MachineSearch {
     const ticks = this.#ticks++;
     if (ticks >= EAGER_TICKS && ticks % EVERY_TICKS !== 0) return;
     for (const [process, { mailbox, heardAtMs }] of this.#found) {
-      if (performance.now() - heardAtMs > FORGOTTEN_MS) this.#found.delete(process);
+      if (this.#scope.clock.now() - heardAtMs > FORGOTTEN_MS) this.#found.delete(process);
       else this.#meet(mailbox);
     }
     for (const host of addresses) this.#meet({ host, port: MACHINE_PORT });
@@ -123,7 +132,7 @@ export class MachineSearch {
     for (const seeking of this.#seekings) seeking.ask();
     if (ticks > 0) return;
     this.#endRepeats();
-    this.#repeats = ASK_AGAIN_AT_MS.map((ms) => setTimeout(() => this.#askAgain(), ms));
+    this.#repeats = ASK_AGAIN_AT_MS.map((ms) => this.#scope.after(ms, () => this.#askAgain()));
   }
 
   /** Makes the next ticks ask who is there, as the first ones do. */
@@ -144,19 +153,12 @@ export class MachineSearch {
     else this.#toGroup(this.#seal.seal(offer));
   }
 
-  /** Can be called twice. */
-  close(): void {
-    this.rest();
-    this.#sockets.close();
-    this.#mailbox?.close();
-  }
-
   #askAgain(): void {
     for (const seeking of this.#seekings) seeking.askAgain?.();
   }
 
   #endRepeats(): void {
-    for (const timer of this.#repeats) clearTimeout(timer);
+    for (const timer of this.#repeats) timer.cancel();
   }
 
   #toGroup(datagram: Uint8Array): void {
@@ -189,7 +191,8 @@ export class MachineSearch {
   #greeted(hello: Hello, mailbox: PeerEndpoint, accepts: boolean): void {
     if (Buffer.compare(hello.run, this.#run) !== 0) return;
     const process = Buffer.from(hello.instance).toString('hex');
-    const [known, heardAtMs] = [this.#found.get(process), performance.now()];
+    const known = this.#found.get(process);
+    const heardAtMs = this.#scope.clock.now();
     if (known ? known.accepts && !accepts : this.#found.size >= MAX_MACHINES) return;
     // A machine with several addresses keeps the one that works.
     const isElsewhere = known !== undefined && known.mailbox.host !== mailbox.host;
@@ -201,6 +204,8 @@ export class MachineSearch {
     }
     const machine = { hello, mailbox, accepts, heardAtMs };
     this.#found.set(process, machine);
-    if (known?.accepts !== accepts) this.#events.found(machine);
+    if (known?.accepts === accepts) return;
+    this.#scope.logger.debug({ machine: hello.name, host: mailbox.host, accepts }, 'found a machine');
+    this.#events.found(machine);
   }
 }

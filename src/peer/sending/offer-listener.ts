@@ -1,15 +1,17 @@
-import { createHash, randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
 import { addressKind, isOwnAddress } from '../../net/address-kind.ts';
 import { programVersion } from '../../runtime/program-version.ts';
 import { Quota } from '../../runtime/quota.ts';
 import { RecentMap } from '../../runtime/recent-map.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import type { Discovery } from '../discovery/discovery.ts';
 import type { Network } from '../discovery/network/network.ts';
 import type { RequestSocket } from '../discovery/network/request-socket.ts';
 import { MACHINE_PORT, OfferSeal, offerGroup } from './offer-datagrams.ts';
 import { type Call, type Hello, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
+import type { Progress } from './received-content.ts';
 import type { Named } from './targets.ts';
 
 /** Calls and introductions that are answered per second. Their sources can be forged, and a hello is longer than a call. */
@@ -26,6 +28,8 @@ export interface Machine extends Named {
 }
 
 export interface OfferListenerOptions {
+  /** It listens until this closes. */
+  readonly scope: Scope;
   readonly discovery: Pick<Discovery, 'network' | 'meetings'>;
   readonly key: MemberKey | null;
   readonly machine: Machine;
@@ -38,7 +42,7 @@ export interface OfferListenerOptions {
 /** The side of a machine that waits for offers. It lets seekers find it, answers their calls, and passes their offers on. */
 export class OfferListener {
   /** See `Report`. */
-  readonly identity: Pick<Hello, 'machine' | 'instance' | 'name'>;
+  readonly #identity: Pick<Hello, 'machine' | 'instance' | 'name'>;
   readonly #options: OfferListenerOptions;
   readonly #network: Network;
   readonly #seal: OfferSeal;
@@ -50,39 +54,41 @@ export class OfferListener {
   readonly #introduced = new RecentMap<string, true>(MAX_SEEKERS);
   readonly #answers = new Quota(ANSWERS);
   #mailbox: RequestSocket | undefined;
-  #ends: (() => void)[] = [];
 
   constructor(options: OfferListenerOptions) {
     this.#options = options;
     this.#network = options.discovery.network;
     const { name, folder } = options.machine;
     const machine = createHash('sha256').update(`${name}\n${folder}`).digest().subarray(0, TOKEN_BYTES);
-    this.identity = { machine, instance: randomBytes(TOKEN_BYTES), name };
+    this.#identity = { machine, instance: options.scope.random.bytes(TOKEN_BYTES), name };
     this.#seal = new OfferSeal(options.key);
   }
 
   async listen(): Promise<void> {
-    const { network, meetings } = this.#options.discovery;
+    const { scope, discovery } = this.#options;
+    const { network, meetings } = discovery;
     const mailbox = await network.openMailbox(MACHINE_PORT, (_, datagram, from) => {
       if (this.#isNear(from.host)) this.#receive(datagram, from, true);
     });
     this.#mailbox = mailbox;
+    scope.defer(() => mailbox.close());
     const group = network.joinGroup(offerGroup(network.settings.group), (bytes, from) =>
       this.#receive(bytes, from, false),
     );
+    scope.defer(() => group.close());
     await group.refresh();
-    const waits = meetings.map((meeting) => meeting.wait(mailbox.port, (seeker) => this.#meet(seeker)));
-    this.#ends = [() => group.close(), ...waits];
+    for (const meeting of meetings) scope.defer(meeting.wait(mailbox.port, (seeker) => this.#meet(seeker)));
+  }
+
+  /** @param names the targets of the offer that include this machine */
+  reportOf({ infoHash, run }: Offer, challenge: Uint8Array, names: readonly string[], progress: Progress): Report {
+    const [calledAs, ...alsoCalled] = names;
+    const about = { ...this.#identity, port: this.#options.port, calledAs, alsoCalled };
+    return { kind: 'report', infoHash, run, challenge, ...about, ...progress };
   }
 
   send(report: Report, to: PeerEndpoint): void {
     this.#mailbox?.send(this.#seal.seal(report), to);
-  }
-
-  /** Can be called twice. */
-  close(): void {
-    for (const end of this.#ends.splice(0)) end();
-    this.#mailbox?.close();
   }
 
   /** The mailbox listens on all addresses, but the internet may use it only through this peer's tracker. */
@@ -92,6 +98,7 @@ export class OfferListener {
   }
 
   #receive(datagram: Uint8Array, from: PeerEndpoint, isDirect: boolean): void {
+    if (this.#options.scope.isClosed) return;
     const opened = this.#seal.open(datagram);
     // Anybody may ask who is there.
     const message = opened ?? (this.#options.key === null ? undefined : this.#plain.open(datagram));
@@ -106,7 +113,7 @@ export class OfferListener {
   #meet(seeker: PeerEndpoint): boolean {
     this.#introduced.set(seeker.host, true);
     const calledAtMs = this.#calledAtMs.get(formatEndpoint(seeker)) ?? Number.NEGATIVE_INFINITY;
-    return performance.now() - calledAtMs >= IN_TOUCH_MS && this.#knock(seeker);
+    return this.#options.scope.clock.now() - calledAtMs >= IN_TOUCH_MS && this.#knock(seeker);
   }
 
   #knock(seeker: PeerEndpoint): boolean {
@@ -117,11 +124,11 @@ export class OfferListener {
 
   #answer({ run }: Call, seeker: PeerEndpoint): void {
     if (!this.#answers.take()) return;
-    this.#calledAtMs.set(formatEndpoint(seeker), performance.now());
+    this.#calledAtMs.set(formatEndpoint(seeker), this.#options.scope.clock.now());
     const { key, machine } = this.#options;
     const { addresses } = this.#network.interfaces;
     const about = { labels: machine.labels, addresses, version: this.#version, hasKey: key !== null };
-    const hello: Hello = { kind: 'hello', run, ...this.identity, ...about };
+    const hello: Hello = { kind: 'hello', run, ...this.#identity, ...about };
     // The sealed one shows a seeker with the same key that it is the same.
     if (key !== null) this.#mailbox?.send(this.#seal.seal(hello), seeker);
     this.#mailbox?.send(this.#plain.seal(hello), seeker);

@@ -2,7 +2,9 @@
 
 import { stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { codeOf } from '../../runtime/coded-error.ts';
 import { forEachAtOnce } from '../../runtime/for-each-at-once.ts';
+import { Queue } from '../../runtime/queue.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { Report } from './offer-messages.ts';
 
@@ -39,19 +41,19 @@ export function replacedBy(content: PeerContent | undefined): Pick<Report, 'repl
 /** `needs consent`: only a download can make it complete, and it was left as it is. */
 export type Checked = 'checked' | 'needs consent' | { readonly failure: string };
 
-/** The last check of each content. Checks take turns, because anybody may cause one. */
-const turns = new WeakMap<PeerContent, Promise<unknown>>();
+/** The checks of a content run one at a time, because anybody may cause one. */
+const checks = new WeakMap<PeerContent, Queue>();
 
 /**
  * Makes the state of a content true again: hashes files that changed, fetches deleted ones, and tries again after a problem such as
  * a full disk. An edit is kept, and pauses the content with a reason. Unchanged files are not read.
  * @param mayDownload false if the sender is a stranger and the user has not accepted
- * @throws {StoreError}
+ * @throws {StoreError}; an error that names a file that cannot be examined
  */
 export function checkAgain(content: PeerContent, mayDownload: boolean): Promise<Checked> {
-  const checked = (turns.get(content) ?? Promise.resolve()).then(() => check(content, mayDownload));
-  turns.set(content, Promise.allSettled([checked]));
-  return checked;
+  const queue = checks.get(content) ?? new Queue();
+  checks.set(content, queue);
+  return queue.run(() => check(content, mayDownload));
 }
 
 async function check(content: PeerContent, mayDownload: boolean): Promise<Checked> {
@@ -78,7 +80,12 @@ async function survey({ download, folder }: PeerContent) {
   const found: { missing?: string; longer?: string } = {};
   const files = download?.info.files.filter(({ kind }, index) => kind === 'file' && !download.unwanted.has(index));
   await forEachAtOnce(files ?? [], FILES_AT_ONCE, async ({ path, length }) => {
-    const there = await stat(join(folder, ...path)).catch(() => undefined);
+    const there = await stat(join(folder, ...path)).catch((cause) => {
+      const code = codeOf(cause);
+      if (code === 'ENOENT' || code === 'ENOTDIR') return undefined;
+      // The system's message has the whole path, which the sender need not know.
+      throw new Error(`${path.join('/')} cannot be read there (${code})`, { cause });
+    });
     if (there === undefined) found.missing ??= path.join('/');
     else if (there.size > length) found.longer ??= path.join('/');
   });

@@ -1,3 +1,4 @@
+import type { Logger } from '../../runtime/logger.ts';
 import { compareNames } from '../../runtime/name-order.ts';
 import { MachineIds } from '../discovery/machine-ids.ts';
 import type { Report, ReportState } from './offer-messages.ts';
@@ -37,6 +38,7 @@ export interface RecipientsOptions {
   readonly known?: () => readonly KnownMachine[];
   /** Returns how long even the slowest way has carried the offer. */
   readonly searchedMs?: (nowMs: number) => number;
+  readonly logger?: Logger;
 }
 
 /** A machine that reported nothing for this long counts as silent. It reports every second. */
@@ -54,6 +56,7 @@ interface Answered {
 
 /** The machines that should download one content, and how far they are. */
 export class Recipients {
+  readonly #logger: Logger | undefined;
   readonly #to: readonly string[];
   readonly #ids: MachineIds;
   /** Release 0.2.0 does not name its process. Its challenge serves instead, which differs for each content. */
@@ -67,8 +70,9 @@ export class Recipients {
   /** @param to names of machines, labels, addresses, or ALL_MACHINES */
   constructor(
     to: readonly string[],
-    { ids = new MachineIds(), known = () => [], searchedMs = () => 0 }: RecipientsOptions = {},
+    { ids = new MachineIds(), known = () => [], searchedMs = () => 0, logger }: RecipientsOptions = {},
   ) {
+    this.#logger = logger;
     this.#to = to;
     this.#ids = ids;
     this.#known = known;
@@ -87,6 +91,7 @@ export class Recipients {
     const { replacedIn: folder, replacedFiles: files } = report;
     const sent = { ...(code && { code }), ...(folder && files ? { replaced: { folder, files } } : {}) };
     const recipient = { id, name, host, state, bytesDone, bytesPerSecond, reason, ...sent };
+    if (state !== before?.state) this.#logger?.debug({ machine: name, host, reason }, `a recipient is ${state}`);
     this.#answered.set(id, { recipient, atMs: nowMs });
     for (const target of this.#unanswered) {
       if (sentAs(target) === calledAs || alsoCalled.includes(sentAs(target))) this.#unanswered.delete(target);
@@ -101,7 +106,8 @@ export class Recipients {
       const isSilent = recipient.state !== 'done' && nowMs - atMs > SILENT_MS;
       return isSilent ? { ...recipient, state: 'silent', bytesPerSecond: 0, reason: undefined } : recipient;
     });
-    const [known, searchedMs] = [this.#known(), this.#searchedMs(nowMs)];
+    const known = this.#known();
+    const searchedMs = this.#searchedMs(nowMs);
     const others = known.filter(({ id }) => !this.#answered.has(id));
     const absent = others.flatMap((machine) => {
       const target = machine.isExpected ? this.#to.find((each) => answersTo(machine, sentAs(each))) : undefined;

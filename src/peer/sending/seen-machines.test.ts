@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { Scope } from '../../runtime/scope.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { absentOf, MAX_SEEN, REMEMBERED_MS, type SeenMachine, SeenMachines } from './seen-machines.ts';
 
@@ -23,7 +24,7 @@ test('a missing clone is absent; a machine with a new address or data folder is 
 
 test('machines are remembered for each key, until they are forgotten or too old', () => {
   const path = join(temporaryFolder(), 'data', 'machines.json');
-  const [own, other] = ['own', 'other'].map((circle) => new SeenMachines(path, circle));
+  const [own, other] = ['own', 'other'].map((circle) => new SeenMachines(path, circle, Scope.root()));
   own.add([
     seen('a', '1', { labels: ['lab'] }),
     seen('b', '2'),
@@ -39,7 +40,7 @@ test('machines are remembered for each key, until they are forgotten or too old'
 
 test('a damaged file is replaced, and one of a newer release is left alone', () => {
   const path = join(temporaryFolder(), 'machines.json');
-  const machines = new SeenMachines(path, '');
+  const machines = new SeenMachines(path, '', Scope.root());
   for (const text of ['{', 'null', '{"version":1,"machines":[null,{"name":7}]}']) {
     writeFileSync(path, text);
     machines.add([seen('a', '1')]);

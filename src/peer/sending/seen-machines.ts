@@ -1,8 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { codeOf } from '../../runtime/coded-error.ts';
 import { makeFolder } from '../../runtime/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../runtime/private-files.ts';
 import { replaceFileSync } from '../../runtime/replace-file.ts';
+import type { Environment } from '../../runtime/scope.ts';
 import { MAX_TEXT_BYTES } from './message-fields.ts';
 import { answersTo, isSameAddress, type Named, sentAs } from './targets.ts';
 
@@ -30,9 +32,11 @@ interface Entry extends SeenMachine {
 export class SeenMachines {
   readonly #path: string;
   readonly #circle: string;
+  readonly #environment: Environment;
 
   /** @param circle stands for the group and the key; machines of other circles are kept, but not returned */
-  constructor(path: string, circle: string) {
+  constructor(path: string, circle: string, environment: Environment) {
+    this.#environment = environment;
     this.#path = path;
     this.#circle = circle;
   }
@@ -41,7 +45,7 @@ export class SeenMachines {
     return (this.#entries() ?? []).filter(({ circle }) => circle === this.#circle);
   }
 
-  /** Adds the machines, in place of their earlier entries. A failure is ignored: the memory is only an aid. */
+  /** Adds the machines, in place of their earlier entries. A failure is only logged: the memory is only an aid. */
   add(present: readonly SeenMachine[]): void {
     const entries = this.#entries();
     if (entries === undefined || present.length === 0) return;
@@ -50,8 +54,8 @@ export class SeenMachines {
     const kept = [...entries.filter((each) => each.circle !== circle), ...absentOf(own, present)];
     try {
       this.#write([...present.map((each) => ({ ...each, circle })), ...kept]);
-    } catch {
-      // For example on a full disk.
+    } catch (error) {
+      this.#environment.logger.debug(`cannot save the machines that were seen: ${error}`);
     }
   }
 
@@ -75,12 +79,13 @@ export class SeenMachines {
 
   /** Returns undefined if a newer release wrote the file. */
   #entries(): Entry[] | undefined {
+    const { clock, logger } = this.#environment;
     try {
       const { version, machines } = JSON.parse(readFileSync(this.#path, 'utf8'));
       if (version > VERSION) return undefined;
-      return (machines as unknown[]).filter(isEntry).filter(({ seenAt }) => Date.now() - seenAt < REMEMBERED_MS);
-    } catch {
-      // It is missing or damaged.
+      return (machines as unknown[]).filter(isEntry).filter(({ seenAt }) => clock.unixMs() - seenAt < REMEMBERED_MS);
+    } catch (error) {
+      if (codeOf(error) !== 'ENOENT') logger.debug(`ignoring ${this.#path}: ${error}`);
       return [];
     }
   }
@@ -101,7 +106,8 @@ export function absentOf<Seen extends SeenMachine>(
   remembered: readonly Seen[],
   present: readonly SeenMachine[],
 ): Seen[] {
-  let [absent, unpaired] = [[...remembered], [...present]];
+  let absent = [...remembered];
+  let unpaired = [...present];
   const likenesses: ((each: SeenMachine) => string)[] = [
     ({ machine, host }) => `${machine} ${host}`,
     ({ machine }) => machine,

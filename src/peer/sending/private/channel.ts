@@ -1,5 +1,8 @@
 import { createHmac } from 'node:crypto';
 import { deriveKey, type MemberKey } from '../../../cluster/transport/member-key.ts';
+import { Emitter } from '../../../runtime/emitter.ts';
+import type { Scope } from '../../../runtime/scope.ts';
+import { Watchdog } from '../../../runtime/watchdog.ts';
 import { type TlsKey, tlsKey } from '../../base/encryption/psk-tls.ts';
 import type { TlsLink } from '../../base/encryption/tls-link.ts';
 import { ChannelError, type ChannelMessage, ChannelParser, encodeChannelMessage } from './channel-messages.ts';
@@ -17,19 +20,26 @@ export function channelKey(key: MemberKey | null, invitation: Uint8Array): TlsKe
 
 /** The encrypted conversation between the sender of a content and one recipient. */
 export class Channel {
+  /** Closes when the channel ends. */
+  readonly scope: Scope;
   readonly #link: TlsLink;
   /** Both ends know it, and it is different for each connection. */
   readonly #binding: Buffer;
   readonly #unread: ChannelMessage[] = [];
-  readonly #silence: NodeJS.Timeout;
-  #wake: (() => void) | undefined;
-  #isClosed = false;
+  readonly #silence: Watchdog;
+  readonly #changes = new Emitter();
 
   /** @param silenceMs closes it if nothing arrives for this long */
-  constructor(link: TlsLink, silenceMs: number) {
+  constructor(link: TlsLink, silenceMs: number, parent: Scope) {
+    this.scope = parent.child();
     this.#link = link;
     this.#binding = link.exported(32, 'EXPORTER-Channel-Binding', new Uint8Array(0));
-    this.#silence = setTimeout(() => this.close(), silenceMs);
+    this.#silence = new Watchdog(this.scope, silenceMs, () => this.close('the other side is silent'));
+    this.scope.logger.debug(`opened a channel with ${this.host}`);
+    this.scope.defer(() => {
+      link.close();
+      this.#changes.emit();
+    });
     const parser = new ChannelParser();
     link.start({
       chunk: (bytes) => {
@@ -37,11 +47,11 @@ export class Channel {
           this.#arrived(parser.push(bytes));
         } catch (error) {
           if (!(error instanceof ChannelError)) throw error;
-          this.close();
+          this.close(error.message);
         }
       },
       drained: () => {},
-      closed: () => this.close(),
+      closed: () => this.close('the connection has ended'),
     });
   }
 
@@ -55,18 +65,15 @@ export class Channel {
   }
 
   send(message: ChannelMessage): void {
-    if (this.#link.unsentBytes > MAX_UNSENT_BYTES) this.close();
+    if (this.scope.isClosed) return;
+    if (this.#link.unsentBytes > MAX_UNSENT_BYTES) this.close('the other side does not read');
     else this.#link.write([encodeChannelMessage(message)]);
   }
 
   /** Returns the next message. Only one call may wait at a time. @throws {ChannelError} once it is closed */
   async next(): Promise<ChannelMessage> {
-    while (this.#unread.length === 0 && !this.#isClosed) {
-      await new Promise<void>((resolve) => {
-        this.#wake = resolve;
-      });
-    }
-    if (this.#isClosed) throw new ChannelError('the connection has ended');
+    await this.#changes.until(() => this.#unread.length > 0 || this.scope.isClosed);
+    if (this.scope.isClosed) throw new ChannelError('the connection has ended');
     return this.#unread.shift()!;
   }
 
@@ -83,24 +90,24 @@ export class Channel {
       await conversation();
     } catch (error) {
       if (!(error instanceof ChannelError)) throw error;
+      this.close(error.message);
     } finally {
       this.close();
     }
   }
 
   /** Can be called twice. */
-  close(): void {
-    this.#isClosed = true;
-    clearTimeout(this.#silence);
-    this.#link.close();
-    this.#wake?.();
+  close(reason = 'the conversation is over'): void {
+    if (this.scope.isClosed) return;
+    this.scope.logger.debug(`closed the channel with ${this.host}: ${reason}`);
+    void this.scope.close();
   }
 
   #arrived(messages: readonly ChannelMessage[]): void {
-    if (messages.length === 0 || this.#isClosed) return;
+    if (messages.length === 0 || this.scope.isClosed) return;
     if (this.#unread.length + messages.length > MAX_UNREAD) throw new ChannelError('too many messages');
     this.#silence.refresh();
     this.#unread.push(...messages.filter(({ kind }) => kind !== 'unknown'));
-    this.#wake?.();
+    this.#changes.emit();
   }
 }

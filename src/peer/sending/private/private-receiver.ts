@@ -2,6 +2,7 @@ import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { boundByDescriptors } from '../../../net/descriptor-limit.ts';
 import { SilentConnections } from '../../../net/tcp/silent-connections.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { PeerTransportError } from '../../base/transport/peer-transport.ts';
 import { Allowance } from '../../discovery/local/allowance.ts';
 import type { Offer } from '../offer-messages.ts';
@@ -17,9 +18,9 @@ const SILENCE_MS = 10_000;
 /** Follows the invitations that name this machine: opens a channel to each sender, and passes on the offers that arrive there. */
 export class PrivateReceiver {
   readonly #options: VisitOptions;
-  readonly #followed = new SilentConnections<AbortController>(
+  readonly #followed = new SilentConnections<Scope>(
     { total: MAX_FOLLOWED, perSource: MAX_FOLLOWED },
-    (stop) => stop.abort(),
+    (scope) => void scope.close(),
   );
   /** An invitation may come from several addresses. Each is tried, by invitation and address, and the first that answers stays. */
   readonly #tried = new Set<string>();
@@ -35,37 +36,38 @@ export class PrivateReceiver {
     const sender = { host, port: invitation.port };
     const attempt = `${id} ${formatEndpoint(sender)}`;
     if (this.#answered.has(id) || this.#tried.has(attempt) || sender.port === 0) return;
-    const stop = new AbortController();
-    this.#tried.add(attempt);
-    this.#followed.enter(stop, host);
-    void this.#follow(invitation, sender, calledAs, stop.signal).finally(() => {
+    const scope = this.#options.scope.child();
+    scope.spawn(async () => {
+      this.#tried.add(attempt);
+      this.#followed.enter(scope, host);
+      await this.#follow(invitation, sender, calledAs, scope);
+      void scope.close();
+    });
+    scope.defer(() => {
       this.#tried.delete(attempt);
-      this.#followed.leave(stop);
+      this.#followed.leave(scope);
     });
   }
 
-  close(): void {
-    for (const stop of this.#followed.all) stop.abort();
-  }
-
-  async #follow({ infoHash }: Offer, sender: PeerEndpoint, calledAs: string, signal: AbortSignal): Promise<void> {
+  async #follow({ infoHash }: Offer, sender: PeerEndpoint, calledAs: string, scope: Scope): Promise<void> {
     const { peer, key } = this.#options;
+    const { signal } = scope;
     peer.discovery.neighbours?.admit(sender);
     const link = await peer.manager.pskTls.connect(sender, channelKey(key, infoHash), { signal }).catch((error) => {
       // The next invitation causes another attempt.
       if (!(error instanceof PeerTransportError)) throw error;
+      scope.logger.debug(`cannot follow the invitation of ${formatEndpoint(sender)}: ${error.message}`);
     });
     const id = formatInfoHash(infoHash);
     if (!link || signal.aborted || this.#answered.has(id)) return link?.close();
     this.#answered.add(id);
-    const channel = new Channel(link, SILENCE_MS);
-    signal.addEventListener('abort', () => channel.close());
+    scope.defer(() => this.#answered.delete(id));
+    const channel = new Channel(link, SILENCE_MS, scope);
     await channel.talk(async () => {
-      if (key === null && !this.#pairings.take()) return;
+      if (key === null && !this.#pairings.take()) return channel.close('too many codes were tried');
       channel.send({ kind: 'hello', calledAs, port: peer.port, takesPass: true });
       const code = key === null ? await pairAsRecipient(channel) : undefined;
       await new Visit(channel, sender, code, this.#options).listen();
     });
-    this.#answered.delete(id);
   }
 }

@@ -1,9 +1,10 @@
-import { randomBytes } from 'node:crypto';
 import { INFO_HASH_BYTES } from '../../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { boundByDescriptors } from '../../../net/descriptor-limit.ts';
 import { SilentConnections } from '../../../net/tcp/silent-connections.ts';
+import type { Scope } from '../../../runtime/scope.ts';
+import { untilAborted } from '../../../runtime/until-aborted.ts';
 import type { TlsKey } from '../../base/encryption/psk-tls.ts';
 import type { Access } from '../../base/encryption/sent-keys.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
@@ -71,36 +72,45 @@ interface Guest {
  */
 export class PrivateSender {
   /** Stands for the content in invitations. */
-  readonly id: Uint8Array = randomBytes(INFO_HASH_BYTES);
+  readonly id: Uint8Array;
   /** `ContentOffers` sets this. @param code for both users to compare, if there is no key */
   onReport?: (report: Report, host: string, code: string | undefined, reply: (offer: Offer) => void) => void;
+  readonly #scope: Scope;
   readonly #options: PrivateSenderOptions;
   readonly #channels = new SilentConnections<Channel>({ total: MAX_CHANNELS, perSource: MAX_CHANNELS }, (channel) =>
-    channel.close(),
+    channel.close('there are too many channels'),
   );
   /** In the order in which they joined. */
   readonly #guests = new Set<Guest>();
   readonly #pairings = new Allowance(PAIRINGS);
   /** New for each run, so that nothing that a machine has learned in an earlier one gets it a byte. */
-  readonly #pass = randomBytes(NONCE_BYTES);
+  readonly #pass: Uint8Array;
   readonly #key: TlsKey;
   readonly #keyOfSecret: TlsKey;
   readonly #access: Access;
-  readonly #stopListening: () => void;
-  readonly #timer: NodeJS.Timeout;
   #offerFor: ((calledAs: string, host: string) => Offer) | undefined;
 
   constructor(options: PrivateSenderOptions) {
+    const scope = options.peer.scope.child();
+    this.#scope = scope;
     this.#options = options;
+    this.id = scope.random.bytes(INFO_HASH_BYTES);
+    this.#pass = scope.random.bytes(NONCE_BYTES);
     this.#key = keyOfPass(this.#pass, options.content.infoHash);
     this.#keyOfSecret = keyOfSecret(options.content.sent!.secret);
     this.#access = options.peer.manager.sentKeys.open(options.content, this.#key);
-    this.#stopListening = options.peer.manager.pskTls.listen(channelKey(options.key, this.id), (link) => {
-      const channel = new Channel(link, SILENCE_MS);
+    const stopListening = options.peer.manager.pskTls.listen(channelKey(options.key, this.id), (link) => {
+      const channel = new Channel(link, SILENCE_MS, scope);
       this.#channels.enter(channel, channel.host);
-      void channel.talk(() => this.#greet(channel)).finally(() => this.#channels.leave(channel));
+      channel.scope.defer(() => this.#channels.leave(channel));
+      scope.spawn(() => channel.talk(() => this.#greet(channel)));
     });
-    this.#timer = setInterval(() => this.#introduceAll(), INTRODUCE_MS);
+    // Not deferred: the next run of the same content begins in the same moment, and must find this one ended.
+    scope.signal.addEventListener('abort', () => {
+      stopListening();
+      this.#access.release();
+    });
+    scope.every(INTRODUCE_MS, () => this.#introduceAll());
   }
 
   /** Call this each time that a machine answers the invitation. */
@@ -115,11 +125,8 @@ export class PrivateSender {
   }
 
   /** Recipients that were admitted continue, until the content is sent again. */
-  close(): void {
-    clearInterval(this.#timer);
-    this.#stopListening();
-    this.#access.release();
-    for (const channel of this.#channels.all) channel.close();
+  close(): Promise<void> {
+    return this.#scope.close();
   }
 
   get #isMirror(): boolean {
@@ -129,8 +136,8 @@ export class PrivateSender {
   async #greet(channel: Channel): Promise<void> {
     const { peer, key, to, content, confirm } = this.#options;
     const { calledAs, port, takesPass = false } = await channel.expect('hello');
-    if (!to.some((target) => sentAs(target) === calledAs)) return;
-    if (key === null && !this.#pairings.take()) return;
+    if (!to.some((target) => sentAs(target) === calledAs)) return channel.close('the machine was not invited');
+    if (key === null && !this.#pairings.take()) return channel.close('too many codes were tried');
     const code = key === null ? await pairAsSender(channel) : undefined;
     const confirms = confirm !== undefined && code !== undefined;
     const about = { channel, calledAs, code, endpoint: { host: channel.host, port }, takesPass };
@@ -198,6 +205,7 @@ export class PrivateSender {
     if (state === 'downloading' && verdict === 'unasked' && !takesPass && bytesDone < size) {
       return { state: 'paused', reason: NO_CODE };
     }
+    if (state === 'downloading' && verdict === 'asking') return { reason: AWAITS_YOU };
     const isChangedFolder = download?.info.isFolder && version !== undefined && version.number > 1;
     return state === 'done' && isChangedFolder && !this.#mayUpdate(guest) ? { reason: BESIDE } : {};
   }
@@ -206,9 +214,10 @@ export class PrivateSender {
     if (guest.verdict !== 'unasked') return;
     guest.verdict = 'asking';
     const { channel, calledAs, code, report } = guest;
-    void this.#options.confirm!({ name: report?.name ?? calledAs, host: channel.host, code: code! }).then((isSame) => {
+    const question = { name: report?.name ?? calledAs, host: channel.host, code: code! };
+    channel.scope.spawn(async (signal) => {
+      const isSame = await untilAborted(this.#options.confirm!(question), signal);
       guest.verdict = isSame ? 'yes' : 'no';
-      if (!this.#guests.has(guest)) return;
       if (!isSame) channel.send({ kind: 'refused' });
       this.#admit(guest);
       if (guest.report) this.#reported(guest, guest.report);
@@ -219,6 +228,7 @@ export class PrivateSender {
     if (guest.isAdmitted || !guest.hasAccepted || guest.verdict !== 'yes') return;
     const { channel } = guest;
     guest.isAdmitted = true;
+    this.#scope.logger.debug(`admitted the recipient at ${channel.host}`);
     if (guest.takesPass) channel.send({ kind: 'pass', bytes: this.#pass });
     else this.#access.admit(channel.host, this.#keyOfSecret);
     channel.send({ kind: 'secret', bytes: this.#options.content.sent!.secret });
@@ -259,6 +269,7 @@ export class PrivateSender {
 const NEWCOMER = { report: undefined, hasAccepted: false, isAdmitted: false, hasJoined: false } as const;
 
 const REFUSED = 'you said that it shows another code';
+const AWAITS_YOU = 'you have not confirmed its code yet';
 const UNCONFIRMED = 'it says that it had it before, so no code was confirmed';
 const NO_CODE =
   'its release shows no code for a download that it has begun; remove that download there, and send again';

@@ -123,7 +123,7 @@ test('a machine that is not admitted learns no key and no other recipient', asyn
       { host: HOST, port: pupil.peer.port },
       channelKey(null, sender.id),
     );
-    const channel = new Channel(link, 600_000);
+    const channel = new Channel(link, 600_000, guests.peer.scope);
     t.after(() => channel.close());
     channel.send({ kind: 'hello', calledAs: 'all', port: 1, takesPass });
     await pairAsRecipient(channel);

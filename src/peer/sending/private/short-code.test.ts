@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it, type TestContext } from 'node:test';
 import { generateMemberKey, type MemberKey } from '../../../cluster/transport/member-key.ts';
+import { testScope } from '../../../runtime/testing/test-scope.ts';
 import { PskTls } from '../../base/encryption/psk-tls.ts';
 import type { TlsLink } from '../../base/encryption/tls-link.ts';
 import { MemoryPeerNetwork } from '../../base/transport/testing/memory-peer-transport.ts';
@@ -23,9 +24,8 @@ async function channels(t: TestContext, senders: MemberKey | null = null, recipi
   pskTls.listen(channelKey(senders, INVITATION), accepted.resolve);
   const listener = await transport.listen('sender', 0, (link) => incoming.enter(link));
   const dialed = new PskTls(network.transport('recipient')).connect(listener, channelKey(recipients, INVITATION));
-  const ends = (await Promise.all([accepted.promise, dialed])).map((link) => new Channel(link, 600_000));
-  for (const end of ends) t.after(() => end.close());
-  return ends;
+  const { scope } = testScope(t);
+  return (await Promise.all([accepted.promise, dialed])).map((link) => new Channel(link, 600_000, scope));
 }
 
 /** Passes every message on unchanged. */

@@ -5,7 +5,7 @@
 // commits to its nonce before it sees the recipient's, and reveals it afterwards. Nobody can steer the code, and each try needs a new
 // connection, which `PAIRINGS` limits.
 
-import { randomBytes, timingSafeEqual } from 'node:crypto';
+import { timingSafeEqual } from 'node:crypto';
 import type { Channel } from './channel.ts';
 import { ChannelError, NONCE_BYTES } from './channel-messages.ts';
 
@@ -15,7 +15,7 @@ export const PAIRINGS = { burst: 100, perSecond: 0.2 };
 
 /** The sender's side. @returns the code, such as `1234 5678` @throws {ChannelError} */
 export async function pairAsSender(channel: Channel): Promise<string> {
-  const ours = randomBytes(NONCE_BYTES);
+  const ours = channel.scope.random.bytes(NONCE_BYTES);
   channel.send({ kind: 'commitment', bytes: channel.proofOf(ours) });
   const { bytes: theirs } = await channel.expect('nonce');
   channel.send({ kind: 'nonce', bytes: ours });
@@ -25,7 +25,7 @@ export async function pairAsSender(channel: Channel): Promise<string> {
 /** The recipient's side. @returns the same code if the channel leads directly to the sender @throws {ChannelError} */
 export async function pairAsRecipient(channel: Channel): Promise<string> {
   const { bytes: promised } = await channel.expect('commitment');
-  const ours = randomBytes(NONCE_BYTES);
+  const ours = channel.scope.random.bytes(NONCE_BYTES);
   channel.send({ kind: 'nonce', bytes: ours });
   const { bytes: theirs } = await channel.expect('nonce');
   if (!timingSafeEqual(promised, channel.proofOf(theirs))) throw new ChannelError('the sender changed its nonce');

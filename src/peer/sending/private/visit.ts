@@ -4,6 +4,7 @@ import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { withoutZone } from '../../../net/address.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import type { TlsKey } from '../../base/encryption/psk-tls.ts';
 import type { Access } from '../../base/encryption/sent-keys.ts';
 import { mayTellOf } from '../../base/named-by-strangers.ts';
@@ -26,6 +27,8 @@ const NEWCOMER_MS = 2_000;
 const mirrors = new WeakMap<PeerContent, Place>();
 
 export interface VisitOptions {
+  /** Outlasts the channels. */
+  readonly scope: Scope;
   readonly peer: SendingPeer;
   /** The key for sending. Without one, each channel has a short code. */
   readonly key: MemberKey | null;
@@ -64,7 +67,6 @@ export class Visit {
   #hasJoined = false;
   /** True until the sender has named the first recipients. */
   #isNewcomer = true;
-  #forgetContent: (() => void) | undefined;
 
   constructor(channel: Channel, sender: PeerEndpoint, code: string | undefined, options: VisitOptions) {
     this.#channel = channel;
@@ -107,7 +109,6 @@ export class Visit {
       }
     } finally {
       this.#end('ended');
-      this.#forgetContent?.();
       this.#access?.opened.release();
     }
   }
@@ -211,7 +212,8 @@ export class Visit {
     this.#sha1 ??= sha1;
     if (sha1 !== this.#sha1) throw new ChannelError('the sender offers another content');
     if (isFirst && !offer.isMirror) await this.#cancelMirror(offer.from);
-    const [content, version] = [this.#content, this.#ownVersion];
+    const content = this.#content;
+    const version = this.#ownVersion;
     // A new run shuts out the recipients of the last one, even before this machine is confirmed.
     if (isFirst && content && this.#hasSigned(content.version) && !this.#sharedKey(content)) {
       this.#options.peer.manager.sentKeys.expire(content);
@@ -231,7 +233,7 @@ export class Visit {
       .at(place)
       .cancel()
       .catch((cause) => {
-        throw new ChannelError('an earlier update cannot be cancelled', { cause });
+        throw new ChannelError(`an earlier update cannot be cancelled: ${cause.message}`, { cause });
       });
   }
 
@@ -268,15 +270,17 @@ export class Visit {
     if (content.download) this.#joined(content);
     else {
       // Recipients that knew each other earlier would keep asking each other for the torrent, with a TLS handshake each time.
-      this.#forgetContent = content.on(({ type }) => type === 'metainfo' && this.#joined(content));
+      this.#channel.scope.defer(content.on(({ type }) => type === 'metainfo' && this.#joined(content)));
     }
   }
 
   #joined({ download, version }: PeerContent): void {
     this.#channel.send({ kind: 'joined' });
     if (!download?.info.isFolder || !this.#hasSigned(version)) return;
+    const { scope, signingSenders } = this.#options;
     // The next delivery tries again. Until then, the folder is as safe as one from release 0.3.0.
-    this.#options.signingSenders.add(version!.key).catch(() => {});
+    const failed = (error: unknown) => scope.logger.debug(`cannot remember that a sender signs: ${error}`);
+    scope.spawn(() => signingSenders.add(version!.key).catch(failed));
   }
 
   #introduced(peers: readonly PeerEndpoint[]): void {
@@ -296,6 +300,6 @@ export class Visit {
     // Earlier failures say nothing about this run.
     const connect = () => content.addPeers(peers.map((each) => ({ ...each, isWaiting: true })));
     if (afterMs === 0) connect();
-    else setTimeout(() => this.#content === content && connect(), afterMs).unref();
+    else this.#options.scope.after(afterMs, () => this.#content === content && connect()).unref();
   }
 }

@@ -36,10 +36,11 @@ export class Machines {
 
   /** Opens a machine that downloads to the folder of its name. It resumes what an earlier one of that name has left. */
   async open(name: string, key: MemberKey | null = null): Promise<TestMachine> {
-    const [dataFolder, downloads] = [this.path(`${name}-data`), this.path(name)];
-    const [{ lan }, logger] = [this, new Logger(SILENT, 'peer')];
+    const dataFolder = this.path(`${name}-data`);
+    const downloads = this.path(name);
+    const logger = new Logger(SILENT, 'peer');
     const pathKeys = new PathKeys(join(dataFolder, PATH_KEYS_FILE), logger);
-    const peer = await Peer.open({ dataFolder, pathKeys, remembers: true, cluster: lan, host: HOST });
+    const peer = await Peer.open({ dataFolder, pathKeys, remembers: true, cluster: this.lan, host: HOST });
     const control = new LocalPeer(peer, { key, dataFolder, downloads });
     this.#t.after(() => control.close());
     const service = await control.serve({ uploadFolder: join(dataFolder, 'up'), machine: { name, labels: [] } });

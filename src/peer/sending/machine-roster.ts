@@ -1,3 +1,4 @@
+import type { Clock } from '../../runtime/clock.ts';
 import { localMinute } from '../../runtime/local-time.ts';
 import { compareNames } from '../../runtime/name-order.ts';
 import { MAX_MACHINES, MachineIds } from '../discovery/machine-ids.ts';
@@ -22,7 +23,8 @@ export interface ListedMachine {
   readonly accepts: boolean;
 }
 
-export interface MachineRollOptions {
+export interface MachineRosterOptions {
+  readonly clock: Clock;
   readonly search: Pick<MachineSearch, 'present' | 'isOnLink'>;
   readonly seen: SeenMachines | undefined;
   /** Returns the host of the tracker, if one answers. */
@@ -32,11 +34,11 @@ export interface MachineRollOptions {
 }
 
 /** Who is there, and who was there before and is missing now. */
-export class MachineRoll {
+export class MachineRoster {
   /** Only machines that accept this peer's offers get their ids here. With a key, a stranger thus cannot confuse them. */
   readonly ids = new MachineIds();
   readonly #otherIds = new MachineIds();
-  readonly #options: MachineRollOptions;
+  readonly #options: MachineRosterOptions;
   /** The machines that have answered since `begin`, by id. */
   readonly #answered = new Map<string, SeenMachine>();
   #remembered: readonly SeenMachine[] = [];
@@ -45,7 +47,7 @@ export class MachineRoll {
   readonly #unsaved = new Set<string>();
   #savedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(options: MachineRollOptions) {
+  constructor(options: MachineRosterOptions) {
     this.#options = options;
   }
 
@@ -88,17 +90,18 @@ export class MachineRoll {
   }
 
   tick(): void {
+    const { clock } = this.#options;
     this.#known = undefined;
     for (const machine of this.#options.search.present) {
       const seenAt = this.#answered.get(this.#idOf(machine) ?? '')?.seenAt ?? 0;
-      if (machine.accepts && Date.now() - seenAt > RENEW_MS) this.found(machine);
+      if (machine.accepts && clock.unixMs() - seenAt > RENEW_MS) this.found(machine);
     }
-    if (performance.now() - this.#savedAtMs >= SAVE_MS) this.save();
+    if (clock.now() - this.#savedAtMs >= SAVE_MS) this.save();
   }
 
   save(): void {
     if (this.#unsaved.size === 0) return;
-    this.#savedAtMs = performance.now();
+    this.#savedAtMs = this.#options.clock.now();
     // Leave out those that have left, because the user may have forgotten them since.
     const ids = this.#presentIds.union(this.#unsaved);
     this.#unsaved.clear();
@@ -115,10 +118,10 @@ export class MachineRoll {
 
   #note(id: string, about: Pick<Report, 'machine' | 'name'>, host: string, labels: readonly string[]): void {
     if (!this.#answered.has(id) && this.#answered.size >= MAX_MACHINES) return;
-    const { search, tracker } = this.#options;
+    const { clock, search, tracker } = this.#options;
     const machine = Buffer.from(about.machine).toString('hex');
     const through = search.isOnLink(host) ? undefined : tracker();
-    this.#answered.set(id, { machine, name: about.name, host, labels, tracker: through, seenAt: Date.now() });
+    this.#answered.set(id, { machine, name: about.name, host, labels, tracker: through, seenAt: clock.unixMs() });
     this.#unsaved.add(id);
     this.#known = undefined;
   }

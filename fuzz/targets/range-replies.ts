@@ -20,7 +20,7 @@ export const rangeReplies: Target = {
   check(input) {
     const [status, range, length, retry] = Buffer.from(input).toString('latin1').split('\n');
     const headers = { 'content-range': range, 'content-length': length, 'retry-after': retry };
-    const { start, end } = parseRangeReply(Number(status), headers, OFFSET, SIZE);
+    const { start, end } = parseRangeReply(Number(status), headers, OFFSET, SIZE, 0);
     assert.ok(
       Number.isInteger(start) && Number.isInteger(end) && start >= 0 && start <= OFFSET && OFFSET < end && end <= SIZE,
     );

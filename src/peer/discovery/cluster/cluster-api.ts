@@ -4,7 +4,7 @@ import { MAX_CONTENT_NAME_BYTES } from '../../../bittorrent/content-query.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { authority } from '../../../net/address.ts';
 import type { Scope } from '../../../runtime/scope.ts';
-import { httpGet } from '../trackers/http-get.ts';
+import { type HttpReply, httpGet } from '../trackers/http-get.ts';
 import { TrackerError } from '../trackers/tracker-error.ts';
 import { refuseRedirect } from './cluster-identity.ts';
 
@@ -54,7 +54,8 @@ export interface ListedContent {
  * @throws {TrackerError} like `findContents`; AMBIGUOUS_NAME if very many names start with it
  */
 export async function listNamed(finder: InstanceFinder, typed: string): Promise<ListedContent[]> {
-  const [wanted, found] = [typed.normalize(), [] as ListedContent[]];
+  const wanted = typed.normalize();
+  const found: ListedContent[] = [];
   const name = typed.length > MAX_CONTENT_NAME_BYTES ? wanted : typed;
   if (name === '' || name.length > MAX_CONTENT_NAME_BYTES) return found;
   for (let after: string | undefined; ; ) {
@@ -117,7 +118,7 @@ async function ask<Answer>(finder: InstanceFinder, path: string, schema: z.ZodTy
   for (let failures = 0; ; failures++) {
     const endpoint = await finder.locate();
     const at = authority(endpoint.host, endpoint.port);
-    let reply: Awaited<ReturnType<typeof httpGet>>;
+    let reply: HttpReply;
     try {
       const limits = { maxBytes: MAX_ANSWER_BYTES, timeoutMs: API_TIMEOUT_MS, follow: refuseRedirect };
       reply = await httpGet(`http://${at}${path}`, { ...limits, scope: finder.scope, signal: finder.signal });

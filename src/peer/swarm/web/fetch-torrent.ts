@@ -1,9 +1,10 @@
-import { promisify } from 'node:util';
-import { gunzip } from 'node:zlib';
 import { MAX_METAINFO_BYTES } from '../../../bittorrent/metainfo.ts';
+import { HttpError } from '../../../net/http/http-error.ts';
+import { decompress, readBody } from '../../../net/http/reply-body.ts';
+import { withTimeLimits } from '../../../net/http/time-limits.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { WebClient } from './web-client.ts';
-import { statusError, WebError } from './web-error.ts';
+import { asWebError, statusError, WebError } from './web-error.ts';
 
 /** The server may be silent this long, and may take this long in all. */
 export const SILENCE_MS = 30_000;
@@ -15,39 +16,21 @@ const ACCEPT = 'application/x-bittorrent, */*;q=0.1';
  * Downloads a torrent file from a URL that the user typed.
  * @throws {WebError} or the reason of `cancel`
  */
-export async function fetchTorrent(url: URL, cancel?: AbortSignal, _scope: Scope = Scope.root()): Promise<Uint8Array> {
+export async function fetchTorrent(url: URL, cancel?: AbortSignal, scope: Scope = Scope.root()): Promise<Uint8Array> {
   const client = new WebClient();
-  const stop = new AbortController();
-  const signal = cancel ? AbortSignal.any([stop.signal, cancel]) : stop.signal;
-  const giveUp = (ms: number, why: string) => setTimeout(() => stop.abort(new WebError('UNREACHABLE', why)), ms);
-  const silence = giveUp(SILENCE_MS, `it sent nothing for ${SILENCE_MS / 1_000} seconds`);
-  const deadline = giveUp(LONGEST_FETCH_MS, `it takes more than ${LONGEST_FETCH_MS / 60_000} minutes`);
+  const limits = { timeoutMs: LONGEST_FETCH_MS, silenceMs: SILENCE_MS, signal: cancel };
   try {
-    const { response } = await client.get({ url, namedBy: 'user' }, { signal, accept: ACCEPT });
-    if (response.statusCode !== 200) throw statusError(response.statusCode ?? 0);
-    const chunks: Uint8Array[] = [];
-    let bytes = 0;
-    for await (const chunk of response) {
-      silence.refresh();
-      chunks.push(chunk);
-      bytes += chunk.length;
-      if (Math.max(bytes, Number(response.headers['content-length'] ?? 0)) > MAX_METAINFO_BYTES) {
-        throw new WebError('NO_FILE', `it sends more than ${MAX_METAINFO_BYTES} bytes, too many for a torrent file`);
-      }
-    }
-    const body = Buffer.concat(chunks);
-    // Some servers store torrents compressed, and send them so whatever we accept.
-    if (response.headers['content-encoding'] !== 'gzip') return body;
-    return await promisify(gunzip)(body, { maxOutputLength: MAX_METAINFO_BYTES });
-  } catch (cause) {
-    signal.throwIfAborted();
-    if (cause instanceof WebError) throw cause;
-    throw new WebError('FAILED', `its reply is damaged or incomplete (${(cause as NodeJS.ErrnoException).code})`, {
-      cause,
+    return await withTimeLimits(scope, limits, async (signal, onData) => {
+      const { status, response } = await client.get({ url, namedBy: 'user' }, { signal, accept: ACCEPT });
+      if (status !== 200) throw statusError(status);
+      const body = await readBody(response, MAX_METAINFO_BYTES, onData);
+      // Some servers store torrents compressed, and send them so whatever we accept.
+      return response.headers['content-encoding'] === 'gzip' ? await decompress(body, MAX_METAINFO_BYTES) : body;
     });
+  } catch (error) {
+    const isTooLarge = error instanceof HttpError && error.code === 'TOO_LARGE';
+    throw isTooLarge ? new WebError('NO_FILE', `it ${error.message}, too many for a torrent file`) : asWebError(error);
   } finally {
-    clearTimeout(silence);
-    clearTimeout(deadline);
     client.close();
   }
 }

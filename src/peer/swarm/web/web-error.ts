@@ -1,3 +1,4 @@
+import { HttpError, type HttpErrorCode } from '../../../net/http/http-error.ts';
 import { CodedError } from '../../../runtime/coded-error.ts';
 
 export type WebErrorCode =
@@ -22,12 +23,29 @@ export class WebError extends CodedError<WebErrorCode> {
   }
 }
 
+const CODES: Readonly<Record<HttpErrorCode, WebErrorCode>> = {
+  UNREACHABLE: 'UNREACHABLE',
+  TIMED_OUT: 'UNREACHABLE',
+  BAD_REDIRECT: 'NO_FILE',
+  TOO_LARGE: 'NO_FILE',
+  NO_REPLY: 'FAILED',
+  INCOMPLETE: 'FAILED',
+  BAD_ENCODING: 'FAILED',
+};
+
+/** Converts an `HttpError`, and returns any other error unchanged. */
+export function asWebError(cause: unknown): unknown {
+  if (!(cause instanceof HttpError)) return cause;
+  const { code, message, redirectHost } = cause;
+  if (redirectHost === undefined) return new WebError(CODES[code], `it ${message}`, { cause });
+  return new WebError('FAILED', `it redirects to ${redirectHost}, which ${message}`, { cause });
+}
+
 /** Returns the error for a reply that does not carry the file. */
-export function statusError(status: number, retryAfter?: string): WebError {
+export function statusError(status: number, retryAfterMs?: number): WebError {
   const message = `it answers with HTTP status ${status}`;
   if (status < 500 && status !== 408 && status !== 429) return new WebError('NO_FILE', message);
-  const ms = /^\d+$/.test(retryAfter ?? '') ? Number(retryAfter) * 1_000 : Date.parse(retryAfter ?? '') - Date.now();
-  return new WebError('FAILED', message, { retryAfterMs: ms > 0 ? ms : undefined });
+  return new WebError('FAILED', message, { retryAfterMs });
 }
 
 /** Returns a URL without its user name, password and query, which may be secret. */

@@ -1,6 +1,8 @@
 import type { IncomingMessage } from 'node:http';
+import type { HttpReply } from '../../../net/http/http-client.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { parseRangeReply } from './range-reply.ts';
-import type { WebClient, WebReply, WebTarget } from './web-client.ts';
+import type { WebClient, WebTarget } from './web-client.ts';
 import { WebError } from './web-error.ts';
 
 const NOTHING: Uint8Array = new Uint8Array(0);
@@ -33,12 +35,14 @@ interface Body {
  */
 export class WebReader {
   readonly #owner: ReaderOwner;
-  readonly #stop = new AbortController();
+  readonly #scope: Scope;
   #body: Body | undefined;
   /** Where the redirects for the last file led, so that its next range takes one request. */
   #shortcut: { readonly file: number; readonly target: WebTarget } | undefined;
 
-  constructor(owner: ReaderOwner) {
+  constructor(owner: ReaderOwner, parent: Scope) {
+    this.#scope = parent.child();
+    this.#scope.defer(() => this.#dropBody());
     this.#owner = owner;
   }
 
@@ -72,18 +76,16 @@ export class WebReader {
 
   /** Ends the request. A running `read` fails. */
   close(): void {
-    this.#stop.abort();
-    this.#dropBody();
+    void this.#scope.close();
   }
 
   async #request(file: number, offset: number, end: number): Promise<Body> {
     this.#dropBody();
     const size = this.#owner.sizeOf(file);
-    const { response, target } = await this.#get(file, `bytes=${offset}-${end - 1}`);
+    const { status, response, target } = await this.#get(file, `bytes=${offset}-${end - 1}`);
     try {
-      const status = response.statusCode ?? 0;
-      const range = parseRangeReply(status, response.headers, offset, size);
-      this.#shortcut = typeof target.namedBy === 'string' ? undefined : { file, target };
+      const range = parseRangeReply(status, response.headers, offset, size, this.#scope.clock.unixMs());
+      this.#shortcut = target.redirectedBy ? { file, target: { ...target, namedBy: 'torrent' } } : undefined;
       this.#owner.answered(status === 200 && end - offset === size ? undefined : status === 206);
       const chunks = response[Symbol.asyncIterator]();
       this.#body = { file, response, chunks, position: range.start, end: range.end, unread: NOTHING };
@@ -94,13 +96,13 @@ export class WebReader {
     }
   }
 
-  async #get(file: number, range: string): Promise<WebReply> {
+  async #get(file: number, range: string): Promise<HttpReply> {
     const { client } = this.#owner;
-    const request = { signal: this.#stop.signal, range, mayDowngrade: true };
+    const request = { signal: this.#scope.signal, range, mayDowngrade: true };
     if (this.#shortcut?.file === file) {
       // The target may have been valid only for a while. Then ask the seed again, and report what it says.
       const reply = await client.get(this.#shortcut.target, request).catch(() => undefined);
-      if (reply?.response.statusCode === 200 || reply?.response.statusCode === 206) return reply;
+      if (reply?.status === 200 || reply?.status === 206) return reply;
       reply?.response.destroy();
     }
     return await client.get({ url: this.#owner.urlOf(file), namedBy: 'torrent' }, request);

@@ -38,7 +38,7 @@ test('rests longer after each failure, as long as the server asks, and briefly a
   seed.succeeded(0);
   assert.equal(seed.problem, undefined);
   assert.equal(restAfter(down), FIRST_REST_MS);
-  assert.equal(restAfter(statusError(429, '90')), 90_000);
+  assert.equal(restAfter(statusError(429, 90_000)), 90_000);
 });
 
 test('gives up a file that is missing, names it without the secrets of the URL, and tries it again later', () => {
@@ -72,14 +72,21 @@ test('accepts a reply only if it contains the first requested byte of a file wit
   const ranged =
     (range: string, status = 206) =>
     () =>
-      parseRangeReply(status, { 'content-range': range }, 10, 100);
+      parseRangeReply(status, { 'content-range': range }, 10, 100, 0);
   assert.deepEqual(ranged('bytes 10-19/100')(), { start: 10, end: 20 });
   assert.deepEqual(ranged('bytes 0-99/*')(), { start: 0, end: 100 });
-  assert.deepEqual(parseRangeReply(200, {}, 10, 100), { start: 0, end: 100 });
+  assert.deepEqual(parseRangeReply(200, {}, 10, 100, 0), { start: 0, end: 100 });
   for (const range of ['bytes 11-19/100', 'bytes 0-9/100', 'bytes 10-100/100', 'bytes */100', 'lines 1-2', '']) {
     assert.throws(ranged(range), { code: 'FAILED' }, range);
   }
   assert.throws(ranged('bytes 10-19/101'), { code: 'NO_FILE', message: /101 bytes instead of 100/ });
   assert.throws(ranged('bytes */5', 416), { code: 'NO_FILE', message: /5 bytes instead of 100/ });
-  assert.throws(() => parseRangeReply(200, { 'content-length': '7' }, 0, 100), { code: 'NO_FILE' });
+  assert.throws(() => parseRangeReply(200, { 'content-length': '7' }, 0, 100, 0), { code: 'NO_FILE' });
+});
+
+test('reads Retry-After as seconds or as a date', () => {
+  const replyWith = (text: string) => () => parseRangeReply(429, { 'retry-after': text }, 0, 100, 5_000);
+  assert.throws(replyWith('90'), { retryAfterMs: 90_000 });
+  assert.throws(replyWith(new Date(65_000).toUTCString()), { retryAfterMs: 60_000 });
+  assert.throws(replyWith('soon'), { retryAfterMs: undefined });
 });

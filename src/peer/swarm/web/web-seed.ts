@@ -1,5 +1,6 @@
 import { fileSpans, pieceBytes, piecesOf } from '../../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import { Backoff } from '../../../runtime/backoff.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import { PieceRun } from '../picking/piece-run.ts';
 import { shownUrl, type WebError } from './web-error.ts';
@@ -48,9 +49,9 @@ export class WebSeed {
   /** By file: failed requests in a row, and wrong pieces. */
   readonly #failures = new Map<number, number>();
   readonly #wrongPieces = new Map<number, number>();
-  #restMs = FIRST_REST_MS;
+  readonly #rests = new Backoff({ firstMs: FIRST_REST_MS, longestMs: LONGEST_REST_MS });
   #missingInRow = 0;
-  #forgetMs = FIRST_FORGET_MS;
+  readonly #forgetting = new Backoff({ firstMs: FIRST_FORGET_MS, longestMs: LONGEST_FORGET_MS });
   #forgetAtMs = Number.POSITIVE_INFINITY;
 
   constructor(url: string, info: TorrentInfo, tell: (problem: WebSeedProblem) => void) {
@@ -68,7 +69,7 @@ export class WebSeed {
 
   /** Records that a whole block has arrived. @param file the file in which it ends */
   succeeded(file: number): void {
-    this.#restMs = FIRST_REST_MS;
+    this.#rests.reset();
     this.#missingInRow = 0;
     this.#failures.delete(file);
     if (this.problem?.files.length === 0) this.problem = undefined;
@@ -114,22 +115,23 @@ export class WebSeed {
   /** Forgets which pieces it lacks once that is due, because the server may have been repaired. @returns true if it did */
   forgetIfDue(nowMs: number): boolean {
     if (nowMs < this.#forgetAtMs) return false;
-    this.#forget(Math.min(2 * this.#forgetMs, LONGEST_FORGET_MS));
+    this.#forgetting.next();
+    this.#forget();
     return true;
   }
 
   /** Forgets all failures. */
   reset(): void {
-    this.#forget(FIRST_FORGET_MS);
+    this.#forgetting.reset();
+    this.#forget();
     this.restsUntilMs = 0;
     this.problem = undefined;
-    this.#restMs = FIRST_REST_MS;
+    this.#rests.reset();
     this.#missingInRow = 0;
   }
 
-  #forget(nextMs: number): void {
+  #forget(): void {
     this.#forgetAtMs = Number.POSITIVE_INFINITY;
-    this.#forgetMs = nextMs;
     for (const each of [this.#lacking, this.#lackingFiles, this.#failures, this.#wrongPieces]) each.clear();
   }
 
@@ -140,13 +142,12 @@ export class WebSeed {
 
   #lack(nowMs: number, pieces: number[]): number[] {
     for (const piece of pieces) this.#lacking.add(piece);
-    this.#forgetAtMs = nowMs + this.#forgetMs;
+    this.#forgetAtMs = nowMs + this.#forgetting.delayMs;
     return pieces;
   }
 
   #rest(nowMs: number, retryAfterMs = 0): void {
-    this.restsUntilMs = nowMs + Math.max(this.#restMs, Math.min(retryAfterMs, LONGEST_RETRY_AFTER_MS));
-    this.#restMs = Math.min(2 * this.#restMs, LONGEST_REST_MS);
+    this.restsUntilMs = nowMs + Math.max(this.#rests.next(), Math.min(retryAfterMs, LONGEST_RETRY_AFTER_MS));
   }
 
   #report(what: string, files: readonly number[] = []): void {

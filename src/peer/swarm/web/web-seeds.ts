@@ -1,6 +1,6 @@
 import { webPaths, webSeedUrl } from '../../../bittorrent/bep19.ts';
 import { boundByDescriptors } from '../../../net/descriptor-limit.ts';
-import type { Judge } from '../../swarm/judge.ts';
+import type { Judge } from '../judge.ts';
 import type { PeerNumber } from '../picking/active-piece.ts';
 import type { Random } from '../picking/availability.ts';
 import type { JudgedPeer } from '../picking/trust.ts';
@@ -14,6 +14,7 @@ const MAX_IN_PROCESS = boundByDescriptors(32, 1 / 40);
 /** Different problems that the user is told of in one run of a download. */
 export const MAX_PROBLEMS_TOLD = 20;
 
+/** All peers of a process share its descriptors. */
 let inProcess = 0;
 
 export interface WebSeedsOptions {
@@ -57,7 +58,7 @@ export class WebSeeds {
   /** By URL. */
   readonly #entries = new Map<string, Entry>();
   /** By message. */
-  readonly #told = new Map<string, WebSeedProblem>();
+  readonly #reported = new Map<string, WebSeedProblem>();
   /** The URL to try first. With many mirrors, not everybody should use the same ones. */
   readonly #first: number;
   /** The path of each file at a web seed, while the download runs. */
@@ -78,7 +79,7 @@ export class WebSeeds {
 
   /** What `tell` has received since the download was started or resumed. */
   get problems(): WebSeedProblem[] {
-    return [...this.#told.values()];
+    return [...this.#reported.values()];
   }
 
   /** Returns the web seeds that were tried. */
@@ -125,17 +126,18 @@ export class WebSeeds {
   /** Forgets all failures, because the user may have repaired their cause. */
   retryAll(): void {
     for (const entry of this.#entries.values()) entry.seed.reset();
-    this.#told.clear();
+    this.#reported.clear();
   }
 
   disconnectAll(): void {
-    for (const { session } of this.#entries.values()) session?.close();
+    for (const { session } of this.#entries.values()) session?.close('the content is not downloading');
     this.#paths = undefined;
   }
 
   /** Closes the sessions that have nothing for us, and fills their slots. */
   #review(nowMs: number): void {
-    if (this.#owner.download.state !== 'downloading' || !this.#owner.acceptsPeers) {
+    const { state, scope } = this.#owner.download;
+    if (state !== 'downloading' || scope.isClosed || !this.#owner.acceptsPeers) {
       this.disconnectAll();
       return;
     }
@@ -153,7 +155,7 @@ export class WebSeeds {
     const { session } = entry;
     if (!session) return;
     entry.isExhausted = !session.pieces.isInteresting;
-    if (entry.isExhausted) session.close();
+    if (entry.isExhausted) session.close('it has no piece that we need');
     else this.#owner.planner.update(session);
   }
 
@@ -191,10 +193,10 @@ export class WebSeeds {
   }
 
   #tell(problem: WebSeedProblem): void {
-    if (this.#told.has(problem.message) || this.#told.size > MAX_PROBLEMS_TOLD) return;
+    if (this.#reported.has(problem.message) || this.#reported.size > MAX_PROBLEMS_TOLD) return;
     const more = '. There are more problems with web seeds, which are not listed';
-    const told = this.#told.size < MAX_PROBLEMS_TOLD ? problem : { ...problem, message: problem.message + more };
-    this.#told.set(problem.message, told);
+    const told = this.#reported.size < MAX_PROBLEMS_TOLD ? problem : { ...problem, message: problem.message + more };
+    this.#reported.set(problem.message, told);
     this.#options.tell(told);
   }
 }

@@ -1,17 +1,18 @@
 import { fileAt, fileSpans } from '../../../bittorrent/content-layout.ts';
 import type { Block } from '../../../bittorrent/peer-wire.ts';
-import { type ArrivalOwner, BlockArrival } from '../../swarm/block-arrival.ts';
-import { BlockRequests } from '../../swarm/block-requests.ts';
-import type { BlockSource } from '../../swarm/block-source.ts';
-import type { DownloadStatus } from '../../swarm/download-status.ts';
-import type { ReceiveBrake } from '../../swarm/rate-queue.ts';
+import type { Scope } from '../../../runtime/scope.ts';
+import { type ArrivalOwner, BlockArrival } from '../block-arrival.ts';
+import { BlockRequests } from '../block-requests.ts';
+import type { BlockSource } from '../block-source.ts';
+import type { DownloadStatus } from '../download-status.ts';
 import { SpeedMeter } from '../exchange/speed-meter.ts';
 import type { PeerNumber } from '../picking/active-piece.ts';
 import type { PieceRun } from '../picking/piece-run.ts';
 import { RemotePieces } from '../picking/remote-pieces.ts';
 import type { JudgedPeer } from '../picking/trust.ts';
+import type { ReceiveBrake } from '../rate-queue.ts';
 import { WebClient } from './web-client.ts';
-import { WebError } from './web-error.ts';
+import { shownUrl, WebError } from './web-error.ts';
 import { type ReaderOwner, WebReader } from './web-reader.ts';
 import type { WebSeed } from './web-seed.ts';
 
@@ -77,7 +78,7 @@ export class WebSession implements BlockSource, ReaderOwner {
   readonly hidesPieces = false;
   readonly isLeecher = false;
   readonly isNearby = false;
-  isClosed = false;
+  readonly #scope: Scope;
   readonly #owner: WebSessionOwner;
   readonly #download: DownloadStatus;
   readonly #seed: WebSeed;
@@ -113,6 +114,15 @@ export class WebSession implements BlockSource, ReaderOwner {
     });
     this.requests.unchoked(download.now());
     owner.sources.set(number, this);
+    this.#scope = download.scope.child();
+    this.#scope.logger.debug(`using the web seed ${shownUrl(seed.url)}`);
+    // Not deferred: other sources must get its requests at once.
+    this.#scope.signal.addEventListener('abort', () => this.#release());
+    this.#scope.defer(() => this.client.close());
+  }
+
+  get isClosed(): boolean {
+    return this.#scope.isClosed;
   }
 
   get isDripping(): boolean {
@@ -159,12 +169,13 @@ export class WebSession implements BlockSource, ReaderOwner {
   }
 
   /** Closes its connections and releases its requests. Can be called twice. */
-  close(): void {
+  close(reason: string): void {
     if (this.isClosed) return;
-    this.isClosed = true;
-    for (const { reader } of this.#fetches) reader.close();
-    for (const reader of this.#idleReaders) reader.close();
-    this.client.close();
+    this.#scope.logger.debug(`leaving the web seed ${shownUrl(this.#seed.url)}: ${reason}`);
+    void this.#scope.close();
+  }
+
+  #release(): void {
     this.resume();
     this.requests.giveUp();
     this.pieces.clear();
@@ -209,7 +220,7 @@ export class WebSession implements BlockSource, ReaderOwner {
     const others = this.#owner.sources.values().filter((source) => source !== this);
     if (!others.some(({ downMeter }) => downMeter.bytesPerSecond(now) > 0)) return;
     this.#seed.restsUntilMs = now + STEP_ASIDE_MS;
-    this.close();
+    this.close('it ignores ranges, and other sources are sending');
   }
 
   #enqueue(block: Block): void {
@@ -229,14 +240,14 @@ export class WebSession implements BlockSource, ReaderOwner {
       const blocks = this.#takeRow();
       if (blocks.length === 0) return;
       const fetch = {
-        reader: this.#idleReaders.pop() ?? new WebReader(this),
+        reader: this.#idleReaders.pop() ?? new WebReader(this, this.#scope),
         arrival: new BlockArrival(this.number, this.#owner, this.#download.picker, this.requests),
         blocks,
         file: 0,
         heardMs: this.#download.now(),
       };
       this.#fetches.add(fetch);
-      void this.#fetch(fetch);
+      this.#scope.spawn(() => this.#fetch(fetch));
     }
   }
 
@@ -244,7 +255,8 @@ export class WebSession implements BlockSource, ReaderOwner {
   #takeRow(): Block[] {
     const { files } = this.#download.info;
     const row: Block[] = [];
-    let [end, firstFile] = [0, 0];
+    let end = 0;
+    let firstFile = 0;
     for (const [offset, block] of this.#queue) {
       const isRequested = this.requests.pipeline.has(block);
       if (isRequested && row.length === 0) firstFile = fileAt(files, offset);
@@ -275,7 +287,8 @@ export class WebSession implements BlockSource, ReaderOwner {
     const { files } = this.#download.info;
     const last = blocks[blocks.length - 1];
     /** The block that is arriving, and how much of it is there. */
-    let [index, filled] = [0, 0];
+    let index = 0;
+    let filled = 0;
     const isOver = () => this.isClosed || !this.#fetches.has(fetch);
     const spans = fileSpans(files, this.#offsetOf(blocks[0]), this.#offsetOf(last) + last.length);
     for (const { file, offset, length } of spans) {
@@ -300,7 +313,8 @@ export class WebSession implements BlockSource, ReaderOwner {
           part = part.subarray(count);
           filled += count;
           if (filled < block.length) continue;
-          [index, filled] = [index + 1, 0];
+          index++;
+          filled = 0;
           this.#seed.succeeded(file);
           if (others) this.#owner.blockArrived(this, block, others);
         }
@@ -314,7 +328,7 @@ export class WebSession implements BlockSource, ReaderOwner {
     fetch.reader.close();
     for (const block of fetch.blocks) this.requests.forget(block);
     this.lose(this.#seed.failed(now, fetch.file, error));
-    if (now < this.#seed.restsUntilMs) this.close();
+    if (now < this.#seed.restsUntilMs) this.close(error.message);
     this.#owner.planner.fillAll();
     this.#startFetches();
   }

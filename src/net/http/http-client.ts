@@ -1,0 +1,158 @@
+// Not built on `fetch`, which refuses some port numbers and sends more headers than some trackers accept.
+
+import type { LookupAddress } from 'node:dns';
+import type { Agent, IncomingMessage, OutgoingHttpHeaders, RequestOptions } from 'node:http';
+import type { TcpSocketConnectOpts } from 'node:net';
+import { CodedError, codeOf } from '../../runtime/coded-error.ts';
+import { clientTls } from '../client-tls.ts';
+import { HttpError } from './http-error.ts';
+
+const USER_AGENT = 'Swarmkeeper';
+/** Time for connecting to one address of a route before the next is tried. */
+const ATTEMPT_MS = 2_000;
+const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
+/** A public address that is reserved for documentation (RFC 5737). It is only compared, never contacted. */
+const ANYWHERE = '192.0.2.0';
+
+export interface HttpTarget {
+  readonly url: URL;
+  /** The address of the server that has named the URL in a redirect. */
+  readonly redirectedBy?: string | undefined;
+}
+
+/** How to reach a server. */
+export interface Route {
+  /** The connection goes to one of these, and the host is not looked up again. */
+  readonly addresses: readonly LookupAddress[];
+  /** Without one, the connection closes after the reply. */
+  readonly agent?: Agent;
+}
+
+export interface HttpRequest {
+  /** Also ends the body of the reply. */
+  readonly signal: AbortSignal;
+  /** Default: GET. */
+  readonly method?: string | undefined;
+  readonly headers?: OutgoingHttpHeaders;
+  readonly body?: Uint8Array | undefined;
+  /** By default, a redirect is returned like any reply. The next server gets the same method, headers and body. */
+  readonly maxRedirects?: number;
+  /** Follows redirects from HTTPS to HTTP. Only for data that is verified by its hash. */
+  readonly mayDowngrade?: boolean | undefined;
+  /**
+   * Is asked before the request and before each redirect. It returns the addresses that it has checked, or refuses
+   * with a `CodedError`. Without a route, the system looks up the host.
+   */
+  readonly guard?: (target: HttpTarget) => Promise<Route | undefined>;
+  /** Trusted CA certificates in PEM format, instead of the system's. */
+  readonly ca?: string | undefined;
+}
+
+export interface HttpReply {
+  readonly status: number;
+  /** The caller must read or destroy it. */
+  readonly response: IncomingMessage;
+  /** Where the redirects led. */
+  readonly target: HttpTarget;
+}
+
+/**
+ * Sends a request over HTTP or HTTPS, and returns the reply as soon as its head has arrived, whatever its status.
+ * @throws {HttpError} UNREACHABLE, NO_REPLY, BAD_REDIRECT; the refusal of the guard; the signal's reason
+ */
+export async function httpRequest(first: HttpTarget, request: HttpRequest): Promise<HttpReply> {
+  const { maxRedirects } = request;
+  let target = first;
+  for (let redirects = 0; ; redirects++) {
+    const response = await sendGuarded(target, request);
+    const status = response.statusCode ?? 0;
+    const { location } = response.headers;
+    if (!maxRedirects || !REDIRECTS.has(status) || location === undefined) return { status, response, target };
+    // Without an address, the next host is checked as if the internet had named it.
+    const redirectedBy = response.socket.remoteAddress ?? ANYWHERE;
+    // Reading a body that has arrived keeps the connection. Any other may be endless.
+    if (response.complete) response.resume();
+    else response.destroy();
+    if (redirects === maxRedirects) throw new HttpError('BAD_REDIRECT', `redirects more than ${maxRedirects} times`);
+    target = { url: redirected(target.url, location, request), redirectedBy };
+  }
+}
+
+/** Importing these modules takes 20 ms, because that also loads `fetch`. Most runs need neither. */
+export function httpModule({ protocol }: URL): Pick<typeof import('node:http'), 'Agent' | 'request'> {
+  return process.getBuiltinModule(protocol === 'https:' ? 'node:https' : 'node:http');
+}
+
+async function sendGuarded(target: HttpTarget, request: HttpRequest): Promise<IncomingMessage> {
+  try {
+    const route = await request.guard?.(target);
+    return await send(target.url, route, request);
+  } catch (cause) {
+    request.signal.throwIfAborted();
+    if (cause instanceof CodedError) throw cause;
+    const code = codeOf(cause) ?? (cause as Error).message;
+    const message = /CERT|UNABLE_TO_VERIFY/.test(code)
+      ? `has a certificate that this machine does not trust (${code})`
+      : `cannot be reached (${code})`;
+    throw new HttpError('UNREACHABLE', message, { cause, redirectHost: target.redirectedBy && target.url.host });
+  }
+}
+
+function send(url: URL, route: Route | undefined, request: HttpRequest): Promise<IncomingMessage> {
+  const { signal, method, headers, body, ca } = request;
+  const options: RequestOptions = {
+    method,
+    // Node adds no length to a DELETE.
+    headers: { 'user-agent': USER_AGENT, ...headers, ...(body && { 'content-length': body.length }) },
+    agent: route?.agent ?? false,
+    ...(route && connectingTo(route)),
+    ...(url.protocol === 'https:' && { secureContext: clientTls({ ca }) }),
+  };
+  return new Promise((resolve, reject) => {
+    signal.throwIfAborted();
+    let isAnswered = false;
+    const asked = httpModule(url).request(url, options, (response) => {
+      isAnswered = true;
+      // The caller sees errors when it reads the body, which may be later.
+      response.on('error', () => {});
+      resolve(response);
+    });
+    // The option `signal` would stay attached to the connection when another request uses it.
+    const abort = () => asked.destroy(signal.reason);
+    signal.addEventListener('abort', abort);
+    asked.on('error', (error) => {
+      // The server may have closed an idle connection just as we used it.
+      const isStale = asked.reusedSocket && codeOf(error) === 'ECONNRESET' && !isAnswered;
+      if (isStale) resolve(send(url, route, request));
+      else reject(error);
+    });
+    asked.on('close', () => {
+      signal.removeEventListener('abort', abort);
+      // If the server switches to another protocol, Node closes the connection and reports nothing else.
+      if (!isAnswered) reject(new HttpError('NO_REPLY', 'closed the connection without a reply'));
+    });
+    asked.end(body);
+  });
+}
+
+function connectingTo({ addresses }: Route): Pick<TcpSocketConnectOpts, 'lookup' | 'autoSelectFamilyAttemptTimeout'> {
+  const [first] = addresses;
+  return {
+    lookup: (_name, { all }, found) => (all ? found(null, [...addresses]) : found(null, first.address, first.family)),
+    autoSelectFamilyAttemptTimeout: ATTEMPT_MS,
+  };
+}
+
+function redirected(from: URL, location: string, { mayDowngrade }: HttpRequest): URL {
+  // Node reads headers as Latin-1, and some servers do not escape the UTF-8 of a name.
+  const escaped = location.replaceAll(/[\x80-\xff]/g, (byte) => `%${byte.charCodeAt(0).toString(16)}`);
+  const to = URL.parse(escaped, from.href);
+  if (to?.protocol !== 'http:' && to?.protocol !== 'https:') {
+    throw new HttpError('BAD_REDIRECT', 'redirects to an address that is not HTTP or HTTPS');
+  }
+  // The query may contain a passkey.
+  if (from.protocol === 'https:' && to.protocol === 'http:' && !mayDowngrade) {
+    throw new HttpError('BAD_REDIRECT', 'redirects from HTTPS to HTTP, where others could read and change the data');
+  }
+  return to;
+}

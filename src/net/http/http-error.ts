@@ -1,0 +1,31 @@
+import { CodedError } from '../../runtime/coded-error.ts';
+
+export type HttpErrorCode =
+  /** The look-up, the connection or TLS failed. The cause is the system's error. */
+  | 'UNREACHABLE'
+  /** The server closed the connection without a reply. */
+  | 'NO_REPLY'
+  | 'TIMED_OUT'
+  /** There are too many redirects, or one leads to another protocol. */
+  | 'BAD_REDIRECT'
+  | 'TOO_LARGE'
+  /** The body broke off. The cause is the system's error. */
+  | 'INCOMPLETE'
+  /** The body cannot be decompressed, or is too large then. */
+  | 'BAD_ENCODING';
+
+/** A request failed. The message lacks its subject, so that the caller can name the server: `sends more than 9 bytes`. */
+export class HttpError extends CodedError<HttpErrorCode> {
+  override readonly name = 'HttpError';
+  /** With UNREACHABLE: the host that cannot be reached, if a redirect has named it. */
+  readonly redirectHost: string | undefined;
+
+  constructor(
+    code: HttpErrorCode,
+    message: string,
+    options: ErrorOptions & { redirectHost?: string | undefined } = {},
+  ) {
+    super(code, message, options);
+    this.redirectHost = options.redirectHost;
+  }
+}

@@ -1,4 +1,3 @@
-import { hostname } from 'node:os';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { deriveKey } from '../../cluster/transport/member-key.ts';
@@ -240,7 +239,8 @@ export class ContentOffers {
 
   #offerOf({ content, run }: Offered, to: readonly string[]): Offer {
     const { infoHash, name, size, latest } = content;
-    return { kind: 'offer', infoHash, name, size, to, port: this.#options.port, from: hostname(), run, ...latest?.() };
+    const from = this.#options.discovery.network.machine.hostname();
+    return { kind: 'offer', infoHash, name, size, to, port: this.#options.port, from, run, ...latest?.() };
   }
 }
 

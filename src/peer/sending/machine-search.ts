@@ -1,6 +1,5 @@
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
-import { isOwnAddress } from '../../net/address-kind.ts';
 import type { Timer } from '../../runtime/clock.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { Discovery } from '../discovery/discovery.ts';
@@ -114,7 +113,7 @@ export class MachineSearch {
     if (!isAddress(target)) return answersTo(hello, target);
     if (isSameAddress(mailbox.host, target)) return true;
     // Elsewhere, many machines have the same address, such as that of a bridge for containers.
-    const isUnique = this.isOnLink(target) && !isOwnAddress(target);
+    const isUnique = this.isOnLink(target) && !this.#options.discovery.network.isOwnAddress(target);
     return isUnique && hello.addresses.some((address) => isSameAddress(address, target));
   }
 

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
-import { addressKind, isOwnAddress } from '../../net/address-kind.ts';
+import { addressKind } from '../../net/address-kind.ts';
 import { programVersion } from '../../runtime/program-version.ts';
 import { Quota } from '../../runtime/quota.ts';
 import { RecentMap } from '../../runtime/recent-map.ts';
@@ -52,11 +52,12 @@ export class OfferListener {
   readonly #calledAtMs = new RecentMap<string, number>(MAX_SEEKERS);
   /** The hosts that a meeting has named. */
   readonly #introduced = new RecentMap<string, true>(MAX_SEEKERS);
-  readonly #answers = new Quota(ANSWERS);
+  readonly #answers: Quota;
   #mailbox: RequestSocket | undefined;
 
   constructor(options: OfferListenerOptions) {
     this.#options = options;
+    this.#answers = new Quota(ANSWERS, options.scope.clock);
     this.#network = options.discovery.network;
     const { name, folder } = options.machine;
     const machine = createHash('sha256').update(`${name}\n${folder}`).digest().subarray(0, TOKEN_BYTES);
@@ -139,6 +140,6 @@ export class OfferListener {
    * others on the same machine, so it ignores only its own messages.
    */
   #isFromHere(port: number, host: string): boolean {
-    return isOwnAddress(host) && (!this.#network.isForThisMachine || port === this.#options.port);
+    return this.#network.isOwnAddress(host) && (!this.#network.isForThisMachine || port === this.#options.port);
   }
 }

@@ -19,6 +19,8 @@ export const MAX_FAILURES = 5;
 /** Finds instances to ask. */
 export interface InstanceFinder {
   readonly scope?: Scope;
+  /** By default, requests go to the real network. */
+  readonly httpGet?: typeof httpGet;
   /** Ends all requests. */
   readonly signal: AbortSignal;
   /** @throws {TrackerError} NO_TRACKER, STOPPED */
@@ -121,7 +123,11 @@ async function ask<Answer>(finder: InstanceFinder, path: string, schema: z.ZodTy
     let reply: HttpReply;
     try {
       const limits = { maxBytes: MAX_ANSWER_BYTES, timeoutMs: API_TIMEOUT_MS, follow: refuseRedirect };
-      reply = await httpGet(`http://${at}${path}`, { ...limits, scope: finder.scope, signal: finder.signal });
+      reply = await (finder.httpGet ?? httpGet)(`http://${at}${path}`, {
+        ...limits,
+        scope: finder.scope,
+        signal: finder.signal,
+      });
     } catch (error) {
       const { code } = error as TrackerError;
       finder.forget(endpoint);

@@ -25,10 +25,11 @@ export class PrivateReceiver {
   /** An invitation may come from several addresses. Each is tried, by invitation and address, and the first that answers stays. */
   readonly #tried = new Set<string>();
   readonly #answered = new Set<string>();
-  readonly #pairings = new Allowance(PAIRINGS);
+  readonly #pairings: Allowance;
 
   constructor(options: VisitOptions) {
     this.#options = options;
+    this.#pairings = new Allowance(PAIRINGS, options.scope.clock);
   }
 
   invited(invitation: Offer, host: string, calledAs: string): void {

@@ -82,7 +82,7 @@ export class PrivateSender {
   );
   /** In the order in which they joined. */
   readonly #guests = new Set<Guest>();
-  readonly #pairings = new Allowance(PAIRINGS);
+  readonly #pairings: Allowance;
   /** New for each run, so that nothing that a machine has learned in an earlier one gets it a byte. */
   readonly #pass: Uint8Array;
   readonly #key: TlsKey;
@@ -94,6 +94,7 @@ export class PrivateSender {
     const scope = options.peer.scope.child();
     this.#scope = scope;
     this.#options = options;
+    this.#pairings = new Allowance(PAIRINGS, scope.clock);
     this.id = scope.random.bytes(INFO_HASH_BYTES);
     this.#pass = scope.random.bytes(NONCE_BYTES);
     this.#key = keyOfPass(this.#pass, options.content.infoHash);

@@ -16,15 +16,18 @@ const INVITATION = randomBytes(20);
 
 /** Returns the sender's end of a new channel, and the recipient's. */
 async function channels(t: TestContext, senders: MemberKey | null = null, recipients = senders) {
+  const { scope } = testScope(t);
   const network = new MemoryPeerNetwork();
   const transport = network.transport('sender');
-  const pskTls = new PskTls(transport);
-  const incoming = new IncomingHandshakes(() => undefined, pskTls);
+  const pskTls = new PskTls(transport, scope);
+  const incoming = new IncomingHandshakes(() => undefined, pskTls, scope);
   const accepted = Promise.withResolvers<TlsLink>();
   pskTls.listen(channelKey(senders, INVITATION), accepted.resolve);
   const listener = await transport.listen('sender', 0, (link) => incoming.enter(link));
-  const dialed = new PskTls(network.transport('recipient')).connect(listener, channelKey(recipients, INVITATION));
-  const { scope } = testScope(t);
+  const dialed = new PskTls(network.transport('recipient'), scope).connect(
+    listener,
+    channelKey(recipients, INVITATION),
+  );
   return (await Promise.all([accepted.promise, dialed])).map((link) => new Channel(link, 600_000, scope));
 }
 
@@ -71,10 +74,10 @@ describe('The short code', () => {
   });
 
   it('can be tried only a limited number of times', (t) => {
-    const clock = t.mock.method(performance, 'now', () => 0);
-    const pairings = new Allowance(PAIRINGS);
+    const { clock } = testScope(t);
+    const pairings = new Allowance(PAIRINGS, clock);
     const granted = (nowMs: number) => {
-      clock.mock.mockImplementation(() => nowMs);
+      clock.tick(nowMs - clock.now());
       return Array.from({ length: 1_000 }, () => pairings.take()).filter(Boolean).length;
     };
     assert.deepEqual([0, 15_000, 1e9].map(granted), [100, 3, 100]);

@@ -7,30 +7,38 @@ import { type Answers, type CallMessage, END, movedWith, type ThreadMessage, toS
  * @param end releases everything when the thread must end; calls still without an answer then fail
  */
 export function answerCalls<Offered>(answers: Answers<Offered>, end: () => Promise<void> | void = () => {}): void {
-  const functions = answers as Readonly<Record<string, (...parameters: readonly unknown[]) => unknown>>;
   parentPort!.on('message', async (message: CallMessage | typeof END) => {
     if (message === END) {
       await end();
       process.exit();
     }
-    const { id, name, parameters } = message;
-    if (id === undefined) {
-      await functions[name](...parameters);
-      return;
-    }
-    let answer: ThreadMessage<never>;
-    try {
-      answer = { type: 'result', id, result: await functions[name](...parameters) };
-    } catch (error) {
-      answer = { type: 'error', id, error: toSent(error) };
-    }
-    post(answer, answer.type === 'result' ? movedWith(answer.result) : []);
+    await answerCall(answers, message, post);
   });
   // The `error` event of a thread can arrive before messages that the thread sent earlier. This message cannot.
   process.once('uncaughtException', (error) => {
     reportFailure(error);
     process.exit(1);
   });
+}
+
+/** Runs one call and sends its answer. @throws the error of a call whose caller waits for no answer */
+export async function answerCall(
+  answers: object,
+  { id, name, parameters }: CallMessage,
+  send: (answer: ThreadMessage<never>, transfer: ArrayBuffer[]) => void,
+): Promise<void> {
+  const functions = answers as Readonly<Record<string, (...parameters: readonly unknown[]) => unknown>>;
+  if (id === undefined) {
+    await functions[name](...parameters);
+    return;
+  }
+  let answer: ThreadMessage<never>;
+  try {
+    answer = { type: 'result', id, result: await functions[name](...parameters) };
+  } catch (error) {
+    answer = { type: 'error', id, error: toSent(error) };
+  }
+  send(answer, answer.type === 'result' ? movedWith(answer.result) : []);
 }
 
 /** Sends something that is not an answer to the thread that started this one, without copying the buffers in `transfer`. */

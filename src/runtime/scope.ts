@@ -2,6 +2,7 @@ import { setMaxListeners } from 'node:events';
 import { type Clock, SYSTEM_CLOCK, type Timer } from './clock.ts';
 import { CodedError } from './coded-error.ts';
 import { Logger, SILENT } from './logger.ts';
+import type { Machine } from './machine.ts';
 import { type RandomSource, SYSTEM_RANDOM } from './random-source.ts';
 
 /** What a scope passes on to all below it. */
@@ -9,6 +10,8 @@ export interface Environment {
   readonly clock: Clock;
   readonly random: RandomSource;
   readonly logger: Logger;
+  /** By default the real one. Read it with `machineOf`. */
+  readonly machine?: Machine;
 }
 
 /** The default reason of a scope's signal. It has the name and the code of Node's own aborts. */

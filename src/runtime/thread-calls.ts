@@ -1,5 +1,5 @@
-import { MessagePort, type Worker } from 'node:worker_threads';
-import { startThread } from './start-thread.ts';
+import { MessagePort } from 'node:worker_threads';
+import { type Machine, type StartedThread, THIS_MACHINE } from './machine.ts';
 import {
   type CallMessage,
   END,
@@ -16,6 +16,8 @@ import { systemName } from './thread-seconds.ts';
 export interface ThreadOptions<Notice> {
   /** For a thread that lives as long as its instance, and whose load operators see (thread-seconds.ts). At most 12 characters. */
   readonly name?: string;
+  /** By default the real one. */
+  readonly machine?: Machine;
   readonly workerData?: unknown;
   /** Ports in `workerData`. */
   readonly transfer?: readonly MessagePort[];
@@ -49,12 +51,13 @@ export class ThreadCalls<Offered extends Functions<Offered>, Notice = never> {
   /** Resolves when the thread fails, or ends without being told to. */
   readonly failed: Promise<Error>;
   readonly #entry: URL;
+  readonly #machine: Machine;
   readonly #options: ThreadOptions<Notice>;
   readonly #fail: (error: Error) => void;
   readonly #exited = Promise.withResolvers<void>();
   /** Calls without an answer so far. Callers limit their number where it can grow. */
   readonly #open = new Map<number, PromiseWithResolvers<unknown>>();
-  #worker: Worker | undefined;
+  #worker: StartedThread | undefined;
   #nextId = 1;
   /** Why the thread answers no more calls. */
   #ended: Error | undefined;
@@ -62,6 +65,7 @@ export class ThreadCalls<Offered extends Functions<Offered>, Notice = never> {
 
   constructor(entry: URL, options: ThreadOptions<Notice>) {
     this.#entry = entry;
+    this.#machine = options.machine ?? THIS_MACHINE;
     this.#options = options;
     const { promise, resolve } = Promise.withResolvers<Error>();
     this.failed = promise;
@@ -119,9 +123,9 @@ export class ThreadCalls<Offered extends Functions<Offered>, Notice = never> {
     if (!worker) return;
     // Let the thread exit by itself if possible. Stopping it while it loads a native module would crash the process.
     worker.postMessage(END);
-    const late = graceMs === undefined ? undefined : setTimeout(() => void worker.terminate(), graceMs);
+    const late = graceMs === undefined ? undefined : this.#machine.clock.after(graceMs, () => worker.terminate());
     await this.#exited.promise;
-    clearTimeout(late);
+    late?.cancel();
   }
 
   #post(message: CallMessage): void {
@@ -129,10 +133,10 @@ export class ThreadCalls<Offered extends Functions<Offered>, Notice = never> {
     this.#thread().postMessage(message, [...portsIn(message.parameters), ...message.parameters.flatMap(movedWith)]);
   }
 
-  #thread(): Worker {
+  #thread(): StartedThread {
     if (this.#worker) return this.#worker;
     const { name, workerData, transfer = [], toError, isBusy = false } = this.#options;
-    const worker = startThread(this.#entry, {
+    const worker = this.#machine.startThread(this.#entry, {
       ...(name !== undefined && { name: systemName(name) }),
       workerData,
       transferList: [...transfer],

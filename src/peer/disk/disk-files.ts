@@ -56,6 +56,8 @@ export interface DiskFilesOptions {
   readonly calls?: FileCalls;
   /** Throws if no file may be created now. */
   readonly beforeCreating?: () => void;
+  /** `Clock.now` of the machine. Default: the system's. */
+  readonly now?: () => number;
 }
 
 /** System calls that Node does not offer (linux-file-calls.ts). */
@@ -112,7 +114,7 @@ export class DiskFiles implements FileLayer {
     this.#copies = options.copies;
     this.#calls = calls;
     this.#folder = openFolder(folder, createsFolder);
-    this.#folders = new RealFolders(this.#folder, follows);
+    this.#folders = new RealFolders(this.#folder, follows, options.now);
     this.#inside = this.#folder.endsWith(sep) ? this.#folder : this.#folder + sep;
   }
 

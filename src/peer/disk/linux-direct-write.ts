@@ -1,6 +1,7 @@
 import { constants } from 'node:fs';
 import koffi from 'koffi';
 import { nativeCall } from '../../net/linux/native-calls.ts';
+import { SYSTEM_CLOCK } from '../../runtime/clock.ts';
 import { areZeros, MIN_HOLE_BYTES, writeAll } from './holes.ts';
 
 // Writes that bypass the page cache (O_DIRECT). They take a fraction of the processor time, and do not push the user's other files out of
@@ -34,7 +35,7 @@ export class DirectWrites {
   /** Never decreases again once it exceeds MOST_LAG_MS. */
   #lagMs = 0;
 
-  constructor(now = () => performance.now()) {
+  constructor(now = SYSTEM_CLOCK.now) {
     this.#now = now;
   }
 

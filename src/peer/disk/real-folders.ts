@@ -1,5 +1,6 @@
 import { lstatSync, mkdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { SYSTEM_CLOCK } from '../../runtime/clock.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
 import { requireFolder } from './disk-errors.ts';
 import type { FilePath, FollowedLinks } from './file-layer.ts';
@@ -21,6 +22,7 @@ interface FileInFolder {
  * system's error.
  */
 export class RealFolders {
+  readonly #now: () => number;
   readonly #top: string;
   readonly #follows: FollowedLinks | undefined;
   /** Folders that were checked since `#lookedAtMs` and are not links. */
@@ -29,7 +31,8 @@ export class RealFolders {
   readonly #missing = new LazySet<string>();
   #lookedAtMs = 0;
 
-  constructor(top: string, follows?: FollowedLinks) {
+  constructor(top: string, follows?: FollowedLinks, now = SYSTEM_CLOCK.now) {
+    this.#now = now;
     this.#top = top;
     this.#follows = follows;
   }
@@ -41,7 +44,7 @@ export class RealFolders {
 
   /** Returns whether all folders of the file's path exist. */
   has({ path, folder }: FileInFolder): boolean {
-    const now = performance.now();
+    const now = this.#now();
     if (now - this.#lookedAtMs >= LOOK_MS) {
       this.forget();
       this.#lookedAtMs = now;

@@ -1,4 +1,5 @@
 import { fileSpans } from '../../bittorrent/content-layout.ts';
+import { SYSTEM_CLOCK } from '../../runtime/clock.ts';
 import type { FileRange } from '../base/transport/peer-transport.ts';
 import { DiskFiles } from '../disk/disk-files.ts';
 import { readContent } from './content-reader.ts';
@@ -41,13 +42,15 @@ export class CachedFiles {
   }
 
   /** @returns undefined if the content has too many files or its folder does not exist */
-  static open(content: PlacedContent): CachedFiles | undefined {
+  static open(content: PlacedContent, now = SYSTEM_CLOCK.now): CachedFiles | undefined {
     const { sha1, folder, metainfo, savedAs, renamed, follows, copies, parts } = content;
     const { files } = infoSavedAs(readMetainfo(metainfo).info, savedAs, renamed);
     if (files.length > MAX_CACHED_FILES) return undefined;
     const read = (fd: number, into: Uint8Array, offset: number) => calls!.readCached(fd, into, offset);
-    const disk = unlessFileError(() => new DiskFiles({ folder, follows, copies, readOnly: true, calls: { read } }));
-    return disk && new CachedFiles(disk, new SealedFiles(files, disk, new PartNames(files, sha1, parts)));
+    const disk = unlessFileError(
+      () => new DiskFiles({ folder, follows, copies, readOnly: true, calls: { read }, now }),
+    );
+    return disk && new CachedFiles(disk, new SealedFiles(files, disk, new PartNames(files, sha1, parts), now));
   }
 
   private constructor(disk: DiskFiles, files: SealedFiles) {

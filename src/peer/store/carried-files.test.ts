@@ -8,17 +8,19 @@ import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { makeTorrent } from './create-torrent/make-torrent.ts';
 import { readMetainfo } from './local-metainfo.ts';
 import { Storage } from './storage.ts';
+import { inProcessScope } from './testing/in-process-machine.ts';
 
 const PIECE = 16_384;
 
 /** Shares the files a, b and c of one piece each, and saves `a` anew. `meanwhile` is saved between the hashing and the opening. */
 async function secondVersion(t: TestContext, meanwhile: string) {
-  const [storage, top] = [new Storage(temporaryFolder()), join(temporaryFolder(), 'top')];
+  const scope = inProcessScope();
+  const [storage, top] = [new Storage(temporaryFolder(), scope), join(temporaryFolder(), 'top')];
   t.after(() => storage.close());
   storage.listen({ has: () => true });
   const save = (name: string) => writeFileSync(join(top, name), randomBytes(PIECE));
   const share = async (beforeOpening = () => {}) => {
-    const { metainfo, folder, states } = await makeTorrent(top, { pieceLength: PIECE });
+    const { metainfo, folder, states } = await makeTorrent(top, { pieceLength: PIECE, scope });
     const content = { sha1: formatInfoHash(readMetainfo(metainfo).info.infoHash), folder, metainfo };
     beforeOpening();
     return { content, ...(await storage.open({ ...content, hashed: { states } }, 3)) };

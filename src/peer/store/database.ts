@@ -1,4 +1,5 @@
 import type { DatabaseSync, StatementSync } from 'node:sqlite';
+import { type Clock, SYSTEM_CLOCK } from '../../runtime/clock.ts';
 import { closeQuietly, openSqliteFile, type SqliteFormat, storageError } from '../../runtime/sqlite-file.ts';
 import type { RenamedPaths } from '../disk/disk-names.ts';
 import type { FollowedLinks } from '../disk/file-layer.ts';
@@ -222,6 +223,7 @@ export interface ContentChange {
 export class PeerDatabase {
   readonly path: string;
   readonly #db: DatabaseSync;
+  readonly #clock: Clock;
   readonly #statements = new Map<string, StatementSync>();
   /** Defined during `rememberingRows`. By sha1; any write empties it. */
   #rows: Map<string, ContentRow> | undefined;
@@ -230,12 +232,13 @@ export class PeerDatabase {
    * Opens the database at `path`, and creates it if it does not exist.
    * @throws {StorageError} if the file belongs to another program or a newer version, is corrupt, or cannot be written
    */
-  static open(path: string): PeerDatabase {
-    return new PeerDatabase(path, openSqliteFile(path, PEER_FORMAT));
+  static open(path: string, clock = SYSTEM_CLOCK): PeerDatabase {
+    return new PeerDatabase(path, openSqliteFile(path, PEER_FORMAT), clock);
   }
 
-  private constructor(path: string, db: DatabaseSync) {
+  private constructor(path: string, db: DatabaseSync, clock: Clock) {
     this.path = path;
+    this.#clock = clock;
     this.#db = db;
   }
 
@@ -369,7 +372,7 @@ export class PeerDatabase {
     this.#transaction(() => {
       const add = `INSERT INTO CONTENT (sha1, folder, clean, added) VALUES (?, ?, 0, ?)
         ON CONFLICT (sha1) DO UPDATE SET folder = excluded.folder`;
-      this.#run(add, sha1, folder, Date.now());
+      this.#run(add, sha1, folder, this.#clock.unixMs());
       this.#run('INSERT OR REPLACE INTO TORRENT VALUES (?, ?)', sha1, metainfo);
       if (paths) this.#run('UPDATE CONTENT SET renamed = ? WHERE sha1 = ?', paths, sha1);
       if (!saved) return;
@@ -460,10 +463,10 @@ export class PeerDatabase {
   }
 
   /** Makes changes that survive a power cut only after the next other change, or after `close`. Their order is kept. */
-  withoutSyncs(act: () => void): void {
+  withoutSyncs<Result>(act: () => Result): Result {
     this.#guard(() => this.#db.exec('PRAGMA synchronous = NORMAL'));
     try {
-      act();
+      return act();
     } finally {
       this.#guard(() => this.#db.exec('PRAGMA synchronous = FULL'));
     }

@@ -8,6 +8,7 @@ import { encodeInfo, encodeMetainfo, planContent } from '../../bittorrent/metain
 import { loadNative } from '../../net/platform.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { LARGE_CONTENT_BYTES, Storage } from './storage.ts';
+import { inProcessScope } from './testing/in-process-machine.ts';
 
 const PIECE = 1024 * 1024;
 const direct = await loadNative(() => import('../disk/linux-direct-write.ts'));
@@ -18,7 +19,7 @@ test('a piece of a large content bypasses the page cache if nobody will read it 
   const layout = planContent('content', [{ path: [], length: LARGE_CONTENT_BYTES }], { pieceLength: PIECE });
   const info = encodeInfo(layout, new Uint8Array(20 * layout.pieceCount), { isPrivate: false });
   const [sha1, folder] = [hash('sha1', info), temporaryFolder()];
-  const storage = new Storage(temporaryFolder());
+  const storage = new Storage(temporaryFolder(), inProcessScope());
   await storage.open({ sha1, folder, metainfo: encodeMetainfo(info) }, layout.pieceCount);
   const bytes = randomFillSync(storage.allocatorOf(sha1)(PIECE)[0]);
   const isRight = await storage

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { TestClock } from '../../runtime/testing/test-clock.ts';
 import { PeerDatabase } from './database.ts';
 import { type EarlierQuery, earlierBlob } from './earlier-blob.ts';
 import { testContent } from './testing/test-content.ts';
@@ -9,14 +10,14 @@ import { testContent } from './testing/test-content.ts';
 type Secrecy = Omit<Parameters<typeof testContent>[1], 'pieceLength'>;
 
 function scene(t: TestContext) {
-  const database = PeerDatabase.open(join(temporaryFolder(), 'peer.db'));
+  const clock = new TestClock();
+  const database = PeerDatabase.open(join(temporaryFolder(), 'peer.db'), clock);
   t.after(() => database.close());
-  t.mock.timers.enable({ apis: ['Date'] });
   return {
     /** Its manifest is its name. */
     add(name: string, secrecy: Secrecy = {}, folder = '/downloads'): string {
-      t.mock.timers.tick(1);
-      const { sha1, metainfo } = testContent([{ path: [], length: Date.now() }], { pieceLength: 16_384, ...secrecy });
+      clock.tick(1);
+      const { sha1, metainfo } = testContent([{ path: [], length: clock.now() }], { pieceLength: 16_384, ...secrecy });
       database.saveContent({ sha1, folder, metainfo }, { name, isShared: false });
       database.saveManifest(sha1, 'hash', Buffer.from(name));
       return sha1;

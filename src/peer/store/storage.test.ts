@@ -1,11 +1,17 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { Logger } from '../../runtime/logger.ts';
+import { Scope } from '../../runtime/scope.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { TestClock } from '../../runtime/testing/test-clock.ts';
 import { ThreadCalls } from '../../runtime/thread-calls.ts';
+import { PEER_FILE, PeerDatabase } from './database.ts';
 import { hashOfPiece } from './piece-hash.ts';
 import { SMALL_CONTENT_BYTES, Storage } from './storage.ts';
+import { InProcessMachine, inProcessScope } from './testing/in-process-machine.ts';
 import { testContent } from './testing/test-content.ts';
 
 const PIECE = 16 * 1024;
@@ -15,7 +21,8 @@ test('the log of a peer says how much of a content is there when it opens', asyn
   const folder = temporaryFolder();
   const log = join(temporaryFolder(), 'log');
   for (let run = 0; run < 2; run++) {
-    const storage = new Storage(join(folder, 'data'), { level: 'info', format: 'text', fd: openSync(log, 'a') });
+    const logger = new Logger({ level: 'info', format: 'text', fd: openSync(log, 'a') });
+    const storage = new Storage(join(folder, 'data'), Scope.root({ logger }));
     await storage.open({ sha1, folder, metainfo }, info.pieceCount);
     const bytes = new Uint8Array(new SharedArrayBuffer(PIECE));
     bytes.set(piece(0));
@@ -34,7 +41,7 @@ async function callsToPut(t: TestContext, length: number): Promise<string[]> {
   const pieceLength = 16 * PIECE;
   const { sha1, metainfo, info, piece } = testContent([{ path: [], length }], { pieceLength });
   const folder = temporaryFolder();
-  const storage = new Storage(join(folder, 'data'));
+  const storage = new Storage(join(folder, 'data'), inProcessScope());
   t.after(() => storage.close());
   const { mock } = t.mock.method(ThreadCalls.prototype, 'call');
   await storage.open({ sha1, folder, metainfo }, info.pieceCount);
@@ -58,4 +65,48 @@ test('a small content needs no thread to verify its pieces', async (t) => {
 
 test('pieces that arrive together take one call to verify them, and one to write them', async (t) => {
   assert.deepEqual(await callsToPut(t, 2 * SMALL_CONTENT_BYTES), ['open', 'load', 'verify', 'put']);
+});
+
+/** Returns a store that has written the first of three pieces, and has not ended its group. */
+async function withOnePiece() {
+  const { sha1, metainfo, info, piece } = testContent([{ path: [], length: 3 * PIECE }], { pieceLength: PIECE });
+  const content = { sha1, metainfo, folder: temporaryFolder() };
+  const data = temporaryFolder();
+  const clock = new TestClock();
+  const machine = new InProcessMachine({ clock });
+  const scope = Scope.root({ clock, machine });
+  const storage = new Storage(data, scope);
+  await storage.open(content, info.pieceCount);
+  await storage.put(sha1, 0, piece(0), hashOfPiece(info, 0));
+  const rows = () => {
+    const database = PeerDatabase.open(join(data, PEER_FILE));
+    const chunks = database.chunks(sha1);
+    database.close();
+    return chunks;
+  };
+  return { storage, scope, machine, clock, rows, sha1 };
+}
+
+test('a store outlives the tasks of its scope, then saves its chunks and leaves nothing running', async () => {
+  const { storage, scope, machine, clock, rows, sha1 } = await withOnePiece();
+  const task = scope.child().run(async (signal) => {
+    await once(signal, 'abort');
+    await storage.read(sha1, 0, new Uint8Array(new SharedArrayBuffer(PIECE)));
+    return await storage.check(sha1, 0);
+  });
+  await scope.close();
+  assert.equal(await task, true);
+  assert.deepEqual(rows(), [0]);
+  assert.equal(machine.threads.size, 0);
+  assert.equal(clock.pendingTimers, 0);
+  await storage.close();
+});
+
+test('a store whose threads have died saves nothing more, and fails instead of waiting', async () => {
+  const { storage, machine, clock, rows, sha1 } = await withOnePiece();
+  await machine.kill();
+  await assert.rejects(storage.check(sha1, 0), { code: 'STORE_CLOSED' });
+  await assert.rejects(storage.close(), { code: 'STORE_CLOSED' });
+  assert.equal(clock.pendingTimers, 0);
+  assert.deepEqual(rows(), []);
 });

@@ -1,7 +1,8 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { type ContentLayout, fileAt } from '../../bittorrent/content-layout.ts';
 import { loadNative } from '../../net/platform.ts';
-import { type LogSettings, SILENT } from '../../runtime/logger.ts';
+import type { Clock } from '../../runtime/clock.ts';
+import { Logger, type LogSettings, SILENT } from '../../runtime/logger.ts';
+import { machineOf } from '../../runtime/machine.ts';
 import { Scope } from '../../runtime/scope.ts';
 import { inTurns, type Steps } from '../../runtime/steps.ts';
 import { ThreadCalls } from '../../runtime/thread-calls.ts';
@@ -42,7 +43,7 @@ import {
   type WritingCalls,
   type WritingThreadOptions,
 } from './threads/storage-messages.ts';
-import { endIdleThreads, expectWork, lease, withLease } from './threads/thread-pool.ts';
+import { expectWork, lease, poolOf, withLease } from './threads/thread-pool.ts';
 
 /** The coarsest clock that file systems use for the time of a change (Linux before 6.13 with HZ=100). */
 const CLOCK_TICK_MS = 10;
@@ -80,8 +81,12 @@ export const CHANGES: ReadonlySet<string> = new Set(['CHANGED', 'MISSING', 'TOO_
  * Every method throws `StoreError` with the code of the original error.
  */
 export class Storage {
+  /** Not a child of the owner's scope, whose other children need the store while they close. */
+  readonly #scope: Scope;
+  /** The clock that gives files their times. */
+  readonly #fileClock: Clock;
   readonly #writing: ThreadCalls<WritingCalls>;
-  readonly #hashing = new PieceHashing();
+  readonly #hashing: PieceHashing;
   readonly #reading: Reading;
   readonly #stages = new Set<Stage>();
   readonly #layouts = new Map<string, ContentLayout>();
@@ -89,7 +94,7 @@ export class Storage {
   readonly #writes = new Map<string, Batches<VerifiedChunk, void>>();
   /** Contents with files that changed since they were sealed, by sha1. */
   readonly #changed = new Map<string, ChangedFiles>();
-  readonly #idle = new IdleFiles((sha1) => this.#forgetFiles(sha1));
+  readonly #idle: IdleFiles;
   readonly #listeners = new Set<StorageListener>();
   /** Undefined until a large download needs it. */
   #hugePages: typeof import('../disk/linux-huge-pages.ts') | undefined;
@@ -97,19 +102,29 @@ export class Storage {
   #ownChanges = 0;
   /** Time of the last write to any content. */
   #wroteMs = Number.NEGATIVE_INFINITY;
+  #closing: Promise<void> | undefined;
 
   /**
    * @param dataFolder contains `peer.db`; both are created if they do not exist
-   * @param logging how the threads log; by default they do not
+   * @param owner closes the store once its own tasks and children have ended
    */
-  constructor(dataFolder: string, owner: Scope | LogSettings = SILENT) {
-    const logging = owner instanceof Scope ? owner.logger.settings : owner;
-    this.#reading = new Reading(logging);
+  constructor(dataFolder: string, given: Scope | LogSettings = SILENT) {
+    const owner = given instanceof Scope ? given : Scope.root({ logger: new Logger(given) });
+    const scope = Scope.root(owner.environment);
+    const machine = machineOf(scope);
+    this.#scope = scope;
+    this.#fileClock = machine.clock;
+    this.#hashing = new PieceHashing(scope.child());
+    this.#reading = new Reading(scope.child());
+    this.#idle = new IdleFiles(scope, (sha1) => this.#forgetFiles(sha1));
     this.#writing = new ThreadCalls(workerUrl('./threads/writing-thread', import.meta.url), {
-      workerData: { dataFolder, logging } satisfies WritingThreadOptions,
+      machine,
+      workerData: { dataFolder, logging: scope.logger.settings } satisfies WritingThreadOptions,
       toError: toStoreError,
     });
     this.#writing.start();
+    // An earlier caller of `close` gets its error.
+    owner.defer(() => this.#closing?.catch(() => {}) ?? this.close());
   }
 
   listen(listener: StorageListener): void {
@@ -140,7 +155,8 @@ export class Storage {
     this.#reading.open(content, states);
     const layout = infoSavedAs(readMetainfo(content.metainfo).info, savedAs, renamed);
     this.#layouts.set(content.sha1, layout);
-    if (!bitfields.have.isFull && !wanted.hashed && layout.size > SMALL_CONTENT_BYTES) expectWork('pieces');
+    if (!bitfields.have.isFull && !wanted.hashed && layout.size > SMALL_CONTENT_BYTES)
+      expectWork(this.#scope, 'pieces');
     this.#learn(sha1, news);
     if (!bitfields.have.isFull && layout.size >= LARGE_CONTENT_BYTES) {
       this.#hugePages ??= await loadNative(() => import('../disk/linux-huge-pages.ts'));
@@ -186,7 +202,7 @@ export class Storage {
   async saveManifest(sha1: string, bytes: Uint8Array): Promise<string> {
     const staged = this.staged(sha1);
     if (staged && (await staged.isStaged())) return await staged.saveManifest(bytes);
-    const copy = bytes.length > COPIED_BYTES ? await inTurns(copyOf(bytes)) : undefined;
+    const copy = bytes.length > COPIED_BYTES ? await inTurns(copyOf(bytes), this.#scope.clock) : undefined;
     const hash = await this.#writing.call('saveManifest', sha1, moving(copy, copy) ?? bytes);
     for (const listener of this.#listeners) listener.manifestSaved?.(sha1, hash);
     return hash;
@@ -239,7 +255,7 @@ export class Storage {
       this.#idle.used(sha1);
       endWrite();
     }
-    this.#wroteMs = performance.now();
+    this.#wroteMs = this.#fileClock.now();
   }
 
   /** Returns where a content is, which need not be open, with its torrent and its manifest; undefined if there is no such content. */
@@ -278,10 +294,10 @@ export class Storage {
     }
     this.#learn(sha1, news);
     if (notCopied) for (const listener of this.#listeners) listener.applied?.(sha1, notCopied);
-    if (news.states.size > 0) this.#wroteMs = performance.now();
+    if (news.states.size > 0) this.#wroteMs = this.#fileClock.now();
     // Programs may change a file as soon as it is reported complete. Wait, so that their change gets a later time than our write.
-    const waitMs = this.#wroteMs + CLOCK_TICK_MS - performance.now();
-    if (waitMs > 0) await sleep(waitMs);
+    const waitMs = this.#wroteMs + CLOCK_TICK_MS - this.#fileClock.now();
+    if (waitMs > 0) await new Promise<void>((resolve) => this.#fileClock.after(waitMs, resolve));
     return changed;
   }
 
@@ -386,7 +402,7 @@ export class Storage {
   #changedFiles(sha1: string): ChangedFiles {
     let files = this.#changed.get(sha1);
     if (!files) {
-      files = new ChangedFiles({
+      files = new ChangedFiles(this.#scope, {
         layout: this.#layouts.get(sha1)!,
         has: (piece) => this.#listeners.values().some((listener) => listener.has?.(sha1, piece)),
         changed: async (indexes) => {
@@ -401,8 +417,6 @@ export class Storage {
         failed: (error) => {
           for (const listener of this.#listeners) listener.failed?.(sha1, error);
         },
-        now: () => performance.now(),
-        sleep: (ms, signal) => sleep(ms, undefined, { signal }),
       });
       this.#changed.set(sha1, files);
     }
@@ -453,7 +467,7 @@ export class Storage {
 
   /** Refuses a place that no update could change. @param mounts must be mounted */
   async requireUpdatable(place: Place, isAtomic: boolean, mounts: readonly string[]): Promise<void> {
-    await withLease('stage', ({ call }) => call('require', place, isAtomic, mounts));
+    await withLease(this.#scope, 'stage', ({ call }) => call('require', place, isAtomic, mounts));
   }
 
   /**
@@ -461,13 +475,18 @@ export class Storage {
    * @throws IN_USE, BAD_WORK_FOLDER
    */
   async stage(place: Place, retire: StageOptions['retire']): Promise<Stage> {
-    const thread = lease('stage');
+    const thread = lease(this.#scope, 'stage');
     const mounts = await thread.call('lock', place).catch((error) => {
       thread.release();
       throw error;
     });
     const stage: Stage = new Stage({
-      ...{ place, retire, mounts, thread, writing: this.#writing },
+      place,
+      retire,
+      mounts,
+      thread,
+      clock: this.#scope.clock,
+      writing: this.#writing,
       takeOver: async (wanted, pieceCount, { notCopied, carried }) => {
         const { have } = await this.#open({ ...wanted, carried }, pieceCount);
         for (const listener of this.#listeners) listener.applied?.(wanted.sha1, notCopied);
@@ -479,17 +498,21 @@ export class Storage {
     return stage;
   }
 
-  /** Closes all contents cleanly and ends the threads. */
-  async close(): Promise<void> {
+  /** Closes all contents cleanly and ends the threads. May be called more than once. */
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  async #close(): Promise<void> {
     await Promise.allSettled([...this.#stages].map((stage) => stage.release('nothing')));
     for (const writes of this.#writes.values()) writes.flush();
-    this.#idle.close();
-    for (const sha1 of [...this.#changed.keys()]) this.#forgetChanges(sha1);
+    const closed = this.#scope.close();
     try {
       await this.#writing.call('stop');
     } finally {
-      await Promise.all([this.#writing.end(), this.#reading.end(), this.#hashing.end()]);
-      await endIdleThreads();
+      await Promise.all([this.#writing.end(), closed]);
+      await poolOf(this.#scope).endIdleThreads();
     }
   }
 }

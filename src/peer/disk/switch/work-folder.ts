@@ -1,8 +1,8 @@
 import { mkdirSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { withEnding } from '../../../bittorrent/repaired-paths.ts';
 import { PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { syncFolder } from '../../../runtime/sync-to-disk.ts';
 import { codeOf } from '../system-errors.ts';
 import {
@@ -55,10 +55,12 @@ export class WorkFolder {
   readonly versions: VersionFolders;
   readonly #place: Place;
   readonly #calls: SwitchCalls;
+  readonly #scope: Scope;
   readonly #kept: KeptFiles;
 
   /** Creates the folder if it is missing. @throws BAD_WORK_FOLDER */
-  constructor(place: Place, calls: SwitchCalls) {
+  constructor(place: Place, calls: SwitchCalls, scope: Scope) {
+    this.#scope = scope;
     this.#place = place;
     this.#calls = calls;
     this.disks = new WorkDisks(place);
@@ -101,7 +103,8 @@ export class WorkFolder {
   }
 
   /** Returns a free path next to the work folder, such as `scans (replaced 2026-03-31)`. */
-  visiblePath(now = new Date()): string {
+  visiblePath(): string {
+    const now = new Date(this.#scope.clock.unixMs());
     const day = new Date(now.getTime() - now.getTimezoneOffset() * 60_000).toISOString().slice(0, 10);
     for (let number = 1; ; number++) {
       const ending = ` (replaced ${day}${number > 1 ? `, ${number}` : ''})`;
@@ -187,11 +190,11 @@ export class WorkFolder {
       phase = next;
     };
     if (phase === 'begun' && change.leaving.length + change.goneFolders.length > 0) {
-      await despiteChanges(tree, () => steps.remove());
+      await despiteChanges(this.#scope, tree, () => steps.remove());
       reach('removed');
     }
     if (phase === 'added') return;
-    await despiteChanges(tree, () => steps.add());
+    await despiteChanges(this.#scope, tree, () => steps.add());
     reach('added');
   }
 
@@ -265,13 +268,13 @@ export class WorkFolder {
   }
 }
 
-async function despiteChanges(tree: RealTree, step: () => void): Promise<void> {
+async function despiteChanges(scope: Scope, tree: RealTree, step: () => void): Promise<void> {
   for (const pauseMs of PAUSES_MS) {
     try {
       return step();
     } catch (error) {
       if (!SURPRISES.has(codeOf(error))) throw error;
-      await sleep(pauseMs);
+      await scope.sleep(pauseMs);
       tree.forget();
     }
   }

@@ -1,4 +1,5 @@
 import type { BigIntStats } from 'node:fs';
+import { SYSTEM_CLOCK } from '../../../runtime/clock.ts';
 import { MODE_BITS } from '../../base/manifest/manifest.ts';
 import { stateOf } from '../file-identity.ts';
 import type { FoundFile, FoundFolder } from './source.ts';
@@ -9,8 +10,8 @@ const COARSE_STEP_NS = 2_000_000_000n;
 const IS_WINDOWS = process.platform === 'win32';
 
 /** Returns the Unix time, to pass to the other functions for states that are read after it. */
-export function nowNs(): bigint {
-  return BigInt(Date.now()) * 1_000_000n;
+export function nowNs(clock = SYSTEM_CLOCK): bigint {
+  return BigInt(clock.unixMs()) * 1_000_000n;
 }
 
 export function foundFile(path: readonly string[], stats: BigIntStats, beforeNs: bigint): FoundFile {

@@ -76,7 +76,7 @@ export function attributesOf({ mode, mtimeNs }: BigIntStats): { mode: number; mt
 /** @param path must not be a link if there is a mode @returns false if the disk refuses */
 export function setAttributes(path: string | Buffer, { mode, mtimeUs }: Attributes): boolean {
   try {
-    if (mtimeUs !== undefined) lutimesSync(path, new Date(), fileTime(mtimeUs));
+    if (mtimeUs !== undefined) lutimesSync(path, lstatSync(path).atime, fileTime(mtimeUs));
     if (mode !== undefined && HAS_MODES && attributesOf(lstatSync(path, { bigint: true })).mode !== mode)
       chmodSync(path, mode);
     return true;

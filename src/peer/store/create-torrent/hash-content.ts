@@ -6,10 +6,11 @@
 
 import { fileAt } from '../../../bittorrent/content-layout.ts';
 import { PIECE_HASH_BYTES } from '../../../bittorrent/metainfo.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { ChunkList } from '../../base/manifest/chunk-list.ts';
 import type { ChunkColumns } from '../../base/manifest/manifest.ts';
 import { SourceError } from '../../disk/tree/source.ts';
-import { type Lease, lease, MOST_THREADS, OWN_THREAD } from '../threads/thread-pool.ts';
+import { type Lease, lease, OWN_THREAD, poolOf } from '../threads/thread-pool.ts';
 import type { Batch, HashedFolder } from './hashing-calls.ts';
 import type { TorrentPlan } from './torrent-plan.ts';
 
@@ -30,6 +31,7 @@ type Thread = Lease<'torrents'>;
  * @throws {SourceError} ABORTED {@link StoreError}
  */
 export async function hashContent(
+  scope: Scope,
   plan: TorrentPlan,
   hashedFolder: HashedFolder,
   { onProgress, signal }: HashingOptions,
@@ -42,7 +44,7 @@ export async function hashContent(
   let next = known.indexOf(0);
   let done = knownCount * pieceLength;
   /** Settles when all batches that have begun are joined. */
-  let turn: Promise<unknown> = Promise.resolve();
+  let allJoined: Promise<unknown> = Promise.resolve();
   const hashBatch = async (thread: Thread, first: number, end: number, before: Promise<unknown>) => {
     const firstFile = fileAt(layout.files, first * pieceLength);
     const batch = batchOf(plan, firstFile, first * pieceLength, Math.min(size, end * pieceLength));
@@ -55,20 +57,19 @@ export async function hashContent(
   };
   const work = async (thread: Thread) => {
     while (next < pieceCount) {
-      if (signal?.aborted) throw new SourceError('ABORTED', 'hashing was cancelled');
+      if (signal?.aborted || scope.isClosed) throw new SourceError('ABORTED', 'hashing was cancelled');
       const first = next;
       let end = first + 1;
       while (end < first + perBatch && known[end] === 0) end++;
       for (next = end; known[next] === 1; ) next++;
-      turn = hashBatch(thread, first, end, turn);
-      await turn;
+      allJoined = hashBatch(thread, first, end, allJoined);
+      await allJoined;
     }
   };
   const batches = Math.ceil((pieceCount - knownCount) / perBatch);
-  const threads = Array.from({ length: Math.min(MOST_THREADS, Math.ceil(batches / 2)) }, () =>
-    lease('torrents', OWN_THREAD),
-  );
-  // Each thread has two batches, so that it hashes one while the other waits for its turn.
+  const threadCount = Math.min(poolOf(scope).mostThreads, Math.ceil(batches / 2));
+  const threads = Array.from({ length: threadCount }, () => lease(scope, 'torrents', OWN_THREAD));
+  // Each thread has two batches, so that it hashes one while the other waits to be joined.
   const working = threads.flatMap((thread) => [work(thread), work(thread)]);
   try {
     await Promise.all(working);

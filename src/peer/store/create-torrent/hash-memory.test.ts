@@ -4,11 +4,12 @@ import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, uti
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import { Logger, SILENT } from '../../../runtime/logger.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
+import { TestClock } from '../../../runtime/testing/test-clock.ts';
 import { parseManifest } from '../../base/manifest/parse-manifest.ts';
 import { chunksOf } from '../../base/manifest/testing/test-data.ts';
 import { readMetainfo } from '../local-metainfo.ts';
+import { inProcessScope } from '../testing/in-process-machine.ts';
 import { HashMemory, KEPT_MS } from './hash-memory.ts';
 import { type MakeTorrentOptions, makeTorrent } from './make-torrent.ts';
 import { findSource } from './source-files.ts';
@@ -26,18 +27,20 @@ function stage(t: TestContext) {
     utimesSync(join(path, name), OLD, OLD);
   };
   for (const name of ['a', 'b', 'c']) write(name);
-  const realNow = Date.now;
-  const now = t.mock.method(Date, 'now', () => realNow() + 60_000);
+  const clock = new TestClock();
+  clock.epochMs += 60_000;
+  const scope = inProcessScope({ clock });
+  t.after(() => scope.close());
   /** Creates the torrent as a new process would, and returns it with the pieces that were remembered and the files that were not. */
   const share = async (options: MakeTorrentOptions = {}) => {
-    const memory = new HashMemory(records, new Logger(SILENT, 'test'));
+    const memory = new HashMemory(records, scope);
     let reads = false;
     const onProgress = () => {
       reads = true;
     };
-    const choices = { pieceLength: PIECE, onProgress, ...options, memory };
+    const choices = { pieceLength: PIECE, onProgress, ...options, memory, scope };
     const earlier = await memory.recall(path, options.isWatched ?? false);
-    const { known, sameAs } = planTorrent(await findSource(path), earlier, {
+    const { known, sameAs } = planTorrent(await findSource(path, { scope }), earlier, {
       ...choices,
       keepsPieces: options.isWatched,
     });
@@ -47,8 +50,9 @@ function stage(t: TestContext) {
     await pause(20);
     return { metainfo, manifest, known: known.join(''), cut, reads };
   };
-  const fresh = async (options: MakeTorrentOptions = {}) => makeTorrent(path, { pieceLength: PIECE, ...options });
-  return { path, records, now, write, share, fresh };
+  const fresh = async (options: MakeTorrentOptions = {}) =>
+    makeTorrent(path, { pieceLength: PIECE, scope, ...options });
+  return { path, records, scope, clock, write, share, fresh };
 }
 
 test('an unchanged folder is not read again, whatever else its torrent says', async (t) => {
@@ -121,8 +125,8 @@ test('later versions of a watched folder read only the pieces of what has change
 });
 
 test('a watcher that saves the same files again writes no record, and still restarts with the same version', async (t) => {
-  const { path, records, write, share } = stage(t);
-  const memory = new HashMemory(records, new Logger(SILENT, 'test'));
+  const { path, records, scope, write, share } = stage(t);
+  const memory = new HashMemory(records, scope);
   const publish = async (name: string, length?: number) => {
     write(name, length);
     await pause(20);
@@ -140,10 +144,21 @@ test('a watcher that saves the same files again writes no record, and still rest
 });
 
 test('a file is not remembered if another change could still get the same time', async (t) => {
-  const { path, now, share } = stage(t);
-  now.mock.mockImplementation(() => Math.floor(statSync(join(path, 'a')).ctimeMs) + 1);
+  const { path, clock, share } = stage(t);
+  clock.epochMs = Math.floor(statSync(join(path, 'a')).ctimeMs) + 1;
   await share();
-  now.mock.restore();
+  clock.tick(60_000);
+  assert.equal((await share()).known, '0000000');
+});
+
+test('a path that was forgotten is hashed again, whether or not it is watched', async (t) => {
+  const { path, records, scope, share } = stage(t);
+  await share();
+  const memory = new HashMemory(records, scope);
+  await makeTorrent(path, { scope, memory, isWatched: true });
+  assert.equal(readdirSync(records).length, 2);
+  void memory.forget(path);
+  assert.equal(await memory.recall(path, true), undefined);
   assert.equal((await share()).known, '0000000');
 });
 

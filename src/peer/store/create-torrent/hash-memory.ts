@@ -8,9 +8,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { DefaultSerializer, deserialize } from 'node:v8';
 import { padFile } from '../../../bittorrent/metainfo-create.ts';
 import { indexesIn } from '../../../bittorrent/next-layout.ts';
+import type { Timer } from '../../../runtime/clock.ts';
 import type { Logger } from '../../../runtime/logger.ts';
+import { machineOf } from '../../../runtime/machine.ts';
 import { makeFolder } from '../../../runtime/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
+import { Queue } from '../../../runtime/queue.ts';
 import { replaceFile } from '../../../runtime/replace-file.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { filesOf, type Hashed, isSmall, unpack } from './torrent-plan.ts';
@@ -41,24 +44,24 @@ interface HashRecord extends Omit<Hashed, 'batches' | 'entries' | 'files'> {
  */
 export class HashMemory {
   readonly #folder: string;
-  readonly #logger: Logger;
+  readonly #scope: Scope;
   /** By the file of the record. */
-  readonly #held = new Map<
-    string,
-    { readonly hashed: Hashed; readonly unsavedBytes: number; readonly timer: NodeJS.Timeout }
-  >();
-  /** The last write. One follows the other, because two shares may have the same path. */
-  #writing: Promise<void> | undefined;
+  readonly #held = new Map<string, { readonly hashed: Hashed; readonly unsavedBytes: number; readonly timer: Timer }>();
+  /** Two shares may have the same path. */
+  readonly #writes = new Queue();
+  #hasForgottenUnused = false;
 
   constructor(folder: string, scope: Scope | Logger) {
     this.#folder = folder;
-    this.#logger = scope instanceof Scope ? scope.logger : scope;
+    this.#scope = scope instanceof Scope ? scope : Scope.root({ logger: scope });
+    this.#scope.defer(() => this.#writes.drained());
   }
 
   /** @param path absolute */
   async recall(path: string, isWatched: boolean): Promise<Hashed | undefined> {
     const file = this.#fileOf(path, isWatched);
-    return this.#held.get(file)?.hashed ?? (await read(file).catch(() => undefined));
+    await this.#writes.drained();
+    return this.#held.get(file)?.hashed ?? (await read(file, new Date(this.#unixMs())).catch(() => undefined));
   }
 
   /** Replaces the record of a path. Never rejects. @param earlier what `recall` has returned */
@@ -68,15 +71,34 @@ export class HashMemory {
     const held = this.#held.get(file);
     const unsavedBytes = (held?.unsavedBytes ?? 0) + changedBytes(hashed, earlier);
     const isDue = unsavedBytes > (held ? MAX_UNSAVED_BYTES : 0);
-    clearTimeout(held?.timer);
+    held?.timer.cancel();
     if (isWatched) {
-      const timer = setTimeout(async () => {
+      const letGo = async () => {
         if (!isDue) await this.#write(path, file, hashed);
         if (this.#held.get(file)?.hashed === hashed) this.#held.delete(file);
-      }, HELD_MS).unref();
+      };
+      const timer = this.#scope.after(HELD_MS, () => this.#scope.spawn(letGo)).unref();
       this.#held.set(file, { hashed, unsavedBytes: isDue ? 0 : unsavedBytes, timer });
     }
     if (isDue) await this.#write(path, file, hashed);
+  }
+
+  /**
+   * Makes the next torrent of a path hash all its files, because their bytes have changed while their states have not.
+   * Never rejects.
+   * @param path absolute
+   */
+  async forget(path: string): Promise<void> {
+    const files = [this.#fileOf(path, false), this.#fileOf(path, true)];
+    for (const file of files) {
+      this.#held.get(file)?.timer.cancel();
+      this.#held.delete(file);
+    }
+    try {
+      await this.#writes.run(() => Promise.all(files.map((file) => rm(file, { force: true }))));
+    } catch (error) {
+      this.#scope.logger.warn(`cannot delete the stored hashes of ${path}: ${(error as Error).message}`);
+    }
   }
 
   /** Returns the folder for copies of the busy files of a watched path. It expires like the records. */
@@ -85,26 +107,31 @@ export class HashMemory {
   }
 
   async #write(path: string, file: string, hashed: Hashed): Promise<void> {
-    this.#writing = (this.#writing ?? this.#forgetUnused()).then(async () => {
+    await this.#writes.run(async () => {
+      if (!this.#hasForgottenUnused) await this.#forgetUnused();
       try {
         makeFolder(this.#folder, PRIVATE_FOLDER);
         await replaceFile(file, recordOf(hashed), { isSynced: false, hasOtherWriters: true });
       } catch (error) {
-        this.#logger.warn(`${path} will be hashed again the next time: ${(error as Error).message}`);
+        this.#scope.logger.warn(`${path} will be hashed again the next time: ${(error as Error).message}`);
       }
     });
-    await this.#writing;
   }
 
   async #forgetUnused(): Promise<void> {
+    this.#hasForgottenUnused = true;
     for (const name of await readdir(this.#folder).catch(() => [])) {
       if (!RECORD_NAME.test(name)) continue;
       const file = join(this.#folder, name);
       // Another peer may delete it at the same time.
       await stat(file)
-        .then(({ mtimeMs }) => (Date.now() - mtimeMs > KEPT_MS ? rm(file, { recursive: true }) : undefined))
+        .then(({ mtimeMs }) => (this.#unixMs() - mtimeMs > KEPT_MS ? rm(file, { recursive: true }) : undefined))
         .catch(() => {});
     }
+  }
+
+  #unixMs(): number {
+    return machineOf(this.#scope).clock.unixMs();
   }
 
   #fileOf(path: string, isWatched: boolean): string {
@@ -136,11 +163,11 @@ function recordOf({ batches, entries, pieceLength, chunkScale, hashes, chunks }:
   return whole;
 }
 
-async function read(file: string): Promise<Hashed | undefined> {
+async function read(file: string, now: Date): Promise<Hashed | undefined> {
   const whole = await readFile(file);
   const bytes = whole.subarray(CHECKSUM_BYTES);
   if (!hash('sha1', bytes, 'buffer').equals(whole.subarray(0, CHECKSUM_BYTES))) return undefined;
-  await utimes(file, new Date(), new Date()).catch(() => {});
+  await utimes(file, now, now).catch(() => {});
   const { order, ...record } = deserialize(bytes) as HashRecord;
   const batches = unpack(record.batches);
   const files = filesOf(batches);

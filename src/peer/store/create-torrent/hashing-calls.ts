@@ -2,6 +2,7 @@
 
 import { fstatSync } from 'node:fs';
 import { loadNative } from '../../../net/platform.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { ChunkList } from '../../base/manifest/chunk-list.ts';
 import { type ChunkColumns, chunkSizes } from '../../base/manifest/manifest.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
@@ -39,40 +40,43 @@ export interface HashedBatch {
   readonly chunks: ChunkColumns;
 }
 
-export const hashing = {
-  /** @throws {FileError}; CHANGED if a file has another length */
-  async hash(
-    hashedFolder: HashedFolder,
-    { start, bytes, paths, lengths, needsChunks, stops }: Batch,
-  ): Promise<HashedBatch> {
-    const pieces = new PieceHasher(hashedFolder.pieceLength, Math.ceil(bytes / hashedFolder.pieceLength));
-    const chunks = new ChunkList(paths.length);
-    const sizes = chunkSizes(hashedFolder.chunkScale);
-    const files = new DiskFiles({ ...hashedFolder, readOnly: true });
-    try {
-      for (let index = 0, left = bytes, from = start; index < paths.length; index++, from = 0) {
-        const length = lengths[index];
-        const count = Math.min(left, length - from);
-        left -= count;
-        if (paths[index] === '') pieces.addZeros(count);
-        if (paths[index] === '' || count === 0) continue;
-        let end = from;
-        const onChunk = (chunkBytes: number, hash: bigint) => {
-          chunks.add(index, chunkBytes, hash);
-          end += chunkBytes;
-          return stops?.has(end) ?? false;
-        };
-        const isSmall = count === length && length <= READ_BYTES;
-        const file = isSmall ? smallFile(files, paths[index], length) : await open(files, paths[index], length);
-        const uses = { pieces: stops ? undefined : pieces, onChunk: needsChunks[index] ? onChunk : undefined };
-        readSpan(file, from, from + count, sizes, uses);
-      }
-    } finally {
-      files.close();
+export function hashingCalls({ clock }: Scope) {
+  return { hash: (folder: HashedFolder, batch: Batch) => hashBatch(folder, batch, clock.now) };
+}
+
+/** @throws {FileError}; CHANGED if a file has another length */
+async function hashBatch(
+  hashedFolder: HashedFolder,
+  { start, bytes, paths, lengths, needsChunks, stops }: Batch,
+  now: () => number,
+): Promise<HashedBatch> {
+  const pieces = new PieceHasher(hashedFolder.pieceLength, Math.ceil(bytes / hashedFolder.pieceLength));
+  const chunks = new ChunkList(paths.length);
+  const sizes = chunkSizes(hashedFolder.chunkScale);
+  const files = new DiskFiles({ ...hashedFolder, readOnly: true, now });
+  try {
+    for (let index = 0, left = bytes, from = start; index < paths.length; index++, from = 0) {
+      const length = lengths[index];
+      const count = Math.min(left, length - from);
+      left -= count;
+      if (paths[index] === '') pieces.addZeros(count);
+      if (paths[index] === '' || count === 0) continue;
+      let end = from;
+      const onChunk = (chunkBytes: number, hash: bigint) => {
+        chunks.add(index, chunkBytes, hash);
+        end += chunkBytes;
+        return stops?.has(end) ?? false;
+      };
+      const isSmall = count === length && length <= READ_BYTES;
+      const file = isSmall ? smallFile(files, paths[index], length) : await open(files, paths[index], length);
+      const uses = { pieces: stops ? undefined : pieces, onChunk: needsChunks[index] ? onChunk : undefined };
+      readSpan(file, from, from + count, sizes, uses);
     }
-    return { hashes: pieces.finish(), chunks: chunks.finish() };
-  },
-};
+  } finally {
+    files.close();
+  }
+  return { hashes: pieces.finish(), chunks: chunks.finish() };
+}
 
 /** Returns a file that `readSpan` reads in one go. */
 function smallFile(files: DiskFiles, joined: string, length: number): OpenSource {

@@ -11,6 +11,7 @@ import { DownloadManager } from '../../content/download-manager.ts';
 import { makeEntries } from '../../disk/tree/testing/disk-tree.ts';
 import { KNOWN_LISTS } from '../known-info.ts';
 import { readMetainfo, sha1 } from '../local-metainfo.ts';
+import { scopeWithSettledFiles } from '../testing/in-process-machine.ts';
 import { makeTorrent } from './make-torrent.ts';
 import { findSource, SourceError } from './source-files.ts';
 
@@ -119,12 +120,13 @@ describe('A torrent created from files', () => {
     assert.ok(info.files.some((each) => each.path.join('/') === `shared/${longest}`));
   });
 
-  it('is refused if an empty file gets data while the others are hashed', async (t) => {
+  it('is refused if an empty file gets data while the others are hashed', async () => {
     const path = folderOf();
     // Only in a folder that has settled are the files not scanned again.
-    const realNow = Date.now;
-    t.mock.method(Date, 'now', () => realNow() + 60_000);
-    const making = makeTorrent(path, { onProgress: () => writeFileSync(join(path, 'empty'), 'data') });
+    const making = makeTorrent(path, {
+      scope: scopeWithSettledFiles(),
+      onProgress: () => writeFileSync(join(path, 'empty'), 'data'),
+    });
     await assert.rejects(making, refusal('CHANGED'));
   });
 

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { MAX_METAINFO_BYTES, type Sent } from '../../../bittorrent/metainfo.ts';
 import { encodeMetainfo, infoEncoder, type MetainfoFields } from '../../../bittorrent/metainfo-create.ts';
 import { loadNative } from '../../../net/platform.ts';
+import { Scope } from '../../../runtime/scope.ts';
 import { encodeManifest, type ManifestParts } from '../../base/manifest/encode-manifest.ts';
 import { ManifestError } from '../../base/manifest/manifest.ts';
 import { manifestHash } from '../../base/manifest/manifest-hash.ts';
@@ -10,7 +11,7 @@ import { SHARE_LESS } from '../../disk/tree/source.ts';
 import { KNOWN_LISTS } from '../known-info.ts';
 import { readMetainfo } from '../local-metainfo.ts';
 import { listStates, type StateList } from '../ownership/state-list.ts';
-import { endIdleThreads } from '../threads/thread-pool.ts';
+import { poolOf } from '../threads/thread-pool.ts';
 import { type HashingOptions, hashContent } from './hash-content.ts';
 import type { HashMemory } from './hash-memory.ts';
 import { findSource, isStillAsFound, listTooLong, type ScanOptions, type Source, SourceError } from './source-files.ts';
@@ -59,7 +60,7 @@ export async function makeTorrent(path: string, options: MakeTorrentOptions = {}
 }
 
 async function make(path: string, options: MakeTorrentOptions, mayPad = true): Promise<MadeTorrent> {
-  const { pieceLength, isWatched = false, isPrivate = false, memory } = options;
+  const { pieceLength, isWatched = false, isPrivate = false, memory, scope = Scope.root() } = options;
   const source = options.source ?? (await findSource(path, options));
   const { folder, folders, links, leftOut, follows } = source;
   if (source.secrets.length > 0) options.onSecrets?.(source.secrets);
@@ -81,12 +82,12 @@ async function make(path: string, options: MakeTorrentOptions, mayPad = true): P
   }
 
   const hashedFolder = { folder, follows, copies: source.copies, pieceLength: layout.pieceLength, chunkScale };
-  const chunks = await hashContent(plan, hashedFolder, options).catch((cause) => {
+  const chunks = await hashContent(scope, plan, hashedFolder, options).catch((cause) => {
     throw CHANGES.has(cause.code) ? changedMeanwhile(path, cause) : cause;
   });
   // A watcher hears of changes by itself.
   if (!isWatched && known.includes(0) && !(await isStillAsFound(source, options))) throw changedMeanwhile(path);
-  if (plan.sameAs.filter((index) => index < 0).length >= MANY_FILES) await makeRoom();
+  if (plan.sameAs.filter((index) => index < 0).length >= MANY_FILES) await makeRoom(scope);
   const metainfo = encodeMetainfo(encode(), options);
   // Parsing then takes the files of the plan. For a later version, it has those of the earlier one.
   if (!earlier?.files) KNOWN_LISTS.addPlanned(layout.files, LOCAL_PATHS);
@@ -100,8 +101,8 @@ async function make(path: string, options: MakeTorrentOptions, mayPad = true): P
 }
 
 /** The garbage of the hashing threads ends with them, and the next steps need the memory. glibc would keep it for new threads. */
-async function makeRoom(): Promise<void> {
-  await endIdleThreads();
+async function makeRoom(scope: Scope): Promise<void> {
+  await poolOf(scope).endIdleThreads();
   (await loadNative(() => import('../../../net/linux/libc.ts')))?.releaseFreedMemory();
 }
 

@@ -10,6 +10,7 @@ import { IGNORE_FILE, ignoreRules } from '../../disk/tree/ignore-rules.ts';
 import { filesIn } from '../../disk/tree/packed-files.ts';
 import { scanFolder } from '../../disk/tree/scan-folder.ts';
 import { asOrdinaryUser, makeEntries } from '../../disk/tree/testing/disk-tree.ts';
+import { scopeWithSettledFiles } from '../testing/in-process-machine.ts';
 import { type FoundFile, findSource, isStillAsFound, type ScanOptions, type Source } from './source-files.ts';
 
 /** Returns the folder `app` with these entries. Those that begin with `../` lie beside it. */
@@ -40,15 +41,15 @@ describe('The scan of a folder', () => {
   it('passes only the batches between threads that differ from an earlier scan', async (t) => {
     const path = app(...Array.from({ length: 1_000 }, (_, file) => `${file}`));
     // All files count as settled in all scans.
-    t.mock.timers.enable({ apis: ['Date'], now: Date.now() + 60_000 });
-    const earlier = await findSource(path);
+    const scope = scopeWithSettledFiles();
+    const earlier = await findSource(path, { scope });
     writeFileSync(join(path, '500'), 'changed');
     const { mock } = t.mock.method(ThreadCalls.prototype, 'call');
-    const { files } = await findSource(path, {}, earlier.files);
+    const { files } = await findSource(path, { scope }, earlier.files);
     const passed: string[] = (await mock.calls[0].result).files.batches;
     assert.equal(passed.filter((batch) => files.batches.includes(batch)).length, 1);
     assert.ok(passed.length > 2);
-    assert.deepEqual(files, (await findSource(path)).files);
+    assert.deepEqual(files, (await findSource(path, { scope })).files);
   });
 
   it('keeps links that stay inside as they are, even if they lead to nothing', async () => {
@@ -171,12 +172,10 @@ describe('The scan of a folder', () => {
     await refused(app('a.o'), /a\.o is excluded/, { exclude: ['*.o'] });
   });
 
-  it('notices a file that was added or renamed since, also in a folder that had settled', async (t) => {
+  it('notices a file that was added or renamed since, also in a folder that had settled', async () => {
     const path = app('a/file');
-    const realNow = Date.now;
-    t.mock.method(Date, 'now', () => realNow() + 60_000);
     utimesSync(join(path, 'a'), 0, 0);
-    const source = await findSource(path);
+    const source = await findSource(path, { scope: scopeWithSettledFiles() });
     assert.equal(await isStillAsFound(source), true);
     renameSync(join(path, 'a/file'), join(path, 'a/other'));
     assert.equal(await isStillAsFound(source), false);

@@ -1,5 +1,6 @@
 import { lstat, readlink, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
+import { machineOf } from '../../../runtime/machine.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { foundFile, nowNs } from '../../disk/tree/found-entries.ts';
 import { OwnDataCheck } from '../../disk/tree/own-data.ts';
@@ -33,9 +34,9 @@ export interface ScanOptions extends ScanChoices {
  * @throws {SourceError}
  */
 export async function findSource(path: string, options: ScanOptions = {}, earlier?: PackedFiles): Promise<Source> {
-  const { followLinks, own, signal } = options;
+  const { followLinks, own, signal, scope = Scope.root() } = options;
   const whole = resolve(path);
-  const beganNs = nowNs();
+  const beganNs = nowNs(machineOf(scope).clock);
   const { stats, isLink } = await lookAt(path);
   const exclude = options.exclude?.length ? await withSpellingsOf(whole, options.exclude) : undefined;
   const choices = { exclude, followLinks, own };
@@ -61,7 +62,11 @@ export async function findSource(path: string, options: ScanOptions = {}, earlie
     const files = new FilePacker().add(foundFile([], stats, beganNs)).finish();
     return { ...top, files, folders: [], links: [], leftOut: [], secrets: asSecret ?? [], ignoreFiles: [] };
   }
-  const { hasFollowed, hasHardLinks: _, ...scanned } = await scan({ ...choices, path, beganNs }, signal, earlier);
+  const {
+    hasFollowed,
+    hasHardLinks: _,
+    ...scanned
+  } = await scan(scope, { ...choices, path, beganNs }, signal, earlier);
   if (scanned.files.count === 0) throw noFiles(path, scanned.leftOut);
   return { ...top, ...scanned, secrets: asSecret ?? scanned.secrets, ...(hasFollowed && { follows: 'all' }) };
 }
@@ -75,7 +80,7 @@ export async function findAgain(
   source: Source,
   paths: ReadonlySet<string>,
   signal?: AbortSignal,
-  _scope = Scope.root(),
+  scope = Scope.root(),
 ): Promise<Source | undefined> {
   const textOf = ({ path }: Pick<FoundFile, 'path'>) => path.join('/');
   const folders = new Map(source.folders.map((folder) => [textOf(folder), folder]));
@@ -87,10 +92,10 @@ export async function findAgain(
   const request = {
     ...source.choices,
     path: join(source.folder, source.name),
-    beganNs: nowNs(),
+    beganNs: nowNs(machineOf(scope).clock),
     only: ways.union(paths),
   };
-  const part = await scan(request, signal);
+  const part = await scan(scope, request, signal);
   const hasOthers =
     part.links.length + part.leftOut.length + part.secrets.length > 0 || part.hasFollowed || part.hasHardLinks;
   if (hasOthers || ways.symmetricDifference(new Set(part.folders.map(textOf))).size > 0) return undefined;
@@ -105,12 +110,15 @@ export async function findAgain(
  * compares the states of the others before it shares them.
  * @throws {SourceError}
  */
-export async function isStillAsFound(source: Source, { signal }: ScanOptions = {}): Promise<boolean> {
+export async function isStillAsFound(
+  source: Source,
+  { signal, scope = Scope.root() }: ScanOptions = {},
+): Promise<boolean> {
   const { folders, files, choices } = source;
   const whole = join(source.folder, source.name);
-  if (folders.length > 0 && (await onThread((thread) => thread.call('haveSameEntries', whole, folders, files.empty))))
-    return true;
-  const now = (await findSource(whole, { ...choices, signal }, files)).files;
+  const compare = (thread: Lease<'torrents'>) => thread.call('haveSameEntries', whole, folders, files.empty);
+  if (folders.length > 0 && (await onThread(scope, compare))) return true;
+  const now = (await findSource(whole, { ...choices, signal, scope }, files)).files;
   const before = filesIn(files);
   return now.count === files.count && filesIn(now).every((file) => isLaidOutAlike(file, before.next().value!));
 }
@@ -134,23 +142,23 @@ async function lookAt(path: string) {
   }
 }
 
-async function scan(request: ScanRequest, signal: AbortSignal | undefined, earlier?: PackedFiles) {
+async function scan(scope: Scope, request: ScanRequest, signal: AbortSignal | undefined, earlier?: PackedFiles) {
   const known = new Map(earlier?.batches.map((batch) => [digestOf(batch), batch]));
   const cancelled = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
   const cancel = () => Atomics.store(cancelled, 0, 1);
   if (signal?.aborted) cancel();
-  signal?.addEventListener('abort', cancel);
+  for (const each of [signal, scope.signal]) each?.addEventListener('abort', cancel);
   try {
-    const scanned = await onThread((thread) => thread.call('scan', request, cancelled, new Set(known.keys())));
+    const scanned = await onThread(scope, (thread) => thread.call('scan', request, cancelled, new Set(known.keys())));
     const batches = scanned.files.batches.map((batch) => known.get(batch) ?? batch);
     return { ...scanned, files: { ...scanned.files, batches } };
   } finally {
-    signal?.removeEventListener('abort', cancel);
+    for (const each of [signal, scope.signal]) each?.removeEventListener('abort', cancel);
   }
 }
 
-function onThread<Result>(call: (thread: Lease<'torrents'>) => Promise<Result>): Promise<Result> {
-  return withLease('torrents', call, OWN_THREAD).catch((cause: Error & { code: SourceErrorCode }) => {
+function onThread<Result>(scope: Scope, call: (thread: Lease<'torrents'>) => Promise<Result>): Promise<Result> {
+  return withLease(scope, 'torrents', call, OWN_THREAD).catch((cause: Error & { code: SourceErrorCode }) => {
     // The class of an error does not cross threads.
     throw new SourceError(cause.code, cause.message, { cause });
   });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { layOut } from '../../../bittorrent/content-layout.ts';
+import { testScope } from '../../../runtime/testing/test-scope.ts';
 import type { FileState } from '../../disk/file-layer.ts';
 import type { StoreError } from '../threads/storage-messages.ts';
 import { ChangedFiles, LONGEST_PAUSE, LONGEST_RESTORE_MS, REST_MS } from './changed-files.ts';
@@ -10,7 +11,7 @@ const CHECK_MS = 10;
 
 /** Two files of four pieces each on a simulated disk, with a clock that advances by checks and pauses. */
 function setting(t: TestContext) {
-  t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
+  const { scope, clock } = testScope(t);
   const file = (name: string) => ({ path: [name], length: 4 * PIECE, kind: 'file', executable: false }) as const;
   const layout = layOut('x', true, [file('a'), file('b')], PIECE);
   const disk = [1, 1];
@@ -21,7 +22,7 @@ function setting(t: TestContext) {
   let verified = 0;
   const stateOf = (index: number): FileState | undefined =>
     disk[index] === 0 ? undefined : { bytes: 4 * PIECE, changed: String(disk[index]), inode: '1' };
-  const files = new ChangedFiles({
+  const files = new ChangedFiles(scope, {
     layout,
     has: () => true,
     changed: async (indexes) =>
@@ -30,7 +31,7 @@ function setting(t: TestContext) {
       for (const index of states.keys()) accepted[index] = disk[index];
     },
     check: async (piece) => {
-      await new Promise((resolve) => setTimeout(resolve, CHECK_MS));
+      await scope.sleep(CHECK_MS);
       checked.push(piece);
       return !wrong.has(piece) && disk[piece < 4 ? 0 : 1] !== 0;
     },
@@ -38,20 +39,11 @@ function setting(t: TestContext) {
       verified++;
     },
     failed: (error) => failures.push(error),
-    now: Date.now,
-    sleep: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
   });
-  t.after(() => files.close());
   const touch = (index: number) => {
     disk[index] = Math.max(disk[index], accepted[index]) + 1;
   };
-  /** Advances the clock, and runs everything due in that time. */
-  const pass = async (ms: number, step = CHECK_MS) => {
-    for (const until = Date.now() + ms; Date.now() < until; t.mock.timers.tick(step)) {
-      await new Promise((resolve) => setImmediate(resolve));
-    }
-    await new Promise((resolve) => setImmediate(resolve));
-  };
+  const pass = (ms: number) => clock.advance(ms);
   return { files, disk, wrong, checked, failures, touch, pass, verified: () => verified };
 }
 
@@ -116,7 +108,7 @@ describe('Files that changed while they were shared', () => {
     touch(0);
     await files.look(0, PIECE);
     for (let ms = 0; ms <= LONGEST_RESTORE_MS + REST_MS; ms += REST_MS / 2) {
-      await pass(REST_MS / 2, REST_MS / 4);
+      await pass(REST_MS / 2);
       touch(0);
     }
     assert.equal(failures.length, 1);

@@ -1,4 +1,6 @@
 import { type ContentLayout, fileSpans, pieceBytes, piecesOf } from '../../../bittorrent/content-layout.ts';
+import { Queue } from '../../../runtime/queue.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import type { FileState } from '../../disk/file-layer.ts';
 import { StoreError } from '../threads/storage-messages.ts';
@@ -31,9 +33,6 @@ export interface ChangedFilesOptions {
   readonly verified: () => Promise<void>;
   /** Called if a piece is wrong and no upload is waiting for it. */
   readonly failed: (error: StoreError) => void;
-  readonly now: () => number;
-  /** Rejects if the signal is aborted. */
-  readonly sleep: (ms: number, signal: AbortSignal) => Promise<void>;
 }
 
 /**
@@ -46,12 +45,12 @@ export class ChangedFiles {
   readonly #unproven: Bitfield;
   /** States at the last check for changes, by file index; undefined if there was no file. */
   readonly #states = new Map<number, FileState | undefined>();
-  readonly #stop = new AbortController();
-  /** Settles after the last hash check and the pause after it. Only one runs at a time. */
-  #turn: Promise<unknown> = Promise.resolve();
+  readonly #scope: Scope;
+  /** Hash checks, and the pauses after them. */
+  readonly #checkQueue = new Queue();
+  /** Looks for changes. They run one at a time, so that several readers count one change only once. */
+  readonly #lookQueue = new Queue();
   #isProvingAll = false;
-  /** Settles after the last check for changes. */
-  #looked: Promise<unknown> = Promise.resolve();
   /** Number of checks that found changes. */
   #looks = 0;
   /** Number of changes since the last quiet period of QUIET_MS. */
@@ -62,7 +61,8 @@ export class ChangedFiles {
   /** True while a piece is wrong but its files may still be being restored. */
   #isAwaitingRest = false;
 
-  constructor(options: ChangedFilesOptions) {
+  constructor(owner: Scope, options: ChangedFilesOptions) {
+    this.#scope = owner.child();
     this.#options = options;
     this.#unproven = new Bitfield(options.layout.pieceCount);
   }
@@ -78,33 +78,31 @@ export class ChangedFiles {
       for (;;) {
         const pieces = this.#unprovenOf(offset, length);
         if (pieces.length === 0) return;
-        await this.#inTurn(pieces);
+        await this.#checkInOrder(pieces);
       }
     } catch (error) {
-      if (!this.#stop.signal.aborted) throw error;
+      if (!this.#scope.isClosed) throw error;
     }
   }
 
   /** Checks for changes after these bytes could not be read. @returns whether their files changed since the last check */
   look(offset: number, length: number): Promise<boolean> {
-    // Run these one at a time, so that several readers count one change only once.
-    const looked = this.#looked.then(() => this.#look(offset, length));
-    this.#looked = looked.catch(() => {});
-    return looked;
+    return this.#lookQueue.run(() => this.#look(offset, length));
   }
 
   async #look(offset: number, length: number): Promise<boolean> {
     const { layout } = this.#options;
     const indexes = fileSpans(layout.files, offset, offset + length).map(({ file }) => file);
     const changed = await this.#options.changed(indexes);
-    if (this.#stop.signal.aborted || changed.size === 0) return this.#stop.signal.aborted;
+    if (this.#scope.isClosed || changed.size === 0) return this.#scope.isClosed;
     this.found(changed);
     return true;
   }
 
   /** Takes files that another program has changed, with their new states. */
   found(changed: FileStates): void {
-    const { layout, has, accept, now } = this.#options;
+    const { layout, has, accept } = this.#options;
+    const { now } = this.#scope.clock;
     for (const [index, state] of changed) {
       this.#states.set(index, state);
       for (const piece of piecesOf(layout, index)) if (has(piece)) this.#unproven.add(piece);
@@ -118,12 +116,12 @@ export class ChangedFiles {
     }
     // Accept the new states only after the pieces are marked as unproven.
     accept(changed);
-    void this.#proveAll();
+    this.#scope.spawn(() => this.#proveAll());
   }
 
   /** May be called more than once. */
   close(): void {
-    this.#stop.abort();
+    void this.#scope.close();
   }
 
   async #proveAll(): Promise<void> {
@@ -132,27 +130,30 @@ export class ChangedFiles {
     try {
       // More files may have changed before the callback ran.
       while (this.#unproven.count > 0) {
-        await this.#inTurn(this.#unproven[Symbol.iterator]().take(PIECES_AT_ONCE).toArray());
+        await this.#checkInOrder(this.#unproven[Symbol.iterator]().take(PIECES_AT_ONCE).toArray());
         if (this.#unproven.count === 0) await this.#options.verified();
       }
     } catch (error) {
-      if (!this.#stop.signal.aborted) this.#options.failed(error as StoreError);
+      if (!this.#scope.isClosed) this.#options.failed(error as StoreError);
     } finally {
       this.#isProvingAll = false;
     }
   }
 
-  #inTurn(pieces: readonly number[]): Promise<void> {
-    const { signal } = this.#stop;
-    const { sleep } = this.#options;
-    const checked = this.#turn.then(async () => {
-      signal.throwIfAborted();
+  async #checkInOrder(pieces: readonly number[]): Promise<void> {
+    const checked = this.#checkQueue.run(() => {
+      this.#scope.signal.throwIfAborted();
       if (this.#failure) throw this.#failure;
       // An earlier check may have covered the same pieces.
-      return await this.#check(pieces.filter((piece) => this.#unproven.has(piece)));
+      return this.#check(pieces.filter((piece) => this.#unproven.has(piece)));
     });
-    this.#turn = checked.then((spentMs) => sleep(spentMs * this.#pause, signal)).catch(() => {});
-    return checked.then(() => {});
+    const pause = async () => {
+      const ms = (await checked) * this.#pause;
+      if (ms > 0) await this.#scope.sleep(ms);
+    };
+    // It fails only with the check, which the caller hears of, or when the scope closes.
+    this.#checkQueue.run(pause).catch(() => {});
+    await checked;
   }
 
   /** The length of the pause after a check, as a multiple of the time that the check took. */
@@ -162,7 +163,8 @@ export class ChangedFiles {
 
   /** @returns how long the hashing took, in milliseconds */
   async #check(pieces: readonly number[]): Promise<number> {
-    const { has, check, now } = this.#options;
+    const { has, check } = this.#options;
+    const { now } = this.#scope.clock;
     const [looks, startedMs] = [this.#looks, now()];
     const areRight = await Promise.all(pieces.map((piece) => !has(piece) || check(piece)));
     const spentMs = now() - startedMs;
@@ -177,14 +179,15 @@ export class ChangedFiles {
 
   /** Waits until no program writes to the files of a wrong piece. @returns whether they changed, so that it may be correct now */
   async #comesToRest(piece: number): Promise<boolean> {
-    const { layout, now, sleep } = this.#options;
+    const { layout } = this.#options;
+    const { now } = this.#scope.clock;
     const giveUpMs = now() + LONGEST_RESTORE_MS;
     const firstLooks = this.#looks;
     this.#isAwaitingRest = true;
     try {
       while (now() < giveUpMs) {
         const looks = this.#looks;
-        await sleep(REST_MS, this.#stop.signal);
+        await this.#scope.sleep(REST_MS);
         await this.look(piece * layout.pieceLength, pieceBytes(layout, piece));
         if (looks === this.#looks) return looks !== firstLooks;
       }

@@ -38,7 +38,7 @@ export class SealedFiles {
   /** By final path. */
   readonly #sealed = new Map<FilePath, Sealed>();
 
-  constructor(all: readonly ContentFile[], layer: Layer, names: PartNames, now = () => performance.now()) {
+  constructor(all: readonly ContentFile[], layer: Layer, names: PartNames, now: () => number) {
     this.all = all;
     this.#layer = layer;
     this.#names = names;

@@ -1,3 +1,4 @@
+import type { Scope } from '../../../runtime/scope.ts';
 import type { StoredVersion } from '../earlier-version.ts';
 import { EarlierFiles } from './earlier-files.ts';
 import { type Findings, NOT_FOUND, type Sought } from './earlier-messages.ts';
@@ -8,37 +9,38 @@ import type { EarlierPart } from './recipes.ts';
 interface Reader {
   /** By their index in the download's list. */
   readonly versions: Map<number, EarlierFiles>;
-  readonly stop: AbortController;
+  readonly scope: Scope;
 }
 
-const readers = new Map<number, Reader>();
-
-export const earlierCalls = {
-  /** Searches a version, and keeps it for `read` if it has anything. @param version its index in the download's list */
-  async search(download: number, version: number, stored: StoredVersion, sought: Sought): Promise<Findings> {
-    const reader: Reader = readers.get(download) ?? { versions: new Map(), stop: new AbortController() };
-    readers.set(download, reader);
-    const files = reader.versions.get(version) ?? EarlierFiles.open(stored);
-    if (!files) return { offsets: new Float64Array(), namesakes: new Map() };
-    const findings = await files.search(sought, stored.manifest, reader.stop.signal);
-    const isOfUse = findings.namesakes.size > 0 || findings.offsets.some((offset) => offset !== NOT_FOUND);
-    if (isOfUse) reader.versions.set(version, files);
-    return findings;
-  },
-  /** Reads parts of a piece into shared memory. @returns the indexes of those that could not be read */
-  read(download: number, parts: readonly EarlierPart[], into: Uint8Array): number[] {
-    const versions = readers.get(download)?.versions;
-    try {
-      return parts.flatMap(({ version, offset, begin, length }, index) =>
-        versions?.get(version)?.read(offset, into.subarray(begin, begin + length)) ? [] : index,
-      );
-    } finally {
-      for (const files of versions?.values() ?? []) files.close();
-    }
-  },
-  /** Drops the versions of a download, and stops its searches. */
-  forget(download: number): void {
-    readers.get(download)?.stop.abort();
-    readers.delete(download);
-  },
-};
+export function earlierCalls(scope: Scope) {
+  const readers = new Map<number, Reader>();
+  return {
+    /** Searches a version, and keeps it for `read` if it has anything. @param version its index in the download's list */
+    async search(download: number, version: number, stored: StoredVersion, sought: Sought): Promise<Findings> {
+      const reader: Reader = readers.get(download) ?? { versions: new Map(), scope: scope.child() };
+      readers.set(download, reader);
+      const files = reader.versions.get(version) ?? EarlierFiles.open(stored, reader.scope);
+      if (!files) return { offsets: new Float64Array(), namesakes: new Map() };
+      const findings = await files.search(sought, stored.manifest);
+      const isOfUse = findings.namesakes.size > 0 || findings.offsets.some((offset) => offset !== NOT_FOUND);
+      if (isOfUse) reader.versions.set(version, files);
+      return findings;
+    },
+    /** Reads parts of a piece into shared memory. @returns the indexes of those that could not be read */
+    read(download: number, parts: readonly EarlierPart[], into: Uint8Array): number[] {
+      const versions = readers.get(download)?.versions;
+      try {
+        return parts.flatMap(({ version, offset, begin, length }, index) =>
+          versions?.get(version)?.read(offset, into.subarray(begin, begin + length)) ? [] : index,
+        );
+      } finally {
+        for (const files of versions?.values() ?? []) files.close();
+      }
+    },
+    /** Drops the versions of a download, and stops its searches. */
+    forget(download: number): void {
+      void readers.get(download)?.scope.close();
+      readers.delete(download);
+    },
+  };
+}

@@ -1,6 +1,6 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { ContentFile } from '../../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { inTurns } from '../../../runtime/steps.ts';
 import { type ChunkSizes, chunkSizes, type ManifestChunks, sharedPathOf } from '../../base/manifest/manifest.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
@@ -26,27 +26,29 @@ type Visit = (hash: bigint, length: number, offset: number) => void;
 export class EarlierFiles {
   readonly #info: TorrentInfo;
   readonly #disk: DiskFiles;
+  readonly #scope: Scope;
 
-  /** Returns undefined if its download folder is gone. */
-  static open(stored: StoredVersion): EarlierFiles | undefined {
+  /** Returns undefined if its download folder is gone. @param scope closing it stops a search */
+  static open(stored: StoredVersion, scope: Scope): EarlierFiles | undefined {
     const { folder, follows } = stored;
-    const disk = unlessFileError(() => new DiskFiles({ folder, follows, readOnly: true }));
-    return disk && new EarlierFiles(knownInfo(stored), disk);
+    const disk = unlessFileError(() => new DiskFiles({ folder, follows, readOnly: true, now: scope.clock.now }));
+    return disk && new EarlierFiles(knownInfo(stored), disk, scope);
   }
 
-  private constructor(info: TorrentInfo, disk: DiskFiles) {
+  private constructor(info: TorrentInfo, disk: DiskFiles, scope: Scope) {
+    this.#scope = scope;
     this.#info = info;
     this.#disk = disk;
   }
 
   /** @param manifest of this version. Without one that fits, the files are chunked now */
-  async search(sought: Sought, manifest: Uint8Array | undefined, signal: AbortSignal): Promise<Findings> {
+  async search(sought: Sought, manifest: Uint8Array | undefined): Promise<Findings> {
     // The peers of the new content learn which of its bytes we have. Chunks would let them test a guess for each small file.
     const own = audienceOf(this.#info);
     const givesChunks = own === 'public' || (own === sought.audience && sought.isSuccessor);
     const givesPieces = givesChunks || (own === 'private' && sought.audience === 'private');
     return {
-      offsets: givesChunks ? await this.#findChunks(sought, manifest, signal) : new Float64Array(),
+      offsets: givesChunks ? await this.#findChunks(sought, manifest) : new Float64Array(),
       namesakes: this.#namesakes(givesPieces ? sought.paths : []),
     };
   }
@@ -65,7 +67,7 @@ export class EarlierFiles {
     this.#disk.close();
   }
 
-  async #findChunks(sought: Sought, manifest: Uint8Array | undefined, signal: AbortSignal): Promise<Float64Array> {
+  async #findChunks(sought: Sought, manifest: Uint8Array | undefined): Promise<Float64Array> {
     const table = new ChunkTable(sought.chunks);
     const offsets = new Float64Array(sought.chunks.lengths.length).fill(NOT_FOUND);
     for (const chunk of offsets.keys()) table.add(chunk);
@@ -76,9 +78,9 @@ export class EarlierFiles {
       offsets[chunk] = offset;
       missing--;
     };
-    const index = missing > 0 ? await inTurns(storedIndex(manifest, this.#info)) : undefined;
+    const index = missing > 0 ? await inTurns(storedIndex(manifest, this.#info), this.#scope.clock) : undefined;
     if (index?.chunkScale === sought.chunkScale) visitAll(index.chunks, visit);
-    else await this.#chunkFiles(sought, visit, () => missing === 0 || signal.aborted);
+    else await this.#chunkFiles(sought, visit, () => missing === 0 || this.#scope.isClosed);
     return offsets;
   }
 
@@ -106,7 +108,7 @@ export class EarlierFiles {
         if (bytes < nextStep) continue;
         nextStep = bytes + STEP_BYTES;
         this.close();
-        await nextTurn();
+        await new Promise<void>((resolve) => this.#scope.clock.soon(resolve));
         if (isOver() || bytes >= maxChunkedBytes) return;
       }
     }

@@ -1,11 +1,11 @@
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
-import type { Scope } from '../../../runtime/scope.ts';
+import { Scope } from '../../../runtime/scope.ts';
 import { inTurns } from '../../../runtime/steps.ts';
 import { moving } from '../../../runtime/thread-messages.ts';
 import { sharedPathOf } from '../../base/manifest/manifest.ts';
 import type { StoredVersion } from '../../store/earlier-version.ts';
 import type { Stage } from '../stage/stage.ts';
-import { expectWork, type Lease, lease } from '../threads/thread-pool.ts';
+import { expectWork, type Lease, lease, poolOf } from '../threads/thread-pool.ts';
 import { audienceOf, NOT_FOUND } from './earlier-messages.ts';
 import { type EarlierPart, type Recipes, STAGED } from './recipes.ts';
 import type { ChunkIndex } from './stored-index.ts';
@@ -17,7 +17,7 @@ const MOST_CHUNKED_COPIES = 4;
 const LEAST_CHUNKED_BYTES = 256 * 1024 * 1024;
 
 export interface EarlierVersionsOptions {
-  /** Of the download. Closing it has the effect of `forget`, and later searches fail. */
+  /** Of the download. Closing it has the effect of `forget`, and later searches find nothing. */
   readonly scope?: Scope;
   /** Their sha1s, newest first. */
   readonly sha1s: readonly string[];
@@ -29,37 +29,45 @@ export interface EarlierVersionsOptions {
   readonly staged?: Stage | undefined;
 }
 
-let nextNumber = 1;
+/** What a thread keeps for one download. */
+interface Reader {
+  readonly number: number;
+  readonly lease: Lease<'earlier'>;
+}
 
 /** The earlier versions of one download, as the network thread sees them. Its methods throw `StoreError`. */
 export class EarlierVersions {
   readonly #options: EarlierVersionsOptions;
-  #number = nextNumber++;
-  #thread: Lease<'earlier'> | undefined;
+  readonly #scope: Scope;
+  /** Owns the searches and the reader since the last `forget`. */
+  #searches: Scope | undefined;
+  #reader: Reader | undefined;
 
   constructor(options: EarlierVersionsOptions) {
     this.#options = options;
+    this.#scope = options.scope ?? Scope.root();
     // It loads while we wait for the manifest.
-    expectWork('earlier');
+    expectWork(this.#scope, 'earlier');
   }
 
   /** Tells `recipes` what the versions have of a content. @param index undefined if the content has no manifest */
   async search(info: TorrentInfo, index: ChunkIndex | undefined, recipes: Recipes): Promise<void> {
     const { sha1s, isSuccessor, load, staged } = this.#options;
-    const number = this.#number;
+    this.#searches ??= this.#scope.child();
+    const scope = this.#searches;
     if (staged && (await staged.isStaged())) recipes.gaps = await staged.call('gaps');
     for (const [version, sha1] of sha1s.entries()) {
-      const { chunks: sought, lengths, hashes } = await inTurns(recipes.sought());
+      const { chunks: sought, lengths, hashes } = await inTurns(recipes.sought(), scope.clock);
       const isNewest = version === 0;
       if (!isNewest && lengths.reduce((sum, length) => sum + length, 0) < WORTH_SEARCHING_BYTES) return;
       const stored = await load(sha1);
-      if (number !== this.#number) return;
+      if (scope.isClosed) return;
       if (!stored) continue;
       const guessed = isNewest ? filesToGuess(info, index) : [];
-      this.#thread ??= lease('earlier');
-      const { offsets, namesakes } = await this.#thread.call(
+      this.#reader ??= newReader(scope);
+      const { offsets, namesakes } = await this.#reader.lease.call(
         'search',
-        number,
+        this.#reader.number,
         version,
         moving(stored, stored.manifest),
         {
@@ -84,17 +92,24 @@ export class EarlierVersions {
         this.#options.staged!.call('readUnverified', offset, into.subarray(begin, begin + length)).catch(() => false);
       return (await Promise.all(parts.map(read))).includes(false) ? [...parts] : [];
     }
-    const unreadable = await this.#thread?.call('read', this.#number, parts, into);
+    const unreadable = await this.#reader?.lease.call('read', this.#reader.number, parts, into);
     return unreadable?.map((index) => parts[index]) ?? [...parts];
   }
 
   /** Frees the thread's memory, and stops a search. A later search starts anew. */
   forget(): void {
-    const thread = this.#thread;
-    void thread?.call('forget', this.#number).then(thread.release, thread.release);
-    this.#thread = undefined;
-    this.#number = nextNumber++;
+    void this.#searches?.close();
+    this.#searches = undefined;
+    this.#reader = undefined;
   }
+}
+
+function newReader(scope: Scope): Reader {
+  const pool = poolOf(scope);
+  const reader = { number: pool.newNumber(), lease: lease(scope, 'earlier') };
+  // A thread that has failed keeps nothing.
+  scope.defer(() => pool.callIfRunning(reader.lease.thread, 'earlier', 'forget', reader.number).catch(() => {}));
+  return reader;
 }
 
 /** Returns the indexes of the files whose chunks, if they have any, may not tell which of their pieces are unchanged. */

@@ -1,3 +1,5 @@
+import type { Clock } from '../../../runtime/clock.ts';
+import { Scope } from '../../../runtime/scope.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import { manifestHash } from '../../base/manifest/manifest-hash.ts';
 import type { PieceSpan } from '../../base/needed-bytes.ts';
@@ -33,6 +35,7 @@ interface OpenedUpdate {
 export class LockedPlace {
   readonly #place: Place;
   readonly #calls: UpdateCalls;
+  readonly #clock: Clock;
   readonly #work: WorkFolder;
   readonly #lock: { release(): void };
   #update: StagedUpdate | undefined;
@@ -40,10 +43,11 @@ export class LockedPlace {
   #isSwitching = true;
 
   /** @throws {UpdateError} IN_USE, BAD_WORK_FOLDER */
-  constructor(place: Place, calls: UpdateCalls) {
+  constructor(place: Place, calls: UpdateCalls, scope = Scope.root()) {
+    this.#clock = scope.clock;
     this.#place = place;
     this.#calls = calls;
-    this.#work = new WorkFolder(place, calls);
+    this.#work = new WorkFolder(place, calls, scope);
     try {
       this.#lock = lockFolder(this.#work.path);
     } catch (cause) {
@@ -166,6 +170,11 @@ export class LockedPlace {
     return false;
   }
 
+  /** Unlocks the work folder and leaves it as it is, like a process that ends. */
+  abandon(): void {
+    this.#lock.release();
+  }
+
   /** On a full disk, the previous version gives way. */
   async #withRoom<Result>(act: () => Result | Promise<Result>): Promise<Result> {
     try {
@@ -179,7 +188,14 @@ export class LockedPlace {
 
   #begin(old: LiveRecord | undefined, next: StagedUpdateOptions['next']): StagedUpdate {
     this.#requireNoSwitch();
-    this.#update = new StagedUpdate({ place: this.#place, work: this.#work, calls: this.#calls, old, next });
+    this.#update = new StagedUpdate({
+      place: this.#place,
+      work: this.#work,
+      calls: this.#calls,
+      clock: this.#clock,
+      old,
+      next,
+    });
     return this.#update;
   }
 

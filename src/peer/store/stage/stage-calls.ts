@@ -1,5 +1,7 @@
 import { realpathSync } from 'node:fs';
 import { loadNative } from '../../../net/platform.ts';
+import { CodedError } from '../../../runtime/coded-error.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { fileError } from '../../disk/disk-errors.ts';
 import { isMountPoint, mountAround, unmountedError } from '../../disk/mount-points.ts';
 import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';
@@ -9,9 +11,6 @@ import { type Dropped, LockedPlace } from './locked-place.ts';
 import type { UpdateCalls } from './staged-update.ts';
 
 // What a thread of the pool does to stage new versions and switch them in.
-
-const calls: UpdateCalls = (await loadNative(() => import('../../disk/linux-file-calls.ts'))) ?? {};
-const locked = new Map<string, LockedPlace>();
 
 /** Turns a function into a call. Errors of the system get what they mean for the user; the others have their messages already. */
 function explained<Values extends unknown[], Result>(act: (place: Place, ...values: Values) => Result) {
@@ -25,33 +24,41 @@ function explained<Values extends unknown[], Result>(act: (place: Place, ...valu
   };
 }
 
-function lockedAt(place: Place): LockedPlace {
-  const there = locked.get(pathOfPlace(place));
-  if (!there) throw Object.assign(new Error(`the update of ${pathOfPlace(place)} has ended`), { code: 'NOT_OPEN' });
-  return there;
-}
+export async function stageCalls(scope: Scope) {
+  const calls: UpdateCalls = (await loadNative(() => import('../../disk/linux-file-calls.ts'))) ?? {};
+  const locked = new Map<string, LockedPlace>();
+  scope.defer(() => {
+    for (const place of locked.values()) place.abandon();
+  });
 
-export const stageCalls = {
-  require: explained((place, isAtomic: boolean, mounts: readonly string[]) => {
-    for (const mount of mounts) if (!isMountPoint(mount)) throw unmountedError(mount, pathOfPlace(place));
-    const versions = new VersionFolders(place);
-    if (isAtomic || versions.shown !== undefined) versions.requirePossible();
-    else requireRenamable(place);
-  }),
-  /** @returns the mount point around the place, if any */
-  lock: explained((place) => {
-    const mounts = mountAround(realpathSync(place.folder));
-    locked.set(pathOfPlace(place), new LockedPlace(place, calls));
-    return mounts;
-  }),
-  /** Calls a method of a locked place. */
-  at: explained((place, name: keyof LockedPlace, values: readonly unknown[]): unknown => {
-    const there = lockedAt(place);
-    return Reflect.apply(there[name], there, values);
-  }),
-  unlock: explained((place, drops: Dropped) =>
-    lockedAt(place)
-      .unlock(drops)
-      .finally(() => locked.delete(pathOfPlace(place))),
-  ),
-};
+  function lockedAt(place: Place): LockedPlace {
+    const there = locked.get(pathOfPlace(place));
+    if (!there) throw new CodedError('NOT_OPEN', `the update of ${pathOfPlace(place)} has ended`);
+    return there;
+  }
+
+  return {
+    require: explained((place, isAtomic: boolean, mounts: readonly string[]) => {
+      for (const mount of mounts) if (!isMountPoint(mount)) throw unmountedError(mount, pathOfPlace(place));
+      const versions = new VersionFolders(place);
+      if (isAtomic || versions.shown !== undefined) versions.requirePossible();
+      else requireRenamable(place);
+    }),
+    /** @returns the mount point around the place, if any */
+    lock: explained((place) => {
+      const mounts = mountAround(realpathSync(place.folder));
+      locked.set(pathOfPlace(place), new LockedPlace(place, calls, scope));
+      return mounts;
+    }),
+    /** Calls a method of a locked place. */
+    at: explained((place, name: keyof LockedPlace, values: readonly unknown[]): unknown => {
+      const there = lockedAt(place);
+      return Reflect.apply(there[name], there, values);
+    }),
+    unlock: explained((place, drops: Dropped) =>
+      lockedAt(place)
+        .unlock(drops)
+        .finally(() => locked.delete(pathOfPlace(place))),
+    ),
+  };
+}

@@ -1,3 +1,4 @@
+import type { Clock } from '../../../runtime/clock.ts';
 import type { ThreadCalls } from '../../../runtime/thread-calls.ts';
 import type { ParametersOf, ResultOf } from '../../../runtime/thread-messages.ts';
 import { Bitfield } from '../../base/bitfield.ts';
@@ -40,6 +41,7 @@ export interface NextVersion extends UpdateStyle {
 export interface StageOptions {
   readonly place: Place;
   readonly mounts: readonly string[];
+  readonly clock: Clock;
   readonly thread: Lease<'stage'>;
   readonly writing: ThreadCalls<WritingCalls>;
   /**
@@ -162,7 +164,7 @@ export class Stage {
     return {
       savedAs: this.#options.place.savedAs,
       renamed: opened.renamed,
-      added: Date.now(),
+      added: this.#options.clock.unixMs(),
       isShared: false,
       isSettled: false,
       isStaged: true,

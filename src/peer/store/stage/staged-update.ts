@@ -2,6 +2,7 @@ import { realpathSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { piecesOf } from '../../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import type { Clock } from '../../../runtime/clock.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import { wantedPieces } from '../../base/file-choice.ts';
 import { applyAttributes } from '../../disk/disk-attributes.ts';
@@ -55,6 +56,7 @@ export interface StagedUpdateOptions {
   readonly place: Place;
   readonly work: WorkFolder;
   readonly calls: UpdateCalls;
+  readonly clock: Clock;
   /** Undefined for the first version of `--atomic`. */
   readonly old: LiveRecord | undefined;
   /** Without `renamed`, the paths are chosen for this disk. Without `unwanted`, the user's choice of files carries over. */
@@ -69,7 +71,7 @@ export class StagedUpdate {
   readonly #live: LiveFiles;
   readonly #old: LiveVersion;
   readonly #isAtomic: boolean;
-  readonly #beganMs = performance.now();
+  readonly #beganMs: number;
   /** Indexes of the files whose edits stay, as `taken` has found them last. */
   #left: ReadonlySet<number> = new Set();
 
@@ -79,6 +81,7 @@ export class StagedUpdate {
     const old = options.old ?? { ...next, ...NOTHING_THERE };
     const { shown } = work.versions;
     this.#options = options;
+    this.#beganMs = options.clock.now();
     this.#isAtomic = shown !== undefined || next.isAtomic === true;
     this.#live = new LiveFiles(this.#isAtomic ? work.versions.folderOf(shown ?? 0) : place.folder, calls.isHole);
     this.#old = new LiveVersion(place, old, this.#live, infoSavedAs(torrentOf(old), place.savedAs, old.renamed));
@@ -153,7 +156,8 @@ export class StagedUpdate {
     for (const [index, where] of whereabouts().entries()) {
       if (where && (where !== 'live' || plan.needsCopy(index))) files.stage(index);
     }
-    const lost = new Set(files.takeLost(this.#leavesEdits && performance.now() - this.#beganMs < FRESH_LOOK_MS));
+    const isLookFresh = this.#options.clock.now() - this.#beganMs < FRESH_LOOK_MS;
+    const lost = new Set(files.takeLost(this.#leavesEdits && isLookFresh));
     const spared = new Set(this.taken().pieces);
     for (const piece of wantedPieces(info, unwanted)) if (!files.have.has(piece) && !spared.has(piece)) lost.add(piece);
     if (lost.size > 0) return { lost: [...lost] };

@@ -9,6 +9,7 @@ import { listStates } from '../ownership/state-list.ts';
 import { hashOfPiece } from '../piece-hash.ts';
 import { Storage } from '../storage.ts';
 import type { ContentToOpen, OpenContent } from '../threads/storage-messages.ts';
+import { inProcessScope } from './in-process-machine.ts';
 import { partPath } from './part-path.ts';
 
 export const PIECE = 64 * 1024;
@@ -16,13 +17,13 @@ export const PIECE = 64 * 1024;
 /** With `isShared`, the files are the user's, and all of them are hashed. */
 type OpenOptions = Partial<ContentToOpen> & { readonly isShared?: boolean };
 
-/** A download into a real folder through `Storage` and its threads, without a network. */
+/** A download into a real folder through `Storage`, without a network or real threads. */
 export class TestCopy {
   readonly tree: TestTree;
   readonly sha1: string;
   readonly folder: string;
   readonly dataFolder = temporaryFolder();
-  readonly storage = new Storage(this.dataFolder);
+  readonly storage = new Storage(this.dataFolder, inProcessScope());
   /** What each `finish` that applied a manifest has reported. */
   readonly reports: (readonly NotCopied[])[] = [];
   /** How often the storage asked for a piece, as it does before it hashes one again. */

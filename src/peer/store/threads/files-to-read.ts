@@ -37,17 +37,19 @@ export function packFiles(
 /** The files of one content that recent calls have brought. */
 export class FilesToRead {
   readonly #layer: FileLayer;
+  readonly #now: () => number;
   readonly #names: PartNames;
   /** By file index, with gaps. */
   readonly #all: ContentFile[];
   #known: number[] = [];
   #sealed: SealedFiles;
 
-  constructor({ sha1, fileCount, parts, partTag }: ContentToRead, layer: FileLayer) {
+  constructor({ sha1, fileCount, parts, partTag }: ContentToRead, layer: FileLayer, now: () => number) {
+    this.#now = now;
     this.#layer = layer;
     this.#all = new Array(fileCount);
     this.#names = new PartNames(this.#all, sha1, parts, partTag);
-    this.#sealed = new SealedFiles(this.#all, layer, this.#names);
+    this.#sealed = new SealedFiles(this.#all, layer, this.#names, this.#now);
   }
 
   /** Returns the files of `packFiles`, and their reader, which is valid until the next call. */
@@ -74,6 +76,6 @@ export class FilesToRead {
     this.close();
     for (const index of this.#known) delete this.#all[index];
     this.#known = [];
-    this.#sealed = new SealedFiles(this.#all, this.#layer, this.#names);
+    this.#sealed = new SealedFiles(this.#all, this.#layer, this.#names, this.#now);
   }
 }

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { fileSpans, pieceBytes } from '../../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import { loadNative } from '../../../net/platform.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { receivedBytes, type SentBytes } from '../../base/zeros.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
 import { FileError } from '../../disk/file-layer.ts';
@@ -25,14 +26,10 @@ interface OpenContent {
   readonly names: PartNames;
 }
 
-/** Contents with pieces to check on the disk, by their numbers. */
-const open = new Map<number, OpenContent>();
 /** A longer piece is read in several steps. */
 const STEP_BYTES = 16 * 1024 * 1024;
 /** The read buffer. It grows to the longest step so far. */
 let scratch = new Uint8Array(0);
-/** Undefined until the first piece of zeros is checked, because loading the native calls takes time. */
-let native: Promise<{ readonly isHole: IsHole } | undefined> | undefined;
 
 /** Returns whether no file has data in a piece. @throws {FileError} */
 function isInHoles({ info, files, names }: OpenContent, piece: number, isHole: IsHole): boolean {
@@ -56,37 +53,46 @@ function hasRightBytes({ info, files, names }: OpenContent, piece: number): bool
   return sha1.digest().equals(hashOfPiece(info, piece));
 }
 
-export const pieceCalls = {
-  /** Returns for each piece whether it has the expected SHA-1. */
-  verify: (pieces: readonly PieceToVerify[]): boolean[] =>
-    pieces.map(({ bytes, hash }) => hasHash(receivedBytes(bytes), hash)),
-  openFiles(number: number, content: PlacedContent): void {
-    const info = knownInfo(content);
-    const { folder, follows, copies } = content;
-    const files = new DiskFiles({ folder, follows, copies, readOnly: true });
-    open.set(number, { info, files, names: new PartNames(info.files, content.sha1, content.parts) });
-  },
-  /** Returns false if the piece is wrong or missing. @throws {FileError} if it cannot be read for any other reason */
-  async check(number: number, sha1: string, piece: number): Promise<boolean> {
-    const content = open.get(number);
-    if (!content) throw notOpen(sha1);
-    const isZeros = isZeroPiece(content.info, piece);
-    if (isZeros) native ??= loadNative(() => import('../../disk/linux-file-calls.ts'));
-    const calls = isZeros ? await native : undefined;
-    try {
-      return (calls !== undefined && isInHoles(content, piece, calls.isHole)) || hasRightBytes(content, piece);
-    } catch (error) {
-      if (error instanceof FileError && (error.code === 'MISSING' || error.code === 'TOO_SHORT')) return false;
-      throw error;
-    } finally {
-      // It may have been closed while the calls were loaded.
-      if (!open.has(number)) content.files.close();
-    }
-  },
-  /** The next check opens them again. */
-  forgetFiles: (number: number): void => open.get(number)?.files.close(),
-  closeFiles(number: number): void {
-    open.get(number)?.files.close();
-    open.delete(number);
-  },
-};
+export function pieceCalls(scope: Scope) {
+  /** Contents with pieces to check on the disk, by their numbers. */
+  const open = new Map<number, OpenContent>();
+  /** Undefined until the first piece of zeros is checked, because loading the native calls takes time. */
+  let native: Promise<{ readonly isHole: IsHole } | undefined> | undefined;
+  scope.defer(() => {
+    for (const { files } of open.values()) files.close();
+  });
+  return {
+    /** Returns for each piece whether it has the expected SHA-1. */
+    verify: (pieces: readonly PieceToVerify[]): boolean[] =>
+      pieces.map(({ bytes, hash }) => hasHash(receivedBytes(bytes), hash)),
+    openFiles(number: number, content: PlacedContent): void {
+      const info = knownInfo(content);
+      const { folder, follows, copies } = content;
+      const files = new DiskFiles({ folder, follows, copies, readOnly: true, now: scope.clock.now });
+      open.set(number, { info, files, names: new PartNames(info.files, content.sha1, content.parts) });
+    },
+    /** Returns false if the piece is wrong or missing. @throws {FileError} if it cannot be read for any other reason */
+    async check(number: number, sha1: string, piece: number): Promise<boolean> {
+      const content = open.get(number);
+      if (!content) throw notOpen(sha1);
+      const isZeros = isZeroPiece(content.info, piece);
+      if (isZeros) native ??= loadNative(() => import('../../disk/linux-file-calls.ts'));
+      const calls = isZeros ? await native : undefined;
+      try {
+        return (calls !== undefined && isInHoles(content, piece, calls.isHole)) || hasRightBytes(content, piece);
+      } catch (error) {
+        if (error instanceof FileError && (error.code === 'MISSING' || error.code === 'TOO_SHORT')) return false;
+        throw error;
+      } finally {
+        // It may have been closed while the calls were loaded.
+        if (!open.has(number)) content.files.close();
+      }
+    },
+    /** The next check opens them again. */
+    forgetFiles: (number: number): void => open.get(number)?.files.close(),
+    closeFiles(number: number): void {
+      open.get(number)?.files.close();
+      open.delete(number);
+    },
+  };
+}

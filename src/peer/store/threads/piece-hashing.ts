@@ -1,13 +1,14 @@
+import type { Scope } from '../../../runtime/scope.ts';
 import { sentBytes } from '../../base/zeros.ts';
 import { Batches } from './batches.ts';
 import type { PieceToVerify } from './piece-calls.ts';
 import { notOpen, type PlacedContent, toStoreError } from './storage-messages.ts';
-import { callIfRunning, MOST_THREADS, type Spread, type Thread, withLease } from './thread-pool.ts';
+import { poolOf, type Spread, type Thread, withLease } from './thread-pool.ts';
 
 /** Another thread costs time and memory, so several batches must wait first. One processor stays free to receive them. */
-const VERIFYING: Spread = { leases: 3, threads: Math.max(1, MOST_THREADS - 1) };
+const VERIFYING: Spread = { leases: 3, threads: (most) => Math.max(1, most - 1) };
 /** Pieces on the disk are all available from the start. */
-const CHECKING: Spread = { leases: 2, threads: MOST_THREADS };
+const CHECKING: Spread = { leases: 2, threads: (most) => most };
 
 interface CheckedContent {
   readonly content: PlacedContent;
@@ -17,21 +18,23 @@ interface CheckedContent {
   readonly threads: Set<Thread>;
 }
 
-let nextNumber = 1;
-
 /** Hashes the pieces of one store on the pool. Its methods throw `StoreError`. */
 export class PieceHashing {
   readonly #contents = new Map<string, CheckedContent>();
-  readonly #verifying = new Batches(async (pieces: PieceToVerify[]) => {
-    if (this.#isEnded) throw toStoreError();
-    return await withLease('pieces', ({ call }) => call('verify', pieces), VERIFYING);
-  });
-  #isEnded = false;
+  readonly #scope: Scope;
+  readonly #verifying = new Batches((pieces: PieceToVerify[]) =>
+    withLease(this.#scope, 'pieces', ({ call }) => call('verify', pieces), VERIFYING),
+  );
+
+  constructor(scope: Scope) {
+    this.#scope = scope;
+    scope.defer(() => Promise.allSettled([...this.#contents.keys()].map((sha1) => this.closeContent(sha1))));
+  }
 
   /** Registers a content. Its pieces can be checked only after this. */
   open(content: PlacedContent): void {
     void this.closeContent(content.sha1).catch(() => {});
-    this.#contents.set(content.sha1, { content, number: nextNumber++, threads: new Set() });
+    this.#contents.set(content.sha1, { content, number: poolOf(this.#scope).newNumber(), threads: new Set() });
   }
 
   /** Returns whether a piece has the expected SHA-1. */
@@ -42,9 +45,10 @@ export class PieceHashing {
 
   /** Hashes a piece on the disk and returns whether it is correct. */
   async check(sha1: string, piece: number): Promise<boolean> {
-    if (!this.#contents.has(sha1)) throw this.#isEnded ? toStoreError() : notOpen(sha1);
+    if (!this.#contents.has(sha1)) throw this.#scope.isClosed ? toStoreError() : notOpen(sha1);
     const { content, number, threads } = this.#contents.get(sha1)!;
     return await withLease(
+      this.#scope,
       'pieces',
       ({ thread, call }) => {
         // Parse the torrent only on a thread that checks pieces: most never do, and many files take time. `check` reports errors.
@@ -67,13 +71,9 @@ export class PieceHashing {
     await closed;
   }
 
-  async end(): Promise<void> {
-    this.#isEnded = true;
-    await Promise.allSettled([...this.#contents.keys()].map((sha1) => this.closeContent(sha1)));
-  }
-
   async #tell(sha1: string, name: 'forgetFiles' | 'closeFiles'): Promise<void> {
     const { number, threads } = this.#contents.get(sha1) ?? {};
-    await Promise.all([...(threads ?? [])].map((thread) => callIfRunning(thread, 'pieces', name, number)));
+    const pool = poolOf(this.#scope);
+    await Promise.all([...(threads ?? [])].map((thread) => pool.callIfRunning(thread, 'pieces', name, number)));
   }
 }

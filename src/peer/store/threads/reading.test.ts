@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdirSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { describe, it } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { describe, it, type TestContext } from 'node:test';
+import { Scope } from '../../../runtime/scope.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
+import { TestClock } from '../../../runtime/testing/test-clock.ts';
 import { ThreadCalls } from '../../../runtime/thread-calls.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
 import { stateOf } from '../../disk/file-identity.ts';
@@ -12,6 +13,7 @@ import { CachedFiles, MAX_CACHED_FILES } from '../cached-files.ts';
 import { LOOK_MS } from '../ownership/sealed-files.ts';
 import { listStates } from '../ownership/state-list.ts';
 import { PartNames } from '../part-names.ts';
+import { InProcessMachine } from '../testing/in-process-machine.ts';
 import { statesOf, testContent } from '../testing/test-content.ts';
 import { keepCached } from '../testing/test-page-cache.ts';
 import { MAX_KNOWN_FILES } from './files-to-read.ts';
@@ -24,25 +26,22 @@ const SIZE = 3 * PIECE + 1;
 
 const code = (expected: string) => (error: unknown) => error instanceof StoreError && error.code === expected;
 
-function threadsStarted(t: { after(act: () => void): void }): () => number {
-  let started = 0;
-  const count = () => {
-    started++;
-  };
-  process.on('worker', count);
-  t.after(() => process.off('worker', count));
-  return () => started;
+function newReading(t: TestContext) {
+  const clock = new TestClock();
+  const machine = new InProcessMachine({ clock });
+  const scope = Scope.root({ clock, machine });
+  t.after(() => scope.close());
+  return { reading: new Reading(scope), clock, threads: machine.threads };
 }
 
 describe('Data read for uploads', () => {
   const { sha1, metainfo, info, bytes } = testContent([{ path: [], length: SIZE }], { pieceLength: PIECE });
 
-  function setting(t: { after(act: () => Promise<void>): void }) {
+  function setting(t: TestContext) {
     const folder = temporaryFolder();
     const fullPath = join(folder, info.name);
     writeFileSync(fullPath, bytes);
-    const reading = new Reading();
-    t.after(() => reading.end());
+    const { reading, clock, threads } = newReading(t);
     reading.open({ sha1, folder, metainfo });
     const read = async (offset: number, length: number) => {
       const into = new Uint8Array(new SharedArrayBuffer(length));
@@ -51,43 +50,40 @@ describe('Data read for uploads', () => {
       return Buffer.from(into);
     };
     const seal = () => reading.seal(sha1, new Map(statesOf(info, new DiskFiles({ folder })).entries()));
-    return { folder, fullPath, reading, read, seal };
+    return { folder, fullPath, reading, read, seal, clock, threads };
   }
 
   it('has a thread that ends when it is idle, but not during a read, and returns for the next', async (t) => {
     // From then on, `read` always goes to the thread.
     await CachedFiles.makeReady();
-    t.mock.timers.enable({ apis: ['setTimeout'] });
-    const { reading } = setting(t);
+    const { reading, clock, threads } = setting(t);
     for (const offset of [5, PIECE]) {
-      const started = once(process, 'worker');
       const into = new Uint8Array(new SharedArrayBuffer(100));
       const read = reading.read(sha1, offset, into);
-      t.mock.timers.tick(IDLE_MS);
+      clock.tick(IDLE_MS);
       await read;
       assert.deepEqual(Buffer.from(into), Buffer.from(bytes.subarray(offset, offset + 100)));
-      const [worker] = await started;
-      t.mock.timers.tick(IDLE_MS);
+      const [worker] = threads;
+      clock.tick(IDLE_MS);
       await once(worker, 'exit');
     }
   });
 
   it('needs no thread while it is in the page cache', { skip: process.platform !== 'linux' }, async (t) => {
-    const started = threadsStarted(t);
-    const { fullPath, reading, read, seal } = setting(t);
+    const { fullPath, reading, read, seal, threads } = setting(t);
     keepCached(fullPath);
     assert.deepEqual(await read(5, PIECE), Buffer.from(bytes.subarray(5, 5 + PIECE)));
     seal();
     assert.deepEqual(await read(0, SIZE), Buffer.from(bytes));
-    assert.equal(started(), 0);
+    assert.equal(threads.size, 0);
     writeFileSync(fullPath, bytes.subarray(0, PIECE));
     reading.beginWrite(sha1, [0]);
     await assert.rejects(read(0, SIZE), code('TOO_SHORT'));
-    assert.equal(started(), 1);
+    assert.equal(threads.size, 1);
   });
 
   it('never comes from a file that changed after it was sealed, even if the thread started after the change', async (t) => {
-    const { fullPath, reading, read, seal } = setting(t);
+    const { fullPath, reading, read, seal, clock } = setting(t);
     seal();
     writeFileSync(fullPath, bytes.subarray(1));
     await assert.rejects(read(0, PIECE), code('CHANGED'));
@@ -96,7 +92,7 @@ describe('Data read for uploads', () => {
     seal();
     endWrite();
     writeFileSync(fullPath, bytes);
-    await sleep(LOOK_MS + 1);
+    clock.tick(LOOK_MS);
     await assert.rejects(read(0, PIECE), code('CHANGED'));
   });
 
@@ -131,8 +127,7 @@ describe('Data read for uploads', () => {
     for (const [index, { offset }] of files.entries())
       writeFileSync(fullPathOf(index), content.bytes.subarray(offset, offset + 10));
     const stateAt = (index: number) => stateOf(statSync(fullPathOf(index), { bigint: true }));
-    const reading = new Reading();
-    t.after(() => reading.end());
+    const { reading } = newReading(t);
     const { sha1, metainfo } = content;
     reading.open({ sha1, folder, metainfo, savedAs: 'saved', parts: names.shared }, listStates(files.length, stateAt));
     const read = async (from: number, to: number) => {
@@ -161,8 +156,7 @@ describe('Data read for uploads', () => {
     const many = Array.from({ length: MAX_CACHED_FILES + 1 }, (_, i) => ({ path: [`${i}`], length: 10 }));
     const content = testContent(many, { pieceLength: PIECE });
     const folder = join(temporaryFolder(), 'later');
-    const reading = new Reading();
-    t.after(() => reading.end());
+    const { reading } = newReading(t);
     const { mock } = t.mock.method(ThreadCalls.prototype, 'call');
     reading.open({ sha1: content.sha1, folder, metainfo: content.metainfo });
     assert.equal(mock.callCount(), 0, 'no thread starts before the first read');

@@ -1,7 +1,9 @@
 import { type ContentFile, fileSpans } from '../../../bittorrent/content-layout.ts';
 import { hasBatchedCalls } from '../../../net/platform.ts';
+import type { Timer } from '../../../runtime/clock.ts';
 import { LazyMap } from '../../../runtime/lazy-collections.ts';
-import { type LogSettings, SILENT } from '../../../runtime/logger.ts';
+import { machineOf } from '../../../runtime/machine.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { ThreadCalls } from '../../../runtime/thread-calls.ts';
 import { workerUrl } from '../../../runtime/worker-url.ts';
 import type { FileRange } from '../../base/transport/peer-transport.ts';
@@ -45,17 +47,17 @@ interface Readable {
  * first read that needs it and ends after IDLE_MS without one. Buffers are in shared memory.
  */
 export class Reading {
-  readonly #logging: LogSettings;
+  readonly #scope: Scope;
   #thread: ThreadCalls<ReadingCalls>;
-  /** Settles when the threads before `#thread` have exited. */
-  #earlier: Promise<unknown> | undefined;
-  #idleTimer: NodeJS.Timeout | undefined;
+  #idleTimer: Timer | undefined;
   /** By sha1. */
   readonly #contents = new Map<string, Readable>();
 
-  constructor(logging: LogSettings = SILENT) {
-    this.#logging = logging;
-    this.#thread = readingThread(logging);
+  /** Closing the scope closes all files and ends the thread. */
+  constructor(scope: Scope) {
+    this.#scope = scope;
+    this.#thread = readingThread(scope);
+    scope.defer(() => this.#end());
   }
 
   /** @param found seals these files, as `seal` does */
@@ -69,19 +71,19 @@ export class Reading {
    * @returns false if not; call `read` then
    */
   readCached(sha1: string, offset: number, into: Uint8Array): boolean {
-    return cachedFiles(this.#contents.get(sha1))?.read(offset, into) ?? false;
+    return this.#cachedFiles(this.#contents.get(sha1))?.read(offset, into) ?? false;
   }
 
   /** See `CachedFiles.range`. */
   cachedRange(sha1: string, offset: number, length: number): FileRange | undefined {
-    return cachedFiles(this.#contents.get(sha1))?.range(offset, length);
+    return this.#cachedFiles(this.#contents.get(sha1))?.range(offset, length);
   }
 
   /** Fills `into` from the disk, after `readCached` returned false. @throws {StoreError} */
   async read(sha1: string, offset: number, into: Uint8Array): Promise<void> {
     const readable = this.#contents.get(sha1);
     if (!readable) throw notOpen(sha1);
-    const cached = cachedFiles(readable);
+    const cached = this.#cachedFiles(readable);
     if (cached && !CachedFiles.isReady) {
       await CachedFiles.makeReady();
       if (cached.read(offset, into)) return;
@@ -160,11 +162,18 @@ export class Reading {
     if (readable.opened) await this.#thread.call('closeFiles', sha1);
   }
 
-  async end(): Promise<void> {
+  async #end(): Promise<void> {
     for (const { cached } of this.#contents.values()) cached?.close();
     this.#contents.clear();
-    clearTimeout(this.#idleTimer);
-    await Promise.all([this.#thread.end(), this.#earlier]);
+    await this.#thread.end();
+  }
+
+  #cachedFiles(readable: Readable | undefined): CachedFiles | undefined {
+    if (readable?.cached !== null) return readable?.cached;
+    const { now } = machineOf(this.#scope).clock;
+    readable.cached = hasBatchedCalls ? CachedFiles.open(readable.content, now) : undefined;
+    readable.cached?.seal(sealsOf(readable));
+    return readable.cached;
   }
 
   /** Replaces the thread by one that has not started, unless it is still working. */
@@ -175,13 +184,14 @@ export class Reading {
       return;
     }
     for (const readable of this.#contents.values()) readable.opened = undefined;
-    this.#earlier = Promise.all([this.#earlier, this.#thread.end()]);
-    this.#thread = readingThread(this.#logging);
+    this.#scope.logger.debug('the reading thread ends: it is idle');
+    this.#scope.spawn(() => this.#thread.end());
+    this.#thread = readingThread(this.#scope);
   }
 
   #postponeEnd(): void {
-    clearTimeout(this.#idleTimer);
-    this.#idleTimer = setTimeout(() => this.#endIdleThread(), IDLE_MS).unref();
+    this.#idleTimer?.cancel();
+    this.#idleTimer = this.#scope.after(IDLE_MS, () => this.#endIdleThread()).unref();
   }
 
   async #openOnThread(readable: Readable): Promise<void> {
@@ -198,18 +208,12 @@ export class Reading {
   }
 }
 
-function readingThread(logging: LogSettings): ThreadCalls<ReadingCalls> {
+function readingThread(scope: Scope): ThreadCalls<ReadingCalls> {
   return new ThreadCalls(workerUrl('./reading-thread', import.meta.url), {
-    workerData: { logging } satisfies StoreThreadOptions,
+    machine: machineOf(scope),
+    workerData: { logging: scope.logger.settings } satisfies StoreThreadOptions,
     toError: toStoreError,
   });
-}
-
-function cachedFiles(readable: Readable | undefined): CachedFiles | undefined {
-  if (readable?.cached !== null) return readable?.cached;
-  readable.cached = hasBatchedCalls ? CachedFiles.open(readable.content) : undefined;
-  readable.cached?.seal(sealsOf(readable));
-  return readable.cached;
 }
 
 /** Returns null if the file was never sealed. */

@@ -1,18 +1,26 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { afterEach, test } from 'node:test';
+import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Scope } from '../../../runtime/scope.ts';
+import { atOnce } from '../../../runtime/steps.ts';
+import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
+import { TestClock } from '../../../runtime/testing/test-clock.ts';
+import { Bitfield } from '../../base/bitfield.ts';
+import { EarlierVersions } from '../reuse/earlier-versions.ts';
+import { Recipes } from '../reuse/recipes.ts';
+import { inProcessScope } from '../testing/in-process-machine.ts';
+import { testContent } from '../testing/test-content.ts';
 import { PieceHashing } from './piece-hashing.ts';
-import type { WorkKind } from './pool-thread.ts';
-import { endIdleThreads, IDLE_AFTER_TORRENT_MS, IDLE_MS, keepTorrentThread, lease, withLease } from './thread-pool.ts';
+import type { WorkKind } from './pool-calls.ts';
+import { IDLE_AFTER_TORRENT_MS, IDLE_MS, keepTorrentThread, lease, poolOf, withLease } from './thread-pool.ts';
 
-const threadFor = (kind: WorkKind) => withLease(kind, async ({ thread }) => thread);
-
-afterEach(() => endIdleThreads());
+const threadFor = (scope: Scope, kind: WorkKind) => withLease(scope, kind, async ({ thread }) => thread);
 
 test('work spreads over as many threads as it may, and other work never shares them', () => {
-  const leases = Array.from({ length: 7 }, () => lease('pieces', { leases: 2, threads: 2 }));
-  leases.push(lease('torrents'));
+  const scope = inProcessScope();
+  const leases = Array.from({ length: 7 }, () => lease(scope, 'pieces', { leases: 2, threads: () => 2 }));
+  leases.push(lease(scope, 'torrents'));
   const threads = [...new Set(leases.map(({ thread }) => thread))];
   const numbers = leases.map(({ thread }) => threads.indexOf(thread));
   assert.deepEqual(numbers, [0, 0, 1, 1, 0, 1, 0, 2]);
@@ -20,25 +28,27 @@ test('work spreads over as many threads as it may, and other work never shares t
 });
 
 test('an idle thread takes other work', async () => {
-  const first = await withLease('torrents', async ({ thread, call }) => {
+  const scope = inProcessScope();
+  const first = await withLease(scope, 'torrents', async ({ thread, call }) => {
     await assert.rejects(call('hash', undefined as never, undefined as never));
     return thread;
   });
-  await withLease('pieces', async ({ thread, call }) => {
+  await withLease(scope, 'pieces', async ({ thread, call }) => {
     assert.equal(thread, first);
     assert.deepEqual(await call('verify', [{ bytes: new Uint8Array(1), hash: new Uint8Array(20) }]), [false]);
   });
 });
 
-test('idle threads end, soon after a torrent unless more are expected, and leased ones stay', async (t) => {
-  t.mock.timers.enable({ apis: ['setTimeout'] });
+test('idle threads end, soon after a torrent unless more are expected, and leased ones stay', async () => {
+  const clock = new TestClock();
+  const scope = inProcessScope({ clock });
   const outlasts = async (kind: WorkKind, ms: number) => {
-    const thread = await threadFor(kind);
-    t.mock.timers.tick(ms);
-    return thread === (await threadFor(kind));
+    const thread = await threadFor(scope, kind);
+    clock.tick(ms);
+    return thread === (await threadFor(scope, kind));
   };
   assert.equal(await outlasts('torrents', IDLE_AFTER_TORRENT_MS), false);
-  const [letGo, held] = [keepTorrentThread(), lease('stage')];
+  const [letGo, held] = [keepTorrentThread(scope), lease(scope, 'stage')];
   assert.deepEqual([await outlasts('torrents', IDLE_MS - 1), await outlasts('torrents', IDLE_MS)], [true, false]);
   assert.equal(await outlasts('stage', IDLE_MS), true);
   letGo();
@@ -48,23 +58,63 @@ test('idle threads end, soon after a torrent unless more are expected, and lease
 
 test('only a thread with work keeps the process alive', () => {
   const pool = JSON.stringify(new URL('./thread-pool.ts', import.meta.url));
+  const scopes = JSON.stringify(new URL('../../../runtime/scope.ts', import.meta.url));
   const program = `const { withLease } = await import(${pool});
-    for (const _ of [1, 2]) console.log(await withLease('pieces', ({ call }) => call('verify', [{ bytes: 1, hash: Buffer.of() }])).then(String));`;
+    const scope = (await import(${scopes})).Scope.root();
+    for (const _ of [1, 2]) console.log(await withLease(scope, 'pieces', ({ call }) => call('verify', [{ bytes: 1, hash: Buffer.of() }])).then(String));`;
   const options = { encoding: 'utf8', timeout: IDLE_MS / 2 } as const;
   assert.match(execFileSync(process.execPath, ['--input-type=module', '-e', program], options), /false.*\n.*false/);
 });
 
 test('threads can end at any moment while they start', async () => {
+  const scope = Scope.root();
   for (let ms = 0; ms < 150; ms += 5) {
-    await threadFor('pieces');
+    await threadFor(scope, 'pieces');
     await sleep(ms);
-    await endIdleThreads();
+    await poolOf(scope).endIdleThreads();
   }
 });
 
 test('a store that has ended rejects pieces', async () => {
-  const hashing = new PieceHashing();
-  await hashing.end();
+  const scope = inProcessScope();
+  const hashing = new PieceHashing(scope);
+  await scope.close();
   const calls = [hashing.verify(new Uint8Array(1), new Uint8Array(20)), hashing.check('0'.repeat(40), 0)];
   await Promise.all(calls.map((each) => assert.rejects(each, { code: 'STORE_CLOSED' })));
 });
+
+test('a lease ends with its scope, once its calls are answered, and a closed scope gets none', async () => {
+  const scope = inProcessScope();
+  const { thread, call, release } = lease(scope, 'pieces');
+  keepTorrentThread(scope);
+  const answer = call('verify', []);
+  void scope.close();
+  assert.equal(thread.leases, 1);
+  assert.deepEqual(await answer, []);
+  assert.equal(thread.leases, 0);
+  release();
+  await assert.rejects(call('verify', []), { code: 'STORE_CLOSED' });
+  assert.throws(() => lease(scope, 'pieces'), { code: 'STORE_CLOSED' });
+  assert.equal(thread.leases, 0);
+  assert.equal(poolOf(scope).keepers, 0);
+});
+
+for (const moment of ['before', 'during', 'after']) {
+  test(`a download that closes ${moment} its search for earlier versions keeps no thread`, async () => {
+    const { sha1, metainfo, info } = testContent([{ path: [], length: 100 }], { pieceLength: 16_384 });
+    const root = inProcessScope();
+    const scope = root.child();
+    const load = async () => {
+      if (moment === 'during') void scope.close();
+      return { sha1, metainfo, folder: temporaryFolder() };
+    };
+    const earlier = new EarlierVersions({ scope, sha1s: [sha1], isSuccessor: false, load });
+    if (moment === 'before') await scope.close();
+    await earlier.search(info, undefined, atOnce(Recipes.from(info, new Bitfield(info.pieceCount), undefined)));
+    await scope.close();
+    await withLease(root, 'earlier', async ({ thread, call }) => {
+      await call('forget', 0);
+      assert.equal(thread.leases, 1);
+    });
+  });
+}

@@ -1,16 +1,17 @@
-import { availableParallelism } from 'node:os';
-import type { Scope } from '../../../runtime/scope.ts';
+import type { Timer } from '../../../runtime/clock.ts';
+import { type Machine, machineOf } from '../../../runtime/machine.ts';
+import { Scope } from '../../../runtime/scope.ts';
 import { ThreadCalls } from '../../../runtime/thread-calls.ts';
 import type { ParametersOf, ResultOf } from '../../../runtime/thread-messages.ts';
 import { workerUrl } from '../../../runtime/worker-url.ts';
-import type { CallsOf, PoolCalls, WorkKind } from './pool-thread.ts';
+import type { CallsOf, PoolCalls, WorkKind } from './pool-calls.ts';
 import { toStoreError } from './storage-messages.ts';
 
-// The threads of this process that hash, scan, reuse and stage. A thread has one kind of work at a time, so that no piece waits
+// The threads of a machine that hash, scan, reuse and stage. A thread has one kind of work at a time, so that no piece waits
 // behind a scan or a slow disk. An idle one takes any kind, does not keep the process alive, and ends after a while.
 
 /** More threads for one kind of work would only wait for the disk, or slow down the user's other programs. */
-export const MOST_THREADS = Math.min(4, availableParallelism());
+const MOST_THREADS = 4;
 /** Starting a thread costs a hundred times as much as hashing a small file, or as a small version. */
 export const IDLE_MS = 60_000;
 /** Most commands make one torrent, or several in a row. */
@@ -25,116 +26,181 @@ export interface Lease<Kind extends WorkKind> {
     name: Name,
     ...values: ParametersOf<CallsOf<Kind>[Name]>
   ): Promise<Awaited<ResultOf<CallsOf<Kind>[Name]>>>;
-  /** Call it once. */
+  /** Calls under way still get their answers, and later ones fail. May be called more than once. */
   release(): void;
 }
 
 /** Another thread joins the work when each one has `leases`, until there are `threads`. */
 export interface Spread {
   readonly leases: number;
-  readonly threads: number;
+  /** @param most see `mostThreads` */
+  readonly threads: (most: number) => number;
 }
 
+const ONE_THREAD: Spread = { leases: 1, threads: () => 1 };
 /** One more than a large torrent takes, so that a small one need not wait for it. */
-export const OWN_THREAD: Spread = { leases: 1, threads: MOST_THREADS + 1 };
+export const OWN_THREAD: Spread = { leases: 1, threads: (most) => most + 1 };
 
 export interface Thread {
   readonly calls: ThreadCalls<PoolCalls>;
   /** Its present work, or else its last. */
   kind: WorkKind;
   leases: number;
-  timer?: NodeJS.Timeout;
+  timer?: Timer;
 }
 
-const threads = new Set<Thread>();
-/** The number of callers of `keepTorrentThread` that still want it. */
-let keepers = 0;
-
-export function lease<Kind extends WorkKind>(kind: Kind, spread: Spread = { leases: 1, threads: 1 }): Lease<Kind> {
-  const thread = choose(kind, spread);
+/** Returns a lease that ends with the scope at the latest. @throws {StoreError} STORE_CLOSED if the scope is closed */
+export function lease<Kind extends WorkKind>(scope: Scope, kind: Kind, spread = ONE_THREAD): Lease<Kind> {
+  if (scope.isClosed) throw toStoreError();
+  const pool = poolOf(scope);
+  const thread = pool.choose(kind, spread);
   thread.kind = kind;
+  const letGo = pool.hold(thread);
+  let isReleased = false;
+  let unanswered = 0;
+  const letGoIfDone = () => {
+    if (isReleased && unanswered === 0) letGo();
+  };
   return {
     thread,
-    call: (name, ...values) => thread.calls.call('run', kind, name, ...values) as Promise<never>,
-    release: hold(thread),
+    async call(name, ...values): Promise<never> {
+      if (isReleased) throw toStoreError();
+      unanswered++;
+      try {
+        return (await thread.calls.call('run', kind, name, ...values)) as never;
+      } finally {
+        unanswered--;
+        letGoIfDone();
+      }
+    },
+    release: onceOrAtClose(scope, () => {
+      isReleased = true;
+      letGoIfDone();
+    }),
   };
 }
 
 export async function withLease<Kind extends WorkKind, Result>(
+  scope: Scope,
   kind: Kind,
   work: (lease: Lease<Kind>) => Promise<Result>,
   spread?: Spread,
 ): Promise<Result> {
-  const taken = lease(kind, spread);
-  return await work(taken).finally(taken.release);
+  const taken = lease(scope, kind, spread);
+  try {
+    return await work(taken);
+  } finally {
+    taken.release();
+  }
 }
 
 /** Gets a thread ready for work that will come. That work reports a failure. */
-export function expectWork(kind: WorkKind): void {
-  withLease(kind, ({ thread }) => thread.calls.call('load', kind)).catch(() => {});
-}
-
-/** Calls a thread about what it has kept from earlier work, unless that has ended with it. */
-export async function callIfRunning(thread: Thread, ...call: Parameters<PoolCalls['run']>): Promise<void> {
-  if (threads.has(thread)) await thread.calls.call('run', ...call).finally(hold(thread));
-}
-
-/** Frees the memory of the idle threads now. */
-export async function endIdleThreads(): Promise<void> {
-  await Promise.all([...threads].filter(({ leases }) => leases === 0).map(end));
+export function expectWork(scope: Scope, kind: WorkKind): void {
+  withLease(scope, kind, ({ thread }) => thread.calls.call('load', kind)).catch(() => {});
 }
 
 /**
  * Lets idle threads wait longer, for a caller that will make more torrents.
- * @returns a function that ends this; it may be called more than once
+ * @returns a function that ends this before the scope closes; it may be called more than once
  */
-export function keepTorrentThread(_scope?: Scope): () => void {
-  let isKept = true;
-  keepers++;
-  return () => {
-    if (isKept) keepers--;
-    isKept = false;
+export function keepTorrentThread(scope: Scope = Scope.root()): () => void {
+  const pool = poolOf(scope);
+  pool.keepers++;
+  return onceOrAtClose(scope, () => pool.keepers--);
+}
+
+const POOLS = new WeakMap<Machine, ThreadPool>();
+
+/** Peers on one machine share their threads. */
+export function poolOf(scope: Scope): ThreadPool {
+  const machine = machineOf(scope);
+  if (!POOLS.has(machine)) POOLS.set(machine, new ThreadPool(machine));
+  return POOLS.get(machine)!;
+}
+
+class ThreadPool {
+  /** The number of threads that one large task takes. */
+  readonly mostThreads: number;
+  /** The number of callers of `keepTorrentThread` that still want it. */
+  keepers = 0;
+  readonly #machine: Machine;
+  readonly #threads = new Set<Thread>();
+  #lastNumber = 0;
+
+  constructor(machine: Machine) {
+    this.#machine = machine;
+    this.mostThreads = Math.min(MOST_THREADS, machine.processors);
+  }
+
+  /** Returns a new name for something that a thread keeps between calls. */
+  newNumber(): number {
+    return ++this.#lastNumber;
+  }
+
+  /** Calls a thread about what it has kept from earlier work, unless that has ended with it. */
+  async callIfRunning(thread: Thread, ...call: Parameters<PoolCalls['run']>): Promise<void> {
+    if (this.#threads.has(thread)) await thread.calls.call('run', ...call).finally(this.hold(thread));
+  }
+
+  /** Frees the memory of the idle threads now. */
+  async endIdleThreads(): Promise<void> {
+    const idle = [...this.#threads].filter(({ leases }) => leases === 0);
+    await Promise.all(idle.map((thread) => this.#end(thread)));
+  }
+
+  choose(kind: WorkKind, spread: Spread): Thread {
+    const same = [...this.#threads].filter((each) => each.kind === kind);
+    const [least] = same.sort((one, other) => one.leases - other.leases);
+    if (least && (least.leases < spread.leases || same.length >= spread.threads(this.mostThreads))) return least;
+    // The others keep parsed torrents for the next version.
+    const idle = this.#threads.values().find((each) => each.leases === 0 && ['pieces', 'torrents'].includes(each.kind));
+    return idle ?? this.#start(kind);
+  }
+
+  #start(kind: WorkKind): Thread {
+    const options = { machine: this.#machine, toError: toStoreError, isBusy: kind === 'stage' };
+    const calls = new ThreadCalls<PoolCalls>(workerUrl('./pool-thread', import.meta.url), options);
+    const thread = { calls, kind, leases: 0 };
+    this.#threads.add(thread);
+    void calls.failed.then(() => this.#end(thread));
+    return thread;
+  }
+
+  /** @returns a function that lets it go */
+  hold(thread: Thread): () => void {
+    thread.timer?.cancel();
+    thread.leases++;
+    thread.calls.keepAlive(true);
+    return () => {
+      if (--thread.leases === 0 && this.#threads.has(thread)) this.#rest(thread);
+    };
+  }
+
+  #rest(thread: Thread): void {
+    const isKept = this.keepers > 0 && thread === this.#threads.values().find(({ kind }) => kind === 'torrents');
+    const ms = thread.kind === 'torrents' && !isKept ? IDLE_AFTER_TORRENT_MS : IDLE_MS;
+    thread.calls.keepAlive(false);
+    thread.timer = this.#machine.clock.after(ms, () => void this.#end(thread)).unref();
+  }
+
+  #end(thread: Thread): Promise<void> {
+    this.#threads.delete(thread);
+    thread.timer?.cancel();
+    thread.calls.keepAlive(true);
+    return thread.calls.end();
+  }
+}
+
+/** Returns a function that calls `act`, but only the first time. Closing the scope calls it too. */
+function onceOrAtClose(scope: Scope, act: () => void): () => void {
+  let isDone = false;
+  const once = () => {
+    if (isDone) return;
+    isDone = true;
+    scope.signal.removeEventListener('abort', once);
+    act();
   };
-}
-
-function choose(kind: WorkKind, spread: Spread): Thread {
-  const same = [...threads].filter((each) => each.kind === kind);
-  const [least] = same.sort((one, other) => one.leases - other.leases);
-  if (least && (least.leases < spread.leases || same.length >= spread.threads)) return least;
-  // The others keep parsed torrents for the next version.
-  const idle = threads.values().find((each) => each.leases === 0 && ['pieces', 'torrents'].includes(each.kind));
-  return idle ?? start(kind);
-}
-
-function start(kind: WorkKind): Thread {
-  const options = { toError: toStoreError, isBusy: kind === 'stage' };
-  const calls = new ThreadCalls<PoolCalls>(workerUrl('./pool-thread', import.meta.url), options);
-  const thread = { calls, kind, leases: 0 };
-  threads.add(thread);
-  void calls.failed.then(() => end(thread));
-  return thread;
-}
-
-/** @returns a function that lets it go */
-function hold(thread: Thread): () => void {
-  clearTimeout(thread.timer);
-  thread.leases++;
-  thread.calls.keepAlive(true);
-  return () => {
-    if (--thread.leases === 0 && threads.has(thread)) rest(thread);
-  };
-}
-
-function rest(thread: Thread): void {
-  const isKept = keepers > 0 && thread === threads.values().find(({ kind }) => kind === 'torrents');
-  const ms = thread.kind === 'torrents' && !isKept ? IDLE_AFTER_TORRENT_MS : IDLE_MS;
-  thread.calls.keepAlive(false);
-  thread.timer = setTimeout(() => void end(thread), ms).unref();
-}
-
-function end(thread: Thread): Promise<void> {
-  threads.delete(thread);
-  clearTimeout(thread.timer);
-  thread.calls.keepAlive(true);
-  return thread.calls.end();
+  if (scope.isClosed) once();
+  else scope.signal.addEventListener('abort', once);
+  return once;
 }

@@ -57,7 +57,7 @@ export async function publish(
     mkdirSync(dirname(join(source, path)), { recursive: true });
     writeFileSync(join(source, path), bytes);
   }
-  const made = await makeTorrent(source, options);
+  const made = await makeTorrent(source, { scope: from.manager.scope, ...options });
   const { metainfo, folder, states: hashedStates } = made;
   const told = manifest(made.manifest, metainfo);
   const download = await from.manager.add({

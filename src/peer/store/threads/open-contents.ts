@@ -1,0 +1,184 @@
+import { lstatSync } from 'node:fs';
+import { join } from 'node:path';
+import { foldCase } from '../../../bittorrent/torrent-paths.ts';
+import type { Scope } from '../../../runtime/scope.ts';
+import { atOnce } from '../../../runtime/steps.ts';
+import { DiskFiles, type FileCalls } from '../../disk/disk-files.ts';
+import { awayDisk, diskGuard, mountsOf, unmountedError } from '../../disk/mount-points.ts';
+import { isWorthRetrying } from '../../disk/tree/not-copied.ts';
+import { AppliedManifest } from '../applied-manifest.ts';
+import { ChunkStore } from '../chunk-store.ts';
+import { noteFormerFiles } from '../compat/former-files.ts';
+import type { PeerDatabase } from '../database.ts';
+import { earlierVersions, storedVersion } from '../earlier-version.ts';
+import { infoSavedAs, knownInfo } from '../known-info.ts';
+import { placeDownload, placedAs, placedAsBefore } from '../place-content.ts';
+import { type ContentToOpen, notOpen, type OpenedContent } from './storage-messages.ts';
+import { saveManifest, WritableContent, type Writer } from './writable-content.ts';
+
+/** The contents that are open on the writing thread. */
+export class OpenContents {
+  readonly #writer: Writer;
+  readonly #calls: FileCalls;
+  /** By sha1. */
+  readonly #open = new Map<string, WritableContent>();
+  /** The stores of the open contents in each place, the oldest first. */
+  readonly #places = new Map<string, readonly ChunkStore[]>();
+
+  constructor(scope: Scope, database: PeerDatabase, native: FileCalls | undefined) {
+    this.#writer = { scope, database };
+    this.#calls = {
+      ...native,
+      writeDirectly: (fd, offset, bytes) => this.#writer.direct?.write(fd, offset, bytes) ?? false,
+    };
+    scope.defer(() => {
+      for (const content of this.#open.values()) content.release();
+    });
+  }
+
+  find(sha1: string): WritableContent | undefined {
+    return this.#open.get(sha1);
+  }
+
+  /** @throws {StoreError} NOT_OPEN */
+  get(sha1: string): WritableContent {
+    const content = this.#open.get(sha1);
+    if (!content) throw notOpen(sha1);
+    return content;
+  }
+
+  open(wanted: ContentToOpen): OpenedContent {
+    const { database, scope } = this.#writer;
+    const { sha1, folder, metainfo, saveAs, hashed, isRequested = false, isSequential, manifest } = wanted;
+    const isShared = hashed !== undefined;
+    const torrent = knownInfo({ sha1, metainfo });
+    const saved = database.saved(sha1);
+    const isOfFirstRelease = !saved && database.hasContent(sha1);
+    // The folder of a shared content may be on a drive that is not mounted. Release 0.1.0 did not record which contents are shared.
+    const isSource = isShared || (!isRequested && (saved?.isShared ?? isOfFirstRelease));
+    let mounts = isSource || isRequested ? undefined : database.mounts(sha1, folder);
+    const away = mounts && awayDisk(mounts, folder, () => knownInfo(storedVersion(database, sha1)!).files);
+    if (away) throw unmountedError(away, join(folder, saved!.name));
+    const disk = { folder, calls: this.#calls, now: scope.clock.now };
+    const plain = new DiskFiles({ ...disk, createsFolder: !isSource, beforeCreating: () => requireDisks() });
+    const former = isOfFirstRelease ? noteFormerFiles({ database, files: plain, info: torrent }) : saved;
+    const isOpen = (other: string) => this.#open.has(other);
+    const mayBeOpen = (name: string) => this.#places.has(fullPathOf(folder, name));
+    // Choosing names may create trial files.
+    const known = isShared ? placedAs(torrent.name, new Map()) : isSource ? placedAsBefore(database, sha1) : undefined;
+    const { name, firstChoice, renamed } =
+      known ??
+      placeDownload({ info: torrent, sha1, former: former?.name, folder, wanted: saveAs, database, isOpen, mayBeOpen });
+    const isNewCopy = () => isRequested && !lstatSync(join(folder, name), { throwIfNoEntry: false });
+    const isOfUser = isShared || (former?.isShared === true && !isNewCopy());
+    const isLink = () => lstatSync(join(folder, name), { throwIfNoEntry: false })?.isSymbolicLink() === true;
+    const isAtomic =
+      !isOfUser && former?.isShared === false && former.follows !== undefined && (!isRequested || isLink());
+    const follows = isShared ? wanted.follows : isOfUser || isAtomic ? former?.follows : undefined;
+    const files = follows || wanted.copies ? new DiskFiles({ ...disk, follows, copies: wanted.copies }) : plain;
+    const save = () => database.saveContent({ sha1, folder, metainfo, renamed }, { name, isShared: isOfUser, follows });
+    // Opening the store of a new content syncs the database.
+    if (former) save();
+    else database.withoutSyncs(save);
+    const info = infoSavedAs(torrent, name, renamed);
+    if (!isOfUser && !mounts) {
+      mounts = mountsOf(folder, info.files);
+      database.withoutSyncs(() => database.saveMounts(sha1, mounts!));
+    }
+    const requireDisks = diskGuard(mounts ?? [], join(folder, name));
+    if (manifest)
+      database.withoutSyncs(() => atOnce(saveManifest(database, { sha1, info, applied: undefined }, manifest)));
+    const purpose = isShared ? 'share' : isRequested ? 'get' : 'resume';
+    const fullPath = fullPathOf(folder, name);
+    const others = this.#places.get(fullPath) ?? [];
+    const carried = hashed && !former ? others.at(-1)?.carry(sha1, hashed.states) : wanted.carried;
+    const store = ChunkStore.open({ database, files, info, purpose, isSequential, carried, hashed: hashed?.states });
+    try {
+      if (hashed) store.adopt(hashed.states, hashed.areCopies);
+    } finally {
+      files.close();
+    }
+    const applied =
+      isOfUser || isAtomic ? undefined : new AppliedManifest({ database, store, info, folder: files.folder });
+    const notCopied = isOfUser ? undefined : database.notCopied(sha1);
+    if (isRequested && notCopied && isWorthRetrying(notCopied)) applied?.reopen();
+    const earlier = store.have.isFull
+      ? []
+      : earlierVersions({ info: torrent, sha1, savedAs: name, wanted: firstChoice, folder, database });
+    this.#places.set(fullPath, [...others, store]);
+    const parts = { sha1, store, info, files, applied, isAtomic, requireDisks, fullPath };
+    this.#open.set(sha1, new WritableContent(this.#writer, parts));
+    if (renamed.size > 0) scope.logger.info({ sha1 }, `${renamed.size} files of ${name} have other names on this disk`);
+    const { have, doubtful } = store;
+    scope.logger.info(
+      { sha1 },
+      `opened ${name} in ${folder}: ${have.count} of ${torrent.pieceCount} pieces are there, ${doubtful.count} must be checked`,
+    );
+    return {
+      savedAs: name,
+      renamed,
+      follows,
+      notCopied,
+      added: database.added(sha1),
+      unwanted: store.unwanted.bytes.slice(),
+      isShared: isOfUser,
+      manifestHash: database.manifestHash(sha1),
+      version: database.version(sha1),
+      earlier,
+      states: store.takeStates(),
+      news: store.takeNews(),
+      parts: store.names.shared,
+      have: have.bytes.slice(),
+      doubtful: doubtful.bytes.slice(),
+      isSettled: store.isSettled && applied?.isDone !== false,
+    };
+  }
+
+  /** Closes a content cleanly. */
+  close(sha1: string): void {
+    const content = this.get(sha1);
+    try {
+      content.parts.store.close();
+    } finally {
+      this.#forget(content);
+    }
+  }
+
+  /** Tries all contents. @returns their errors */
+  closeAll(): unknown[] {
+    const failures: unknown[] = [];
+    for (const sha1 of this.#open.keys()) {
+      try {
+        this.close(sha1);
+      } catch (error) {
+        failures.push(error);
+      }
+    }
+    return failures;
+  }
+
+  async remove(sha1: string, deletesFiles: boolean): Promise<void> {
+    // A content whose files could not be opened has rows too.
+    const content = this.find(sha1);
+    try {
+      if (deletesFiles) await content?.deleteFiles();
+    } finally {
+      if (content) this.#forget(content);
+      this.#writer.database.removeContent(sha1);
+    }
+  }
+
+  #forget(content: WritableContent): void {
+    const { sha1, store, fullPath } = content.parts;
+    this.#open.delete(sha1);
+    const others = this.#places.get(fullPath)!.filter((other) => other !== store);
+    if (others.length > 0) this.#places.set(fullPath, others);
+    else this.#places.delete(fullPath);
+    content.release();
+  }
+}
+
+/** Returns the same text for all names that some file system takes for the same. */
+function fullPathOf(folder: string, name: string): string {
+  return `${folder}/${foldCase(name)}`;
+}

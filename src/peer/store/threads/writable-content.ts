@@ -1,0 +1,234 @@
+import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import { loadNative } from '../../../net/platform.ts';
+import type { Timer } from '../../../runtime/clock.ts';
+import type { Scope } from '../../../runtime/scope.ts';
+import { inTurns, type Steps } from '../../../runtime/steps.ts';
+import { Bitfield } from '../../base/bitfield.ts';
+import { manifestHash } from '../../base/manifest/manifest-hash.ts';
+import { readManifest } from '../../base/manifest/parse-manifest.ts';
+import { receivedBytes } from '../../base/zeros.ts';
+import type { DiskFiles } from '../../disk/disk-files.ts';
+import type { DirectWrites } from '../../disk/linux-direct-write.ts';
+import { condensed, isWorthRetrying } from '../../disk/tree/not-copied.ts';
+import type { AppliedManifest } from '../applied-manifest.ts';
+import type { ChunkStore } from '../chunk-store.ts';
+import type { PeerDatabase } from '../database.ts';
+import type { ClaimChoices, FileNews, FinishedContent, VerifiedChunk, WritingCalls } from './storage-messages.ts';
+
+/** A group that does not fill up ends this long after its first chunk. */
+const GROUP_MS = 2_000;
+/** Downloads wait for a write that takes longer. */
+const SLOW_MS = 2_000;
+
+/** What all contents of the writing thread share. */
+export interface Writer {
+  readonly scope: Scope;
+  readonly database: PeerDatabase;
+  /** Defined only while a chunk is written that need not stay in the page cache. */
+  direct?: DirectWrites | undefined;
+}
+
+export interface ContentParts {
+  readonly sha1: string;
+  readonly store: ChunkStore;
+  /** With the paths that its files have on this disk. */
+  readonly info: TorrentInfo;
+  readonly files: DiskFiles;
+  /** Undefined if the files keep their attributes: they are the user's, or a version of `--atomic`. */
+  readonly applied: AppliedManifest | undefined;
+  /** True for a version of `--atomic`, which only an update changes or deletes. */
+  readonly isAtomic: boolean;
+  /** @throws {FileError} UNMOUNTED */
+  readonly requireDisks: () => void;
+  /** The same for all contents in one place. */
+  readonly fullPath: string;
+}
+
+/** A content that is open on the writing thread. `WritingCalls` describes its calls. */
+export class WritableContent {
+  readonly parts: ContentParts;
+  readonly #writer: Writer;
+  /** Undefined before the first chunk that may bypass the page cache, and null if the system has no such writes. */
+  #direct: DirectWrites | null | undefined;
+  #groupTimer: Timer | undefined;
+  /** The error of a group that ended between calls. The next change reports it. */
+  #failure: unknown;
+
+  constructor(writer: Writer, parts: ContentParts) {
+    this.#writer = writer;
+    this.parts = parts;
+  }
+
+  async saveManifest(bytes: Uint8Array): Promise<string> {
+    const { applied, files, requireDisks } = this.parts;
+    const hash = await this.#inTurns(saveManifest(this.#writer.database, this.parts, bytes));
+    try {
+      requireDisks();
+      // Files may exist already, and be more open than their sources.
+      if (applied) await this.#inTurns(applied.prepare());
+    } catch (error) {
+      // The manifest is not at fault.
+      this.#failure ??= error;
+    }
+    files.close();
+    return hash;
+  }
+
+  choose(unwanted: Uint8Array): void {
+    this.change((store) => {
+      if (Buffer.compare(unwanted, store.unwanted.bytes) !== 0) this.parts.applied?.reopen();
+      store.choose(Bitfield.fromWire(unwanted, store.unwanted.size));
+    });
+  }
+
+  claim(choices: ClaimChoices): Promise<ReturnType<WritingCalls['claim']>> {
+    return this.#changeInTurns(this.#claim(choices));
+  }
+
+  async put(chunks: readonly VerifiedChunk[]): Promise<FileNews> {
+    const { applied } = this.parts;
+    if (this.#direct === undefined && chunks.some(({ isCold }) => isCold)) {
+      const native = await loadNative(() => import('../../disk/linux-direct-write.ts'));
+      this.#direct = native ? new native.DirectWrites(this.#writer.scope.clock.now) : null;
+    }
+    // An idle content has freed its manifest.
+    if (applied?.isLoaded === false) await this.#inTurns(applied.load());
+    return this.change(() => this.#put(chunks));
+  }
+
+  finish(looksForChanges: boolean): Promise<FinishedContent> {
+    return this.#changeInTurns(this.#finish(looksForChanges));
+  }
+
+  doubtAll(): FileNews {
+    const { sha1, store, applied } = this.parts;
+    this.#failure = undefined;
+    store.doubtAll();
+    if (isWorthRetrying(this.#writer.database.notCopied(sha1) ?? [])) applied?.reopen();
+    this.#planEndOfGroup();
+    return store.takeNews();
+  }
+
+  /** Makes a change. If the last group has failed, throws that error instead. */
+  change<Result>(act: (store: ChunkStore) => Result): Result {
+    const { sha1, store } = this.parts;
+    const { clock, logger } = this.#writer.scope;
+    const failure = this.#failure;
+    this.#failure = undefined;
+    if (failure !== undefined) throw failure;
+    const beganAt = clock.now();
+    try {
+      return act(store);
+    } finally {
+      this.#planEndOfGroup();
+      const ms = Math.round(clock.now() - beganAt);
+      if (ms > SLOW_MS) logger.info({ sha1, ms }, `a write took ${ms} ms: the disk is busy or slow`);
+    }
+  }
+
+  /** Ends a group that did not fill up. More chunks may never come, so it also closes the files. */
+  endGroup(): void {
+    try {
+      this.parts.store.flush();
+    } catch (error) {
+      this.#failure = error;
+      this.#writer.scope.logger.warn({ err: error }, 'cannot save the last pieces');
+    }
+    this.release();
+  }
+
+  async deleteFiles(): Promise<void> {
+    const { store, applied, isAtomic } = this.parts;
+    this.#cancelTimer();
+    if (applied) await this.#inTurns(applied.deleteAll());
+    else if (!isAtomic) store.deleteFiles();
+  }
+
+  /** Closes the files and cancels the timer. Saves nothing. */
+  release(): void {
+    this.#cancelTimer();
+    this.parts.files.close();
+  }
+
+  *#claim({ overwrite, keepsEdits, leavesTaken }: ClaimChoices): Steps<ReturnType<WritingCalls['claim']>> {
+    const { store, applied, requireDisks } = this.parts;
+    requireDisks();
+    const taken = leavesTaken ? store.taken() : undefined;
+    if (taken) return { lost: [], restored: [], taken, news: store.takeNews() };
+    if (applied) yield* applied.prepare();
+    return { lost: store.claim(overwrite, keepsEdits), restored: store.restored, news: store.takeNews() };
+  }
+
+  #put(chunks: readonly VerifiedChunk[]): FileNews {
+    const { store, requireDisks } = this.parts;
+    requireDisks();
+    try {
+      for (const { piece, bytes, isCold } of chunks) {
+        this.#writer.direct = isCold && this.#direct ? this.#direct : undefined;
+        store.put(piece, receivedBytes(bytes));
+      }
+    } finally {
+      this.#writer.direct = undefined;
+    }
+    return store.takeNews();
+  }
+
+  *#finish(looksForChanges: boolean): Steps<FinishedContent> {
+    const { store, applied, requireDisks } = this.parts;
+    const { logger } = this.#writer.scope;
+    requireDisks();
+    store.flush();
+    const changed = looksForChanges ? store.doubtChanged() : [];
+    if (changed.length > 0) {
+      logger.info(`${changed.length} pieces are hashed again, because their files have changed`);
+      return { changed, news: store.takeNews(), notCopied: undefined };
+    }
+    const taken = store.taken();
+    // Missing chunks would make it apply the manifest again, and bring back the folders that the user has moved.
+    if (applied && !(taken && applied.isDone)) yield* applied.prepare();
+    store.makeEmptyFiles(taken);
+    const ofFiles = store.finish();
+    const notCopied = applied?.isDone === false ? condensed([...ofFiles, ...(yield* applied.finish())]) : undefined;
+    applied?.rest();
+    return { changed, news: store.takeNews(), notCopied };
+  }
+
+  /** For a change that a large manifest may make long. Other contents are served meanwhile. */
+  async #changeInTurns<Result>(steps: Steps<Result>): Promise<Result> {
+    try {
+      return await this.change(() => this.#inTurns(steps));
+    } finally {
+      this.#planEndOfGroup();
+      if (this.parts.store.groupBytes === 0) this.parts.files.close();
+    }
+  }
+
+  #inTurns<Result>(steps: Steps<Result>): Promise<Result> {
+    return inTurns(steps, this.#writer.scope.clock);
+  }
+
+  #planEndOfGroup(): void {
+    if (this.parts.store.groupBytes === 0) this.#cancelTimer();
+    else this.#groupTimer ??= this.#writer.scope.after(GROUP_MS, () => this.endGroup());
+  }
+
+  #cancelTimer(): void {
+    this.#groupTimer?.cancel();
+    this.#groupTimer = undefined;
+  }
+}
+
+/** Checks a manifest against the torrent, and stores it. @returns its hash */
+export function* saveManifest(
+  database: PeerDatabase,
+  { sha1, info, applied }: Pick<ContentParts, 'sha1' | 'info' | 'applied'>,
+  bytes: Uint8Array,
+): Steps<string> {
+  const hash = manifestHash(bytes);
+  if (hash === database.manifestHash(sha1)) return hash;
+  const manifest = yield* readManifest(bytes, info);
+  const save = () => database.saveManifest(sha1, hash, bytes);
+  if (applied) yield* applied.replace(hash, manifest, save);
+  else save();
+  return hash;
+}

@@ -1,0 +1,80 @@
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { loadNative } from '../../../net/platform.ts';
+import type { Scope } from '../../../runtime/scope.ts';
+import { type Answers, moving } from '../../../runtime/thread-messages.ts';
+import { PEER_FILE, PeerDatabase } from '../database.ts';
+import { earlierBlob } from '../earlier-blob.ts';
+import { storedVersion } from '../earlier-version.ts';
+import { installRecord, isUnfinished, liveRecord, recordAt } from '../stage/records.ts';
+import { inOrderOfContent } from './content-order.ts';
+import { OpenContents } from './open-contents.ts';
+import type { WritingCalls } from './storage-messages.ts';
+
+/**
+ * Opens the database, and returns what the writing thread offers.
+ * @param scope closing it releases all files, but only the call `stop` closes the contents cleanly
+ */
+export async function writingCalls(scope: Scope, dataFolder: string): Promise<Answers<WritingCalls>> {
+  const native = await loadNative(() => import('../../disk/linux-file-calls.ts'));
+  const database = PeerDatabase.open(join(dataFolder, PEER_FILE), scope.clock);
+  scope.defer(() => database.close());
+  if (readdirSync(dataFolder).some((name) => /^(contents\.json|following\.json|updates|followed)$/.test(name))) {
+    (await import('../compat/json-jobs.ts')).importJobs(database, dataFolder);
+  }
+  const contents = new OpenContents(scope, database, native);
+  return inOrderOfContent({
+    contents: () => database.contents(),
+    jobs: (kind) => database.jobs(kind),
+    saveJob(kind, id, state, isDurable) {
+      if (isDurable) database.saveJob(kind, id, state);
+      else database.withoutSyncs(() => database.saveJob(kind, id, state));
+    },
+    open: (wanted) => database.rememberingRows(() => contents.open(wanted)),
+    version: (sha1) => database.version(sha1),
+    // A download syncs before it is done, and a share gets its version again from the counter.
+    saveVersion: (sha1, stored) => database.withoutSyncs(() => database.saveVersion(sha1, stored)),
+    manifestBytes: (sha1) => moved(database.manifest(sha1)),
+    earlierBlob: (query, part) => moved(earlierBlob(database, query, part)),
+    saveManifest: (sha1, bytes) => contents.get(sha1).saveManifest(bytes),
+    storedVersion(sha1) {
+      const stored = storedVersion(database, sha1);
+      return moving(stored, stored?.manifest);
+    },
+    put: (sha1, chunks) => contents.get(sha1).put(chunks),
+    checked: (sha1, piece, isRight) => contents.get(sha1).change((store) => store.checked(piece, isRight)),
+    claim: (sha1, choices) => contents.get(sha1).claim(choices),
+    choose: (sha1, unwanted) => contents.get(sha1).choose(unwanted),
+    finish: (sha1, looksForChanges) => contents.get(sha1).finish(looksForChanges),
+    news: (sha1) => contents.get(sha1).parts.store.takeNews(),
+    verified: (sha1, states) => contents.get(sha1).change((store) => store.verified(states)),
+    doubtAll: (sha1) => contents.get(sha1).doubtAll(),
+    forgetFiles(sha1) {
+      const content = contents.find(sha1);
+      content?.endGroup();
+      content?.parts.applied?.rest();
+    },
+    saveNotCopied: (sha1, notCopied) => database.saveNotCopied(sha1, notCopied),
+    close: (sha1) => contents.close(sha1),
+    deletable: (sha1) => contents.get(sha1).parts.store.deletable(),
+    remove: (sha1, deletesFiles) => contents.remove(sha1, deletesFiles),
+    recordAt: (place) => recordAt(database, place),
+    isUnfinished: (sha1) => isUnfinished(database, sha1),
+    liveRecord(sha1) {
+      contents.find(sha1)?.endGroup();
+      return liveRecord(database, sha1);
+    },
+    install: (place, record) => installRecord(database, place, record),
+    stop() {
+      // A sync for each of thousands of contents would take minutes on some disks.
+      const failures = database.withoutSyncs(() => contents.closeAll());
+      database.close();
+      if (failures.length > 0) throw failures[0];
+    },
+  });
+}
+
+/** @param bytes a new copy from the database */
+function moved(bytes: Uint8Array | undefined): Uint8Array | undefined {
+  return moving(bytes, bytes);
+}

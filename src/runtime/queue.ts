@@ -45,8 +45,9 @@ export class KeyedQueue<Key> {
     }
   }
 
-  /** Waits for the tasks that all keys have now. Never rejects. */
-  async drained(): Promise<void> {
-    await Promise.all(this.#queues.values().map((queue) => queue.drained()));
+  /** Waits for the tasks that a key has now, or by default all keys. Never rejects. */
+  async drained(key?: Key): Promise<void> {
+    if (key !== undefined) await this.#queues.get(key)?.drained();
+    else await Promise.all(this.#queues.values().map((queue) => queue.drained()));
   }
 }

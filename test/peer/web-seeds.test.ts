@@ -135,8 +135,8 @@ describe('with nginx as the only source', { skip: missingPrograms('nginx') }, ()
     const told = problemsIn(events).flatMap(({ files }) => files);
     assert.deepEqual(told.sort(), ['content/edited', 'content/longer', 'content/missing']);
     writeFiles(root, content);
-    download.pause();
-    await download.resume();
+    download.content.pause();
+    await download.content.resume();
     await reached(download, 'seeding');
     assertFiles(folder, content);
   });
@@ -154,7 +154,7 @@ describe('with nginx as the only source', { skip: missingPrograms('nginx') }, ()
     for (let i = 0; i < 20; i++) await (await fetch(`${url}content`, { method: 'HEAD' })).arrayBuffer();
     assert.ok(received() - before <= MIB, `${received() - before} bytes passed`);
     assert.ok(received() < single.info.size);
-    first.download.pause();
+    first.download.content.pause();
     assert.equal(connections.sources.size, 0);
     const left = single.info.size - first.download.bytesDone;
     await first.manager.close();

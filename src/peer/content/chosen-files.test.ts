@@ -43,7 +43,7 @@ describe('A download of only some files', { concurrency: true }, () => {
     assert.deepEqual([...resumed.unwanted], [1, 2, 3]);
     assert.equal(resumed.have.count, Math.ceil(300_000 / (64 * KIB)));
 
-    await resumed.choose(new Bitfield(4));
+    await resumed.content.choose(new Bitfield(4));
     assert.equal(resumed.state, 'downloading');
     await reached(resumed, 'seeding');
     assertFiles(folder, content);
@@ -56,7 +56,7 @@ describe('A download of only some files', { concurrency: true }, () => {
     await reached(download, 'downloading');
     const unwanted = new Bitfield(4);
     for (const index of [0, 1, 2, 3]) if (big(index)) unwanted.add(index);
-    await download.choose(unwanted);
+    await download.content.choose(unwanted);
     manager.contents.get(download.sha1)!.addPeers([source.manager.address!]);
     await reached(download, 'seeding');
     assert.ok(!download.have.isFull);
@@ -77,7 +77,7 @@ describe('A download of only some files', { concurrency: true }, () => {
     const start = { metainfo: content.metainfo, folder, peers: [source.manager.address!] };
     const download = await manager.add({ ...start, choices: { wants } });
     await reached(download, 'seeding');
-    await download.choose(new Bitfield(4));
+    await download.content.choose(new Bitfield(4));
     assert.deepEqual([download.state, download.reasonCode], ['paused', 'FILE_EXISTS']);
     assert.equal(readFileSync(join(folder, 'content/c'), 'utf8'), 'mine');
   });

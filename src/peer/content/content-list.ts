@@ -1,7 +1,9 @@
 import { resolve } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
 import { formatMagnet, parseMagnet } from '../../bittorrent/magnet.ts';
+import { Emitter } from '../../runtime/emitter.ts';
+import { KeyedQueue } from '../../runtime/queue.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import type { Jobs } from '../store/jobs.ts';
 import { toStoreError } from '../store/threads/storage-messages.ts';
 import { ContentVersion } from '../swarm/versions/content-version.ts';
@@ -27,7 +29,7 @@ export interface ResumeOptions {
 }
 
 /** What the next run needs of a content, besides its files. */
-interface Wish {
+interface ContentJob {
   readonly isPaused: boolean;
   /** The key that the user has named for an unfinished download. */
   readonly publisher?: string | undefined;
@@ -40,17 +42,18 @@ export class ContentList {
   readonly #manager: DownloadManager;
   readonly #sources: PeerSources;
   /** The contents that the listeners know, by sha1. */
-  readonly #told = new Map<string, PeerContent>();
-  readonly #listeners = new Set<(sha1: string) => void>();
+  readonly #reported = new Map<string, PeerContent>();
+  readonly #changes = new Emitter<string>();
   /** The tasks of `replacing`, by sha1. */
-  readonly #replacing = new Map<string, Promise<unknown>>();
-  readonly #farewells = new Set<Promise<void>>();
+  readonly #replacing = new KeyedQueue<string>();
+  /** Owns the farewells of retired contents. */
+  readonly #scope: Scope;
   /** Undefined unless contents resume automatically. `saved` has the JSON of each job. */
-  #wishes: { readonly jobs: Jobs<Wish>; readonly saved: Map<string, string> } | undefined;
-  #isClosed = false;
+  #stored: { readonly jobs: Jobs<ContentJob>; readonly saved: Map<string, string> } | undefined;
 
   constructor(manager: DownloadManager, sources: PeerSources) {
     this.#manager = manager;
+    this.#scope = manager.scope.child();
     this.#sources = sources;
   }
 
@@ -64,8 +67,7 @@ export class ContentList {
 
   /** Listens for contents that were added or removed, or have another status. @returns a function that removes the listener */
   on(listener: (sha1: string) => void): () => void {
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
+    return this.#changes.on(listener);
   }
 
   /**
@@ -73,36 +75,37 @@ export class ContentList {
    * @param resume starts what belongs to a higher layer, before any complete content is announced
    */
   async restore(resume: (isPaused: (sha1: string) => boolean) => Promise<void>): Promise<void> {
-    const jobs = this.#manager.storage.jobs<Wish>('content');
-    const [wishes, stored] = await Promise.all([jobs.all(), this.#manager.storage.contents()]);
-    const isPaused = (sha1: string) => wishes.get(sha1)?.isPaused === true;
+    const jobs = this.#manager.storage.jobs<ContentJob>('content');
+    const [savedJobs, stored] = await Promise.all([jobs.all(), this.#manager.storage.contents()]);
+    const isPaused = (sha1: string) => savedJobs.get(sha1)?.isPaused === true;
     // A link may have been saved before its metadata arrived. It then comes second, and changes nothing.
     const all: Iterable<PeerContentOptions> = [
       ...stored.map(({ sha1, folder, metainfo }) => ({ infoHash: parseInfoHash(sha1), folder, metainfo })),
-      ...wishes.values().flatMap(({ link }) => (link ? [{ ...parseMagnet(link.magnet), ...link }] : [])),
+      ...savedJobs.values().flatMap(({ link }) => (link ? [{ ...parseMagnet(link.magnet), ...link }] : [])),
     ].values();
     const restored = Promise.withResolvers<void>();
-    let [turn, count] = [restored.promise, 0];
+    let announcedAfter = restored.promise;
+    let count = 0;
+    const pause = () => new Promise<void>((resolve) => this.#scope.after(BETWEEN_ANNOUNCES_MS, resolve).unref());
     const startNext = async () => {
       for (const options of all) {
-        if (++count % ANNOUNCED_TOGETHER === 0)
-          turn = turn.then(() => sleep(BETWEEN_ANNOUNCES_MS, undefined, { ref: false }));
+        if (++count % ANNOUNCED_TOGETHER === 0) announcedAfter = announcedAfter.then(pause);
         const sha1 = formatInfoHash(options.infoHash);
-        const resumed = { ...options, turn, publisher: wishes.get(sha1)?.publisher };
+        const resumed = { ...options, announcedAfter, publisher: savedJobs.get(sha1)?.publisher };
         await this.#manager.enter(resumed, this.#sources, isPaused(sha1) ? 'paused' : 'run', 'pause');
         this.tell(sha1);
       }
     };
     await Promise.all(Array.from({ length: RESTORED_TOGETHER }, startNext));
     await resume(isPaused);
-    this.#wishes = { jobs, saved: new Map(wishes.entries().map(([sha1, wish]) => [sha1, JSON.stringify(wish)])) };
-    await Promise.all([...wishes.keys()].map((sha1) => this.#save(sha1).catch(() => {})));
+    this.#stored = { jobs, saved: new Map(savedJobs.entries().map(([sha1, job]) => [sha1, JSON.stringify(job)])) };
+    await Promise.all([...savedJobs.keys()].map((sha1) => this.#save(sha1).catch(() => {})));
     restored.resolve();
   }
 
   /** Starts a content, or returns the existing one. */
   async add(options: PeerContentOptions, start?: StartMode): Promise<PeerContent> {
-    if (this.#isClosed) throw toStoreError();
+    if (this.#scope.isClosed) throw toStoreError();
     const content = await this.#manager.enter(options, this.#sources, start);
     await this.#save(content.sha1).finally(() => this.tell(content.sha1));
     return content;
@@ -141,8 +144,8 @@ export class ContentList {
    * @param mayReturn true if the same sha1 may be announced soon, which its farewell to the trackers must not overtake
    */
   async retire(content: PeerContent, mayReturn: boolean): Promise<void> {
-    const farewell = content.close().finally(() => this.#farewells.delete(farewell));
-    this.#farewells.add(farewell);
+    const farewell = content.close();
+    this.#scope.spawn(() => farewell);
     await Promise.all([this.#manager.retire(content), this.#save(content.sha1), mayReturn && farewell]);
   }
 
@@ -157,8 +160,8 @@ export class ContentList {
     const content = this.get(sha1);
     if (!content) return;
     if (folder === undefined && saveAs === undefined) {
-      await content.resume(overwrite);
-      return await this.#save(sha1, true);
+      await Promise.all([content.resume(overwrite), this.#save(sha1, true)]);
+      return;
     }
     if (saveAs !== undefined) checkedName(saveAs);
     // Start over in the new place. Data downloaded so far stays in the old one.
@@ -179,61 +182,52 @@ export class ContentList {
 
   /** Runs a task that takes a content out of the list and puts it back. Listeners hear only of the outcome. */
   replacing<Result>(sha1: string, task: () => Promise<Result>): Promise<Result> {
-    const result = Promise.resolve()
-      .then(task)
-      .finally(() => {
-        this.#replacing.delete(sha1);
-        this.tell(sha1);
-      });
-    this.#replacing.set(sha1, Promise.allSettled([result]));
-    return result;
+    return this.#replacing.run(sha1, task).finally(() => this.tell(sha1));
   }
 
   /** Like `get`, but waits for `replacing`. */
   async settled(sha1: string): Promise<PeerContent | undefined> {
-    await this.#replacing.get(sha1);
+    await this.#replacing.drained(sha1);
     return this.get(sha1);
   }
 
   /** Tells the listeners that the status of a content may have changed. */
   tell(sha1: string): void {
     const content = this.get(sha1);
-    if (this.#replacing.has(sha1) || !(content ?? this.#told.has(sha1))) return;
-    if (!content) this.#told.delete(sha1);
-    else if (content !== this.#told.get(sha1)) {
-      this.#told.set(sha1, content);
+    if (!this.#replacing.isIdle(sha1) || !(content ?? this.#reported.has(sha1))) return;
+    if (!content) this.#reported.delete(sha1);
+    else if (content !== this.#reported.get(sha1)) {
+      this.#reported.set(sha1, content);
       content.on(({ type }) => {
         if ((type !== 'state' && type !== 'taken') || this.get(sha1) !== content) return;
-        // A wish that stays too long does no harm, and the next run deletes it.
-        if (this.#wishes?.saved.has(sha1)) this.#save(sha1).catch(() => {});
+        // A job that stays too long does no harm, and the next run deletes it.
+        if (this.#stored?.saved.has(sha1)) this.#save(sha1).catch(() => {});
         this.tell(sha1);
       });
     }
-    for (const listener of this.#listeners) listener(sha1);
+    if (!this.#scope.isClosed) this.#changes.emit(sha1);
   }
 
   /** Resolves when the trackers know that this peer leaves, which takes a few seconds at most. It keeps uploading until then. */
   async close(): Promise<void> {
-    this.#isClosed = true;
-    this.#listeners.clear();
-    await Promise.all([...this.all.map((content) => content.close()), ...this.#farewells]);
+    await Promise.all([this.#scope.close(), ...this.all.map((content) => content.close())]);
   }
 
   /** @param isForced also waits for a write of the same state that is under way, and repeats one that has failed */
   async #save(sha1: string, isForced = false): Promise<void> {
-    if (!this.#wishes) return;
-    const { jobs, saved } = this.#wishes;
+    if (!this.#stored) return;
+    const { jobs, saved } = this.#stored;
     const content = this.get(sha1);
-    const wish = content && wishOf(content);
-    if (!isForced && JSON.stringify(wish) === saved.get(sha1)) return;
-    if (wish) saved.set(sha1, JSON.stringify(wish));
+    const job = content && jobOf(content);
+    if (!isForced && JSON.stringify(job) === saved.get(sha1)) return;
+    if (job) saved.set(sha1, JSON.stringify(job));
     else saved.delete(sha1);
-    await jobs.save(sha1, wish);
+    await jobs.save(sha1, job);
   }
 }
 
 /** Returns undefined if the database has all there is to know. */
-function wishOf(content: PeerContent): Wish | undefined {
+function jobOf(content: PeerContent): ContentJob | undefined {
   const { infoHash, name, tiers, folder, saveAs, offered, isPausedByHand: isPaused } = content;
   const publisher = content.state === 'seeding' ? undefined : content.versions.namedKey;
   // As a magnet link, a sent content would be announced after a restart. Its sender offers it again instead.

@@ -56,7 +56,7 @@ export interface PeerContentOptions extends Omit<AddOptions, 'metainfo'>, Versio
   /** When the user shared it in this run, Unix time in milliseconds. */
   readonly sharedMs?: number | undefined;
   /** If it is complete, it is not announced before this resolves. */
-  readonly turn?: Promise<void> | undefined;
+  readonly announcedAfter?: Promise<void> | undefined;
   /** True if the user chose the torrent's trackers, rather than a stranger who created it. */
   readonly areTrackersTyped?: boolean | undefined;
 }

@@ -140,10 +140,10 @@ describe('The download manager', { concurrency: 4 }, () => {
     const bytes = readFileSync(join(folder, 'content'));
     bytes[300_000] ^= 0xff;
     writeFileSync(join(folder, 'content'), bytes);
-    await download.recheck();
+    await download.content.recheck();
     assert.deepEqual([download.state, download.taken.length], ['seeding', 1]);
     assert.equal(download.have.count, content.info.pieceCount - 1);
-    await download.restore(true);
+    await download.content.restore(true);
     assert.equal(download.state, 'downloading');
     manager.contents.get(download.sha1)!.addPeers([source.manager.address!]);
     await reached(download, 'seeding');
@@ -157,13 +157,13 @@ describe('The download manager', { concurrency: 4 }, () => {
     writeFiles(folder, content);
     const download = await manager.add({ metainfo: content.metainfo, folder });
     const forget = download.on(({ type }) => {
-      if (type === 'piece') download.pause();
+      if (type === 'piece') download.content.pause();
     });
     await waitFor('it is paused', () => download.state === 'paused');
     forget();
     // Running checks finish, but no new one starts.
     assert.ok(download.have.count <= CHECKS_UNDER_WAY);
-    await download.resume();
+    await download.content.resume();
     assert.equal(download.state, 'seeding');
     assert.ok(download.have.isFull);
   });
@@ -174,10 +174,10 @@ describe('The download manager', { concurrency: 4 }, () => {
     const { manager, folder } = await peer(t);
     const download = await manager.add({ metainfo: content.metainfo, folder, peers: [source.manager.address!] });
     await waitFor('a part is there', () => download.have.count >= 2);
-    download.pause();
+    download.content.pause();
     source.manager.setRates(AS_FAST_AS_POSSIBLE);
     assert.deepEqual([download.state, download.reason, download.connections.sessions.size], ['paused', undefined, 0]);
-    await download.resume();
+    await download.content.resume();
     await reached(download, 'seeding');
     assertFiles(folder, content);
   });

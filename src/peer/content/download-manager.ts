@@ -3,6 +3,7 @@ import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { addressKind, isOwnAddress } from '../../net/address-kind.ts';
 import { boundByDescriptors } from '../../net/descriptor-limit.ts';
 import type { Timer } from '../../runtime/clock.ts';
+import { KeyedQueue } from '../../runtime/queue.ts';
 import { Scope } from '../../runtime/scope.ts';
 import { EncryptingTransport, type EncryptionMode } from '../base/encryption/encrypting-transport.ts';
 import { PskTls } from '../base/encryption/psk-tls.ts';
@@ -17,6 +18,7 @@ import { infoSavedAs } from '../store/known-info.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import { EarlierVersions } from '../store/reuse/earlier-versions.ts';
 import { Storage } from '../store/storage.ts';
+import type { OpenContent } from '../store/threads/storage-messages.ts';
 import { BlobServer } from '../swarm/blobs/blob-server.ts';
 import type { Connections, Traffic } from '../swarm/connections.ts';
 import { Download } from '../swarm/download.ts';
@@ -51,6 +53,8 @@ export interface DownloadManagerOptions {
   readonly storage?: Storage;
   /** Default: TCP. */
   readonly transport?: PeerTransport;
+  /** Default: asks the system. */
+  readonly isOwnAddress?: (host: string) => boolean;
   /** Default: `allow`. */
   readonly encryption?: EncryptionMode | undefined;
   /** Peers of one content that receive data at the same time. */
@@ -107,6 +111,8 @@ export class DownloadManager implements ContentHost {
   readonly #crowdedOut = new Set<PeerContent>();
   /** The incoming links that have proven a key of a sent content. */
   readonly #proven = new WeakMap<PeerLink, PeerContent>();
+  /** Opens and closes the files of each sha1 in order, because a content may be added while it is still being removed. */
+  readonly #filesQueue = new KeyedQueue<string>();
   readonly #blobServer: BlobServer;
   readonly #incomingHandshakes: IncomingHandshakes;
   readonly #handshakes = new Handshakes();
@@ -142,7 +148,7 @@ export class DownloadManager implements ContentHost {
         return accepts && !content.sent ? content.infoHash : undefined;
       },
     });
-    this.storage = options.storage ?? new Storage(options.dataFolder);
+    this.storage = options.storage ?? new Storage(options.dataFolder, this.scope);
     this.storage.listen({
       has: (sha1, piece) => this.download(sha1)?.have.has(piece) ?? false,
       failed: (sha1, error) => this.download(sha1)?.filesFailed(error),
@@ -219,11 +225,9 @@ export class DownloadManager implements ContentHost {
     try {
       await content.start(mode);
     } catch (error) {
-      if (onFailure === 'pause') content.failed((error as Error).message);
-      else {
-        this.#delete(content);
-        throw error;
-      }
+      if (onFailure === 'pause') return content;
+      this.#delete(content);
+      throw error;
     }
     return content;
   }
@@ -234,34 +238,27 @@ export class DownloadManager implements ContentHost {
     return (await this.enter({ ...options, infoHash }, {})).download!;
   }
 
-  async openDownload(content: PeerContent, options: AddOptions): Promise<Download> {
+  async openDownload(content: PeerContent, options: AddOptions): Promise<Download | undefined> {
     const { info, webSeeds, createdBy } = readMetainfo(options.metainfo);
     const { sha1, candidates, headStart, versions } = content;
-    const { folder, saveAs, hashedStates, follows, copies, areCopies, choices } = options;
-    const hashed = hashedStates && { states: hashedStates, areCopies };
-    const wanted = { sha1, folder, metainfo: options.metainfo, saveAs, follows, copies, hashed };
-    const asked = { isRequested: choices !== undefined, isSequential: choices?.sequential };
+    const { choices } = options;
     const { storage } = this;
-    await options.beforeOpening?.(options.metainfo);
-    const opened = await storage.open({ ...wanted, ...asked, manifest: options.manifest }, info.pieceCount);
-    const unwanted = choices?.wants && unwantedFiles(info, choices.wants);
-    if (unwanted) await storage.choose(sha1, unwanted);
-    // The user may have removed it meanwhile.
-    if (!this.contents.get(sha1) && !opened.isStaged) await this.storage.remove(sha1, false);
-    const { uploadSlots, keepsEdits } = this.#options;
     const isNamed = content.search?.isManifestNamed;
-    if (this.contents.get(sha1) === content) versions.opened(opened.version, opened.have.isFull);
+    await options.beforeOpening?.(options.metainfo);
+    const opened = await this.#filesQueue.run(sha1, () => this.#openFiles(content, options));
+    if (!opened || content.scope.isClosed) return undefined;
+    const { uploadSlots, keepsEdits } = this.#options;
+    versions.opened(opened.version, opened.have.isFull);
     return new Download({
       info: infoSavedAs(info, opened.savedAs, opened.renamed),
       storage,
       ...opened,
-      ...(unwanted && { unwanted }),
       choices,
       sessionVersion: versions,
       earlier:
         opened.have.isFull && !opened.isStaged
           ? undefined
-          : this.#earlierVersions(sha1, options.replaces, opened.earlier),
+          : this.#earlierVersions(content, options.replaces, opened.earlier),
       manifestSetting: {
         server: this.#blobServer,
         evidence: isNamed ? 'named' : createdBy?.startsWith('Swarmkeeper') ? 'likely' : 'none',
@@ -275,8 +272,7 @@ export class DownloadManager implements ContentHost {
       traffic: this.traffic,
       peerId: this.peerId,
       port: () => this.#listener?.port,
-      scope: content.scope,
-      now: this.scope.clock.now,
+      content,
       random: this.scope.random.next,
       uploadLimiter: this.#uploadLimiter,
       downloadLimiter: this.#downloadLimiter,
@@ -319,13 +315,14 @@ export class DownloadManager implements ContentHost {
     if (!content) return;
     this.#delete(content);
     const isSaved = content.wanted.metainfo !== undefined;
-    await Promise.all([content.close(), isSaved && this.storage.remove(sha1, deletesFiles)]);
+    const removed = isSaved && this.#afterStop(content, () => this.storage.remove(sha1, deletesFiles));
+    await Promise.all([content.close(), removed]);
   }
 
   /** Takes a content out of the list, but not out of the database. The caller must close it, which tells the trackers. */
   async retire(content: PeerContent): Promise<void> {
     this.#delete(content);
-    await this.storage.closeContent(content.sha1).catch((error) => {
+    await this.#afterStop(content, () => this.storage.closeContent(content.sha1)).catch((error) => {
       if (error.code !== 'NOT_OPEN') throw error;
     });
   }
@@ -343,12 +340,37 @@ export class DownloadManager implements ContentHost {
     this.#blobServer.close();
     for (const content of this.contents.all) content.disconnect();
     await this.#listener?.close();
+    await Promise.all(this.contents.all.map((content) => content.stopped()));
+    await this.#filesQueue.drained();
     await this.storage.close();
     await this.scope.close();
   }
 
+  async #openFiles({ sha1, scope }: PeerContent, options: AddOptions): Promise<OpenContent | undefined> {
+    if (scope.isClosed) return undefined;
+    const { metainfo, manifest, folder, saveAs, hashedStates, follows, copies, areCopies, choices } = options;
+    const { info } = readMetainfo(metainfo);
+    const hashed = hashedStates && { states: hashedStates, areCopies };
+    const isRequested = choices !== undefined;
+    const isSequential = choices?.sequential;
+    const wanted = { sha1, folder, metainfo, manifest, saveAs, follows, copies, hashed, isRequested, isSequential };
+    const opened = await this.storage.open(wanted, info.pieceCount);
+    if (!choices?.wants) return opened;
+    const unwanted = unwantedFiles(info, choices.wants);
+    await this.storage.choose(sha1, unwanted);
+    return { ...opened, unwanted };
+  }
+
+  /** Closes the files of a content once nothing works on them. A late write could otherwise reach a new content of the same sha1. */
+  #afterStop(content: PeerContent, close: () => Promise<void>): Promise<void> {
+    return this.#filesQueue.run(content.sha1, async () => {
+      await content.stopped();
+      await close();
+    });
+  }
+
   #earlierVersions(
-    sha1: string,
+    { sha1, scope }: PeerContent,
     replaces: string | undefined,
     namesakes: readonly string[],
   ): EarlierVersions | undefined {
@@ -356,7 +378,7 @@ export class DownloadManager implements ContentHost {
     if (sha1s.length === 0) return undefined;
     const load = (each: string) => this.storage.storedVersion(each);
     const staged = this.storage.staged(sha1);
-    return new EarlierVersions({ sha1s, isSuccessor: replaces !== undefined, load, staged });
+    return new EarlierVersions({ scope, sha1s, isSuccessor: replaces !== undefined, load, staged });
   }
 
   /** @param claimedName what a peer calls the content, which counts only if we know no name */
@@ -432,7 +454,9 @@ export class DownloadManager implements ContentHost {
     const bound = this.#listener;
     if (port !== bound?.port) return false;
     // At our other addresses, other peers may use the same port, unless we listen on all of them.
-    return host === bound.host || (addressKind(bound.host) === 'none' && isOwnAddress(host));
+    return (
+      host === bound.host || (addressKind(bound.host) === 'none' && (this.#options.isOwnAddress ?? isOwnAddress)(host))
+    );
   }
 
   async #connectTo(content: PeerContent, connections: Connections, endpoint: PeerEndpoint): Promise<void> {

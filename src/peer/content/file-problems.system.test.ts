@@ -30,7 +30,7 @@ describe('The download manager', { concurrency: 4 }, () => {
     await reached(download, 'paused');
     assert.match(download.reason ?? '', /ENOSPC.*free space on the disk, then resume/);
     disk.grow('4m');
-    await download.resume();
+    await download.content.resume();
     await reached(download, 'seeding');
     assertFiles(disk.folder, content);
     await manager.close();
@@ -54,11 +54,13 @@ describe('The download manager', { concurrency: 4 }, () => {
       await reached(shared, 'paused');
       assert.match(shared.reason!, change === 'changed' ? /was changed by another program/ : /no longer exists/);
       assert.equal(download.judge.wrongPieces, 0, 'it sent wrong data');
-      await shared.resume();
+      await shared.content.resume();
       assert.equal(shared.have.count, change === 'changed' ? content.info.pieceCount - 1 : 0);
-      shared.pause();
+      shared.content.pause();
       writeFileSync(path, content.bytes);
-      await shared.recheck();
+      await shared.content.recheck();
+      assert.deepEqual([shared.state, shared.have.isFull], ['paused', true]);
+      await shared.content.resume();
       assert.equal(shared.state, 'seeding');
       leecher.manager.contents.get(download.sha1)!.addPeers([source.address!]);
       download.connections.candidates.retryAll();
@@ -138,7 +140,7 @@ describe('The download manager', { concurrency: 4 }, () => {
       download.reason!,
       /content\.\w+\.swarmkeeper-part was deleted or truncated while it was being written/,
     );
-    await download.resume();
+    await download.content.resume();
     await reached(download, 'seeding');
     assertFiles(folder, content);
   });

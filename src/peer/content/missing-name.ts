@@ -4,6 +4,7 @@ import { formatEndpoint } from '../../bittorrent/magnet.ts';
 import { DEFAULT_GROUP } from '../../bittorrent/tracker-service.ts';
 import { areSiblings } from '../../runtime/did-you-mean.ts';
 import { nearestName } from '../../runtime/nearest-name.ts';
+import { Scope } from '../../runtime/scope.ts';
 import type { NameMatch } from '../discovery/cluster/find-content.ts';
 import type { Directory } from '../discovery/directory.ts';
 import type { Network } from '../discovery/network/network.ts';
@@ -31,18 +32,30 @@ interface Survey {
   readonly nearest: string | undefined;
 }
 
-let searches = 0;
+/** The number of searches under way in each directory. */
+const searches = new WeakMap<Sources['directory'], number>();
 
 /**
  * Finds a name as `Directory.find` does. If nobody has it but somebody has nearly the same, it fails early and names that.
  * @param onWaiting is told if nobody seems to have the name, while the search continues
  */
-export function withGuesses(sources: Sources, onWaiting?: (message: string) => void): Pick<Directory, 'find'> {
+export function withGuesses(
+  sources: Sources,
+  onWaiting?: (message: string) => void,
+  scope = Scope.root(),
+): Pick<Directory, 'find'> {
   return {
     async find(name, match = 'start') {
       const answered = Promise.withResolvers<void>();
       const finding = sources.directory.find(name, match, answered.resolve);
-      const nearest = await earlyGuess(sources, name, match, Promise.race([finding, answered.promise]), onWaiting);
+      const nearest = await earlyGuess(
+        scope,
+        sources,
+        name,
+        match,
+        Promise.race([finding, answered.promise]),
+        onWaiting,
+      );
       if (nearest !== undefined) throw mistyped(sources, name, nearest);
       return await finding.catch(async (error: TrackerError) => {
         if (error.code !== 'NO_SUCH_CONTENT' && error.code !== 'NO_TRACKER') throw error;
@@ -58,6 +71,7 @@ export function withGuesses(sources: Sources, onWaiting?: (message: string) => v
  * @param finding settles when there is nothing more to guess
  */
 async function earlyGuess(
+  scope: Scope,
   sources: Sources,
   name: string,
   match: NameMatch,
@@ -65,10 +79,13 @@ async function earlyGuess(
   onWaiting: ((message: string) => void) | undefined,
 ): Promise<string | undefined> {
   const ended = Promise.allSettled([finding]).then(() => undefined);
-  searches++;
-  void ended.then(() => searches--);
-  if (!(await Promise.race([ended, after(PROMPT_MS)])) || searches > MAX_WATCHED) return undefined;
-  const surveyed = Promise.all([surveyFor(sources, name, match), after(TYPO_MS - PROMPT_MS)]);
+  const { directory } = sources;
+  const count = (change: number) => searches.set(directory, (searches.get(directory) ?? 0) + change);
+  count(1);
+  void ended.then(() => count(-1));
+  if (!(await Promise.race([ended, after(scope, PROMPT_MS)])) || searches.get(directory)! > MAX_WATCHED)
+    return undefined;
+  const surveyed = Promise.all([surveyFor(sources, name, match), after(scope, TYPO_MS - PROMPT_MS)]);
   const [survey] = (await Promise.race([ended, surveyed])) ?? [];
   if (!survey || survey.isListed) return undefined;
   if (survey.nearest !== undefined && !areSiblings(name, survey.nearest)) return survey.nearest;
@@ -125,6 +142,6 @@ async function surveyFor({ directory, cluster }: Sources, name: string, match: N
 }
 
 /** It must not keep a command running that has found its content. */
-function after(ms: number): Promise<true> {
-  return new Promise((resolve) => setTimeout(resolve, ms, true).unref());
+function after(scope: Scope, ms: number): Promise<true> {
+  return new Promise((resolve) => scope.after(ms, () => resolve(true)).unref());
 }

@@ -1,34 +1,34 @@
+import { addAbortListener } from 'node:events';
 import { join } from 'node:path';
 import { contentBytes } from '../../bittorrent/content-layout.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { Metainfo, Sent } from '../../bittorrent/metainfo.ts';
 import { encodeMetainfo } from '../../bittorrent/metainfo-create.ts';
-import { LazySet } from '../../runtime/lazy-collections.ts';
+import { Emitter } from '../../runtime/emitter.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { Bitfield } from '../base/bitfield.ts';
 import type { Version } from '../base/versions/version.ts';
 import type { AnnouncedContent, AnnouncingStatus, Progress } from '../discovery/announcement.ts';
-import { type AnnounceTargets, ContentPresence } from '../discovery/content-presence.ts';
-import { refusalOf } from '../discovery/trackers/tracker-error.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import type { UpdateStatus } from '../store/stage/update-status.ts';
-import type { Storage } from '../store/storage.ts';
+import { CHANGES, type Storage } from '../store/storage.ts';
+import type { StoreError } from '../store/threads/storage-messages.ts';
 import { Candidates, type KnownPeer } from '../swarm/candidates.ts';
 import type { Download, DownloadEvent } from '../swarm/download.ts';
-import type { DownloadState } from '../swarm/download-status.ts';
-import { HeadStart } from '../swarm/head-start.ts';
+import type { DownloadOwner, Problem } from '../swarm/download-status.ts';
+import type { HeadStart } from '../swarm/head-start.ts';
 import type { MetadataFetch } from '../swarm/metadata-fetch.ts';
 import { VersionKeeper } from '../swarm/versions/version-keeper.ts';
+import { ContentAnnounces, type PeerSources } from './content-announces.ts';
+import { ContentLoop, type LoopedContent } from './content-loop.ts';
 import type { AddOptions, PeerContentOptions, StartMode } from './content-options.ts';
+import { type ContentState, isStopped, problemOf, shownState } from './content-state.ts';
+import { stopOf } from './next-state.ts';
 import { type OfferedAs, requireAsOffered } from './offered-as.ts';
-import type { PathKeys } from './signing/path-keys.ts';
 import { fallbackPublicationOf, publicationOf } from './signing/publications.ts';
 
-export type { AddOptions, PeerContentOptions, StartMode };
-
-/** `metadata`: the torrent file is being fetched from peers. */
-export type ContentState = 'metadata' | DownloadState;
+export type { AddOptions, ContentState, PeerContentOptions, PeerSources, StartMode };
 
 export type ContentEvent =
   | { readonly type: 'state'; readonly state: ContentState; readonly reason: string | undefined }
@@ -41,21 +41,14 @@ export type ContentEvent =
   /** These events of its download are passed on. */
   | Extract<DownloadEvent, { readonly type: 'fault' | 'web seed' | 'manifest' | 'done' | 'taken' }>;
 
-/** What all contents of a peer use to find other peers, and to be found. */
-export interface PeerSources extends AnnounceTargets {
-  readonly pathKeys?: PathKeys | undefined;
-  /** Receives each warning of a tracker once. */
-  readonly warned?: (content: PeerContent, message: string) => void;
-}
-
 /** What the Download Manager does for each of its contents. */
 export interface ContentHost {
   readonly scope: Scope;
   readonly peerId: Uint8Array;
   readonly address: PeerEndpoint | undefined;
   readonly storage: Pick<Storage, 'saveVersion' | 'staged'>;
-  /** Opens the files of a content. The download is not started. @throws {StoreError} */
-  openDownload(content: PeerContent, options: AddOptions): Promise<Download>;
+  /** Opens the files of a content. @returns undefined if it has closed meanwhile @throws {StoreError} */
+  openDownload(content: PeerContent, options: AddOptions): Promise<Download | undefined>;
   /** Returns a search for its metadata (BEP 9), which is not started. */
   newSearch(content: PeerContent): MetadataFetch;
   /** Connects to the content's candidates, and calls its `tick` from now on until it is idle. */
@@ -63,10 +56,10 @@ export interface ContentHost {
 }
 
 /**
- * One content that this peer shares or downloads, together with its announces. It is announced while it downloads or seeds. When
- * it is paused, by the user or because of an error, the trackers are told that this peer has left.
+ * One content that this peer shares or downloads. Its commands only change what is wanted. Its loop (`content-loop.ts`) changes the
+ * state, and the announces, the connections and the events follow that.
  */
-export class PeerContent implements AnnouncedContent {
+export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedContent {
   readonly scope: Scope;
   readonly infoHash: Uint8Array;
   /** The info-hash, 40 digits. */
@@ -79,30 +72,23 @@ export class PeerContent implements AnnouncedContent {
   readonly versions: VersionKeeper;
   /** The search for its metadata, unless it is paused. It passes the metadata on for a while after it has found it. */
   search: MetadataFetch | undefined;
-  readonly headStart: HeadStart | undefined;
   #options: PeerContentOptions;
   readonly #manager: ContentHost;
   readonly #sources: PeerSources;
-  readonly #presence: ContentPresence;
-  readonly #listeners = new LazySet<(event: ContentEvent) => void>();
+  readonly #loop = new ContentLoop(this);
+  readonly #announces: ContentAnnounces;
+  readonly #events = new Emitter<ContentEvent>();
   /** Its torrent file, once that is known. */
   #torrent: Uint8Array | undefined;
   #download: Download | undefined;
-  /** Defined while its files are being opened. */
-  #opening: Promise<void> | undefined;
-  /** What the user wants. A problem can pause a content in mode `run` too. */
-  #mode: StartMode = 'run';
-  readonly #addedMs = Date.now();
-  /** Why there is no download. Once there is one, it has the reasons. */
-  #reason: string | undefined;
+  readonly #addedMs: number;
   #publication: Uint8Array | undefined;
-  #closed = false;
+  /** What announces, connections and listeners have followed last. */
+  #followed: { state: ContentState; reason: string | undefined; isOpen: boolean } | undefined;
 
   constructor(manager: ContentHost, sources: PeerSources, options: PeerContentOptions) {
-    this.scope = manager.scope.child();
     this.#manager = manager;
     this.#sources = sources;
-    this.#presence = new ContentPresence(this, sources);
     this.#options = options;
     this.infoHash = options.infoHash;
     this.sha1 = formatInfoHash(options.infoHash);
@@ -110,32 +96,59 @@ export class PeerContent implements AnnouncedContent {
     this.versions = new VersionKeeper(this, options);
     if (options.metainfo) this.#learn(options.metainfo);
     for (const peer of [...(options.peers ?? []), ...(options.neighbours ?? [])]) this.candidates.add(peer);
-    if (options.neighbours?.length) this.headStart = this.#newHeadStart(options.neighbours);
+    // Only now, because an invalid torrent must leave nothing behind.
+    this.scope = manager.scope.child();
+    this.#addedMs = this.scope.clock.unixMs();
+    this.#announces = new ContentAnnounces(this, sources, options);
   }
 
   /** Call this when there may be something to do, or to show. */
   readonly wake = (): void => this.#manager.wake(this);
 
-  readonly #fail = (error: Error & { code?: string }): void => this.#download?.pause(error.message, error.code);
-
   get state(): ContentState {
-    if (this.#download) return this.#download.state;
-    return this.#isPaused || this.#reason !== undefined ? 'paused' : 'metadata';
+    const shown = shownState(this.#loop.state);
+    if (shown !== 'metadata') return shown;
+    // A paused content opens its files too. A preview pauses once the metadata is known.
+    const isKnown = (this.#download ?? this.#options.metainfo) !== undefined;
+    if (this.isPausedByHand && (isKnown || !this.isPreview)) return 'paused';
+    return this.#download ? 'checking' : 'metadata';
   }
 
   /** Why it is paused, unless the user paused it. */
   get reason(): string | undefined {
-    return this.#download ? this.#download.reason : this.#reason;
+    return problemOf(this.#loop.state)?.message;
   }
 
-  /** The error code for programs. On FILE_EXISTS and FOLDER_EXISTS the user must decide, see `ContentList.resume`. */
+  /** The code of a problem with its open files. On FILE_EXISTS and FOLDER_EXISTS the user must decide, see `ContentList.resume`. */
   get reasonCode(): string | undefined {
-    return this.#download?.reasonCode;
+    return this.#download && problemOf(this.#loop.state)?.code;
+  }
+
+  get isOpening(): boolean {
+    return this.#loop.step === 'open';
+  }
+
+  get hasTorrent(): boolean {
+    return this.#torrent !== undefined;
+  }
+
+  get unprovenKey(): string | undefined {
+    const { state } = this.#loop;
+    return state.name === 'unproven' ? state.key : this.versions.awaitedKey;
+  }
+
+  /** True if it has finished without a manifest that is known to exist. */
+  get isManifestMissing(): boolean {
+    return this.#download?.state === 'seeding' && this.#download.manifest.isMissing;
+  }
+
+  get headStart(): HeadStart | undefined {
+    return this.#announces.headStart;
   }
 
   /** Whether the user paused it, or wants to look at its files before it is downloaded. */
   get isPausedByHand(): boolean {
-    return this.#mode !== 'run';
+    return this.#loop.desired.mode !== 'run';
   }
 
   /** Whether it has begun as an update, whose job resumes it after a restart. */
@@ -150,7 +163,7 @@ export class PeerContent implements AnnouncedContent {
 
   /** Whether the user has yet to look at its files and decide. */
   get isPreview(): boolean {
-    return this.#mode === 'preview';
+    return this.#loop.desired.mode === 'preview';
   }
 
   /** When it was added, Unix time in milliseconds; undefined if an earlier release added it. */
@@ -257,7 +270,7 @@ export class PeerContent implements AnnouncedContent {
 
   /** The latest replies of the trackers; undefined while it is not announced. */
   get announcing(): AnnouncingStatus | undefined {
-    return this.#presence.announcing?.status;
+    return this.#announces.status;
   }
 
   get peerId(): Uint8Array {
@@ -273,55 +286,92 @@ export class PeerContent implements AnnouncedContent {
   }
 
   on(listener: (event: ContentEvent) => void): () => void {
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
+    return this.#events.on(listener);
   }
 
+  // ---- Commands. Those that wait for the loop throw `StoreError` ----
+
   /**
-   * Starts the content. When this resolves, existing files may still be being hashed, or the metadata may still be missing.
+   * Call it once. When this resolves, existing files may still be being hashed, or the metadata may still be missing.
    * @param mode `paused`: do nothing until `resume`. `preview`: get the metadata, then wait for `resume`
-   * @throws {StoreError}
    */
   async start(mode: StartMode = 'run'): Promise<void> {
-    this.#mode = mode;
-    this.#reason = undefined;
-    if (this.#options.metainfo) await this.#begin(this.#options.metainfo);
-    else if (!this.#isPaused) void this.#findMetadata();
+    this.#loop.desired.mode = mode;
+    await this.#loop.reach(() => !this.isOpening);
   }
 
   pause(): void {
-    this.#mode = 'paused';
-    if (this.#download) this.#download.pause();
-    else this.#stopSearch(undefined);
+    this.#loop.desired.mode = 'paused';
+    this.#loop.desired.wantsCheck = false;
+    this.#loop.update();
   }
 
-  /** @param overwrite allows replacing the user's files that are in the way */
+  /** Also tries again after a problem. @param overwrite allows replacing the user's files that are in the way */
   async resume(overwrite = false): Promise<void> {
-    this.#mode = 'run';
-    if (this.#opening) await this.#opening;
-    if (this.#closed || this.#mode !== 'run') return;
-    if (this.#download) await this.#download.resume(overwrite);
-    else if (this.#options.metainfo) await this.start();
-    else if (!this.search) void this.#findMetadata();
+    const loop = this.#loop;
+    const isRunning = !isStopped(loop.state) && !this.isOpening;
+    loop.desired.mode = 'run';
+    loop.desired.obstacle = undefined;
+    if (overwrite) this.#download?.files.allowOverwriting();
+    await loop.reach(() => isRunning || loop.isResting);
+  }
+
+  /** Stops the content until `resume`, unless it stays stopped anyway. */
+  fail(problem: Problem): void {
+    const { desired } = this.#loop;
+    if (!stopOf(desired, this)) desired.obstacle = { name: 'failed', problem };
+    this.#loop.update();
+  }
+
+  // SHIM
+  failed(message: string): void {
+    this.fail({ message });
+  }
+
+  /** Hashes all existing data again. If the user has paused the content, it is paused again afterwards. */
+  async recheck(): Promise<void> {
+    if (!this.#download) return;
+    const { desired } = this.#loop;
+    desired.doubtsAll = 'now';
+    desired.wantsCheck = true;
+    desired.obstacle = undefined;
+    await this.#rest();
+  }
+
+  /** Looks for files of a complete content that changed or vanished, and hashes only their pieces again. A failure also stops it. */
+  async verify(): Promise<void> {
+    if (this.state !== 'seeding') return;
+    this.#loop.desired.wantsVerifying = true;
+    await this.#rest();
   }
 
   /**
-   * Waits until its files are open and checked.
-   * @returns false if it was removed, or the peer has stopped
-   * @throws {StoreError}
+   * Downloads again what the user has moved, deleted or edited since it was finished. An edit is in the way like any file of the
+   * user, unless `overwrite`.
    */
-  async settled(): Promise<boolean> {
-    await this.#opening;
-    await this.#download?.settled();
-    return !this.#closed && !this.#download?.isClosed;
+  async restore(overwrite = false): Promise<void> {
+    const download = this.#download;
+    if (!download || download.isShared) return;
+    await this.verify();
+    const isFinished = this.state === 'seeding' || this.#loop.state.name === 'gone';
+    if (!isFinished || this.isPausedByHand || download.taken.length === 0) return;
+    download.files.askForAll(overwrite);
+    await this.recheck();
   }
 
-  /** Changes which files are downloaded, see `Download.choose`. @throws {StoreError} */
+  /**
+   * Changes which files are downloaded. If the download was finished and more files are wanted now, it continues.
+   * @param unwanted indexes of all files that the user does not want
+   */
   async choose(unwanted: Bitfield): Promise<void> {
-    await this.#download?.choose(unwanted);
+    if (!this.#download) return;
+    const loop = this.#loop;
+    const wantsMore = this.#download.files.choose(unwanted);
+    loop.desired.choice = { wantsMore: wantsMore || loop.desired.choice?.wantsMore === true };
+    await loop.reach(() => loop.isResting || (loop.step === 'hash' && !loop.desired.choice));
     this.wake();
     // While nothing was missing, it may have lost touch with the peers that have everything.
-    if (this.#isHungry) this.#presence.announcing?.morePeers();
+    this.#announces.askIfHungry();
   }
 
   /** Pins the key of a trusted version of this sha1, and takes only its manifest. */
@@ -329,64 +379,15 @@ export class PeerContent implements AnnouncedContent {
     this.versions.learn({ version });
   }
 
+  /** Looks for a missing manifest again. */
+  retryManifest(): void {
+    if (this.isManifestMissing) this.#seekManifest();
+  }
+
   /** Lets a later offer that was accepted count instead of the first one, which may have been false. */
   offeredAgain(offered: OfferedAs): void {
     if (this.offered && !this.#torrent)
       this.#options = { ...this.#options, offered, name: offered.name, size: offered.size };
-  }
-
-  /** For `versions`. */
-  versionChanged(before: Version | undefined, stored: Uint8Array | undefined): void {
-    const { version } = this;
-    this.#manager.storage.saveVersion(this.sha1, stored).catch(this.#fail);
-    if (!version || version === before) return;
-    this.#publication = undefined;
-    // A complete download that has another manifest fetches this one, and is then done again.
-    const wasSeeding = this.state === 'seeding';
-    this.#download?.expectManifest(version.manifest);
-    this.wake();
-    if (wasSeeding && this.state !== 'seeding') this.#askForSeeders();
-    for (const { extensions } of this.#download?.connections.sessions.values() ?? []) extensions.tellVersion();
-    // Other contents of the path may have come in between, and the cluster reads a publication only from a peer that is new to it.
-    if (this.sharedPath && this.#presence.announcing && version.number !== (before?.number ?? 0) + 1) {
-      this.#presence.leave();
-      this.#announce();
-    }
-    this.#tell({ type: 'version', version });
-  }
-
-  /** For `versions`. A download that was paused for a wrong key resumes with the next one. */
-  awaitedKeyChanged(): void {
-    const download = this.#download;
-    const going = download?.reasonCode === 'OTHER_PUBLISHER' ? this.resume() : download?.checkPublisherAgain();
-    going?.catch(this.#fail);
-  }
-
-  /** True if it has finished without a manifest that is known to exist. */
-  get isManifestMissing(): boolean {
-    return this.#download?.state === 'seeding' && this.#download.manifest.isMissing;
-  }
-
-  /** Looks for a missing manifest again. */
-  retryManifest(): void {
-    if (!this.isManifestMissing) return;
-    this.#download?.seekManifest();
-    this.#askForSeeders();
-  }
-
-  /** Downloads again what the user has moved, deleted or edited since it was finished. @throws {StoreError} */
-  async restore(overwrite = false): Promise<void> {
-    if (!this.isPausedByHand && !this.#download?.isShared) await this.#download?.restore(overwrite);
-  }
-
-  /** Hashes all existing data again. @throws {StoreError} */
-  async recheck(): Promise<void> {
-    await this.#download?.recheck();
-  }
-
-  /** Pauses a content that could not start, with this reason. `resume` tries again. */
-  failed(reason: string): void {
-    this.#stopSearch(reason);
   }
 
   addPeers(peers: readonly KnownPeer[]): void {
@@ -396,8 +397,33 @@ export class PeerContent implements AnnouncedContent {
 
   /** Tells the trackers immediately that this machine has new addresses, and tries all known peers again. */
   moved(): void {
-    this.#presence.announcing?.changed();
+    this.#announces.changed();
     this.candidates.retryAll();
+  }
+
+  /** Waits until its files are open and checked. @returns false if it was removed, or the peer has stopped */
+  async settled(): Promise<boolean> {
+    await this.#loop.reach(() => !this.isOpening);
+    await this.#download?.settled();
+    return !this.scope.isClosed && !this.#announces.isClosed;
+  }
+
+  /** After `pause`, `fail` or `disconnect`: waits until nothing works on its open files any more. Never rejects. */
+  async stopped(): Promise<void> {
+    if (this.#download) await this.#loop.until(() => this.#loop.isResting);
+  }
+
+  /** Tells the trackers that this peer has left. Uploads continue until `disconnect`. May be called more than once. */
+  async close(): Promise<void> {
+    const farewell = this.#announces.close();
+    if (!this.#download) this.disconnect();
+    await farewell;
+  }
+
+  /** Ends all its work and its connections permanently. */
+  disconnect(): void {
+    void this.scope.close();
+    this.#loop.update();
   }
 
   /**
@@ -405,47 +431,130 @@ export class PeerContent implements AnnouncedContent {
    * @returns false if it is idle: it is paused, or it seeds and knows of no peer. It then needs no more calls until it wakes
    */
   tick(nowMs: number): boolean {
-    this.#presence.tick(nowMs, this.#isHungry);
+    this.#announces.tick(nowMs);
     const download = this.#download;
     if (!download) return this.state === 'metadata';
     const { connections, state } = download;
     connections.tick();
     if (state === 'checking' || state === 'downloading') return true;
     const hasStrangers =
-      state === 'seeding' && connections.seeksPeers && this.#presence.announcing?.meetLeechers(connections.leechers);
+      state === 'seeding' && connections.seeksPeers && this.#announces.meetLeechers(connections.leechers);
     if (connections.sources.size > 0) return true;
     download.shrink();
     const speed = connections.upMeter.bytesPerSecond(nowMs) + connections.downMeter.bytesPerSecond(nowMs);
     return hasStrangers || speed > 0 || (state === 'seeding' && this.candidates.size > 0);
   }
 
-  #askForSeeders(): void {
-    this.#presence.announcing?.changed();
-    this.#presence.announcing?.morePeers();
+  // ---- Reports of its download, its versions and its announces ----
+
+  reconsider(): void {
+    this.#loop.update();
   }
 
-  /** Ends all its connections permanently. */
-  disconnect(): void {
-    this.#closed = true;
+  async claimAgain(): Promise<void> {
+    if (this.state !== 'downloading') return;
+    this.#loop.desired.wantsClaim = true;
+    this.#loop.update();
+    await this.#loop.until(() => this.#loop.isResting);
+  }
+
+  filesFailed(error: StoreError): void {
+    // The user may change a finished download. It then shares what is left.
+    const isUsersChange =
+      this.#download?.files.areLeftToUser && CHANGES.has(error.code) && this.state !== 'downloading';
+    if (isUsersChange) this.#loop.desired.wantsVerifying = true;
+    else this.#loop.noteFailure(error);
+    this.#loop.update();
+  }
+
+  versionChanged(before: Version | undefined, stored: Uint8Array | undefined): void {
+    const { version } = this;
+    this.#manager.storage.saveVersion(this.sha1, stored).catch((error) => this.fail(error));
+    if (!version || version === before) return;
+    this.#publication = undefined;
+    if (this.#download?.manifest.expect(version.manifest)) this.#seekManifest();
+    this.wake();
+    for (const { extensions } of this.#download?.connections.sessions.values() ?? []) extensions.tellVersion();
+    // Other contents of the path may have come in between, and the cluster reads a publication only from a peer that is new to it.
+    if (this.sharedPath && version.number !== (before?.number ?? 0) + 1) this.#announces.enterAnew();
+    this.#events.emit({ type: 'version', version });
+  }
+
+  /** A download that has stopped because of a wrong key continues with the next one. */
+  awaitedKeyChanged(): void {
+    if (this.reasonCode === 'OTHER_PUBLISHER') this.#loop.desired.obstacle = undefined;
+    this.#loop.update();
+  }
+
+  refused(message: string): void {
+    this.#events.emit({ type: 'refused', message });
+  }
+
+  // ---- For its loop ----
+
+  async findTorrent(signal: AbortSignal): Promise<void> {
+    const search = this.#manager.newSearch(this);
+    this.search = search;
+    const closing = addAbortListener(signal, () => search.close());
+    const infoBytes = await search.run().finally(() => closing[Symbol.dispose]());
+    if (infoBytes) this.#learn(encodeMetainfo(infoBytes, { trackers: this.tiers }));
+  }
+
+  async openFiles(): Promise<void> {
+    const metainfo = this.#torrent!;
+    const download = await this.#manager.openDownload(this, { ...this.#options, metainfo }).catch((error) => {
+      // A torrent from peers is not stored yet, so the next run needs the link.
+      this.#torrent = this.#options.metainfo;
+      throw error;
+    });
+    if (!download || this.scope.isClosed) return download?.close();
+    // The store has these now, and they are large.
+    this.#options = { ...this.#options, hashedStates: undefined, manifest: undefined };
+    if (this.version && download.manifest.expect(this.version.manifest)) download.manifest.begin();
+    this.#download = download;
+    download.on((event) => {
+      if (event.type !== 'piece' && event.type !== 'closed') this.#events.emit(event);
+    });
+  }
+
+  followState(): void {
+    const { state, reason } = this;
+    const download = this.#download;
+    const isOpen = download !== undefined;
+    const before = this.#followed;
+    const isSame = state === before?.state && reason === before.reason && isOpen === before.isOpen;
+    if (isSame || this.scope.isClosed) return;
+    this.#followed = { state, reason, isOpen };
+    if (state === 'paused') {
+      this.search?.close();
+      this.search = undefined;
+    }
+    this.#announces.followState(before?.state);
+    if (before?.state === 'paused') this.candidates.retryAll();
+    this.wake();
+    if (download) download.followState(before?.state === 'paused');
+    else this.#events.emit({ type: 'state', state, reason });
+    if (isOpen && !before?.isOpen && !this.#options.metainfo) {
+      this.#announces.changed();
+      this.#events.emit({ type: 'metainfo', metainfo: this.#torrent! });
+    }
+  }
+
+  release(): void {
     this.search?.close();
-    this.headStart?.end();
     this.#download?.close();
-    void this.scope.close();
   }
 
-  /** Tells the trackers that this peer has left. Uploads continue until `disconnect`. May be called more than once. */
-  async close(): Promise<void> {
-    this.#closed = true;
-    this.search?.close();
-    this.#presence.leave();
-    await this.#presence.farewell;
+  #rest(): Promise<void> {
+    return this.#loop.reach(() => this.#loop.isResting);
   }
 
-  /** A preview pauses once the metadata is known. */
-  get #isPaused(): boolean {
-    return (
-      this.#mode === 'paused' || (this.#mode === 'preview' && (this.#download ?? this.#options.metainfo) !== undefined)
-    );
+  /** Looks for the manifest with new patience. A complete content downloads until it has that, and is then done again. */
+  #seekManifest(): void {
+    this.#download!.manifest.begin();
+    this.candidates.retryAll();
+    this.#loop.desired.wantsManifest = true;
+    this.#download!.manifestReleased();
   }
 
   get #metainfo(): Metainfo | undefined {
@@ -463,124 +572,5 @@ export class PeerContent implements AnnouncedContent {
       throw new Error(`what ${promised.from} sends is not private, although it said so; remove it`);
     }
     this.#torrent = torrent;
-  }
-
-  /** True if no connected peer has anything we need. The tracker may have returned only waiting leechers. */
-  get #isHungry(): boolean {
-    if (this.state === 'metadata') return true;
-    const download = this.#download;
-    if (download?.state !== 'downloading') return false;
-    for (const { requests } of download.connections.sessions.values()) if (requests.amInterested) return false;
-    return true;
-  }
-
-  #newHeadStart(neighbours: readonly KnownPeer[]): HeadStart {
-    return new HeadStart({
-      isWaiting: () => {
-        const download = this.#download;
-        if (!download) return !this.#opening;
-        return download.state === 'downloading' && (!download.picker.isDone || download.manifest.isMissing);
-      },
-      isAnswered: () => this.search?.isAnswered ?? (this.#download?.connections.sessions.size ?? 0) > 0,
-      receivedBytes: () => this.#download?.connections.downMeter.total ?? 0,
-      retry: () => this.addPeers(neighbours.map((peer) => ({ ...peer, isWaiting: true }))),
-      ended: () => this.#announce(),
-    });
-  }
-
-  async #findMetadata(): Promise<void> {
-    this.#reason = undefined;
-    const search = this.#manager.newSearch(this);
-    this.search = search;
-    const found = search.run();
-    this.#announce();
-    this.#tell({ type: 'state', state: 'metadata', reason: undefined });
-    try {
-      const infoBytes = await found;
-      if (!infoBytes) return;
-      const metainfo = encodeMetainfo(infoBytes, { trackers: this.tiers });
-      this.#learn(metainfo);
-      await this.#begin(metainfo);
-      this.#tell({ type: 'metainfo', metainfo });
-      this.#presence.announcing?.changed();
-    } catch (error) {
-      if (this.#closed || this.search !== search) return;
-      // The torrent is not what was offered, or contains file names that are not allowed on this machine.
-      this.#torrent = undefined;
-      this.#stopSearch((error as Error).message);
-    }
-  }
-
-  #stopSearch(reason: string | undefined): void {
-    this.search?.close();
-    this.search = undefined;
-    this.#reason = reason;
-    this.#presence.leave();
-    this.#tell({ type: 'state', state: 'paused', reason });
-  }
-
-  #begin(metainfo: Uint8Array): Promise<void> {
-    this.#opening = this.#open(metainfo).finally(() => {
-      this.#opening = undefined;
-    });
-    return this.#opening;
-  }
-
-  async #open(metainfo: Uint8Array): Promise<void> {
-    const download = await this.#manager.openDownload(this, { ...this.#options, metainfo });
-    // The store has these now, and they are large.
-    this.#options = { ...this.#options, hashedStates: undefined, manifest: undefined };
-    if (this.#closed) return download.close();
-    this.#download = download;
-    download.on((event) => {
-      if (event.type === 'state') this.#stateChanged(event);
-      if (event.type === 'done') this.#presence.announcing?.changed();
-      if (event.type !== 'state' && event.type !== 'piece' && event.type !== 'closed') this.#tell(event);
-    });
-    if (this.version) download.expectManifest(this.version.manifest);
-    download.start().catch(this.#fail);
-    if (this.#isPaused) download.pause();
-    else this.#stateChanged({ type: 'state', state: download.state, reason: download.reason });
-  }
-
-  #stateChanged(event: ContentEvent & { type: 'state' }): void {
-    // While files are being hashed, it is unknown what is missing. A tracker told now would count a finished download afterwards.
-    if (event.state === 'downloading' || event.state === 'seeding') this.#announce();
-    else if (event.state === 'paused') this.#presence.leave();
-    this.#tell(event);
-  }
-
-  #announce(): void {
-    if (this.sent || this.headStart?.isRunning) return;
-    const { tiers } = this;
-    const everyTier = this.#options.metainfo === undefined;
-    const areTyped = this.#options.areTrackersTyped ?? false;
-    const turn = this.state === 'seeding' ? this.#options.turn : undefined;
-    void this.#presence.ready(turn).then(() => {
-      const isWanted = !this.#isPaused && this.state !== 'paused' && !this.#closed;
-      if (this.#presence.announcing || !isWanted) return;
-      this.wake();
-      this.#presence.enter(
-        { tiers, everyTier, areTyped },
-        {
-          peers: (peers) => this.addPeers(peers),
-          switched: () => this.#download?.connections.leaveSwarm(),
-          counted: this.wake,
-          warned: (message) => this.#sources.warned?.(this, message),
-          failed: (error) => {
-            this.wake();
-            const refusal = refusalOf(error);
-            if (refusal) this.#tell({ type: 'refused', message: refusal.message });
-          },
-        },
-      );
-    });
-  }
-
-  #tell(event: ContentEvent): void {
-    if (event.type === 'state') this.wake();
-    if (this.state === 'seeding' || this.state === 'paused') this.headStart?.end();
-    if (this.state === 'paused') this.search?.close();
-    for (const listener of this.#listeners) listener(event);
   }
 }

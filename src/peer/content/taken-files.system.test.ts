@@ -85,13 +85,13 @@ describe('A finished download', { concurrency: 4 }, () => {
   it('is downloaded again if the user asks, and replaces an edit only with permission', async (t) => {
     const { folder, path, download } = await finished(t);
     rmSync(path(), { recursive: true });
-    await download.restore();
+    await download.content.restore();
     await reached(download, 'seeding');
     assertFiles(folder, content);
     writeFileSync(path('a'), 'mine', { flag: 'r+' });
-    await download.restore();
+    await download.content.restore();
     assert.deepEqual([download.reasonCode, readFileSync(path('a')).includes('mine')], ['FILE_EXISTS', true]);
-    await download.resume(true);
+    await download.content.resume(true);
     await reached(download, 'seeding');
     assertFiles(folder, content);
     assert.deepEqual(download.taken, []);

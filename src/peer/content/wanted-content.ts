@@ -8,6 +8,7 @@ import { MAX_METAINFO_BYTES } from '../../bittorrent/metainfo.ts';
 import { checkPath } from '../../bittorrent/torrent-paths.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
 import { fileProblem } from '../../runtime/file-problem.ts';
+import { Scope } from '../../runtime/scope.ts';
 import type { Version } from '../base/versions/version.ts';
 import type { NameMatch } from '../discovery/cluster/find-content.ts';
 import type { Directory } from '../discovery/directory.ts';
@@ -64,13 +65,14 @@ export async function findWanted(
   directory: Pick<Directory, 'find'>,
   signal?: AbortSignal,
   match?: NameMatch,
+  scope = Scope.root(),
 ): Promise<WantedContent> {
   const nothing = { trackers: [], peers: [] };
   if (text.length === INFO_HASH_DIGITS && /^[0-9a-f]+$/i.test(text)) {
     return { infoHash: parseInfoHash(text), ...nothing };
   }
   if (/^magnet:/i.test(text)) return await fromMagnet(text);
-  if (/^https?:\/\//i.test(text)) return await fromUrl(text, signal);
+  if (/^https?:\/\//i.test(text)) return await fromUrl(scope, text, signal);
   // Accept only names that end in .torrent: a partly downloaded file has the name of its content.
   const isTorrent = text.toLowerCase().endsWith('.torrent');
   if (text.includes('/') || text.includes(sep) || (isTorrent && existsSync(text))) return await fromFile(text);
@@ -123,12 +125,12 @@ function readMagnet(link: string): Magnet {
   }
 }
 
-async function fromUrl(text: string, signal: AbortSignal | undefined): Promise<WantedContent> {
+async function fromUrl(scope: Scope, text: string, signal: AbortSignal | undefined): Promise<WantedContent> {
   const url = URL.parse(text);
   if (!url)
     throw new WantedError('CANNOT_FETCH', `${text} is not a valid URL; check that it is complete and in quotes`);
   const { fetchTorrent } = await import('../swarm/web/fetch-torrent.ts');
-  const metainfo = await fetchTorrent(url, signal).catch((cause: Error) => {
+  const metainfo = await fetchTorrent(url, signal, scope).catch((cause: Error) => {
     signal?.throwIfAborted();
     const message = `cannot fetch a torrent file from ${shownUrl(url)}: ${cause.message}; check the URL, or save the file and give its path`;
     throw new WantedError('CANNOT_FETCH', message, { cause });

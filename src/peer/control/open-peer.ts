@@ -13,7 +13,10 @@ import type { PeerOptions } from './peer.ts';
 import { downloadsFolder, lastingFolder, trackerMemory } from './peer-folder.ts';
 
 export interface OpenPeerOptions
-  extends Pick<PeerOptions, 'host' | 'port' | 'transport' | 'localDiscovery' | 'encryption'> {
+  extends Pick<
+    PeerOptions,
+    'host' | 'port' | 'transport' | 'peerTransport' | 'network' | 'localDiscovery' | 'encryption'
+  > {
   /** The folder for the data of all peers of a user (`--data`). Without it, the peer leaves nothing behind but its downloads. */
   readonly data: string | undefined;
   /**
@@ -65,7 +68,7 @@ async function assemble(options: OpenPeerOptions, { path: dataFolder, release }:
   const { data = dataFolder, keeps, cluster, key = null, uploadRate, downloadRate, logging = SILENT } = options;
   const scope = Scope.root({ logger: new Logger(logging, 'peer'), ...options.environment });
   // The storage threads start while the rest of the peer loads.
-  const storage = new Storage(dataFolder, logging);
+  const storage = new Storage(dataFolder, scope);
   const [{ Peer }, { LocalPeer }, { PATH_KEYS_FILE, PathKeys }, { HASHES_FOLDER, HashMemory }, memory] =
     await Promise.all([
       import('./peer.ts'),
@@ -80,14 +83,14 @@ async function assemble(options: OpenPeerOptions, { path: dataFolder, release }:
   const remembers = keeps === 'everything';
   const lastCluster =
     remembers && !cluster.instances ? new ClusterFile(join(dataFolder, 'cluster.json'), cluster.group) : undefined;
-  const { host, port, transport, localDiscovery, encryption } = options;
+  const { host, port, transport, peerTransport, localDiscovery, encryption } = options;
   const { logger } = scope;
   // A lasting peer may start before the name server does. Without a log, nobody would learn of a wrong name, so the start fails.
   const warn = remembers && options.logging ? (message: string) => logger.warn(message) : undefined;
   const peer = await Peer.open({
     dataFolder,
-    pathKeys: new PathKeys(join(data, PATH_KEYS_FILE), logger),
-    hashes: new HashMemory(join(data, HASHES_FOLDER), logger),
+    pathKeys: new PathKeys(join(data, PATH_KEYS_FILE), scope),
+    hashes: new HashMemory(join(data, HASHES_FOLDER), scope),
     own: { paths: [data, dataFolder, ...(options.secretPaths ?? [])], key },
     scope,
     storage,
@@ -96,6 +99,8 @@ async function assemble(options: OpenPeerOptions, { path: dataFolder, release }:
     host,
     port,
     transport,
+    peerTransport,
+    network: options.network,
     localDiscovery,
     encryption,
     ...(uploadRate === undefined ? {} : { uploadRate }),

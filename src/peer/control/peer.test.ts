@@ -112,17 +112,20 @@ describe('A peer', () => {
       const failed = assert.rejects(peer.paths.share(path), { code: 'ABORTED', message: /film was cancelled/ });
       await waitFor('the share to wait', () => waits.mock.callCount() > 0);
 
-      await end(peer, content.sha1);
+      const ended = end(peer, content.sha1);
+      await failed;
       verdict.resolve(true);
-      await Promise.all([failed, checked]);
+      await Promise.all([ended, checked]);
     });
 
     it(`fails a share whose files are being opened when ${ending}`, async (t) => {
       const { peer, gate, shared } = await sharingHeldUp(t);
       const failed = assert.rejects(shared, { code: 'ABORTED', message: /film was cancelled/ });
-      await end(peer, peer.contents.all[0].sha1);
+      const [content] = peer.contents.all;
+      const ended = end(peer, content.sha1);
+      await waitFor('the content to close', () => content.scope.isClosed);
       gate.resolve();
-      await failed;
+      await Promise.all([failed, ended]);
     });
   }
 

@@ -1,10 +1,11 @@
+import { Emitter } from '../../runtime/emitter.ts';
 import { Scope } from '../../runtime/scope.ts';
 import { openPeerTransport } from '../base/transport/open-peer-transport.ts';
-import type { PeerTransportError } from '../base/transport/peer-transport.ts';
+import type { PeerTransport, PeerTransportError } from '../base/transport/peer-transport.ts';
 import type { TransportMode } from '../base/transport/transport-mode.ts';
 import { ContentList } from '../content/content-list.ts';
 import { DownloadManager, type DownloadManagerOptions } from '../content/download-manager.ts';
-import type { PeerContent } from '../content/peer-content.ts';
+import type { PeerSources } from '../content/peer-content.ts';
 import type { PathKeys } from '../content/signing/path-keys.ts';
 import { Discovery, type DiscoveryEvent, type DiscoveryOptions } from '../discovery/discovery.ts';
 import type { OwnData } from '../disk/tree/own-data.ts';
@@ -27,11 +28,15 @@ export type PeerEvent =
   /** This machine has new addresses. */
   | { readonly type: 'moved'; readonly addresses: readonly string[] };
 
-export interface PeerOptions extends DiscoveryOptions, Omit<DownloadManagerOptions, 'transport' | 'keepsEdits'> {
+export interface PeerOptions
+  extends DiscoveryOptions,
+    Omit<DownloadManagerOptions, 'transport' | 'keepsEdits' | 'isOwnAddress'> {
   /** Default: 0, which picks a free port. */
   readonly port?: number | undefined;
   /** Default: `both`. */
   readonly transport?: TransportMode | undefined;
+  /** Replaces TCP and uTP, in simulations. */
+  readonly peerTransport?: ((scope: Scope) => PeerTransport) | undefined;
   /** Signs what the cluster learns of shared files, so that a new version of them replaces the older one in its list. */
   readonly pathKeys?: PathKeys | undefined;
   /** Saves hashing unchanged files when a path is shared again. */
@@ -63,29 +68,34 @@ export class Peer {
   readonly paths: Paths;
   /** See `PeerOptions.pathKeys`. */
   readonly keys: PathKeys | undefined;
-  readonly #listeners: Set<(event: PeerEvent) => void>;
+  readonly #events: Emitter<PeerEvent>;
   #closed: Promise<void> | undefined;
 
   /** @throws {TrackerError} BAD_INTERFACE {@link PeerTransportError} {@link StoreError} */
   static async open(given: PeerOptions): Promise<Peer> {
     const options = { ...given, scope: given.scope ?? Scope.root() };
-    const listeners = new Set<(event: PeerEvent) => void>();
-    const onEvent = (event: PeerEvent) => {
-      for (const listener of listeners) listener(event);
-    };
-    const discovery = new Discovery(options, openPeerTransport(options.transport ?? 'both'), onEvent);
-    const manager = new DownloadManager({ ...options, transport: discovery.transport, keepsEdits: options.remembers });
+    const { scope } = options;
+    const events = new Emitter<PeerEvent>();
+    const transport = options.peerTransport?.(scope) ?? openPeerTransport(options.transport ?? 'both');
+    const discovery = new Discovery(options, transport, (event) => events.emit(event));
+    const manager = new DownloadManager({
+      ...options,
+      transport: discovery.transport,
+      keepsEdits: options.remembers,
+      isOwnAddress: (host) => discovery.network.isOwnAddress(host),
+    });
     let peer: Peer | undefined;
     try {
       await discovery.cluster.open();
       await listen(manager, options);
-      peer = new Peer(options, manager, discovery, listeners);
+      peer = new Peer(options, manager, discovery, events);
       await peer.paths.restore();
       return peer;
     } catch (error) {
       // The first error is reported already.
       await (peer ?? manager).close().catch(() => {});
       await discovery.close();
+      await scope.close().catch(() => {});
       throw error;
     }
   }
@@ -94,17 +104,17 @@ export class Peer {
     { dataFolder, pathKeys: keys, hashes, own, remembers = false, scope }: PeerOptions & { readonly scope: Scope },
     manager: DownloadManager,
     discovery: Discovery,
-    listeners: Set<(event: PeerEvent) => void>,
+    events: Emitter<PeerEvent>,
   ) {
     const { cluster, trackers, neighbours, network } = discovery;
     network.onMoved((addresses) => this.#moved(addresses));
     this.scope = scope;
-    this.#listeners = listeners;
+    this.#events = events;
     this.discovery = discovery;
     this.manager = manager;
     this.keys = keys;
-    const warned = ({ sha1, name }: PeerContent, message: string) =>
-      this.#tell({ type: 'tracker warning', sha1, name, message });
+    const warned: PeerSources['warned'] = ({ sha1, name }, message) =>
+      this.#events.emit({ type: 'tracker warning', sha1, name, message });
     const sources = { cluster, trackers, neighbours, pathKeys: keys, warned };
     this.contents = new ContentList(manager, sources);
     const { peerId, transport } = manager;
@@ -112,7 +122,7 @@ export class Peer {
     this.versions = new VersionNetwork({ ...member, cluster, neighbours });
     manager.sharePort(this.versions);
     const { contents, versions } = this;
-    const publisher = keys && new Publisher(keys, versions, (warning) => this.#tell(warning));
+    const publisher = keys && new Publisher(keys, versions, (warning) => this.#events.emit(warning));
     this.paths = new Paths(
       { manager, contents, versions, keys, publisher, hashes, own, scope, logger: scope.logger },
       remembers,
@@ -128,8 +138,7 @@ export class Peer {
   on(listener: (event: PeerEvent) => void): () => void {
     const { blocked } = this.discovery.network;
     if (blocked) listener(blocked);
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
+    return this.#events.on(listener);
   }
 
   /** Stops cleanly: tells the trackers, and makes all written data durable. May be called more than once. */
@@ -143,26 +152,24 @@ export class Peer {
     if (this.#closed) return;
     this.versions.moved();
     for (const content of this.contents.all) content.moved();
-    if (addresses.length > 0) this.#tell({ type: 'moved', addresses });
+    if (addresses.length > 0) this.#events.emit({ type: 'moved', addresses });
   }
 
-  #tell(event: PeerEvent): void {
-    for (const listener of this.#listeners) listener(event);
-  }
-
+  /** The higher layers close first, and the network stays open for their farewells. If one part fails, the others still close. */
   async #close(): Promise<void> {
-    this.discovery.directory.close();
-    try {
-      await this.paths.close();
-      this.versions.close();
-      this.discovery.neighbours?.close();
-      await this.contents.close();
-    } finally {
-      await this.discovery
-        .close()
-        .finally(() => this.manager.close())
-        .finally(() => this.scope.close());
-    }
+    const inOrder = [
+      () => this.discovery.directory.close(),
+      () => this.paths.close(),
+      () => this.versions.close(),
+      () => this.discovery.neighbours?.close(),
+      () => this.contents.close(),
+      () => this.discovery.close(),
+      () => this.manager.close(),
+      () => this.scope.close(),
+    ];
+    const errors: unknown[] = [];
+    for (const close of inOrder) await Promise.try(close).catch((error) => errors.push(error));
+    if (errors.length > 0) throw errors[0];
   }
 }
 

@@ -31,18 +31,19 @@ export class DoubtfulPieces {
 
   /**
    * Hashes the pieces. A piece is no longer doubtful afterwards, whether it is right or wrong.
-   * @param mayContinue is asked before each piece. After false, the remaining pieces wait for the next call
+   * @param signal once it aborts, the remaining pieces wait for the next call
    * @param onRight is called for each piece that is right
-   * @throws {StoreError}
+   * @throws {StoreError} once no piece is being hashed any more
    */
-  check(mayContinue: () => boolean, onRight: (piece: number) => void): Promise<unknown> {
+  async check(signal: AbortSignal, onRight: (piece: number) => void): Promise<void> {
     const { info, sha1, storage, now } = this.#content;
     this.meter = new SpeedMeter(now());
     this.bytesToCheck = Math.min(info.size, this.pieces.count * info.pieceLength);
     const pieces = this.pieces[Symbol.iterator]();
+    const errors: unknown[] = [];
     const checkNext = async () => {
       for (const piece of pieces) {
-        if (!mayContinue()) return;
+        if (signal.aborted || errors.length > 0) return;
         const isRight = await storage.check(sha1, piece);
         this.pieces.remove(piece);
         this.meter.add(now(), pieceBytes(info, piece));
@@ -50,6 +51,8 @@ export class DoubtfulPieces {
       }
     };
     // Check several pieces at a time, so that the hashing threads always have the next one.
-    return Promise.all(Array.from({ length: Math.min(CHECKS_UNDER_WAY, this.pieces.count) }, checkNext));
+    const checks = Array.from({ length: Math.min(CHECKS_UNDER_WAY, this.pieces.count) }, checkNext);
+    await Promise.all(checks.map((check) => check.catch((error) => errors.push(error))));
+    if (errors.length > 0) throw errors[0];
   }
 }

@@ -1,11 +1,11 @@
 import type { ContentFile } from '../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
-import type { Scope } from '../../runtime/scope.ts';
 import type { EarlierVersions } from '../store/reuse/earlier-versions.ts';
 import type { Storage } from '../store/storage.ts';
 import type { OpenContent } from '../store/threads/storage-messages.ts';
 import type { ManifestSetting } from './blobs/manifest-exchange.ts';
 import type { ConnectionsOptions } from './connections.ts';
+import type { DownloadOwner } from './download-status.ts';
 import type { SessionVersion } from './versions/version-keeper.ts';
 
 /** What the user can choose for a download. `ContentList.download` passes this object on to the `Download` as it is. */
@@ -24,8 +24,7 @@ export interface DownloadChoices {
 
 /** What a `Download` starts with. The Download Manager gathers it, mostly from the storage. */
 export interface DownloadOptions extends ConnectionsOptions, Omit<OpenContent, 'earlier'> {
-  /** That of its content. */
-  readonly scope: Scope;
+  readonly content: DownloadOwner;
   readonly info: TorrentInfo;
   readonly storage: Storage;
   readonly choices?: DownloadChoices | undefined;
@@ -34,6 +33,5 @@ export interface DownloadOptions extends ConnectionsOptions, Omit<OpenContent, '
   /** Versions on this disk that may have some of the missing bytes. */
   readonly earlier?: EarlierVersions | undefined;
   readonly manifestSetting: ManifestSetting;
-  readonly sessionVersion?: SessionVersion | undefined;
-  readonly now: () => number;
+  readonly sessionVersion: SessionVersion;
 }

@@ -1,6 +1,7 @@
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { Bitfield } from '../base/bitfield.ts';
+import type { StoreError } from '../store/threads/storage-messages.ts';
 import type { ManifestExchange } from './blobs/manifest-exchange.ts';
 import type { SpeedMeter } from './exchange/speed-meter.ts';
 import type { PiecePicker } from './picking/piece-picker.ts';
@@ -9,7 +10,30 @@ import type { SessionVersion } from './versions/version-keeper.ts';
 /** `paused` by the user or, if there is a reason, because of a problem with the files. */
 export type DownloadState = 'checking' | 'downloading' | 'seeding' | 'paused';
 
-/** What all parts of a download can read. Only `Download` changes it. */
+/** Why a content has stopped. */
+export interface Problem {
+  readonly message: string;
+  /** For programs: a `FileErrorCode`, or another code of the peer. */
+  readonly code?: string | undefined;
+}
+
+/** The content, as its download sees it. It owns the state. */
+export interface DownloadOwner {
+  readonly scope: Scope;
+  readonly state: DownloadState | 'metadata';
+  readonly reason: string | undefined;
+  readonly reasonCode: string | undefined;
+  /** The key of the publisher that it waits for, if any. */
+  readonly unprovenKey: string | undefined;
+  /** All pieces may be there or written now, or the wait for the manifest may be over. */
+  reconsider(): void;
+  /** Resolves when the files are claimed again, or the content has stopped. */
+  claimAgain(): Promise<void>;
+  fail(problem: Problem): void;
+  filesFailed(error: StoreError): void;
+}
+
+/** What all parts of a download can read. */
 export interface DownloadStatus {
   /** That of its content. */
   readonly scope: Scope;

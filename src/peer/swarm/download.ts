@@ -1,20 +1,19 @@
-import { isDeepStrictEqual } from 'node:util';
 import { bytesIn, type ContentFile, contentBytes } from '../../bittorrent/content-layout.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
-import { LazySet } from '../../runtime/lazy-collections.ts';
+import { Emitter } from '../../runtime/emitter.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { Bitfield } from '../base/bitfield.ts';
-import { wantedPieces } from '../base/file-choice.ts';
 import type { ManifestErrorCode } from '../base/manifest/manifest.ts';
 import type { NotCopiedGroup } from '../disk/tree/not-copied.ts';
-import { CHANGES, type Storage } from '../store/storage.ts';
+import type { Storage } from '../store/storage.ts';
 import type { StoreError, Taken } from '../store/threads/storage-messages.ts';
 import { ManifestExchange } from './blobs/manifest-exchange.ts';
 import { Connections } from './connections.ts';
 import { DoubtfulPieces } from './doubtful-pieces.ts';
+import { DownloadFiles } from './download-files.ts';
 import type { DownloadChoices, DownloadOptions } from './download-options.ts';
-import type { DownloadState, DownloadStatus } from './download-status.ts';
+import type { DownloadOwner, DownloadState, DownloadStatus } from './download-status.ts';
 import { Judge } from './judge.ts';
 import { PiecePicker } from './picking/piece-picker.ts';
 import type { Fault } from './picking/trust.ts';
@@ -30,11 +29,6 @@ export type { DownloadChoices };
 export const PIECE_MEMORY_BYTES = 24 * 1024 * 1024;
 /** Only one piece that is longer than this is in memory at a time. */
 const HUGE_PIECE_BYTES = 64 * 1024 * 1024;
-
-/** After these failures, the pieces already on disk are still intact. */
-const HARMLESS_FAILURES: ReadonlySet<string> = new Set(['DISK_FULL', 'UNWRITABLE', 'NO_MANIFEST']);
-
-const NOTHING_TAKEN: Taken = { files: [], pieces: [] };
 
 /** These are the fault of the peer that sent the manifest, and not of our disk. */
 const BAD_MANIFESTS: ReadonlySet<string> = new Set<ManifestErrorCode>([
@@ -61,10 +55,11 @@ export type DownloadEvent =
   | { readonly type: 'closed' };
 
 /**
- * One content that is downloaded or shared: which pieces are there, whether it is complete, and what happens if its files have a
- * problem. `connections` exchanges the pieces with peers.
+ * The open files of one content: which pieces are there, and how more arrive. `connections` exchanges the pieces with peers. A download
+ * decides nothing about its state. It follows that of its content, and reports to it.
  */
 export class Download implements DownloadStatus {
+  readonly content: DownloadOwner;
   readonly scope: Scope;
   readonly info: TorrentInfo;
   /** The info-hash, 40 digits. */
@@ -74,7 +69,10 @@ export class Download implements DownloadStatus {
   /** When it was added, Unix time in milliseconds; undefined if an earlier release added it. */
   readonly added: number | undefined;
   readonly isShared: boolean;
+  /** True if it was complete when it was opened, and nothing had changed. */
+  readonly wasSettled: boolean;
   readonly have: Bitfield;
+  readonly files: DownloadFiles;
   readonly picker: PiecePicker;
   readonly judge: Judge;
   readonly filler: PieceFiller;
@@ -83,58 +81,40 @@ export class Download implements DownloadStatus {
   readonly manifest: ManifestExchange;
   /** What its manifest has and its disk lacks; undefined if nothing. */
   notCopied: readonly NotCopiedGroup[] | undefined;
-  readonly version: SessionVersion | undefined;
-  readonly publisher = new PublisherCheck(this);
+  readonly version: SessionVersion;
+  readonly publisher: PublisherCheck;
   readonly now: () => number;
   readonly #storage: Storage;
   readonly #intake: PieceIntake;
-  /** Complete pieces being written to disk. These promises never reject. */
-  readonly #takes = new LazySet<Promise<void>>();
-  readonly #listeners = new Set<(event: DownloadEvent) => void>();
-  #unwanted: Bitfield;
-  /** True if files turned out to be changed, so that everything must be hashed again. */
-  #mustRecheck = false;
-  /** True if complete files that another program changed were already hashed again. */
-  #hasRechecked = false;
-  #restored: readonly ContentFile[] = [];
-  /** Undefined unless the files are left to the user: the download is finished, or is an update that leaves edits. */
-  #taken: Taken | undefined;
-  /** True from a request of the user until all wanted files are there. */
-  #isAsked: boolean;
-  #state: DownloadState = 'checking';
-  #reason: string | undefined;
-  #reasonCode: string | undefined;
-  #overwrite: boolean;
+  readonly #events = new Emitter<DownloadEvent>();
   readonly #isSequential: boolean;
-  readonly #keepsEdits: boolean;
-  /** Holds only for the first start. */
-  #isSettled: boolean;
-  #closed = false;
+  /** The number of complete pieces that are being verified and written. */
+  #writes = 0;
+  readonly #writesEnded = new Emitter();
 
   constructor(options: DownloadOptions) {
-    const { info, storage, have, now, random, choices = {} } = options;
+    const { content, info, storage, have, random, choices = {} } = options;
+    const { now } = content.scope.clock;
     const { pieceLength } = info;
-    this.scope = options.scope;
-    this.info = info;
     const sha1 = formatInfoHash(info.infoHash);
+    this.content = content;
+    this.scope = content.scope;
+    this.info = info;
     this.sha1 = sha1;
     this.savedAs = options.savedAs;
     this.isShared = options.isShared;
-    this.#isSettled = options.isSettled;
+    this.wasSettled = options.isSettled;
     this.have = have;
     this.now = now;
     this.#storage = storage;
     this.notCopied = options.notCopied;
-    this.#overwrite = choices.overwrite ?? false;
     this.#isSequential = choices.sequential ?? false;
-    this.#keepsEdits = choices.keepsEdits ?? options.keepsEdits ?? false;
-    this.#isAsked = options.choices ? !choices.leavesTaken : !this.#keepsEdits;
     this.doubtful = new DoubtfulPieces(options.doubtful, { info, sha1, storage, now });
-    this.#unwanted = options.unwanted;
     this.added = options.added;
+    this.publisher = new PublisherCheck(content, options.savedAs);
     const maxActive = Math.max(pieceLength > HUGE_PIECE_BYTES ? 1 : 2, Math.floor(PIECE_MEMORY_BYTES / pieceLength));
     this.picker = new PiecePicker({ layout: info, have, random, maxActive, sequential: choices.sequential });
-    if (options.unwanted.count > 0) this.#wantPieces();
+    this.files = new DownloadFiles(this, options);
     this.judge = new Judge(now);
     this.filler = new PieceFiller({
       download: this,
@@ -142,12 +122,9 @@ export class Download implements DownloadStatus {
       hasManifest: () => this.manifest.hash !== undefined,
       loadManifest: () => storage.manifestBytes(sha1),
       read: (offset, into) => this.read(offset, into),
-      take: (piece) => {
-        const take = this.#take(piece).finally(() => this.#takes.delete(take));
-        this.#takes.add(take);
-      },
+      take: (piece) => this.scope.spawn(() => this.#take(piece)),
       prepared: () => this.connections.planner.fillAll(),
-      failed: ({ message, code }) => this.pause(message, code),
+      failed: (error) => content.fail(error),
     });
     const { picker, judge, filler } = this;
     const isReadSoon = () =>
@@ -163,7 +140,7 @@ export class Download implements DownloadStatus {
         read: ({ piece, begin }, into) => storage.read(sha1, piece * pieceLength + begin, into),
         failed: (error) => this.filesFailed(error as StoreError),
       },
-      webSeedFailed: (problem) => this.#tell({ type: 'web seed', ...problem }),
+      webSeedFailed: (problem) => this.#events.emit({ type: 'web seed', ...problem }),
       pieceArrived: (piece) => filler.arrived(piece),
     });
     this.version = options.sessionVersion;
@@ -171,32 +148,33 @@ export class Download implements DownloadStatus {
       load: () => storage.manifestBytes(sha1),
       save: (bytes) => this.#saveManifest(bytes),
       use: (hash) => this.#useManifest(hash),
-      released: () => this.#goOnAfterWait(),
+      released: () => this.manifestReleased(),
     });
   }
 
   get state(): DownloadState {
-    return this.#state;
+    const { state } = this.content;
+    return state === 'metadata' ? 'checking' : state;
   }
 
   /** Why it is paused, if the user did not pause it. */
   get reason(): string | undefined {
-    return this.#reason;
+    return this.content.reason;
   }
 
   /** The reason as a code for programs: a `FileErrorCode` or another code of the store. */
   get reasonCode(): string | undefined {
-    return this.#reasonCode;
+    return this.content.reasonCode;
   }
 
   /** Files that were edited since they were downloaded, and get their original bytes back. Known once hashing is over. */
   get restored(): readonly ContentFile[] {
-    return this.#restored;
+    return this.files.restored;
   }
 
-  /** The files that the user has moved, deleted or edited since the download was finished. They stay so until `restore`. */
+  /** The files that the user has moved, deleted or edited since the download was finished. */
   get taken(): Taken['files'] {
-    return this.#taken?.files ?? NOTHING_TAKEN.files;
+    return this.files.userModified;
   }
 
   /** True if somebody reads it while it arrives. */
@@ -213,39 +191,20 @@ export class Download implements DownloadStatus {
   progress(): { uploaded: number; downloaded: number; left: number } {
     const { upMeter, downMeter } = this.connections;
     // Trackers name no seeders to a peer that lacks nothing, but we may still need their manifest.
-    const left = Math.max(contentBytes(this.info) - this.bytesDone, Number(this.#state === 'downloading'));
+    const left = Math.max(contentBytes(this.info) - this.bytesDone, Number(this.state === 'downloading'));
     return { uploaded: upMeter.total, downloaded: downMeter.total, left };
   }
 
   on(listener: (event: DownloadEvent) => void): () => void {
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
-  }
-
-  /** Hashes unverified pieces, then downloads or seeds. A pause or an error interrupts it until `resume`. @throws {StoreError} */
-  async start(): Promise<void> {
-    if (this.#closed) return;
-    const isSettled = this.#isSettled;
-    this.#isSettled = false;
-    this.#setState('checking');
-    try {
-      await this.doubtful.check(
-        () => !this.#closed && this.#state === 'checking',
-        (piece) => {
-          if (!this.have.has(piece)) this.#got(piece);
-        },
-      );
-    } catch (error) {
-      this.pause((error as StoreError).message, (error as StoreError).code);
-      throw error;
-    }
-    if (this.#state !== 'checking' || this.doubtful.pieces.count > 0 || this.#closed) return;
-    if (isSettled && !this.publisher.isHeld && !this.manifest.holdsDone()) this.#seed();
-    else await this.#goOn();
+    return this.#events.on(listener);
   }
 
   get isClosed(): boolean {
-    return this.#closed;
+    return this.scope.isClosed;
+  }
+
+  get isWriting(): boolean {
+    return this.#writes > 0;
   }
 
   /**
@@ -264,133 +223,17 @@ export class Download implements DownloadStatus {
 
   /** Indexes of the files that the user does not want. */
   get unwanted(): Bitfield {
-    return this.#unwanted;
+    return this.files.unwanted;
   }
 
-  /**
-   * Changes which files are downloaded. If the download was finished and more files are wanted now, it continues.
-   * @param unwanted indexes of all files that the user does not want
-   * @throws {StoreError}
-   */
-  async choose(unwanted: Bitfield): Promise<void> {
-    const wantsMore = [...this.#unwanted].some((index) => !unwanted.has(index));
-    if (wantsMore) {
-      this.#isAsked = true;
-      // The user asks for other files, not for the ones that were moved away.
-      for (const { index, isMissing } of this.taken) if (isMissing) unwanted.add(index);
-    }
-    // Set this first: the next change may be based on it before this one is saved.
-    this.#unwanted = unwanted;
-    await this.#storage.choose(this.sha1, unwanted);
-    // Check new files before requesting pieces for them, because files of the user may be in the way.
-    if (this.#state === 'downloading' && !this.publisher.isHeld) await this.#claim();
-    this.#wantPieces();
-    if (!this.publisher.isHeld) this.filler.start();
-    this.connections.needsChanged();
-    // Even if their pieces are there, more files may need their names, links or folders.
-    if (this.#state === 'seeding' && (wantsMore || !this.picker.isDone)) await this.#goOn();
-    else if (this.#state === 'downloading') await this.#finishIfDone();
-  }
-
-  /** From now on, takes only this manifest. A complete download that has another one downloads again until it has that. */
-  expectManifest(hash: string): void {
-    if (!this.#closed && this.manifest.expect(hash)) this.seekManifest();
-  }
-
-  /** Looks for the manifest, with new patience. A complete download is done again afterwards. */
-  seekManifest(): void {
-    this.manifest.begin();
-    if (this.#state === 'seeding') this.#setState('downloading');
-    this.connections.candidates.retryAll();
-    this.#goOnAfterWait();
-  }
-
-  /** Call this when the user has named a publisher, or its version has become known. */
-  async checkPublisherAgain(): Promise<void> {
-    if (this.#state === 'downloading') await this.#goOn();
-  }
-
-  /** Hashes all stored pieces again. Disconnects all peers first, because until then we do not know what we can offer. */
-  async recheck(): Promise<void> {
-    await this.#storage.doubtAll(this.sha1);
-    this.#disconnectForCheck();
-    this.#mustRecheck = false;
-    this.#lost([...this.have]);
-    this.doubtful.pieces.addAll();
-    await this.start();
-  }
-
-  /** Looks for files of a complete content that changed or vanished, and hashes only their pieces again. @throws {StoreError} */
-  async verify(): Promise<void> {
-    if (this.#state !== 'seeding' || this.#closed) return;
-    const changed = await this.#storage.finish(this.sha1, true);
-    if (changed.length > 0) await this.#checkAgain(changed);
-    // An empty file has no piece.
-    else if (this.#state === 'seeding' && this.#taken) await this.#claim();
-  }
-
-  /** Downloads the taken files again. An edit is in the way like any file of the user, unless `overwrite`. @throws {StoreError} */
-  async restore(overwrite = false): Promise<void> {
-    await this.verify();
-    if (this.taken.length === 0 || this.#reason !== undefined) return;
-    if (this.#state !== 'seeding' && this.#state !== 'paused') return;
-    [this.#isAsked, this.#overwrite] = [true, overwrite];
-    await this.recheck();
-  }
-
-  /** @param reason the problem, with its code; undefined if the user pauses it */
-  pause(reason?: string, code?: string): void {
-    if (this.#state === 'paused' || this.#closed) return;
-    this.#setState('paused', reason, code);
-    this.connections.disconnectAll('the download is paused');
-  }
-
-  /** Waits until the pieces that have arrived are written. A paused download writes no others. Never rejects. */
-  async written(): Promise<void> {
-    await Promise.all(this.#takes);
-  }
-
-  /**
-   * Resumes the download. If a file was changed, truncated or removed, hashes everything first.
-   * @param overwrite true allows replacing existing files of the user
-   * @throws {StoreError}
-   */
-  async resume(overwrite = false): Promise<void> {
-    if (overwrite) this.#overwrite = true;
-    if (this.#state !== 'paused') return;
-    // Writes that were in flight at the pause may still fail because of the problem that is now solved, so wait for them.
-    await Promise.all(this.#takes);
-    if (this.#state !== 'paused') return;
-    this.connections.candidates.retryAll();
-    this.connections.webSeeds?.retryAll();
-    if (this.#mustRecheck) await this.recheck();
-    else if (this.doubtful.pieces.count > 0) await this.start();
-    else await this.#goOn();
-  }
-
-  /** Handles a file that could not be read. */
+  /** Reports a file that could not be read or written. */
   filesFailed(error: StoreError): void {
-    if (!this.#taken || !CHANGES.has(error.code) || this.#state === 'downloading') this.#failed(error);
-    else this.verify().catch((other) => this.#failed(other));
+    this.content.filesFailed(error);
   }
 
-  #failed({ code, message, pieces }: StoreError): void {
-    // An update reads unchanged files where they are, and the user may edit them at any time.
-    if (code === 'LOST_PIECES') {
-      if (pieces.length > 0) this.#checkAgain(pieces).catch((error) => this.#failed(error));
-      return;
-    }
-    if (!HARMLESS_FAILURES.has(code)) this.#mustRecheck = true;
-    this.pause(message, code);
-  }
-
-  /** Waits until hashing is over and it downloads, seeds, or is paused with a reason; or until it is closed. */
+  /** Waits until hashing is over and it downloads, seeds, or is paused; or until it is closed. */
   async settled(): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>();
-    const look = () => (this.#state !== 'checking' || this.#closed) && resolve();
-    const forget = this.on(look);
-    look();
-    await promise.finally(forget);
+    await this.#events.until(() => this.state !== 'checking' || this.isClosed);
   }
 
   /** Frees the memory that only transfers need. */
@@ -400,67 +243,84 @@ export class Download implements DownloadStatus {
     this.connections.turns.shrink();
   }
 
-  close(): void {
-    if (this.#closed) return;
-    this.#closed = true;
+  // SHIMS
+  pause(message?: string, code?: string): void {
+    if (message === undefined) Reflect.get(this.content, 'pause').call(this.content);
+    else this.content.fail({ message, code });
+  }
+  written(): Promise<void> {
+    return Reflect.get(this.content, 'stopped').call(this.content);
+  }
+  verify(): Promise<void> {
+    return Reflect.get(this.content, 'verify').call(this.content);
+  }
+
+  // ---- For the loop of its content ----
+
+  /** Makes the connections and the listeners follow a new state. */
+  followState(wasPaused: boolean): void {
+    const { state, reason, connections } = this;
     this.publisher.end();
+    if (state === 'paused') connections.disconnectAll('the download is paused');
+    else if (wasPaused) connections.webSeeds?.retryAll();
+    if (state === 'seeding') {
+      this.files.leaveToUser();
+      this.manifest.end();
+      this.filler.release();
+    }
+    this.#events.emit({ type: 'state', state, reason });
+    if (state === 'seeding') this.#events.emit({ type: 'done' });
+    if (connections.acceptsPeers) this.wantedChanged();
+  }
+
+  /** Call this when other pieces are wanted than before. */
+  wantedChanged(): void {
+    if (this.content.unprovenKey === undefined) this.filler.start();
+    // No request will start the wait for the publisher.
+    else if (this.picker.isDone) this.publisher.holds();
+    this.connections.needsChanged();
+  }
+
+  /** Call this when a wait for the manifest may have ended. */
+  manifestReleased(): void {
+    if (this.state === 'downloading') this.connections.planner.fillAll();
+    this.content.reconsider();
+  }
+
+  /** Stops offering pieces until they are hashed again. */
+  doubt(pieces: readonly number[]): void {
+    for (const piece of pieces) this.doubtful.pieces.add(piece);
+    if (pieces.some((piece) => this.have.has(piece))) this.#disconnectForCheck();
+    this.lost(pieces);
+  }
+
+  /** The same for all pieces, also in the database. @throws {StoreError} */
+  async doubtAll(): Promise<void> {
+    this.#disconnectForCheck();
+    await this.#writesEnded.until(() => !this.isWriting);
+    await this.#storage.doubtAll(this.sha1);
+    this.lost([...this.have]);
+    this.doubtful.pieces.addAll();
+  }
+
+  /** Hashes the doubtful pieces, until the signal aborts. @throws {StoreError} */
+  async hash(signal: AbortSignal): Promise<void> {
+    await this.doubtful.check(signal, (piece) => {
+      if (!this.have.has(piece)) this.#got(piece);
+    });
+  }
+
+  /** Call this once, when the scope has closed. */
+  close(): void {
     this.manifest.end();
     this.filler.release();
     this.connections.close();
-    this.#tell({ type: 'closed' });
+    this.#events.emit({ type: 'closed' });
   }
 
-  async #take(piece: number): Promise<void> {
-    try {
-      const { result, faults } = await this.#intake.take(piece);
-      for (const fault of faults) this.#tell({ type: 'fault', ...fault });
-      if (result === 'right') this.#got(piece);
-      else if (result === 'unfilled') this.picker.failed(piece);
-      else {
-        this.picker.wrong(piece);
-        this.connections.needsChanged();
-      }
-    } catch (error) {
-      this.#lost([piece, ...((error as StoreError).pieces ?? [])]);
-      this.#failed(error as StoreError);
-    }
-    await this.#finishIfDone();
-    this.connections.planner.fillAll();
-  }
+  // ---- For `files` ----
 
-  async #saveManifest(bytes: Uint8Array): Promise<boolean> {
-    try {
-      await this.#storage.saveManifest(this.sha1, bytes);
-      return true;
-    } catch (error) {
-      const { code, message } = error as StoreError;
-      if (!BAD_MANIFESTS.has(code)) this.pause(message, code);
-      return false;
-    }
-  }
-
-  /** Requests for data, and the end of the download, wait for this. It must not reject. */
-  async #useManifest(hash: string): Promise<void> {
-    // Only now does an update know which edits stay.
-    if (this.#taken && this.#state === 'downloading') await this.#claim();
-    await this.filler.prepare();
-    this.#tell({ type: 'manifest', hash });
-  }
-
-  #goOnAfterWait(): void {
-    if (this.#state !== 'downloading') return;
-    this.connections.planner.fillAll();
-    void this.#finishIfDone();
-  }
-
-  #got(piece: number): void {
-    this.picker.verified(piece);
-    this.have.add(piece);
-    this.connections.pieceAdded(piece);
-    this.#tell({ type: 'piece', piece });
-  }
-
-  #lost(pieces: readonly number[]): void {
+  lost(pieces: readonly number[]): void {
     for (const piece of pieces) {
       const wasThere = this.have.remove(piece);
       this.picker.failed(piece);
@@ -469,138 +329,62 @@ export class Download implements DownloadStatus {
     this.connections.needsChanged();
   }
 
-  async #goOn(): Promise<void> {
-    if (this.#closed) return;
-    this.#setState('checking');
-    if (!this.publisher.begin()) {
-      // Only peers can name the version, and they connect in this state.
-      this.#setState('downloading');
-      this.connections.needsChanged();
-      return await this.#finishIfDone();
-    }
-    await this.#claim();
-    // Hashing may have begun meanwhile. Another state would end it, and the download could never finish.
-    if (this.#state !== 'checking' || this.doubtful.pieces.count > 0 || this.#closed) return;
-    if (this.#isGone) {
-      this.#mustRecheck = true;
-      return this.pause();
-    }
-    // Files may change again while the missing pieces arrive.
-    if (!this.picker.isDone) this.#hasRechecked = false;
-    this.manifest.begin();
-    this.#setState(this.picker.isDone ? 'checking' : 'downloading');
-    this.filler.start();
-    await this.#finishIfDone();
+  userModifiedChanged(): void {
     this.connections.needsChanged();
+    this.#events.emit({ type: 'taken' });
   }
 
-  /** True if the user has moved or deleted all files, so that nothing is left to announce. */
-  get #isGone(): boolean {
-    const missing = new Set(this.taken.flatMap(({ index, isMissing }) => (isMissing ? index : [])));
-    const isAway = ({ kind }: ContentFile, index: number) =>
-      kind !== 'file' || missing.has(index) || this.#unwanted.has(index);
-    return missing.size > 0 && this.info.files.every(isAway);
-  }
-
-  #wantPieces(): void {
-    const wanted = wantedPieces(this.info, this.#unwanted);
-    for (const piece of this.#taken?.pieces ?? []) wanted.remove(piece);
-    for (let piece = 0; piece < this.info.pieceCount; piece++) this.picker.setWanted(piece, wanted.has(piece));
-  }
-
-  /** Makes sure that missing pieces can be written without damaging a user's file. If not, the download is paused. */
-  async #claim(): Promise<void> {
+  async #take(piece: number): Promise<void> {
+    this.#writes++;
     try {
-      const choices = { overwrite: this.#overwrite, keepsEdits: this.#keepsEdits, leavesTaken: !this.#isAsked };
-      const { lost, restored, taken } = await this.#storage.claim(this.sha1, choices);
-      // An update that leaves edits does so whoever has asked for it.
-      if (taken && !choices.leavesTaken) this.#isAsked = false;
-      this.#setTaken(taken);
-      this.#restored = restored.map((index) => this.info.files[index]);
-      // The user agreed to replace these files only, not any that appear later.
-      this.#overwrite = false;
-      if (lost.length > 0) this.#lost(lost);
+      const { result, faults } = await this.#intake.take(piece);
+      for (const fault of faults) this.#events.emit({ type: 'fault', ...fault });
+      if (result === 'right') this.#got(piece);
+      else if (result === 'unfilled') this.picker.failed(piece);
+      else {
+        this.picker.wrong(piece);
+        this.connections.needsChanged();
+      }
     } catch (error) {
-      if (this.#isAsked) this.#setTaken(undefined);
-      this.#failed(error as StoreError);
+      this.lost([piece, ...((error as StoreError).pieces ?? [])]);
+      this.filesFailed(error as StoreError);
     }
+    this.#writes--;
+    if (!this.isWriting) {
+      this.#writesEnded.emit();
+      this.content.reconsider();
+    }
+    this.connections.planner.fillAll();
   }
 
-  #setTaken(taken: Taken | undefined): void {
-    const isSame = isDeepStrictEqual(taken ?? NOTHING_TAKEN, this.#taken ?? NOTHING_TAKEN);
-    this.#taken = taken;
-    if (isSame) return;
-    this.#wantPieces();
-    this.connections.needsChanged();
-    this.#tell({ type: 'taken' });
-  }
-
-  /** Starts seeding once all wanted pieces are present and durable. It must not reject. */
-  async #finishIfDone(): Promise<void> {
-    const mayFinish = () => this.#state !== 'paused' && this.#state !== 'seeding' && !this.#closed;
-    // While pieces are being hashed, the download continues when that is over.
-    const isHashing = () => this.doubtful.pieces.count > 0;
-    if (!this.picker.isDone || !mayFinish() || isHashing()) return;
-    if (this.publisher.holds() || this.manifest.holdsDone()) return this.#setState('downloading');
-    const { hash } = this.manifest;
-    let changed: readonly number[];
+  async #saveManifest(bytes: Uint8Array): Promise<boolean> {
     try {
-      changed = await this.#storage.finish(this.sha1, !this.#hasRechecked);
+      await this.#storage.saveManifest(this.sha1, bytes);
+      return true;
     } catch (error) {
-      this.#lost((error as StoreError).pieces ?? []);
-      this.#failed(error as StoreError);
-      return;
+      if (!BAD_MANIFESTS.has((error as StoreError).code)) this.content.fail(error as StoreError);
+      return false;
     }
-    if (changed.length > 0) return await this.#checkAgain(changed).catch((error) => this.#failed(error));
-    if (isHashing()) return;
-    this.#hasRechecked = false;
-    if (!mayFinish()) return;
-    // The user may have chosen more files meanwhile.
-    if (!this.picker.isDone) return await this.#goOn();
-    // A manifest may have turned up meanwhile, which is not applied yet.
-    if (this.manifest.hash !== hash || this.manifest.holdsDone()) return await this.#finishIfDone();
-    this.#seed();
   }
 
-  #seed(): void {
-    this.#isAsked = false;
-    if (!this.isShared) this.#setTaken(this.#taken ?? NOTHING_TAKEN);
-    this.manifest.end();
-    this.filler.release();
-    this.#setState('seeding');
-    this.#tell({ type: 'done' });
-    this.connections.needsChanged();
+  /** Requests for data, and the end of the download, wait for this. It must not reject. */
+  async #useManifest(hash: string): Promise<void> {
+    // Only now does an update know which edits stay.
+    if (this.files.areLeftToUser) await this.content.claimAgain();
+    await this.filler.prepare();
+    this.#events.emit({ type: 'manifest', hash });
   }
 
-  /** Hashes pieces again whose files another program changed after they were verified. */
-  async #checkAgain(pieces: readonly number[]): Promise<void> {
-    // Once is enough: the storage detects later changes when it reads the files for uploads.
-    this.#hasRechecked = true;
-    for (const piece of pieces) this.doubtful.pieces.add(piece);
-    const isPaused = this.#state === 'paused';
-    // Do this first, so that we do not request pieces that are probably intact.
-    if (!isPaused) this.#setState('checking');
-    if (pieces.some((piece) => this.have.has(piece))) this.#disconnectForCheck();
-    this.#lost(pieces);
-    if (!isPaused) await this.start();
+  #got(piece: number): void {
+    this.picker.verified(piece);
+    this.have.add(piece);
+    this.connections.pieceAdded(piece);
+    this.#events.emit({ type: 'piece', piece });
   }
 
   /** Peers may have requested doubtful pieces already. They are connected again as soon as the check is over. */
   #disconnectForCheck(): void {
     this.connections.disconnectAll('a re-check began');
     this.connections.candidates.retryAll();
-  }
-
-  #setState(state: DownloadState, reason?: string, code?: string): void {
-    this.#reason = reason;
-    this.#reasonCode = code;
-    if (state === this.#state) return;
-    this.#state = state;
-    if (state !== 'downloading') this.publisher.end();
-    this.#tell({ type: 'state', state, reason });
-  }
-
-  #tell(event: DownloadEvent): void {
-    for (const listener of this.#listeners) listener(event);
   }
 }

@@ -131,15 +131,15 @@ describe('An edit to a file of an incomplete download', { concurrency: 8 }, () =
 
   it('is not sent if an editor replaced the file during a pause, and stays until the user decides', async (t) => {
     const at = await begun(t, content, { keepsEdits: true });
-    at.download.pause();
+    at.download.content.pause();
     await edit(at, 'a', 0, 'saved');
-    await at.download.resume();
+    await at.download.content.resume();
     assert.equal(await request(at, 0), undefined);
     await assertStopped(at, 'CHANGED', 'a');
-    await at.download.resume();
+    await at.download.content.resume();
     await assertStopped(at, 'FILE_EXISTS', 'a');
     assert.ok(hasNote(at, 'a'));
-    await at.download.resume(true);
+    await at.download.content.resume(true);
     await offerAll(at);
     await at.finished();
   });
@@ -148,7 +148,7 @@ describe('An edit to a file of an incomplete download', { concurrency: 8 }, () =
     const at = await scene(t, content, { choices: { wants: (_, index) => index === 0 } });
     await deliver(at, [0, 1, 2]);
     await until('the chosen file is complete', () => at.download.state === 'seeding');
-    await at.download.choose(new Bitfield(FILES.length));
+    await at.download.content.choose(new Bitfield(FILES.length));
     await edit(at, 'a', 0);
     assert.equal(await request(at, 0), undefined);
     await assertStopped(at, 'CHANGED', 'a');
@@ -238,20 +238,13 @@ describe('A file of an incomplete download', { concurrency: true }, () => {
     assert.deepEqual([at.download.connections.downMeter.total, at.download.restored], [content.info.size, []]);
   });
 
-  it('is hashed to the end if its times changed, even if the download tries twice to finish', async (t) => {
+  it('is hashed to the end if its times changed, even if the download is asked twice to finish', async (t) => {
     const at = await touched(t);
     const { storage } = at.manager;
-    const [finish, check] = [storage.finish.bind(storage), storage.check.bind(storage)];
-    const finishes = t.mock.method(storage, 'finish').mock;
-    finishes.mockImplementationOnce((...values) => {
-      // The end of a wait for the manifest makes it try again.
-      queueMicrotask(() => at.download.seekManifest());
-      return finish(...values);
-    });
+    const check = storage.check.bind(storage);
     const states = new Set<string>();
     t.mock.method(storage, 'check', async (sha1: string, piece: number) => {
-      await until('the second attempt', () => finishes.callCount() > 1);
-      await finishes.calls[1].result;
+      at.download.manifestReleased();
       return await check(sha1, piece).finally(() => states.add(at.download.state));
     });
     await offerAll(at);
@@ -261,14 +254,11 @@ describe('A file of an incomplete download', { concurrency: true }, () => {
 
   it('is hashed to the end if that begins while a resume claims the files', async (t) => {
     const at = await scene(t);
-    const { download, manager } = at;
+    const { download } = at;
     await deliver(at, FIRST_PIECES);
-    download.pause();
-    await download.written();
-    const check = manager.storage.check.bind(manager.storage);
-    t.mock.method(manager.storage, 'check', (sha1: string, piece: number) => resuming.then(() => check(sha1, piece)));
-    const [hashing, resuming] = [download.recheck(), download.resume()];
-    await hashing;
+    download.content.pause();
+    await download.content.stopped();
+    await Promise.all([download.content.resume(), download.content.recheck()]);
     assert.deepEqual([download.state, [...download.doubtful.pieces]], ['downloading', []]);
     await offerAll(at);
     await at.finished();
@@ -278,15 +268,15 @@ describe('A file of an incomplete download', { concurrency: true }, () => {
     const at = await touched(t);
     const { storage } = at.manager;
     const check = storage.check.bind(storage);
-    const checks = t.mock.method(storage, 'check', async (sha1: string, piece: number) => {
-      await at.manager.remove(sha1);
-      return await check(sha1, piece);
+    const removed = Promise.withResolvers<void>();
+    const checks = t.mock.method(storage, 'check', (sha1: string, piece: number) => {
+      removed.resolve(at.manager.remove(sha1));
+      return check(sha1, piece);
     }).mock;
     await offerAll(at);
-    await until('it is hashed', () => checks.callCount() > 0);
-    await assert.rejects(checks.calls[0].result!, { code: 'NOT_OPEN' });
-    await at.manager.close();
-    assert.equal(at.download.reason, undefined);
+    await removed.promise;
+    assert.equal(await checks.calls[0].result, true, 'the removal did not wait for the hashing');
+    assert.deepEqual([at.download.reason, await storage.contents()], [undefined, []]);
   });
 
   it('pauses the download if it cannot be hashed again at the end, or at a resume', async (t) => {
@@ -296,10 +286,10 @@ describe('A file of an incomplete download', { concurrency: true }, () => {
     );
     await offerAll(at);
     await assertStopped(at, 'EIO', 'a');
-    await assert.rejects(at.download.resume(), { code: 'EIO' });
+    await assert.rejects(at.download.content.resume(), { code: 'EIO' });
     assert.deepEqual([at.download.state, at.download.reasonCode], ['paused', 'EIO']);
     mock.restore();
-    await at.download.resume();
+    await at.download.content.resume();
     await at.finished();
   });
 

@@ -20,7 +20,6 @@ import {
   publish,
   video,
 } from '../store/reuse/testing/test-versions.ts';
-import { withLease } from '../store/threads/thread-pool.ts';
 import { streamContent } from './content-stream.ts';
 
 const inserted = Buffer.concat([Buffer.from('x'), video]);
@@ -50,7 +49,7 @@ describe('A first download', () => {
     await reached(download, 'seeding');
     assertCopy(receiver, download, { b: video });
     download.unwanted.remove(0);
-    await download.choose(download.unwanted);
+    await download.content.choose(download.unwanted);
     await waitFor('the other file', () => download.have.isFull && download.state === 'seeding');
     assertCopy(receiver, download, version.files);
     assertCounts(download, video.length);
@@ -70,8 +69,8 @@ describe('A first download', () => {
     const before = await peer(t);
     const begun = await version.begin(before);
     await waitFor('some pieces', () => begun.have.count > 0);
-    begun.pause();
-    await begun.resume();
+    begun.content.pause();
+    await begun.content.resume();
     await before.manager.close();
     version.publisher.manager.setRates(AS_FAST_AS_POSSIBLE);
     const download = await version.get(await peer(t, { folder: before.folder }));
@@ -138,22 +137,6 @@ describe('A later version', () => {
     assertNoBlame(download);
     assert.ok(fetched(download) < 5 * download.info.pieceLength, `${fetched(download)} bytes were fetched`);
     assert.ok(readFileSync(earlier('video')).equals(edited));
-  });
-
-  it('keeps no thread, and so no process, alive if it is closed while it waits for the store', async (t) => {
-    const receiver = await peer(t);
-    const { publisher, get } = await publish(t, undefined, { video });
-    await get(receiver);
-    const download = await (await publish(t, publisher, first)).begin(receiver, { peers: [] });
-    await reached(download, 'downloading');
-    const preparations = t.mock.method(download.filler, 'prepare').mock;
-    const choosing = download.choose(download.unwanted);
-    download.close();
-    await choosing;
-    await Promise.all(preparations.calls.map(({ result }) => result));
-    const thread = await withLease('earlier', async (taken) => taken.thread);
-    t.after(() => thread.calls.keepAlive(false));
-    await waitFor('the thread is idle', () => thread.leases === 0);
   });
 
   it('is fetched whole if the earlier folder is gone', async (t) => {

@@ -1,5 +1,7 @@
 import { padsIn } from '../../bittorrent/content-layout.ts';
+import type { Timer } from '../../runtime/clock.ts';
 import { LazyMap, LazySet } from '../../runtime/lazy-collections.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import { inTurns, TURN_MS } from '../../runtime/steps.ts';
 import type { NeededBytes } from '../base/needed-bytes.ts';
 import type { EarlierVersions } from '../store/reuse/earlier-versions.ts';
@@ -17,7 +19,7 @@ const FILLS_UNDER_WAY = 8;
 
 /** What the filler needs from its download. */
 export interface FillerOwner {
-  readonly download: DownloadStatus & { readonly isClosed: boolean };
+  readonly download: DownloadStatus;
   readonly earlier: EarlierVersions | undefined;
   hasManifest(): boolean;
   loadManifest(): Promise<Uint8Array | undefined>;
@@ -40,9 +42,8 @@ export class PieceFiller implements LocalBytes {
   /** Bytes of verified pieces that did not travel, in this run. */
   readonly meter: SpeedMeter;
   readonly #owner: FillerOwner;
-  #stage: 'unprepared' | 'preparing' | 'prepared' = 'unprepared';
-  /** Counts preparations, so that only the latest one takes effect. */
-  #preparation = 0;
+  /** Of the latest preparation; closed once that is over. Undefined before the first, and after `release`. */
+  #preparation: Scope | undefined;
   /** Undefined if nothing can be filled. */
   #recipes: Recipes | undefined;
   /** Of the active pieces. */
@@ -53,67 +54,65 @@ export class PieceFiller implements LocalBytes {
   readonly #own = new LazySet<number>();
   /** The next piece to consider for that. */
   #next = 0;
-  #lonely: NodeJS.Timeout | undefined;
-  #turn: NodeJS.Immediate | undefined;
+  #lonely: Timer | undefined;
+  #scheduled: Timer | undefined;
 
   constructor(owner: FillerOwner) {
     this.#owner = owner;
     this.meter = new SpeedMeter(owner.download.now());
   }
 
+  /** True while it finds out what can be filled. */
+  get isPreparing(): boolean {
+    return this.#preparation?.isClosed === false;
+  }
+
   /** Call this when the download starts or resumes, or needs other pieces than before. */
   start(): void {
-    const { state, picker } = this.#owner.download;
+    const { state, picker, scope } = this.#owner.download;
     if (state !== 'downloading' || picker.isDone) return;
     this.#next = 0;
     this.#schedule();
-    if (this.#stage !== 'unprepared') return;
+    if (this.#preparation) return;
     if (this.#owner.hasManifest()) void this.prepare();
-    else if (this.#owner.earlier) this.#lonely ??= setTimeout(() => this.mayRequest(), LONELY_MS).unref();
+    else if (this.#owner.earlier) this.#lonely ??= scope.after(LONELY_MS, () => this.mayRequest()).unref();
   }
 
   /** Returns false while it is not known yet which bytes are missing. Call it once no manifest is awaited any more. */
   mayRequest(): boolean {
-    if (this.#stage === 'unprepared' && (this.#owner.earlier || this.#owner.hasManifest())) void this.prepare();
-    return this.#stage !== 'preparing';
+    if (!this.#preparation && (this.#owner.earlier || this.#owner.hasManifest())) void this.prepare();
+    return !this.isPreparing;
   }
 
   /** Finds out what can be filled. Call it again for each new manifest. It never rejects. */
   async prepare(): Promise<void> {
-    const { download, earlier } = this.#owner;
-    // After the last `release`, nobody would free the thread of the earlier versions.
-    if (download.picker.isDone || download.isClosed) return;
-    const preparation = ++this.#preparation;
-    this.#stage = 'preparing';
-    try {
-      const manifest = this.#owner.hasManifest() ? await this.#owner.loadManifest() : undefined;
-      if (preparation !== this.#preparation) return;
-      const index = await inTurns(storedIndex(manifest, download.info));
-      const recipes = await inTurns(Recipes.from(download.info, download.have, index?.chunks));
-      if (preparation !== this.#preparation) return;
-      await earlier?.search(download.info, index, recipes);
-      if (preparation !== this.#preparation) return;
-      this.#recipes = recipes.isEmpty ? undefined : recipes;
-      download.picker.local = this;
-    } catch (error) {
-      if (preparation === this.#preparation) this.#owner.failed(error as StoreError);
+    const { scope, picker } = this.#owner.download;
+    if (picker.isDone) return;
+    void this.#preparation?.close();
+    const preparation = scope.child();
+    this.#preparation = preparation;
+    const [found] = await Promise.allSettled([preparation.run((signal) => this.#findRecipes(signal))]);
+    if (preparation.isClosed) return;
+    void preparation.close();
+    if (found.status === 'rejected') this.#owner.failed(found.reason);
+    else {
+      this.#recipes = found.value.isEmpty ? undefined : found.value;
+      picker.local = this;
     }
-    if (preparation !== this.#preparation) return;
-    this.#stage = 'prepared';
     this.start();
     this.#owner.prepared();
   }
 
   /** Frees everything, because the download is done or closed. */
   release(): void {
-    this.#preparation++;
-    if (this.#stage !== 'unprepared') this.#owner.earlier?.forget();
-    this.#stage = 'unprepared';
+    if (this.#preparation) this.#owner.earlier?.forget();
+    void this.#preparation?.close();
+    this.#preparation = undefined;
     this.#recipes = undefined;
-    clearTimeout(this.#lonely);
-    clearImmediate(this.#turn);
+    this.#lonely?.cancel();
+    this.#scheduled?.cancel();
     this.#lonely = undefined;
-    this.#turn = undefined;
+    this.#scheduled = undefined;
     this.#waiting.clear();
   }
 
@@ -182,6 +181,18 @@ export class PieceFiller implements LocalBytes {
     this.#schedule();
   }
 
+  async #findRecipes(signal: AbortSignal): Promise<Recipes> {
+    const { download, earlier } = this.#owner;
+    const { info, have, scope } = download;
+    const manifest = this.#owner.hasManifest() ? await this.#owner.loadManifest() : undefined;
+    const index = await inTurns(storedIndex(manifest, info), scope.clock);
+    const recipes = await inTurns(Recipes.from(info, have, index?.chunks), scope.clock);
+    // The search takes a thread, which only `release` frees.
+    signal.throwIfAborted();
+    await earlier?.search(info, index, recipes);
+    return recipes;
+  }
+
   async #readEarlier(recipe: Recipe, bytes: Uint8Array): Promise<boolean> {
     const parts = recipe.parts.filter((part) => part.kind === 'earlier');
     if (parts.length === 0) return true;
@@ -206,8 +217,8 @@ export class PieceFiller implements LocalBytes {
   /** The picker may be at work, so act later. */
   #schedule(): void {
     if (!this.#recipes && this.#waiting.size === 0) return;
-    this.#turn ??= setImmediate(() => {
-      this.#turn = undefined;
+    this.#scheduled ??= this.#owner.download.scope.soon(() => {
+      this.#scheduled = undefined;
       if (this.#owner.download.state !== 'downloading') return;
       this.#beginOwn();
       for (const piece of this.#waiting) {
@@ -219,12 +230,12 @@ export class PieceFiller implements LocalBytes {
   }
 
   #beginOwn(): void {
-    const { info, picker } = this.#owner.download;
-    const endMs = performance.now() + TURN_MS;
+    const { info, picker, scope } = this.#owner.download;
+    const endMs = scope.clock.now() + TURN_MS;
     // The last slot stays free for a piece that a reader may wait for.
     const hasRoom = () => this.#own.size < FILLS_UNDER_WAY && (picker.room > 1 || picker.activeCount === 0);
     while (this.#recipes && this.#next < info.pieceCount && hasRoom()) {
-      if (performance.now() > endMs) {
+      if (scope.clock.now() > endMs) {
         this.#schedule();
         return;
       }

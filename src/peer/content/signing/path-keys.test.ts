@@ -5,12 +5,13 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { PATH_KEY_BYTES } from '../../../bittorrent/publication.ts';
 import { Logger, SILENT } from '../../../runtime/logger.ts';
+import { Scope } from '../../../runtime/scope.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { PATH_KEYS_FILE, PathKeys } from './path-keys.ts';
 
 const keyOf = (path: string, sharedPath: string, logger = new Logger(SILENT)) =>
   Buffer.from(
-    new PathKeys(path, logger).publish(sharedPath, new Uint8Array(20), 1).subarray(0, PATH_KEY_BYTES),
+    new PathKeys(path, Scope.root({ logger })).publish(sharedPath, new Uint8Array(20), 1).subarray(0, PATH_KEY_BYTES),
   ).toString('hex');
 
 test('each place has a key of its own, which is the same in every run of the user', () => {

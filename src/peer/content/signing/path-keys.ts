@@ -1,4 +1,4 @@
-import { createHmac, randomBytes } from 'node:crypto';
+import { createHmac } from 'node:crypto';
 import { linkSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Sent } from '../../../bittorrent/metainfo.ts';
@@ -7,6 +7,7 @@ import { type SigningKey, signingKey } from '../../../runtime/ed25519.ts';
 import type { Logger } from '../../../runtime/logger.ts';
 import { makeFolder } from '../../../runtime/make-folder.ts';
 import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
+import { Scope } from '../../../runtime/scope.ts';
 import { VERSIONS_FOLDER, VersionCounter } from './version-counter.ts';
 
 /** The file in the folder of the user's peers. All of them use it. */
@@ -21,19 +22,21 @@ export class PathKeys {
   /** The numbers of the versions. They are kept beside the secret, because they belong to its keys. */
   readonly counter: VersionCounter;
   readonly #path: string;
-  readonly #logger: Logger;
+  readonly #scope: Scope;
   #secret: Uint8Array | undefined;
 
   /** @param path the file with the secret, which is created when it is needed */
-  constructor(path: string, logger: Logger) {
+  constructor(path: string, given: Scope | Logger) {
+    // SHIM
+    const scope = given instanceof Scope ? given : Scope.root({ logger: given });
     this.#path = path;
-    this.#logger = logger;
-    this.counter = new VersionCounter(join(dirname(path), VERSIONS_FOLDER), logger);
+    this.#scope = scope;
+    this.counter = new VersionCounter(join(dirname(path), VERSIONS_FOLDER), scope);
   }
 
   /** @param path of a file or folder */
   keyOf(path: string, audience: Audience): SigningKey {
-    this.#secret ??= readOrCreate(this.#path, this.#logger);
+    this.#secret ??= readOrCreate(this.#path, this.#scope);
     // No path contains a zero byte.
     const name = audience === 'public' ? path : `${path}\0${audience}`;
     return signingKey(createHmac('sha256', this.#secret).update(name).digest());
@@ -58,16 +61,16 @@ export class PathKeys {
    * @param info the info dictionary without this
    */
   sent(from: string, info: Uint8Array): Sent {
-    this.#secret ??= readOrCreate(this.#path, this.#logger);
+    this.#secret ??= readOrCreate(this.#path, this.#scope);
     // No path begins with a zero byte, so no path has the same key.
     return { from, secret: createHmac('sha256', this.#secret).update(`\0${from}\0`).update(info).digest() };
   }
 }
 
-function readOrCreate(path: string, logger: Logger): Uint8Array {
+function readOrCreate(path: string, { logger, random }: Scope): Uint8Array {
   const secret = read(path);
   if (secret && isUsable(secret)) return secret;
-  const made = randomBytes(SECRET_BYTES);
+  const made = random.bytes(SECRET_BYTES);
   const part = `${path}.${process.pid}.part`;
   try {
     makeFolder(dirname(path), PRIVATE_FOLDER);

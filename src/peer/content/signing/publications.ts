@@ -1,11 +1,13 @@
 // Trackers order the contents of a path by the time in their publications (bittorrent/publication.ts), and ignore a time that is more
 // than a day ahead of their own clock. A version's time is the epoch of its path plus its number, so later clocks have no say.
 
+import type { Scope } from '../../../runtime/scope.ts';
 import type { Version } from '../../base/versions/version.ts';
 import type { PathKeys } from './path-keys.ts';
 import { EPOCH_LEAD_MS } from './version-counter.ts';
 
 interface SharedContent {
+  readonly scope: Scope;
   readonly infoHash: Uint8Array;
   /** Both are undefined for a download. */
   readonly sharedPath: string | undefined;
@@ -30,6 +32,7 @@ export function fallbackPublicationOf(
   isNew: boolean,
 ): Uint8Array | undefined {
   const { infoHash, sharedPath, version } = content;
-  if (!sharedPath || !version || (!isNew && version.epochMs <= Date.now() + EPOCH_LEAD_MS)) return undefined;
+  if (!sharedPath || !version || (!isNew && version.epochMs <= content.scope.clock.unixMs() + EPOCH_LEAD_MS))
+    return undefined;
   return pathKeys?.publish(sharedPath, infoHash, version.number);
 }

@@ -2,15 +2,17 @@ import assert from 'node:assert/strict';
 import { cpSync, openSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { Logger, SILENT } from '../../../runtime/logger.ts';
+import { Logger } from '../../../runtime/logger.ts';
+import { Scope } from '../../../runtime/scope.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
+import { testScope } from '../../../runtime/testing/test-scope.ts';
 import { testContent, testSigner } from '../../base/versions/testing/test-versions.ts';
 import type { Version } from '../../base/versions/version.ts';
 import { EPOCH_LEAD_MS, VersionCounter } from './version-counter.ts';
 
 /** Each call is another process of the user. */
-function next(folder: string, text: string, known?: Version): Promise<Version> {
-  return new VersionCounter(folder, new Logger(SILENT)).next(testSigner(), testContent(text), known);
+function next(folder: string, text: string, known?: Version, scope = Scope.root()): Promise<Version> {
+  return new VersionCounter(folder, scope).next(testSigner(), testContent(text), known);
 }
 
 test('a change gets the next number, no change keeps it, and old content gets a higher one', async () => {
@@ -18,7 +20,7 @@ test('a change gets the next number, no change keeps it, and old content gets a 
   const numbers = [];
   for (const text of ['a', 'a', 'b', 'b', 'a']) numbers.push((await next(folder, text)).number);
   assert.deepEqual(numbers, [1, 1, 2, 2, 3]);
-  const counter = new VersionCounter(folder, new Logger(SILENT));
+  const counter = new VersionCounter(folder, Scope.root());
   const last = await counter.next(testSigner(), { ...testContent('a'), manifest: testContent('other modes').manifest });
   assert.equal(last.number, 4);
   assert.equal((await counter.next(testSigner('other place'), testContent('a'))).number, 1);
@@ -29,11 +31,12 @@ test('a change gets the next number, no change keeps it, and old content gets a 
 
 test('only the first version of a place looks at the clock', async (t) => {
   const folder = temporaryFolder();
-  t.mock.timers.enable({ apis: ['Date'], now: 1e12 });
-  assert.equal((await next(folder, 'a')).epochMs, 1e12 + EPOCH_LEAD_MS);
+  const { scope, clock } = testScope(t);
+  clock.epochMs = 1e12;
+  assert.equal((await next(folder, 'a', undefined, scope)).epochMs, 1e12 + EPOCH_LEAD_MS);
   for (const now of [0, 2e12]) {
-    t.mock.timers.setTime(now);
-    assert.equal((await next(folder, `at ${now}`)).epochMs, 1e12 + EPOCH_LEAD_MS);
+    clock.epochMs = now;
+    assert.equal((await next(folder, `at ${now}`, undefined, scope)).epochMs, 1e12 + EPOCH_LEAD_MS);
   }
 });
 
@@ -65,7 +68,8 @@ test('a counter that was lost, restored or damaged continues above a version tha
 test('if the numbers cannot be saved, they still rise in this run, and the log says so', async () => {
   const [file, log] = ['file', 'log'].map((name) => join(temporaryFolder(), name));
   writeFileSync(file, 'not a folder');
-  const counter = new VersionCounter(file, new Logger({ level: 'warn', format: 'text', fd: openSync(log, 'a') }));
+  const logger = new Logger({ level: 'warn', format: 'text', fd: openSync(log, 'a') });
+  const counter = new VersionCounter(file, Scope.root({ logger }));
   const numbers = [];
   for (const text of ['a', 'a', 'b']) numbers.push((await counter.next(testSigner(), testContent(text))).number);
   assert.deepEqual(numbers, [1, 1, 2]);

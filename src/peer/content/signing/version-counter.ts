@@ -4,8 +4,8 @@
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { SigningKey } from '../../../runtime/ed25519.ts';
-import type { Logger } from '../../../runtime/logger.ts';
 import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { syncFolderAsync } from '../../../runtime/sync-to-disk.ts';
 import {
   encodeVersion,
@@ -37,13 +37,13 @@ interface Last {
 
 export class VersionCounter {
   readonly #folder: string;
-  readonly #logger: Logger;
+  readonly #scope: Scope;
   /** The last versions that could not be written, by key. */
   readonly #unsaved = new Map<string, Version>();
 
-  constructor(folder: string, logger: Logger) {
+  constructor(folder: string, scope: Scope) {
     this.#folder = folder;
-    this.#logger = logger;
+    this.#scope = scope;
   }
 
   /**
@@ -63,13 +63,15 @@ export class VersionCounter {
         : signVersion(signer, {
             ...content,
             number: Math.min(MAX_VERSION_NUMBER, Math.max(number, known?.number ?? 0) + 1),
-            epochMs: Math.max(last?.epochMs ?? 0, known?.epochMs ?? 0) || Math.max(1, Date.now() + EPOCH_LEAD_MS),
+            epochMs:
+              Math.max(last?.epochMs ?? 0, known?.epochMs ?? 0) ||
+              Math.max(1, this.#scope.clock.unixMs() + EPOCH_LEAD_MS),
           });
       try {
         if (await this.#take(version)) return version;
         if (attempt === MAX_ATTEMPTS) throw new Error('other processes keep taking the next number');
       } catch (error) {
-        this.#logger.warn(`cannot save the number of a version in ${this.#folder}: ${(error as Error).message}`);
+        this.#scope.logger.warn(`cannot save the number of a version in ${this.#folder}: ${(error as Error).message}`);
         this.#unsaved.set(key, version);
         return version;
       }

@@ -1,0 +1,156 @@
+import type { Scope } from '../../runtime/scope.ts';
+import type { AnnouncedContent, AnnouncingStatus } from '../discovery/announcement.ts';
+import { type AnnounceTargets, ContentPresence } from '../discovery/content-presence.ts';
+import { refusalOf } from '../discovery/trackers/tracker-error.ts';
+import type { KnownPeer } from '../swarm/candidates.ts';
+import type { Download } from '../swarm/download.ts';
+import { HeadStart } from '../swarm/head-start.ts';
+import type { MetadataFetch } from '../swarm/metadata-fetch.ts';
+import type { PeerContentOptions } from './content-options.ts';
+import type { ContentState } from './content-state.ts';
+import type { PathKeys } from './signing/path-keys.ts';
+
+/** What all contents of a peer use to find other peers, and to be found. */
+export interface PeerSources extends AnnounceTargets {
+  readonly pathKeys?: PathKeys | undefined;
+  /** Receives each warning of a tracker once. */
+  readonly warned?: (content: Pick<AnnouncingContent, 'sha1' | 'name'>, message: string) => void;
+}
+
+interface AnnouncingContent extends AnnouncedContent, Pick<PeerContentOptions, 'sent'> {
+  readonly scope: Scope;
+  readonly sha1: string;
+  readonly name: string | undefined;
+  readonly state: ContentState;
+  readonly isOpening: boolean;
+  readonly tiers: readonly (readonly string[])[];
+  readonly search: MetadataFetch | undefined;
+  readonly download: Download | undefined;
+  readonly wake: () => void;
+  addPeers(peers: readonly KnownPeer[]): void;
+  refused(message: string): void;
+}
+
+/** Derives from the state of a content whether it is announced, and when it needs more peers. */
+export class ContentAnnounces {
+  readonly headStart: HeadStart | undefined;
+  readonly #content: AnnouncingContent;
+  readonly #sources: PeerSources;
+  readonly #presence: ContentPresence;
+  /** True if the content began without a torrent file. */
+  readonly #isFromLink: boolean;
+  readonly #areTrackersTyped: boolean;
+  readonly #notBefore: Promise<void> | undefined;
+  /** `left` is final. */
+  #wanted: 'absent' | 'present' | 'left' = 'absent';
+
+  constructor(content: AnnouncingContent, sources: PeerSources, options: PeerContentOptions) {
+    this.#content = content;
+    this.#sources = sources;
+    this.#presence = new ContentPresence(content, sources, content.scope);
+    this.#isFromLink = options.metainfo === undefined;
+    this.#areTrackersTyped = options.areTrackersTyped ?? false;
+    this.#notBefore = options.announcedAfter;
+    if (options.neighbours?.length) this.headStart = this.#newHeadStart(options.neighbours);
+  }
+
+  /** The latest replies of the trackers; undefined while it is not announced. */
+  get status(): AnnouncingStatus | undefined {
+    return this.#presence.announcing?.status;
+  }
+
+  get isClosed(): boolean {
+    return this.#wanted === 'left';
+  }
+
+  followState(before: ContentState | undefined): void {
+    const { state } = this.#content;
+    // Until files are hashed, it is unknown what is missing. A tracker told now would count a finished download afterwards.
+    const isUnknown = state === 'checking' || (state === 'metadata' && !this.#isFromLink);
+    if (isUnknown || this.isClosed) return;
+    this.#wanted = state === 'paused' ? 'absent' : 'present';
+    const lacksMore = before === 'seeding' && state === 'downloading';
+    if (state === 'seeding' || lacksMore) this.changed();
+    if (lacksMore) this.#presence.announcing?.morePeers();
+    if (state === 'seeding' || state === 'paused') this.headStart?.end();
+    this.#apply();
+  }
+
+  /** Tells the trackers immediately that there is news. */
+  changed(): void {
+    this.#presence.announcing?.changed();
+  }
+
+  /** Lets the trackers take this peer for a new one. */
+  enterAnew(): void {
+    if (!this.#presence.announcing) return;
+    this.#presence.setAbsent();
+    this.#apply();
+  }
+
+  askIfHungry(): void {
+    if (this.#isHungry) this.#presence.announcing?.morePeers();
+  }
+
+  /** Returns whether the trackers know more leechers than the connected ones, and asks for them. */
+  meetLeechers(connected: number): boolean {
+    return this.#presence.announcing?.meetLeechers(connected) ?? false;
+  }
+
+  tick(nowMs: number): void {
+    this.#presence.tick(nowMs, this.#isHungry);
+  }
+
+  /** Resolves when the trackers know that this peer has left. */
+  async close(): Promise<void> {
+    this.#wanted = 'left';
+    this.#apply();
+    await this.#presence.farewell;
+  }
+
+  /** True if no connected peer has anything we need. The tracker may have returned only waiting leechers. */
+  get #isHungry(): boolean {
+    const { state, download } = this.#content;
+    if (state !== 'downloading') return state === 'metadata';
+    return !download!.connections.sessions.values().some(({ requests }) => requests.amInterested);
+  }
+
+  #apply(): void {
+    const content = this.#content;
+    if (this.#wanted !== 'present' || content.sent || this.headStart?.isRunning) {
+      this.#presence.setAbsent();
+      return;
+    }
+    const turn = content.state === 'seeding' ? this.#notBefore : undefined;
+    this.#presence.setPresent(
+      { tiers: content.tiers, everyTier: this.#isFromLink, areTyped: this.#areTrackersTyped, turn },
+      {
+        peers: (peers) => content.addPeers(peers),
+        switched: () => content.download?.connections.leaveSwarm(),
+        entered: content.wake,
+        counted: content.wake,
+        warned: (message) => this.#sources.warned?.(content, message),
+        failed: (error) => {
+          content.wake();
+          const refusal = refusalOf(error);
+          if (refusal) content.refused(refusal.message);
+        },
+      },
+    );
+  }
+
+  #newHeadStart(neighbours: readonly KnownPeer[]): HeadStart {
+    const content = this.#content;
+    return new HeadStart({
+      isWaiting: () => {
+        const { download } = content;
+        if (!download) return !content.isOpening;
+        return download.state === 'downloading' && (!download.picker.isDone || download.manifest.isMissing);
+      },
+      isAnswered: () => content.search?.isAnswered ?? (content.download?.connections.sessions.size ?? 0) > 0,
+      receivedBytes: () => content.download?.connections.downMeter.total ?? 0,
+      retry: () => content.addPeers(neighbours.map((peer) => ({ ...peer, isWaiting: true }))),
+      ended: () => this.#apply(),
+    });
+  }
+}

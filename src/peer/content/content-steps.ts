@@ -1,0 +1,116 @@
+// The work of a content's loop. Only one step runs at a time, so none needs to check its state after an `await`. A step never sets the
+// state: it returns a transition, which the loop drops if it has aborted the step.
+
+import type { Download } from '../swarm/download.ts';
+import { isStopped, type LoopState, shownState } from './content-state.ts';
+import type { DesiredState } from './desired-state.ts';
+import { type ContentFacts, ending, type Transition } from './next-state.ts';
+
+export type StepName = 'search' | 'open' | 'choose' | 'doubt' | 'hash' | 'claim' | 'finish' | 'verify';
+
+export interface Step {
+  readonly name: StepName;
+  run(signal: AbortSignal): Promise<Transition | undefined> | Promise<void>;
+}
+
+export interface SteppedContent extends ContentFacts {
+  /** Afterwards, `hasTorrent` is true unless the signal has aborted. */
+  findTorrent(signal: AbortSignal): Promise<void>;
+  /** Afterwards, `download` is defined unless the content has closed. */
+  openFiles(): Promise<void>;
+}
+
+/** Returns a step that is due in any state, because it stores what is wanted. */
+export function choreOf(state: LoopState, desired: DesiredState, download: Download): Step | undefined {
+  if (desired.choice) return { name: 'choose', run: () => choose(state, desired, download) };
+  const doubtsAll = desired.doubtsAll === 'now' || (desired.doubtsAll !== undefined && !isStopped(state));
+  if (doubtsAll) return { name: 'doubt', run: () => doubtAll(desired, download) };
+  return undefined;
+}
+
+/** Returns the work of a state; undefined if it only waits. */
+export function stepOf(state: LoopState, desired: DesiredState, content: SteppedContent): Step | undefined {
+  const download = content.download!;
+  switch (state.name) {
+    case 'searching':
+      return { name: 'search', run: (signal) => content.findTorrent(signal) };
+    case 'opening':
+      return { name: 'open', run: () => open(content) };
+    case 'hashing':
+      return { name: 'hash', run: (signal) => download.hash(signal) };
+    case 'claiming':
+      return { name: 'claim', run: () => claim(desired, download) };
+    case 'downloading':
+      return desired.wantsClaim ? { name: 'claim', run: () => claimAgain(desired, download) } : undefined;
+    case 'finishing':
+      return { name: 'finish', run: () => finish(state, desired, download) };
+    case 'verifying':
+      return { name: 'verify', run: () => verify(desired, download) };
+    default:
+      return undefined;
+  }
+}
+
+async function open(content: SteppedContent): Promise<Transition | undefined> {
+  await content.openFiles();
+  const { download } = content;
+  if (!download?.wasSettled || download.version.awaitedKey !== undefined) return undefined;
+  if (download.manifest.holdsDone()) return undefined;
+  const appliedManifest = download.manifest.hash;
+  return { to: { name: 'finished', shown: 'checking', appliedManifest }, because: 'its files are unchanged' };
+}
+
+async function choose(state: LoopState, desired: DesiredState, download: Download): Promise<Transition | undefined> {
+  const { wantsMore } = desired.choice!;
+  desired.choice = undefined;
+  const isRequesting = shownState(state) === 'downloading' && state.name !== 'unproven';
+  await download.files.saveChoice(wantsMore);
+  // Files of the user may be in the way of the new ones. That stops the content, but the choice holds.
+  if (isRequesting) await download.files.claim().catch((error) => download.filesFailed(error));
+  download.files.wantPieces();
+  download.wantedChanged();
+  // Even if their pieces are there, more files may need their names, links or folders.
+  const needsMore = wantsMore || !download.picker.isDone;
+  const isComplete = shownState(state) === 'seeding' || state.name === 'finishing' || state.name === 'finished';
+  return isComplete && needsMore ? { to: { name: 'claiming' }, because: 'more files are wanted' } : undefined;
+}
+
+async function doubtAll(desired: DesiredState, download: Download): Promise<void> {
+  // If this fails, the content stops.
+  desired.doubtsAll = 'at the resume';
+  await download.doubtAll();
+  desired.doubtsAll = undefined;
+}
+
+async function claim(desired: DesiredState, download: Download): Promise<Transition | undefined> {
+  await claimAgain(desired, download);
+  if (download.files.areGone) {
+    desired.doubtsAll ??= 'at the resume';
+    desired.obstacle ??= { name: 'gone' };
+    return undefined;
+  }
+  download.manifest.begin();
+  return ending(download, 'checking') ?? { to: { name: 'downloading' }, because: 'no file of the user is in the way' };
+}
+
+async function claimAgain(desired: DesiredState, download: Download): Promise<void> {
+  desired.wantsClaim = false;
+  await download.files.claim();
+}
+
+async function finish(
+  { shown }: LoopState & { readonly name: 'finishing' },
+  desired: DesiredState,
+  download: Download,
+): Promise<Transition> {
+  desired.wantsManifest = false;
+  const appliedManifest = download.manifest.hash;
+  desired.doubt(await download.files.finish());
+  return { to: { name: 'finished', shown, appliedManifest }, because: 'its files are durable' };
+}
+
+async function verify(desired: DesiredState, download: Download): Promise<Transition> {
+  desired.wantsVerifying = false;
+  desired.doubt(await download.files.verify());
+  return { to: { name: 'seeding' }, because: 'no piece has changed' };
+}

@@ -1,0 +1,39 @@
+import type { StoreError } from '../store/threads/storage-messages.ts';
+import type { StartMode } from './content-options.ts';
+import type { Obstacle } from './content-state.ts';
+
+/** After these failures, the pieces already on disk are still intact. */
+const HARMLESS_FAILURES: ReadonlySet<string> = new Set(['DISK_FULL', 'UNWRITABLE', 'NO_MANIFEST']);
+
+/** What is wanted of a content. Commands and reports of problems write it. The loop reads it, and clears each request that it serves. */
+export class DesiredState {
+  /** The only place that says whether the user has paused the content. */
+  mode: StartMode = 'run';
+  /** Stops the content in any mode. */
+  obstacle: Obstacle | undefined;
+  /** When all pieces must be marked as doubtful. */
+  doubtsAll: 'now' | 'at the resume' | undefined;
+  /** Single pieces that must be marked so. */
+  doubted: readonly number[] | undefined;
+  /** The user has asked for a re-check since the last pause. So doubtful pieces are hashed even if the content is paused. */
+  wantsCheck = false;
+  /** The user has chosen other files. */
+  choice: { readonly wantsMore: boolean } | undefined;
+  /** A running download must claim its files again. */
+  wantsClaim = false;
+  /** A complete content must look for changed files. */
+  wantsVerifying = false;
+  /** A complete content must download until it has its manifest. */
+  wantsManifest = false;
+
+  doubt(pieces: readonly number[]): void {
+    if (pieces.length > 0) this.doubted = (this.doubted ?? []).concat(pieces);
+  }
+
+  /** Notes what a failure says about the pieces on the disk. */
+  distrust({ code }: StoreError): void {
+    // The times of damaged files are unchanged, so the next run would trust their rows.
+    if (code === 'DAMAGED') this.doubtsAll = 'now';
+    else if (!HARMLESS_FAILURES.has(code)) this.doubtsAll ??= 'at the resume';
+  }
+}

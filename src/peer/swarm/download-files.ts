@@ -1,0 +1,164 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { ContentFile } from '../../bittorrent/content-layout.ts';
+import type { Bitfield } from '../base/bitfield.ts';
+import { wantedPieces } from '../base/file-choice.ts';
+import type { Storage } from '../store/storage.ts';
+import type { StoreError, Taken } from '../store/threads/storage-messages.ts';
+import type { DownloadOptions } from './download-options.ts';
+import type { DownloadStatus } from './download-status.ts';
+
+const UNMODIFIED: Taken = { files: [], pieces: [] };
+
+export interface FilesOwner extends Pick<DownloadStatus, 'info' | 'picker' | 'isShared'> {
+  readonly sha1: string;
+  lost(pieces: readonly number[]): void;
+  userModifiedChanged(): void;
+}
+
+/**
+ * Which files of a download are wanted, and which are the user's. Only the loop of the content calls the async methods, one at a time.
+ * They throw `StoreError`.
+ */
+export class DownloadFiles {
+  readonly #owner: FilesOwner;
+  readonly #storage: Storage;
+  readonly #keepsEdits: boolean;
+  #unwanted: Bitfield;
+  /** The choice that the store has. */
+  #savedUnwanted: Bitfield;
+  #restored: readonly ContentFile[] = [];
+  /** Undefined unless the files are left to the user: the download is finished, or is an update that leaves edits. */
+  #userModified: Taken | undefined;
+  /** True from a request of the user until all wanted files are there. */
+  #isAsked: boolean;
+  #overwrite: boolean;
+  /** True if files that another program changed were just hashed again. Once is enough, because uploads detect later changes. */
+  #hasRechecked = false;
+
+  constructor(owner: FilesOwner, { storage, choices, keepsEdits, unwanted }: DownloadOptions) {
+    this.#owner = owner;
+    this.#storage = storage;
+    this.#keepsEdits = choices?.keepsEdits ?? keepsEdits ?? false;
+    this.#isAsked = choices ? !choices.leavesTaken : !this.#keepsEdits;
+    this.#overwrite = choices?.overwrite ?? false;
+    this.#unwanted = unwanted;
+    this.#savedUnwanted = unwanted;
+    if (unwanted.count > 0) this.wantPieces();
+  }
+
+  get unwanted(): Bitfield {
+    return this.#unwanted;
+  }
+
+  get restored(): readonly ContentFile[] {
+    return this.#restored;
+  }
+
+  get userModified(): Taken['files'] {
+    return (this.#userModified ?? UNMODIFIED).files;
+  }
+
+  get areLeftToUser(): boolean {
+    return this.#userModified !== undefined;
+  }
+
+  /** True if the user has moved or deleted all files, so that nothing is left to announce. */
+  get areGone(): boolean {
+    const missing = new Set(this.userModified.flatMap(({ index, isMissing }) => (isMissing ? index : [])));
+    const isAway = ({ kind }: ContentFile, index: number) =>
+      kind !== 'file' || missing.has(index) || this.#unwanted.has(index);
+    return missing.size > 0 && this.#owner.info.files.every(isAway);
+  }
+
+  /** Notes a choice, on which the next one may build before `saveChoice`. @returns whether it adds files */
+  choose(unwanted: Bitfield): boolean {
+    const wantsMore = [...this.#unwanted].some((index) => !unwanted.has(index));
+    if (wantsMore) {
+      // The user asks for other files, not for the ones that were moved away.
+      for (const { index, isMissing } of this.userModified) if (isMissing) unwanted.add(index);
+    }
+    this.#unwanted = unwanted;
+    return wantsMore;
+  }
+
+  /** Lets the next claim replace the user's files that are in the way. */
+  allowOverwriting(): void {
+    this.#overwrite = true;
+  }
+
+  /** Lets the next claim include the files that the user has moved, deleted or edited. */
+  askForAll(overwrite: boolean): void {
+    this.#isAsked = true;
+    this.#overwrite = overwrite;
+  }
+
+  /** The download is finished. */
+  leaveToUser(): void {
+    this.#isAsked = false;
+    if (!this.#owner.isShared) this.#userModified ??= UNMODIFIED;
+  }
+
+  /** The picker learns of the choice with `wantPieces`. */
+  async saveChoice(wantsMore: boolean): Promise<void> {
+    const unwanted = this.#unwanted;
+    if (wantsMore) this.#isAsked = true;
+    await this.#storage.choose(this.#owner.sha1, unwanted);
+    this.#savedUnwanted = unwanted;
+  }
+
+  /** Makes sure that missing pieces can be written without damaging a user's file. */
+  async claim(): Promise<void> {
+    const { sha1, info, picker } = this.#owner;
+    const choices = { overwrite: this.#overwrite, keepsEdits: this.#keepsEdits, leavesTaken: !this.#isAsked };
+    try {
+      const { lost, restored, taken } = await this.#storage.claim(sha1, choices);
+      // An update that leaves edits does so whoever has asked for it.
+      if (taken && !choices.leavesTaken) this.#isAsked = false;
+      this.#setUserModified(taken);
+      this.#restored = restored.map((index) => info.files[index]);
+      // The user agreed to replace these files only, not any that appear later.
+      if (choices.overwrite) this.#overwrite = false;
+      if (lost.length > 0) this.#owner.lost(lost);
+    } catch (error) {
+      if (this.#isAsked) this.#setUserModified(undefined);
+      throw error;
+    }
+    // Files may change again while the missing pieces arrive.
+    if (!picker.isDone) this.#hasRechecked = false;
+  }
+
+  /** See `Storage.finish`. @returns the pieces that must be hashed again */
+  async finish(): Promise<readonly number[]> {
+    try {
+      const changed = await this.#storage.finish(this.#owner.sha1, !this.#hasRechecked);
+      this.#hasRechecked = changed.length > 0;
+      return changed;
+    } catch (error) {
+      this.#owner.lost((error as StoreError).pieces ?? []);
+      throw error;
+    }
+  }
+
+  /** Looks for files of a complete content that changed or vanished. @returns as `finish` */
+  async verify(): Promise<readonly number[]> {
+    const changed = await this.finish();
+    // An empty file has no piece.
+    if (changed.length === 0 && this.areLeftToUser) await this.claim();
+    return changed;
+  }
+
+  #setUserModified(userModified: Taken | undefined): void {
+    const isSame = isDeepStrictEqual(userModified ?? UNMODIFIED, this.#userModified ?? UNMODIFIED);
+    this.#userModified = userModified;
+    if (isSame) return;
+    this.wantPieces();
+    this.#owner.userModifiedChanged();
+  }
+
+  wantPieces(): void {
+    const { info, picker } = this.#owner;
+    const wanted = wantedPieces(info, this.#savedUnwanted);
+    for (const piece of this.#userModified?.pieces ?? []) wanted.remove(piece);
+    for (let piece = 0; piece < info.pieceCount; piece++) picker.setWanted(piece, wanted.has(piece));
+  }
+}

@@ -17,7 +17,7 @@ export interface Clock {
   soon(callback: () => void): Timer;
 }
 
-/** Node fires a longer timer at once. */
+/** Node fires a longer timer immediately. */
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 class SystemTimer implements Timer {

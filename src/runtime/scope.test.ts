@@ -8,7 +8,7 @@ import { Scope } from './scope.ts';
 import { testScope } from './testing/test-scope.ts';
 
 describe('A scope', () => {
-  it('aborts all below it at once, waits for the tasks, and then releases the latest resource first', async (t) => {
+  it('aborts all below it immediately, waits for the tasks, and then releases the latest resource first', async (t) => {
     const { scope, clock } = testScope(t);
     const child = scope.child();
     const ends: string[] = [];

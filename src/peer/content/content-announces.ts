@@ -141,16 +141,19 @@ export class ContentAnnounces {
 
   #newHeadStart(neighbours: readonly KnownPeer[]): HeadStart {
     const content = this.#content;
-    return new HeadStart({
-      isWaiting: () => {
-        const { download } = content;
-        if (!download) return !content.isOpening;
-        return download.state === 'downloading' && (!download.picker.isDone || download.manifest.isMissing);
+    return new HeadStart(
+      {
+        isWaiting: () => {
+          const { download } = content;
+          if (!download) return !content.isOpening;
+          return download.state === 'downloading' && (!download.picker.isDone || download.manifest.isMissing);
+        },
+        isAnswered: () => content.search?.isAnswered ?? (content.download?.connections.sessions.size ?? 0) > 0,
+        receivedBytes: () => content.download?.connections.downMeter.total ?? 0,
+        retry: () => content.addPeers(neighbours.map((peer) => ({ ...peer, isWaiting: true }))),
+        ended: () => this.#apply(),
       },
-      isAnswered: () => content.search?.isAnswered ?? (content.download?.connections.sessions.size ?? 0) > 0,
-      receivedBytes: () => content.download?.connections.downMeter.total ?? 0,
-      retry: () => content.addPeers(neighbours.map((peer) => ({ ...peer, isWaiting: true }))),
-      ended: () => this.#apply(),
-    });
+      content.scope,
+    );
   }
 }

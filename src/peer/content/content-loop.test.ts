@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { setImmediate as settle } from 'node:timers/promises';
 import { Bitfield } from '../base/bitfield.ts';
 import { testContent } from '../store/testing/test-content.ts';
 import type { PeerContent } from './peer-content.ts';
@@ -66,6 +67,8 @@ describe('The loop of a content', () => {
         const isPaused = pair.lastIndexOf('pause') > pair.lastIndexOf('resume');
         const what = `${pair} during ${step}`;
         assert.equal(content.state, isPaused ? 'paused' : 'seeding', what);
+        // New announces follow the farewell.
+        await settle();
         assert.equal(content.announcing === undefined, isPaused, what);
         await content.resume();
         assert.deepEqual([content.state, content.reason, download.have.isFull], ['seeding', undefined, true], what);

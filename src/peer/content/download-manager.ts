@@ -1,8 +1,6 @@
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { addressKind, isOwnAddress } from '../../net/address-kind.ts';
-import { boundByDescriptors } from '../../net/descriptor-limit.ts';
-import type { Timer } from '../../runtime/clock.ts';
 import { KeyedQueue } from '../../runtime/queue.ts';
 import { Scope } from '../../runtime/scope.ts';
 import { EncryptingTransport, type EncryptionMode } from '../base/encryption/encrypting-transport.ts';
@@ -20,15 +18,15 @@ import { EarlierVersions } from '../store/reuse/earlier-versions.ts';
 import { Storage } from '../store/storage.ts';
 import type { OpenContent } from '../store/threads/storage-messages.ts';
 import { BlobServer } from '../swarm/blobs/blob-server.ts';
-import type { Connections, Traffic } from '../swarm/connections.ts';
+import type { Traffic } from '../swarm/connections.ts';
 import { Download } from '../swarm/download.ts';
 import { RateLimiter } from '../swarm/exchange/rate-limiter.ts';
 import { SpeedMeter } from '../swarm/exchange/speed-meter.ts';
 import { Handshakes } from '../swarm/handshakes.ts';
 import { IncomingHandshakes } from '../swarm/incoming-handshakes.ts';
-import { ROOM_NEEDED, sessionToEnd } from '../swarm/make-room.ts';
 import { MetadataFetch } from '../swarm/metadata-fetch.ts';
 import { ContentRegistry } from './content-registry.ts';
+import { Dialer } from './dialer.ts';
 import {
   type AddOptions,
   type ContentHost,
@@ -38,10 +36,6 @@ import {
   type StartMode,
 } from './peer-content.ts';
 
-/** Maximum number of connections for all contents together. */
-export const MAX_CONNECTIONS = boundByDescriptors(300, 1 / 3);
-/** Maximum number of connections being opened at the same time. */
-export const MAX_CONNECTING = 20;
 const TICK_MS = 1_000;
 
 export interface DownloadManagerOptions {
@@ -97,7 +91,7 @@ export interface TransferRates {
 export class DownloadManager implements ContentHost {
   readonly scope: Scope;
   /** 20 bytes, chosen at random at each start. */
-  readonly peerId = newPeerId();
+  readonly peerId: Uint8Array;
   readonly contents = new ContentRegistry();
   readonly traffic: Traffic;
   /** Encrypted connections for sent contents and their offers. */
@@ -107,8 +101,6 @@ export class DownloadManager implements ContentHost {
   /** Opens connections with encryption where it is needed. */
   readonly transport: PeerTransport;
   readonly #options: DownloadManagerOptions;
-  /** Active contents that found all slots for connections taken, in the order of their arrival. */
-  readonly #crowdedOut = new Set<PeerContent>();
   /** The incoming links that have proven a key of a sent content. */
   readonly #proven = new WeakMap<PeerLink, PeerContent>();
   /** Opens and closes the files of each sha1 in order, because a content may be added while it is still being removed. */
@@ -118,36 +110,42 @@ export class DownloadManager implements ContentHost {
   readonly #handshakes = new Handshakes();
   readonly #uploadLimiter: RateLimiter;
   readonly #downloadLimiter: RateLimiter;
-  readonly #timer: Timer;
-  readonly #stop = new AbortController();
+  readonly #dialer: Dialer;
+  /** Owns the timer and the connections that have no content yet. It closes before the storage. */
+  readonly #networkScope: Scope;
   #otherSwarms: OtherSwarms | undefined;
   #listener: PeerListener | undefined;
-  #connecting = 0;
   #closed: Promise<void> | undefined;
 
   constructor(options: DownloadManagerOptions) {
     this.#options = options;
     this.scope = options.scope?.child() ?? Scope.root();
+    this.peerId = newPeerId(this.scope.random);
+    this.#networkScope = this.scope.child();
     this.traffic = {
       sessions: new Set(),
       downMeter: new SpeedMeter(this.scope.clock.now()),
       upMeter: new SpeedMeter(this.scope.clock.now()),
     };
     const transport = options.transport ?? new TcpPeerTransport();
-    this.pskTls = new PskTls(transport);
+    this.pskTls = new PskTls(transport, this.scope);
     this.sentKeys = new SentKeys(this.pskTls, (link, content) => {
       this.#proven.set(link, content);
       this.#incomingHandshakes.enter(link);
     });
-    this.transport = new EncryptingTransport(transport, {
-      mode: options.encryption ?? 'allow',
-      findInfoHash: (hidden) => {
-        const content = this.contents.getHidden(hidden);
-        if (!content) return this.#otherSwarms?.findInfoHash(hidden);
-        const accepts = content.download?.connections.acceptsPeers || content.search?.isClosed === false;
-        return accepts && !content.sent ? content.infoHash : undefined;
+    this.transport = new EncryptingTransport(
+      transport,
+      {
+        mode: options.encryption ?? 'allow',
+        findInfoHash: (hidden) => {
+          const content = this.contents.getHidden(hidden);
+          if (!content) return this.#otherSwarms?.findInfoHash(hidden);
+          const accepts = content.download?.connections.acceptsPeers || content.search?.isClosed === false;
+          return accepts && !content.sent ? content.infoHash : undefined;
+        },
       },
-    });
+      this.scope,
+    );
     this.storage = options.storage ?? new Storage(options.dataFolder, this.scope);
     this.storage.listen({
       has: (sha1, piece) => this.download(sha1)?.have.has(piece) ?? false,
@@ -157,18 +155,17 @@ export class DownloadManager implements ContentHost {
     });
     this.#uploadLimiter = new RateLimiter(options.uploadRate ?? Number.POSITIVE_INFINITY, this.scope.clock.now());
     this.#downloadLimiter = new RateLimiter(options.downloadRate ?? Number.POSITIVE_INFINITY, this.scope.clock.now());
-    this.#blobServer = new BlobServer(this.#uploadLimiter);
-    this.#incomingHandshakes = new IncomingHandshakes((infoHash, link) => {
-      const content = this.contents.get(formatInfoHash(infoHash));
-      // A sent content needs one of its keys, and that key opens no other content.
-      if (this.#proven.get(link) !== (content?.sent && content)) return undefined;
-      if (!content) return this.#otherSwarms?.accept(infoHash, link);
-      if (!this.#hasRoomFor(link)) return undefined;
-      if (!content.download?.connections.acceptsPeers) return content.search?.accept(link);
-      this.contents.wake(content);
-      return content.download.connections.open(link);
-    }, this.pskTls);
-    this.#timer = this.scope.every(TICK_MS, () => this.#tick());
+    this.#blobServer = new BlobServer(this.#uploadLimiter, this.#networkScope);
+    const accept = (infoHash: Uint8Array, link: PeerLink) => this.#accept(infoHash, link);
+    this.#incomingHandshakes = new IncomingHandshakes(accept, this.pskTls, this.#networkScope);
+    this.#dialer = new Dialer({
+      scope: this.#networkScope,
+      traffic: this.traffic,
+      handshakes: this.#handshakes,
+      transportFor: (content) => this.#transportFor(content),
+      isHere: (endpoint) => this.#isHere(endpoint),
+    });
+    this.#networkScope.every(TICK_MS, () => this.#tick());
   }
 
   /** The address that this peer listens on; undefined before `listen`. */
@@ -270,6 +267,7 @@ export class DownloadManager implements ContentHost {
       candidates,
       headStart,
       traffic: this.traffic,
+      transport: this.transport,
       peerId: this.peerId,
       port: () => this.#listener?.port,
       content,
@@ -290,6 +288,7 @@ export class DownloadManager implements ContentHost {
 
   newSearch(content: PeerContent): MetadataFetch {
     return new MetadataFetch({
+      scope: content.scope,
       infoHash: content.infoHash,
       candidates: content.candidates,
       peerId: this.peerId,
@@ -302,7 +301,7 @@ export class DownloadManager implements ContentHost {
   }
 
   wake(content: PeerContent): void {
-    if (this.contents.wake(content)) this.#connect(content);
+    if (this.contents.wake(content)) this.#dialer.connect(content);
   }
 
   /**
@@ -334,16 +333,12 @@ export class DownloadManager implements ContentHost {
   }
 
   async #close(): Promise<void> {
-    this.#timer.cancel();
-    this.#stop.abort();
-    this.#incomingHandshakes.close();
-    this.#blobServer.close();
+    void this.#networkScope.close();
     for (const content of this.contents.all) content.disconnect();
     await this.#listener?.close();
     await Promise.all(this.contents.all.map((content) => content.stopped()));
     await this.#filesQueue.drained();
-    await this.storage.close();
-    await this.scope.close();
+    await this.storage.close().finally(() => this.scope.close());
   }
 
   async #openFiles({ sha1, scope }: PeerContent, options: AddOptions): Promise<OpenContent | undefined> {
@@ -398,55 +393,32 @@ export class DownloadManager implements ContentHost {
     this.sentKeys.close(content);
   }
 
-  #transportFor(content: PeerContent): Pick<PeerTransport, 'connect'> {
+  #transportFor(content: PeerContent): Pick<PeerTransport, 'connect' | 'avoid'> {
     if (!content.sent) return this.transport;
-    return { connect: (endpoint, options) => this.sentKeys.connect(content, endpoint, options) };
+    return {
+      connect: (endpoint, options) => this.sentKeys.connect(content, endpoint, options),
+      avoid: (endpoint, name) => this.transport.avoid?.(endpoint, name),
+    };
   }
 
-  get #connections(): number {
-    return this.#connecting + this.traffic.sessions.size;
-  }
-
-  get #mayConnect(): boolean {
-    return this.#connecting < MAX_CONNECTING && this.#connections < MAX_CONNECTIONS && !this.#stop.signal.aborted;
-  }
-
-  /** Returns whether to accept a connection. If all slots are taken, closes a less useful session of any content. */
-  #hasRoomFor({ remote }: PeerLink): boolean {
-    if (this.#connections < MAX_CONNECTIONS) return true;
-    const idle = sessionToEnd(this.traffic.sessions, remote.host, this.scope.clock.now());
-    idle?.close(ROOM_NEEDED);
-    return idle !== undefined;
+  /** Returns what takes over an incoming link, or why it is refused. */
+  #accept(infoHash: Uint8Array, link: PeerLink): PeerLinkEvents | string {
+    const content = this.contents.get(formatInfoHash(infoHash));
+    // A sent content needs one of its keys, and that key opens no other content.
+    if (this.#proven.get(link) !== (content?.sent && content)) return 'it has no key for this content';
+    if (!content) return this.#otherSwarms?.accept(infoHash, link) ?? 'this peer does not have the content';
+    if (!this.#dialer.makeRoomFor(link)) return 'this peer has too many connections';
+    const connections = content.download?.connections;
+    if (!connections?.acceptsPeers) return content.search?.accept(link) ?? `the content is in state ${content.state}`;
+    this.contents.wake(content);
+    return connections.open(link) ?? 'the content has too many connections';
   }
 
   #tick(): void {
-    this.#connectCrowdedOut();
+    this.#dialer.connectCrowdedOut();
     for (const content of this.contents.active) {
-      if (content.tick(this.scope.clock.now())) this.#connect(content);
+      if (content.tick(this.scope.clock.now())) this.#dialer.connect(content);
       else this.contents.rest(content);
-    }
-  }
-
-  /** Opens connections for a content if it needs more peers. */
-  #connect(content: PeerContent): void {
-    const { candidates, search, download: { connections } = {}, wake } = content;
-    search?.askMore();
-    while (candidates.size > 0 && connections?.acceptsPeers && connections.seeksPeers) {
-      if (!this.#mayConnect) return void this.#crowdedOut.add(content);
-      const endpoint = candidates.next(this.scope.clock.now(), (each) => this.#handshakes.isFree(each, wake));
-      if (!endpoint) return;
-      // A tracker that knows several addresses of ours returns the others.
-      if (this.#isHere(endpoint)) candidates.forget(endpoint);
-      else if (connections.isConnectedTo(endpoint)) candidates.ended(this.scope.clock.now(), endpoint, true);
-      else void this.#connectTo(content, connections, endpoint);
-    }
-  }
-
-  #connectCrowdedOut(): void {
-    for (const content of this.#crowdedOut) {
-      if (!this.#mayConnect) return;
-      this.#crowdedOut.delete(content);
-      this.#connect(content);
     }
   }
 
@@ -457,28 +429,5 @@ export class DownloadManager implements ContentHost {
     return (
       host === bound.host || (addressKind(bound.host) === 'none' && (this.#options.isOwnAddress ?? isOwnAddress)(host))
     );
-  }
-
-  async #connectTo(content: PeerContent, connections: Connections, endpoint: PeerEndpoint): Promise<void> {
-    this.#connecting++;
-    const over = this.#handshakes.begin(endpoint);
-    let greeted: Promise<void> | undefined;
-    try {
-      const { infoHash } = content;
-      const link = await this.#transportFor(content).connect(endpoint, { infoHash, signal: this.#stop.signal });
-      const session = connections.open(link);
-      greeted = session?.greeted;
-      if (session) session.start();
-      else link.close();
-      if (!session) connections.candidates.ended(this.scope.clock.now(), endpoint, false);
-    } catch {
-      // Most known addresses belong to peers that have left. Try this one again later.
-      connections.candidates.ended(this.scope.clock.now(), endpoint, false);
-    } finally {
-      this.#connecting--;
-    }
-    await greeted;
-    over();
-    this.#connectCrowdedOut();
   }
 }

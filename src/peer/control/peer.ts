@@ -76,7 +76,7 @@ export class Peer {
     const options = { ...given, scope: given.scope ?? Scope.root() };
     const { scope } = options;
     const events = new Emitter<PeerEvent>();
-    const transport = options.peerTransport?.(scope) ?? openPeerTransport(options.transport ?? 'both');
+    const transport = options.peerTransport?.(scope) ?? openPeerTransport(options.transport ?? 'both', scope);
     const discovery = new Discovery(options, transport, (event) => events.emit(event));
     const manager = new DownloadManager({
       ...options,
@@ -118,7 +118,14 @@ export class Peer {
     const sources = { cluster, trackers, neighbours, pathKeys: keys, warned };
     this.contents = new ContentList(manager, sources);
     const { peerId, transport } = manager;
-    const member = { peerId, port: this.port, transport, identity: dataFolder, random: scope.random.next, scope };
+    const member = {
+      peerId,
+      port: this.port,
+      transport,
+      identity: dataFolder,
+      machine: network.machine.hostname(),
+      scope,
+    };
     this.versions = new VersionNetwork({ ...member, cluster, neighbours });
     manager.sharePort(this.versions);
     const { contents, versions } = this;

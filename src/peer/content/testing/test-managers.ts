@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
+import { inProcessScope } from '../../store/testing/in-process-machine.ts';
 import type { TestContent } from '../../store/testing/test-content.ts';
 import type { Download } from '../../swarm/download.ts';
 import type { DownloadState } from '../../swarm/download-status.ts';
@@ -43,7 +44,7 @@ export async function peer(
   options: Partial<DownloadManagerOptions> & { host?: string; folder?: string } = {},
 ): Promise<Peer> {
   const folder = options.folder ?? temporaryFolder();
-  const manager = new DownloadManager({ dataFolder: join(folder, 'data'), ...options });
+  const manager = new DownloadManager({ dataFolder: join(folder, 'data'), scope: inProcessScope(), ...options });
   t.after(() => manager.close());
   await manager.listen(options.host ?? '127.0.0.1', 0);
   return { manager, folder };

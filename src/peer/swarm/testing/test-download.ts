@@ -4,9 +4,11 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
 import type { Block } from '../../../bittorrent/peer-wire.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { MemoryPeerNetwork } from '../../base/transport/testing/memory-peer-transport.ts';
 import { DownloadManager } from '../../content/download-manager.ts';
+import { inProcessScope } from '../../store/testing/in-process-machine.ts';
 import { type TestContent, testContent } from '../../store/testing/test-content.ts';
 import type { Download, DownloadChoices, DownloadEvent } from '../download.ts';
 import { TestPeer } from './test-peer.ts';
@@ -50,6 +52,8 @@ export interface Scene {
 export interface SceneOptions {
   /** The folder of an earlier scene, to continue its download. */
   readonly folder?: string;
+  /** Default: the system's clock, and a store without threads. */
+  readonly scope?: Scope;
   readonly keepsEdits?: boolean;
   readonly choices?: DownloadChoices;
   /** Bytes per second. */
@@ -63,6 +67,7 @@ export async function scene(t: TestContext, given: TestContent = content, option
   const manager = new DownloadManager({
     dataFolder: join(folder, 'data'),
     transport: network.transport('us'),
+    scope: options.scope ?? inProcessScope(),
     keepsEdits,
     downloadRate,
   });

@@ -1,0 +1,111 @@
+import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
+import { boundByDescriptors } from '../../net/descriptor-limit.ts';
+import type { Scope } from '../../runtime/scope.ts';
+import { failureReason } from '../base/transport/failure-reason.ts';
+import type { PeerLink, PeerTransport } from '../base/transport/peer-transport.ts';
+import type { Traffic } from '../swarm/connections.ts';
+import type { Handshakes } from '../swarm/handshakes.ts';
+import { ROOM_NEEDED, sessionToEnd } from '../swarm/make-room.ts';
+import type { PeerSession } from '../swarm/peer-session.ts';
+import type { PeerContent } from './peer-content.ts';
+
+/** Maximum number of connections for all contents together. */
+const MAX_CONNECTIONS = boundByDescriptors(300, 1 / 3);
+/** Maximum number of connections being opened at the same time. */
+const MAX_CONNECTING = 20;
+
+export interface DialerOptions {
+  readonly scope: Scope;
+  readonly traffic: Traffic;
+  readonly handshakes: Handshakes;
+  transportFor(content: PeerContent): Pick<PeerTransport, 'connect'>;
+  /** Returns whether this peer itself listens there. */
+  isHere(endpoint: PeerEndpoint): boolean;
+}
+
+/** Opens the connections of all contents, within the limits that they share. */
+export class Dialer {
+  readonly #options: DialerOptions;
+  /** Active contents that found all slots for connections taken, in the order of their arrival. */
+  readonly #crowdedOut = new Set<PeerContent>();
+  #connecting = 0;
+
+  constructor(options: DialerOptions) {
+    this.#options = options;
+  }
+
+  /** Opens connections for a content if it needs more peers. */
+  connect(content: PeerContent): void {
+    const { handshakes, isHere } = this.#options;
+    const { candidates, scope, wake } = content;
+    const connections = content.download?.connections;
+    content.search?.askMore();
+    while (candidates.size > 0 && connections?.acceptsPeers && connections.seeksPeers) {
+      if (!this.#mayConnect) return void this.#crowdedOut.add(content);
+      const endpoint = candidates.next(scope.clock.now(), (each) => handshakes.isFree(each, wake));
+      if (!endpoint) return;
+      // A tracker that knows several addresses of ours returns the others.
+      if (isHere(endpoint)) candidates.forget(endpoint);
+      else if (connections.isConnectedTo(endpoint)) candidates.ended(scope.clock.now(), endpoint, true);
+      else scope.spawn((signal) => this.#greet(content, endpoint, signal));
+    }
+  }
+
+  connectCrowdedOut(): void {
+    for (const content of this.#crowdedOut) {
+      if (!this.#mayConnect) return;
+      this.#crowdedOut.delete(content);
+      this.connect(content);
+    }
+  }
+
+  /** If all slots are taken, closes a less useful session of any content. @returns whether there is room now */
+  makeRoomFor({ remote }: PeerLink): boolean {
+    if (this.#connections < MAX_CONNECTIONS) return true;
+    const { traffic, scope } = this.#options;
+    const idle = sessionToEnd(traffic.sessions, remote.host, scope.clock.now());
+    idle?.close(ROOM_NEEDED);
+    return idle !== undefined;
+  }
+
+  get #connections(): number {
+    return this.#connecting + this.#options.traffic.sessions.size;
+  }
+
+  get #mayConnect(): boolean {
+    return this.#connecting < MAX_CONNECTING && this.#connections < MAX_CONNECTIONS && !this.#options.scope.isClosed;
+  }
+
+  async #greet(content: PeerContent, endpoint: PeerEndpoint, signal: AbortSignal): Promise<void> {
+    const endHandshake = this.#options.handshakes.begin(endpoint);
+    this.#connecting++;
+    const session = await this.#openSession(content, endpoint, signal);
+    this.#connecting--;
+    await session?.greeted;
+    endHandshake();
+    this.connectCrowdedOut();
+  }
+
+  /** Never rejects. */
+  async #openSession(
+    content: PeerContent,
+    endpoint: PeerEndpoint,
+    signal: AbortSignal,
+  ): Promise<PeerSession | undefined> {
+    const { infoHash, sha1, candidates, scope } = content;
+    try {
+      const link = await this.#options.transportFor(content).connect(endpoint, { infoHash, signal });
+      const session = content.download!.connections.open(link);
+      if (session) session.start();
+      else {
+        link.close();
+        candidates.ended(scope.clock.now(), endpoint, false);
+      }
+      return session;
+    } catch (error) {
+      candidates.failed(scope.clock.now(), endpoint, error);
+      scope.logger.debug({ sha1 }, `cannot connect to ${formatEndpoint(endpoint)}: ${failureReason(error)}`);
+      return undefined;
+    }
+  }
+}

@@ -2,8 +2,10 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { setImmediate as settle } from 'node:timers/promises';
+import { Scope } from '../../runtime/scope.ts';
+import { TestClock } from '../../runtime/testing/test-clock.ts';
 import { Bitfield } from '../base/bitfield.ts';
+import { InProcessMachine } from '../store/testing/in-process-machine.ts';
 import { testContent } from '../store/testing/test-content.ts';
 import type { PeerContent } from './peer-content.ts';
 import { assertFiles, KIB, seeder } from './testing/test-managers.ts';
@@ -15,6 +17,8 @@ const files = testContent(
   ],
   { pieceLength: 16 * KIB },
 );
+/** New announces wait for the farewell, which waits this long for a tracker. */
+const FAREWELL_MS = 1_000;
 const STEPS = ['doubtAll', 'check', 'claim', 'finish'] as const;
 const COMMANDS = {
   pause: (content: PeerContent) => content.pause(),
@@ -26,7 +30,9 @@ const COMMANDS = {
 
 /** A complete content whose calls to the store are watched. */
 async function complete(t: TestContext) {
-  const { manager, folder, download } = await seeder(t, files);
+  const clock = new TestClock();
+  const scope = Scope.root({ clock, machine: new InProcessMachine() });
+  const { manager, folder, download } = await seeder(t, files, { scope });
   const content = manager.contents.get(download.sha1)!;
   const underWay: string[] = [];
   const overlaps: string[] = [];
@@ -54,12 +60,12 @@ async function complete(t: TestContext) {
     await Promise.all([content.recheck(), acted.promise]);
     assert.deepEqual(overlaps, []);
   }
-  return { manager, folder, content, download, hooks, during };
+  return { clock, manager, folder, content, download, hooks, during };
 }
 
 describe('The loop of a content', () => {
   it('follows the last command, whichever two come during whichever step', async (t) => {
-    const { content, download, folder, during } = await complete(t);
+    const { clock, content, download, folder, during } = await complete(t);
     const names = Object.keys(COMMANDS);
     for (const step of STEPS) {
       for (const pair of names.flatMap((first) => names.map((second) => [first, second]))) {
@@ -67,8 +73,7 @@ describe('The loop of a content', () => {
         const isPaused = pair.lastIndexOf('pause') > pair.lastIndexOf('resume');
         const what = `${pair} during ${step}`;
         assert.equal(content.state, isPaused ? 'paused' : 'seeding', what);
-        // New announces follow the farewell.
-        await settle();
+        await clock.advance(FAREWELL_MS);
         assert.equal(content.announcing === undefined, isPaused, what);
         await content.resume();
         assert.deepEqual([content.state, content.reason, download.have.isFull], ['seeding', undefined, true], what);
@@ -117,9 +122,11 @@ describe('The loop of a content', () => {
 
   for (const step of STEPS) {
     it(`lets its ${step} end before it is removed, and before the same sha1 opens elsewhere`, async (t) => {
-      const { manager, content, folder, during } = await complete(t);
+      const { clock, manager, content, folder, during } = await complete(t);
       const elsewhere = { metainfo: files.metainfo, folder: join(folder, 'elsewhere') };
-      await during(step, () => Promise.all([manager.remove(content.sha1), manager.add(elsewhere)]));
+      await during(step, () =>
+        Promise.all([manager.remove(content.sha1), manager.add(elsewhere), clock.advance(FAREWELL_MS)]),
+      );
       const again = manager.download(content.sha1)!;
       await again.settled();
       assert.deepEqual([content.reason, again.state, again.have.count], [undefined, 'downloading', 0]);

@@ -1,6 +1,5 @@
-import { BlockList } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { familyOf, isWildcard, withoutZone } from '../address.ts';
+import { familyOf, isWildcard, parseIp, withoutZone } from '../address.ts';
 
 /** Maximum number of interfaces on which peers are looked for. */
 export const MAX_INTERFACES = 32;
@@ -46,22 +45,32 @@ export function localInterfaces(
       const own = addresses.filter((each) => each.family === family && (host === undefined || each.address === host));
       if (own.length === 0 || (family === 'IPv6' && familyOf(given) === 4)) return [];
       const [{ address, internal }] = own;
-      const links = new BlockList();
-      for (const each of own) {
+      const networks = own.map((each) => {
         // DHCPv6 gives out single addresses, although the link has a /64 network.
         const most = family === 'IPv4' ? 32 : each.internal ? 128 : 64;
         const bits = Math.min(most, Number(each.cidr?.split('/')[1] ?? most));
-        links.addSubnet(each.address, bits, family === 'IPv4' ? 'ipv4' : 'ipv6');
-      }
+        return { own: parseIp(each.address), bits };
+      });
       const reaches = (other: string) => {
         const [plain, zone] = other.split('%');
         // Windows writes a zone as the number of the interface.
         const isHere = zone === undefined || zone === name || own.some(({ scopeid }) => String(scopeid) === zone);
-        return isHere && links.check(plain, family === 'IPv4' ? 'ipv4' : 'ipv6');
+        const bytes = plain.includes(':') === (family === 'IPv6') ? parseIp(plain) : undefined;
+        return isHere && networks.some(({ own, bits }) => bytes && own && sharesPrefix(bytes, own, bits));
       };
       return [{ card: name, family, address, reaches, internal }];
     });
   });
   const outside = found.filter(({ internal }) => !internal);
   return (chosen === undefined && outside.length > 0 ? outside : found).slice(0, MAX_INTERFACES);
+}
+
+/** This runs for each datagram. Node's `BlockList` would allocate a native object each time. */
+function sharesPrefix(a: Uint8Array, b: Uint8Array, bits: number): boolean {
+  if (a.length !== b.length) return false;
+  for (let i = 0; 8 * i < bits; i++) {
+    const hostBits = Math.max(0, 8 * (i + 1) - bits);
+    if (a[i] >> hostBits !== b[i] >> hostBits) return false;
+  }
+  return true;
 }

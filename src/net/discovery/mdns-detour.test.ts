@@ -1,28 +1,26 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { testScope } from '../../runtime/testing/test-scope.ts';
 import { COPIED_MS, DeafNeighbours, MAX_DEAF, MAX_DEAF_AT_HOST } from './mdns-detour.ts';
 
 function open(t: TestContext) {
-  t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
-  // Not `mock.method`, which would record every call.
-  performance.now = Date.now;
-  t.after(() => Reflect.deleteProperty(performance, 'now'));
+  const { scope, clock } = testScope(t);
   const sent = new Set<string>();
   const neighbours = new DeafNeighbours((datagram, { port }) => {
     if (datagram[0] !== 0) sent.add(`${datagram} to ${port}`);
-  });
-  return { neighbours, sent, beacon: (port: number, host = '192.0.2.1') => neighbours.heard({ host, port }) };
+  }, scope);
+  return { clock, neighbours, sent, beacon: (port: number, host = '192.0.2.1') => neighbours.heard({ host, port }) };
 }
 
 test('a deaf neighbour gets what it has just missed, and copies until its beacons end', (t) => {
-  const { neighbours, sent, beacon } = open(t);
+  const { neighbours, sent, beacon, clock } = open(t);
   neighbours.copy(Buffer.from('old'));
-  t.mock.timers.tick(5_000);
+  clock.tick(5_000);
   neighbours.copy(Buffer.from('missed'));
   beacon(1);
-  t.mock.timers.tick(COPIED_MS);
+  clock.tick(COPIED_MS);
   neighbours.copy(Buffer.from('new'));
-  t.mock.timers.tick(1);
+  clock.tick(1);
   neighbours.copy(Buffer.from('late'));
   assert.deepEqual([...sent], ['missed to 1', 'new to 1']);
 });

@@ -1,6 +1,7 @@
 import { createSocket } from 'node:dgram';
 import { readFileSync } from 'node:fs';
 import dns from 'dns-packet';
+import type { Scope } from '../../runtime/scope.ts';
 import { MDNS_GROUP, MDNS_IP_TTL } from './dns-message.ts';
 
 // Multicast DNS for a deaf machine: one whose firewall admits only replies, as the default zone of firewalld does. It can send to the
@@ -41,12 +42,14 @@ interface Endpoint {
 
 /** The side of a machine that hears: step 2. */
 export class DeafNeighbours {
+  readonly #scope: Scope;
   readonly #send: (datagram: Uint8Array, to: Endpoint) => void;
   readonly #deaf = new Map<string, Endpoint & { readonly heardAtMs: number }>();
   #recent: { readonly datagram: Uint8Array; readonly sentAtMs: number }[] = [];
 
   /** @param send sends from port 5353 */
-  constructor(send: (datagram: Uint8Array, to: Endpoint) => void) {
+  constructor(send: (datagram: Uint8Array, to: Endpoint) => void, scope: Scope) {
+    this.#scope = scope;
     this.#send = send;
   }
 
@@ -57,27 +60,27 @@ export class DeafNeighbours {
     const isNew = !this.#deaf.has(key);
     const atHost = () => [...this.#deaf.values()].filter(({ host }) => host === from.host).length;
     if (isNew && (this.#deaf.size >= MAX_DEAF || atHost() >= MAX_DEAF_AT_HOST)) return;
-    this.#deaf.set(key, { ...from, heardAtMs: performance.now() });
+    this.#deaf.set(key, { ...from, heardAtMs: this.#scope.clock.now() });
     if (!isNew) return;
-    const sinceMs = performance.now() - MISSED.ms;
+    const sinceMs = this.#scope.clock.now() - MISSED.ms;
     const repeat = () => {
       for (const { datagram, sentAtMs } of this.#recent) if (sentAtMs >= sinceMs) this.#send(datagram, from);
     };
     // For step 3, even if it has missed nothing.
     this.#send(EMPTY_QUERY, from);
-    for (const ms of MISSED.sentAtMs) setTimeout(repeat, ms).unref();
+    for (const ms of MISSED.sentAtMs) this.#scope.after(ms, repeat).unref();
   }
 
   /** Call this for each datagram that goes to the group. */
   copy(datagram: Uint8Array): void {
-    this.#recent = [...this.#recent, { datagram, sentAtMs: performance.now() }].slice(-MISSED.datagrams);
+    this.#recent = [...this.#recent, { datagram, sentAtMs: this.#scope.clock.now() }].slice(-MISSED.datagrams);
     this.#forgetSilent();
     for (const each of this.#deaf.values()) this.#send(datagram, each);
   }
 
   #forgetSilent(): void {
     for (const [key, { heardAtMs }] of this.#deaf)
-      if (performance.now() - heardAtMs > COPIED_MS) this.#deaf.delete(key);
+      if (this.#scope.clock.now() - heardAtMs > COPIED_MS) this.#deaf.delete(key);
   }
 }
 
@@ -89,14 +92,14 @@ export interface DetourOptions {
   onDatagram(datagram: Uint8Array, host: string, port: number): void;
 }
 
-/** The side of a deaf machine: steps 1 and 4. Only for Linux. @returns a function that ends it */
-export function openDetour({ host, reaches, onDatagram }: DetourOptions): () => void {
+/** The side of a deaf machine: steps 1 and 4. Only for Linux. It lasts until the scope closes. */
+export function openDetour({ host, reaches, onDatagram }: DetourOptions, scope: Scope): void {
   const socket = createSocket('udp4');
-  const timers: NodeJS.Timeout[] = [];
+  scope.defer(() => socket.close());
   let openedAtMs = new Map<string, number>();
   const beacon = () => socket.send(BEACON, MDNS_GROUP.port, MDNS_GROUP.host);
   const admitNeighbours = () => {
-    const [known, nowMs] = [openedAtMs, performance.now()];
+    const [known, nowMs] = [openedAtMs, scope.clock.now()];
     openedAtMs = new Map();
     for (const neighbour of arpTable().filter(reaches).slice(0, MAX_NEIGHBOURS)) {
       const lastMs = known.get(neighbour);
@@ -105,8 +108,9 @@ export function openDetour({ host, reaches, onDatagram }: DetourOptions): () => 
       if (isDue) socket.send(EMPTY_QUERY, MDNS_GROUP.port, neighbour);
     }
   };
-  // The user has been told of the firewall. If the detour fails too, there is nothing to add.
-  socket.on('error', () => {});
+  // The user has been told of the firewall. A detour that fails too needs no second warning.
+  const log = (error: unknown) => scope.logger.debug(`the detour of multicast DNS on ${host} fails: ${error}`);
+  socket.on('error', log);
   socket.on(
     'message',
     (datagram, { address, port }) => port === MDNS_GROUP.port && onDatagram(datagram, address, port),
@@ -115,18 +119,14 @@ export function openDetour({ host, reaches, onDatagram }: DetourOptions): () => 
     try {
       socket.setMulticastInterface(host);
       socket.setMulticastTTL(MDNS_IP_TTL);
-    } catch {
-      // The interface has just gone.
-      return;
+    } catch (error) {
+      return log(error);
     }
     admitNeighbours();
     beacon();
-    timers.push(setInterval(admitNeighbours, READ_TABLE_MS).unref(), setInterval(beacon, BEACON_MS).unref());
+    scope.every(READ_TABLE_MS, admitNeighbours).unref();
+    scope.every(BEACON_MS, beacon).unref();
   });
-  return () => {
-    for (const timer of timers) clearInterval(timer);
-    socket.close();
-  };
 }
 
 /** Returns the addresses that this machine has recently exchanged packets with, refused ones included. */

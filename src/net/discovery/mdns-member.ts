@@ -1,13 +1,10 @@
+import type { Scope } from '../../runtime/scope.ts';
 import { MDNS_GROUP, MDNS_IP_TTL, MDNS_IPV6_GROUP } from './dns-message.ts';
 import type { LocalInterface } from './local-interfaces.ts';
-import { BEACON, DeafNeighbours, MAX_DEAF, openDetour } from './mdns-detour.ts';
+import { BEACON, DeafNeighbours, MAX_DEAF } from './mdns-detour.ts';
 import { DEAF, type MdnsTrouble, troubleOf } from './mdns-trouble.ts';
-import {
-  MAX_UNSENT_DATAGRAMS,
-  type MulticastSocket,
-  type MulticastSocketOptions,
-  openMulticastSocket,
-} from './multicast-socket.ts';
+import type { MulticastNetwork } from './multicast-network.ts';
+import { MAX_UNSENT_DATAGRAMS, type MulticastSocket, type MulticastSocketOptions } from './multicast-socket.ts';
 
 /** Linux passes a socket its own multicast immediately, through the firewall for incoming packets. This allows for a busy kernel. */
 const ECHO_MS = 200;
@@ -19,30 +16,31 @@ export interface MdnsMemberOptions extends Pick<MulticastSocketOptions, 'onDatag
    * `mdns-detour.ts`.
    */
   readonly onTrouble?: ((trouble: MdnsTrouble | undefined) => void) | undefined;
-  /** For tests. */
-  readonly open?: typeof openMulticastSocket | undefined;
+  readonly network: Pick<MulticastNetwork, 'openMulticastSocket' | 'openDetour'>;
+  /** Owns its timers. */
+  readonly scope: Scope;
 }
 
 /** A member of the group of multicast DNS, on one interface and in one address family. */
 export class MdnsMember {
   readonly #options: MdnsMemberOptions;
   readonly #isIpv6: boolean;
-  readonly #deafNeighbours = new DeafNeighbours((datagram, to) => this.send(datagram, to));
+  readonly #deafNeighbours: DeafNeighbours;
   #socket: MulticastSocket | undefined;
   /** Whether anything has arrived from the group since the last datagram was sent to it. */
   #hasHeard = false;
-  /** Set from the time that the echo of a datagram is awaited until anything arrives. */
-  #echoTimer: NodeJS.Timeout | undefined;
+  /** Lasts from the time that the echo of a datagram is awaited until anything arrives. It owns the detour. */
+  #doubt: Scope | undefined;
   #isDeaf = false;
   /** Set if a neighbour has disproved deafness, until the next echo. Some firewalls drop only what has the machine's own address. */
   #lacksEcho = false;
-  #endDetour: (() => void) | undefined;
 
   /** @throws {SocketError} as `openMulticastSocket` */
   static async open(options: MdnsMemberOptions): Promise<MdnsMember> {
-    const { on, open = openMulticastSocket } = options;
+    const { on, network, scope } = options;
     const member = new MdnsMember(options);
-    member.#socket = await open({
+    member.#socket = await network.openMulticastSocket({
+      scope,
       group: member.#isIpv6 ? MDNS_IPV6_GROUP : MDNS_GROUP.host,
       port: MDNS_GROUP.port,
       host: on.address,
@@ -57,6 +55,7 @@ export class MdnsMember {
   private constructor(options: MdnsMemberOptions) {
     this.#options = options;
     this.#isIpv6 = options.on.address.includes(':');
+    this.#deafNeighbours = new DeafNeighbours((datagram, to) => this.send(datagram, to), options.scope);
   }
 
   /** As `MulticastSocket.send`. */
@@ -92,29 +91,28 @@ export class MdnsMember {
   }
 
   #sent(error: Error | null): void {
-    const { onTrouble } = this.#options;
+    const { onTrouble, network, scope } = this.#options;
     if (!onTrouble || !this.#socket) return;
     const trouble = error && troubleOf(error);
     if (trouble) onTrouble(trouble);
-    if (error || this.#hasHeard || this.#echoTimer || this.#lacksEcho || process.platform !== 'linux') return;
+    if (error || this.#hasHeard || this.#doubt || this.#lacksEcho || !network.openDetour) return;
+    const doubt = scope.child();
+    this.#doubt = doubt;
     // After a stall, the timer fires before the echo is read.
-    const timer = setTimeout(() => setImmediate(() => this.#echoTimer === timer && this.#takeDetour()), ECHO_MS);
-    this.#echoTimer = timer.unref();
+    doubt.after(ECHO_MS, () => doubt.soon(() => this.#takeDetour(doubt))).unref();
   }
 
   /** The detour lasts until anything arrives from the group: the echo of a beacon, or a datagram of a neighbour. */
-  #takeDetour(): void {
-    const { on, onDatagram, onTrouble } = this.#options;
+  #takeDetour(doubt: Scope): void {
+    const { on, network, onDatagram, onTrouble } = this.#options;
     this.#isDeaf = true;
-    if (!this.#isIpv6) this.#endDetour = openDetour({ host: on.address, reaches: on.reaches, onDatagram });
+    if (!this.#isIpv6) network.openDetour?.({ host: on.address, reaches: on.reaches, onDatagram }, doubt);
     onTrouble?.(DEAF);
   }
 
   #stopDoubting(): void {
-    clearTimeout(this.#echoTimer);
-    this.#endDetour?.();
-    this.#echoTimer = undefined;
+    void this.#doubt?.close();
+    this.#doubt = undefined;
     this.#isDeaf = false;
-    this.#endDetour = undefined;
   }
 }

@@ -2,13 +2,15 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { type TestContext, test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { Scope } from '../../runtime/scope.ts';
 import { MAX_NOTICE_BYTES } from './mdns-notice.ts';
 import { type Heard, MdnsSocket } from './mdns-socket.ts';
+import { SYSTEM_MULTICAST } from './multicast-network.ts';
 import type { MulticastSocketOptions } from './multicast-socket.ts';
 import { advertise } from './service-discovery.ts';
 
 async function open(t: TestContext, domain: string) {
-  const mdns = new MdnsSocket({ host: '127.0.0.1', domain });
+  const mdns = new MdnsSocket({ host: '127.0.0.1', domain, network: SYSTEM_MULTICAST, scope: Scope.root() });
   t.after(() => mdns.close());
   await mdns.ready;
   return mdns;
@@ -41,14 +43,12 @@ test('a .local name resolves to the address that its machine answers', async (t)
 
 /** A link with a /24 network, whose socket the test plays. */
 function playedLink(t: TestContext, address: string, failure?: { code: string | undefined }) {
-  const [sent, troubles]: [Uint8Array[], string[]] = [[], []];
+  const sent: Uint8Array[] = [];
+  const troubles: string[] = [];
   let socket: MulticastSocketOptions;
-  const prefix = address.replace(/\d+$/, '');
   const network = {
-    interfaces: () => [
-      { card: 'eth0', family: 'IPv4' as const, address, reaches: (host: string) => host.startsWith(prefix) },
-    ],
-    open: async (options: MulticastSocketOptions) => {
+    interfaces: () => ({ eth0: [{ family: 'IPv4', address, cidr: `${address}/24` }] }),
+    openMulticastSocket: async (options: MulticastSocketOptions) => {
       if (failure?.code) throw Object.assign(new Error('cannot join'), failure);
       socket = options;
       return { ...options, unsent: 0, send: (datagram: Uint8Array) => void sent.push(datagram), close() {} };
@@ -57,6 +57,7 @@ function playedLink(t: TestContext, address: string, failure?: { code: string | 
   const mdns = new MdnsSocket({
     domain: 'x.local',
     network,
+    scope: Scope.root(),
     onTrouble: (trouble) => troubles.push(trouble?.cause ?? 'none'),
   });
   t.after(() => mdns.close());

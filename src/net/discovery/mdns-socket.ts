@@ -1,16 +1,18 @@
-import { randomBytes } from 'node:crypto';
 import dns from 'dns-packet';
+import type { Timer } from '../../runtime/clock.ts';
+import { Emitter } from '../../runtime/emitter.ts';
+import { Queue } from '../../runtime/queue.ts';
 import { Quota } from '../../runtime/quota.ts';
 import { RecentMap } from '../../runtime/recent-map.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import { familyOf, isLoopback, isWildcard, withoutZone } from '../address.ts';
-import { lanAddresses } from '../lan-addresses.ts';
 import { bypassedAddresses } from './bypassed-cards.ts';
 import { isSameName, readDnsMessage } from './dns-message.ts';
 import { type InterfaceChoice, type LocalInterface, localInterfaces } from './local-interfaces.ts';
 import { MdnsMember, type MdnsMemberOptions } from './mdns-member.ts';
 import { encodeNotice, NOTICE_ID_BYTES, type Notice, parseNotice, SENDER_BYTES } from './mdns-notice.ts';
 import { troubleOf } from './mdns-trouble.ts';
-import type { openMulticastSocket } from './multicast-socket.ts';
+import type { MulticastNetwork } from './multicast-network.ts';
 
 /** How often a machine with two cards in one network looks which of them its routes prefer. */
 const ROUTES_MS = 2_000;
@@ -41,12 +43,19 @@ export interface MdnsSocketOptions extends InterfaceChoice {
   readonly domain: string;
   /** Is told, perhaps repeatedly, whether the machine's main link works. */
   readonly onTrouble?: MdnsMemberOptions['onTrouble'];
-  /** For tests: the links, and what opens their sockets. */
-  readonly network?: { readonly interfaces: typeof localInterfaces; readonly open: typeof openMulticastSocket };
+  readonly network: MulticastNetwork;
+  /** The socket closes with it at the latest. */
+  readonly scope: Scope;
 }
 
-/** @param on the interface on which it arrived */
-export type ResponseListener = (datagram: Uint8Array, from: string, on: LocalInterface) => void;
+export interface HeardResponse {
+  readonly datagram: Uint8Array;
+  readonly from: string;
+  /** The interface on which it arrived. */
+  readonly on: LocalInterface;
+}
+
+export type ResponseListener = (response: HeardResponse) => void;
 
 interface Link {
   readonly on: LocalInterface;
@@ -64,23 +73,33 @@ interface Link {
  */
 export class MdnsSocket {
   readonly #options: MdnsSocketOptions;
-  readonly #sender = randomBytes(SENDER_BYTES);
-  readonly #listeners = new Map<string, Set<(heard: Heard) => void>>();
-  readonly #responseListeners = new Set<ResponseListener>();
+  readonly #scope: Scope;
+  readonly #sender: Buffer;
+  readonly #topics = new Map<string, Emitter<Heard>>();
+  readonly #responses = new Emitter<HeardResponse>();
   /** The IDs of the last messages. */
   readonly #seen = new RecentMap<string, true>(MAX_SEEN);
-  readonly #heard = new Quota(HEARD);
+  readonly #heard: Quota;
+  readonly #openings = new Queue();
   #links: Link[] = [];
-  #opening: Promise<void>;
-  #routesTimer: NodeJS.Timeout | undefined;
+  #routesTimer: Timer | undefined;
   #lacksMainLink = false;
   #sent = 0;
-  #isClosed = false;
 
   /** Never fails: interfaces without multicast are left out. */
   constructor(options: MdnsSocketOptions) {
     this.#options = options;
-    this.#opening = this.#open();
+    this.#scope = options.scope.child();
+    this.#sender = this.#scope.random.bytes(SENDER_BYTES);
+    this.#heard = new Quota(HEARD, this.#scope.clock);
+    // This runs after an opening that is under way.
+    this.#scope.defer(() => this.#closeLinks());
+    this.moved();
+  }
+
+  /** Closes with the socket. */
+  get scope(): Scope {
+    return this.#scope;
   }
 
   /** What others see as `Heard.sender`. */
@@ -95,7 +114,7 @@ export class MdnsSocket {
 
   /** Resolves once the socket is listening. Messages sent before then are queued. */
   get ready(): Promise<void> {
-    return this.#opening;
+    return this.#openings.drained();
   }
 
   /**
@@ -103,9 +122,9 @@ export class MdnsSocket {
    * @returns a function that removes the listener
    */
   on(topic: string, listener: (heard: Heard) => void): () => void {
-    const listeners = this.#listeners.get(topic) ?? new Set();
-    this.#listeners.set(topic, listeners.add(listener));
-    return () => listeners.delete(listener);
+    const emitter = this.#topics.get(topic) ?? new Emitter();
+    this.#topics.set(topic, emitter);
+    return emitter.on(listener);
   }
 
   /** Sends a question on all links, or on those of one card. It may be lost. @throws {RangeError} if the data exceeds MAX_NOTICE_BYTES */
@@ -125,8 +144,7 @@ export class MdnsSocket {
 
   /** Calls the listener with every DNS response on the links. @returns a function that removes the listener */
   onResponse(listener: ResponseListener): () => void {
-    this.#responseListeners.add(listener);
-    return () => this.#responseListeners.delete(listener);
+    return this.#responses.on(listener);
   }
 
   /** Returns whether a machine with this address is on one of the links. */
@@ -139,7 +157,7 @@ export class MdnsSocket {
     const questions = (['A', 'AAAA'] as const).map((type) => ({ type, name }));
     const query = dns.encode({ type: 'query', questions });
     const found = Promise.withResolvers<string[]>();
-    const resolver = (datagram: Uint8Array, from: string, on: LocalInterface) => {
+    const resolver = ({ datagram, from, on }: HeardResponse) => {
       const { answers = [], additionals = [] } = readDnsMessage(datagram) ?? {};
       const addresses = [...answers, ...additionals]
         .flatMap((each) =>
@@ -150,25 +168,21 @@ export class MdnsSocket {
       if (addresses.length > 0) found.resolve(addresses);
     };
     const giveUp = () => found.resolve([]);
-    const timers = RESOLVE_AT_MS.map((ms) => setTimeout(() => this.send(query), ms));
-    timers.push(setTimeout(giveUp, signal?.aborted ? 0 : RESOLVE_MS));
-    signal?.addEventListener('abort', giveUp);
+    const scope = this.#scope.child();
+    for (const ms of RESOLVE_AT_MS) scope.after(ms, () => this.send(query));
+    scope.sleep(RESOLVE_MS, signal).then(giveUp, giveUp);
     const stopListening = this.onResponse(resolver);
     try {
       return await found.promise;
     } finally {
       stopListening();
-      signal?.removeEventListener('abort', giveUp);
-      for (const timer of timers) clearTimeout(timer);
+      void scope.close();
     }
   }
 
   /** Call this when the machine has new addresses. */
   moved(): void {
-    this.#opening = this.#opening.then(() => {
-      this.#closeLinks();
-      return this.#open();
-    });
+    this.#scope.spawn(() => this.#openings.run(() => this.#open()));
   }
 
   /** Tries again if the main link could not be opened. The program that had the port may have ended. */
@@ -178,20 +192,24 @@ export class MdnsSocket {
 
   /** Can be called twice. */
   close(): void {
-    this.#isClosed = true;
+    void this.#scope.close();
     this.#closeLinks();
   }
 
   async #open(): Promise<void> {
     const { network, onTrouble } = this.#options;
-    const usable = await this.#withoutBypassed((network?.interfaces ?? localInterfaces)(this.#options));
+    const scope = this.#scope;
+    if (scope.isClosed) return;
+    this.#closeLinks();
+    const usable = await this.#withoutBypassed(localInterfaces(this.#options, network.interfaces()));
     // Tunnels and the bridges of containers often refuse multicast, and the user does not care.
-    const main = onTrouble && mainOf(usable);
+    const main = onTrouble && mainOf(usable, network.lanAddresses?.() ?? []);
     const opened = usable.map(async (on) => {
       let link: Link | undefined;
       const onDatagram = (datagram: Uint8Array, host: string) => link && this.#hear(datagram, host, link);
-      const options = { on, onDatagram, open: network?.open, onTrouble: on === main ? onTrouble : undefined };
+      const options = { on, onDatagram, network, scope, onTrouble: on === main ? onTrouble : undefined };
       const socket = await MdnsMember.open(options).catch((error: Error) => {
+        scope.logger.debug(`no multicast DNS on ${on.card}: ${error.message}`);
         const trouble = troubleOf(error);
         if (trouble) options.onTrouble?.(trouble);
         return undefined;
@@ -204,28 +222,30 @@ export class MdnsSocket {
     const lacked = this.#lacksMainLink;
     this.#lacksMainLink = main !== undefined && !this.#links.some(({ on }) => on === main);
     if (lacked && !this.#lacksMainLink) onTrouble?.(undefined);
-    if (this.#isClosed) this.#closeLinks();
+    scope.logger.debug(`multicast DNS listens on ${this.#links.map(({ on }) => on.address).join(', ') || 'nothing'}`);
   }
 
   /** Leaves out the cards that the routes bypass, until the routes change. */
   async #withoutBypassed(all: readonly LocalInterface[]): Promise<readonly LocalInterface[]> {
-    if (all.length < 2) return all;
-    const look = () => bypassedAddresses(all.map(({ address }) => address));
+    const { interfaces, sourceTowards } = this.#options.network;
+    if (all.length < 2 || !sourceTowards) return all;
+    const used = all.map(({ address }) => address);
+    const look = () => bypassedAddresses(used, interfaces(), sourceTowards);
     const bypassed = await look();
     const follow = async () => {
       if (String(await look()) !== String(bypassed)) this.moved();
     };
-    if (bypassed.length > 0) this.#routesTimer = setInterval(follow, ROUTES_MS).unref();
+    if (bypassed.length > 0) this.#routesTimer = this.#scope.every(ROUTES_MS, () => this.#scope.spawn(follow)).unref();
     return all.filter(({ address }) => !bypassed.includes(address));
   }
 
   #closeLinks(): void {
-    clearInterval(this.#routesTimer);
+    this.#routesTimer?.cancel();
     for (const { socket } of this.#links.splice(0)) socket.close();
   }
 
   #sendEach(datagramFor: (on: LocalInterface) => Uint8Array, card?: string): void {
-    void this.#opening.then(() => {
+    void this.ready.then(() => {
       for (const { on, socket } of this.#links)
         if (card === undefined || on.card === card) socket.send(datagramFor(on));
     });
@@ -247,10 +267,10 @@ export class MdnsSocket {
     if (!link.on.reaches(from) || !this.#heard.take(from)) return;
     const message = readDnsMessage(datagram);
     if (!message) return;
-    if (message.type === 'response') for (const listener of this.#responseListeners) listener(datagram, from, link.on);
+    if (message.type === 'response') this.#responses.emit({ datagram, from, on: link.on });
     const notice = parseNotice(message, this.#options.domain);
-    const listeners = notice && this.#listeners.get(notice.topic);
-    if (!listeners) return;
+    const emitter = notice && this.#topics.get(notice.topic);
+    if (!emitter) return;
     const { kind, topic, data, address } = notice;
     const id = Buffer.from(notice.id);
     const sender = id.subarray(0, SENDER_BYTES);
@@ -259,7 +279,7 @@ export class MdnsSocket {
     const host = address === undefined || link.on.family === 'IPv4' ? from : withZoneOf(address, from);
     const answer = (reply: Uint8Array) => link.socket.send(this.#notice('answer', topic, reply)(link.on));
     const heard = { kind, data, host, sender: sender.toString('hex'), card: link.on.card, answer };
-    for (const listener of listeners) listener(heard);
+    emitter.emit(heard);
   }
 
   #isNew(id: string): boolean {
@@ -270,8 +290,8 @@ export class MdnsSocket {
 }
 
 /** Returns the link on which other machines most likely are; undefined if there is only loopback. */
-function mainOf(links: readonly LocalInterface[]): LocalInterface | undefined {
-  const ranked = lanAddresses().flatMap((address) => links.filter((link) => link.address === address));
+function mainOf(links: readonly LocalInterface[], lanAddresses: readonly string[]): LocalInterface | undefined {
+  const ranked = lanAddresses.flatMap((address) => links.filter((link) => link.address === address));
   return [...ranked, ...links].find(({ address }) => !isLoopback(address));
 }
 

@@ -1,6 +1,7 @@
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { isIPv6 } from 'node:net';
+import type { Scope } from '../../runtime/scope.ts';
 import { SocketError } from '../udp/udp-socket.ts';
 import { bindsToGroups, listeningAddress, senderFilter } from './group-binding.ts';
 import { keepJoined } from './keep-joined.ts';
@@ -41,6 +42,8 @@ export interface MulticastSocketOptions {
   readonly ttl?: number;
   /** Default: MAX_UNSENT_DATAGRAMS. */
   readonly maxUnsent?: number;
+  /** Owns the timer that keeps the socket in its group. */
+  readonly scope?: Scope;
 }
 
 /** Datagrams that may wait for the kernel. Beyond that the newest is dropped, because waiting ones cannot be taken back. */
@@ -110,7 +113,8 @@ class DgramMulticastSocket implements MulticastSocket {
     this.port = member.socket.address().port;
     this.#receive();
     const replace = () => this.#replace(hostNow());
-    this.#stopJoining = keepJoined(() => (hostNow() === this.#member.host ? this.#member.join() : replace()), replace);
+    const rejoin = () => (hostNow() === this.#member.host ? this.#member.join() : replace());
+    this.#stopJoining = keepJoined(rejoin, replace, options.scope);
   }
 
   send(datagram: Uint8Array, to = { host: this.#member.group, port: this.port }): void {

@@ -1,8 +1,10 @@
 import dns, { type Answer, type Question } from 'dns-packet';
+import { Scope } from '../../runtime/scope.ts';
 import { isSameName, MDNS_GROUP, readDnsMessage } from './dns-message.ts';
 import { localInterfaces } from './local-interfaces.ts';
 import { MdnsMember } from './mdns-member.ts';
 import { type MdnsTrouble, troubleOf } from './mdns-trouble.ts';
+import { SYSTEM_MULTICAST } from './multicast-network.ts';
 
 // Announces and finds services in the local network by multicast DNS (RFC 6762, RFC 6763). Its group is link-local, so even switches
 // that drop other multicast forward it. A query from port 5353 is answered to the group, any other to its sender (section 6.7).
@@ -63,14 +65,17 @@ export async function advertise(
   hosts: readonly string[],
   onTrouble?: (trouble: MdnsTrouble) => void,
 ): Promise<{ close(): void }> {
+  const scope = Scope.root();
   const opened = hosts.map(async (host) => {
     const responder = new ServiceResponder(service, host);
     const [link] = localInterfaces({ host });
     const socket: MdnsMember = await MdnsMember.open({
+      scope,
+      network: SYSTEM_MULTICAST,
       on: { address: host, reaches: (other) => link?.reaches(other) ?? false },
       onDatagram: (datagram, from, port) => {
         const isUnicast = port !== MDNS_GROUP.port;
-        const answer = responder.answer(datagram, isUnicast, performance.now());
+        const answer = responder.answer(datagram, isUnicast, scope.clock.now());
         if (answer) socket.send(answer, isUnicast ? { host: from, port } : undefined);
       },
     });
@@ -84,6 +89,7 @@ export async function advertise(
   if (trouble) onTrouble?.(trouble);
   return {
     close() {
+      void scope.close();
       for (const socket of sockets) socket.close();
     },
   };

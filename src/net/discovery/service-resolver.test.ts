@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import dns, { type Answer } from 'dns-packet';
+import { TestClock } from '../../runtime/testing/test-clock.ts';
 import { encodeServiceQuery, recordsOf, ServiceResponder } from './service-discovery.ts';
 import { ServiceResolver } from './service-resolver.ts';
 
@@ -14,9 +15,13 @@ const [PTR, SRV, TXT, A] = recordsOf(REPLY);
 
 function open() {
   const asked: string[] = [];
-  const resolver = new ServiceResolver(SERVICE.type, (query) => {
-    for (const { type } of dns.decode(Buffer.from(query)).questions!) asked.push(type);
-  });
+  const resolver = new ServiceResolver(
+    SERVICE.type,
+    (query) => {
+      for (const { type } of dns.decode(Buffer.from(query)).questions!) asked.push(type);
+    },
+    new TestClock(),
+  );
   const hear = (record: Answer, from = ROUTER) =>
     resolver.hear(dns.encode({ type: 'response', answers: [record] }), from);
   return { resolver, asked, hear };
@@ -34,8 +39,7 @@ test('services of one machine that have the same name stay apart', () => {
   assert.deepEqual(resolver.hear(replyOf(other), ROUTER), [{ ...other, address: '192.0.2.1' }]);
 });
 
-test('asks once for each record that a reply lacks, and takes the rest only from the same sender', (t) => {
-  t.mock.method(performance, 'now', () => 0);
+test('asks once for each record that a reply lacks, and takes the rest only from the same sender', () => {
   const { asked, hear } = open();
   for (const record of [PTR, PTR, SRV, TXT]) hear(record);
   assert.deepEqual(asked, ['SRV', 'TXT', 'A', 'AAAA']);

@@ -1,4 +1,6 @@
 import dns, { type Answer, type Question } from 'dns-packet';
+import type { Clock } from '../../runtime/clock.ts';
+import { SYSTEM_CLOCK } from '../../runtime/clock.ts';
 import { RecentMap } from '../../runtime/recent-map.ts';
 import { isSameName } from './dns-message.ts';
 import { type FoundService, REPEAT_MS, recordsOf, servicesIn } from './service-discovery.ts';
@@ -16,12 +18,14 @@ type WholeService = Required<FoundService>;
  */
 export class ServiceResolver {
   readonly #type: string;
+  readonly #clock: Clock;
   readonly #ask: (query: Uint8Array) => void;
   readonly #records = new RecentMap<string, { readonly from: string; readonly record: Answer }>(MAX_REMEMBERED);
   readonly #askedAtMs = new RecentMap<string, number>(MAX_REMEMBERED);
 
   /** @param type for example `_http._tcp` */
-  constructor(type: string, ask: (query: Uint8Array) => void) {
+  constructor(type: string, ask: (query: Uint8Array) => void, clock: Clock = SYSTEM_CLOCK) {
+    this.#clock = clock;
     this.#type = type;
     this.#ask = ask;
   }
@@ -47,7 +51,7 @@ export class ServiceResolver {
     const questions = missingIn(records)
       .filter((each) => this.#isDue(each))
       .slice(0, MAX_QUESTIONS);
-    for (const { name, type } of questions) this.#askedAtMs.set(`${type} ${name}`, performance.now());
+    for (const { name, type } of questions) this.#askedAtMs.set(`${type} ${name}`, this.#clock.now());
     if (questions.length > 0) this.#ask(dns.encode({ type: 'query', questions }));
     return this.#wholeIn(records);
   }
@@ -66,7 +70,7 @@ export class ServiceResolver {
   }
 
   #isDue({ name, type }: Question): boolean {
-    return performance.now() - (this.#askedAtMs.get(`${type} ${name}`) ?? Number.NEGATIVE_INFINITY) >= REPEAT_MS;
+    return this.#clock.now() - (this.#askedAtMs.get(`${type} ${name}`) ?? Number.NEGATIVE_INFINITY) >= REPEAT_MS;
   }
 }
 

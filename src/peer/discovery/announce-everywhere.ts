@@ -1,5 +1,4 @@
 import type { AnnouncedContent, AnnounceEvents, Announcing, AnnouncingStatus } from './announcement.ts';
-import { ContentReport } from './content-report.ts';
 import type { AnnounceOptions, TrackerClient } from './trackers/tracker-client.ts';
 import { TrackerError } from './trackers/tracker-error.ts';
 
@@ -48,7 +47,7 @@ export class AnnouncingEverywhere implements Announcing {
     this.#events = events;
     this.#wasPrivate = content.isPrivate ?? false;
     if (trackers && tiers.length > 0) {
-      const report = new ContentReport(content);
+      const report = trackers.newReport(content);
       this.#askTrackers = () => trackers.announce(report, tiers, events, askable);
     }
     this.#atTrackers = this.#askTrackers?.() ?? [];

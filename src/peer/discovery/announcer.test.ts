@@ -1,11 +1,29 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { waitFor } from '../../../test/harness/wait-for.ts';
+import { Alarms } from '../../runtime/alarms.ts';
+import { SYSTEM_RANDOM } from '../../runtime/random-source.ts';
+import { Scope } from '../../runtime/scope.ts';
+import { TestClock } from '../../runtime/testing/test-clock.ts';
 import type { AnnounceAnswer } from './announcement.ts';
 import { Announcer, type AnnouncerOptions, FIRST_RETRY_MS, LONGEST_RETRY_MS, retryMs } from './announcer.ts';
 import { TrackerError } from './trackers/tracker-error.ts';
 
 const PEER = { host: '192.0.2.1', port: 1 };
+
+const clock = new TestClock();
+
+/** @param random the result of every draw */
+function defaults(random = 0): AnnouncerOptions {
+  const scope = Scope.root({ clock, random: { ...SYSTEM_RANDOM, next: () => random } });
+  return { scope, alarms: new Alarms(scope), gapMs: 0, isIncomplete: () => true };
+}
+
+/** Moves the clock until the condition holds, by a second at most. */
+async function waitFor(what: string, condition: () => boolean): Promise<void> {
+  await clock.advance(0);
+  for (let ms = 0; ms < 1_000 && !condition(); ms++) await clock.advance(1);
+  assert.ok(condition(), `gave up waiting for ${what}`);
+}
 
 /** Returns an announcer whose rounds give the results of `answer`. */
 function announcer(answer: () => Partial<AnnounceAnswer> | TrackerError, options: Partial<AnnouncerOptions> = {}) {
@@ -14,7 +32,7 @@ function announcer(answer: () => Partial<AnnounceAnswer> | TrackerError, options
   const running = new Announcer(
     {
       announce: async (signal) => {
-        rounds.push(performance.now());
+        rounds.push(clock.now());
         const next = answer();
         if (signal.aborted) throw new TrackerError('STOPPED', 'called off');
         if (next instanceof TrackerError) throw next;
@@ -33,7 +51,7 @@ function announcer(answer: () => Partial<AnnounceAnswer> | TrackerError, options
         stops++;
       },
     },
-    { random: () => 0, gapMs: 0, isIncomplete: () => true, ...options },
+    { ...defaults(), ...options },
   );
   return { running, rounds, stops: () => stops, [Symbol.asyncDispose]: () => running.stop().then(() => {}) };
 }
@@ -43,11 +61,11 @@ const waits = ({ running }: ReturnType<typeof announcer>) =>
 
 test('sends the next announce up to a tenth of the interval late, never early', async () => {
   for (const random of [0, 0.5, 0.999]) {
-    await using a = announcer(() => ({}), { random: () => random });
+    await using a = announcer(() => ({}), defaults(random));
     await waits(a);
     const { nextInMs, seeders, leechers, failure } = a.running.status;
     const due = 1_800_000 * (1 + 0.1 * random);
-    assert.ok(nextInMs <= due && nextInMs > due - 30_000, `${nextInMs} of ${due}`);
+    assert.equal(nextInMs, due);
     assert.deepEqual([seeders, leechers, failure], [3, 4, undefined]);
   }
 });
@@ -60,14 +78,14 @@ test('replaces an interval of zero with half an hour and limits intervals to a d
     await using a = announcer(() => ({ intervalSeconds }));
     await waits(a);
     const { nextInMs } = a.running.status;
-    assert.ok(nextInMs <= dueMs && nextInMs > dueMs - 30_000, `${nextInMs} of ${dueMs}`);
+    assert.equal(nextInMs, dueMs);
   }
 });
 
 test('repeats announces at the interval', async () => {
   await using a = announcer(() => ({ intervalSeconds: 0.02 }));
   await waitFor('five rounds', () => a.rounds.length >= 5);
-  for (let i = 1; i < 5; i++) assert.ok(a.rounds[i] - a.rounds[i - 1] > 18);
+  for (let i = 1; i < 5; i++) assert.equal(a.rounds[i] - a.rounds[i - 1], 20);
 });
 
 test('reports a change immediately, even one during an announce', async () => {
@@ -88,7 +106,7 @@ test('asks for more peers no sooner than the tracker allows', async () => {
   await waits(a);
   a.running.morePeers();
   const { nextInMs } = a.running.status;
-  assert.ok(nextInMs <= 900_000 && nextInMs > 870_000, `${nextInMs}`);
+  assert.equal(nextInMs, 900_000);
 
   await using b = announcer(() => ({}), { gapMs: 10 });
   await waits(b);
@@ -101,11 +119,11 @@ test('asks for the leechers that a seeder does not know, but less and less often
   await waits(a);
   a.running.meetLeechers(2);
   assert.ok(a.running.status.nextInMs > 1_000_000);
-  const meet = setInterval(() => a.running.meetLeechers(1), 1);
+  const meet = Scope.root({ clock }).every(1, () => a.running.meetLeechers(1));
   try {
     await waitFor('five rounds', () => a.rounds.length >= 5);
-    for (const [i, least] of [10, 20, 40, 80].entries()) {
-      assert.ok(a.rounds[i + 1] - a.rounds[i] >= least * 0.8, `${a.rounds}`);
+    for (const [i, gapMs] of [10, 20, 40, 80].entries()) {
+      assert.equal(a.rounds[i + 1] - a.rounds[i], gapMs);
     }
     // The next one would follow after 160 ms, but a new leecher is asked for immediately.
     await waits(a);
@@ -115,7 +133,7 @@ test('asks for the leechers that a seeder does not know, but less and less often
     assert.ok(a.running.status.nextInMs <= 10);
     await waitFor('another round', () => a.rounds.length > before);
   } finally {
-    clearInterval(meet);
+    meet.cancel();
   }
 });
 
@@ -145,8 +163,8 @@ test('asks sooner but less and less often while incomplete and without peers', a
   const lonely = { lonelyMs: 5, longestLonelyMs: 40, isIncomplete: () => incomplete };
   await using a = announcer(() => ({ peers: [] }), lonely);
   await waitFor('six rounds', () => a.rounds.length >= 6);
-  for (const [i, least] of [5, 10, 20, 40, 40].entries()) {
-    assert.ok(a.rounds[i + 1] - a.rounds[i] >= least * 0.8, `${a.rounds}`);
+  for (const [i, gapMs] of [5, 10, 20, 40, 40].entries()) {
+    assert.equal(a.rounds[i + 1] - a.rounds[i], gapMs);
   }
   incomplete = false;
   await waitFor('a long pause', () => a.running.status.nextInMs > 1_000_000);
@@ -206,7 +224,9 @@ test('stops in time, whatever trackers do, and returns whether they know', async
           signal.addEventListener('abort', () => reject(new TrackerError('STOPPED', 'no time is left')));
         }),
     },
-    { random: () => 0, gapMs: 0, isIncomplete: () => true },
+    defaults(),
   );
-  assert.equal(await stuck.stop(20), false);
+  const stopped = stuck.stop(20);
+  await clock.advance(20);
+  assert.equal(await stopped, false);
 });

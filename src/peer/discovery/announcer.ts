@@ -1,5 +1,7 @@
 import { DEFAULT_INTERVAL_SECONDS, MAX_INTERVAL_SECONDS } from '../../bittorrent/http-tracker-client.ts';
-import { setAlarm } from '../../runtime/alarms.ts';
+import type { Alarms } from '../../runtime/alarms.ts';
+import { backoffMs } from '../../runtime/backoff.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import {
   type AnnounceAnswer,
   type AnnounceEvents,
@@ -29,8 +31,9 @@ export interface AnnounceRound {
 }
 
 export interface AnnouncerOptions {
-  /** Returns a number from 0 to below 1. */
-  readonly random: () => number;
+  /** Must stay open until `stop` has done its work. */
+  readonly scope: Scope;
+  readonly alarms: Alarms;
   /** Minimum time between a reply and an announce requested by `morePeers`, if the tracker names none. */
   readonly gapMs: number;
   /**
@@ -50,19 +53,19 @@ export interface AnnouncerOptions {
 export class Announcer implements Announcing {
   readonly #round: AnnounceRound;
   readonly #options: AnnouncerOptions;
-  readonly #life = new AbortController();
-  readonly #running: Promise<void>;
-  /** Ends the current sleep. */
-  #wake: (() => void) | undefined;
+  /** Owns the announces, but not the farewell. */
+  readonly #scope: Scope;
+  #cancelAlarm: (() => void) | undefined;
   #state: AnnouncingStatus['state'] = 'asking';
   #nextAtMs = 0;
   #answer: AnnounceAnswer | undefined;
   #answeredAtMs = 0;
+  #replies = 0;
   #failure: TrackerError | undefined;
   #failures = 0;
   #lonely = 0;
   /** The replies since `counted` reported another number of leechers. Undefined if nobody has asked to meet them since. */
-  #meeting: { lastAnswerAtMs: number; answers: number } | undefined;
+  #meeting: { lastReply: number; answers: number } | undefined;
   /** True if something changed during a round that the round may not have included. */
   #again = false;
   #stopped: Promise<boolean> | undefined;
@@ -71,13 +74,14 @@ export class Announcer implements Announcing {
   constructor(round: AnnounceRound, options: AnnouncerOptions) {
     this.#round = round;
     this.#options = options;
-    this.#running = this.#run(this.#life.signal);
+    this.#scope = options.scope.child();
+    this.#scope.spawn((signal) => this.#announce(signal));
   }
 
   get status(): AnnouncingStatus {
     return {
       state: this.#state,
-      nextInMs: this.#state === 'waiting' ? Math.max(0, this.#nextAtMs - performance.now()) : 0,
+      nextInMs: this.#state === 'waiting' ? Math.max(0, this.#nextAtMs - this.#scope.clock.now()) : 0,
       seeders: this.#answer?.seeders,
       leechers: this.#answer?.leechers,
       warning: this.#answer?.warning,
@@ -88,7 +92,7 @@ export class Announcer implements Announcing {
   changed(): void {
     this.#round.changed?.();
     this.#again = true;
-    this.#callAt(performance.now());
+    this.#callAt(this.#scope.clock.now());
   }
 
   morePeers(): void {
@@ -97,9 +101,9 @@ export class Announcer implements Announcing {
 
   meetLeechers(connected: number): boolean {
     // Do not start again if a reply has another number of leechers. In a large swarm, every reply does.
-    this.#meeting ??= { lastAnswerAtMs: this.#answeredAtMs, answers: 0 };
-    if (this.#answeredAtMs !== this.#meeting.lastAnswerAtMs) {
-      this.#meeting.lastAnswerAtMs = this.#answeredAtMs;
+    this.#meeting ??= { lastReply: this.#replies, answers: 0 };
+    if (this.#replies !== this.#meeting.lastReply) {
+      this.#meeting.lastReply = this.#replies;
       this.#meeting.answers++;
     }
     const hasMore = (this.#answer?.leechers ?? 0) > connected;
@@ -126,30 +130,28 @@ export class Announcer implements Announcing {
     return this.#stopped;
   }
 
-  async #run(signal: AbortSignal): Promise<void> {
-    while (!signal.aborted) {
-      this.#state = 'asking';
-      this.#again = false;
-      const waitMs = await this.#ask(signal);
-      if (signal.aborted) return;
-      this.#state = 'waiting';
-      this.#nextAtMs = performance.now() + waitMs;
-      if (this.#again && this.#failure === undefined) continue;
-      await this.#sleep(signal);
-    }
+  async #announce(signal: AbortSignal): Promise<void> {
+    this.#state = 'asking';
+    this.#again = false;
+    const waitMs = await this.#ask(signal);
+    this.#state = 'waiting';
+    const isOutdated = this.#again && this.#failure === undefined;
+    this.#schedule(this.#scope.clock.now() + (isOutdated ? 0 : waitMs));
   }
 
   /** @returns the time to wait before the next announce, in milliseconds */
   async #ask(signal: AbortSignal): Promise<number> {
-    const { random, events } = this.#options;
+    const { events } = this.#options;
+    const { random } = this.#scope;
     try {
       const answer = await this.#round.announce(signal);
       if (answer.warning && answer.warning !== this.#answer?.warning) events?.warned?.(answer.warning);
       this.#answer = answer;
-      this.#answeredAtMs = performance.now();
+      this.#replies++;
+      this.#answeredAtMs = this.#scope.clock.now();
       this.#failure = undefined;
       this.#failures = 0;
-      return this.#pauseAfter(answer) * (1 + JITTER * random());
+      return this.#pauseAfter(answer) * (1 + JITTER * random.next());
     } catch (error) {
       if (signal.aborted) return 0;
       if (!(error instanceof TrackerError)) throw error;
@@ -157,7 +159,7 @@ export class Announcer implements Announcing {
       events?.failed?.(error);
       const { retryAfterMs } = error;
       if (retryAfterMs !== undefined) return retryAfterMs;
-      return retryMs(this.#failures++) * (1 + JITTER * random());
+      return retryMs(this.#failures++) * (1 + JITTER * random.next());
     }
   }
 
@@ -166,18 +168,19 @@ export class Announcer implements Announcing {
     const { lonelyMs = Number.POSITIVE_INFINITY, longestLonelyMs = intervalMs, isIncomplete } = this.#options;
     this.#lonely = peers.length === 0 && isIncomplete() ? this.#lonely + 1 : 0;
     if (this.#lonely === 0) return intervalMs;
-    return Math.min(intervalMs, longestLonelyMs, lonelyMs * 2 ** (this.#lonely - 1));
+    return Math.min(intervalMs, backoffMs({ firstMs: lonelyMs, longestMs: longestLonelyMs }, this.#lonely - 1));
   }
 
-  /** Waits until `#nextAtMs`, which may move forward meanwhile. */
-  async #sleep(signal: AbortSignal): Promise<void> {
-    while (performance.now() < this.#nextAtMs && !signal.aborted) {
-      const { promise, resolve } = Promise.withResolvers<void>();
-      this.#wake = resolve;
-      const cancel = setAlarm(this.#nextAtMs, resolve);
-      await promise;
-      cancel();
-    }
+  #schedule(atMs: number): void {
+    if (this.#scope.isClosed) return;
+    const ring = () => {
+      if (this.#state === 'waiting') this.#scope.spawn((signal) => this.#announce(signal));
+    };
+    this.#nextAtMs = atMs;
+    this.#cancelAlarm?.();
+    // Changes of the same moment share one announce.
+    if (atMs <= this.#scope.clock.now()) queueMicrotask(ring);
+    else this.#cancelAlarm = this.#options.alarms.set(atMs, ring);
   }
 
   /** @param gaps the number of minimum gaps to leave after the last reply */
@@ -190,30 +193,31 @@ export class Announcer implements Announcing {
   }
 
   #callAt(atMs: number): void {
-    if (this.#state !== 'waiting' || atMs >= this.#nextAtMs) return;
-    this.#nextAtMs = atMs;
-    this.#wake?.();
+    if (this.#state === 'waiting' && atMs < this.#nextAtMs) this.#schedule(atMs);
   }
 
   async #leave(withinMs: number): Promise<boolean> {
-    this.#life.abort(new TrackerError('STOPPED', 'announcing was stopped'));
-    this.#wake?.();
-    await this.#running;
+    const reason = new TrackerError('STOPPED', 'announcing was stopped');
+    this.#cancelAlarm?.();
+    await this.#scope.close(reason);
     this.#state = 'stopped';
+    const farewell = this.#options.scope.child();
+    const completion = farewell.child();
+    farewell.after(withinMs, () => void farewell.close(reason));
+    completion.after(Math.floor(withinMs * COMPLETED_SHARE), () => void completion.close(reason));
     try {
-      const lastCall = AbortSignal.timeout(Math.floor(withinMs * COMPLETED_SHARE));
-      await this.#round.stop({ signal: AbortSignal.timeout(withinMs), lastCall });
+      await this.#round.stop({ signal: farewell.signal, lastCall: completion.signal });
       return true;
     } catch (error) {
       if (error instanceof TrackerError) return false;
       throw error;
+    } finally {
+      void farewell.close(reason);
     }
   }
 }
 
 /** @param failures number of earlier failures in a row */
 export function retryMs(failures: number): number {
-  return Math.min(LONGEST_RETRY_MS, FIRST_RETRY_MS * 2 ** Math.min(failures, MAX_DOUBLINGS));
+  return backoffMs({ firstMs: FIRST_RETRY_MS, longestMs: LONGEST_RETRY_MS }, failures);
 }
-
-const MAX_DOUBLINGS = 20;

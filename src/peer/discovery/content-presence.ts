@@ -176,7 +176,7 @@ export class ContentPresence {
   async #leave({ announcing, answered }: Present): Promise<void> {
     const expectedForMs = this.#content.tiers.length === 0 ? this.#targets.cluster?.expectedForMs : undefined;
     const waitMs = Math.min(FIRST_ANSWER_MS, expectedForMs ?? FIRST_ANSWER_MS);
-    await withTimeout(waitMs, NEVER_RAISED, answered);
+    await withTimeout(this.#scope.clock, waitMs, NEVER_RAISED, answered);
     const isAcknowledged = await announcing.stop();
     this.#log(isAcknowledged ? 'announces ended' : 'announces ended, but a tracker did not acknowledge it');
   }

@@ -1,5 +1,5 @@
-import { randomInt } from 'node:crypto';
 import { UNKNOWN_LEFT } from '../../bittorrent/http-query.ts';
+import type { RandomSource } from '../../runtime/random-source.ts';
 import type { AnnouncedContent, AnnounceFields } from './announcement.ts';
 
 /** What to announce about a content now, and whether its download was completed here. */
@@ -12,10 +12,11 @@ export interface Report {
 export class ContentReport {
   readonly content: AnnouncedContent;
   /** Identifies this peer to the tracker if its address changes. */
-  readonly #key = randomInt(2 ** 32);
+  readonly #key: number;
   #wasIncomplete = false;
 
-  constructor(content: AnnouncedContent) {
+  constructor(content: AnnouncedContent, random: RandomSource) {
+    this.#key = random.bytes(4).readUInt32BE();
     this.content = content;
     this.take();
   }

@@ -21,26 +21,31 @@ async function open(t: TestContext, list?: readonly ListedContent[]) {
   const [one, two, asker] = [network.machine(), network.machine(), network.machine()];
   await network.pass(ALONE_MS);
   const silence = () =>
-    new Promise((_, reject) => setTimeout(reject, 5_000, new TrackerError('NO_TRACKER', 'no tracker answers')));
+    new Promise((_, reject) =>
+      network.scope.after(5_000, () => reject(new TrackerError('NO_TRACKER', 'no tracker answers'))),
+    );
   const cluster = {
     answersNow: async () => list !== undefined,
     named: async (typed: string) => list?.filter(({ name }) => name?.startsWith(typed)) ?? (await silence()),
   };
   const warnings: string[] = [];
-  const directory = new Directory(cluster as PeerInfoRequester, asker.neighbours, ({ message }) =>
-    warnings.push(message),
+  const directory = new Directory(
+    cluster as PeerInfoRequester,
+    asker.neighbours,
+    ({ message }) => warnings.push(message),
+    asker.network,
   );
   t.after(() => directory.close());
   return { network, one, two, warnings, find: (name: string) => network.until(directory.find(name)) };
 }
 
 test('finds a name, its beginning or another form of it without waiting for a tracker', async (t) => {
-  const { one, two, find } = await open(t);
+  const { network, one, two, find } = await open(t);
   one.add('cafe\u0301');
   two.add('café au lait');
   assert.equal((await find('café')).origin, 'shared by pc-1 (192.0.2.1)');
   assert.equal((await find('café a')).name, 'café au lait');
-  assert.equal(Date.now(), ALONE_MS + 2 * COLLECT_MS);
+  assert.equal(network.clock.now(), ALONE_MS + 2 * COLLECT_MS);
   await assert.rejects(find('tea'), { code: 'NO_TRACKER', message: /no machine in this network shares "tea"/ });
 });
 

@@ -1,6 +1,7 @@
 import { parseInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { isLoopback } from '../../net/address.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import type { Version } from '../base/versions/version.ts';
 import type { ContentsPage, ContentsQuery, ListedContent } from './cluster/cluster-api.ts';
 import {
@@ -15,10 +16,11 @@ import type { NameSearch } from './local/names.ts';
 import type { NearbyContent } from './local/nearby-contents.ts';
 import type { Neighbourhood } from './local/neighbourhood.ts';
 import { besideCluster, mergedPage } from './merged-list.ts';
+import type { Network } from './network/network.ts';
 import type { PeerInfoRequester } from './peer-info-requester.ts';
 import { type PeersOfLink, peersOfLink } from './peers-of-link.ts';
 import { ConcurrencyLimit } from './trackers/concurrency-limit.ts';
-import { TrackerError } from './trackers/tracker-error.ts';
+import { ignoreTrackerError, TrackerError } from './trackers/tracker-error.ts';
 import { pause, withTimeout } from './trackers/with-timeout.ts';
 
 /** Answers are collected at least this long, so that the quickest does not decide what a name means. */
@@ -71,11 +73,19 @@ export class Directory {
   readonly #neighbours: Neighbourhood | undefined;
   readonly #warn: (news: LateNamesake) => void;
   readonly #searches = new ConcurrencyLimit(MAX_SEARCHES);
-  readonly #closing = new AbortController();
+  readonly #network: Network;
+  readonly #scope: Scope;
   #list: KeptList | undefined;
 
   /** @param neighbours undefined if only the cluster counts */
-  constructor(cluster: PeerInfoRequester, neighbours: Neighbourhood | undefined, warn: (news: LateNamesake) => void) {
+  constructor(
+    cluster: PeerInfoRequester,
+    neighbours: Neighbourhood | undefined,
+    warn: (news: LateNamesake) => void,
+    network: Network,
+  ) {
+    this.#network = network;
+    this.#scope = network.scope.child();
     this.#cluster = cluster;
     this.#neighbours = neighbours;
     this.#warn = warn;
@@ -91,14 +101,14 @@ export class Directory {
     if (!neighbours) return findContent(await this.#cluster.named(name), name, match);
     // Its failure matters only if the network has no answer either.
     const listed = this.#cluster.named(name).catch((error: Error) => error);
-    const { signal } = this.#closing;
+    const { clock, signal } = this.#scope;
     const answered = Promise.withResolvers<undefined>();
     void answered.promise.then(onAnswer);
     const search = await this.#searches.run(signal, async () => {
       const search = neighbours.names.search(name, () => answered.resolve(undefined), match);
       if (search.found.size > 0) answered.resolve(undefined);
       await search.asked;
-      await pause(COLLECT_MS, signal).catch((error) => {
+      await pause(clock, COLLECT_MS, signal).catch((error) => {
         search.end();
         throw error;
       });
@@ -113,20 +123,26 @@ export class Directory {
     try {
       const isProven = search.hasPublisher;
       if (search.found.size === 0) {
-        const first = await withTimeout(Number.POSITIVE_INFINITY, signal, Promise.race([listed, answered.promise]));
-        if (Array.isArray(first) && !first.some(counts)) await withTimeout(UNLISTED_MS, signal, answered.promise);
+        const first = await withTimeout(
+          clock,
+          Number.POSITIVE_INFINITY,
+          signal,
+          Promise.race([listed, answered.promise]),
+        );
+        if (Array.isArray(first) && !first.some(counts))
+          await withTimeout(clock, UNLISTED_MS, signal, answered.promise);
         // A cluster that fails immediately must not cut the search short.
         if (first instanceof Error && !(first instanceof AmbiguousNameError))
           await search.hearAll(() => search.found.size > 0, signal);
-        if (search.found.size > 0) await pause(COLLECT_MS, signal);
+        if (search.found.size > 0) await pause(clock, COLLECT_MS, signal);
       }
       // Without a prompt answer of the publisher, the network is slow or the publisher is away. Any peer may have a later version then.
       if (!isProven && search.found.size > 0) await search.hearAll(() => isListed, signal);
       // If several contents match, the cluster's list may tell which of them is current.
-      const alone = await choose(name, match, [], search).catch(() => undefined);
+      const alone = await choose(name, match, [], search).catch(ignoreTrackerError);
       const found =
         alone && !(await this.#cluster.answersNow()) ? alone : await choose(name, match, await listed, search);
-      void this.#watchForLate(name, found, listed, search);
+      this.#scope.spawn(() => this.#watchForLate(name, found, listed, search));
       const versions = search.found.versions.of(found.sha1);
       return versions.length > 0 ? { ...found, versions } : found;
     } catch (error) {
@@ -157,29 +173,31 @@ export class Directory {
 
   /** Looks up the peers that a magnet link names. */
   peersOfLink(named: readonly PeerEndpoint[]): Promise<PeersOfLink> {
-    return peersOfLink(named);
+    return peersOfLink(named, this.#network.machine.lookUp, this.#scope);
   }
 
   close(): void {
-    this.#closing.abort(new TrackerError('STOPPED', 'the peer was closed'));
+    void this.#scope.close(new TrackerError('STOPPED', 'the peer was closed'));
   }
 
   async #listOf(neighbours: Neighbourhood): Promise<KeptList> {
-    if (!this.#list || performance.now() > this.#list.untilMs) {
-      const nearby = neighbours.list(this.#closing.signal, () => servesNetwork(this.#cluster));
+    if (!this.#list || this.#scope.clock.now() > this.#list.untilMs) {
+      const nearby = neighbours.list(this.#scope.signal, () => servesNetwork(this.#cluster));
       this.#list = { nearby, untilMs: Number.POSITIVE_INFINITY };
     }
     const list = this.#list;
     await list.nearby;
-    list.untilMs = Math.min(list.untilMs, performance.now() + LIST_KEPT_MS);
+    list.untilMs = Math.min(list.untilMs, this.#scope.clock.now() + LIST_KEPT_MS);
     return list;
   }
 
   /** The cluster's list decides about every content that has peers there. It leaves out older versions on purpose. */
   async #unknownToCluster(nearby: readonly NearbyContent[]): Promise<readonly NearbyContent[]> {
-    const signal = AbortSignal.any([this.#closing.signal, AbortSignal.timeout(KNOWN_MS)]);
+    const asking = this.#scope.child();
+    asking.after(KNOWN_MS, () => void asking.close());
     const hashes = nearby.map(({ sha1 }) => parseInfoHash(sha1));
-    const counts = await this.#cluster.countAll(hashes, signal).catch(() => []);
+    const counted = this.#cluster.countAll(hashes, asking.signal).finally(() => asking.close());
+    const counts = (await counted.catch(ignoreTrackerError)) ?? [];
     return nearby.filter((_, i) => !counts[i] || counts[i].seeders + counts[i].leechers === 0);
   }
 
@@ -190,7 +208,7 @@ export class Directory {
     });
     try {
       for (let waitedMs = 0; waitedMs < LATE_MS; waitedMs += COLLECT_MS) {
-        await pause(COLLECT_MS, this.#closing.signal);
+        await this.#scope.sleep(COLLECT_MS);
         if (waitedMs >= ASKED_ON_MS) search.quiet();
         const other = together(all, search).find(
           (each) => each.sha1 !== chosen.sha1 && each.seeders > 0 && each.name?.normalize() === name.normalize(),
@@ -200,8 +218,6 @@ export class Directory {
         const message = `another content is named ${JSON.stringify(name)} too: ${which(other)}. This download is ${which(chosen)}. To get the other one, give its sha1`;
         return this.#warn({ type: 'namesake', sha1: chosen.sha1, message });
       }
-    } catch {
-      // The peer was closed.
     } finally {
       search.end();
     }

@@ -1,4 +1,3 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isLoopback } from '../../net/address.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { PeerTransport } from '../base/transport/peer-transport.ts';
@@ -34,7 +33,7 @@ export class Discovery {
   readonly cluster: PeerInfoRequester;
   /** Undefined without local discovery. */
   readonly neighbours: Neighbourhood | undefined;
-  readonly trackers = new TrackerClient();
+  readonly trackers: TrackerClient;
   readonly directory: Directory;
   /** How machines are found, besides the multicast group for offers. */
   readonly meetings: readonly Meeting[];
@@ -51,12 +50,14 @@ export class Discovery {
     const network = new Network({ ...cluster, host, scope, machine: options.network, onBlocked: onEvent });
     const prefersNetwork = localDiscovery && !isLoopback(host ?? '');
     this.network = network;
+    this.trackers = new TrackerClient({ scope: network.scope, machine: network.machine });
     this.neighbours = localDiscovery ? new Neighbourhood({ network, transport, onBlockage: onEvent }) : undefined;
     this.transport = this.neighbours?.transport ?? transport;
     this.cluster = new PeerInfoRequester(network, { ...cluster, prefersNetwork, onEvent });
     // With --tracker, the user has said whose list counts.
-    this.directory = new Directory(this.cluster, cluster.instances ? undefined : this.neighbours, onEvent);
-    this.meetings = [...(localDiscovery ? [mdnsMeeting(network.mdns)] : []), trackerMeeting(this.cluster)];
+    this.directory = new Directory(this.cluster, cluster.instances ? undefined : this.neighbours, onEvent, network);
+    const nearby = localDiscovery ? [mdnsMeeting(network.mdns, scope.clock)] : [];
+    this.meetings = [...nearby, trackerMeeting(this.cluster, network.scope)];
   }
 
   /** Tells all trackers that this peer leaves, which takes a few seconds at most. Can be called twice. */
@@ -68,7 +69,7 @@ export class Discovery {
     } finally {
       this.neighbours?.roll.close();
       // Its last datagrams must leave before the sockets close.
-      await nextTurn();
+      await new Promise<void>((resolve) => this.network.scope.clock.soon(resolve));
       this.network.close();
     }
   }

@@ -9,11 +9,13 @@ import { testNetwork } from '../../../test/harness/test-network.ts';
 import { TrackerApi } from '../../../test/harness/tracker-api.ts';
 import { waitFor } from '../../../test/harness/wait-for.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
+import { Scope } from '../../runtime/scope.ts';
 import { PAGE } from './cluster/cluster-api.ts';
 import { ClusterLink } from './cluster/cluster-link.ts';
 import { AmbiguousNameError, type FoundContent, findContent } from './cluster/find-content.ts';
 import { Network } from './network/network.ts';
 import { PeerInfoRequester, type RequesterOptions } from './peer-info-requester.ts';
+import { HurriedClock } from './testing/hurried-clock.ts';
 import { COMPLETE, TestContent } from './testing/test-content.ts';
 import { TrackerError } from './trackers/tracker-error.ts';
 
@@ -265,7 +267,7 @@ describe('a requester over time', () => {
     for (let i = 1; i < 3; i++) assert.ok(at[i] - at[i - 1] > 900, `${at[i] - at[i - 1]} ms after the one before`);
   });
 
-  test('renews a connection ID that is older than a minute or unknown to the tracker', async (t) => {
+  test('renews a connection ID that is older than a minute or unknown to the tracker', async () => {
     const network = testNetwork();
     const args = ['--interval', '1'];
     await using tracker = await startSwarmkeeper({ args, network });
@@ -275,8 +277,7 @@ describe('a requester over time', () => {
     await waitFor('an answer', () => content.answers.length > 0);
     const connects = () => new TrackerApi(tracker).metric('udp_connects_total');
     const before = await connects();
-    const now = performance.now.bind(performance);
-    t.mock.method(performance, 'now', () => now() + 61_000);
+    a.clock.aheadMs = 61_000;
     announcing.changed();
     await waitFor('a new connection ID', async () => (await connects()) > before);
 
@@ -348,6 +349,7 @@ describe('a requester over time', () => {
 });
 
 interface Opened extends AsyncDisposable {
+  readonly clock: HurriedClock;
   readonly requester: PeerInfoRequester;
   find(name: string): Promise<FoundContent>;
 }
@@ -357,12 +359,13 @@ async function open(
   { network: { group } }: Pick<TestCluster | SwarmkeeperInstance, 'network'>,
   more: Partial<RequesterOptions> = {},
 ): Promise<Opened> {
-  const options = { group, interfaces: [LOOPBACK], ...more };
+  const clock = new HurriedClock();
+  const options = { scope: Scope.root({ clock }), group, interfaces: [LOOPBACK], ...more };
   const requester = new PeerInfoRequester(new Network(options), options);
   await requester.open().catch(async (error) => {
     await requester.close();
     throw error;
   });
   const find = async (name: string) => findContent(await requester.named(name), name);
-  return { requester, find, [Symbol.asyncDispose]: () => requester.close(500) };
+  return { clock, requester, find, [Symbol.asyncDispose]: () => requester.close(500) };
 }

@@ -2,6 +2,8 @@ import { MAX_SCRAPE_HASHES, type ScrapeEntry } from '../../bittorrent/bep15.ts';
 import { type ContentQuery, MAX_CONTENT_NAME_BYTES } from '../../bittorrent/content-query.ts';
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { shortened } from '../../bittorrent/repaired-paths.ts';
+import { Alarms } from '../../runtime/alarms.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import { clusterMayTellOf } from '../base/named-by-strangers.ts';
 import type { AnnounceAnswer, AnnouncedContent, AnnounceEvents, Announcing } from './announcement.ts';
 import { type AnnounceRound, Announcer } from './announcer.ts';
@@ -13,7 +15,7 @@ import { type ObservedSwarm, type WatchedContent, watchSwarms } from './cluster/
 import { ContentReport } from './content-report.ts';
 import type { Network } from './network/network.ts';
 import { TrackerAccount } from './trackers/tracker-account.ts';
-import { TrackerError } from './trackers/tracker-error.ts';
+import { ignoreTrackerError, TrackerError } from './trackers/tracker-error.ts';
 import { pause, withTimeout } from './trackers/with-timeout.ts';
 
 /** How long to look for a cluster while the user waits. An election takes a fraction of a second, a start a few seconds. */
@@ -43,24 +45,29 @@ export class PeerInfoRequester {
   observed: () => readonly ObservedSwarm[] = () => [];
   readonly #link: ClusterLink;
   readonly #lookup: ClusterLookup;
-  readonly #closing = new AbortController();
+  readonly #scope: Scope;
+  readonly #alarms: Alarms;
   readonly #announced = new Set<WatchedContent>();
-  readonly #finder: InstanceFinder = {
-    signal: this.#closing.signal,
-    locate: () => this.locate(),
-    forget: (instance) => this.#link.forget(instance),
-  };
-  readonly #openedAtMs = performance.now();
+  readonly #finder: InstanceFinder;
+  readonly #openedAtMs: number;
   #learnedAtMs = Number.NEGATIVE_INFINITY;
 
   /** Call `open` next. */
   constructor(network: Network, options: RequesterOptions) {
     this.#lookup = options;
     this.#link = new ClusterLink(network, options, options.onEvent);
-    const { signal } = this.#closing;
-    watchSwarms(this.#link, this.#announced, signal, () => this.observed()).catch((error) => {
-      if (!signal.aborted) throw error;
-    });
+    const scope = network.scope.child();
+    this.#scope = scope;
+    this.#alarms = new Alarms(scope);
+    this.#openedAtMs = scope.clock.now();
+    this.#finder = {
+      scope,
+      signal: scope.signal,
+      httpGet: network.machine.httpGet,
+      locate: () => this.locate(),
+      forget: (instance) => this.#link.forget(instance),
+    };
+    scope.spawn(() => watchSwarms(this.#link, this.#announced, scope, () => this.observed()));
   }
 
   /**
@@ -83,7 +90,7 @@ export class PeerInfoRequester {
 
   /** Milliseconds since the start, if no tracker has ever answered; otherwise 0. */
   get aloneMs(): number {
-    return this.#link.hasFoundAny || this.#link.isPromising ? 0 : performance.now() - this.#openedAtMs;
+    return this.#isAlone ? this.#scope.clock.now() - this.#openedAtMs : 0;
   }
 
   /**
@@ -91,9 +98,10 @@ export class PeerInfoRequester {
    * because no announce is sent before a tracker answers. Undefined once one has answered.
    */
   get expectedForMs(): number | undefined {
-    const [{ aloneMs }, { instances, name, isChosen }] = [this, this.#lookup];
+    if (!this.#isAlone) return undefined;
+    const { instances, name, isChosen } = this.#lookup;
     const isNamed = instances !== undefined || name !== undefined || isChosen;
-    return aloneMs === 0 ? undefined : Math.max(0, EXPECTED_MS[isNamed ? 'named' : 'nearby'] - aloneMs);
+    return Math.max(0, EXPECTED_MS[isNamed ? 'named' : 'nearby'] - this.aloneMs);
   }
 
   /**
@@ -101,9 +109,9 @@ export class PeerInfoRequester {
    * answered already and is being checked.
    */
   async answersNow(patienceMs = 0): Promise<boolean> {
-    await this.locate(Math.max(0, patienceMs)).catch(() => {});
+    await this.locate(Math.max(0, patienceMs)).catch(ignoreTrackerError);
     for (let ms = 0; ms <= IDENTITY_TIMEOUT_MS && !this.tracker && this.#link.isPromising; ms += LOOK_MS) {
-      await pause(LOOK_MS, this.#closing.signal);
+      await pause(this.#scope.clock, LOOK_MS, this.#scope.signal);
     }
     return this.tracker !== undefined;
   }
@@ -113,17 +121,13 @@ export class PeerInfoRequester {
    * @throws {TrackerError} NO_TRACKER if no instance answers in time; STOPPED
    */
   async locate(patienceMs = PATIENCE_MS): Promise<PeerEndpoint> {
-    const searching = new AbortController();
-    const { signal } = this.#closing;
+    const searching = this.#scope.child();
+    const { clock, signal } = searching;
     try {
-      const found = await withTimeout(
-        patienceMs,
-        signal,
-        this.#link.locate(AbortSignal.any([signal, searching.signal])),
-      );
+      const found = await withTimeout(clock, patienceMs, signal, this.#link.locate(signal));
       if (found) return found;
     } finally {
-      searching.abort();
+      void searching.close();
     }
     const { unidentified } = this.#link;
     const pending = unidentified && `the tracker at ${formatEndpoint(unidentified)} answers by UDP, but not by HTTP`;
@@ -144,7 +148,8 @@ export class PeerInfoRequester {
       throw new TrackerError('PRIVATE', 'a private torrent may be announced only to its own trackers (BEP 27)');
     }
     const announcer = new Announcer(this.#round(content, events), {
-      random: Math.random,
+      scope: this.#scope,
+      alarms: this.#alarms,
       gapMs: LEAST_GAP_MS,
       lonelyMs: LONELY_MS,
       longestLonelyMs: LONGEST_LONELY_MS,
@@ -186,8 +191,12 @@ export class PeerInfoRequester {
   /** Tells the cluster that this peer has left, for all contents, within this time. May be called more than once. */
   async close(withinMs?: number): Promise<void> {
     await Promise.all([...this.#announced].map(({ announcer }) => announcer.stop(withinMs)));
-    this.#closing.abort(new TrackerError('STOPPED', 'the requester was closed'));
+    void this.#scope.close(new TrackerError('STOPPED', 'the requester was closed'));
     this.#link.close();
+  }
+
+  get #isAlone(): boolean {
+    return !this.#link.hasFoundAny && !this.#link.isPromising;
   }
 
   /** `in group 239.255.77.69:6969, by broadcast or by multicast DNS, or at 10.0.0.1:6969, where one was before` */
@@ -203,7 +212,8 @@ export class PeerInfoRequester {
 
   #round(content: AnnouncedContent, events: AnnounceEvents): AnnounceRound {
     let tracker: PeerEndpoint | undefined;
-    const account = new TrackerAccount(new ContentReport(content), async (fields, _patience, signal) => {
+    const report = new ContentReport(content, this.#scope.random);
+    const account = new TrackerAccount(report, async (fields, _patience, signal) => {
       const { answer, from } = await this.#link.announce({ ...fields, content: description(content) }, signal);
       const publication = fields.event === 'started' && content.fallbackPublication;
       if (publication) {
@@ -232,12 +242,13 @@ export class PeerInfoRequester {
 
   /** Learns the other instances of a cluster that was given by one address, so that they can replace it. */
   #learnInstances(): void {
-    const now = performance.now();
+    const now = this.#scope.clock.now();
     if (!this.#link.isByAddress || now - this.#learnedAtMs < LEARN_EVERY_MS) return;
     this.#learnedAtMs = now;
     const learn = async () => this.#link.learn(await (await clusterApi()).listInstances(this.#finder));
-    // If this fails, the next announce tries again. The given address stays known.
-    learn().catch(() => {});
+    // If this fails, a later announce tries again. The given address stays known.
+    const log = (error: Error) => this.#scope.logger.debug(`cannot list the instances: ${error.message}`);
+    this.#scope.spawn(() => learn().catch(log));
   }
 }
 

@@ -2,7 +2,9 @@ import { isIP } from 'node:net';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { Scope } from '../../runtime/scope.ts';
 import { mayTellOf } from '../base/named-by-strangers.ts';
+import { SYSTEM_NETWORK } from './network/machine-network.ts';
 import { addressesOf, type LookUp } from './trackers/tracker-address.ts';
+import { ignoreTrackerError } from './trackers/tracker-error.ts';
 
 /** Maximum number of host names to look up for one link. Further ones are ignored. */
 export const MAX_NAMES = 10;
@@ -19,7 +21,7 @@ export interface PeersOfLink {
 /** Looks up the peers in a magnet link, and separates those that must not be contacted. Ignores unknown names. */
 export async function peersOfLink(
   named: readonly PeerEndpoint[],
-  lookUp?: LookUp,
+  lookUp: LookUp = SYSTEM_NETWORK.lookUp,
   parent = Scope.root(),
 ): Promise<PeersOfLink> {
   const peers: PeerEndpoint[] = [];
@@ -32,7 +34,8 @@ export async function peersOfLink(
   await Promise.all(
     named.map(async (peer) => {
       if (names.has(peer.host) && !wanted.has(peer.host)) return;
-      const addresses = await addressesOf(peer.host, signal, lookUp).catch(() => new Map<never, string>());
+      const addresses = await addressesOf(peer.host, signal, lookUp, scope.clock).catch(ignoreTrackerError);
+      if (!addresses) return;
       const found = [...addresses.values()].map((host) => ({ host, port: peer.port }));
       const allowed = found.filter((each) => mayTellOf(each, undefined));
       peers.push(...allowed);

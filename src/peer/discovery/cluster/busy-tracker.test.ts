@@ -3,7 +3,11 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { testNetwork } from '../../../../test/harness/test-network.ts';
-import { waitFor } from '../../../../test/harness/wait-for.ts';
+import { DEADLINE_MS, waitFor } from '../../../../test/harness/wait-for.ts';
+import { Scope } from '../../../runtime/scope.ts';
+import { SYSTEM_NETWORK } from '../network/machine-network.ts';
+import { HurriedClock } from '../testing/hurried-clock.ts';
+import { TrackerError } from '../trackers/tracker-error.ts';
 import { IDENTITY_TRIES } from './cluster-identity.ts';
 import type { ClusterLookup } from './cluster-sockets.ts';
 import { STRANGER_AFTER_MS } from './own-cluster.ts';
@@ -49,29 +53,32 @@ test('a peer without a cluster takes a busy tracker, and learns its name later',
 /** Starts a search that has already lasted long enough for the peer to warn about another cluster, or to adopt one. */
 async function searchBusyCluster(t: TestContext, lookup: Partial<ClusterLookup>) {
   const limits: AbortController[] = [];
-  t.mock.method(AbortSignal, 'timeout', () => {
+  const httpGet: typeof SYSTEM_NETWORK.httpGet = (url, options) => {
     const limit = new AbortController();
     limits.push(limit);
-    return limit.signal;
-  });
+    const signal = AbortSignal.any([options.signal, limit.signal]);
+    return SYSTEM_NETWORK.httpGet(url, { ...options, signal, timeoutMs: DEADLINE_MS });
+  };
+  const machine = { ...SYSTEM_NETWORK, httpGet };
+  const clock = new HurriedClock();
+  const scope = Scope.root({ clock });
   const { group } = testNetwork();
   const cluster = await openTestCluster(t, { name: 'ours', group });
   cluster.isBusy = true;
   const news: string[] = [];
-  const link = await openLink({ group, interfaces: ['127.0.0.1'], ...lookup }, (event) => {
+  const link = await openLink({ scope, machine, group, interfaces: ['127.0.0.1'], ...lookup }, (event) => {
     if ('cluster' in event) news.push(event.type);
   });
   t.after(() => link.close());
   link.locate(t.signal).catch((error) => assert.equal(error.code, 'STOPPED'));
-  const realNow = performance.now.bind(performance);
-  t.mock.method(performance, 'now', () => realNow() + STRANGER_AFTER_MS);
+  clock.aheadMs = STRANGER_AFTER_MS;
 
   /** Lets the next requests time out, each after the cluster has received it. */
   async function timeOut(requests: number): Promise<void> {
     const open = () => limits.filter(({ signal }) => !signal.aborted);
     for (let done = 0; done < requests; done++) {
       await waitFor('a request', () => open().length > 0 && cluster.questions === limits.length);
-      for (const limit of open()) limit.abort();
+      for (const limit of open()) limit.abort(new TrackerError('NO_ANSWER', 'the request timed out'));
     }
   }
   return { cluster, link, news, timeOut };

@@ -1,7 +1,7 @@
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { isClusterName } from '../../../cluster/cluster-name.ts';
 import { authority } from '../../../net/address.ts';
-import { httpGet } from '../trackers/http-get.ts';
+import type { Network } from '../network/network.ts';
 import { stopped, TrackerError } from '../trackers/tracker-error.ts';
 
 /** Time limit of one request. If it passes, that says nothing about the cluster: either machine may be busy. */
@@ -30,17 +30,26 @@ export interface ClusterIdentity {
  */
 export async function askIdentity(
   { host, port }: PeerEndpoint,
+  { machine, scope }: Network,
   signal: AbortSignal,
 ): Promise<ClusterIdentity | undefined> {
-  const options = { signal, maxBytes: MAX_IDENTITY_BYTES, timeoutMs: IDENTITY_TIMEOUT_MS, follow: refuseRedirect };
+  const options = {
+    scope,
+    signal,
+    maxBytes: MAX_IDENTITY_BYTES,
+    timeoutMs: IDENTITY_TIMEOUT_MS,
+    follow: refuseRedirect,
+  };
   try {
     for (const route of ROUTES) {
-      const { status, body } = await httpGet(`http://${authority(host, port)}${route}`, options);
+      const { status, body } = await machine.httpGet(`http://${authority(host, port)}${route}`, options);
       if (status === 200) return parseIdentity(body);
     }
   } catch (error) {
     if (signal.aborted) throw stopped(signal);
-    if (error instanceof TrackerError && error.code === 'NO_ANSWER') return undefined;
+    if (!(error instanceof TrackerError)) throw error;
+    scope.logger.debug(`cannot learn the cluster of a tracker: ${error.message}`);
+    if (error.code === 'NO_ANSWER') return undefined;
   }
   return {};
 }
@@ -50,11 +59,19 @@ export async function refuseRedirect({ host }: URL): Promise<never> {
   throw new TrackerError('MALFORMED_REPLY', `the server redirects to ${host}, so it is not Swarmkeeper`);
 }
 
-/** Does without zod, which would delay the start of every command. @throws {Error} if the body is not a JSON object */
+/** Does without zod, which would delay the start of every command. @throws {TrackerError} MALFORMED_REPLY */
 function parseIdentity(body: Uint8Array): ClusterIdentity {
-  const { cluster, clusterId, group } = JSON.parse(new TextDecoder().decode(body));
+  const { cluster, clusterId, group } = parseObject(body);
   if (typeof cluster !== 'string' || !isClusterName(cluster)) return {};
   return { name: cluster, id: matching(clusterId, /^[\w-]{1,64}$/), group: matching(group, /^[\d.]{7,15}:\d{1,5}$/) };
+}
+
+function parseObject(body: Uint8Array): Record<string, unknown> {
+  try {
+    return JSON.parse(new TextDecoder().decode(body)) ?? {};
+  } catch (cause) {
+    throw new TrackerError('MALFORMED_REPLY', 'its reply is not JSON', { cause });
+  }
 }
 
 function matching(value: unknown, pattern: RegExp): string | undefined {

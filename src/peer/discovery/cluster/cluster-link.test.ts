@@ -6,7 +6,9 @@ import { test } from 'node:test';
 import { testNetwork } from '../../../../test/harness/test-network.ts';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { Scope } from '../../../runtime/scope.ts';
 import type { AnnounceFields } from '../announcement.ts';
+import { HurriedClock } from '../testing/hurried-clock.ts';
 import { TestUdpTracker } from '../trackers/testing/test-udp-tracker.ts';
 import type { ClusterLink } from './cluster-link.ts';
 import { openLink } from './testing/open-link.ts';
@@ -26,19 +28,20 @@ test('repeats an announce as the same transaction until it is acknowledged', asy
   assert.equal(new Set(master.announces.map(({ transactionId }) => transactionId)).size, 1);
 });
 
-test('asks the master by its address, and the group after a second of silence', async (t) => {
-  await using place = await open(2);
+test('asks the master by its address, and the group after a second of silence', async () => {
+  const clock = new HurriedClock();
+  await using place = await open(2, clock);
   const [master, other] = place.masters;
   place.answering = master;
   await place.link.announce(fields(), NEVER);
   // No time passes, so the master cannot seem silent.
-  t.mock.timers.enable({ apis: ['setTimeout'] });
+  clock.dropsTimers = true;
   await place.drained();
   const before = place.multicasts;
   for (let i = 0; i < 10; i++) await place.link.announce(fields(), NEVER);
   await place.drained();
   assert.equal(place.multicasts, before);
-  t.mock.timers.reset();
+  clock.dropsTimers = false;
   assert.deepEqual(place.link.master, { host: LOOPBACK, port: master.port });
 
   master.manner = () => 'silence';
@@ -98,9 +101,11 @@ test('ends an announce if it is refused or aborted, or the link closes', async (
 
 test('asks instances over both address families without waiting for a name that no longer exists', async () => {
   await using tracker = await TestUdpTracker.open('::1');
+  await using silent = await TestUdpTracker.open();
+  silent.manner = () => 'silence';
   const instances = [
     { host: UNKNOWN_NAME, port: 1 },
-    { host: '127.0.0.2', port: 9 },
+    { host: LOOPBACK, port: silent.port },
     { host: '::1', port: tracker.port },
   ];
   const link = await openLink({ group: testNetwork().group, instances });
@@ -167,14 +172,14 @@ class Scene implements AsyncDisposable {
   }
 }
 
-async function open(count = 1): Promise<Scene> {
+async function open(count = 1, clock = new HurriedClock()): Promise<Scene> {
   const { group } = testNetwork();
   const socket = createSocket({ type: 'udp4', reuseAddr: true });
   socket.bind(group.port, group.host);
   await once(socket, 'listening');
   socket.addMembership(group.host, LOOPBACK);
   const masters = await Promise.all(Array.from({ length: count }, () => TestUdpTracker.open()));
-  return new Scene(await openLink({ group, interfaces: [LOOPBACK] }), masters, socket);
+  return new Scene(await openLink({ group, interfaces: [LOOPBACK], scope: Scope.root({ clock }) }), masters, socket);
 }
 
 function fields(): AnnounceFields {

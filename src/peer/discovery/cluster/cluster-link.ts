@@ -6,8 +6,10 @@ import {
   type TrackerReply,
 } from '../../../bittorrent/bep15.ts';
 import { formatContentQuery } from '../../../bittorrent/content-query.ts';
-import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { isLoopback } from '../../../net/address.ts';
+import type { Timer } from '../../../runtime/clock.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import type { AnnounceAnswer, AnnounceFields } from '../announcement.ts';
 import type { Network } from '../network/network.ts';
 import { ConcurrencyLimit } from '../trackers/concurrency-limit.ts';
@@ -58,30 +60,35 @@ export class ClusterLink {
   readonly #sockets: ClusterSockets;
   readonly #own: OwnCluster;
   readonly #finder: ClusterSearch;
-  readonly #transactions = new UdpTransactions();
+  readonly #transactions: UdpTransactions;
   readonly #limit = new ConcurrencyLimit(MAX_UNANSWERED);
-  readonly #closing = new AbortController();
+  readonly #network: Network;
+  readonly #scope: Scope;
   #master: Candidate | undefined;
   #hasFoundAny = false;
   #searching: Promise<void> | undefined;
   #renewing: Promise<void> | undefined;
-  /** Ends the search for a better cluster, which runs while the peer uses another one than its own, or one on loopback. */
-  #returning: AbortController | undefined;
+  /** Owns the search for a better cluster, which runs while the peer uses another one than its own, or one on loopback. */
+  #returning: Scope | undefined;
   /** Why the current search has not taken a tracker that answered. */
   #objection: string | undefined;
   #unidentified: PeerEndpoint | undefined;
   readonly #memory: TrackerMemory | undefined;
   readonly #onEvent: (event: LinkEvent) => void;
-  #silentSinceMs: number | undefined = performance.now();
-  #outageTimer: NodeJS.Timeout | undefined;
+  #silentSinceMs: number | undefined;
+  #outageTimer: Timer | undefined;
   #outages = 0;
 
   constructor(network: Network, lookup: ClusterLookup, onEvent: (event: LinkEvent) => void = () => {}) {
+    this.#network = network;
+    this.#scope = network.scope.child();
+    this.#silentSinceMs = this.#scope.clock.now();
+    this.#transactions = new UdpTransactions(this.#scope);
     this.#memory = lookup.memory;
     this.#onEvent = onEvent;
     this.#sockets = new ClusterSockets(network, lookup, this.#transactions.receive);
-    this.#own = new OwnCluster(lookup);
-    this.#finder = new ClusterSearch(this.#sockets, this.#transactions, this.#own);
+    this.#own = new OwnCluster(lookup, this.#scope.clock);
+    this.#finder = new ClusterSearch(network, this.#sockets, this.#transactions, this.#own);
   }
 
   /**
@@ -89,7 +96,7 @@ export class ClusterLink {
    * @throws {TrackerError} BAD_INTERFACE or UNREACHABLE if no socket could be opened
    */
   open(): Promise<void> {
-    return this.#sockets.refresh(this.#closing.signal);
+    return this.#sockets.refresh(this.#scope.signal);
   }
 
   /** Tells the user that this peer uses another cluster than its own, or why it ignores one; undefined if neither is so. */
@@ -137,11 +144,11 @@ export class ClusterLink {
    * @throws {TrackerError} STOPPED
    */
   async locate(signal: AbortSignal): Promise<PeerEndpoint> {
-    const either = AbortSignal.any([signal, this.#closing.signal]);
+    const either = AbortSignal.any([signal, this.#scope.signal]);
     for (;;) {
       if (either.aborted) throw stopped(either);
       if (this.#master) return this.#master.endpoint;
-      await withTimeout(Number.POSITIVE_INFINITY, either, this.#search());
+      await withTimeout(this.#scope.clock, Number.POSITIVE_INFINITY, either, this.#search());
     }
   }
 
@@ -178,14 +185,13 @@ export class ClusterLink {
 
   /** Requests in flight fail with STOPPED. */
   close(): void {
-    this.#closing.abort(new TrackerError('STOPPED', 'the connection to the cluster was closed'));
-    clearTimeout(this.#outageTimer);
+    void this.#scope.close(new TrackerError('STOPPED', 'the connection to the cluster was closed'));
     this.#sockets.close();
   }
 
   /** @param tries masters that may ignore the request before it fails */
   #request(action: Action, write: Write, tries: number, signal: AbortSignal): Promise<UdpAnswer<Action>> {
-    const either = AbortSignal.any([signal, this.#closing.signal]);
+    const either = AbortSignal.any([signal, this.#scope.signal]);
     return this.#limit.run(either, async () => {
       const transaction = this.#transactions.begin(action);
       const answered = this.#untilAnswered(transaction, write, tries, either);
@@ -201,16 +207,16 @@ export class ClusterLink {
       if (signal.aborted) throw stopped(signal);
       const master = this.#master;
       if (master === undefined) {
-        const found = await withTimeout(Number.POSITIVE_INFINITY, signal, answer, this.#search());
+        const found = await withTimeout(this.#scope.clock, Number.POSITIVE_INFINITY, signal, answer, this.#search());
         if (found) return found;
-      } else if (performance.now() - master.connectedAtMs >= CONNECTION_ID_MS) {
-        await withTimeout(Number.POSITIVE_INFINITY, signal, this.#renew(master));
+      } else if (this.#scope.clock.now() - master.connectedAtMs >= CONNECTION_ID_MS) {
+        await withTimeout(this.#scope.clock, Number.POSITIVE_INFINITY, signal, this.#renew(master));
       } else {
         const { socket, endpoint, connectionId } = master;
         const asking = { socket, endpoint, signal, ...REPEATS };
         const found = await transaction.ask(write({ connectionId, transactionId }), asking);
         if (found) return found;
-        this.#lost(master);
+        this.#lost(master, 'it does not answer');
         silent++;
       }
     }
@@ -219,43 +225,49 @@ export class ClusterLink {
 
   /** Gets a new connection ID from the master. If it does not reply, or another cluster has taken its address, it is considered gone. */
   #renew(master: Candidate): Promise<void> {
-    this.#renewing ??= this.#connect(master, this.#closing.signal).finally(() => {
-      this.#renewing = undefined;
-    });
+    this.#renewing ??= this.#scope
+      .run((signal) => this.#connect(master, signal))
+      .finally(() => {
+        this.#renewing = undefined;
+      });
     return this.#renewing;
   }
 
   async #connect(master: Candidate, signal: AbortSignal): Promise<void> {
     const asking = { socket: master.socket, endpoint: master.endpoint, signal, ...REPEATS };
     const answer = await this.#transactions.ask('connect', encodeConnectRequest, asking);
-    const connection = answer && connectionOf(answer);
+    const connection = answer && connectionOf(answer, this.#scope.clock.now());
     if (connection) {
       const identity = (await this.#finder.identify(connection, signal)) ?? {};
       const renewed = { ...master, ...connection, identity };
       if (this.#master === master && this.#own.objection(renewed, 0) === undefined) this.#use(renewed);
     }
-    this.#lost(master);
+    this.#lost(master, connection ? 'it is not shown to be of the same cluster' : 'it gave no new connection ID');
   }
 
   /** Searches until an instance is found. */
   #search(): Promise<void> {
-    this.#searching ??= this.#find(this.#closing.signal).finally(() => {
-      this.#searching = undefined;
-    });
+    this.#searching ??= this.#scope
+      .run(() => this.#find())
+      .finally(() => {
+        this.#searching = undefined;
+      });
     return this.#searching;
   }
 
-  async #find(signal: AbortSignal): Promise<void> {
-    this.#returning?.abort();
-    const startedAtMs = performance.now();
+  async #find(): Promise<void> {
+    this.#scope.logger.debug('searching for a tracker');
+    void this.#returning?.close();
+    const startedAtMs = this.#scope.clock.now();
     const told = new Set<string>();
     const accepts = (candidate: Candidate, isPending: boolean) => {
       this.#unidentified = isPending ? candidate.endpoint : undefined;
       // It may belong to the peer's own cluster, so neither warn about it nor adopt it as another one.
       if (isPending) return this.#own.objection(candidate, 0) === undefined;
-      const silentMs = performance.now() - startedAtMs;
+      const silentMs = this.#scope.clock.now() - startedAtMs;
       const message = this.#own.objection(candidate, silentMs);
       if (message === undefined) return true;
+      if (message !== this.#objection) this.#scope.logger.debug(message);
       this.#objection = message;
       if (silentMs < OUTAGE_MS || told.has(message) || told.size >= MAX_IGNORED_TOLD) return false;
       told.add(message);
@@ -263,28 +275,32 @@ export class ClusterLink {
       this.#onEvent({ type: 'cluster ignored', tracker, cluster: identity.name ?? null, message });
       return false;
     };
-    this.#use(await this.#finder.find({ signal, accepts, isFirst: !this.#hasFoundAny }));
+    this.#use(await this.#finder.find({ scope: this.#scope, accepts, isFirst: !this.#hasFoundAny }));
   }
 
   /** Sends all requests to this instance from now on. */
   #use(master: Candidate): void {
     const { endpoint, socket, identity } = master;
-    const silentMs = performance.now() - (this.#silentSinceMs ?? performance.now());
+    const silentMs = this.#silentSinceMs === undefined ? 0 : this.#scope.clock.now() - this.#silentSinceMs;
+    const at = formatEndpoint(endpoint);
+    const isRenewal = this.#master !== undefined && formatEndpoint(this.#master.endpoint) === at;
+    if (!isRenewal) this.#scope.logger.debug(`using the tracker at ${at}, cluster ${identity.name ?? 'unknown'}`);
     this.#master = master;
     this.#hasFoundAny = true;
     this.#objection = undefined;
     this.#unidentified = undefined;
     this.#silentSinceMs = undefined;
-    clearTimeout(this.#outageTimer);
-    this.#returning?.abort();
+    this.#outageTimer?.cancel();
+    void this.#returning?.close();
     const change = this.#own.use(master);
     if (this.#own.adoption === undefined) {
       this.#finder.ownConnection = master;
       if (!staysHere(socket)) this.#memory?.add(endpoint, this.#sockets.isByAddress);
-      if (identity.name === undefined) this.#inBackground(this.#learnName(master));
-      if (this.#own.prefersNetwork && isLoopback(endpoint.host)) this.#inBackground(this.#leaveLoopback(master));
+      if (identity.name === undefined) this.#scope.spawn(() => this.#learnName(master));
+      if (this.#own.prefersNetwork && isLoopback(endpoint.host))
+        this.#searchForBetter((scope) => this.#leaveLoopback(master, scope));
     } else {
-      this.#inBackground(this.#returnFrom(master));
+      this.#searchForBetter((scope) => this.#returnFrom(master, scope));
     }
     if (change) this.#outages++;
     if (silentMs >= OUTAGE_MS) this.#onEvent({ type: 'tracker found', tracker: endpoint, silentMs });
@@ -294,48 +310,45 @@ export class ClusterLink {
   /** Asks the peer's own cluster for its identity, which it was not asked for or did not tell in time. */
   async #learnName({ endpoint }: Candidate): Promise<void> {
     for (let tries = 0; tries < IDENTITY_TRIES; tries++) {
-      const identity = await askIdentity(endpoint, this.#closing.signal);
+      const identity = await askIdentity(endpoint, this.#network, this.#scope.signal);
       if (identity !== undefined) return this.#own.learn(identity);
     }
   }
 
   /** Searches for the peer's own cluster while it uses another one. */
-  async #returnFrom({ endpoint: except }: Candidate): Promise<void> {
-    this.#returning = new AbortController();
-    const signal = AbortSignal.any([this.#closing.signal, this.#returning.signal]);
+  async #returnFrom({ endpoint: except }: Candidate, scope: Scope): Promise<void> {
     const accepts = (each: Candidate) => this.#own.isOwn(each.identity) && this.#own.objection(each, 0) === undefined;
-    const found = await this.#finder.find({ signal, accepts, except });
-    if (!signal.aborted) this.#use(found);
+    const found = await this.#finder.find({ scope, accepts, except });
+    if (!scope.isClosed) this.#use(found);
   }
 
   /** Searches for a cluster that other machines reach too. It becomes the peer's own, as it would for a peer that starts now. */
-  async #leaveLoopback({ endpoint: except }: Candidate): Promise<void> {
-    this.#returning = new AbortController();
-    const signal = AbortSignal.any([this.#closing.signal, this.#returning.signal]);
+  async #leaveLoopback({ endpoint: except }: Candidate, scope: Scope): Promise<void> {
     const accepts = (each: Candidate, isPending: boolean) =>
       !isPending && !isLoopback(each.endpoint.host) && this.#own.mayMoveTo(each);
-    const found = await this.#finder.find({ signal, accepts, except, isFirst: true });
-    if (signal.aborted) return;
+    const found = await this.#finder.find({ scope, accepts, except, isFirst: true });
+    if (scope.isClosed) return;
     const change = this.#own.moveTo(found);
     this.#use(found);
     this.#outages++;
     if (change) this.#onEvent(change);
   }
 
-  #inBackground(work: Promise<void>): void {
-    work.catch((error: unknown) => {
-      if ((error as TrackerError).code !== 'STOPPED') throw error;
-    });
+  #searchForBetter(search: (scope: Scope) => Promise<void>): void {
+    const scope = this.#scope.child();
+    this.#returning = scope;
+    scope.spawn(() => search(scope));
   }
 
-  /** Records that the master did not answer. */
-  #lost(master: Candidate): void {
+  /** Stops using the master, unless it was replaced already. */
+  #lost(master: Candidate, reason: string): void {
     if (this.#master !== master) return;
+    this.#scope.logger.debug(`leaving the tracker at ${formatEndpoint(master.endpoint)}: ${reason}`);
     this.#master = undefined;
     this.#outages++;
-    this.#silentSinceMs = performance.now();
+    this.#silentSinceMs = this.#scope.clock.now();
     const tell = () => this.#onEvent({ type: 'tracker lost', tracker: master.endpoint });
-    clearTimeout(this.#outageTimer);
-    this.#outageTimer = setTimeout(tell, OUTAGE_MS);
+    this.#outageTimer?.cancel();
+    this.#outageTimer = this.#scope.after(OUTAGE_MS, tell);
   }
 }

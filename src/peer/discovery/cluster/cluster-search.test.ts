@@ -1,10 +1,15 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
 import { describe, type TestContext, test } from 'node:test';
 import { testNetwork } from '../../../../test/harness/test-network.ts';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
+import type { Clock } from '../../../runtime/clock.ts';
+import { SYSTEM_CLOCK } from '../../../runtime/clock.ts';
+import { Scope } from '../../../runtime/scope.ts';
+import type { MachineNetwork } from '../network/machine-network.ts';
+import { SYSTEM_NETWORK } from '../network/machine-network.ts';
+import { HurriedClock } from '../testing/hurried-clock.ts';
 import type { LinkEvent } from './cluster-link.ts';
 import type { ClusterLookup } from './cluster-sockets.ts';
 import { STRANGER_AFTER_MS } from './own-cluster.ts';
@@ -14,16 +19,15 @@ import { openTestCluster, type TestCluster } from './testing/test-cluster.ts';
 const NEVER = new AbortController().signal;
 const WAYS = ['multicast', 'broadcast', 'multicast DNS', 'memory'] as const;
 
-// A peer whose user chose no interface uses all of them. These tests must stay on loopback.
+const FAST_CLOCK = new HurriedClock(25);
 const { lo } = os.networkInterfaces();
-os.networkInterfaces = () => ({ lo });
-syncBuiltinESMExports();
-
-// Time passes 25 times as fast. Only the limit for HTTP requests stays real.
-const FASTER = 25;
-const [realNow, realTimeout] = [performance.now.bind(performance), setTimeout];
-performance.now = () => realNow() * FASTER;
-globalThis.setTimeout = ((ring: () => void, ms: number) => realTimeout(ring, ms / FASTER)) as typeof setTimeout;
+const machine: MachineNetwork = {
+  ...SYSTEM_NETWORK,
+  // A peer whose user chose no interface uses all of them. These tests must stay on loopback.
+  interfaces: () => ({ lo }),
+  // The limit for HTTP requests stays in real time.
+  httpGet: (url, options) => SYSTEM_NETWORK.httpGet(url, { ...options, scope: Scope.root() }),
+};
 
 describe('clusters on one port', { concurrency: true }, () => {
   for (const way of WAYS) {
@@ -126,11 +130,10 @@ describe('clusters on one port', { concurrency: true }, () => {
 
 test('a peer recognizes the next master of its cluster by its connection IDs, without HTTP', async (t) => {
   // The ID is accepted for two minutes. At the faster pace, a busy machine could let them pass.
-  const aheadMs = performance.now() - realNow();
-  t.mock.method(performance, 'now', () => realNow() + aheadMs);
+  const clock = { ...FAST_CLOCK, now: SYSTEM_CLOCK.now };
   const { group } = testNetwork();
   const first = await openTestCluster(t, { name: 'ours', group });
-  const peer = await openPeer(t, { group, isChosen: true });
+  const peer = await openPeer(t, { group, isChosen: true }, clock);
   await peer.announce();
   first.isSilent = true;
   const next = await openTestCluster(t, { name: 'ours', group, says: 'nothing' });
@@ -142,18 +145,19 @@ test('a peer recognizes the next master of its cluster by its connection IDs, wi
 async function judgedAfterLong(cluster: TestCluster): Promise<void> {
   const isTaken = () => cluster.told.length > 0;
   await waitFor('a question', () => cluster.questions > 0 || isTaken());
-  const since = performance.now();
-  await waitFor('time to pass', () => performance.now() - since > STRANGER_AFTER_MS);
+  const since = FAST_CLOCK.now();
+  await waitFor('time to pass', () => FAST_CLOCK.now() - since > STRANGER_AFTER_MS);
   // It asks again only after it has judged the answer.
   const before = cluster.questions;
   await waitFor('two more questions', () => cluster.questions > before + 1 || isTaken());
   assert.deepEqual(cluster.told, []);
 }
 
-async function openPeer(t: TestContext, lookup: ClusterLookup) {
+async function openPeer(t: TestContext, lookup: ClusterLookup, clock: Clock = FAST_CLOCK) {
   const events: LinkEvent[] = [];
-  const link = await openLink(lookup, (event) => events.push(event));
-  t.after(() => link.close());
+  const scope = Scope.root({ clock });
+  const link = await openLink({ ...lookup, machine, scope }, (event) => events.push(event));
+  t.after(() => scope.close());
   const fields = { peerId: randomBytes(20), port: 6881, uploaded: 0, downloaded: 0, left: 0 };
   return {
     link,

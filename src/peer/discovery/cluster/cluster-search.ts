@@ -1,6 +1,9 @@
 import { encodeConnectRequest, encodeScrapeRequest } from '../../../bittorrent/bep15.ts';
 import { INFO_HASH_BYTES } from '../../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import type { Clock } from '../../../runtime/clock.ts';
+import type { Scope } from '../../../runtime/scope.ts';
+import type { Network } from '../network/network.ts';
 import type { RequestSocket } from '../network/request-socket.ts';
 import {
   endpointKey,
@@ -45,7 +48,8 @@ export interface Connection {
 export type Candidate = Connection & Responder;
 
 export interface FindOptions {
-  readonly signal: AbortSignal;
+  /** Closing it ends the search. */
+  readonly scope: Scope;
   /**
    * Called for each reply, so several times for a tracker that is not accepted.
    * @param isPending true if its identity is empty only because a request timed out, and a later one may still get it
@@ -64,6 +68,8 @@ type Ways = Record<'group' | 'elsewhere', UdpTransaction<'connect'>>;
 export class ClusterSearch {
   /** The latest connection to the peer's own cluster. */
   ownConnection: Connection | undefined;
+  readonly #network: Network;
+  readonly #clock: Clock;
   readonly #sockets: ClusterSockets;
   readonly #transactions: UdpTransactions;
   readonly #own: OwnCluster;
@@ -71,7 +77,9 @@ export class ClusterSearch {
   /** The trackers that have answered and are not refused so far. */
   readonly #promising = new Set<Connection>();
 
-  constructor(sockets: ClusterSockets, transactions: UdpTransactions, own: OwnCluster) {
+  constructor(network: Network, sockets: ClusterSockets, transactions: UdpTransactions, own: OwnCluster) {
+    this.#network = network;
+    this.#clock = network.scope.clock;
     this.#sockets = sockets;
     this.#transactions = transactions;
     this.#own = own;
@@ -83,9 +91,9 @@ export class ClusterSearch {
   }
 
   /** Searches until a tracker is accepted. @throws {TrackerError} STOPPED */
-  async find({ signal: outer, accepts, except, isFirst = false }: FindOptions): Promise<Candidate> {
-    const ending = new AbortController();
-    const signal = AbortSignal.any([outer, ending.signal]);
+  async find({ scope, accepts, except, isFirst = false }: FindOptions): Promise<Candidate> {
+    const search = scope.child();
+    const { signal } = search;
     const checks = new Map<string, Promise<void>>();
     const accepted: Candidate[] = [];
     const first = Promise.withResolvers<Candidate>();
@@ -101,7 +109,7 @@ export class ClusterSearch {
       first.resolve(candidate);
     };
     const heard = (answer: UdpAnswer<'connect'>, isInGroup: boolean) => {
-      const connection = connectionOf(answer);
+      const connection = connectionOf(answer, this.#clock.now());
       const at = endpointKey(answer.from);
       const key = `${answer.socket.host} ${at} ${isInGroup}`;
       if (!connection || checks.has(key) || checks.size >= MAX_CHECKS || (except && at === endpointKey(except))) return;
@@ -119,11 +127,11 @@ export class ClusterSearch {
     try {
       const found = await Promise.race([first.promise, this.#keepAsking(ways, isFirst, signal)]);
       if (!this.#mayFindBetter(found)) return found;
-      await pause(Math.max(0, found.connectedAtMs + CHOICE_MS - performance.now()), signal);
+      await pause(this.#clock, Math.max(0, found.connectedAtMs + CHOICE_MS - this.#clock.now()), signal);
       await Promise.all(checks.values());
       return accepted.toSorted((a, b) => this.#compare(a, b))[0];
     } finally {
-      ending.abort();
+      void search.close();
       this.#promising.clear();
       if (--this.#searches === 0) this.#sockets.endSearch();
       for (const way of Object.values(ways)) this.#transactions.end(way);
@@ -136,7 +144,7 @@ export class ClusterSearch {
     // The user named this tracker, so its cluster becomes the peer's own, whichever it is.
     if (own === undefined && this.#sockets.isByAddress) return {};
     if (own !== undefined && (await this.#acceptsOwnId(connection, signal))) return own;
-    return await askIdentity(connection.endpoint, signal);
+    return await askIdentity(connection.endpoint, this.#network, signal);
   }
 
   /**
@@ -145,7 +153,7 @@ export class ClusterSearch {
    */
   async #acceptsOwnId({ socket, endpoint }: Connection, signal: AbortSignal): Promise<boolean> {
     const known = this.ownConnection;
-    if (known?.socket !== socket || performance.now() - known.connectedAtMs >= ACCEPTED_MS) return false;
+    if (known?.socket !== socket || this.#clock.now() - known.connectedAtMs >= ACCEPTED_MS) return false;
     const scrape = { connectionId: known.connectionId, infoHashes: [new Uint8Array(INFO_HASH_BYTES)] };
     const encode = (transactionId: number) => encodeScrapeRequest({ ...scrape, transactionId });
     const asking = { socket, endpoint, signal, waitMs: PROOF_MS };
@@ -155,13 +163,13 @@ export class ClusterSearch {
   /** @throws {TrackerError} STOPPED */
   async #keepAsking(ways: Ways, isFirst: boolean, signal: AbortSignal): Promise<never> {
     let widePauseMs = GROUP_ALONE_MS;
-    let wideAtMs = performance.now() + widePauseMs;
-    let rarelyFromMs = isFirst ? performance.now() + RARELY_AFTER_MS : Number.POSITIVE_INFINITY;
+    let wideAtMs = this.#clock.now() + widePauseMs;
+    let rarelyFromMs = isFirst ? this.#clock.now() + RARELY_AFTER_MS : Number.POSITIVE_INFINITY;
     for (let round = 1, everyMs = FIRST_SEARCH_MS; ; round++) {
       const { news } = this.#sockets;
       // Without a network, no socket can be opened. Keep trying until it is back.
-      await this.#sockets.refresh(signal).catch(() => {});
-      const startedAtMs = performance.now();
+      await this.#sockets.refresh(signal).catch((error: Error) => this.#network.scope.logger.debug(error.message));
+      const startedAtMs = this.#clock.now();
       const isRare = startedAtMs >= rarelyFromMs;
       const isWide = startedAtMs >= wideAtMs && !signal.aborted;
       if (isWide) {
@@ -172,7 +180,7 @@ export class ClusterSearch {
         this.#sockets.askByMdns();
       }
       if (!signal.aborted) for (const socket of this.#sockets.all) this.#askOn(socket, ways, isWide);
-      const hasNews = await withTimeout(everyMs, signal, news);
+      const hasNews = await withTimeout(this.#clock, everyMs, signal, news);
       everyMs = hasNews ? FIRST_SEARCH_MS : Math.min(2 * everyMs, isRare ? RARE_SEARCH_MS : LONGEST_SEARCH_MS);
       if (hasNews) rarelyFromMs = Math.max(rarelyFromMs, startedAtMs + RARELY_AFTER_MS);
     }
@@ -215,7 +223,10 @@ function countTimeout(timeouts: Map<string, number>, key: string): number {
 }
 
 /** Returns undefined if the reply gives no connection. */
-export function connectionOf({ reply, from, socket }: UdpAnswer<'connect'>): Connection | undefined {
+export function connectionOf(
+  { reply, from, socket }: UdpAnswer<'connect'>,
+  connectedAtMs: number,
+): Connection | undefined {
   if (reply.action === 'error') return undefined;
-  return { socket, endpoint: from, connectionId: reply.connectionId, connectedAtMs: performance.now() };
+  return { socket, endpoint: from, connectionId: reply.connectionId, connectedAtMs };
 }

@@ -1,14 +1,14 @@
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { groupText, TRACKER_SERVICE } from '../../../bittorrent/tracker-service.ts';
 import { familyOf, isLoopback } from '../../../net/address.ts';
-import { isOwnAddress } from '../../../net/address-kind.ts';
 import { MDNS_GROUP } from '../../../net/discovery/dns-message.ts';
 import { encodeServiceQuery } from '../../../net/discovery/service-discovery.ts';
 import { ServiceResolver } from '../../../net/discovery/service-resolver.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { mayAdvertise } from '../../base/named-by-strangers.ts';
 import type { Network, Sockets } from '../network/network.ts';
 import { ANY_HOST, type OnDatagram, type RequestSocket } from '../network/request-socket.ts';
-import { addressesOf, LOOKUP_TIMEOUT_MS } from '../trackers/tracker-address.ts';
+import { addressesOf } from '../trackers/tracker-address.ts';
 import { TrackerError } from '../trackers/tracker-error.ts';
 import { endpointKey } from '../trackers/udp-transactions.ts';
 
@@ -56,6 +56,7 @@ export interface RememberedTracker extends PeerEndpoint {
 /** Where requests to the cluster go: to the group on each interface, and to the instances whose addresses are known. */
 export class ClusterSockets {
   readonly #network: Network;
+  readonly #scope: Scope;
   readonly #lookup: ClusterLookup;
   /** Undefined if the user named the instances. */
   readonly #toGroup: Sockets<RequestSocket> | undefined;
@@ -73,10 +74,10 @@ export class ClusterSockets {
   #news = Promise.withResolvers<true>();
   /** Whether the search has become wide. Until then, a machine with IPv4 ignores IPv6 instances, which know only IPv6 peers. */
   #isWide = false;
-  #closed = false;
 
   constructor(network: Network, lookup: ClusterLookup, onReply: OnDatagram) {
     this.#network = network;
+    this.#scope = network.scope.child();
     this.#lookup = lookup;
     const onDatagram: OnDatagram = (socket, datagram, from) => {
       if (from.port === MDNS_GROUP.port) this.#hearService(datagram, from.host);
@@ -126,7 +127,7 @@ export class ClusterSockets {
    */
   async refresh(signal: AbortSignal): Promise<void> {
     const failures = await (this.isByAddress ? this.#lookUp(signal) : this.#followInterfaces());
-    if (this.all.length > 0 || this.#closed) return;
+    if (this.all.length > 0 || this.#scope.isClosed) return;
     const [cause] = failures;
     // Each search looks the names up again.
     if (this.isByAddress && this.#failing.size > 0 && this.#lookup.warn) return;
@@ -136,7 +137,7 @@ export class ClusterSockets {
   }
 
   close(): void {
-    this.#closed = true;
+    void this.#scope.close();
     this.endSearch();
     this.#toGroup?.close();
     this.#toInstances.close();
@@ -163,8 +164,8 @@ export class ClusterSockets {
    * group, which come from another address than the one that was asked.
    */
   askByMdns(): void {
-    if (this.#closed) return;
-    this.#mdns ??= this.#network.borrowMdns((datagram, from) => this.#hearService(datagram, from));
+    if (this.#scope.isClosed) return;
+    this.#mdns ??= this.#network.borrowMdns(({ datagram, from }) => this.#hearService(datagram, from));
     this.#mdns.send(encodeServiceQuery(TRACKER_SERVICE));
   }
 
@@ -179,7 +180,7 @@ export class ClusterSockets {
   #hearService(datagram: Uint8Array, from: string): void {
     const ignoresIpv6 = !this.#isWide && this.#toGroup?.values().some((each) => !staysHere(each));
     const group = groupText(this.#lookup.group);
-    this.#services ??= new ServiceResolver(TRACKER_SERVICE, (query) => this.#mdns?.send(query));
+    this.#services ??= new ServiceResolver(TRACKER_SERVICE, (query) => this.#mdns?.send(query), this.#scope.clock);
     for (const { port, text, address: host } of this.#services.hear(datagram, from)) {
       if (!text.includes(group) || (ignoresIpv6 && familyOf(host) === 6)) continue;
       if (!this.#network.isOnLink(host) && !mayAdvertise(host, from)) continue;
@@ -187,7 +188,8 @@ export class ClusterSockets {
       if (this.#advertised.has(key) || this.#advertised.size >= MAX_INSTANCES) continue;
       this.#advertised.add(key);
       this.learn([{ host, port }]);
-      void this.#lookUp(AbortSignal.timeout(LOOKUP_TIMEOUT_MS)).then(() => {
+      this.#scope.spawn(async (signal) => {
+        await this.#lookUp(signal);
         this.#news.resolve(true);
         this.#news = Promise.withResolvers();
       });
@@ -195,9 +197,10 @@ export class ClusterSockets {
   }
 
   async #lookUp(signal: AbortSignal): Promise<readonly Error[]> {
+    const { lookUp } = this.#network.machine;
     const failures: Error[] = [];
     const looked = [...this.#instances.values()].map(async ({ host, port }): Promise<PeerEndpoint[]> => {
-      const addresses = await addressesOf(host, signal).catch((error: Error) => {
+      const addresses = await addressesOf(host, signal, lookUp, this.#scope.clock).catch((error: Error) => {
         if (!signal.aborted) this.#reportFailure(host, error);
         throw error;
       });
@@ -224,8 +227,8 @@ export class ClusterSockets {
   async #followInterfaces(): Promise<readonly Error[]> {
     const failures = [...((await this.#toGroup?.refresh()) ?? [])];
     // An interface without IPv4 has no group. Multicast DNS finds the instances there, and they are asked by address.
-    const hasIpv6Only = failures.some(([host]) => familyOf(host) === 6 && isOwnAddress(host));
-    if (hasIpv6Only) await this.#toInstances.add(ANY_HOST[6]).catch(() => {});
+    const hasIpv6Only = failures.some(([host]) => familyOf(host) === 6 && this.#network.isOwnAddress(host));
+    if (hasIpv6Only) await this.#toInstances.add(ANY_HOST[6]).catch((error) => failures.push([ANY_HOST[6], error]));
     return failures.map(([, error]) => error);
   }
 }

@@ -1,4 +1,5 @@
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import type { Clock } from '../../../runtime/clock.ts';
 import type { ClusterIdentity } from './cluster-identity.ts';
 import type { ClusterLookup } from './cluster-sockets.ts';
 
@@ -31,10 +32,12 @@ export interface ClusterEvent {
 /** Knows which cluster is the peer's own: the one that the user named, or else the first that it used. Decides about all others. */
 export class OwnCluster {
   readonly #lookup: ClusterLookup;
+  readonly #clock: Clock;
   #own: ClusterIdentity | undefined;
   #adopted: { readonly identity: ClusterIdentity; readonly sinceMs: number; readonly message: string } | undefined;
 
-  constructor(lookup: ClusterLookup) {
+  constructor(lookup: ClusterLookup, clock: Clock) {
+    this.#clock = clock;
     this.#lookup = lookup;
     const name = lookup.name ?? lookup.lastCluster?.name;
     if (name !== undefined) this.#own = { name };
@@ -48,7 +51,7 @@ export class OwnCluster {
   /** Tells the user that the peer uses another cluster than its own; undefined if it does not. */
   get adoption(): string | undefined {
     const [own, adopted] = [this.#own, this.#adopted];
-    const isOld = adopted !== undefined && performance.now() - adopted.sinceMs >= REPLACED_AFTER_MS;
+    const isOld = adopted !== undefined && this.#clock.now() - adopted.sinceMs >= REPLACED_AFTER_MS;
     if (own && isOld && kinship(own, adopted.identity) === 'namesake') this.#settle(adopted.identity);
     return this.#adopted?.message;
   }
@@ -61,7 +64,8 @@ export class OwnCluster {
 
   /** Returns whether a peer without a cluster would take this tracker. */
   mayMoveTo(responder: Responder): boolean {
-    return new OwnCluster({ ...this.#lookup, lastCluster: undefined }).objection(responder, 0) === undefined;
+    const newcomer = new OwnCluster({ ...this.#lookup, lastCluster: undefined }, this.#clock);
+    return newcomer.objection(responder, 0) === undefined;
   }
 
   /** Makes the cluster of this tracker the peer's own. Returns the news, unless it was so already. */
@@ -121,7 +125,7 @@ export class OwnCluster {
     if (before && kinship(before.identity, identity) === 'same') return undefined;
     const other = identity.name === own.name ? 'another cluster of that name' : called(identity);
     const message = `this peer's cluster${own.name === undefined ? '' : ` "${own.name}"`} does not answer, so it uses ${other} at ${at} and tells it what is here. It returns when its own answers again`;
-    this.#adopted = { identity, sinceMs: performance.now(), message };
+    this.#adopted = { identity, sinceMs: this.#clock.now(), message };
     return { type: 'cluster adopted', tracker, cluster, message };
   }
 

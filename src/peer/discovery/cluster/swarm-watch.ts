@@ -1,7 +1,7 @@
 import { MAX_SCRAPE_HASHES, type ScrapeEntry } from '../../../bittorrent/bep15.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import type { Announcer } from '../announcer.ts';
 import type { TrackerError } from '../trackers/tracker-error.ts';
-import { pause } from '../trackers/with-timeout.ts';
 import type { ClusterLink } from './cluster-link.ts';
 
 /** A seeder learns of new leechers after this time. One small datagram asks for 74 contents. */
@@ -25,7 +25,7 @@ export interface ObservedSwarm {
 }
 
 /**
- * Asks the cluster every few seconds how many peers the announced contents have, until the signal aborts. Thus a seeder notices
+ * Asks the cluster every few seconds how many peers the announced contents have, until the scope closes. Thus a seeder notices
  * leechers that cannot reach it, and every peer notices an outage between its announces. After an outage, everything is announced
  * again: the tracker that answers then may belong to another cluster, or may have lost its data.
  * @param observed returns further swarms to ask for this time
@@ -33,12 +33,13 @@ export interface ObservedSwarm {
 export async function watchSwarms(
   link: ClusterLink,
   contents: ReadonlySet<WatchedContent>,
-  signal: AbortSignal,
+  scope: Scope,
   observed: () => readonly ObservedSwarm[] = () => [],
 ): Promise<void> {
+  const { signal } = scope;
   let { outages } = link;
   for (let waitMs = WATCH_MS, next = 0; ; ) {
-    await pause(waitMs, signal);
+    await scope.sleep(waitMs);
     waitMs = WATCH_MS;
     const watched = inTurn(contents, next);
     next = (next + watched.length) % Math.max(1, contents.size);
@@ -56,6 +57,7 @@ export async function watchSwarms(
       if (signal.aborted) throw error;
       const { code } = error as TrackerError;
       if (code !== 'NO_ANSWER' && code !== 'REFUSED') throw error;
+      scope.logger.debug(`the tracker does not count swarms: ${code}`);
       waitMs = UNSUPPORTED_MS;
       continue;
     }

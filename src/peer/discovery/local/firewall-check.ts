@@ -2,9 +2,10 @@ import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { isVersionSwarm } from '../../../bittorrent/version-swarm.ts';
 import { isLoopback } from '../../../net/address.ts';
-import { isOwnAddress } from '../../../net/address-kind.ts';
 import type { Heard, MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
+import type { Timer } from '../../../runtime/clock.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import type { ConnectOptions, PeerLink, PeerListener, PeerTransport } from '../../base/transport/peer-transport.ts';
 import { Allowance } from './allowance.ts';
 import { type Blockage, blockageOf, type CheckedEnd } from './blockage.ts';
@@ -25,6 +26,9 @@ const MESSAGES = { burst: 40, perSecond: 1 };
 
 export interface FirewallCheckOptions {
   readonly transport: PeerTransport;
+  /** Closing it ends the checks. Connecting still works. */
+  readonly scope: Scope;
+  readonly isOwnAddress: (host: string) => boolean;
   readonly mdns: MdnsSocket;
   readonly own: OwnContents;
   readonly machine: string;
@@ -35,7 +39,7 @@ export interface FirewallCheckOptions {
 
 interface Watch {
   readonly host: string;
-  timer: NodeJS.Timeout;
+  timer: Timer;
   /** The other peer's latest answer. */
   answer?: NeighbourMessage;
   /** Its machine has refused TCP. Unless the peer answers the check, it has simply ended. */
@@ -54,13 +58,16 @@ export class FirewallCheck implements PeerTransport {
   readonly #heardAtMs = new RecentMap<string, number>(MAX_REMEMBERED);
   /** Peers that the user was told of, and has not been connected to since. */
   readonly #reported = new RecentMap<string, string>(MAX_REMEMBERED);
-  readonly #reports = new Allowance(REPORTS);
-  readonly #messages = new Allowance(MESSAGES);
-  #isClosed = false;
+  readonly #reports: Allowance;
+  readonly #messages: Allowance;
+  readonly #scope: Scope;
 
   constructor(options: FirewallCheckOptions) {
     this.#options = options;
-    options.transport.onAdmitted?.((by) => this.#heardAtMs.set(formatEndpoint(by), performance.now()));
+    this.#scope = options.scope;
+    this.#reports = new Allowance(REPORTS, options.scope.clock);
+    this.#messages = new Allowance(MESSAGES, options.scope.clock);
+    options.transport.onAdmitted?.((by) => this.#heardAtMs.set(formatEndpoint(by), this.#scope.clock.now()));
     options.mdns.on(TOPIC, (heard) => this.#hear(heard));
   }
 
@@ -79,10 +86,8 @@ export class FirewallCheck implements PeerTransport {
     return this.#options.transport.listen(host, port, (link) => onLink(this.#linked(link)));
   }
 
-  close(): void {
-    this.#isClosed = true;
-    for (const key of this.#watched.keys()) this.#unwatch(key);
-  }
+  readonly avoid: NonNullable<PeerTransport['avoid']> = (endpoint, name) =>
+    this.#options.transport.avoid?.(endpoint, name);
 
   #linked(link: PeerLink): PeerLink {
     // An incoming link does not tell the port that its peer listens on.
@@ -94,9 +99,8 @@ export class FirewallCheck implements PeerTransport {
 
   #watch(endpoint: PeerEndpoint, own: OwnContent): void {
     const [key, { host }] = [formatEndpoint(endpoint), endpoint];
-    if (this.#isClosed || this.#watched.has(key) || this.#reported.has(key) || this.#watched.size >= MAX_REMEMBERED)
-      return;
-    if (!this.#options.mdns.reaches(host) || isLoopback(host) || isOwnAddress(host)) return;
+    if (this.#watched.has(key) || this.#reported.has(key) || this.#watched.size >= MAX_REMEMBERED) return;
+    if (!this.#options.mdns.reaches(host) || isLoopback(host) || this.#options.isOwnAddress(host)) return;
     const { downloaded } = own.content.progress();
     const round = (count: number) => {
       const now = own.content.progress();
@@ -109,14 +113,14 @@ export class FirewallCheck implements PeerTransport {
       }
       this.#options.transport.admit?.(endpoint);
       this.#options.mdns.ask(TOPIC, this.#message(endpoint, own, count === ROUNDS - 1));
-      watch.timer = setTimeout(round, ROUND_MS, count + 1).unref();
+      watch.timer = this.#scope.after(ROUND_MS, () => round(count + 1)).unref();
     };
-    const watch: Watch = { host, timer: setTimeout(round, CHECK_AFTER_MS, 0).unref() };
+    const watch: Watch = { host, timer: this.#scope.after(CHECK_AFTER_MS, () => round(0)).unref() };
     this.#watched.set(key, watch);
   }
 
   #unwatch(key: string): void {
-    clearTimeout(this.#watched.get(key)?.timer);
+    this.#watched.get(key)?.timer.cancel();
     this.#watched.delete(key);
   }
 
@@ -125,7 +129,7 @@ export class FirewallCheck implements PeerTransport {
     const own = this.#options.own.get(message?.wants?.[0] ?? '');
     if (message?.port === undefined || !own || message.to !== own.content.port) return;
     // Many machines may use the same port.
-    if (message.at === undefined || !isOwnAddress(message.at)) return;
+    if (message.at === undefined || !this.#options.isOwnAddress(message.at)) return;
     const endpoint = { host, port: message.port };
     if (kind === 'answer') {
       const watch = this.#watched.get(formatEndpoint(endpoint));
@@ -147,7 +151,7 @@ export class FirewallCheck implements PeerTransport {
       machine: this.#options.machine,
       port: content.port,
       hasUtp: this.#options.transport.admit !== undefined,
-      hasHeard: performance.now() - heardAtMs < 2 * ROUNDS * ROUND_MS,
+      hasHeard: this.#scope.clock.now() - heardAtMs < 2 * ROUNDS * ROUND_MS,
     };
   }
 

@@ -1,10 +1,10 @@
-import { randomBytes } from 'node:crypto';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { familyOf, isWildcard } from '../../../net/address.ts';
 import type { Heard } from '../../../net/discovery/mdns-socket.ts';
 import { Quota } from '../../../runtime/quota.ts';
 import type { Network, Sockets } from '../network/network.ts';
 import { ANY_HOST, type RequestSocket } from '../network/request-socket.ts';
+import { ignoreTrackerError, stopped } from '../trackers/tracker-error.ts';
 import { pause, withTimeout } from '../trackers/with-timeout.ts';
 import { Allowance } from './allowance.ts';
 import { NearbyContents } from './nearby-contents.ts';
@@ -43,10 +43,11 @@ export interface NearbyList {
 
 /** Answers other peers' questions for the list. Its port is opened only when a list needs more than one page. */
 export function serveList(network: Network, own: OwnContents, machine: string): void {
-  const { mdns } = network;
+  const { mdns, scope } = network;
+  const { clock } = scope;
   // Only the local network hears it, so nobody elsewhere can have pages sent to a forged address.
-  const token = randomBytes(8).toString('hex');
-  const [answers, pages] = [new Allowance(LIST_ANSWERS), new Allowance(PAGES)];
+  const token = scope.random.bytes(8).toString('hex');
+  const [answers, pages] = [new Allowance(LIST_ANSWERS, clock), new Allowance(PAGES, clock)];
   const sockets = network.unicast((socket, datagram, from) => {
     const { token: given, after } = parseNeighbourMessage(datagram) ?? {};
     if (given !== token || after === undefined || !mdns.reaches(from.host) || !pages.take()) return;
@@ -62,7 +63,7 @@ export function serveList(network: Network, own: OwnContents, machine: string): 
     if (theirs !== undefined) socket?.send(new Uint8Array(1), { host, port: theirs });
     answer(encodeNeighbourMessage({ machine, ...page, ...(socket && { port: socket.port, token }) }));
   };
-  mdns.on(TOPIC, (heard) => heard.kind === 'question' && void answerFirstPage(heard));
+  mdns.on(TOPIC, (heard) => heard.kind === 'question' && scope.spawn(() => answerFirstPage(heard)));
 }
 
 /**
@@ -76,7 +77,8 @@ export async function listNearby(
   signal: AbortSignal,
   hasTracker = () => false,
 ): Promise<NearbyList> {
-  const { mdns } = network;
+  const { mdns, scope } = network;
+  const { clock } = scope;
   const found = new NearbyContents();
   const incomplete: string[] = [];
   /** What waits for a page, by the endpoint that is asked. */
@@ -85,16 +87,16 @@ export async function listNearby(
     const page = parseNeighbourMessage(datagram);
     if (page) waiting.get(formatEndpoint(from))?.(page);
   });
-  const endsAtMs = performance.now() + LONGEST_LIST_MS;
+  const endsAtMs = clock.now() + LONGEST_LIST_MS;
 
   const fetchPage = async (from: PeerEndpoint, token: string, after: string) => {
     const socket = await towards(from.host, sockets, network);
     const reply = Promise.withResolvers<NeighbourMessage>();
     waiting.set(formatEndpoint(from), (page) => page.token === token && page.after === after && reply.resolve(page));
     for (const ms of PAGE_MS) {
-      if (performance.now() > endsAtMs) break;
+      if (clock.now() > endsAtMs) break;
       socket?.send(encodeNeighbourMessage({ token, after }), from);
-      const page = await withTimeout(ms, signal, reply.promise);
+      const page = await withTimeout(clock, ms, signal, reply.promise);
       if (page) return page;
     }
     return undefined;
@@ -114,31 +116,32 @@ export async function listNearby(
 
   /** By sender. */
   const lists = new Map<string, Promise<unknown>>();
-  const quota = new Quota(LISTED_PEERS);
+  const quota = new Quota(LISTED_PEERS, clock);
   const [ipv4, ipv6] = await Promise.all(Object.values(ANY_HOST).map((host) => towards(host, sockets, network)));
   await mdns.ready;
   const stopListening = mdns.on(TOPIC, ({ kind, data, host, sender }) => {
     const first = kind === 'answer' && !lists.has(sender) ? parseNeighbourMessage(data) : undefined;
     if (!first || !quota.take(host)) return;
     // It fails only if the signal aborts, which is reported below.
-    const fetched = fetchList(host, first).catch(() => {});
+    const fetched = fetchList(host, first).catch(ignoreTrackerError);
     lists.set(sender, fetched);
   });
   const ports = { port: ipv4?.port, port6: ipv6?.port };
   const ask = () =>
     mdns.ask(TOPIC, encodeNeighbourMessage({ ...ports, ...addressed(roll.toCall(lists), lists.keys()) }));
-  const timers = ASK_AT_MS.slice(1).map((ms) => setTimeout(ask, ms));
+  const asking = scope.child();
+  for (const ms of ASK_AT_MS.slice(1)) asking.after(ms, ask);
   const stop = () => {
-    for (const timer of timers) clearTimeout(timer);
+    void asking.close();
     stopListening();
   };
   try {
     ask();
-    await pause(LISTEN_MS, signal);
+    await pause(clock, LISTEN_MS, signal);
     await roll.waitFor({ answered: lists, ageMs: LISTEN_MS, isForAll: true, needsOnlyMembers: hasTracker }, signal);
     stop();
     await Promise.all(lists.values());
-    await pause(0, signal);
+    if (signal.aborted) throw stopped(signal);
     return { found, incomplete, isAnswered: lists.size > 0 };
   } finally {
     stop();
@@ -147,8 +150,9 @@ export async function listNearby(
 }
 
 /** Returns the socket for the family of an address; undefined if the peer cannot use that family. */
-async function towards(address: string, sockets: Sockets<RequestSocket>, { settings }: Network) {
+async function towards(address: string, sockets: Sockets<RequestSocket>, { settings, scope }: Network) {
   const [family, given] = [familyOf(address)!, settings.host ?? ANY_HOST[6]];
   const host = isWildcard(given) ? ANY_HOST[family] : given;
-  return familyOf(host) === family ? await sockets.add(host).catch(() => undefined) : undefined;
+  if (familyOf(host) !== family) return undefined;
+  return await sockets.add(host).catch((error: Error) => void scope.logger.debug(error.message));
 }

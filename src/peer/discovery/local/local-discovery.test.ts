@@ -22,13 +22,13 @@ async function place() {
     host: LOOPBACK,
     onDatagram,
   });
-  const opened: (LocalDiscovery | Network)[] = [];
+  const opened: Network[] = [];
   return {
     heard,
     open() {
       const network = new Network({ group, interfaces: [LOOPBACK] });
-      const discovery = new LocalDiscovery(network, [group]);
-      opened.push(discovery, network);
+      const discovery = new LocalDiscovery(network, network.scope, [group]);
+      opened.push(network);
       return discovery;
     },
     say: (announce: LocalAnnounce) => socket.send(encodeLocalAnnounce(announce, group)),

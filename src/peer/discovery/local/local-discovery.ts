@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto';
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import {
   encodeLocalAnnounce,
@@ -10,6 +9,7 @@ import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { familyOf } from '../../../net/address.ts';
 import type { MulticastSocket } from '../../../net/discovery/multicast-socket.ts';
 import { Quota } from '../../../runtime/quota.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import type { AnnouncedContent, AnnounceEvents } from '../announcement.ts';
 import type { Network, Sockets } from '../network/network.ts';
 import { Allowance } from './allowance.ts';
@@ -44,18 +44,22 @@ interface Local {
  */
 export class LocalDiscovery {
   readonly #network: Network;
-  readonly #cookie = randomBytes(8).toString('hex');
+  readonly #scope: Scope;
+  readonly #cookie: string;
   /** By sha1. */
   readonly #contents = new Map<string, Local>();
-  readonly #allowance = new Allowance(DATAGRAMS);
-  readonly #heard = new Quota(HEARD);
-  readonly #timer = setInterval(() => this.#send(), TICK_MS).unref();
+  readonly #allowance: Allowance;
+  readonly #heard: Quota;
   readonly #groups: readonly { readonly group: PeerEndpoint; readonly sockets: Sockets<MulticastSocket> }[];
   readonly #opened: Promise<unknown>;
 
   /** @param groups for tests */
-  constructor(network: Network, groups: readonly PeerEndpoint[] = [IPV4_GROUP, IPV6_GROUP]) {
+  constructor(network: Network, scope: Scope, groups: readonly PeerEndpoint[] = [IPV4_GROUP, IPV6_GROUP]) {
     this.#network = network;
+    this.#scope = scope;
+    this.#cookie = scope.random.bytes(8).toString('hex');
+    this.#allowance = new Allowance(DATAGRAMS, scope.clock);
+    this.#heard = new Quota(HEARD, scope.clock);
     this.#groups = groups.map((group) => {
       const hosts = () =>
         network.interfaces.listening.flatMap(({ address }) =>
@@ -64,7 +68,9 @@ export class LocalDiscovery {
       return { group, sockets: network.joinGroup(group, (...heard) => this.#hear(...heard), hosts) };
     });
     this.#opened = this.#open();
-    network.onMoved(() => void this.#moved());
+    network.onMoved(() => scope.spawn(() => this.#moved()));
+    scope.every(TICK_MS, () => this.#send()).unref();
+    for (const { sockets } of this.#groups) scope.defer(() => sockets.close());
   }
 
   /** Announces the content until `remove`, unless it is private (BEP 27). */
@@ -77,12 +83,6 @@ export class LocalDiscovery {
 
   remove(sha1: string): void {
     this.#contents.delete(sha1);
-  }
-
-  /** Can be called twice. */
-  close(): void {
-    clearInterval(this.#timer);
-    this.#contents.clear();
   }
 
   /** Some interfaces have no multicast. Then the others and the trackers must do. */
@@ -100,7 +100,7 @@ export class LocalDiscovery {
 
   /** Sends what is due, as far as the limit allows. */
   #send(): void {
-    const now = performance.now();
+    const now = this.#scope.clock.now();
     // With many contents the allowance is always used up, so they are looked through only once for each datagram.
     if (this.#allowance.left < 1 || this.#groups.every(({ sockets }) => sockets.values().length === 0)) return;
     const due = [...this.#contents.values()]

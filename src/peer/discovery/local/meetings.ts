@@ -1,6 +1,7 @@
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { Heard, MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { Allowance } from './allowance.ts';
 import { encodeNeighbourMessage, MAX_HASHES, parseNeighbourMessage } from './neighbour-messages.ts';
 import type { OwnContent, OwnContents } from './own-contents.ts';
@@ -42,19 +43,22 @@ export class Meetings {
   readonly #urgent = new Map<OwnContent, number>();
   readonly #hungry = new Set<OwnContent>();
   readonly #complete = new Set<OwnContent>();
-  readonly #slowQuestions = new Allowance(SLOW_QUESTIONS);
-  readonly #answers = new Allowance(ANSWERS);
+  readonly #scope: Scope;
+  readonly #slowQuestions: Allowance;
+  readonly #answers: Allowance;
   /** By endpoint, oldest first. Idle contents have no entry. */
   readonly #met = new Map<OwnContent, Map<string, Met>>();
   /** The number of connections with each address. It is forgotten together with `#met`. */
   readonly #links = new RecentMap<string, number>(MAX_LINKED_HOSTS);
-  #metSinceMs = performance.now();
-  readonly #timers = new Set<NodeJS.Timeout>();
+  #metSinceMs: number;
   #isGathering = false;
   #isWaitingForAllowance = false;
-  #isClosed = false;
 
-  constructor(mdns: MdnsSocket, own: OwnContents, admit: (endpoint: PeerEndpoint) => void) {
+  constructor(mdns: MdnsSocket, own: OwnContents, admit: (endpoint: PeerEndpoint) => void, scope: Scope) {
+    this.#scope = scope;
+    this.#slowQuestions = new Allowance(SLOW_QUESTIONS, scope.clock);
+    this.#answers = new Allowance(ANSWERS, scope.clock);
+    this.#metSinceMs = scope.clock.now();
     this.#mdns = mdns;
     this.#own = own;
     this.#admit = admit;
@@ -87,13 +91,8 @@ export class Meetings {
     for (const each of [this.#urgent, this.#hungry, this.#complete, this.#met]) each.delete(own);
   }
 
-  close(): void {
-    this.#isClosed = true;
-    for (const timer of this.#timers) clearTimeout(timer);
-  }
-
   #send(): void {
-    if (this.#isGathering || this.#isClosed) return;
+    if (this.#isGathering || this.#scope.isClosed) return;
     if (!this.#askUrgently() && !this.#askSlowly()) return;
     this.#isGathering = true;
     this.#after(GATHER_MS, () => {
@@ -198,8 +197,8 @@ export class Meetings {
   }
 
   #forgetOld(): void {
-    if (performance.now() - this.#metSinceMs <= FORGET_MS) return;
-    this.#metSinceMs = performance.now();
+    if (this.#scope.clock.now() - this.#metSinceMs <= FORGET_MS) return;
+    this.#metSinceMs = this.#scope.clock.now();
     this.#met.clear();
     this.#links.clear();
   }
@@ -209,11 +208,7 @@ export class Meetings {
   }
 
   #after(ms: number, then: () => void): void {
-    const timer = setTimeout(() => {
-      this.#timers.delete(timer);
-      then();
-    }, ms).unref();
-    this.#timers.add(timer);
+    this.#scope.after(ms, then).unref();
   }
 }
 

@@ -1,6 +1,7 @@
 import type { Heard, MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
 import { Quota } from '../../../runtime/quota.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import type { NameMatch } from '../cluster/find-content.ts';
 import { Allowance } from './allowance.ts';
 import { NearbyContents } from './nearby-contents.ts';
@@ -43,12 +44,16 @@ export class Names {
   readonly #own: OwnContents;
   readonly #machine: string;
   readonly #roll: Roll;
-  readonly #allowance = new Allowance(NAME_ANSWERS);
-  readonly #denials = new Allowance(DENIALS);
+  readonly #scope: Scope;
+  readonly #allowance: Allowance;
+  readonly #denials: Allowance;
   /** By name. */
   readonly #deniedAtMs = new RecentMap<string, number>(DENIALS.burst);
 
-  constructor(mdns: MdnsSocket, own: OwnContents, machine: string, roll: Roll) {
+  constructor(mdns: MdnsSocket, own: OwnContents, machine: string, roll: Roll, scope: Scope) {
+    this.#scope = scope;
+    this.#allowance = new Allowance(NAME_ANSWERS, scope.clock);
+    this.#denials = new Allowance(DENIALS, scope.clock);
     this.#roll = roll;
     this.#mdns = mdns;
     this.#own = own;
@@ -64,7 +69,7 @@ export class Names {
     const found = new NearbyContents();
     found.add({ machine: this.#machine, host: undefined }, [...this.#own.named(name)].filter(counts));
     // A peer that had nothing is not among the holders, so it answers again once it has.
-    const [answered, holders, quota] = [new Set<string>(), new Set<string>(), new Quota(ANSWERING)];
+    const [answered, holders, quota] = [new Set<string>(), new Set<string>(), new Quota(ANSWERING, this.#scope.clock)];
     const stopListening = this.#mdns.on(TOPIC, ({ kind, data, host, sender }) => {
       const answer = kind === 'answer' && !holders.has(sender) ? parseNeighbourMessage(data) : undefined;
       if (answer?.name !== name || (!answered.has(sender) && !quota.take(host))) return;
@@ -81,15 +86,12 @@ export class Names {
       this.#mdns.ask(TOPIC, encodeNeighbourMessage({ name, ...addressed(called, holders) }));
     let [isHearingAll, askedAtMs] = [false, 0];
     const askAgain = () => ask(isHearingAll || !search.hasPublisher ? this.#roll.toCall(answered) : []);
-    let timers: NodeJS.Timeout[] | undefined = [];
-    const quiet = () => {
-      for (const timer of timers ?? []) clearTimeout(timer);
-      timers = undefined;
-    };
+    const asking = this.#scope.child();
+    const quiet = () => void asking.close();
     const asked = this.#mdns.ready.then(() => {
-      askedAtMs = performance.now();
-      if (timers) ask([]);
-      timers &&= [...ASK_AT_MS.slice(1), ...ASK_LATE_AT_MS].map((ms) => setTimeout(askAgain, ms));
+      askedAtMs = this.#scope.clock.now();
+      if (!asking.isClosed) ask([]);
+      for (const ms of [...ASK_AT_MS.slice(1), ...ASK_LATE_AT_MS]) asking.after(ms, askAgain);
     });
     const end = () => {
       quiet();
@@ -97,11 +99,16 @@ export class Names {
     };
     const hearAll = (isDecided: () => boolean, signal: AbortSignal) => {
       isHearingAll = true;
-      const [ageMs, needsOnlyMembers] = [performance.now() - askedAtMs, () => shared().length > 0];
+      const [ageMs, needsOnlyMembers] = [this.#scope.clock.now() - askedAtMs, () => shared().length > 0];
       return this.#roll.waitFor({ answered, ageMs, isForAll: false, needsOnlyMembers, isDecided }, signal);
     };
     const search = {
-      ...{ found, hasMore: false, asked, hearAll, quiet, end },
+      found,
+      hasMore: false,
+      asked,
+      hearAll,
+      quiet,
+      end,
       get hasPublisher() {
         return shared().some((each) => comparable(each.name!) === name);
       },
@@ -121,8 +128,8 @@ export class Names {
 
   #mayDeny(name: string): boolean {
     const deniedAtMs = this.#deniedAtMs.get(name) ?? Number.NEGATIVE_INFINITY;
-    if (performance.now() - deniedAtMs < ANSWER_GAP_MS || !this.#denials.take()) return false;
-    this.#deniedAtMs.set(name, performance.now());
+    if (this.#scope.clock.now() - deniedAtMs < ANSWER_GAP_MS || !this.#denials.take()) return false;
+    this.#deniedAtMs.set(name, this.#scope.clock.now());
     return true;
   }
 }

@@ -41,11 +41,11 @@ test('a download without a useful peer learns of its neighbour again each time t
   const network = new TestNetwork(t);
   const sharer = network.machine();
   sharer.add('film');
-  await network.pass(2 * MINUTE_MS, MINUTE_MS);
+  await network.pass(2 * MINUTE_MS);
   const { peers, announcing } = network.machine().add('film', WANTED);
   // The two forget each other at different times.
   for (let minute = 0; minute < 15; minute++) {
-    await network.pass(MINUTE_MS, MINUTE_MS);
+    await network.pass(MINUTE_MS);
     peers.clear();
     announcing.morePeers();
     await network.pass(0);
@@ -90,7 +90,7 @@ test('a further machine is met after others have run many commands', async (t) =
   const [sharer, late] = times(2, () => network.machine());
   const { peers } = sharer.add('film');
   const wants = [sha1Of('film')];
-  for (const { mdns } of times(MAX_MET / 10, () => network.machine())) {
+  for (const { mdns } of times(MAX_MET / 10, () => network.bareMachine())) {
     for (let port = 1; port <= 10; port++) mdns.ask('sha1', encodeNeighbourMessage({ port, wants }));
   }
   await network.pass(0);
@@ -109,14 +109,18 @@ for (const [others, connects] of [
     const machines = { publisher: network.machine(), follower: network.machine() };
     const { publisher, follower } = machines;
     const { peers } = follower.add('lesson', WANTED);
-    const start = async (from: typeof publisher, port: number) => {
+    const start = async (from: Pick<typeof publisher, 'mdns'>, port: number) => {
       from.mdns.ask('sha1', encodeNeighbourMessage({ port, has: [sha1Of('lesson')] }));
       await network.pass(50);
     };
     const [callee, host] = connects === 'follower' ? [publisher, '192.0.2.1'] : [follower, '192.0.2.2'];
     const listener = await callee.neighbours.transport.listen(host, 1, (link) => link.close());
     t.after(() => listener.close());
-    for (const other of times(others, () => network.machine())) await start(other, 1);
+    for (let i = 0; i < others; i++) {
+      const other = network.bareMachine();
+      await start(other, 1);
+      other.close();
+    }
     const restarts = 3 * MAX_MET_OF_HOST;
     for (let port = 1; port <= restarts; port++) {
       await start(publisher, port);
@@ -153,13 +157,13 @@ test('thirty peers with a thousand contents each do not flood the network', asyn
   const peers = times(30, () => network.machine());
   const start = await packetsOf('start, two minutes', () => {
     for (const [p, { add }] of peers.entries()) times(1_000, (i) => add(`${p}-${i}.iso`));
-    return network.pass(2 * MINUTE_MS, 250);
+    return network.pass(2 * MINUTE_MS);
   });
   assert.ok(start <= 30 * (25 + 10));
-  assert.equal(await packetsOf('an idle hour', () => network.pass(60 * MINUTE_MS, MINUTE_MS)), 0);
+  assert.equal(await packetsOf('an idle hour', () => network.skip(60 * MINUTE_MS)), 0);
 
   const asker = network.machine();
-  assert.ok((await packetsOf('a new peer', () => network.pass(5_000, 1))) <= 15);
+  assert.ok((await packetsOf('a new peer', () => network.pass(5_000))) <= 15);
   const get = await packetsOf('get NAME', async () => {
     const search = asker.neighbours.names.search('7-123.iso', () => {});
     await network.pass(200);
@@ -181,7 +185,7 @@ test('thirty peers with a thousand contents each do not flood the network', asyn
   const waiting = await packetsOf('the same, each further minute', async () => {
     for (let round = 0; round < 2; round++) {
       for (const { announcing } of hungry) announcing.morePeers();
-      await network.pass(MINUTE_MS / 2, 1_000);
+      await network.pass(MINUTE_MS / 2);
     }
   });
   // Nobody answers twice, so this is only the questions.

@@ -1,6 +1,6 @@
-import { hostname } from 'node:os';
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import type { PeerTransport } from '../../base/transport/peer-transport.ts';
 import type { AnnouncedContent, AnnounceEvents, Announcing } from '../announcement.ts';
 import type { Network } from '../network/network.ts';
@@ -16,8 +16,6 @@ import { Roll } from './roll.ts';
 export interface NeighbourhoodOptions {
   readonly network: Network;
   readonly transport: PeerTransport;
-  /** The name under which others see this peer's contents. Default: the host name. */
-  readonly machine?: string;
   /** For tests: the groups of BEP 14. */
   readonly groups?: readonly PeerEndpoint[];
   readonly onBlockage: (blockage: Blockage) => void;
@@ -29,6 +27,7 @@ export class Neighbourhood {
   /** Close it last: a peer that has left it must not answer any more. */
   readonly roll: Roll;
   readonly #options: NeighbourhoodOptions;
+  readonly #scope: Scope;
   readonly #machine: string;
   readonly #own = new OwnContents();
   readonly #meetings: Meetings;
@@ -36,18 +35,22 @@ export class Neighbourhood {
   readonly #otherClients: LocalDiscovery;
 
   constructor(options: NeighbourhoodOptions) {
-    const { network, transport, machine = hostname(), onBlockage: report } = options;
-    const [{ mdns }, own] = [network, this.#own];
+    const { network, transport, onBlockage: report } = options;
+    const { mdns, isOwnAddress } = network;
+    const machine = network.machine.hostname();
+    const own = this.#own;
+    const scope = network.scope.child();
+    this.#scope = scope;
     this.#machine = machine;
     this.#options = options;
     this.roll = new Roll(mdns);
     network.onMoved(() => this.roll.begin());
-    this.names = new Names(mdns, own, machine, this.roll);
-    this.#meetings = new Meetings(mdns, own, (endpoint) => this.admit(endpoint));
+    this.names = new Names(mdns, own, machine, this.roll, scope);
+    this.#meetings = new Meetings(mdns, own, (endpoint) => this.admit(endpoint), scope);
     serveList(network, own, machine);
     const linked = (host: string) => this.#meetings.linked(host);
-    this.#check = new FirewallCheck({ transport, mdns, own, machine, report, linked });
-    this.#otherClients = new LocalDiscovery(network, options.groups);
+    this.#check = new FirewallCheck({ transport, mdns, own, machine, report, linked, isOwnAddress, scope });
+    this.#otherClients = new LocalDiscovery(network, scope, options.groups);
   }
 
   /** The transport of the options. Connecting through this one lets the peer explain a firewall. */
@@ -90,7 +93,7 @@ export class Neighbourhood {
 
   /** Can be called twice. */
   close(): void {
-    for (const part of [this.#meetings, this.#check, this.#otherClients]) part.close();
+    void this.#scope.close();
   }
 
   readonly #remove = (own: OwnContent) => {

@@ -4,16 +4,18 @@ import { testVersion } from '../../base/versions/testing/test-versions.ts';
 import { encodeVersion } from '../../base/versions/version.ts';
 import { COLLECT_MS, Directory } from '../directory.ts';
 import type { PeerInfoRequester } from '../peer-info-requester.ts';
+import { TrackerError } from '../trackers/tracker-error.ts';
 import { LISTEN_MS } from './lists.ts';
 import { encodeNeighbourMessage } from './neighbour-messages.ts';
 import { ALONE_MS, GONE_MS, MAX_ROLL } from './roll.ts';
-import { STEP_MS, sha1Of, TestNetwork } from './testing/test-network.ts';
+import { sha1Of, TestNetwork } from './testing/test-network.ts';
 
 type Machine = ReturnType<TestNetwork['machine']>;
 
-/** A list ends with a pause of no length, which takes one step of the test's clock. */
-const LIST_MS = LISTEN_MS + STEP_MS;
-const NO_CLUSTER = { answersNow: async () => false, named: () => Promise.reject(new Error('no tracker')) };
+const NO_CLUSTER = {
+  answersNow: async () => false,
+  named: () => Promise.reject(new TrackerError('NO_TRACKER', 'no tracker')),
+};
 const [PUBLISHER, OLD_COPY, NEW_COPY, ASKER] = [1, 2, 3, 4].map((i) => `192.0.2.${i}`);
 
 /** @param wireless addresses whose multicast takes 300 ms each way, and loses a tenth */
@@ -36,10 +38,15 @@ function open(t: TestContext, wireless: readonly string[] = []) {
   };
   /** Runs a new peer for one question, as a command does. */
   const ask = async <Result>(question: (directory: Directory) => Promise<Result>) => {
-    const [asker, startedMs] = [network.machine(ASKER), Date.now()];
-    const directory = new Directory(NO_CLUSTER as unknown as PeerInfoRequester, asker.neighbours, () => {});
+    const [asker, startedMs] = [network.machine(ASKER), network.clock.now()];
+    const directory = new Directory(
+      NO_CLUSTER as unknown as PeerInfoRequester,
+      asker.neighbours,
+      () => {},
+      asker.network,
+    );
     const result = await network.until(question(directory));
-    const ms = Date.now() - startedMs;
+    const ms = network.clock.now() - startedMs;
     directory.close();
     await stop(asker);
     await network.pass(500);
@@ -88,12 +95,12 @@ test('on cables nothing waits longer, even without the publisher, and a crash de
   const times = async () => [(await find()).ms, (await list()).ms];
   give(publisher, 1, 1);
   give(copy, 1);
-  assert.deepEqual(await times(), [COLLECT_MS, LIST_MS]);
+  assert.deepEqual(await times(), [COLLECT_MS, LISTEN_MS]);
   await stop(publisher);
-  assert.deepEqual(await times(), [COLLECT_MS, LIST_MS]);
+  assert.deepEqual(await times(), [COLLECT_MS, LISTEN_MS]);
   idle.mdns.close();
-  assert.deepEqual(await times(), [GONE_MS, LIST_MS]);
-  assert.deepEqual(await times(), [COLLECT_MS, LIST_MS]);
+  assert.deepEqual(await times(), [GONE_MS, LISTEN_MS]);
+  assert.deepEqual(await times(), [COLLECT_MS, LISTEN_MS]);
 });
 
 test('a machine in two networks makes nobody wait for the peers of the other', async (t) => {
@@ -102,7 +109,7 @@ test('a machine in two networks makes nobody wait for the peers of the other', a
   await start('198.51.100.1');
   const both = await start(NEW_COPY, '198.51.100.2');
   for (let run = 0; run < 3; run++) {
-    assert.deepEqual([(await find()).ms, (await list()).ms], [COLLECT_MS, LIST_MS]);
+    assert.deepEqual([(await find()).ms, (await list()).ms], [COLLECT_MS, LISTEN_MS]);
     assert.equal(both.neighbours.roll.size, 2, 'it still waits for both networks itself');
     await stop(await start('198.51.100.3'));
     await network.pass(500);
@@ -118,17 +125,17 @@ test('most peers of a large wireless network leave it to others to answer a newc
   network.holds = () => 300;
   const before = network.multicasts;
   const { roll } = network.machine(ASKER).neighbours;
-  await network.pass(700, 10);
+  await network.pass(2 * 300 + 1);
   assert.equal(roll.size, PEERS);
-  await network.pass(3_000, 10);
+  await network.pass(3_000);
   assert.ok(network.multicasts - before < 1.5 * PEERS, `${network.multicasts - before} datagrams`);
 });
 
 test('an idle peer counts as an answer', async (t) => {
   const { start, list } = open(t);
-  assert.deepEqual(await list(), { names: [], isAnswered: false, ms: ALONE_MS + STEP_MS });
+  assert.deepEqual(await list(), { names: [], isAnswered: false, ms: ALONE_MS });
   await start(PUBLISHER);
-  assert.deepEqual(await list(), { names: [], isAnswered: true, ms: LIST_MS });
+  assert.deepEqual(await list(), { names: [], isAnswered: true, ms: LISTEN_MS });
 });
 
 test('a peer that does not know the roll is waited for too, although it started first', async (t) => {

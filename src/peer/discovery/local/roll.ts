@@ -3,7 +3,9 @@
 // waits for exactly these peers, and asks them again until they have answered.
 
 import type { Heard, MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
+import type { Timer } from '../../../runtime/clock.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { pause } from '../trackers/with-timeout.ts';
 import { encodeNeighbourMessage, MAX_KNOWN, parseNeighbourMessage } from './neighbour-messages.ts';
 
@@ -18,8 +20,8 @@ export const ALONE_MS = 1_500;
 /** The first peer then asks for the list at these times, to hear of peers that do not know the roll. */
 const FIND_OLDER_AT_MS = [1_500, 1_800, 2_100];
 /**
- * Each peer waits a random part of this time for every peer that it knows, so that one answer can stand for all (RFC 6762, section 7.4).
- * The first answer is equally prompt in a large network, and few others are sent while an access point holds it.
+ * Members answer one after the other at this interval, so that one answer can stand for all (RFC 6762, section 7.4).
+ * Few others are sent while an access point holds the first. With random waits, all of them could be late.
  */
 const SPREAD_MS = 20;
 /** Every peer hears every answer, so one is enough for all that ask within this time. */
@@ -63,18 +65,20 @@ export class Roll {
   /** Only its own word brings such a peer back, because others may not know yet that it has left. */
   readonly #gone = new RecentMap<string, true>(MAX_GONE);
   readonly #stops: (() => void)[];
-  #calls: NodeJS.Timeout[] = [];
+  readonly #scope: Scope;
+  /** Owns the timers of the latest call. */
+  #calling: Scope | undefined;
   /** The cards on which an answer is due. */
   readonly #owed = new Set<string>();
-  #answering: NodeJS.Timeout | undefined;
+  #answering: Timer | undefined;
   #answeredAtMs = Number.NEGATIVE_INFINITY;
   /** True once the roll is whole. Only then does this peer answer, so that two newcomers do not take each other for everybody. */
   #isWhole = false;
-  #isClosed = false;
 
   /** @param isMember false for a program that only asks, and answers no search */
   constructor(mdns: MdnsSocket, isMember = true) {
     this.#mdns = mdns;
+    this.#scope = mdns.scope.child();
     this.#isMember = isMember;
     this.#stops = [
       mdns.on(TOPIC, (heard) => this.#hear(heard)),
@@ -108,23 +112,26 @@ export class Roll {
     // Counted, because the answers of a time in which this process stood still are not read yet.
     for (let waitedMs = ageMs; waitedMs < GONE_MS; waitedMs += LOOK_MS) {
       if (isDecided?.() || (missing('member').length === 0 && hasOthers())) return;
-      await pause(LOOK_MS, signal);
+      await pause(this.#scope.clock, LOOK_MS, signal);
     }
-    this.#tellGone([...missing('member'), ...(isForAll ? missing('older') : [])]);
+    const silent = [...missing('member'), ...(isForAll ? missing('older') : [])];
+    if (silent.length > 0) this.#scope.logger.debug(`${silent.length} neighbours did not answer, and count as gone`);
+    this.#tellGone(silent);
   }
 
   /** Tells the others that this peer is leaving, so that no search waits for it. Can be called twice. */
   close(): void {
-    if (this.#isClosed) return;
-    this.#isClosed = true;
+    if (this.#scope.isClosed) return;
+    void this.#scope.close();
     for (const stop of this.#stops) stop();
-    for (const timer of [...this.#calls, this.#answering]) clearTimeout(timer);
     if (this.#isMember) this.#tellGone([this.#mdns.sender]);
   }
 
   #call(): void {
-    if (this.#isClosed) return;
-    for (const timer of this.#calls) clearTimeout(timer);
+    if (this.#scope.isClosed) return;
+    void this.#calling?.close();
+    const calling = this.#scope.child();
+    this.#calling = calling;
     const call = () => {
       if (!this.#isWhole) for (const card of this.#mdns.cards) this.#mdns.ask(TOPIC, this.#message(card), card);
       else if (this.#isMember) this.#answer(this.#mdns.cards);
@@ -139,21 +146,22 @@ export class Roll {
       const known = [...this.#peers.keys()].slice(0, MAX_KNOWN);
       if (isFirst) this.#mdns.ask('list', encodeNeighbourMessage({ known }));
     };
-    const at = (times: readonly number[], then: () => void) => times.map((ms) => setTimeout(then, ms).unref());
-    this.#calls = [...at(CALL_AT_MS.slice(1), call), ...at([ALONE_MS], end), ...at(FIND_OLDER_AT_MS, findOlder)];
+    for (const ms of CALL_AT_MS.slice(1)) calling.after(ms, call).unref();
+    calling.after(ALONE_MS, end).unref();
+    for (const ms of FIND_OLDER_AT_MS) calling.after(ms, findOlder).unref();
     call();
   }
 
   #hear({ kind, data, sender, card }: Heard): void {
     const { known, older = [], gone = [] } = parseNeighbourMessage(data) ?? {};
     for (const each of gone) this.#remove(each);
-    if (this.#isMember && this.#isWhole && gone.includes(this.#mdns.sender)) this.#answerSoon(card);
+    if (this.#isMember && this.#isWhole && gone.includes(this.#mdns.sender)) this.#answerSoon(card, sender);
     if (!known) return;
     if (known.includes(sender)) this.#gone.delete(sender);
     for (const each of known) this.#add(each, { kind: 'member', card });
     for (const each of older) this.#add(each, { kind: 'older', card });
     if (kind === 'question') {
-      if (this.#isWhole && this.#isMember) this.#answerSoon(card);
+      if (this.#isWhole && this.#isMember) this.#answerSoon(card, sender);
       return;
     }
     this.#isWhole = true;
@@ -198,22 +206,30 @@ export class Roll {
     return encodeNeighbourMessage({ known, older: this.#all('older', card) });
   }
 
-  #answerSoon(card: string): void {
+  #answerSoon(card: string, asker: string): void {
     this.#owed.add(card);
-    const gapMs = Math.max(0, this.#answeredAtMs + ANSWER_GAP_MS - performance.now());
-    const waitMs = gapMs + Math.random() * SPREAD_MS * this.#peers.size;
-    this.#answering ??= setTimeout(() => this.#answer(this.#owed), waitMs).unref();
+    if (this.#answering) return;
+    const gapMs = Math.max(0, this.#answeredAtMs + ANSWER_GAP_MS - this.#scope.clock.now());
+    const waitMs = gapMs + SPREAD_MS * this.#membersAhead(card, asker);
+    this.#answering = this.#scope.after(waitMs, () => this.#answer(this.#owed)).unref();
+  }
+
+  /** Members answer in the order of their IDs, in a circle that starts after the asker. So none is always first. */
+  #membersAhead(card: string, asker: string): number {
+    const own = this.#mdns.sender;
+    const isAhead = (other: string) => (asker < own ? asker < other && other < own : asker < other || other < own);
+    return this.#all('member', card).filter(isAhead).length;
   }
 
   #answer(cards: Iterable<string>): void {
     for (const card of cards) this.#mdns.tell(TOPIC, this.#message(card), card);
     this.#cancelAnswer();
-    this.#answeredAtMs = performance.now();
+    this.#answeredAtMs = this.#scope.clock.now();
   }
 
   #cancelAnswer(): void {
     this.#owed.clear();
-    clearTimeout(this.#answering);
+    this.#answering?.cancel();
     this.#answering = undefined;
   }
 

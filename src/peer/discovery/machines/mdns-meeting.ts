@@ -1,4 +1,5 @@
 import type { MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
+import type { Clock } from '../../../runtime/clock.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
 import { ANSWER_GAP_MS } from '../local/roll.ts';
 import { MAX_MACHINES } from '../machine-ids.ts';
@@ -14,17 +15,17 @@ const WIRELESS_MS = 1_500;
  * A meeting by multicast DNS, which default firewalls admit. The question and the answer each hold the port of a mailbox in two bytes.
  * Each side then sends to the other's mailbox, so that both firewalls take the other's datagrams for replies.
  */
-export function mdnsMeeting(mdns: Pick<MdnsSocket, 'on' | 'ask'>): Meeting {
+export function mdnsMeeting(mdns: Pick<MdnsSocket, 'on' | 'ask'>, clock: Clock): Meeting {
   return {
     seek(port, onMachine) {
       let stopListening: (() => void) | undefined;
       let slownessMs = 0;
       const listen = () => {
-        const [sinceMs, prompt] = [performance.now(), new RecentMap<string, true>(MAX_MACHINES)];
+        const [sinceMs, prompt] = [clock.now(), new RecentMap<string, true>(MAX_MACHINES)];
         slownessMs = 0;
         return mdns.on(TOPIC, ({ kind, data, host, sender }) => {
           if (kind !== 'answer' || portOf(data) === 0) return;
-          if (performance.now() - sinceMs < PROMPT_MS) prompt.set(sender, true);
+          if (clock.now() - sinceMs < PROMPT_MS) prompt.set(sender, true);
           else if (!prompt.has(sender)) slownessMs = WIRELESS_MS;
           onMachine({ host, port: portOf(data) });
         });
@@ -50,8 +51,8 @@ export function mdnsMeeting(mdns: Pick<MdnsSocket, 'on' | 'ask'>): Meeting {
       return mdns.on(TOPIC, ({ kind, data, host, answer }) => {
         const theirs = portOf(data);
         if (kind !== 'question' || theirs === 0 || !onSeeker({ host, port: theirs })) return;
-        if (performance.now() - answeredAtMs < ANSWER_GAP_MS) return;
-        answeredAtMs = performance.now();
+        if (clock.now() - answeredAtMs < ANSWER_GAP_MS) return;
+        answeredAtMs = clock.now();
         answer(bytesOf(port));
       });
     },

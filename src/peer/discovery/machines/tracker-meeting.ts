@@ -2,9 +2,11 @@ import { parseInfoHash } from '../../../bittorrent/info-hash.ts';
 import { MACHINES_SWARM } from '../../../bittorrent/machines-swarm.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { isLoopback } from '../../../net/address.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { newPeerId } from '../../base/new-peer-id.ts';
 import type { Announcing } from '../announcement.ts';
 import type { PeerInfoRequester } from '../peer-info-requester.ts';
+import { ignoreTrackerError } from '../trackers/tracker-error.ts';
 import type { Meeting } from './meeting.ts';
 
 /** How often a machine asks the tracker whether anybody seeks machines. That is one small datagram, and changes nothing there. */
@@ -18,7 +20,7 @@ type Requester = Pick<PeerInfoRequester, 'tracker' | 'locate' | 'announce' | 'co
  * A meeting in a swarm of the cluster, for networks without multicast and for other networks. Seekers are its leechers. Machines join
  * as seeders while it has a leecher, so an idle network leaves nothing in the tracker. A tracker on loopback knows no other machine.
  */
-export function trackerMeeting(requester: Requester): Meeting {
+export function trackerMeeting(requester: Requester, scope: Scope): Meeting {
   const infoHash = parseInfoHash(MACHINES_SWARM);
   const isUseful = () => requester.tracker !== undefined && !isLoopback(requester.tracker.host);
   const member = (port: number, left: number, onPeer: (peer: PeerEndpoint) => void) => {
@@ -29,7 +31,7 @@ export function trackerMeeting(requester: Requester): Meeting {
         const progress = () => ({ uploaded: 0, downloaded: 0, left });
         // A new id each time, because the last `stopped` may still be under way.
         announcing ??= requester.announce(
-          { infoHash, peerId: newPeerId(), port, numWant: WANTED, progress },
+          { infoHash, peerId: newPeerId(scope.random), port, numWant: WANTED, progress },
           { peers: (peers) => peers.forEach((peer) => void onPeer(peer)) },
         );
       },
@@ -50,7 +52,7 @@ export function trackerMeeting(requester: Requester): Meeting {
       const locate = async () => {
         isLocating = true;
         // Without a tracker, the next `ask` looks again.
-        await requester.locate().catch(() => {});
+        await requester.locate().catch(ignoreTrackerError);
         isLocating = false;
         if (isWanted && isUseful()) ask();
       };
@@ -61,28 +63,26 @@ export function trackerMeeting(requester: Requester): Meeting {
         ask() {
           isWanted = true;
           if (isUseful()) ask();
-          else if (requester.tracker === undefined && !isLocating) void locate();
+          else if (requester.tracker === undefined && !isLocating) scope.spawn(locate);
         },
         rest,
       };
     },
     wait(port, onSeeker) {
       const { ask, leave } = member(port, 0, onSeeker);
-      const ended = new AbortController();
-      let isLooking = false;
-      const look = async () => {
-        if (isLooking || !isUseful()) return;
-        isLooking = true;
-        const counts = await requester.count(infoHash, ended.signal).catch(() => undefined);
-        isLooking = false;
-        if (ended.signal.aborted) return;
-        if (counts?.leechers) ask();
-        else leave();
-      };
-      const timer = setInterval(() => void look(), LOOK_MS);
+      const waiting = scope.child();
+      waiting.spawn(async (signal) => {
+        for (;;) {
+          await waiting.sleep(LOOK_MS);
+          if (!isUseful()) continue;
+          const counts = await requester.count(infoHash, signal).catch(ignoreTrackerError);
+          signal.throwIfAborted();
+          if (counts?.leechers) ask();
+          else leave();
+        }
+      });
       return () => {
-        clearInterval(timer);
-        ended.abort();
+        void waiting.close();
         leave();
       };
     },

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { type TestContext, test } from 'node:test';
 import { testNetwork } from '../../../../test/harness/test-network.ts';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
+import { testScope } from '../../../runtime/testing/test-scope.ts';
 import { Network } from './network.ts';
 
 const LOOPBACK = '127.0.0.1';
@@ -11,14 +12,13 @@ const ignore = () => {};
 
 function open(t: TestContext) {
   const { group } = testNetwork();
-  const network = new Network({ group, interfaces: [LOOPBACK] });
-  t.after(() => network.close());
-  return { network, group };
+  const { scope, clock } = testScope(t);
+  const network = new Network({ scope, group, interfaces: [LOOPBACK] });
+  return { clock, network, group };
 }
 
 test('members of a group follow their interfaces by themselves, and name those that cannot be used', async (t) => {
-  t.mock.timers.enable({ apis: ['setInterval'] });
-  const { network, group } = open(t);
+  const { clock, network, group } = open(t);
   let hosts = ['0.0.0.0'];
   const heard: string[] = [];
   const members = network.joinGroup(
@@ -28,14 +28,14 @@ test('members of a group follow their interfaces by themselves, and name those t
   );
   assert.deepEqual([...(await members.refresh()).keys()], hosts);
   hosts = [LOOPBACK];
-  t.mock.timers.tick(10_000);
+  clock.tick(10_000);
   await waitFor('a member', () => members.values().length === 1);
   const askers = network.askGroup(group.host, ignore);
   await askers.refresh();
   askers.values()[0].send(Buffer.from('hello'), group);
   assert.equal(await waitFor('the datagram', () => heard[0]), `hello on ${LOOPBACK}`);
   hosts = [];
-  t.mock.timers.tick(10_000);
+  clock.tick(10_000);
   assert.deepEqual(members.values(), []);
 });
 

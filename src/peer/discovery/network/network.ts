@@ -1,10 +1,9 @@
 import { hash } from 'node:crypto';
-import { networkInterfaces } from 'node:os';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { DEFAULT_GROUP, groupText } from '../../../bittorrent/tracker-service.ts';
 import { isLoopback } from '../../../net/address.ts';
 import { ownAddressCheck } from '../../../net/address-kind.ts';
-import { AddressWatch, reachableAddresses } from '../../../net/address-watch.ts';
+import { reachableAddresses, watchAddresses } from '../../../net/address-watch.ts';
 import {
   type InterfaceChoice,
   type LocalInterface,
@@ -13,19 +12,19 @@ import {
 } from '../../../net/discovery/local-interfaces.ts';
 import { MdnsSocket, type ResponseListener } from '../../../net/discovery/mdns-socket.ts';
 import type { MdnsTrouble } from '../../../net/discovery/mdns-trouble.ts';
-import { type MulticastSocket, openMulticastSocket } from '../../../net/discovery/multicast-socket.ts';
+import type { MulticastSocket } from '../../../net/discovery/multicast-socket.ts';
 import { type Closable, SocketSet } from '../../../net/udp/socket-set.ts';
+import { Emitter } from '../../../runtime/emitter.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import type { MachineNetwork } from './machine-network.ts';
 import { SYSTEM_NETWORK } from './machine-network.ts';
-import { ANY_HOST, type OnDatagram, openRequestSocket, type RequestSocket } from './request-socket.ts';
+import { ANY_HOST, type OnDatagram, type RequestSocket } from './request-socket.ts';
 
 const DOMAIN = '_swarmkeeper-peer._udp.local';
 /** New addresses are noticed sooner. After this time, so are those that are gone, and sockets that failed are tried again. */
 const REFRESH_MS = 10_000;
 /** A sender calls thousands of machines in one turn. */
 const MAX_UNSENT_OF_MAILBOX = 5_000;
-const SYSTEM = { interfaces: localInterfaces, open: openMulticastSocket, openRequestSocket };
 
 /** What the machine has now. */
 export interface Interfaces {
@@ -53,8 +52,6 @@ export interface NetworkSettings extends InterfaceChoice {
   readonly machine?: MachineNetwork | undefined;
   /** By default, the network has a root scope of its own. */
   readonly scope?: Scope | undefined;
-  /** For tests: the links, and what opens their sockets. */
-  readonly system?: typeof SYSTEM;
 }
 
 /** Sockets by the addresses that they are bound to. `Network` closes them, unless their user has done so before. */
@@ -96,11 +93,8 @@ export class Network {
   readonly scope: Scope;
   /** Returns whether any interface of the machine has the address. */
   readonly isOwnAddress: (host: string) => boolean;
-  readonly #system: typeof SYSTEM;
   readonly #sockets = new Set<Sockets<Closable>>();
-  readonly #listeners = new Set<(added: readonly string[]) => void>();
-  readonly #watch = new AddressWatch((added) => this.#moved(added));
-  readonly #timer = setInterval(() => this.#tick(), REFRESH_MS).unref();
+  readonly #moves = new Emitter<readonly string[]>();
   #seen: Interfaces;
   #mdns: MdnsSocket | undefined;
   #blocked: MdnsBlocked | undefined;
@@ -110,8 +104,11 @@ export class Network {
     this.machine = settings.machine ?? SYSTEM_NETWORK;
     this.scope = settings.scope?.child() ?? Scope.root();
     this.isOwnAddress = ownAddressCheck(this.machine.interfaces, this.scope.clock);
-    this.#system = settings.system ?? SYSTEM;
     this.#seen = this.#look();
+    const addresses = () => reachableAddresses(this.machine.interfaces());
+    watchAddresses(this.scope, addresses, (added) => this.#moved(added));
+    this.scope.every(REFRESH_MS, () => this.#tick()).unref();
+    this.scope.defer(() => this.#closeSockets());
   }
 
   /** True if the user chose only loopback interfaces. Such a peer is there for others on the same machine. */
@@ -128,7 +125,7 @@ export class Network {
     const group = groupText(this.settings.group);
     const domain = group === groupText(DEFAULT_GROUP) ? DOMAIN : `${hash('sha1', group).slice(0, 12)}.${DOMAIN}`;
     const onTrouble = this.settings.instances ? undefined : this.#troubled;
-    this.#mdns ??= new MdnsSocket({ ...this.settings, domain, onTrouble, network: this.#system });
+    this.#mdns ??= new MdnsSocket({ ...this.settings, domain, onTrouble, network: this.machine, scope: this.scope });
     return this.#mdns;
   }
 
@@ -144,27 +141,27 @@ export class Network {
 
   /** @param listener is called when the machine has new addresses, and without any when it has only woken up */
   onMoved(listener: (added: readonly string[]) => void): void {
-    this.#listeners.add(listener);
+    this.#moves.on(listener);
   }
 
   /** Lends multicast DNS on all chosen interfaces until `close`. That is `mdns`, if it is open and uses all of them. */
   borrowMdns(onResponse: ResponseListener): Pick<MdnsSocket, 'send' | 'close'> {
     const { host = ANY_HOST[6], interfaces } = this.settings;
     const shared = host === ANY_HOST[6] ? this.#mdns : undefined;
-    const mdns = shared ?? new MdnsSocket({ interfaces, domain: DOMAIN, network: this.#system });
+    const mdns = shared ?? new MdnsSocket({ interfaces, domain: DOMAIN, network: this.machine, scope: this.scope });
     const stopListening = mdns.onResponse(onResponse);
     return shared ? { send: (datagram) => shared.send(datagram), close: stopListening } : mdns;
   }
 
   /** Sockets for unicast, which `add` opens on a wildcard address or on one of this machine. */
   unicast(onDatagram: OnDatagram): Sockets<RequestSocket> {
-    return new Sockets(this.#sockets, (host) => this.#system.openRequestSocket({ host, onDatagram }));
+    return this.#newSockets((host) => this.machine.openRequestSocket({ host, onDatagram }));
   }
 
   /** Sockets that send to an IPv4 group and get the replies, one for each interface. Call `refresh` first. */
   askGroup(group: string, onDatagram: OnDatagram): Sockets<RequestSocket> {
-    const open = (host: string) => this.#system.openRequestSocket({ host, group, onDatagram });
-    return new Sockets(this.#sockets, open, () => this.#groupHosts().slice(0, MAX_INTERFACES));
+    const open = (host: string) => this.machine.openRequestSocket({ host, group, onDatagram });
+    return this.#newSockets(open, () => this.#groupHosts().slice(0, MAX_INTERFACES));
   }
 
   /**
@@ -178,13 +175,14 @@ export class Network {
     hosts = () => this.#groupHosts(),
   ): Sockets<MulticastSocket> {
     const open = (on: string) =>
-      this.#system.open({
+      this.machine.openMulticastSocket({
+        scope: this.scope,
         group,
         port,
         host: on,
         onDatagram: (bytes, host, port) => onDatagram(bytes, { host, port }, on),
       });
-    return new Sockets(this.#sockets, open, hosts);
+    return this.#newSockets(open, hosts);
   }
 
   /**
@@ -194,7 +192,7 @@ export class Network {
    */
   openMailbox(wanted: number, onDatagram: OnDatagram): Promise<RequestSocket> {
     const bind = (host: string, port: number) =>
-      this.#system.openRequestSocket({ host, port, isDualStack: true, maxUnsent: MAX_UNSENT_OF_MAILBOX, onDatagram });
+      this.machine.openRequestSocket({ host, port, isDualStack: true, maxUnsent: MAX_UNSENT_OF_MAILBOX, onDatagram });
     const everywhere = (port: number) =>
       bind(ANY_HOST[6], port).catch((error: NodeJS.ErrnoException) => {
         if (error.code === 'EADDRINUSE') throw error;
@@ -202,13 +200,27 @@ export class Network {
       });
     const open = (host: string) =>
       this.isForThisMachine ? bind(host, 0) : everywhere(wanted).catch(() => everywhere(0));
-    return new Sockets(this.#sockets, open).add(this.settings.interfaces?.[0] ?? '127.0.0.1');
+    return this.#newSockets(open).add(this.settings.interfaces?.[0] ?? '127.0.0.1');
   }
 
   /** Can be called twice. */
   close(): void {
-    clearInterval(this.#timer);
-    for (const part of [this.#watch, this.#mdns, ...this.#sockets]) part?.close();
+    void this.scope.close();
+    this.#closeSockets();
+  }
+
+  #closeSockets(): void {
+    this.#mdns?.close();
+    for (const sockets of this.#sockets) sockets.close();
+  }
+
+  #newSockets<Socket extends Closable>(
+    open: (host: string) => Promise<Socket>,
+    hosts?: () => readonly string[],
+  ): Sockets<Socket> {
+    const sockets = new Sockets(this.#sockets, open, hosts);
+    if (this.scope.isClosed) sockets.close();
+    return sockets;
   }
 
   readonly #troubled = (trouble: MdnsTrouble | undefined): void => {
@@ -219,7 +231,7 @@ export class Network {
 
   /** Our groups are always IPv4. */
   #groupHosts(): readonly string[] {
-    const all = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
+    const all = Object.values(this.machine.interfaces()).flatMap((each) => each ?? []);
     return (
       this.settings.interfaces ?? [...new Set(all.flatMap(({ family, address }) => (family === 'IPv4' ? address : [])))]
     );
@@ -227,8 +239,12 @@ export class Network {
 
   #look(): Interfaces {
     const { interfaces } = this.settings;
-    const [chosen, listening] = [this.#system.interfaces({ interfaces }), this.#system.interfaces(this.settings)];
-    return { chosen, listening, addresses: interfaces ?? reachableAddresses() };
+    const all = this.machine.interfaces();
+    return {
+      chosen: localInterfaces({ interfaces }, all),
+      listening: localInterfaces(this.settings, all),
+      addresses: interfaces ?? reachableAddresses(all),
+    };
   }
 
   #tick(): void {
@@ -242,8 +258,9 @@ export class Network {
   }
 
   #moved(added: readonly string[]): void {
+    this.scope.logger.debug(added.length > 0 ? `new addresses: ${added.join(', ')}` : 'the machine has woken up');
     this.#refresh();
     this.#mdns?.moved();
-    for (const listener of this.#listeners) listener(added);
+    this.#moves.emit(added);
   }
 }

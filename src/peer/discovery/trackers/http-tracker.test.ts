@@ -7,9 +7,10 @@ import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { encode } from '../../../bittorrent/bencode.ts';
 import { MAX_TRACKER_REPLY_BYTES } from '../../../bittorrent/http-tracker-client.ts';
+import { Scope } from '../../../runtime/scope.ts';
 import type { AnnounceFields } from '../announcement.ts';
-import { MAX_REDIRECTS } from './http-get.ts';
-import { HttpTracker } from './http-tracker.ts';
+import { httpGet, MAX_REDIRECTS } from './http-get.ts';
+import { HttpTracker, type HttpTrackerOptions } from './http-tracker.ts';
 import { TEST_CERTIFICATE, TEST_KEY } from './testing/test-certificate.ts';
 
 const NEVER = new AbortController().signal;
@@ -33,7 +34,7 @@ const REPLY = encode({
 
 test('returns peers of both families, intervals and our address, and sends the tracker ID back', async () => {
   await using server = await serve((_, response) => response.end(REPLY));
-  const tracker = new HttpTracker(`${server.url}/announce?passkey=x`, undefined, {});
+  const tracker = trackerAt(`${server.url}/announce?passkey=x`);
   const answer = await tracker.announce(FIELDS, NEVER);
   assert.deepEqual(answer.peers, [
     { host: '192.0.2.1', port: 80 },
@@ -53,11 +54,8 @@ test('decompresses replies up to the size limit', async () => {
     const bomb = Buffer.alloc(100 * MAX_TRACKER_REPLY_BYTES);
     response.end(gzipSync(request.url?.startsWith('/bomb') ? bomb : REPLY));
   });
-  assert.equal(
-    (await new HttpTracker(`${server.url}/announce`, undefined, {}).announce(FIELDS, NEVER)).peers.length,
-    2,
-  );
-  await assert.rejects(new HttpTracker(`${server.url}/bomb`, undefined, {}).announce(FIELDS, NEVER), {
+  assert.equal((await trackerAt(`${server.url}/announce`).announce(FIELDS, NEVER)).peers.length, 2);
+  await assert.rejects(trackerAt(`${server.url}/bomb`).announce(FIELDS, NEVER), {
     code: 'MALFORMED_REPLY',
   });
 });
@@ -68,9 +66,9 @@ test('aborts an endless reply and one that arrives too slowly', async () => {
     const timer = setInterval(() => response.write(drips ? 'd' : Buffer.alloc(256 * 1024)), 5);
     response.on('close', () => clearInterval(timer));
   });
-  const endless = new HttpTracker(`${server.url}/endless`, undefined, {}).announce(FIELDS, NEVER);
+  const endless = trackerAt(`${server.url}/endless`).announce(FIELDS, NEVER);
   await assert.rejects(endless, { code: 'MALFORMED_REPLY', message: /more than 1048576 bytes/ });
-  const drip = new HttpTracker(`${server.url}/drip`, undefined, { timeoutMs: 300 }).announce(FIELDS, NEVER);
+  const drip = trackerAt(`${server.url}/drip`, { timeoutMs: 300 }).announce(FIELDS, NEVER);
   await assert.rejects(drip, { code: 'NO_ANSWER', message: /within 0.3 seconds/ });
 });
 
@@ -81,21 +79,18 @@ test('follows a limited number of redirects, but never from https to http', asyn
     else
       response.writeHead(302, { location: url.startsWith('/loop') ? url : url.replace('/announce', '/final') }).end();
   });
-  const answer = await new HttpTracker(`${server.url}/announce`, undefined, {}).announce(FIELDS, NEVER);
+  const answer = await trackerAt(`${server.url}/announce`).announce(FIELDS, NEVER);
   assert.equal(answer.peers.length, 2);
   assert.match(server.asked[1], /^\/final\?info_hash=(%FF){20}/);
   server.asked.length = 0;
-  const looping = new HttpTracker(`${server.url}/loop`, undefined, {}).announce(FIELDS, NEVER);
+  const looping = trackerAt(`${server.url}/loop`).announce(FIELDS, NEVER);
   await assert.rejects(looping, { code: 'MALFORMED_REPLY', message: /redirects more than/ });
   assert.equal(server.asked.length, MAX_REDIRECTS + 1);
 
   await using secure = await serve((_, response) => {
     response.writeHead(301, { location: `${server.url}/final` }).end();
   }, true);
-  const downgraded = new HttpTracker(`${secure.url}/announce`, undefined, { ca: TEST_CERTIFICATE }).announce(
-    FIELDS,
-    NEVER,
-  );
+  const downgraded = trackerAt(`${secure.url}/announce`, { ca: TEST_CERTIFICATE }).announce(FIELDS, NEVER);
   await assert.rejects(downgraded, { code: 'MALFORMED_REPLY', message: /from https to http/i });
 });
 
@@ -103,20 +98,17 @@ test('requires a trusted certificate over https', async () => {
   await using server = await serve((_, response) => response.end(REPLY), true);
   for (const host of ['127.0.0.1', 'localhost']) {
     const url = server.url.replace('127.0.0.1', host);
-    const answer = await new HttpTracker(`${url}/announce`, undefined, { ca: TEST_CERTIFICATE }).announce(
-      FIELDS,
-      NEVER,
-    );
+    const answer = await trackerAt(`${url}/announce`, { ca: TEST_CERTIFICATE }).announce(FIELDS, NEVER);
     assert.equal(answer.peers.length, 2);
   }
-  const untrusted = new HttpTracker(`${server.url}/announce`, undefined, {}).announce(FIELDS, NEVER);
+  const untrusted = trackerAt(`${server.url}/announce`).announce(FIELDS, NEVER);
   await assert.rejects(untrusted, { code: 'UNREACHABLE', message: /SELF_SIGNED/ });
 });
 
 test('returns the retry time of a refusal, whatever the HTTP status (BEP 31)', async () => {
   let reply: Parameters<typeof encode>[0] = {};
   await using server = await serve((_, response) => response.writeHead(503).end(encode(reply)));
-  const tracker = new HttpTracker(`${server.url}/announce`, undefined, {});
+  const tracker = trackerAt(`${server.url}/announce`);
   for (const [retry, retryAfterMs] of [
     [2, 120_000],
     ['never', Number.POSITIVE_INFINITY],
@@ -130,13 +122,13 @@ test('returns the retry time of a refusal, whatever the HTTP status (BEP 31)', a
 
 test('reports a server that is not a tracker or cannot be reached', async () => {
   await using server = await serve((_, response) => response.writeHead(404).end('<html>'));
-  await assert.rejects(new HttpTracker(`${server.url}/x`, undefined, {}).announce(FIELDS, NEVER), {
+  await assert.rejects(trackerAt(`${server.url}/x`).announce(FIELDS, NEVER), {
     code: 'MALFORMED_REPLY',
     message: /HTTP status 404/,
   });
   const { url } = server;
   await server.close();
-  await assert.rejects(new HttpTracker(`${url}/x`, undefined, {}).announce(FIELDS, NEVER), {
+  await assert.rejects(trackerAt(`${url}/x`).announce(FIELDS, NEVER), {
     code: 'UNREACHABLE',
     message: /ECONNREFUSED/,
   });
@@ -146,14 +138,14 @@ test('does not wait for a server that switches to another protocol', async () =>
   await using server = await serve(({ socket }) => {
     socket.write('HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: other\r\n\r\n');
   });
-  const asked = new HttpTracker(`${server.url}/announce`, undefined, {}).announce(FIELDS, NEVER);
+  const asked = trackerAt(`${server.url}/announce`).announce(FIELDS, NEVER);
   await assert.rejects(asked, { code: 'MALFORMED_REPLY', message: /without a reply/ });
 });
 
 test('ends an aborted announce immediately', async () => {
   const calledOff = new AbortController();
   await using server = await serve(() => calledOff.abort());
-  const asked = new HttpTracker(`${server.url}/announce`, undefined, {}).announce(FIELDS, calledOff.signal);
+  const asked = trackerAt(`${server.url}/announce`).announce(FIELDS, calledOff.signal);
   await assert.rejects(asked, { code: 'STOPPED' });
 });
 
@@ -186,4 +178,8 @@ async function serve(
   const { port } = server.address() as AddressInfo;
   const url = `${isSecure ? 'https' : 'http'}://127.0.0.1:${port}`;
   return { url, asked, close, [Symbol.asyncDispose]: close };
+}
+
+function trackerAt(url: string, options: Partial<HttpTrackerOptions> = {}): HttpTracker {
+  return new HttpTracker(url, undefined, { httpGet, scope: Scope.root(), ...options });
 }

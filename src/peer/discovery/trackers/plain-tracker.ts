@@ -2,7 +2,7 @@ import type { AddressFamily } from '../../../net/address.ts';
 import type { AnnounceAnswer, AskTracker, Leave, Patience } from '../announcement.ts';
 import type { ContentReport } from '../content-report.ts';
 import { TrackerAccount } from './tracker-account.ts';
-import { addressesOf, type LookUp, type TrackerUrl } from './tracker-address.ts';
+import type { TrackerUrl } from './tracker-address.ts';
 import { TrackerError } from './tracker-error.ts';
 
 /** Creates the function that announces to one address of a tracker. */
@@ -10,8 +10,8 @@ type WayTo = (url: TrackerUrl, family: AddressFamily, address: string) => AskTra
 
 export interface TrackerWays {
   readonly wayTo: WayTo;
-  /** Default: the system's resolver. */
-  readonly lookUp?: LookUp | undefined;
+  /** As in `tracker-address.ts`. */
+  readonly addressesOf: (host: string, signal: AbortSignal) => Promise<ReadonlyMap<AddressFamily, string>>;
   /** Returns why an address of the tracker must not be used; undefined allows it. By default, all are allowed. */
   readonly refusal?: ((url: TrackerUrl, address: string) => string | undefined) | undefined;
 }
@@ -56,7 +56,10 @@ export class PlainTracker {
 
   /** @throws {TrackerError} if the tracker may still list us */
   async stop(patience: Patience, leave: Leave): Promise<void> {
-    await Promise.all([...this.#contacts.values()].map(({ account }) => account.stop(patience, leave)));
+    const all = [...this.#contacts.values()].map(({ account }) => account.stop(patience, leave));
+    // A failure at one address must not end the farewell at the other.
+    await Promise.allSettled(all);
+    await Promise.all(all);
   }
 
   #announceAt(contact: Contact, patience: Patience, signal: AbortSignal): Promise<AnnounceAnswer> {
@@ -92,7 +95,7 @@ export class PlainTracker {
 
   /** Returns the allowed addresses. @throws {TrackerError} NOT_ALLOWED if there are none; also like `addressesOf` */
   async #addresses(signal: AbortSignal): Promise<ReadonlyMap<AddressFamily, string>> {
-    const allowed = new Map(await addressesOf(this.url.host, signal, this.#ways.lookUp));
+    const allowed = new Map(await this.#ways.addressesOf(this.url.host, signal));
     let refusal: string | undefined;
     for (const [family, address] of allowed) {
       const why = this.#ways.refusal?.(this.url, address);

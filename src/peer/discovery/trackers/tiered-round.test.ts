@@ -2,10 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
+import { SYSTEM_CLOCK } from '../../../runtime/clock.ts';
+import { SYSTEM_RANDOM } from '../../../runtime/random-source.ts';
 import type { AnnounceAnswer } from '../announcement.ts';
 import { ContentReport } from '../content-report.ts';
 import { TestContent } from '../testing/test-content.ts';
-import { PlainTracker } from './plain-tracker.ts';
+import { PlainTracker, type TrackerWays } from './plain-tracker.ts';
 import { MAX_SILENT, TieredRound } from './tiered-round.ts';
 import { parseTrackerUrl } from './tracker-address.ts';
 import { TrackerError } from './tracker-error.ts';
@@ -28,16 +30,17 @@ const silence = () => new Promise<never>(() => {});
 /** Returns a round of trackers with these replies, each in its own tier, and the numbers of those asked so far. */
 function round(replies: readonly (() => Promise<AnnounceAnswer>)[], isPrivate = false) {
   const asked: number[] = [];
-  const report = new ContentReport(new TestContent(1));
+  const report = new ContentReport(new TestContent(1), SYSTEM_RANDOM);
   const tiers = replies.map((reply, i) => {
     const ask = () => {
       asked.push(i);
       return reply();
     };
-    return [new PlainTracker(parseTrackerUrl(`udp://192.0.2.1:${i + 1}`), report, { wayTo: () => ask }, () => {})];
+    const ways: TrackerWays = { wayTo: () => ask, addressesOf: async (host) => new Map([[4, host]]) };
+    return [new PlainTracker(parseTrackerUrl(`udp://192.0.2.1:${i + 1}`), report, ways, () => {})];
   });
   const patience = { patience: PATIENCE, patienceAmongOthers: PATIENCE, hurry: PATIENCE };
-  const options = { random: () => 0, silenceMs: SILENCE_MS, isPrivate, ...patience };
+  const options = { clock: SYSTEM_CLOCK, random: () => 0, silenceMs: SILENCE_MS, isPrivate, ...patience };
   return { asked, round: new TieredRound(new TrackerTiers(tiers, () => 0), options) };
 }
 
@@ -115,4 +118,29 @@ test('asks trackers that could not be reached again as soon as something changed
   place.round.changed();
   assert.equal(await place.round.announce(NEVER), ANSWER);
   assert.deepEqual(place.asked, [0, 1, 1]);
+});
+
+test('the farewell waits for one address of a tracker although the other has failed', async () => {
+  let isTold = false;
+  const ways: TrackerWays = {
+    addressesOf: async () =>
+      new Map([
+        [4, '192.0.2.1'],
+        [6, '2001:db8::1'],
+      ]),
+    wayTo:
+      (_url, family) =>
+      async ({ event }) => {
+        if (event !== 'stopped') return ANSWER;
+        if (family === 6) throw new TrackerError('UNREACHABLE', 'there is no route');
+        await sleep(1);
+        isTold = true;
+        return ANSWER;
+      },
+  };
+  const report = new ContentReport(new TestContent(1), SYSTEM_RANDOM);
+  const tracker = new PlainTracker(parseTrackerUrl('udp://tracker.example:1'), report, ways, () => {});
+  await tracker.announce(PATIENCE, NEVER);
+  await assert.rejects(tracker.stop(PATIENCE, { signal: NEVER, lastCall: NEVER }), { code: 'UNREACHABLE' });
+  assert.ok(isTold);
 });

@@ -1,3 +1,4 @@
+import type { Clock } from '../../../runtime/clock.ts';
 import type { AnnounceAnswer, Leave, Patience } from '../announcement.ts';
 import { type AnnounceRound, JITTER, retryMs } from '../announcer.ts';
 import type { PlainTracker } from './plain-tracker.ts';
@@ -9,6 +10,7 @@ import { withTimeout } from './with-timeout.ts';
 export const MAX_SILENT = 30;
 
 export interface TieredRoundOptions {
+  readonly clock: Clock;
   readonly random: () => number;
   /** For the only tracker of a content. */
   readonly patience: Patience;
@@ -52,9 +54,9 @@ export class TieredRound implements AnnounceRound {
   }
 
   async announce(signal: AbortSignal): Promise<AnnounceAnswer> {
-    const { isPrivate, silenceMs } = this.#options;
+    const { clock, isPrivate, silenceMs } = this.#options;
     const all = [...new Set([this.#current ?? [], this.#tiers.inOrder()].flat())];
-    const waiting = all.filter((tracker) => (this.#failing.get(tracker)?.retryAtMs ?? 0) <= performance.now());
+    const waiting = all.filter((tracker) => (this.#failing.get(tracker)?.retryAtMs ?? 0) <= clock.now());
     const patience = all.length > 1 ? this.#options.patienceAmongOthers : this.#options.patience;
     const silent = new Set<Promise<AnnounceAnswer | undefined>>();
     while (waiting.length > 0 || silent.size > 0) {
@@ -65,7 +67,7 @@ export class TieredRound implements AnnounceRound {
         silent.add(asked);
       }
       const patienceMs = waiting.length > 0 && !isPrivate ? silenceMs : Number.POSITIVE_INFINITY;
-      const answer = await withTimeout(patienceMs, signal, firstAnswer(silent));
+      const answer = await withTimeout(clock, patienceMs, signal, firstAnswer(silent));
       // The others may still answer. Then their peers are passed on too.
       if (answer) return answer;
     }
@@ -101,13 +103,16 @@ export class TieredRound implements AnnounceRound {
   #failed(tracker: PlainTracker, error: TrackerError): void {
     const failures = (this.#failing.get(tracker)?.failures ?? 0) + 1;
     const waitMs = error.retryAfterMs ?? retryMs(failures - 1) * (1 + JITTER * this.#options.random());
-    this.#failing.set(tracker, { error, failures, retryAtMs: performance.now() + waitMs });
+    this.#failing.set(tracker, { error, failures, retryAtMs: this.#options.clock.now() + waitMs });
   }
 
   /** Returns an error that says why one tracker failed and when to retry. */
   #noTracker(): TrackerError {
     const failing = [...this.#failing.values()];
-    const retryAfterMs = Math.max(0, Math.min(...failing.map(({ retryAtMs }) => retryAtMs)) - performance.now());
+    const retryAfterMs = Math.max(
+      0,
+      Math.min(...failing.map(({ retryAtMs }) => retryAtMs)) - this.#options.clock.now(),
+    );
     const errors = failing.map(({ error }) => error);
     const error = errors.find((each) => refusalOf(each)) ?? errors[errors.length - 1];
     if (failing.length === 1) return new TrackerError(error.code, error.message, { cause: error, retryAfterMs });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { SYSTEM_RANDOM } from '../../../runtime/random-source.ts';
 import type { AnnounceAnswer, AnnounceFields } from '../announcement.ts';
 import { ContentReport } from '../content-report.ts';
 import { COMPLETE, TestContent } from '../testing/test-content.ts';
@@ -26,7 +27,7 @@ type Outcome = 'answered' | 'lost on the way' | 'answer lost';
 function place(outcomes: () => Outcome, content = new TestContent(1)) {
   const heard: AnnounceFields[] = [];
   const acknowledged: AnnounceFields[] = [];
-  const account = new TrackerAccount(new ContentReport(content), async (fields) => {
+  const account = new TrackerAccount(new ContentReport(content, SYSTEM_RANDOM), async (fields) => {
     const outcome = outcomes();
     if (outcome !== 'lost on the way') heard.push(fields);
     if (outcome !== 'answered') throw new TrackerError('NO_ANSWER', outcome);
@@ -73,7 +74,7 @@ test('sends stopped only to a tracker that may know of us', async () => {
   await deaf.account.stop(PATIENCE, IN_NO_HURRY);
 
   const heard: (string | undefined)[] = [];
-  const account = new TrackerAccount(new ContentReport(new TestContent(1)), async ({ event }) => {
+  const account = new TrackerAccount(new ContentReport(new TestContent(1), SYSTEM_RANDOM), async ({ event }) => {
     heard.push(event);
     if (event === 'started') throw new TrackerError('STOPPED', 'called off');
     return ANSWER;
@@ -88,14 +89,17 @@ test('sends stopped although the tracker does not acknowledge completed', async 
     const content = new TestContent(1);
     const heard: (string | undefined)[] = [];
     const lastCall = new AbortController();
-    const account = new TrackerAccount(new ContentReport(content), async ({ event }, _patience, signal) => {
-      heard.push(event);
-      if (event !== 'completed') return ANSWER;
-      if (completed === 'is refused') throw new TrackerError('REFUSED', 'no');
-      lastCall.abort();
-      assert.ok(signal.aborted);
-      throw new TrackerError('STOPPED', 'called off');
-    });
+    const account = new TrackerAccount(
+      new ContentReport(content, SYSTEM_RANDOM),
+      async ({ event }, _patience, signal) => {
+        heard.push(event);
+        if (event !== 'completed') return ANSWER;
+        if (completed === 'is refused') throw new TrackerError('REFUSED', 'no');
+        lastCall.abort();
+        assert.ok(signal.aborted);
+        throw new TrackerError('STOPPED', 'called off');
+      },
+    );
     await account.announce(PATIENCE, NEVER);
     content.current = COMPLETE;
     await account.stop(PATIENCE, { signal: NEVER, lastCall: lastCall.signal });

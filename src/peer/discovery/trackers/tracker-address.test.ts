@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { SYSTEM_CLOCK } from '../../../runtime/clock.ts';
+import { SYSTEM_NETWORK } from '../network/machine-network.ts';
 import { addressesOf, parseTrackerUrl } from './tracker-address.ts';
 import { TrackerError } from './tracker-error.ts';
 
@@ -42,9 +44,11 @@ test('rejects invalid tracker addresses with a reason', () => {
 });
 
 test('parses or rejects arbitrary text without other errors', () => {
+  // The unit 'binary' has the same characters, but takes a second to build its tables.
+  const character = fc.oneof(fc.nat(0x7f), fc.nat(0x10ffff)).map((code) => String.fromCodePoint(code));
   const scheme = fc.constantFrom('udp://', 'http://', 'https://', '');
   fc.assert(
-    fc.property(scheme, fc.string({ unit: 'binary' }), (start, rest) => {
+    fc.property(scheme, fc.string({ unit: character }), (start, rest) => {
       try {
         const { port, path, protocol } = parseTrackerUrl(start + rest);
         assert.ok(port >= 1 && port <= 65_535 && /^[\x21-\x7e]*$/.test(path) && protocol.length > 2);
@@ -57,15 +61,15 @@ test('parses or rejects arbitrary text without other errors', () => {
 
 test('uses an IP address without a lookup, and the first address of each family for a name', async () => {
   const never = () => Promise.reject(new Error('looked up'));
-  assert.deepEqual([...(await addressesOf('192.0.2.1', NEVER, never))], [[4, '192.0.2.1']]);
-  assert.deepEqual([...(await addressesOf('::1', NEVER, never))], [[6, '::1']]);
+  assert.deepEqual([...(await addressesOf('192.0.2.1', NEVER, never, SYSTEM_CLOCK))], [[4, '192.0.2.1']]);
+  assert.deepEqual([...(await addressesOf('::1', NEVER, never, SYSTEM_CLOCK))], [[6, '::1']]);
   const several = async () => [
     { address: '2001:db8::1', family: 6 },
     { address: '192.0.2.1', family: 4 },
     { address: '192.0.2.2', family: 4 },
   ];
   assert.deepEqual(
-    [...(await addressesOf('x', NEVER, several))],
+    [...(await addressesOf('x', NEVER, several, SYSTEM_CLOCK))],
     [
       [6, '2001:db8::1'],
       [4, '192.0.2.1'],
@@ -75,6 +79,6 @@ test('uses an IP address without a lookup, and the first address of each family 
 
 test('reports an unknown name', async () => {
   // Resolvers reject a name with such a long label without asking a server.
-  const unknown = addressesOf(`${'x'.repeat(64)}.invalid`, NEVER);
+  const unknown = addressesOf(`${'x'.repeat(64)}.invalid`, NEVER, SYSTEM_NETWORK.lookUp, SYSTEM_CLOCK);
   await assert.rejects(unknown, { code: 'UNREACHABLE', message: /x\.invalid cannot be looked up/ });
 });

@@ -1,7 +1,7 @@
-import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { MAX_URL_DATA_BYTES } from '../../../bittorrent/bep41.ts';
 import type { AddressFamily } from '../../../net/address.ts';
+import type { Clock } from '../../../runtime/clock.ts';
 import { TrackerError } from './tracker-error.ts';
 import { withTimeout } from './with-timeout.ts';
 
@@ -45,11 +45,13 @@ export type LookUp = (name: string) => Promise<readonly { readonly address: stri
 export async function addressesOf(
   host: string,
   signal: AbortSignal,
-  lookUp: LookUp = (name) => lookup(name, { all: true }),
+  lookUp: LookUp,
+  clock: Clock,
 ): Promise<ReadonlyMap<AddressFamily, string>> {
   const family = isIP(host);
   if (family !== 0) return new Map([[family as AddressFamily, host]]);
   const found = await withTimeout(
+    clock,
     LOOKUP_TIMEOUT_MS,
     signal,
     lookUp(host).catch((error: NodeJS.ErrnoException) => error),
@@ -57,7 +59,7 @@ export async function addressesOf(
   if (found === undefined || found instanceof Error) {
     throw new TrackerError(
       'UNREACHABLE',
-      `the tracker's name ${host} cannot be looked up: ${found?.code ?? 'no answer'}`,
+      `the tracker's name ${host} cannot be looked up: ${found?.code ?? found?.message ?? 'no answer'}`,
     );
   }
   const addresses = new Map<AddressFamily, string>();

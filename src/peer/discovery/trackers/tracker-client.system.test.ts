@@ -7,15 +7,18 @@ import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { encode } from '../../../bittorrent/bencode.ts';
 import { EVENT_COMPLETED, EVENT_STARTED, EVENT_STOPPED } from '../../../bittorrent/bep15.ts';
 import { parseMetainfo } from '../../../bittorrent/metainfo.ts';
+import { SYSTEM_RANDOM } from '../../../runtime/random-source.ts';
+import { Scope } from '../../../runtime/scope.ts';
 import { AnnouncingEverywhere } from '../announce-everywhere.ts';
 import type { Announcing } from '../announcement.ts';
 import { announceTo } from '../testing/announce-to.ts';
+import { HurriedClock } from '../testing/hurried-clock.ts';
 import { COMPLETE, TestContent } from '../testing/test-content.ts';
 import { TestUdpTracker } from './testing/test-udp-tracker.ts';
 import { TrackerClient, type TrackerClientOptions } from './tracker-client.ts';
 
 /** Loopback loses no datagrams, but replies may be late on a busy machine. */
-const QUICK: TrackerClientOptions = { udpPatience: { firstMs: 500, attempts: 6 }, random: () => 0.999 };
+const QUICK: TrackerClientOptions = { udpPatience: { firstMs: 500, attempts: 6 } };
 /** For tests in which every tracker replies, so that none is asked twice. */
 const PATIENT: TrackerClientOptions = { udpPatience: { firstMs: 15_000, attempts: 9 } };
 /** A stall must not keep a client from taking leave. */
@@ -91,7 +94,7 @@ describe('tiers (BEP 12)', () => {
     assert.equal(second.announces[0].event, 2);
   });
 
-  test('reports that all trackers failed, and retries when one of them allows it', async (t) => {
+  test('reports that all trackers failed, and retries when one of them allows it', async () => {
     await using trackers = await openTrackers(2);
     for (const { url } of trackers.all) assert.match(url, /^udp/);
     trackers.all[0].manner = () => 'silence';
@@ -106,8 +109,7 @@ describe('tiers (BEP 12)', () => {
     assert.equal(state, 'waiting');
     assert.ok(nextInMs > 0 && nextInMs < 17_000, `${nextInMs}`);
     for (const tracker of trackers.all) tracker.manner = () => 'reply';
-    const now = performance.now.bind(performance);
-    t.mock.method(performance, 'now', () => now() + 60_000);
+    client.clock.aheadMs = 60_000;
     announcing.changed();
     await waitFor('an answer', () => content.answers.length > 0);
   });
@@ -226,8 +228,10 @@ class FakeCluster {
 }
 
 function open(options: TrackerClientOptions = {}) {
-  const client = new TrackerClient({ ...QUICK, ...options });
-  return Object.assign(client, { [Symbol.asyncDispose]: () => client.close(200) });
+  const clock = new HurriedClock();
+  const scope = Scope.root({ clock, random: { ...SYSTEM_RANDOM, next: () => 0.999 } });
+  const client = new TrackerClient({ scope, ...QUICK, ...options });
+  return Object.assign(client, { clock, [Symbol.asyncDispose]: () => client.close(200) });
 }
 
 async function openTrackers(count: number) {

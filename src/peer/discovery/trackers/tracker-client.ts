@@ -1,15 +1,19 @@
 import type { AddressFamily } from '../../../net/address.ts';
+import { Alarms } from '../../../runtime/alarms.ts';
+import { Scope } from '../../../runtime/scope.ts';
 import { mayTellOf, refusalToAsk, type TrackerRequest } from '../../base/named-by-strangers.ts';
 import type { AnnouncedContent, AnnounceEvents, Announcing, AskTracker, Patience } from '../announcement.ts';
 import { Announcer } from '../announcer.ts';
-import type { ContentReport } from '../content-report.ts';
+import { ContentReport } from '../content-report.ts';
+import type { MachineNetwork } from '../network/machine-network.ts';
+import { SYSTEM_NETWORK } from '../network/machine-network.ts';
 import { ConcurrencyLimit } from './concurrency-limit.ts';
 import type { GetOptions, HostAddress } from './http-get.ts';
 import { HttpTracker } from './http-tracker.ts';
 import { PlainTracker } from './plain-tracker.ts';
 import { TieredRound } from './tiered-round.ts';
 import { addressesOf, type LookUp, parseTrackerUrl, type TrackerUrl } from './tracker-address.ts';
-import { TrackerError } from './tracker-error.ts';
+import { ignoreTrackerError, TrackerError } from './tracker-error.ts';
 import { TrackerTiers } from './tracker-tiers.ts';
 import { FIRST_ATTEMPT_MS, MAX_DOUBLINGS, UdpTrackers } from './udp-trackers.ts';
 
@@ -27,10 +31,12 @@ export const LEAST_GAP_MS = 60_000;
 export interface TrackerClientOptions {
   /** Default (BEP 15): 15 seconds, doubled up to 8 times. */
   readonly udpPatience?: Patience;
-  /** Resolves host names. Default: the system's resolver. */
+  /** Resolves host names. Default: the machine's resolver. */
   readonly lookUp?: LookUp;
-  /** Returns a number from 0 to below 1. */
-  readonly random?: () => number;
+  /** Default: the real one. */
+  readonly machine?: MachineNetwork;
+  /** Must stay open until `close` has done its work. By default, the client has a root scope of its own. */
+  readonly scope?: Scope;
 }
 
 export interface AnnounceOptions {
@@ -50,10 +56,13 @@ interface Asked {
   readonly isPrivate: boolean;
 }
 
-/** Announces all contents of a process to the trackers of their torrent files and magnet links. */
+/** Announces all contents of a peer to the trackers of their torrent files and magnet links. */
 export class TrackerClient {
   readonly #options: TrackerClientOptions;
-  readonly #udp = new UdpTrackers();
+  readonly #scope: Scope;
+  readonly #machine: MachineNetwork;
+  readonly #alarms: Alarms;
+  readonly #udp: UdpTrackers;
   readonly #http = new ConcurrencyLimit(MAX_HTTP_REQUESTS);
   readonly #announcing = new Set<Announcing>();
   /** The URL of the tracker that last gave peers for each content. It outlasts a pause, as those peers do. */
@@ -61,6 +70,15 @@ export class TrackerClient {
 
   constructor(options: TrackerClientOptions = {}) {
     this.#options = options;
+    this.#scope = options.scope?.child() ?? Scope.root();
+    this.#machine = options.machine ?? SYSTEM_NETWORK;
+    this.#alarms = new Alarms(this.#scope);
+    this.#udp = new UdpTrackers(this.#machine, this.#scope);
+  }
+
+  /** Trackers take all announces with the same report for those of one peer. */
+  newReport(content: AnnouncedContent): ContentReport {
+    return new ContentReport(content, this.#scope.random);
   }
 
   /**
@@ -88,15 +106,20 @@ export class TrackerClient {
   /** Sends `stopped` to all trackers, within this time. */
   async close(withinMs?: number): Promise<void> {
     await Promise.all([...this.#announcing].map((each) => each.stop(withinMs)));
-    this.#udp.close();
+    await this.#scope.close();
   }
+
+  readonly #addressesOf = (host: string, signal: AbortSignal) =>
+    addressesOf(host, signal, this.#options.lookUp ?? this.#machine.lookUp, this.#scope.clock);
 
   #announcer(urls: readonly TrackerUrl[][], asked: Asked): Announcer {
     const { report, events, isPrivate } = asked;
     const tiers = urls.map((tier) => tier.map((url) => this.#tracker(url, asked, (each) => round.accepts(each))));
-    const { udpPatience, random = Math.random } = this.#options;
+    const { udpPatience } = this.#options;
+    const random = this.#scope.random.next;
     const patience = udpPatience ?? { firstMs: FIRST_ATTEMPT_MS, attempts: MAX_DOUBLINGS + 1 };
     const round: TieredRound = new TieredRound(new TrackerTiers(tiers, random), {
+      clock: this.#scope.clock,
       random,
       patience,
       patienceAmongOthers: { ...patience, attempts: Math.min(patience.attempts, ATTEMPTS_AMONG_OTHERS) },
@@ -105,7 +128,8 @@ export class TrackerClient {
       hurry: { firstMs: Math.min(FIRST_STOP_ATTEMPT_MS, patience.firstMs), attempts: patience.attempts },
     });
     const announcer: Announcer = new Announcer(round, {
-      random,
+      scope: this.#scope,
+      alarms: this.#alarms,
       gapMs: LEAST_GAP_MS,
       isIncomplete: () => report.content.progress().left !== 0,
       events,
@@ -122,7 +146,7 @@ export class TrackerClient {
       report,
       {
         wayTo: (...to) => this.#wayTo(...to),
-        lookUp: this.#options.lookUp,
+        addressesOf: this.#addressesOf,
         refusal: areTyped ? undefined : (to, address) => refusalToAsk(requestTo(to), address),
       },
       ({ peers }, address) => {
@@ -142,14 +166,15 @@ export class TrackerClient {
       return (fields, patience, signal) => this.#udp.announce(to, fields, patience, signal);
     }
     const follow: GetOptions['follow'] = (to, from, signal) => this.#follow(to, from ?? { family, address }, signal);
-    const tracker = new HttpTracker(url.href, { family, address }, { follow });
+    const options = { follow, scope: this.#scope, httpGet: this.#machine.httpGet };
+    const tracker = new HttpTracker(url.href, { family, address }, options);
     return (fields, _patience, signal) => this.#http.run(signal, () => tracker.announce(fields, signal));
   }
 
   /** Resolves the target of a redirect in the same address family. @throws {TrackerError} NOT_ALLOWED, UNREACHABLE, STOPPED */
   async #follow(to: URL, from: HostAddress, signal: AbortSignal): Promise<HostAddress> {
     const host = to.hostname.replace(/^\[|\]$/g, '');
-    const address = (await addressesOf(host, signal, this.#options.lookUp)).get(from.family);
+    const address = (await this.#addressesOf(host, signal)).get(from.family);
     if (address === undefined) {
       throw new TrackerError('UNREACHABLE', `the tracker redirects to ${host}, which has no IPv${from.family} address`);
     }
@@ -189,8 +214,8 @@ function distinctUrls(tiers: readonly (readonly string[])[]): TrackerUrl[][] {
 function usable(text: string): TrackerUrl | undefined {
   try {
     return parseTrackerUrl(text);
-  } catch {
+  } catch (error) {
     // Torrents may list trackers that we do not support, such as wss://. Skip them.
-    return undefined;
+    return ignoreTrackerError(error);
   }
 }

@@ -44,6 +44,11 @@ export function refusalOf(error: TrackerError): TrackerError | undefined {
   return code === 'NO_TRACKER' && cause instanceof TrackerError ? refusalOf(cause) : undefined;
 }
 
+/** For `catch`, where the caller can do without an answer. Any other error is a bug, and is thrown again. */
+export function ignoreTrackerError(error: unknown): undefined {
+  if (!(error instanceof TrackerError)) throw error;
+}
+
 /** Converts the reason of an aborted signal to a TrackerError. */
 export function stopped(signal: AbortSignal): TrackerError {
   const { reason } = signal;

@@ -1,10 +1,15 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { type TestContext, test } from 'node:test';
+import { test } from 'node:test';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { writeAnnounceReplyHeader } from '../../../bittorrent/bep15.ts';
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
+import type { Clock } from '../../../runtime/clock.ts';
+import { SYSTEM_CLOCK } from '../../../runtime/clock.ts';
+import { Scope } from '../../../runtime/scope.ts';
+import { TestClock } from '../../../runtime/testing/test-clock.ts';
 import type { AnnounceFields } from '../announcement.ts';
+import { SYSTEM_NETWORK } from '../network/machine-network.ts';
 import { TestUdpTracker } from './testing/test-udp-tracker.ts';
 import {
   FIRST_ATTEMPT_MS,
@@ -16,10 +21,6 @@ import {
 
 const PATIENT = { firstMs: 10_000, attempts: 9 };
 const PATIENCE_OF_BEP_15 = { firstMs: FIRST_ATTEMPT_MS, attempts: MAX_DOUBLINGS + 1 };
-/** How much faster time passes in tests that speed it up. */
-const HURRY = 20_000;
-/** Long enough for a reply on a busy machine. */
-const LEAST_WAIT_MS = 200;
 const NEVER = new AbortController().signal;
 
 test('sends the given fields and returns the reply of the tracker', async () => {
@@ -73,15 +74,25 @@ test('sends a bounded number of announces to a tracker that does not reply', asy
   await udp.announce(at(other), fields(), PATIENT, NEVER);
   assert.equal(tracker.announces.length, MAX_UNANSWERED);
   const ended = Promise.allSettled(answering);
-  await udp.close();
+  await udp[Symbol.asyncDispose]();
   for (const each of await ended) assert.equal(each.status === 'rejected' && each.reason.code, 'STOPPED');
 });
 
-test('doubles the timeout after each attempt without a reply, and resets it after a reply (BEP 15)', async (t) => {
+test('doubles the timeout after each attempt without a reply, and resets it after a reply (BEP 15)', async () => {
   await using tracker = await TestUdpTracker.open();
-  await using udp = open();
-  const waits = hurriedTime(t);
-  tracker.manner = (_, count) => (count < 4 || count === 5 ? 'silence' : 'reply');
+  const clock = new TestClock();
+  const waits: number[] = [];
+  const after = (ms: number, ring: () => void) => {
+    waits.push(ms);
+    return clock.after(ms, ring);
+  };
+  // The time stops at the fourth connect request, so that the connection ID never expires.
+  await using udp = open({ ...clock, after, now: () => Math.min(clock.now(), 105_000) });
+  const timeOut = () => {
+    clock.tick(waits.at(-1)!);
+    return 'silence' as const;
+  };
+  tracker.manner = (_, count) => (count < 4 || count === 5 ? timeOut() : 'reply');
   await udp.announce(at(tracker), fields(), PATIENCE_OF_BEP_15, NEVER);
   assert.deepEqual(
     tracker.heard.map(({ kind }) => kind),
@@ -90,7 +101,7 @@ test('doubles the timeout after each attempt without a reply, and resets it afte
   assert.deepEqual(waits, [15_000, 30_000, 60_000, 120_000, 15_000, 30_000]);
 
   waits.length = 0;
-  tracker.manner = () => 'silence';
+  tracker.manner = timeOut;
   await assert.rejects(udp.announce(at(tracker), fields(), PATIENCE_OF_BEP_15, NEVER), { code: 'NO_ANSWER' });
   assert.deepEqual(
     waits,
@@ -123,12 +134,10 @@ test('gives up after the last attempt and says why', async () => {
   assert.equal(tracker.heard.length, 4);
 });
 
-test('renews a connection ID after a minute, even in the middle of an announce', async (t) => {
+test('renews a connection ID after a minute, even in the middle of an announce', async () => {
   await using tracker = await TestUdpTracker.open();
-  await using udp = open();
   let passedMs = 0;
-  const startedMs = performance.now();
-  t.mock.method(performance, 'now', () => startedMs + passedMs);
+  await using udp = open({ ...SYSTEM_CLOCK, now: () => passedMs });
   await udp.announce(at(tracker), fields(), PATIENT, NEVER);
   passedMs = 59_000;
   await udp.announce(at(tracker), fields(), PATIENT, NEVER);
@@ -225,29 +234,9 @@ test('ends an aborted announce immediately, while another that shares its connec
   await second;
 });
 
-function open() {
-  const udp = new UdpTrackers();
-  return Object.assign(udp, { [Symbol.asyncDispose]: async () => udp.close() });
-}
-
-/** Speeds up timers. @returns the requested timeouts in milliseconds, as they are set */
-function hurriedTime(t: TestContext): number[] {
-  const waits: number[] = [];
-  const { setTimeout } = globalThis;
-  t.mock.method(globalThis, 'setTimeout', (ring: () => void, ms: number) => {
-    waits.push(ms);
-    const waitMs = Math.max(LEAST_WAIT_MS, ms / HURRY);
-    let due = performance.now() + waitMs;
-    const timer = setTimeout(() => {
-      const now = performance.now();
-      if (now < due + LEAST_WAIT_MS / 2) return ring();
-      // This thread stalled, so a reply may have arrived in time but is not read yet.
-      due = now + waitMs;
-      timer.refresh();
-    }, waitMs);
-    return timer;
-  });
-  return waits;
+function open(clock: Clock = SYSTEM_CLOCK) {
+  const scope = Scope.root({ clock });
+  return Object.assign(new UdpTrackers(SYSTEM_NETWORK, scope), { [Symbol.asyncDispose]: () => scope.close() });
 }
 
 function at({ port }: TestUdpTracker, path = ''): UdpTrackerAddress {

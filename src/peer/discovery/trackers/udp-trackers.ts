@@ -2,9 +2,12 @@ import { encodeAnnounceRequest, encodeConnectRequest } from '../../../bittorrent
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { AddressFamily } from '../../../net/address.ts';
 import { SocketSet } from '../../../net/udp/socket-set.ts';
+import { backoffMs } from '../../../runtime/backoff.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import type { AnnounceAnswer, AnnounceFields, Patience } from '../announcement.ts';
-import { ANY_HOST, openRequestSocket, type RequestSocket } from '../network/request-socket.ts';
+import type { MachineNetwork } from '../network/machine-network.ts';
+import { ANY_HOST, type RequestSocket } from '../network/request-socket.ts';
 import { ConcurrencyLimit } from './concurrency-limit.ts';
 import { stopped, TrackerError } from './tracker-error.ts';
 import { udpAnswer, udpFields } from './udp-fields.ts';
@@ -41,10 +44,19 @@ interface KnownTracker {
 
 /** Announces all contents to all UDP trackers (BEP 15), over one socket per address family. */
 export class UdpTrackers {
-  readonly #transactions = new UdpTransactions();
-  readonly #sockets = new SocketSet((host) => openRequestSocket({ host, onDatagram: this.#transactions.receive }));
+  readonly #scope: Scope;
+  readonly #transactions: UdpTransactions;
+  readonly #sockets: SocketSet<RequestSocket>;
   readonly #trackers = new RecentMap<string, KnownTracker>(MAX_KNOWN_TRACKERS);
-  readonly #closing = new AbortController();
+
+  /** @param scope when it closes, so do the sockets, and requests in flight fail with STOPPED */
+  constructor(machine: Pick<MachineNetwork, 'openRequestSocket'>, scope: Scope) {
+    this.#scope = scope;
+    this.#transactions = new UdpTransactions(scope);
+    const onDatagram = this.#transactions.receive;
+    this.#sockets = new SocketSet((host) => machine.openRequestSocket({ host, onDatagram }));
+    scope.defer(() => this.#sockets.close());
+  }
 
   /**
    * Sends an announce and retries as needed.
@@ -56,19 +68,13 @@ export class UdpTrackers {
     patience: Patience,
     signal: AbortSignal,
   ): Promise<AnnounceAnswer> {
-    const either = AbortSignal.any([signal, this.#closing.signal]);
+    const either = AbortSignal.any([signal, this.#scope.signal]);
     const socket = await this.#sockets.add(ANY_HOST[family]).catch((cause: Error) => {
       throw new TrackerError('UNREACHABLE', `no tracker can be asked over IPv${family}: ${cause.message}`, { cause });
     });
     if (either.aborted) throw stopped(either);
     const tracker = this.#tracker(endpoint);
     return await tracker.limit.run(either, () => this.#exchange(socket, tracker, path, fields, patience, either));
-  }
-
-  /** Requests in flight fail with STOPPED. */
-  close(): void {
-    this.#closing.abort(new TrackerError('STOPPED', 'the socket for UDP trackers was closed'));
-    this.#sockets.close();
   }
 
   async #exchange(
@@ -79,12 +85,13 @@ export class UdpTrackers {
     { firstMs, attempts }: Patience,
     signal: AbortSignal,
   ): Promise<AnnounceAnswer> {
-    const timeoutMs = (doublings: number) => firstMs * 2 ** Math.max(0, Math.min(doublings, MAX_DOUBLINGS));
+    const limits = { firstMs, longestMs: firstMs * 2 ** MAX_DOUBLINGS };
+    const timeoutMs = (doublings: number) => backoffMs(limits, Math.max(0, doublings));
     let doublings = 0;
     let renewed = false;
     for (let attempt = 0; attempt < attempts; ) {
       const [waitedMs, waitMs] = [timeoutMs(Math.min(doublings, MAX_DOUBLINGS) - 1), timeoutMs(doublings)];
-      const known = freshId(tracker);
+      const known = freshId(tracker, this.#scope.clock.now());
       const connectionId = known ?? (await this.#connect(socket, tracker, waitedMs, waitMs, signal));
       if (connectionId === undefined) {
         attempt++;
@@ -134,12 +141,12 @@ export class UdpTrackers {
     const { transaction } = connecting;
     connecting.waiting++;
     // Timers may fire slightly early.
-    const isDue = performance.now() - connecting.sentAtMs >= waitedMs * 0.9;
-    if (isDue) connecting.sentAtMs = performance.now();
+    const isDue = this.#scope.clock.now() - connecting.sentAtMs >= waitedMs * 0.9;
+    if (isDue) connecting.sentAtMs = this.#scope.clock.now();
     const asking = { socket, endpoint: tracker.endpoint, signal, waitMs, mustBeSent: true };
     const answer = isDue
       ? transaction.ask(encodeConnectRequest(transaction.id), asking)
-      : withTimeout(waitMs, signal, transaction.answer);
+      : withTimeout(this.#scope.clock, waitMs, signal, transaction.answer);
     try {
       const reply = (await answer)?.reply;
       if (reply?.action === 'error') {
@@ -171,6 +178,6 @@ export class UdpTrackers {
   }
 }
 
-function freshId({ connectionId, connectedAtMs }: KnownTracker): bigint | undefined {
-  return performance.now() - connectedAtMs < CONNECTION_ID_MS ? connectionId : undefined;
+function freshId({ connectionId, connectedAtMs }: KnownTracker, nowMs: number): bigint | undefined {
+  return nowMs - connectedAtMs < CONNECTION_ID_MS ? connectionId : undefined;
 }

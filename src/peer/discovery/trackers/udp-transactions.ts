@@ -1,4 +1,3 @@
-import { randomInt } from 'node:crypto';
 import {
   ACTION_ANNOUNCE,
   parseReply,
@@ -8,6 +7,8 @@ import {
 } from '../../../bittorrent/bep15.ts';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { formatIpv4, formatIpv6, IPV4_BYTES, parseIp } from '../../../net/address.ts';
+import type { Clock } from '../../../runtime/clock.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import type { RequestSocket } from '../network/request-socket.ts';
 import { TrackerError } from './tracker-error.ts';
 import { withTimeout } from './with-timeout.ts';
@@ -39,14 +40,16 @@ export interface Asking {
 export class UdpTransaction<A extends Action> {
   readonly id: number;
   readonly #action: A;
+  readonly #clock: Clock;
   readonly #onAnswer: ((answer: UdpAnswer<A>) => void) | undefined;
   readonly #first = Promise.withResolvers<UdpAnswer<A>>();
   readonly #sentTo = new Set<string>();
   #anyoneMayAnswer = false;
 
-  constructor(id: number, action: A, onAnswer?: (answer: UdpAnswer<A>) => void) {
+  constructor(id: number, action: A, clock: Clock, onAnswer?: (answer: UdpAnswer<A>) => void) {
     this.id = id;
     this.#action = action;
+    this.#clock = clock;
     this.#onAnswer = onAnswer;
     // Avoid an unhandled rejection if the caller is not waiting yet.
     this.answer.catch(() => {});
@@ -66,7 +69,7 @@ export class UdpTransaction<A extends Action> {
       );
     for (let sent = 0; sent < copies; sent++) {
       this.send(socket, datagram, endpoint, mustBeSent ? fail : undefined);
-      const answer = await withTimeout(waitMs, signal, this.answer);
+      const answer = await withTimeout(this.#clock, waitMs, signal, this.answer);
       if (answer) return answer;
     }
     return undefined;
@@ -97,12 +100,19 @@ export class UdpTransaction<A extends Action> {
 /** Passes replies to their requests. */
 export class UdpTransactions {
   readonly #pending = new Map<number, Pick<UdpTransaction<Action>, 'receive'>>();
+  readonly #scope: Scope;
+
+  constructor(scope: Scope) {
+    this.#scope = scope;
+  }
 
   /** Always call `end`. @param onAnswer is called for every reply until then */
   begin<A extends Action>(action: A, onAnswer?: (answer: UdpAnswer<A>) => void): UdpTransaction<A> {
-    let id = randomInt(2 ** 32);
-    while (this.#pending.has(id)) id = randomInt(2 ** 32);
-    const transaction = new UdpTransaction(id, action, onAnswer);
+    const { clock, random } = this.#scope;
+    let id: number;
+    do id = random.bytes(4).readUInt32BE();
+    while (this.#pending.has(id));
+    const transaction = new UdpTransaction(id, action, clock, onAnswer);
     this.#pending.set(id, transaction);
     return transaction;
   }

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { SYSTEM_CLOCK } from '../../../runtime/clock.ts';
 import { pause, withTimeout } from './with-timeout.ts';
 
 setFlagsFromString('--expose-gc');
@@ -23,16 +24,18 @@ async function isFreedAfter(wait: (stop: AbortController) => Promise<unknown>): 
 test('a wait that is over keeps nothing in memory, even if its promise is still pending', async () => {
   const search = Promise.withResolvers<string>();
   const { signal: kept } = new AbortController();
-  const patient = withTimeout(Number.POSITIVE_INFINITY, kept, search.promise);
-  assert.ok(await isFreedAfter(({ signal }) => pause(0, signal)));
-  assert.ok(await isFreedAfter(({ signal }) => withTimeout(0, signal, search.promise)));
-  assert.ok(await isFreedAfter(({ signal }) => withTimeout(60_000, signal, Promise.resolve(), search.promise)));
+  const patient = withTimeout(SYSTEM_CLOCK, Number.POSITIVE_INFINITY, kept, search.promise);
+  assert.ok(await isFreedAfter(({ signal }) => pause(SYSTEM_CLOCK, 0, signal)));
+  assert.ok(await isFreedAfter(({ signal }) => withTimeout(SYSTEM_CLOCK, 0, signal, search.promise)));
+  assert.ok(
+    await isFreedAfter(({ signal }) => withTimeout(SYSTEM_CLOCK, 60_000, signal, Promise.resolve(), search.promise)),
+  );
   const aborted = (stop: AbortController) => {
-    const waiting = withTimeout(60_000, stop.signal, search.promise);
+    const waiting = withTimeout(SYSTEM_CLOCK, 60_000, stop.signal, search.promise);
     stop.abort();
     return waiting;
   };
   assert.ok(await isFreedAfter(aborted));
   search.resolve('found');
-  assert.deepEqual([await patient, await withTimeout(60_000, kept, search.promise)], ['found', 'found']);
+  assert.deepEqual([await patient, await withTimeout(SYSTEM_CLOCK, 60_000, kept, search.promise)], ['found', 'found']);
 });

@@ -1,6 +1,5 @@
+import type { Clock } from '../../../runtime/clock.ts';
 import { stopped } from './tracker-error.ts';
-
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 /** A promise keeps its callbacks until it settles, which a search may never do. So each gets one callback, and waiters come and go. */
 const waitersByPromise = new WeakMap<Promise<unknown>, Set<(settled: Promise<unknown>) => void>>();
@@ -10,6 +9,7 @@ const waitersByPromise = new WeakMap<Promise<unknown>, Set<(settled: Promise<unk
  * @throws {TrackerError} STOPPED if the signal aborts first; also any error of that promise
  */
 export function withTimeout<Promises extends Promise<unknown>[]>(
+  clock: Clock,
   ms: number,
   signal: AbortSignal,
   ...promises: Promises
@@ -17,14 +17,13 @@ export function withTimeout<Promises extends Promise<unknown>[]>(
   return new Promise((resolve) => {
     const lists = promises.map(waitersOf);
     const settle = (result?: Promise<unknown>) => {
-      clearTimeout(timer);
+      timer?.cancel();
       signal.removeEventListener('abort', onAbort);
       for (const waiters of lists) waiters.delete(settle);
       resolve(result as Promise<Awaited<Promises[number]>> | undefined);
     };
     const onAbort = () => settle(Promise.reject(stopped(signal)));
-    // Longer timers are not possible, so wait without one. Infinity means no timeout.
-    const timer = ms < LONGEST_TIMER_MS ? setTimeout(settle, ms) : undefined;
+    const timer = ms === Number.POSITIVE_INFINITY ? undefined : clock.after(ms, () => settle());
     for (const waiters of lists) waiters.add(settle);
     if (signal.aborted) onAbort();
     else signal.addEventListener('abort', onAbort);
@@ -32,8 +31,8 @@ export function withTimeout<Promises extends Promise<unknown>[]>(
 }
 
 /** Waits this long. @throws {TrackerError} STOPPED if the signal aborts first */
-export async function pause(ms: number, signal: AbortSignal): Promise<void> {
-  await withTimeout(ms, signal);
+export async function pause(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
+  await withTimeout(clock, ms, signal);
 }
 
 function waitersOf(promise: Promise<unknown>) {

@@ -1,19 +1,23 @@
-import { createHash } from 'node:crypto';
+import { createHash, randomInt } from 'node:crypto';
 import type { TestContext } from 'node:test';
 import { setImmediate as settle } from 'node:timers/promises';
-import { Random } from '../../../../../sim/random.ts';
 import { parseInfoHash } from '../../../../bittorrent/info-hash.ts';
 import { formatEndpoint, type PeerEndpoint } from '../../../../bittorrent/magnet.ts';
 import { DEFAULT_GROUP } from '../../../../bittorrent/tracker-service.ts';
 import type { MulticastSocketOptions } from '../../../../net/discovery/multicast-socket.ts';
+import type { Scope } from '../../../../runtime/scope.ts';
+import type { TestClock } from '../../../../runtime/testing/test-clock.ts';
+import { testScope } from '../../../../runtime/testing/test-scope.ts';
 import { MemoryPeerNetwork } from '../../../base/transport/testing/memory-peer-transport.ts';
 import type { AnnouncedContent } from '../../announcement.ts';
+import type { MachineNetwork } from '../../network/machine-network.ts';
 import { Network } from '../../network/network.ts';
 import type { RequestSocket, RequestSocketOptions } from '../../network/request-socket.ts';
+import { TrackerError } from '../../trackers/tracker-error.ts';
 import { Neighbourhood } from '../neighbourhood.ts';
 
 export const PEER_PORT = 6881;
-export const STEP_MS = 50;
+const STEP_MS = 50;
 
 export function sha1Of(text: string): string {
   return createHash('sha1').update(text).digest('hex');
@@ -30,7 +34,8 @@ export class TestNetwork {
   loses = (_from: string, _kind: 'multicast' | 'unicast') => false;
   /** Returns how long multicast takes from one address to another, in milliseconds; undefined if it does not arrive there. */
   holds = (_from: string, _to: string): number | undefined => 0;
-  readonly #t: TestContext;
+  readonly scope: Scope;
+  readonly clock: TestClock;
   readonly #members = new Set<MulticastSocketOptions>();
   readonly #sockets = new Map<string, (datagram: Uint8Array, from: PeerEndpoint) => void>();
   readonly #sentTo = new Set<string>();
@@ -39,25 +44,27 @@ export class TestNetwork {
   #ports = 40_000;
 
   constructor(t: TestContext) {
-    this.#t = t;
-    t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
-    // An interval in real time would see the clock jump, and tell the peers that they have slept.
-    t.mock.method(globalThis, 'setInterval', () => ({ unref() {} }));
-    // Not `mock.method`, which would record a million calls.
-    performance.now = Date.now;
-    t.after(() => Reflect.deleteProperty(performance, 'now'));
-    // Peers answer the roll after a random time. With a seed, times and counts are the same in each run.
-    const { random } = Math;
-    Math.random = new Random(1).next;
-    t.after(() => Object.assign(Math, { random }));
+    // The tests must hold for every seed.
+    const seed = Number(process.env.SEED ?? randomInt(2 ** 31));
+    t.diagnostic(`SEED=${seed}`);
+    const { scope, clock } = testScope(t, seed);
+    this.scope = scope;
+    this.clock = clock;
   }
 
-  async pass(ms: number, stepMs = STEP_MS): Promise<void> {
+  get openSockets(): number {
+    return this.#members.size + this.#sockets.size;
+  }
+
+  async pass(ms: number): Promise<void> {
+    await this.clock.advance(ms);
+  }
+
+  /** Like `pass`, but cheaper: what the timers send arrives only at the end. */
+  async skip(ms: number): Promise<void> {
     await settle();
-    for (let left = ms; left > 0; left -= stepMs) {
-      this.#t.mock.timers.tick(stepMs);
-      await settle();
-    }
+    this.clock.tick(ms);
+    await settle();
   }
 
   /** Moves the clock until the promise settles. */
@@ -73,34 +80,16 @@ export class TestNetwork {
 
   /** Adds `pc-N` at 192.0.2.N, or at another address. @param further its addresses in other networks */
   machine(host = `192.0.2.${this.#machines + 1}`, ...further: string[]) {
-    const machine = `pc-${++this.#machines}`;
     const admitted: string[] = [];
-    const cards = [host, ...further].map((address, i) => ({
-      card: `eth${i}`,
-      family: 'IPv4' as const,
-      address,
-      reaches: (other: string) => other.startsWith(address.replace(/\d+$/, '')),
-    }));
-    const network = new Network({
-      host,
-      group: DEFAULT_GROUP,
-      system: {
-        interfaces: () => cards,
-        open: async (options) => this.#join(options.host, options),
-        openRequestSocket: async (options) => this.#open(options),
-      },
-    });
-    this.#t.after(() => network.close());
+    const network = this.bareMachine(host, ...further);
     const neighbours = new Neighbourhood({
       network,
-      machine,
       groups: [],
       transport: Object.assign(this.#links.transport(host), {
         admit: (to: PeerEndpoint) => admitted.push(formatEndpoint(to)),
       }),
       onBlockage: () => {},
     });
-    this.#t.after(() => neighbours.close());
     /** By default, the machine's user shares it. Its sha1 is that of `seed`. */
     const add = (
       name: string,
@@ -124,16 +113,39 @@ export class TestNetwork {
     return { network, neighbours, host, mdns: network.mdns, admitted, add, endpoint: `${host}:${PEER_PORT}` };
   }
 
+  /** Like `machine`, but no peer runs on it. The test sends its messages. */
+  bareMachine(host = `192.0.2.${this.#machines + 1}`, ...further: string[]): Network {
+    const machine = this.attach(`pc-${++this.#machines}`, [host, ...further]);
+    return new Network({ group: DEFAULT_GROUP, machine, scope: this.scope });
+  }
+
+  /** Returns a machine with a card in the /24 network of each address. It reaches no name server and no web server. */
+  attach(name: string, addresses: readonly string[]): MachineNetwork {
+    const card = { family: 'IPv4', netmask: '255.255.255.0', mac: '', internal: false } as const;
+    const cards = addresses.map((address, i) => [`eth${i}`, [{ ...card, address, cidr: `${address}/24` }]]);
+    const interfaces = Object.fromEntries(cards);
+    const unreachable = () => Promise.reject(new TrackerError('UNREACHABLE', 'there is no such server'));
+    return {
+      hostname: () => name,
+      interfaces: () => interfaces,
+      lookUp: unreachable,
+      httpGet: unreachable,
+      openMulticastSocket: async (options) => this.#join(options.host, options),
+      openRequestSocket: async (options) => this.#open({ ...options, host: addresses[0] }),
+    };
+  }
+
   #join(host: string, member: MulticastSocketOptions) {
     this.#members.add(member);
     const send = (datagram: Uint8Array) => {
       this.multicasts++;
       if (this.loses(host, 'multicast')) return;
-      for (const other of this.#members) {
-        const arrive = () => this.#members.has(other) && other.onDatagram(datagram, host, member.port);
-        const ms = this.holds(host, other.host);
+      for (const [ms, others] of Map.groupBy(this.#members, (other) => this.holds(host, other.host))) {
+        const arrive = () => {
+          for (const other of others) if (this.#members.has(other)) other.onDatagram(datagram, host, member.port);
+        };
         if (ms === 0) queueMicrotask(arrive);
-        else if (ms !== undefined) setTimeout(arrive, ms);
+        else if (ms !== undefined) this.scope.after(ms, arrive);
       }
     };
     return { group: member.group, port: member.port, unsent: 0, send, close: () => void this.#members.delete(member) };

@@ -12,15 +12,17 @@ import { BlobServer } from '../../src/peer/swarm/blobs/blob-server.ts';
 import { BlobError, buildTree, knownBlocks } from '../../src/peer/swarm/blobs/block-tree.ts';
 import { fetchBlob } from '../../src/peer/swarm/blobs/fetch-blob.ts';
 import { RateLimiter } from '../../src/peer/swarm/exchange/rate-limiter.ts';
+import { SYSTEM_CLOCK } from '../../src/runtime/clock.ts';
+import { Scope } from '../../src/runtime/scope.ts';
 import { anyBytes, anyList, anyText, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
 const textOf = (lines: number) => Buffer.from(Array.from({ length: lines }, (_, i) => `file ${i * i}\n`).join(''));
 const BLOB = textOf(1_000);
 const HELD = { hash: hash('sha256', BLOB), refers: false, isLimited: true, load: async () => BLOB };
-const TREE = await buildTree(BLOB);
-const KNOWN = knownBlocks(textOf(500));
-const server = new BlobServer(new RateLimiter(Number.POSITIVE_INFINITY, 0));
+const TREE = await buildTree(BLOB, SYSTEM_CLOCK);
+const KNOWN = knownBlocks(textOf(500), SYSTEM_CLOCK);
+const server = new BlobServer(new RateLimiter(Number.POSITIVE_INFINITY, 0), Scope.root());
 
 /** The messages for file lists and manifests. Questions go to a real sender, and answers to a real receiver. */
 export const blobMessages: Target = {
@@ -42,6 +44,7 @@ export const blobMessages: Target = {
     }
     const first = [message];
     const fetched = await fetchBlob({
+      clock: SYSTEM_CLOCK,
       hash: HELD.hash,
       maxBytes: 4 * BLOB.length,
       known: KNOWN,

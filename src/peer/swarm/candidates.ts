@@ -52,6 +52,7 @@ interface Candidate {
   busy: boolean;
   /** True if the last attempt reached a peer, even one that refused us. */
   wasReached: boolean;
+  wasRestarted: boolean;
 }
 
 /**
@@ -104,6 +105,7 @@ export class Candidates {
       nextTryMs: 0,
       busy: false,
       wasReached: false,
+      wasRestarted: false,
     });
     return true;
   }
@@ -154,6 +156,14 @@ export class Candidates {
       candidate.failures = 0;
       this.add({ ...candidate.endpoint, isHearsay: candidate.isHearsay, isWaiting: true });
     }
+  }
+
+  /** Returns true only the first time for an address. See `Failover.mayRestart`. */
+  takeRestart(endpoint: PeerEndpoint): boolean {
+    const candidate = this.#byName.get(formatEndpoint(endpoint));
+    if (!candidate || candidate.wasRestarted) return false;
+    candidate.wasRestarted = true;
+    return true;
   }
 
   /** Frees the addresses that only `retryAlternatives` would use. */

@@ -2,20 +2,23 @@ import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { ExchangedPeer } from '../../bittorrent/peer-exchange.ts';
 import { peerPriority } from '../../bittorrent/peer-priority.ts';
 import type { Block } from '../../bittorrent/peer-wire.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import { isSwarmkeeper } from '../base/new-peer-id.ts';
-import type { PeerLink, PeerTransport } from '../base/transport/peer-transport.ts';
+import { describeLink, type PeerLink, type PeerTransport } from '../base/transport/peer-transport.ts';
 import type { BlobChannel } from './blobs/blob-channel.ts';
 import type { BlockSource } from './block-source.ts';
 import { Candidates } from './candidates.ts';
+import { DamageCheck } from './damage-check.ts';
 import type { DownloadStatus } from './download-status.ts';
 import { HaveQueue } from './exchange/have-queue.ts';
 import type { RateLimiter } from './exchange/rate-limiter.ts';
 import { SpeedMeter } from './exchange/speed-meter.ts';
+import { Failover, NO_DATA } from './failover.ts';
 import { FirstCopy } from './first-copy.ts';
 import type { HeadStart } from './head-start.ts';
 import type { Judge } from './judge.ts';
 import { ROOM_NEEDED, replaceable, sessionToEnd } from './make-room.ts';
-import { PeerSession, type SessionOwner } from './peer-session.ts';
+import { type EndCause, PeerSession, type SessionOwner } from './peer-session.ts';
 import type { PeerNumber } from './picking/active-piece.ts';
 import type { Random } from './picking/availability.ts';
 import type { PieceIntake } from './piece-intake.ts';
@@ -23,7 +26,7 @@ import { ReceiveBrake } from './rate-queue.ts';
 import { RequestPlanner } from './request-planner.ts';
 import { SupplyReports } from './supply-reports.ts';
 import { TurnTaking } from './turn-taking.ts';
-import { CONNECTED_ALREADY, mayBeTwins, TwinConnections } from './twin-connections.ts';
+import { CONNECTED_ALREADY, TwinConnections } from './twin-connections.ts';
 import { UploadSlots } from './upload-slots.ts';
 import { type UploadedContent, Uploader } from './uploader.ts';
 import type { WebSeedProblem } from './web/web-seed.ts';
@@ -32,6 +35,7 @@ import { WebSeeds } from './web/web-seeds.ts';
 export const MAX_SESSIONS = 80;
 /** A seeder stops opening connections at this number, to leave room for incoming ones. */
 export const ENOUGH_TO_SEED = MAX_SESSIONS / 2;
+const OTHER_TRACKER = 'the private torrent changed to another tracker';
 
 /** What the connections of all contents add up to. */
 export interface Traffic {
@@ -76,6 +80,8 @@ export interface ConnectedParts {
  * try again. Sessions report here what several parts must know.
  */
 export class Connections implements SessionOwner {
+  /** Each session has a scope below this one. */
+  readonly scope: Scope;
   readonly sessions = new Map<PeerNumber, PeerSession>();
   /** The sessions, and the web seeds that are in use. */
   readonly sources = new Map<PeerNumber, BlockSource>();
@@ -100,22 +106,24 @@ export class Connections implements SessionOwner {
   readonly #parts: ConnectedParts;
   readonly #traffic: Traffic | undefined;
   readonly #twins: TwinConnections;
+  readonly #failover: Failover;
   readonly #supply = new SupplyReports(this);
   /** Undefined until a peer must hear of a new piece, which never happens for most contents. */
   #haves: HaveQueue<PeerSession> | undefined;
   #nextNumber = 1;
   /** Our address as a peer last reported it. */
   #ownHost = '0.0.0.0';
-  #isClosed = false;
 
   constructor(download: DownloadStatus, options: ConnectionsOptions, parts: ConnectedParts) {
     const now = () => download.now();
+    this.scope = download.scope.child();
     this.download = download;
     this.peerId = options.peerId;
     this.#port = options.port;
     this.#parts = parts;
     this.#twins = new TwinConnections(options.peerId);
     this.candidates = options.candidates ?? new Candidates();
+    this.#failover = new Failover(this.candidates, options.transport);
     this.#traffic = options.traffic;
     this.downMeter = new SpeedMeter(now(), options.traffic?.downMeter);
     this.upMeter = new SpeedMeter(now(), options.traffic?.upMeter);
@@ -131,11 +139,12 @@ export class Connections implements SessionOwner {
     });
     this.uploadLimiter = options.uploadLimiter;
     this.headStart = options.headStart;
-    this.brake = new ReceiveBrake(options.downloadLimiter, now);
+    this.brake = new ReceiveBrake(options.downloadLimiter, this.scope);
     this.uploader = new Uploader({
       content: parts.uploaded,
       limiter: options.uploadLimiter,
-      now,
+      scope: this.scope,
+      damage: new DamageCheck(download, parts.uploaded),
       sent: (session, piece, bytes) => {
         session.upMeter.add(now(), bytes);
         this.upMeter.add(now(), bytes);
@@ -159,7 +168,7 @@ export class Connections implements SessionOwner {
 
   get acceptsPeers(): boolean {
     const { state } = this.download;
-    return !this.#isClosed && (state === 'downloading' || state === 'seeding');
+    return !this.scope.isClosed && (state === 'downloading' || state === 'seeding');
   }
 
   /** True if we open connections. Seeders do too, because leechers may not know their address or be able to reach it. */
@@ -190,10 +199,11 @@ export class Connections implements SessionOwner {
 
   /** Starts a session on the link. @returns undefined if there is no room or the download wants no peers */
   open(link: PeerLink): PeerSession | undefined {
-    if (!this.acceptsPeers) return undefined;
-    // The tracker may have changed while we were connecting.
-    if (this.download.info.isPrivate && !link.incoming && !this.candidates.has(link.remote)) return undefined;
-    if (this.sessions.size >= MAX_SESSIONS && !this.#makeRoomFor(link)) return undefined;
+    const refusal = this.#refusalOf(link);
+    if (refusal !== undefined) {
+      this.scope.logger.debug(`${describeLink(link)} refused: ${refusal}`);
+      return undefined;
+    }
     const session = new PeerSession(this.#nextNumber++, link, this);
     this.sessions.set(session.number, session);
     this.sources.set(session.number, session);
@@ -201,10 +211,11 @@ export class Connections implements SessionOwner {
     return session;
   }
 
-  /** True if there is a session with the peer at this address. */
+  /** True if a working session exists with the peer at this address. */
   isConnectedTo({ host, port }: PeerEndpoint): boolean {
-    for (const { endpoint } of this.sessions.values())
-      if (endpoint?.host === host && endpoint.port === port) return true;
+    for (const { endpoint, health } of this.sessions.values()) {
+      if (endpoint?.host === host && endpoint.port === port && !health.isStalled) return true;
+    }
     return false;
   }
 
@@ -217,7 +228,11 @@ export class Connections implements SessionOwner {
   /** Call this every second. */
   tick(): void {
     const now = this.download.now();
-    for (const session of this.sessions.values()) session.tick(now);
+    for (const session of this.sessions.values()) {
+      session.tick(now);
+      this.#restartIfEmpty(session);
+    }
+    if (this.sessions.size === 0) this.candidates.forgetReserve();
     this.#haves?.flush();
     this.#twins.settle();
     this.webSeeds?.tick(now);
@@ -231,16 +246,16 @@ export class Connections implements SessionOwner {
   /** Tells all peers that we have a new piece. */
   pieceAdded(piece: number): void {
     this.webSeeds?.pieceAdded(piece);
-    const untold: PeerSession[] = [];
+    const unaware: PeerSession[] = [];
     for (const session of this.sessions.values()) {
       session.pieces.gotHere(piece);
       // A seeder that sent us the piece may wait for this before it sends more (see `FirstCopy`).
       if (session.hidesPieces && session.pieces.bits.has(piece)) session.tellHave(piece);
-      else if (session.needsHave(piece)) untold.push(session);
+      else if (session.needsHave(piece)) unaware.push(session);
       if (!session.pieces.isInteresting) session.requests.setInterested(false);
     }
-    if (untold.length > 0) this.#haves ??= new HaveQueue((session, each) => session.tellHave(each));
-    this.#haves?.add(this.download.now(), piece, untold);
+    if (unaware.length > 0) this.#haves ??= new HaveQueue((session, each) => session.tellHave(each));
+    this.#haves?.add(this.download.now(), piece, unaware);
     if (this.download.picker.isDone) this.#haves?.flush();
   }
 
@@ -267,17 +282,15 @@ export class Connections implements SessionOwner {
 
   /** Drops all peers of a private content, so that we are no bridge between the swarms of two trackers (BEP 27). */
   leaveSwarm(): void {
-    this.disconnectAll('the private torrent changed to another tracker');
+    this.disconnectAll(OTHER_TRACKER);
     this.candidates.forgetFound();
     this.candidates.retryAll();
   }
 
   close(): void {
-    this.#isClosed = true;
-    this.disconnectAll('this peer stops');
-    this.uploader.waiting.close();
+    void this.scope.close();
+    this.webSeeds?.disconnectAll();
     this.uploader.shrink();
-    this.brake.close();
   }
 
   // ---- Callbacks of sessions ----
@@ -291,14 +304,13 @@ export class Connections implements SessionOwner {
       this.candidates.forget(session.link.remote);
       return 'this peer connected to itself';
     }
-    for (const other of this.sessions.values()) {
-      const hasSameId = other !== session && other.peerId && Buffer.compare(other.peerId, peerId) === 0;
-      if (!hasSameId || !mayBeTwins(session, other)) continue;
-      const loser = this.#twins.loser(session, other);
-      if (loser === session) return CONNECTED_ALREADY;
-      loser?.close(CONNECTED_ALREADY);
-    }
-    return undefined;
+    return this.#twins.admit(session, this.sessions.values()) ? undefined : CONNECTED_ALREADY;
+  }
+
+  stalled({ link, endpoint = link.remote, extensions }: PeerSession): void {
+    // A peer that fetches the metadata may be busy with another source, which says nothing about the transport.
+    if (extensions.isVisit) this.candidates.retryAlternatives(endpoint);
+    else this.#failover.stalled(link, endpoint);
   }
 
   piecesChanged(session: PeerSession): void {
@@ -342,7 +354,7 @@ export class Connections implements SessionOwner {
     this.#ownHost = host;
   }
 
-  closed(session: PeerSession): void {
+  closed(session: PeerSession, cause: EndCause): void {
     this.sessions.delete(session.number);
     this.sources.delete(session.number);
     this.#traffic?.sessions.delete(session);
@@ -352,7 +364,32 @@ export class Connections implements SessionOwner {
     this.firstCopy.leave(session);
     this.turns.leave(session);
     if (!session.link.incoming) this.#endedWith(session);
-    if (!this.#isClosed && !session.uploads.amChoking) this.uploadSlots.assign();
+    this.#failOver(session, cause);
+    if (!this.scope.isClosed && !session.uploads.amChoking) this.uploadSlots.assign();
+  }
+
+  #refusalOf(link: PeerLink): string | undefined {
+    const { state, info } = this.download;
+    if (!this.acceptsPeers) return `the content is ${this.scope.isClosed ? 'closed' : state}`;
+    // The tracker may have changed while we were connecting.
+    if (info.isPrivate && !link.incoming && !this.candidates.has(link.remote)) return OTHER_TRACKER;
+    if (this.sessions.size >= MAX_SESSIONS && !this.#makeRoomFor(link)) return 'the content has too many connections';
+    return undefined;
+  }
+
+  #restartIfEmpty(session: PeerSession): void {
+    const { health, extensions, downMeter, link } = session;
+    if (!health.isStalled || extensions.hasHeartbeats || extensions.isVisit || downMeter.total > 0) return;
+    if (this.#failover.mayRestart(link, health.liveness)) session.close(NO_DATA, 'silence');
+  }
+
+  #failOver(session: PeerSession, cause: EndCause): void {
+    const { link, endpoint, extensions, health, downMeter } = session;
+    if (!endpoint || extensions.isVisit) return;
+    this.#failover.ended(link, endpoint, session.endReason!, cause);
+    // A lost network may also end a connection with an error, before it has been silent for long.
+    const isCutOff = cause === 'broken' && downMeter.total > 0 && this.download.state === 'downloading';
+    if (isCutOff || (health.isStalled && cause !== 'us')) this.candidates.retryAlternatives(endpoint);
   }
 
   #mayCarryManifest({ peerId, isIntroducing, extensions: { blobs } }: PeerSession): boolean {

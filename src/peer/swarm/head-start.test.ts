@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { waitFor } from '../../../test/harness/wait-for.ts';
+import { testScope } from '../../runtime/testing/test-scope.ts';
 import { testManifest } from '../base/manifest/testing/test-manifest.ts';
 import { seeding, testNetwork } from './blobs/testing/test-machines.ts';
 import { ANSWER_MS, HEAD_START_MS, HeadStart, SMALL_CHANGE_BYTES, STEP_MS } from './head-start.ts';
@@ -15,23 +16,22 @@ describe('A head start', () => {
     ['the change is large', { receivedBytes: () => SMALL_CHANGE_BYTES + 1 }, STEP_MS],
   ] as const) {
     it(`ends after ${ms} ms of waiting if ${what}`, (t) => {
-      t.mock.timers.enable({ apis: ['setInterval'] });
+      const { scope, clock } = testScope(t);
       let [isWaiting, ends] = [false, 0];
       const calm = { isAnswered: () => true, receivedBytes: () => 0, retry() {} };
-      const headStart = new HeadStart({ ...calm, ...facts, isWaiting: () => isWaiting, ended: () => ends++ });
-      t.mock.timers.tick(10 * HEAD_START_MS);
+      const headStart = new HeadStart({ ...calm, ...facts, isWaiting: () => isWaiting, ended: () => ends++ }, scope);
+      clock.tick(10 * HEAD_START_MS);
       isWaiting = true;
-      t.mock.timers.tick(ms - 1);
+      clock.tick(ms - 1);
       assert.ok(headStart.isRunning);
-      t.mock.timers.tick(1);
+      clock.tick(1);
       assert.deepEqual([headStart.isRunning, ends], [false, 1]);
     });
   }
 
   it('takes a version along a chain of neighbours, and announces it only then', async (t) => {
     // Its time does not pass.
-    t.mock.timers.enable({ apis: ['setInterval'] });
-    const machine = testNetwork(t);
+    const machine = testNetwork(t, testScope(t).scope);
     const [publisher, near, far] = [await machine(), await machine(), await machine()];
     await publisher.share(tree);
     const first = await near.get(tree, [], { neighbours: [publisher.address] });

@@ -15,11 +15,23 @@ import {
 } from '../../bittorrent/metadata-exchange.ts';
 import { encodeExtended, encodeHandshake, HAVE_NONE, type Handshake } from '../../bittorrent/peer-wire.ts';
 import { PeerWireParser, type PeerWireReceiver } from '../../bittorrent/peer-wire-parser.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import { isSwarmkeeper } from '../base/new-peer-id.ts';
-import { type PeerLink, type PeerLinkEvents, WANTED_UNSENT_BYTES } from '../base/transport/peer-transport.ts';
+import {
+  describeLink,
+  type PeerLink,
+  type PeerLinkEvents,
+  WANTED_UNSENT_BYTES,
+} from '../base/transport/peer-transport.ts';
 import { BlobChannel, type BlobHolder } from './blobs/blob-channel.ts';
+import { type Failover, NO_DATA } from './failover.ts';
+import { Liveness } from './liveness.ts';
 import { MessageWriter } from './message-writer.ts';
+import { CLOSED_BEFORE_HANDSHAKE, CLOSED_BY_PEER, type EndCause } from './peer-session.ts';
 
+/** A peer that has not sent all of the metadata within this time is replaced by another. */
+export const METADATA_MS = 30_000;
+const TICK_MS = 1_000;
 /** Requests in flight to one peer. */
 const MAX_REQUESTED = 4;
 /** The message IDs that peers must use for the extensions when they write to us. */
@@ -30,9 +42,13 @@ const OUR_BLOBS = 2;
  * and close the connection as one between two seeders.
  */
 const WANTS_NO_LIST = /^-Sk0[12]00-/;
+const NOT_OFFERED = 'the peer does not offer the file list';
+const WRONG_METADATA = 'the peer sent a wrong file list';
 
 /** What a conversation needs from the search for metadata. */
 export interface ConversationOwner {
+  readonly scope: Scope;
+  readonly failover: Failover;
   /** 20 bytes each. */
   readonly infoHash: Uint8Array;
   readonly peerId: Uint8Array;
@@ -43,12 +59,18 @@ export interface ConversationOwner {
   greeted(): void;
   /** The peer offers the metadata by BEP 9. Call `requestMetadata` or `end`. */
   offered(): void;
-  /** @param bytes the unverified metadata, if all of it has arrived by BEP 9 */
-  ended(bytes: Uint8Array | undefined): void;
+  /** A part of the metadata has arrived by BEP 9. */
+  received(bytes: number): void;
+  /** All of it has. @returns false if it does not match the info-hash */
+  completed(bytes: Uint8Array): boolean;
+  /** The peer owes us an answer, and has become silent. */
+  stalled(): void;
+  ended(): void;
 }
 
 /** A connection to one peer that carries only metadata. The peer stays choked, and its other messages do not matter. */
 export class MetadataConversation implements PeerWireReceiver {
+  readonly scope: Scope;
   readonly link: PeerLink;
   readonly events: PeerLinkEvents;
   /** The port on which the peer says that it listens. */
@@ -57,6 +79,8 @@ export class MetadataConversation implements PeerWireReceiver {
   totalBytes = 0;
   /** Defined if the peer has our extension, which then replaces BEP 9. */
   blobs: BlobChannel | undefined;
+  /** True once its handshake has arrived. */
+  isEstablished = false;
   /** True once its extended handshake has arrived. */
   hasIntroduced = false;
   readonly #owner: ConversationOwner;
@@ -65,26 +89,36 @@ export class MetadataConversation implements PeerWireReceiver {
   /** Pieces received so far. Memory is used only for received bytes, not for the size that the peer claims. */
   readonly #pieces = new Map<number, Uint8Array>();
   #nextPiece = 0;
-  #ended = false;
+  readonly #liveness = new Liveness();
+  #heardBytes = 0;
+  /** Holds if a scope above closes it. */
+  #endReason = 'the search for metadata is over';
 
   constructor(link: PeerLink, owner: ConversationOwner) {
     this.link = link;
     this.#owner = owner;
+    this.scope = owner.scope.child();
+    this.scope.logger.debug(`${describeLink(link)} opened for the metadata`);
+    this.scope.signal.addEventListener('abort', () => this.#closed());
+    this.scope.every(TICK_MS, () => this.#tick());
     const features = { extended: true, fast: true, dht: false };
     link.write([encodeHandshake({ infoHash: owner.infoHash, peerId: owner.peerId, features })]);
     const parser = new PeerWireParser(this);
     this.events = {
       chunk: (bytes) => {
-        if (this.#ended) return;
+        if (this.scope.isClosed) return;
+        this.#heardBytes += bytes.length;
         try {
           parser.push(bytes);
-        } catch {
-          // The peer violated the protocol, so ask another one.
-          this.end();
+        } catch (error) {
+          this.end((error as Error).message, 'peer');
         }
       },
       drained: () => {},
-      closed: () => this.end(),
+      closed: (error) => {
+        if (error) this.end(error.message, 'broken');
+        else this.end(this.isEstablished ? CLOSED_BY_PEER : CLOSED_BEFORE_HANDSHAKE, 'peer');
+      },
     };
   }
 
@@ -94,12 +128,12 @@ export class MetadataConversation implements PeerWireReceiver {
   }
 
   /** Closes the link. Can be called twice. */
-  end(bytes?: Uint8Array): void {
-    if (this.#ended) return;
-    this.#ended = true;
-    this.link.close();
-    this.#owner.ended(bytes);
-    this.blobs?.close();
+  end(reason: string, cause: EndCause = 'us'): void {
+    if (this.scope.isClosed) return;
+    this.#endReason = reason;
+    const { link } = this;
+    if (!link.incoming) this.#owner.failover.ended(link, link.remote, reason, cause);
+    void this.scope.close(reason);
   }
 
   requestMetadata(): void {
@@ -107,10 +141,11 @@ export class MetadataConversation implements PeerWireReceiver {
   }
 
   handshake({ infoHash, peerId, features }: Handshake): void {
+    this.isEstablished = true;
     this.#owner.greeted();
     const { holder, port } = this.#owner;
     if (!features.extended || !infoHash.every((byte, i) => byte === this.#owner.infoHash[i])) {
-      this.end();
+      this.end(features.extended ? 'the peer sent a handshake for another content' : NOT_OFFERED, 'peer');
       return;
     }
     const extensions = new Map([[UT_METADATA, OUR_METADATA]]);
@@ -128,10 +163,31 @@ export class MetadataConversation implements PeerWireReceiver {
   }
 
   extended(extension: number, payload: Uint8Array): void {
-    if (this.#ended) return;
+    if (this.scope.isClosed) return;
     if (extension === EXTENDED_HANDSHAKE) this.#begin(parseExtendedHandshake(payload));
     else if (extension === OUR_METADATA) this.#take(payload);
     else if (extension === OUR_BLOBS) this.blobs?.hear(payload);
+  }
+
+  #tick(): void {
+    const { link } = this;
+    const { failover } = this.#owner;
+    const liveness = this.#liveness;
+    const isWaiting = !this.hasIntroduced || this.#nextPiece > 0 || this.blobs?.isWaiting === true;
+    const wasSilent = liveness.isSilent;
+    liveness.tick(link.arrivedBytes ?? this.#heardBytes, isWaiting);
+    if (liveness.isSilent && !wasSilent && this.isEstablished) this.#owner.stalled();
+    const isLate = liveness.ageTicks * TICK_MS >= METADATA_MS;
+    if (!isLate && !failover.mayRestart(link, liveness)) return;
+    if (liveness.isSilent) this.end(this.isEstablished ? NO_DATA : 'no handshake came', 'silence');
+    else this.end('the peer did not send the file list in time', 'peer');
+  }
+
+  #closed(): void {
+    this.scope.logger.debug(`${describeLink(this.link)} closed: ${this.#endReason}`);
+    this.link.close();
+    this.#owner.ended();
+    this.blobs?.closed();
   }
 
   #begin({ extensions, metadataBytes = 0, port, blobs }: ExtendedHandshake): void {
@@ -143,6 +199,7 @@ export class MetadataConversation implements PeerWireReceiver {
     const number = extensions.get(SK_BLOBS);
     if (number && blobs) {
       this.blobs = new BlobChannel(holder, {
+        scope: this.scope,
         remote: this.link.remote,
         send: (payload) => this.link.write([encodeExtended(number, payload)]),
         hasRoom: () => this.link.unsentBytes < WANTED_UNSENT_BYTES,
@@ -150,16 +207,17 @@ export class MetadataConversation implements PeerWireReceiver {
       // The metadata may have arrived since our handshake.
       if (holder.status.hasInfo) this.blobs.tellStatus();
       this.blobs.hear(blobs);
-      if (!this.blobs.status) this.end();
+      if (!this.blobs.status) this.end(NOT_OFFERED, 'peer');
       return;
     }
     this.#number = extensions.get(UT_METADATA);
-    if (!this.#number || metadataBytes === 0 || metadataBytes > MAX_METADATA_BYTES) this.end();
+    if (!this.#number || metadataBytes === 0) this.end(NOT_OFFERED, 'peer');
+    else if (metadataBytes > MAX_METADATA_BYTES) this.end('the peer offers a file list that is too large', 'peer');
     else this.#owner.offered();
   }
 
   #request(): void {
-    if (!this.#number || this.#ended || this.#nextPiece >= metadataPieceCount(this.totalBytes)) return;
+    if (!this.#number || this.scope.isClosed || this.#nextPiece >= metadataPieceCount(this.totalBytes)) return;
     const message = encodeMetadataMessage({ type: 'request', piece: this.#nextPiece++ });
     this.link.write([encodeExtended(this.#number, message)]);
   }
@@ -170,9 +228,10 @@ export class MetadataConversation implements PeerWireReceiver {
     const isOfUse =
       message.type === 'data' && message.totalBytes === this.totalBytes && message.piece < this.#nextPiece;
     if (!isOfUse) {
-      this.end();
+      this.end(message.type === 'reject' ? 'the peer refused to send the file list' : WRONG_METADATA, 'peer');
       return;
     }
+    if (!this.#pieces.has(message.piece)) this.#owner.received(message.data.length);
     this.#pieces.set(message.piece, new Uint8Array(message.data));
     if (this.#pieces.size < metadataPieceCount(this.totalBytes)) {
       this.#request();
@@ -180,6 +239,6 @@ export class MetadataConversation implements PeerWireReceiver {
     }
     const bytes = new Uint8Array(this.totalBytes);
     for (const [piece, data] of this.#pieces) bytes.set(data, piece * METADATA_PIECE_BYTES);
-    this.end(bytes);
+    if (!this.#owner.completed(bytes)) this.end(WRONG_METADATA, 'peer');
   }
 }

@@ -15,9 +15,15 @@ import {
   writeBitfieldHeader,
 } from '../../bittorrent/peer-wire.ts';
 import { MAX_BLOCK_BYTES, PeerWireParser, type PeerWireReceiver } from '../../bittorrent/peer-wire-parser.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import { Bitfield } from '../base/bitfield.ts';
 import { isNearby } from '../base/transport/nearby.ts';
-import { type PeerLink, type PeerLinkEvents, WANTED_UNSENT_BYTES } from '../base/transport/peer-transport.ts';
+import {
+  describeLink,
+  type PeerLink,
+  type PeerLinkEvents,
+  WANTED_UNSENT_BYTES,
+} from '../base/transport/peer-transport.ts';
 import { type ArrivalOwner, BlockArrival } from './block-arrival.ts';
 import { BlockRequests } from './block-requests.ts';
 import type { BlockSource } from './block-source.ts';
@@ -30,6 +36,7 @@ import { RemotePieces } from './picking/remote-pieces.ts';
 import type { JudgedPeer } from './picking/trust.ts';
 import type { ReceiveBrake } from './rate-queue.ts';
 import { type ExtensionsOwner, LARGE_REQUEST_BYTES, SessionExtensions } from './session-extensions.ts';
+import { SessionHealth } from './session-health.ts';
 
 /** Longest request that other clients may send, as in libtorrent. Longer ones try to make us read data for nothing. */
 export const MAX_REQUEST_BYTES = 128 * 1024;
@@ -39,16 +46,20 @@ export const HUGE_FROM_BYTES_PER_SECOND = 50_000_000;
 export const MAX_UNWANTED_BYTES = 16 * 1024 * 1024;
 /** A peer with this much unread data that still sends requests is not just slow. */
 export const MAX_UNREAD_BYTES = 4 * WANTED_UNSENT_BYTES;
-/** A peer that sends nothing for this long is gone. */
-export const SILENCE_MS = 150_000;
-export const KEEP_ALIVE_MS = 90_000;
 /** A peer must send its handshake within this time after connecting. */
 export const HANDSHAKE_MS = 10_000;
 
+export const CLOSED_BY_PEER = 'the peer closed the connection';
+export const CLOSED_BEFORE_HANDSHAKE = 'the peer closed the connection before its handshake';
+
 const OUR_FEATURES: PeerFeatures = { extended: true, fast: true, dht: false };
+
+/** Why a connection ended: we chose so, the peer left or broke a rule, the link broke, or nothing arrived. */
+export type EndCause = 'us' | 'peer' | 'broken' | 'silence';
 
 /** What a session needs from its download. Each event goes to the part that handles it. */
 export interface SessionOwner extends ExtensionsOwner, ArrivalOwner {
+  readonly scope: Scope;
   /** Our own, 20 bytes. */
   readonly peerId: Uint8Array;
   readonly planner: {
@@ -84,7 +95,9 @@ export interface SessionOwner extends ExtensionsOwner, ArrivalOwner {
   blockArrived(session: PeerSession, block: Block, others: readonly PeerNumber[]): void;
   /** The peer announced which pieces it has. */
   piecesChanged(session: PeerSession): void;
-  closed(session: PeerSession): void;
+  /** See `SessionHealth.isStalled`. */
+  stalled(session: PeerSession): void;
+  closed(session: PeerSession, cause: EndCause): void;
 }
 
 /**
@@ -104,6 +117,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   readonly requests: BlockRequests;
   readonly uploads: BlockUploads;
   readonly extensions: SessionExtensions;
+  readonly health: SessionHealth;
   readonly run = undefined;
   /** 20 bytes; undefined before its handshake. */
   peerId: Uint8Array | undefined;
@@ -114,6 +128,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   /** Resolves after the peer's handshake, or if the session ends before it. */
   readonly greeted: Promise<void>;
   readonly #greet: () => void;
+  readonly #scope: Scope;
   readonly #owner: SessionOwner;
   readonly #download: DownloadStatus;
   readonly #parser = new PeerWireParser(this);
@@ -129,7 +144,6 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   #sentHandshake = false;
   #heardMs: number;
   #heardBytes = 0;
-  #saidMs: number;
 
   constructor(number: PeerNumber, link: PeerLink, owner: SessionOwner) {
     this.number = number;
@@ -140,6 +154,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     this.#greet = greeted.resolve;
     const { download } = owner;
     this.#owner = owner;
+    this.#scope = owner.scope.child();
     this.#download = download;
     this.out = new MessageWriter(link);
     this.pieces = new RemotePieces(download.info.pieceCount, download.picker);
@@ -147,6 +162,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     this.#arrival = new BlockArrival(number, owner, download.picker, this.requests);
     this.uploads = new BlockUploads(download, this.out, this.pieces);
     this.extensions = new SessionExtensions(owner, link.remote, {
+      scope: this.#scope,
       send: (extension, payload) => this.out.parts([encodeExtended(extension, payload)]),
       hasRoom: () => this.link.unsentBytes < WANTED_UNSENT_BYTES,
       requestQueueTold: (requests) => {
@@ -163,9 +179,11 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     const now = download.now();
     this.connectedMs = now;
     this.#heardMs = now;
-    this.#saidMs = now;
+    this.health = new SessionHealth(this, now);
     this.downMeter = new SpeedMeter(now);
     this.upMeter = new SpeedMeter(now);
+    this.#scope.signal.addEventListener('abort', () => this.close('the content was closed'));
+    this.#log('opened');
   }
 
   get isClosed(): boolean {
@@ -232,14 +250,10 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     this.link.start(this);
   }
 
-  /** Call this regularly. Sends keep-alives and closes dead connections. */
+  /** Call this every second. */
   tick(nowMs: number): void {
-    if (!this.isEstablished && nowMs - this.connectedMs >= HANDSHAKE_MS) this.close('no handshake came');
-    else if (nowMs - this.#heardMs >= SILENCE_MS) this.close('the peer is silent');
-    else if (nowMs - this.#saidMs >= KEEP_ALIVE_MS) {
-      this.#saidMs = nowMs;
-      this.out.keepAlive();
-    }
+    if (this.isEstablished) this.#checkHealth(nowMs);
+    else if (nowMs - this.connectedMs >= HANDSHAKE_MS) this.close('no handshake came', 'silence');
     if (this.isClosed) return;
     this.extensions.tellPeers(nowMs, this.endpoint ?? this.link.remote);
     // The peer's requests may have waited behind many short messages, and the link calls `drained` only if it was full.
@@ -264,17 +278,20 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   }
 
   /** Ends the session and releases its requests. Can be called twice. */
-  close(reason: string): void {
+  close(reason: string, cause: EndCause = 'us'): void {
     if (this.isClosed) return;
     this.endReason = reason;
+    this.#log(`closed: ${reason}`);
+    // With a reason of its own, the scope need not create an error.
+    void this.#scope.close(reason);
     this.#parser.stop();
     this.#greet();
     this.link.close();
     this.requests.giveUp();
     this.uploads.queue.clear();
     // Call the owner before forgetting the peer's pieces: they decide whether to reconnect.
-    this.#owner.closed(this);
-    this.extensions.blobs?.close();
+    this.#owner.closed(this, cause);
+    this.extensions.blobs?.closed();
     this.pieces.clear();
   }
 
@@ -305,14 +322,15 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   }
 
   closed(error: Error | undefined): void {
-    this.close(error?.message ?? 'the peer closed the connection');
+    if (error) this.close(error.message, 'broken');
+    else this.close(this.isEstablished ? CLOSED_BY_PEER : CLOSED_BEFORE_HANDSHAKE, 'peer');
   }
 
   // ---- Messages from the peer ----
 
   handshake({ infoHash, peerId, features }: Handshake): void {
     if (!infoHash.every((byte, i) => byte === this.#download.info.infoHash[i])) {
-      this.close('the peer sent a handshake for another content');
+      this.close('the peer sent a handshake for another content', 'peer');
       return;
     }
     this.peerId = peerId;
@@ -384,7 +402,10 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     const most = hasHugeRequests ? MAX_BLOCK_BYTES : hasLargeRequests ? LARGE_REQUEST_BYTES : MAX_REQUEST_BYTES;
     if (!this.#isPiece(piece)) return;
     if (length === 0 || length > most || begin + length > pieceBytes(this.#download.info, piece)) {
-      this.close(`the peer asked for ${length} bytes at ${begin} of piece ${piece}, which is not a valid request`);
+      this.close(
+        `the peer asked for ${length} bytes at ${begin} of piece ${piece}, which is not a valid request`,
+        'peer',
+      );
     } else if (this.#owner.turns.refuses(this, block)) {
       this.out.reject(block);
     } else if (this.uploads.add(block)) {
@@ -425,6 +446,21 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     this.extensions.hear(extension, payload);
   }
 
+  #checkHealth(nowMs: number): void {
+    const { link, health } = this;
+    const change = health.tick(nowMs, link.arrivedBytes ?? this.#heardBytes, this.#owner.brake.has(link));
+    if (change === 'gone') this.close('the peer is silent', 'silence');
+    else if (change === 'recovered') this.#log('delivers again');
+    else if (change === 'stalled') {
+      this.#log('delivers nothing; trying other addresses and transports');
+      this.#owner.stalled(this);
+    }
+  }
+
+  #log(what: string): void {
+    this.#scope.logger.debug(`${describeLink(this.link)} ${what}`);
+  }
+
   /** @param take processes the next `bytes` bytes */
   #hear(bytes: number, take: () => void): void {
     if (this.isClosed) return;
@@ -435,14 +471,14 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
       if (this.#hasNewPieces && !this.isClosed) this.#owner.piecesChanged(this);
       this.#hasNewPieces = false;
     } catch (error) {
-      this.close((error as Error).message);
+      this.close((error as Error).message, 'peer');
       return;
     }
     // Our own messages are bounded. Replies are bounded only by how much the peer requests.
     if (this.link.unsentBytes > MAX_UNREAD_BYTES)
-      this.close('the peer keeps sending requests but does not read the replies');
+      this.close('the peer keeps sending requests but does not read the replies', 'peer');
     else if (this.#arrival.unwantedBytes > MAX_UNWANTED_BYTES)
-      this.close('the peer sent too many blocks that were not requested');
+      this.close('the peer sent too many blocks that were not requested', 'peer');
     else if (!this.isClosed) this.#owner.brake.received(this.link, bytes);
   }
 
@@ -489,7 +525,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
 
   #isPiece(piece: number): boolean {
     if (piece < this.#download.info.pieceCount) return true;
-    this.close(`the peer named piece ${piece}, but there are only ${this.#download.info.pieceCount}`);
+    this.close(`the peer named piece ${piece}, but there are only ${this.#download.info.pieceCount}`, 'peer');
     return false;
   }
 }

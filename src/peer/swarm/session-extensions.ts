@@ -18,6 +18,7 @@ import {
 } from '../../bittorrent/metadata-exchange.ts';
 import { type ExchangedPeer, encodePeerExchange, parsePeerExchange } from '../../bittorrent/peer-exchange.ts';
 import { readUint32 } from '../../bittorrent/peer-wire.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import { BlobChannel } from './blobs/blob-channel.ts';
 import type { DownloadStatus } from './download-status.ts';
 import { MAX_QUEUED_REQUESTS } from './exchange/upload-queue.ts';
@@ -40,6 +41,8 @@ const COMPLETE = 'sk_complete';
 const TURNS = 'sk_turns';
 /** Our own extension, see `SupplyReports`. Its one message has one byte: 1 if other peers supply the sender, as at first, or 0. */
 const SUPPLIED = 'sk_supplied';
+/** Our own extension, see `Liveness`. Its one message has one byte: 1 if the sender hears the receiver, or 0. */
+const HEARTBEAT = 'sk_heartbeat';
 /** The message IDs that peers must use for extensions when they write to us (BEP 10). */
 const OUR_NUMBERS = new Map([
   [UT_METADATA, 1],
@@ -51,6 +54,7 @@ const OUR_NUMBERS = new Map([
   [SK_BLOBS, 6],
   [TURNS, 9],
   [SUPPLIED, 10],
+  [HEARTBEAT, 13],
 ]);
 const CLIENT_NAME = 'Swarmkeeper';
 
@@ -69,6 +73,7 @@ export interface ExtensionsOwner {
 
 /** What the extensions need from the session itself. */
 export interface ExtensionsEvents {
+  readonly scope: Scope;
   send(extension: number, payload: Uint8Array): void;
   /** True if the peer keeps up with what we send. */
   hasRoom(): boolean;
@@ -99,6 +104,8 @@ export class SessionExtensions {
   isVisit = false;
   /** False while the peer says that other peers send it too little. */
   isSupplied = true;
+  /** False while the peer says that nothing arrives from us. */
+  hearsUs = true;
   readonly #owner: ExtensionsOwner;
   readonly #events: ExtensionsEvents;
   readonly #remote: PeerEndpoint;
@@ -144,6 +151,10 @@ export class SessionExtensions {
     return this.#numbers.has(SUPPLIED);
   }
 
+  get hasHeartbeats(): boolean {
+    return this.#numbers.has(HEARTBEAT);
+  }
+
   /** Sends our extended handshake. @param isHiding true if the peer must not know yet that we are complete */
   sayHello({ isHiding }: { readonly isHiding: boolean }): void {
     const { info, have, manifest, isShared } = this.#owner.download;
@@ -184,6 +195,11 @@ export class SessionExtensions {
     if (number) this.#events.send(number, Uint8Array.of(Number(takesTurns)));
   }
 
+  sendHeartbeat(hearsPeer: boolean): void {
+    const number = this.#numbers.get(HEARTBEAT);
+    if (number) this.#events.send(number, Uint8Array.of(Number(hearsPeer)));
+  }
+
   /** Tells the peer only of a change. */
   tellSupplied(isSupplied: boolean): void {
     const number = this.#numbers.get(SUPPLIED);
@@ -211,6 +227,7 @@ export class SessionExtensions {
     else if (extension === OUR_NUMBERS.get(SK_BLOBS)) this.#hearBlobs(payload);
     else if (extension === OUR_NUMBERS.get(TURNS)) this.#events.turnsTold(payload[0] === 1);
     else if (extension === OUR_NUMBERS.get(SUPPLIED)) this.isSupplied = payload[0] === 1;
+    else if (extension === OUR_NUMBERS.get(HEARTBEAT)) this.hearsUs = payload[0] === 1;
     else if (extension === OUR_NUMBERS.get(LT_DONTHAVE) && payload.length === DONTHAVE_BYTES) {
       this.#events.pieceLost(readUint32(payload, 0));
     }
@@ -243,8 +260,13 @@ export class SessionExtensions {
     const { manifest } = this.#owner.download;
     const number = this.#numbers.get(SK_BLOBS);
     if (!manifest || !number || this.blobs) return;
-    const { send, hasRoom } = this.#events;
-    this.blobs = new BlobChannel(manifest, { remote: this.#remote, send: (payload) => send(number, payload), hasRoom });
+    const { scope, send, hasRoom } = this.#events;
+    this.blobs = new BlobChannel(manifest, {
+      scope,
+      remote: this.#remote,
+      send: (payload) => send(number, payload),
+      hasRoom,
+    });
     // Until now, we could not tell the peer of changes.
     const present = encodeBlobMessage({ type: 'status', ...manifest.status });
     if (this.#saidBlobs && Buffer.compare(this.#saidBlobs, present) !== 0) this.blobs.tellStatus();

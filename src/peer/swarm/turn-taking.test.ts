@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { BLOCK_BYTES } from '../../bittorrent/peer-wire.ts';
+import { testScope } from '../../runtime/testing/test-scope.ts';
 import { Bitfield } from '../base/bitfield.ts';
 import { testContent } from '../store/testing/test-content.ts';
 import type { DownloadStatus } from './download-status.ts';
@@ -69,14 +70,16 @@ describe('A receiver of an update', () => {
 
   it('takes turns during its head start only for a large change, and then looks for other receivers', (t) => {
     for (const isLarge of [false, true]) {
-      const headStart = new HeadStart({
-        isWaiting: () => false,
-        isAnswered: () => true,
-        receivedBytes: () => 0,
-        retry() {},
-        ended() {},
-      });
-      t.after(() => headStart.end());
+      const headStart = new HeadStart(
+        {
+          isWaiting: () => false,
+          isAnswered: () => true,
+          receivedBytes: () => 0,
+          retry() {},
+          ended() {},
+        },
+        testScope(t).scope,
+      );
       const { told, beRejected } = receiver(false, headStart, isLarge ? 1_000_000 : 0);
       beRejected();
       assert.deepEqual([told.at(-1), headStart.isRunning], [isLarge, !isLarge]);

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { BLOCK_HEADER_BYTES, type Block } from '../../bittorrent/peer-wire.ts';
+import { Scope } from '../../runtime/scope.ts';
+import { TestClock } from '../../runtime/testing/test-clock.ts';
 import type { FileRange } from '../base/transport/peer-transport.ts';
 import { RateLimiter } from './exchange/rate-limiter.ts';
 import { SpeedMeter } from './exchange/speed-meter.ts';
@@ -60,7 +62,7 @@ function setting({ leaves, isCached = () => true, limiter = new RateLimiter(Numb
       failed: (error) => assert.fail(error),
     },
     limiter,
-    now: () => 0,
+    scope: Scope.root({ clock: new TestClock() }),
     sent: (_session, _piece, bytes) => {
       total += bytes;
     },

@@ -1,6 +1,7 @@
 import { BLOCK_HEADER_BYTES, type Block, writeBlockHeader } from '../../bittorrent/peer-wire.ts';
 import { MAX_BLOCK_BYTES } from '../../bittorrent/peer-wire-parser.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import { type FileRange, WANTED_UNSENT_BYTES } from '../base/transport/peer-transport.ts';
 import { SharedBuffers } from '../store/threads/shared-buffers.ts';
 import type { RateLimiter } from './exchange/rate-limiter.ts';
@@ -36,7 +37,9 @@ export interface UploadedContent {
 export interface UploaderOptions {
   readonly content: UploadedContent;
   readonly limiter: RateLimiter;
-  readonly now: () => number;
+  readonly scope: Scope;
+  /** Hears of each run of adjacent blocks before it is read. */
+  readonly damage?: { uploading(session: PeerSession, first: Block, bytes: number): void };
   /** Called when bytes of the content were sent. */
   readonly sent: (session: PeerSession, piece: number, bytes: number) => void;
 }
@@ -71,14 +74,15 @@ export class Uploader {
 
   constructor(options: UploaderOptions) {
     this.#options = options;
-    this.waiting = new RateQueue(options.limiter, options.now, (session) => this.pump(session));
+    this.waiting = new RateQueue(options.limiter, options.scope, (session) => this.pump(session));
   }
 
   /** Call this if the session has queued requests or its link has room again. */
   pump(session: PeerSession): void {
     if (this.#reading.has(session) || session.isClosed || session.uploads.queue.size === 0) return;
-    const { limiter, now } = this.#options;
-    const most = mostUnsentBytes(session.upMeter.bytesPerSecond(now()));
+    const { limiter, scope, damage } = this.#options;
+    const { clock } = scope;
+    const most = mostUnsentBytes(session.upMeter.bytesPerSecond(clock.now()));
     if (session.link.unsentBytes >= most || this.waiting.holds(session)) return;
     this.waiting.forget(session);
     const shared = this.#buffers.take();
@@ -87,10 +91,11 @@ export class Uploader {
     const run = session.uploads.queue.takeRun(shared ? Math.min(UPLOAD_READ_BYTES, limiter.burstBytes) : 1);
     if (!shared && run[0].length > LARGE_REQUEST_BYTES) {
       session.out.reject(run[0]);
-      setImmediate(() => this.pump(session));
+      scope.soon(() => this.pump(session));
       return;
     }
-    limiter.take(now(), bytesOf(run));
+    limiter.take(clock.now(), bytesOf(run));
+    damage?.uploading(session, run[0], bytesOf(run));
     if (!shared) this.#extra.add(session);
     const inUse: BufferInUse = {
       bytes: shared ?? new Uint8Array(new SharedArrayBuffer(bytesOf(run))),
@@ -99,8 +104,9 @@ export class Uploader {
     };
     this.#reading.add(session);
     const { rest, at } = this.#sendCached(session, run, inUse);
-    if (rest.length > 0) void this.#readAndSend(session, rest, inUse, at);
-    else setImmediate(() => this.#goOn(session, inUse));
+    if (rest.length > 0) scope.spawn(() => this.#readAndSend(session, rest, inUse, at));
+    // Not through the scope, because the buffer must return even if that closes.
+    else clock.soon(() => this.#finishRun(session, inUse));
   }
 
   /** Frees the memory that no upload uses. */
@@ -164,7 +170,7 @@ export class Uploader {
       return;
     }
     this.#send(session, run, bytes, inUse);
-    this.#goOn(session, inUse);
+    this.#finishRun(session, inUse);
   }
 
   /**
@@ -196,7 +202,7 @@ export class Uploader {
     return hasLeft;
   }
 
-  #goOn(session: PeerSession, inUse: BufferInUse): void {
+  #finishRun(session: PeerSession, inUse: BufferInUse): void {
     this.#reading.delete(session);
     this.#release(inUse);
     this.pump(session);

@@ -40,12 +40,13 @@ export class EncryptingTransport implements PeerTransport {
   readonly #inner: PeerTransport;
   readonly #options: EncryptingTransportOptions;
   readonly #scope: Scope;
-  readonly #exchanges = new Quota(EXCHANGES);
+  readonly #exchanges: Quota;
   /** By endpoint. */
   readonly #beginnings = new RecentMap<string, Beginning>(MAX_REMEMBERED);
 
   constructor(inner: PeerTransport, options: EncryptingTransportOptions, scope: Scope = Scope.root()) {
     this.#scope = scope;
+    this.#exchanges = new Quota(EXCHANGES, scope.clock);
     this.#inner = inner;
     this.#options = options;
   }

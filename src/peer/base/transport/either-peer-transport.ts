@@ -1,6 +1,7 @@
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
 import { Scope } from '../../../runtime/scope.ts';
+import { afterInput } from '../after-input.ts';
 import { isNearby } from './nearby.ts';
 import {
   type ConnectOptions,
@@ -58,7 +59,7 @@ export class EitherPeerTransport implements PeerTransport {
       const headStartMs = this.#admitted.has(name) && !detour ? ADMITTED_HEAD_START_MS : HEAD_START_MS;
       await Promise.race([Promise.allSettled([first]), race.sleep(headStartMs, signal)]);
       // After a stall, the timer fires before the event loop learns that the first attempt has succeeded.
-      await new Promise<void>((resolve) => race.clock.soon(resolve));
+      await afterInput(race.clock);
       signal.throwIfAborted();
       return await attempt(OTHER[likely]);
     };

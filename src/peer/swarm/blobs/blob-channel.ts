@@ -9,6 +9,8 @@ import {
 } from '../../../bittorrent/blob-messages.ts';
 import { ExtensionProtocolError } from '../../../bittorrent/extension-protocol.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { Queue } from '../../../runtime/queue.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { type BlobServer, type HeldBlob, REJECT } from './blob-server.ts';
 
 /** Questions of one peer that wait for their answers. One transfer has a quarter of this in flight. */
@@ -28,6 +30,7 @@ export interface BlobHolder {
 
 /** The connection of a channel. */
 export interface BlobLink {
+  readonly scope: Scope;
   readonly remote: PeerEndpoint;
   send(payload: Uint8Array): void;
   /** True if the peer keeps up with what we send. */
@@ -44,10 +47,9 @@ export class BlobChannel {
   /** Our questions without an answer, by their IDs. */
   readonly #asked = new Map<number, (answer: BlobAnswer) => void>();
   #nextId = 0;
-  #answering: Promise<void> = Promise.resolve();
+  readonly #answering = new Queue();
   #queued = 0;
   #answers = 0;
-  #isClosed = false;
 
   constructor(holder: BlobHolder, link: BlobLink) {
     this.#holder = holder;
@@ -55,9 +57,14 @@ export class BlobChannel {
     this.remote = link.remote;
   }
 
+  /** True while the peer owes us an answer. */
+  get isWaiting(): boolean {
+    return this.#asked.size > 0;
+  }
+
   /** Resolves to a rejection if the connection ends first. It never resolves while the peer stays silent. */
   ask(question: BlobQuestion): Promise<BlobAnswer> {
-    if (this.#isClosed) return Promise.resolve(REJECT);
+    if (this.#link.scope.isClosed) return Promise.resolve(REJECT);
     const id = this.#nextId++;
     return new Promise((resolve) => {
       this.#asked.set(id, resolve);
@@ -79,7 +86,7 @@ export class BlobChannel {
   /** @throws {ExtensionProtocolError} */
   hear(payload: Uint8Array): void {
     const message = parseBlobMessage(payload);
-    if (!message || this.#isClosed) return;
+    if (!message || this.#link.scope.isClosed) return;
     if (message.type === 'status') {
       this.status = message;
       this.#holder.peerChanged(this);
@@ -94,9 +101,8 @@ export class BlobChannel {
     }
   }
 
-  close(): void {
-    if (this.#isClosed) return;
-    this.#isClosed = true;
+  /** Call this once, when the scope of the connection has closed. */
+  closed(): void {
     this.status = undefined;
     this.cancel();
     this.#holder.peerChanged(this);
@@ -106,21 +112,26 @@ export class BlobChannel {
     if (++this.#queued > MAX_QUEUED_QUESTIONS) {
       throw new ExtensionProtocolError('the peer asks for too many parts of the file list or the manifest at a time');
     }
-    this.#answering = this.#answering.then(async () => {
-      // If the store has failed, the download reports that. The peer asks somebody else.
-      const answer = await this.#answer(question).catch(() => REJECT);
+    const { scope } = this.#link;
+    const reply = async () => {
+      const answer = await this.#answer(question).catch((error) => {
+        // The peer asks somebody else.
+        scope.logger.debug(`cannot send a file list or manifest to ${this.remote.host}: ${error.message}`);
+        return REJECT;
+      });
       this.#queued--;
       this.#send({ ...answer, id });
-    });
+    };
+    scope.spawn(() => this.#answering.run(reply));
   }
 
   async #answer(question: BlobQuestion): Promise<BlobAnswer> {
     const blob = this.#holder.blob(question.hash);
-    if (!blob || this.#isClosed || !this.#link.hasRoom() || ++this.#answers > MAX_ANSWERS) return REJECT;
-    return await this.#holder.server.answer(blob, question, this.remote.host, () => !this.#isClosed);
+    if (!blob || this.#link.scope.isClosed || !this.#link.hasRoom() || ++this.#answers > MAX_ANSWERS) return REJECT;
+    return await this.#holder.server.answer(blob, question, this.remote.host, () => !this.#link.scope.isClosed);
   }
 
   #send(message: BlobMessage): void {
-    if (!this.#isClosed) this.#link.send(encodeBlobMessage(message));
+    if (!this.#link.scope.isClosed) this.#link.send(encodeBlobMessage(message));
   }
 }

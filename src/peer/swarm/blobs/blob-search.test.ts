@@ -4,6 +4,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { type BlobStatus, encodeBlobMessage } from '../../../bittorrent/blob-messages.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { testScope } from '../../../runtime/testing/test-scope.ts';
 import { BlobChannel, MAX_QUEUED_QUESTIONS } from './blob-channel.ts';
 import { BlobSearch, OVERDUE_MS, REFERRED_WAITING_MS } from './blob-search.ts';
 import { CACHE_BYTES, type HeldBlob } from './blob-server.ts';
@@ -22,8 +23,9 @@ const BLOB = held(randomBytes(5_000));
 
 /** A search on a stopped clock, with peers that the test adds. */
 function scene(t: TestContext) {
+  const { scope, clock } = testScope(t);
   const channels: BlobChannel[] = [];
-  const state = { nowMs: 0, found: '', asked: [] as string[], referred: [] as readonly PeerEndpoint[] };
+  const state = { found: '', asked: [] as string[], referred: [] as readonly PeerEndpoint[] };
   const search = new BlobSearch({
     maxBytes: 10_000,
     channels: () => channels,
@@ -40,7 +42,7 @@ function scene(t: TestContext) {
       return true;
     },
     failed: () => {},
-    now: () => state.nowMs,
+    scope,
   });
   t.after(() => search.close());
   /** @param blob undefined for a peer that never answers */
@@ -48,6 +50,7 @@ function scene(t: TestContext) {
     const server = newServer();
     const holder = { server, status: { ...NOTHING, ...status }, blob: () => blob, peerChanged: () => {} };
     const far = new BlobChannel(holder, {
+      scope,
       remote: { host: '10.0.0.99', port: 1 },
       hasRoom: () => true,
       send: (payload) => near.hear(payload),
@@ -56,7 +59,7 @@ function scene(t: TestContext) {
       if (state.asked.at(-1) !== host) state.asked.push(host);
       if (blob) far.hear(payload);
     };
-    const near: BlobChannel = new BlobChannel(holder, { remote: { host, port: 1 }, hasRoom: () => true, send });
+    const near: BlobChannel = new BlobChannel(holder, { scope, remote: { host, port: 1 }, hasRoom: () => true, send });
     channels.push(near);
     far.tellStatus();
     return { server, near };
@@ -67,19 +70,19 @@ function scene(t: TestContext) {
     const { server } = enter('10.0.0.1', { manifest: BLOB.hash, isOrigin: true }, blob);
     await server.answer(blob, { type: 'open', hash: BLOB.hash, wantsTree: true, port: 7 }, '10.0.0.2', () => true);
   };
-  return { search, state, enter, enterBusyPublisher };
+  return { clock, search, state, enter, enterBusyPublisher };
 }
 
 describe('The search for a blob', () => {
   it('asks one peer at a time, and turns to another address after many connections of one have stalled', async (t) => {
-    const { search, state, enter } = scene(t);
+    const { clock, search, state, enter } = scene(t);
     for (let i = 0; i < 20; i++) enter('10.0.0.66', { manifest: BLOB.hash, isOrigin: true });
     enter('10.0.0.1', { manifest: BLOB.hash }, BLOB);
     search.review();
     await waitFor('the first question', () => state.asked.length > 0);
     assert.deepEqual(state.asked, ['10.0.0.66']);
     for (let i = 0; i < 3; i++) {
-      state.nowMs += OVERDUE_MS;
+      clock.tick(OVERDUE_MS);
       search.review();
     }
     assert.equal(await waitFor('the blob', () => state.found), `${BLOB.hash} from 10.0.0.1`);
@@ -96,13 +99,13 @@ describe('The search for a blob', () => {
   });
 
   it('waits for a peer to which the publisher refers it, but not forever', async (t) => {
-    const { search, state, enter, enterBusyPublisher } = scene(t);
+    const { clock, search, state, enter, enterBusyPublisher } = scene(t);
     await enterBusyPublisher();
     enter('10.0.0.2', { seeksManifest: true });
     search.review();
     await waitFor('the referral', () => state.referred.length > 0);
     assert.deepEqual([state.referred, search.receivedBytes], [[{ host: '10.0.0.2', port: 7 }], 0]);
-    state.nowMs += REFERRED_WAITING_MS;
+    clock.tick(REFERRED_WAITING_MS);
     assert.equal(await waitFor('the blob', () => state.found), `${BLOB.hash} from 10.0.0.1`);
   });
 

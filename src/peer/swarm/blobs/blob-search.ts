@@ -1,5 +1,7 @@
 import type { BlobQuestion } from '../../../bittorrent/blob-messages.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import type { Timer } from '../../../runtime/clock.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { mayTellOf } from '../../base/named-by-strangers.ts';
 import type { BlobChannel } from './blob-channel.ts';
 import { REJECT } from './blob-server.ts';
@@ -8,6 +10,8 @@ import { fetchBlob } from './fetch-blob.ts';
 
 /** A transfer that takes longer than this, plus `earnedMs`, gets a second one beside it. */
 export const OVERDUE_MS = 2_000;
+/** So does one without an answer for this long, whatever it has earned. Its connection may be dead. */
+export const UNANSWERED_MS = 5_000;
 const MAX_TRANSFERS = 2;
 /** After a referral, the longest wait while connections are being opened, and while a connected peer waits for the blob too. */
 export const REFERRED_MEETING_MS = 1_000;
@@ -23,6 +27,7 @@ export function earnedMs(receivedBytes: number): number {
 }
 
 export interface BlobSearchOptions {
+  readonly scope: Scope;
   readonly maxBytes: number;
   /** The open channels of the content. */
   channels(): Iterable<BlobChannel>;
@@ -40,12 +45,12 @@ export interface BlobSearchOptions {
   /** Takes a blob that has the offered hash. Resolves to false if the search must continue. Never rejects. */
   found(bytes: Uint8Array, hash: string, sender: BlobChannel): Promise<boolean>;
   /** The peer is not asked again on this connection. */
-  failed(channel: BlobChannel): void;
-  now(): number;
+  failed(channel: BlobChannel, reason: string): void;
 }
 
 interface Transfer {
   readonly sinceMs: number;
+  answeredMs: number;
   receivedBytes: number;
 }
 
@@ -54,18 +59,24 @@ export class BlobSearch {
   /** Bytes of all answers so far, as they travelled. */
   receivedBytes = 0;
   readonly #options: BlobSearchOptions;
+  readonly #scope: Scope;
   readonly #transfers = new Map<BlobChannel, Transfer>();
   readonly #failed = new WeakSet<BlobChannel>();
   readonly #failuresOfHost = new Map<string, number>();
   /** When each peer referred us to others. */
   readonly #referredMs = new WeakMap<BlobChannel, number>();
   #base: Promise<{ readonly known: Promise<KnownBlocks> } | undefined> | undefined;
-  #timer: NodeJS.Timeout | undefined;
+  #timer: Timer | undefined;
   #isHandingOver = false;
-  #isClosed = false;
 
   constructor(options: BlobSearchOptions) {
     this.#options = options;
+    this.#scope = options.scope.child();
+    this.#scope.signal.addEventListener('abort', () => {
+      this.#base = undefined;
+      for (const channel of this.#transfers.keys()) channel.cancel();
+      this.#transfers.clear();
+    });
   }
 
   /** True if a connected peer offers the blob, and has not failed to send it. */
@@ -75,25 +86,21 @@ export class BlobSearch {
 
   /** Call this when the channels or their offers have changed. */
   review(): void {
-    if (this.#isClosed || this.#isHandingOver) return;
+    if (this.#scope.isClosed || this.#isHandingOver) return;
     const next = this.#mayAskAnother() ? this.#choose() : undefined;
     if (next) {
-      if (this.#transfers.size >= MAX_TRANSFERS) this.#giveUp(this.#slowest());
-      void this.#transfer(next, this.#options.offerOf(next)!);
+      if (this.#transfers.size >= MAX_TRANSFERS) this.#giveUp(this.#slowest(), 'the peer is too slow');
+      this.#scope.spawn(() => this.#transfer(next, this.#options.offerOf(next)!));
     }
     if (this.#timer || this.#unasked().length === 0) return;
-    this.#timer = setTimeout(() => {
+    this.#timer = this.#scope.after(REVIEW_MS, () => {
       this.#timer = undefined;
       this.review();
-    }, REVIEW_MS);
+    });
   }
 
   close(): void {
-    this.#isClosed = true;
-    this.#base = undefined;
-    clearTimeout(this.#timer);
-    for (const channel of this.#transfers.keys()) channel.cancel();
-    this.#transfers.clear();
+    void this.#scope.close();
   }
 
   #unasked(): BlobChannel[] {
@@ -102,10 +109,10 @@ export class BlobSearch {
   }
 
   #mayAskAnother(): boolean {
-    const now = this.#options.now();
-    return this.#transfers
-      .values()
-      .every(({ sinceMs, receivedBytes }) => now - sinceMs >= OVERDUE_MS + earnedMs(receivedBytes));
+    const now = this.#scope.clock.now();
+    const isOverdue = ({ sinceMs, answeredMs, receivedBytes }: Transfer) =>
+      now - sinceMs >= OVERDUE_MS + earnedMs(receivedBytes) || now - answeredMs >= UNANSWERED_MS;
+    return this.#transfers.values().every(isOverdue);
   }
 
   #choose(): BlobChannel | undefined {
@@ -122,8 +129,8 @@ export class BlobSearch {
   #waitsForOthers(channel: BlobChannel): boolean {
     const sinceMs = this.#referredMs.get(channel);
     if (sinceMs === undefined) return false;
-    const { now, channels, isSeeking, isMeeting } = this.#options;
-    const ms = now() - sinceMs;
+    const { channels, isSeeking, isMeeting } = this.#options;
+    const ms = this.#scope.clock.now() - sinceMs;
     return (ms < REFERRED_MEETING_MS && isMeeting()) || (ms < REFERRED_WAITING_MS && [...channels()].some(isSeeking));
   }
 
@@ -132,32 +139,34 @@ export class BlobSearch {
   }
 
   async #transfer(channel: BlobChannel, hash: string): Promise<void> {
-    const { maxBytes, now, port, referred } = this.#options;
-    const transfer = { sinceMs: now(), receivedBytes: 0 };
+    const { maxBytes, port, referred } = this.#options;
+    const { clock, logger } = this.#scope;
+    const transfer = { sinceMs: clock.now(), answeredMs: clock.now(), receivedBytes: 0 };
     this.#transfers.set(channel, transfer);
     const isRunning = () => this.#transfers.get(channel) === transfer;
     const ask = async (question: BlobQuestion) => {
       const answer = isRunning() ? await channel.ask(question) : REJECT;
       const bytes = answer.type === 'data' ? answer.data.length : 0;
+      transfer.answeredMs = clock.now();
       transfer.receivedBytes += bytes;
       this.receivedBytes += bytes;
       return answer;
     };
     // Without its earlier version, the blob only takes longer.
     this.#base ??= this.#options.base(channel).then(
-      (base) => base && { known: knownBlocks(base) },
-      () => undefined,
+      (base) => base && { known: knownBlocks(base, clock) },
+      (error) => void logger.debug(`cannot read the earlier file list or manifest: ${error.message}`),
     );
     const known = (await this.#base)?.known;
-    const wish = { hash, maxBytes, known, port: this.#referredMs.has(channel) ? undefined : port(), ask };
+    const wanted = { clock, hash, maxBytes, known, port: this.#referredMs.has(channel) ? undefined : port(), ask };
     // However a peer fails, the next one is asked.
-    const result = await fetchBlob(wish).catch(() => undefined);
+    const result = await fetchBlob(wanted).catch((error: Error) => error);
     if (!isRunning()) return;
     if (result instanceof Uint8Array) await this.#handOver(channel, result, hash);
-    else if (!result) this.#giveUp(channel);
+    else if (result instanceof Error) this.#giveUp(channel, result.message);
     else {
       this.#transfers.delete(channel);
-      this.#referredMs.set(channel, now());
+      this.#referredMs.set(channel, clock.now());
       referred(result.filter((peer) => mayTellOf(peer, channel.remote.host)));
     }
     this.review();
@@ -173,16 +182,17 @@ export class BlobSearch {
     const isTaken = await this.#options.found(bytes, hash, channel);
     this.#isHandingOver = false;
     if (isTaken) this.close();
-    else this.#giveUp(channel);
+    else this.#giveUp(channel, 'it does not fit the content, or cannot be stored');
   }
 
-  #giveUp(channel: BlobChannel): void {
+  #giveUp(channel: BlobChannel, reason: string): void {
     const { host } = channel.remote;
+    this.#scope.logger.debug(`no file list or manifest from ${host}: ${reason}`);
     this.#transfers.delete(channel);
     this.#failed.add(channel);
     if (this.#failuresOfHost.size >= MAX_FAILED_HOSTS) this.#failuresOfHost.clear();
     this.#failuresOfHost.set(host, (this.#failuresOfHost.get(host) ?? 0) + 1);
     channel.cancel();
-    this.#options.failed(channel);
+    this.#options.failed(channel, reason);
   }
 }

@@ -1,7 +1,9 @@
-import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { type BlobAnswer, type BlobQuestion, PART_BYTES } from '../../../bittorrent/blob-messages.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
-import type { Scope } from '../../../runtime/scope.ts';
+import type { Timer } from '../../../runtime/clock.ts';
+import { Queue } from '../../../runtime/queue.ts';
+import { Scope } from '../../../runtime/scope.ts';
+import { afterInput } from '../../base/after-input.ts';
 import type { RateLimiter } from '../exchange/rate-limiter.ts';
 import { type BlockTree, buildTree, TOP_BYTES } from './block-tree.ts';
 import { Referrals } from './referrals.ts';
@@ -33,7 +35,7 @@ export interface HeldBlob {
 interface CachedBlob {
   readonly bytes: Uint8Array;
   readonly referrals: Referrals;
-  readonly timer: NodeJS.Timeout;
+  timer: Timer;
   tree: BlockTree | undefined;
 }
 
@@ -43,10 +45,12 @@ export class BlobServer {
   /** By hash, least recently used first. */
   readonly #blobs = new Map<string, CachedBlob>();
   /** Only one blob is loaded or cut at a time, which bounds the memory whatever peers ask. */
-  #preparing: Promise<unknown> = Promise.resolve();
-  #turn: Promise<void> = Promise.resolve();
+  readonly #preparing = new Queue();
+  readonly #pacing = new Queue();
+  readonly #scope: Scope;
 
-  constructor(uploadLimiter: RateLimiter, _scope?: Scope) {
+  constructor(uploadLimiter: RateLimiter, scope: Scope = Scope.root()) {
+    this.#scope = scope.child();
     this.#limiter = uploadLimiter;
   }
 
@@ -58,26 +62,27 @@ export class BlobServer {
   /**
    * @param host of the asker
    * @param isWanted returns false once the asker has left
-   * @throws as `blob.load`
+   * @throws as `blob.load`, or if the server closes
    */
   async answer(blob: HeldBlob, question: BlobQuestion, host: string, isWanted: () => boolean): Promise<BlobAnswer> {
-    while (blob.isLimited && isWanted() && this.#limiter.waitMs(performance.now()) > MAX_DEBT_MS) {
-      await sleep(DEBT_CHECK_MS, undefined, { ref: false });
+    const { clock } = this.#scope;
+    while (blob.isLimited && isWanted() && this.#limiter.waitMs(clock.now()) > MAX_DEBT_MS) {
+      await this.#scope.sleep(DEBT_CHECK_MS);
     }
-    this.#turn = this.#turn.then(() => nextTurn());
-    await this.#turn;
+    await this.#pacing.run(() => afterInput(clock));
     const needsTree = question.type === 'open' ? question.wantsTree : question.level > 0;
     const cached = this.#take(blob.hash, needsTree) ?? (await this.#prepare(blob, needsTree, isWanted));
     if (!cached) return REJECT;
-    const peers = blob.refers ? referral(cached, question, host) : [];
+    const peers = blob.refers ? referral(cached, question, host, clock.now()) : [];
     if (peers.length > 0) return { type: 'reject', peers };
     const answer = answerFrom(needsTree ? cached.tree! : [cached.bytes], question);
-    if (blob.isLimited && answer.type === 'data') this.#limiter.take(performance.now(), answer.data.length);
+    if (blob.isLimited && answer.type === 'data') this.#limiter.take(clock.now(), answer.data.length);
     return answer;
   }
 
   close(): void {
-    for (const hash of this.#blobs.keys()) this.#drop(hash);
+    void this.#scope.close();
+    this.#blobs.clear();
   }
 
   #take(hash: string, needsTree: boolean): CachedBlob | undefined {
@@ -85,20 +90,18 @@ export class BlobServer {
     if (!cached || (needsTree && !cached.tree)) return undefined;
     this.#blobs.delete(hash);
     this.#blobs.set(hash, cached);
-    cached.timer.refresh();
+    cached.timer.cancel();
+    cached.timer = this.#dropLater(hash);
     return cached;
   }
 
   #prepare(blob: HeldBlob, needsTree: boolean, isWanted: () => boolean): Promise<CachedBlob | undefined> {
-    const prepared = this.#preparing.then(async () => {
+    return this.#preparing.run(async () => {
       if (!isWanted()) return undefined;
       const cached = this.#take(blob.hash, false) ?? (await this.#load(blob));
-      if (cached && needsTree) cached.tree ??= await buildTree(cached.bytes);
+      if (cached && needsTree) cached.tree ??= await buildTree(cached.bytes, this.#scope.clock);
       return cached;
     });
-    // The result must not stay in memory, and the caller gets the error.
-    this.#preparing = Promise.allSettled([prepared]).then(() => {});
-    return prepared;
   }
 
   async #load({ hash, load }: HeldBlob): Promise<CachedBlob | undefined> {
@@ -108,23 +111,32 @@ export class BlobServer {
       if (this.#blobs.size < CACHE_BLOBS && this.bytes + bytes.length <= CACHE_BYTES) break;
       this.#drop(oldest);
     }
-    const timer = setTimeout(() => this.#drop(hash), KEEP_MS).unref();
+    const timer = this.#dropLater(hash);
     const cached = { bytes, referrals: new Referrals(), timer, tree: undefined };
     this.#blobs.set(hash, cached);
     return cached;
   }
 
+  #dropLater(hash: string): Timer {
+    return this.#scope.after(KEEP_MS, () => this.#drop(hash)).unref();
+  }
+
   #drop(hash: string): void {
-    clearTimeout(this.#blobs.get(hash)?.timer);
+    this.#blobs.get(hash)?.timer.cancel();
     this.#blobs.delete(hash);
   }
 }
 
 /** Returns the peers that the asker should turn to; none if it is served here. */
-function referral({ bytes, referrals }: CachedBlob, question: BlobQuestion, host: string): PeerEndpoint[] {
+function referral(
+  { bytes, referrals }: CachedBlob,
+  question: BlobQuestion,
+  host: string,
+  nowMs: number,
+): PeerEndpoint[] {
   if (question.type !== 'open' || question.port === undefined) return [];
   if (bytes.length <= (question.wantsTree ? TOP_BYTES : REFERRED_WHOLE_BYTES)) return [];
-  return referrals.refer(performance.now(), { host, port: question.port });
+  return referrals.refer(nowMs, { host, port: question.port });
 }
 
 function answerFrom(tree: BlockTree, question: BlobQuestion): BlobAnswer {

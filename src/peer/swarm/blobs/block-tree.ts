@@ -6,9 +6,10 @@
 // of each level.
 
 import { hash } from 'node:crypto';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { ByteRange } from '../../../bittorrent/blob-messages.ts';
+import type { Clock } from '../../../runtime/clock.ts';
 import { CodedError } from '../../../runtime/coded-error.ts';
+import { afterInput } from '../../base/after-input.ts';
 import { cutPoint } from '../../base/manifest/cut-point.ts';
 
 /** Other sizes would still work with every peer, but their blocks would not match. */
@@ -19,7 +20,7 @@ export const TOP_BYTES = 2048;
 const LENGTH_BYTES = 2;
 const ENTRY_BYTES = LENGTH_BYTES + 8;
 /** After this many blocks, about a millisecond, the thread does its other work. */
-const BLOCKS_PER_TURN = 256;
+const BLOCKS_PER_STEP = 256;
 
 /** The levels, from the blob upwards. */
 export type BlockTree = readonly Uint8Array[];
@@ -35,20 +36,20 @@ export class BlobError extends CodedError<'BAD_BLOB'> {
   }
 }
 
-export async function buildTree(blob: Uint8Array): Promise<BlockTree> {
+export async function buildTree(blob: Uint8Array, clock: Clock): Promise<BlockTree> {
   const levels = [blob];
   for (let level = blob; level.length > TOP_BYTES; ) {
-    level = await listBlocks(level);
+    level = await listBlocks(level, clock);
     levels.push(level);
   }
   return levels;
 }
 
-export async function knownBlocks(blob: Uint8Array): Promise<KnownBlocks> {
-  const tree = await buildTree(blob);
+export async function knownBlocks(blob: Uint8Array, clock: Clock): Promise<KnownBlocks> {
+  const tree = await buildTree(blob, clock);
   const known = new Map<string, Uint8Array>();
   for (let level = 1; level < tree.length; level++) {
-    await eachBlock(tree[level], (entry, offset, length) => {
+    await eachBlock(tree[level], clock, (entry, offset, length) => {
       known.set(entry, tree[level - 1].subarray(offset, offset + length));
     });
   }
@@ -65,10 +66,15 @@ export function longestList(levelBytes: number): number {
  * @param list the level above it, as a stranger sent it
  * @throws {BlobError}
  */
-export async function copyKnown(list: Uint8Array, known: KnownBlocks, into: Uint8Array): Promise<ByteRange[]> {
+export async function copyKnown(
+  list: Uint8Array,
+  known: KnownBlocks,
+  into: Uint8Array,
+  clock: Clock,
+): Promise<ByteRange[]> {
   if (list.length % ENTRY_BYTES !== 0) throw new BlobError('a list of blocks ends inside an entry');
   const missing: { offset: number; length: number }[] = [];
-  const end = await eachBlock(list, (entry, offset, length) => {
+  const end = await eachBlock(list, clock, (entry, offset, length) => {
     if (length === 0 || offset + length > into.length) throw new BlobError('a listed block is empty or too long');
     const block = known.get(entry);
     const last = missing.at(-1);
@@ -80,7 +86,7 @@ export async function copyKnown(list: Uint8Array, known: KnownBlocks, into: Uint
   return missing;
 }
 
-async function listBlocks(level: Uint8Array): Promise<Uint8Array> {
+async function listBlocks(level: Uint8Array, clock: Clock): Promise<Uint8Array> {
   const list = Buffer.alloc(longestList(level.length));
   let at = 0;
   for (let start = 0, count = 1; start < level.length; count++) {
@@ -89,7 +95,7 @@ async function listBlocks(level: Uint8Array): Promise<Uint8Array> {
     list.write(hash('sha256', level.subarray(start, end)), at + LENGTH_BYTES, ENTRY_BYTES - LENGTH_BYTES, 'hex');
     at += ENTRY_BYTES;
     start = end;
-    if (count % BLOCKS_PER_TURN === 0) await nextTurn();
+    if (count % BLOCKS_PER_STEP === 0) await afterInput(clock);
   }
   return new Uint8Array(list.subarray(0, at));
 }
@@ -97,6 +103,7 @@ async function listBlocks(level: Uint8Array): Promise<Uint8Array> {
 /** @returns the sum of the listed lengths */
 async function eachBlock(
   list: Uint8Array,
+  clock: Clock,
   visit: (entry: string, offset: number, length: number) => void,
 ): Promise<number> {
   const entries = Buffer.from(list.buffer, list.byteOffset, list.length);
@@ -105,7 +112,7 @@ async function eachBlock(
     const length = entries.readUInt16BE(at);
     visit(entries.toString('latin1', at, at + ENTRY_BYTES), offset, length);
     offset += length;
-    if (count % (4 * BLOCKS_PER_TURN) === 0) await nextTurn();
+    if (count % (4 * BLOCKS_PER_STEP) === 0) await afterInput(clock);
   }
   return offset;
 }

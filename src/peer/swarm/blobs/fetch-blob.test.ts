@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { deflateRawSync } from 'node:zlib';
 import { type BlobAnswer, PART_BYTES } from '../../../bittorrent/blob-messages.ts';
+import { SYSTEM_CLOCK } from '../../../runtime/clock.ts';
 import { BlobError, buildTree, TOP_BYTES } from './block-tree.ts';
 import { transfer } from './testing/test-transfer.ts';
 
@@ -48,14 +49,14 @@ describe('A blob', () => {
       next = setImmediate(count);
     };
     let next = setImmediate(count);
-    await buildTree(noise('long', 4096 * KIB));
+    await buildTree(noise('long', 4096 * KIB), SYSTEM_CLOCK);
     clearImmediate(next);
     assert.ok(turns >= 8, `${turns} turns`);
   });
 
   it('is fetched whole if a known block has the entry of another one', async () => {
     const [blob, base] = [noise('blob', 20 * KIB), noise('base', 20 * KIB)];
-    const [, list] = await buildTree(base);
+    const [, list] = await buildTree(base, SYSTEM_CLOCK);
     const { bytes } = await transfer(blob, base, (answer, question) =>
       question.type === 'open' && question.wantsTree
         ? { type: 'data', sizes: [blob.length, list.length], isDeflated: false, data: list }

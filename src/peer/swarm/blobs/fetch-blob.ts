@@ -1,5 +1,4 @@
 import { createHash } from 'node:crypto';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import {
   type BlobAnswer,
   type BlobQuestion,
@@ -9,12 +8,15 @@ import {
 } from '../../../bittorrent/blob-messages.ts';
 import { INFO_HASH_DIGITS } from '../../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import type { Clock } from '../../../runtime/clock.ts';
+import { afterInput } from '../../base/after-input.ts';
 import { BlobError, copyKnown, type KnownBlocks, longestList } from './block-tree.ts';
 
 const REQUESTS_IN_FLIGHT = 16;
-const HASHED_PER_TURN = 1024 * 1024;
+const HASHED_PER_STEP = 1024 * 1024;
 
-export interface BlobWish {
+export interface WantedBlob {
+  readonly clock: Clock;
   /** See `BlobQuestion`. */
   readonly hash: string;
   readonly maxBytes: number;
@@ -29,13 +31,13 @@ export interface BlobWish {
  * Fetches a blob from one peer, and checks its hash. Returns its bytes, or the peers to which we are referred.
  * @throws {BlobError} if the peer refuses, or sends anything else
  */
-export async function fetchBlob(wish: BlobWish): Promise<Uint8Array | readonly PeerEndpoint[]> {
-  const { hash, known, port, ask } = wish;
+export async function fetchBlob(wanted: WantedBlob): Promise<Uint8Array | readonly PeerEndpoint[]> {
+  const { hash, known, port, ask, clock } = wanted;
   const first = await ask({ type: 'open', hash, wantsTree: known !== undefined, port });
   if (first.type === 'reject' && first.peers.length > 0 && port !== undefined) return first.peers;
   if (first.type === 'reject') throw refused();
   const { sizes } = first;
-  const fits = (size: number, level: number) => size <= (level === 0 ? wish.maxBytes : longestList(sizes[level - 1]));
+  const fits = (size: number, level: number) => size <= (level === 0 ? wanted.maxBytes : longestList(sizes[level - 1]));
   if (sizes.length === 0 || !sizes.every(fits) || (sizes.length > 1 && !known)) {
     throw new BlobError('the peer named impossible sizes');
   }
@@ -43,19 +45,19 @@ export async function fetchBlob(wish: BlobWish): Promise<Uint8Array | readonly P
   let bytes = new Uint8Array(sizes[level]);
   const head = unpack(first, Math.min(PART_BYTES, bytes.length));
   bytes.set(head);
-  await fetchRanges(wish, level, [{ offset: head.length, length: bytes.length - head.length }], bytes);
+  await fetchRanges(wanted, level, [{ offset: head.length, length: bytes.length - head.length }], bytes);
   while (known && level > 0) {
     const list = bytes;
     bytes = new Uint8Array(sizes[--level]);
-    await fetchRanges(wish, level, await copyKnown(list, await known, bytes), bytes);
+    await fetchRanges(wanted, level, await copyKnown(list, await known, bytes, clock), bytes);
   }
-  if (await hasHash(bytes, hash)) return bytes;
+  if (await hasHash(bytes, hash, clock)) return bytes;
   if (sizes.length === 1) throw new BlobError('the peer sent other bytes than it had promised');
   // Two different blocks may have the same entry.
-  return await fetchBlob({ ...wish, known: undefined, port: undefined });
+  return await fetchBlob({ ...wanted, known: undefined, port: undefined });
 }
 
-async function fetchRanges({ hash, ask }: BlobWish, level: number, missing: readonly ByteRange[], into: Uint8Array) {
+async function fetchRanges({ hash, ask }: WantedBlob, level: number, missing: readonly ByteRange[], into: Uint8Array) {
   // If one of the loops throws, it closes this generator, which ends the others.
   const parts = inParts(missing);
   const fetchParts = async () => {
@@ -109,11 +111,11 @@ function inflate(data: Uint8Array, maxOutputLength: number): Uint8Array {
   }
 }
 
-async function hasHash(bytes: Uint8Array, hash: string): Promise<boolean> {
+async function hasHash(bytes: Uint8Array, hash: string, clock: Clock): Promise<boolean> {
   const hasher = createHash(hash.length === INFO_HASH_DIGITS ? 'sha1' : 'sha256');
-  for (let at = 0; at < bytes.length; at += HASHED_PER_TURN) {
-    if (at > 0) await nextTurn();
-    hasher.update(bytes.subarray(at, at + HASHED_PER_TURN));
+  for (let at = 0; at < bytes.length; at += HASHED_PER_STEP) {
+    if (at > 0) await afterInput(clock);
+    hasher.update(bytes.subarray(at, at + HASHED_PER_STEP));
   }
   return hasher.digest('hex') === hash;
 }

@@ -1,6 +1,8 @@
 import type { BlobStatus } from '../../../bittorrent/blob-messages.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import type { Timer } from '../../../runtime/clock.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { MAX_MANIFEST_BYTES } from '../../base/manifest/manifest.ts';
 import type { BlobChannel, BlobHolder } from './blob-channel.ts';
 import { BlobSearch } from './blob-search.ts';
@@ -22,6 +24,7 @@ export interface ManifestSetting {
 
 /** The download, as the exchange sees it. */
 export interface ManifestOwner {
+  readonly scope: Scope;
   readonly info: TorrentInfo;
   readonly sha1: string;
   readonly isShared: boolean;
@@ -32,7 +35,6 @@ export interface ManifestOwner {
     readonly sessions: { readonly size: number };
     blobChannels(): Iterable<BlobChannel>;
   };
-  now(): number;
 }
 
 export interface ManifestEvents {
@@ -58,8 +60,9 @@ export class ManifestExchange implements BlobHolder {
   #seeking: { readonly search: BlobSearch; readonly wait: ManifestWait } | undefined;
   /** True while a manifest is stored and used. No search runs meanwhile. */
   #isTaking = false;
-  #timer: NodeJS.Timeout | undefined;
+  #timer: Timer | undefined;
   #isEnded = true;
+  #bytesOfEarlierSearches = 0;
 
   /** @param hash of the stored manifest */
   constructor(owner: ManifestOwner, hash: string | undefined, setting: ManifestSetting, events: ManifestEvents) {
@@ -80,6 +83,16 @@ export class ManifestExchange implements BlobHolder {
     return this.#isLacking && (this.#evidence === 'named' || this.#evidence === 'signed');
   }
 
+  /** True while requests or the end of the download wait for the manifest. */
+  get isAwaited(): boolean {
+    return this.#isTaking || (this.#seeking !== undefined && this.#timer !== undefined);
+  }
+
+  /** Bytes of manifests that have arrived, as they travelled. */
+  get receivedBytes(): number {
+    return this.#bytesOfEarlierSearches + (this.#seeking?.search.receivedBytes ?? 0);
+  }
+
   get server(): BlobServer {
     return this.#setting.server;
   }
@@ -97,12 +110,12 @@ export class ManifestExchange implements BlobHolder {
 
   /** Returns whether requests for data must wait. If so, `released` follows. */
   holdsRequests(): boolean {
-    return this.#isTaking || this.#lookAgainIf(this.#seeking?.wait.holdsRequests(this.#owner.now()));
+    return this.#isTaking || this.#lookAgainIf(this.#seeking?.wait.holdsRequests(this.#owner.scope.clock.now()));
   }
 
   /** Returns whether a download with all its data must wait. If so, `released` follows. */
   holdsDone(): boolean {
-    return this.#isTaking || this.#lookAgainIf(this.#seeking?.wait.holdsDone(this.#owner.now()));
+    return this.#isTaking || this.#lookAgainIf(this.#seeking?.wait.holdsDone(this.#owner.scope.clock.now()));
   }
 
   /** Returns whether a connection is of use even if both ends have all pieces. */
@@ -185,6 +198,7 @@ export class ManifestExchange implements BlobHolder {
     const owner = this.#owner;
     const { connections, info } = owner;
     return new BlobSearch({
+      scope: owner.scope,
       maxBytes: MAX_MANIFEST_BYTES,
       channels: () => connections.blobChannels(),
       offerOf: ({ status }) => this.#offerIn(status),
@@ -199,13 +213,12 @@ export class ManifestExchange implements BlobHolder {
       referred: (peers) => this.#setting.addPeers(peers),
       found: (bytes, hash) => this.#take(bytes, hash),
       failed: () => {},
-      now: () => owner.now(),
     });
   }
 
   #newWait(search: BlobSearch): ManifestWait {
     const owner = this.#owner;
-    return new ManifestWait(owner.now(), {
+    return new ManifestWait(owner.scope.clock.now(), {
       evidence: () => this.#evidence,
       hasSource: () => search.hasSource,
       receivedBytes: () => search.receivedBytes,
@@ -220,6 +233,7 @@ export class ManifestExchange implements BlobHolder {
     this.#isTaking = true;
     const isSaved = await this.#events.save(bytes);
     if (isSaved) {
+      this.#owner.scope.logger.debug(`manifest ${hash.slice(0, 8)} has arrived`);
       this.#stop();
       this.#hash = hash;
       this.#tellStatus();
@@ -234,10 +248,10 @@ export class ManifestExchange implements BlobHolder {
 
   #lookAgainIf(isHeld = false): boolean {
     if (!isHeld) return false;
-    this.#timer ??= setTimeout(() => {
+    this.#timer ??= this.#owner.scope.after(LOOK_AGAIN_MS, () => {
       this.#timer = undefined;
       this.#events.released();
-    }, LOOK_AGAIN_MS);
+    });
     return true;
   }
 
@@ -246,6 +260,7 @@ export class ManifestExchange implements BlobHolder {
   }
 
   #stop(): void {
+    this.#bytesOfEarlierSearches = this.receivedBytes;
     this.#seeking?.search.close();
     this.#seeking = undefined;
   }

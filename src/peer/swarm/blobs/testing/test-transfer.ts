@@ -1,12 +1,14 @@
 import { hash } from 'node:crypto';
 import { type BlobAnswer, type BlobQuestion, encodeBlobMessage } from '../../../../bittorrent/blob-messages.ts';
+import { SYSTEM_CLOCK } from '../../../../runtime/clock.ts';
+import { Scope } from '../../../../runtime/scope.ts';
 import { RateLimiter } from '../../exchange/rate-limiter.ts';
 import { BlobServer, type HeldBlob } from '../blob-server.ts';
 import { knownBlocks } from '../block-tree.ts';
 import { fetchBlob } from '../fetch-blob.ts';
 
 export function newServer(bytesPerSecond = Number.POSITIVE_INFINITY): BlobServer {
-  return new BlobServer(new RateLimiter(bytesPerSecond, performance.now()));
+  return new BlobServer(new RateLimiter(bytesPerSecond, SYSTEM_CLOCK.now()), Scope.root());
 }
 
 export function held(bytes: Uint8Array): HeldBlob {
@@ -30,7 +32,14 @@ export async function transfer(
     for (const message of [question, answer]) cost += encodeBlobMessage({ ...message, id: 1 }).length;
     return answer;
   };
-  const known = base && knownBlocks(base);
-  const fetched = await fetchBlob({ hash: offered.hash, maxBytes: 2 * blob.length, known, port: undefined, ask });
+  const known = base && knownBlocks(base, SYSTEM_CLOCK);
+  const fetched = await fetchBlob({
+    clock: SYSTEM_CLOCK,
+    hash: offered.hash,
+    maxBytes: 2 * blob.length,
+    known,
+    port: undefined,
+    ask,
+  });
   return { bytes: Buffer.from(fetched as Uint8Array), cost };
 }

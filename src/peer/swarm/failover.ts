@@ -1,0 +1,40 @@
+import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
+import type { PeerLink, PeerTransport } from '../base/transport/peer-transport.ts';
+import type { Candidates } from './candidates.ts';
+import type { Liveness } from './liveness.ts';
+import type { EndCause } from './peer-session.ts';
+
+/** See `mayRestart`. */
+export const RESTART_TICKS = 10;
+export const NO_DATA = 'the peer answered, but no data came';
+
+/** Prepares other ways to the peer of a failing connection. Whoever dials the candidates then takes them. */
+export class Failover {
+  readonly #candidates: Candidates;
+  readonly #transport: Pick<PeerTransport, 'avoid'> | undefined;
+
+  constructor(candidates: Candidates, transport: Pick<PeerTransport, 'avoid'> | undefined) {
+    this.#candidates = candidates;
+    this.#transport = transport;
+  }
+
+  /** The link delivers nothing. @param endpoint on which its peer listens */
+  stalled(link: PeerLink, endpoint: PeerEndpoint): void {
+    this.#transport?.avoid?.(endpoint, link.transport);
+    this.#candidates.retryAlternatives(endpoint);
+  }
+
+  /** The link has closed. */
+  ended(link: PeerLink, endpoint: PeerEndpoint, reason: string, cause: EndCause): void {
+    if (cause !== 'us') this.#candidates.lastFailure = { endpoint, reason };
+    if (cause === 'silence') this.#transport?.avoid?.(endpoint, link.transport);
+  }
+
+  /**
+   * Returns whether to close a quiet link before another one works, because other clients refuse a second connection.
+   * The peer may only be slow, so this is true once for each address.
+   */
+  mayRestart(link: PeerLink, { quietTicks }: Liveness): boolean {
+    return quietTicks >= RESTART_TICKS && !link.incoming && this.#candidates.takeRestart(link.remote);
+  }
+}

@@ -1,0 +1,71 @@
+import { HEARTBEAT_TICKS, Liveness } from './liveness.ts';
+import type { PeerSession } from './peer-session.ts';
+
+/** A peer that sends nothing for this long is gone, even if there is no other way to it. */
+export const SILENCE_MS = 150_000;
+export const KEEP_ALIVE_MS = 90_000;
+
+/** Knows what the peer of an established session should send, and shows that peer that we are alive. */
+export class SessionHealth {
+  readonly liveness = new Liveness();
+  readonly #session: PeerSession;
+  #heardBytes = 0;
+  #heardMs: number;
+  #keptAliveMs: number;
+  #isStalled = false;
+
+  constructor(session: PeerSession, nowMs: number) {
+    this.#session = session;
+    this.#heardMs = nowMs;
+    this.#keptAliveMs = nowMs;
+  }
+
+  /** True if one end has waited in vain for the other. A second connection to the peer is accepted then. */
+  get isSilent(): boolean {
+    return this.liveness.isSilent || !this.#session.extensions.hearsUs;
+  }
+
+  /** True if it is silent although the peer owes us something. We open a second connection ourselves then. */
+  get isStalled(): boolean {
+    return this.#isStalled;
+  }
+
+  /**
+   * Call this every second.
+   * @param heardBytes all bytes that have arrived so far
+   * @param isPaused true while our download rate keeps us from reading
+   * @returns what has changed, if anything
+   */
+  tick(nowMs: number, heardBytes: number, isPaused: boolean): 'stalled' | 'recovered' | 'gone' | undefined {
+    if (isPaused || heardBytes !== this.#heardBytes) this.#heardMs = nowMs;
+    this.#heardBytes = heardBytes;
+    if (nowMs - this.#heardMs >= SILENCE_MS) return 'gone';
+    const { liveness } = this;
+    const wasSilent = liveness.isSilent;
+    liveness.tick(heardBytes, !isPaused && (this.#owesBytes || this.#shouldAsk));
+    if (liveness.ageTicks % HEARTBEAT_TICKS === 0 || liveness.isSilent !== wasSilent) {
+      this.#session.extensions.sendHeartbeat(!liveness.isSilent);
+    }
+    if (nowMs - this.#keptAliveMs >= KEEP_ALIVE_MS) {
+      this.#keptAliveMs = nowMs;
+      this.#session.out.keepAlive();
+    }
+    const wasStalled = this.#isStalled;
+    this.#isStalled = this.isSilent && (wasStalled || this.#owesBytes);
+    if (this.#isStalled === wasStalled) return undefined;
+    return this.#isStalled ? 'stalled' : 'recovered';
+  }
+
+  get #owesBytes(): boolean {
+    const { extensions, requests, isIntroducing, link } = this.#session;
+    // A peer that fetches the metadata connects again by itself, unless only we can reach it.
+    if (extensions.isVisit) return !link.incoming;
+    if (extensions.hasHeartbeats || isIntroducing) return true;
+    return requests.pipeline.requests > 0 || extensions.blobs?.isWaiting === true;
+  }
+
+  get #shouldAsk(): boolean {
+    const { extensions, uploads } = this.#session;
+    return extensions.isVisit || (uploads.isInterested && !uploads.amChoking);
+  }
+}

@@ -7,6 +7,7 @@ import type { PeerLink, PeerTransport } from '../base/transport/peer-transport.t
 import { MemoryPeerNetwork } from '../base/transport/testing/memory-peer-transport.ts';
 import { DownloadManager } from '../content/download-manager.ts';
 import { opened } from '../content/testing/test-managers.ts';
+import { inProcessScope } from '../store/testing/in-process-machine.ts';
 import { testContent } from '../store/testing/test-content.ts';
 
 const CONTENTS = 6;
@@ -61,7 +62,7 @@ class OneAtATime implements PeerTransport {
 
 async function manager(t: TestContext, transport: PeerTransport, host: string) {
   const folder = temporaryFolder();
-  const made = new DownloadManager({ dataFolder: join(folder, 'data'), transport });
+  const made = new DownloadManager({ scope: inProcessScope(), dataFolder: join(folder, 'data'), transport });
   t.after(() => made.close());
   await made.listen(host, 0);
   return { made, folder };

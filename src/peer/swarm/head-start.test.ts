@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { waitFor } from '../../../test/harness/wait-for.ts';
+import { type Clock, SYSTEM_CLOCK } from '../../runtime/clock.ts';
 import { testScope } from '../../runtime/testing/test-scope.ts';
 import { testManifest } from '../base/manifest/testing/test-manifest.ts';
 import { seeding, testNetwork } from './blobs/testing/test-machines.ts';
@@ -17,7 +18,8 @@ describe('A head start', () => {
   ] as const) {
     it(`ends after ${ms} ms of waiting if ${what}`, (t) => {
       const { scope, clock } = testScope(t);
-      let [isWaiting, ends] = [false, 0];
+      let isWaiting = false;
+      let ends = 0;
       const calm = { isAnswered: () => true, receivedBytes: () => 0, retry() {} };
       const headStart = new HeadStart({ ...calm, ...facts, isWaiting: () => isWaiting, ended: () => ends++ }, scope);
       clock.tick(10 * HEAD_START_MS);
@@ -31,8 +33,12 @@ describe('A head start', () => {
 
   it('takes a version along a chain of neighbours, and announces it only then', async (t) => {
     // Its time does not pass.
-    const machine = testNetwork(t, testScope(t).scope);
-    const [publisher, near, far] = [await machine(), await machine(), await machine()];
+    const after: Clock['after'] = (ms, callback) =>
+      SYSTEM_CLOCK.after(ms === STEP_MS ? Number.POSITIVE_INFINITY : ms, callback);
+    const machine = testNetwork(t, { ...SYSTEM_CLOCK, after });
+    const publisher = await machine();
+    const near = await machine();
+    const far = await machine();
     await publisher.share(tree);
     const first = await near.get(tree, [], { neighbours: [publisher.address] });
     const second = await far.get(tree, [], { neighbours: [near.address] });

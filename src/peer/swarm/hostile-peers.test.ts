@@ -18,6 +18,7 @@ import {
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import type { PeerLink } from '../base/transport/peer-transport.ts';
 import { DownloadManager } from '../content/download-manager.ts';
+import { inProcessScope } from '../store/testing/in-process-machine.ts';
 import { testContent } from '../store/testing/test-content.ts';
 import { MAX_SESSIONS } from './connections.ts';
 import type { DownloadEvent } from './download.ts';
@@ -348,7 +349,7 @@ describe('A download that strangers connect to', () => {
 describe('A torrent with paths outside its folder', () => {
   it('is refused before any file is created', async (t) => {
     const folder = temporaryFolder();
-    const manager = new DownloadManager({ dataFolder: join(folder, 'data') });
+    const manager = new DownloadManager({ scope: inProcessScope(), dataFolder: join(folder, 'data') });
     t.after(() => manager.close());
     const target = join(folder, 'target');
     mkdirSync(target);

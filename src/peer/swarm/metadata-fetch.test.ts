@@ -4,8 +4,10 @@ import { describe, it, type TestContext } from 'node:test';
 import { waitFor } from '../../../test/harness/wait-for.ts';
 import { encodeMetadataMessage, METADATA_PIECE_BYTES } from '../../bittorrent/metadata-exchange.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { testScope } from '../../runtime/testing/test-scope.ts';
 import { MemoryPeerNetwork } from '../base/transport/testing/memory-peer-transport.ts';
 import { DownloadManager } from '../content/download-manager.ts';
+import { inProcessScope } from '../store/testing/in-process-machine.ts';
 import { type TestContent, testContent } from '../store/testing/test-content.ts';
 import { BlobServer } from './blobs/blob-server.ts';
 import { Candidates } from './candidates.ts';
@@ -20,14 +22,16 @@ const PEER_ID = new TextEncoder().encode('-XX0000-abcdefghijkl');
 
 async function scene(t: TestContext) {
   const network = new MemoryPeerNetwork();
+  const { scope, clock } = testScope(t);
   const candidates = new Candidates();
   const search = new MetadataFetch({
+    scope,
     infoHash: content.info.infoHash,
     peerId: PEER_ID,
     transport: network.transport('us'),
     candidates,
     handshakes: new Handshakes(),
-    server: new BlobServer(new RateLimiter(Number.POSITIVE_INFINITY, 0)),
+    server: new BlobServer(new RateLimiter(Number.POSITIVE_INFINITY, 0), scope),
     port: undefined,
     earlier: async () => undefined,
   });
@@ -49,7 +53,15 @@ async function scene(t: TestContext) {
       await waitFor('the end of the link', () => peer.closed);
       await listener.close();
     },
-    fetch: () => search.run(),
+    /** @param stepMs the time that passes in each turn of the event loop */
+    async fetch(stepMs = 10) {
+      let isOver = false;
+      const found = search.run().finally(() => {
+        isOver = true;
+      });
+      while (!isOver) await clock.advance(stepMs);
+      return await found;
+    },
   };
 }
 
@@ -139,7 +151,7 @@ describe('Metadata', () => {
 
   it('is fetched from a peer that connects, whose port is kept only if it has told the truth', async (t) => {
     const { call, fetch, candidates } = await scene(t);
-    const fetching = fetch();
+    const fetching = fetch(0);
     await call('liar', (peer) => {
       peer.listenPort = 7;
       peer.metadata = Uint8Array.of(1);
@@ -159,6 +171,7 @@ describe('Metadata', () => {
     const network = new MemoryPeerNetwork();
     const managers = ['one', 'two'].map((host) => {
       const manager = new DownloadManager({
+        scope: inProcessScope(),
         dataFolder: join(temporaryFolder(), 'data'),
         transport: network.transport(host),
       });

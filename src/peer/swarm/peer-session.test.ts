@@ -25,6 +25,7 @@ import {
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { MemoryPeerNetwork } from '../base/transport/testing/memory-peer-transport.ts';
 import { DownloadManager, type DownloadManagerOptions } from '../content/download-manager.ts';
+import { inProcessScope } from '../store/testing/in-process-machine.ts';
 import { testContent } from '../store/testing/test-content.ts';
 import { MAX_QUEUED_REQUESTS } from './exchange/upload-queue.ts';
 import { HUGE_FROM_BYTES_PER_SECOND } from './peer-session.ts';
@@ -63,6 +64,7 @@ async function seeding(t: TestContext, options: Partial<DownloadManagerOptions> 
   const folder = temporaryFolder();
   writeFileSync(join(folder, 'content'), content.bytes);
   const manager = new DownloadManager({
+    scope: inProcessScope(),
     dataFolder: join(folder, 'data'),
     transport: network.transport('us'),
     ...options,

@@ -6,6 +6,7 @@ import { BLOCK_BYTES, HAVE_ALL, HAVE_NONE } from '../../bittorrent/peer-wire.ts'
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { MemoryPeerNetwork } from '../base/transport/testing/memory-peer-transport.ts';
 import { DownloadManager } from '../content/download-manager.ts';
+import { inProcessScope } from '../store/testing/in-process-machine.ts';
 import { testContent } from '../store/testing/test-content.ts';
 import { LEAST_BLOCKS, SPARED_BLOCKS } from './spared-seeds.ts';
 import { TestPeer } from './testing/test-peer.ts';
@@ -16,7 +17,11 @@ const content = testContent([{ path: [], length: 8 * 1024 * 1024 }], { pieceLeng
 async function asked(t: TestContext, host: string, fetchers: number) {
   const network = new MemoryPeerNetwork();
   const folder = temporaryFolder();
-  const manager = new DownloadManager({ dataFolder: join(folder, 'data'), transport: network.transport('us') });
+  const manager = new DownloadManager({
+    scope: inProcessScope(),
+    dataFolder: join(folder, 'data'),
+    transport: network.transport('us'),
+  });
   t.after(() => manager.close());
   const download = await manager.add({ metainfo: content.metainfo, folder });
   await waitFor('it is downloading', () => download.state === 'downloading');

@@ -7,6 +7,7 @@ import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import type { PeerLink } from '../base/transport/peer-transport.ts';
 import { MemoryPeerNetwork } from '../base/transport/testing/memory-peer-transport.ts';
 import { DownloadManager } from '../content/download-manager.ts';
+import { inProcessScope } from '../store/testing/in-process-machine.ts';
 import { testContent } from '../store/testing/test-content.ts';
 import { MessageWriter } from './message-writer.ts';
 
@@ -50,7 +51,11 @@ class End {
 async function connected(t: TestContext, peerId: Uint8Array) {
   const network = new MemoryPeerNetwork();
   const folder = temporaryFolder();
-  const manager = new DownloadManager({ dataFolder: join(folder, 'data'), transport: network.transport('us') });
+  const manager = new DownloadManager({
+    scope: inProcessScope(),
+    dataFolder: join(folder, 'data'),
+    transport: network.transport('us'),
+  });
   t.after(() => manager.close());
   await manager.listen('us', 6881);
   const download = await manager.add({ metainfo: content.metainfo, folder });

@@ -4,9 +4,11 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
+import { Scope } from '../../../runtime/scope.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { DownloadManager } from '../../content/download-manager.ts';
 import { opened } from '../../content/testing/test-managers.ts';
+import { inProcessScope } from '../../store/testing/in-process-machine.ts';
 import { testContent } from '../../store/testing/test-content.ts';
 import type { Download } from '../../swarm/download.ts';
 import { openPeerTransport } from '../transport/open-peer-transport.ts';
@@ -18,6 +20,7 @@ import { initiate } from './mse-handshake.ts';
 import { NegotiatedLink } from './negotiated-link.ts';
 
 const INFO_HASH = randomBytes(20);
+const scope = Scope.root();
 
 /** Always begins with an encrypted handshake. */
 class TestInitiator extends EncryptingTransport {
@@ -25,7 +28,7 @@ class TestInitiator extends EncryptingTransport {
   readonly #requiresRc4: boolean;
 
   constructor(inner: PeerTransport, requiresRc4: boolean) {
-    super(inner, { mode: 'allow', findInfoHash: () => INFO_HASH });
+    super(inner, { mode: 'allow', findInfoHash: () => INFO_HASH }, scope);
     this.#inner = inner;
     this.#requiresRc4 = requiresRc4;
   }
@@ -46,7 +49,7 @@ for (const requiresRc4 of [true, false]) {
   });
   for (const mode of ['tcp', 'utp'] as const) {
     peerTransportConformance(`Peers over ${mode} with an encrypted handshake and ${after}`, () => {
-      const [near, far] = [1, 2].map(() => new TestInitiator(openPeerTransport(mode), requiresRc4));
+      const [near, far] = [1, 2].map(() => new TestInitiator(openPeerTransport(mode, scope), requiresRc4));
       return { near, far, host: '127.0.0.1' };
     });
   }
@@ -71,7 +74,12 @@ describe('Two peers', { concurrency: true }, () => {
 
   async function manager(t: TestContext, transport: PeerTransport, encryption: EncryptionMode) {
     const folder = temporaryFolder();
-    const made = new DownloadManager({ dataFolder: join(folder, 'data'), transport, encryption });
+    const made = new DownloadManager({
+      scope: inProcessScope(),
+      dataFolder: join(folder, 'data'),
+      transport,
+      encryption,
+    });
     t.after(() => made.close());
     return { made, folder };
   }
@@ -115,7 +123,7 @@ describe('Two peers', { concurrency: true }, () => {
     const network = new MemoryPeerNetwork();
     const source = await seeder(t, network.transport('seeder'), 'require');
     const inner = counting(network.transport('leecher'));
-    const transport = new EncryptingTransport(inner, { mode: 'allow', findInfoHash: () => undefined });
+    const transport = new EncryptingTransport(inner, { mode: 'allow', findInfoHash: () => undefined }, scope);
     const visit = async () => {
       const link = await transport.connect(source.address!, { infoHash: content.info.infoHash });
       link.write([Buffer.from('\x13BitTorrent protocol')]);
@@ -145,7 +153,7 @@ describe('Two peers', { concurrency: true }, () => {
       return INFO_HASH;
     };
     const [near, far] = ['near', 'far'].map(
-      (host) => new EncryptingTransport(network.transport(host), { mode: 'allow', findInfoHash }),
+      (host) => new EncryptingTransport(network.transport(host), { mode: 'allow', findInfoHash }, scope),
     );
     let isBusy = true;
     const listener = await far.listen('far', 6881, (link) => {

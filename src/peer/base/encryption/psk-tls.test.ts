@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { encodeHandshake } from '../../../bittorrent/peer-wire.ts';
+import { Scope } from '../../../runtime/scope.ts';
 import { assertFiles, KIB, peer, reached, seeder } from '../../content/testing/test-managers.ts';
 import { testContent } from '../../store/testing/test-content.ts';
 import { IncomingHandshakes } from '../../swarm/incoming-handshakes.ts';
@@ -18,14 +19,15 @@ import { SLICE_BYTES } from './tls-link.ts';
 
 const KEY = tlsKey(randomBytes(32), 'test');
 const HOST = '127.0.0.1';
+const scope = Scope.root();
 
 function withTls(inner: PeerTransport): PeerTransport {
-  const pskTls = new PskTls(inner);
+  const pskTls = new PskTls(inner, scope);
   return {
     connect: (endpoint, options) => pskTls.connect(endpoint, KEY, options),
     listen(host, port, onLink) {
       pskTls.listen(KEY, onLink);
-      const incoming = new IncomingHandshakes(() => undefined, pskTls);
+      const incoming = new IncomingHandshakes(() => undefined, pskTls, scope);
       return inner.listen(host, port, (link) => incoming.enter(link));
     },
   };
@@ -33,8 +35,8 @@ function withTls(inner: PeerTransport): PeerTransport {
 
 for (const mode of ['tcp', 'utp'] as const) {
   peerTransportConformance(`Peers over TLS and ${mode}`, () => ({
-    near: withTls(openPeerTransport(mode)),
-    far: withTls(openPeerTransport(mode)),
+    near: withTls(openPeerTransport(mode, scope)),
+    far: withTls(openPeerTransport(mode, scope)),
     host: HOST,
   }));
 }
@@ -42,16 +44,16 @@ for (const mode of ['tcp', 'utp'] as const) {
 it('A connection that breaks together with its handshake is not opened', async () => {
   const network = new MemoryPeerNetwork();
   const far = network.transport('far');
-  const pskTls = new PskTls(far);
+  const pskTls = new PskTls(far, scope);
   pskTls.listen(KEY, (link) => link.close());
-  const incoming = new IncomingHandshakes(() => undefined, pskTls);
+  const incoming = new IncomingHandshakes(() => undefined, pskTls, scope);
   const brokenRecord = Uint8Array.of(0x17, 0x03, 0x03, 0, 32, ...new Uint8Array(32));
   const listener = await far.listen('far', 0, (link) => {
     const write = link.write.bind(link);
     link.write = (parts, done) => write([Buffer.concat([...parts, brokenRecord])], done);
     incoming.enter(link);
   });
-  const opened = new PskTls(network.transport('near')).connect(listener, KEY);
+  const opened = new PskTls(network.transport('near'), scope).connect(listener, KEY);
   await assert.rejects(
     opened.then((link) => link.exported(32, 'test', new Uint8Array(0))),
     { code: 'BROKEN' },
@@ -62,10 +64,10 @@ describe('Long writes', () => {
   async function connected(t: TestContext) {
     const network = new MemoryPeerNetwork();
     const far = network.transport('far');
-    const pskTls = new PskTls(far);
+    const pskTls = new PskTls(far, scope);
     const accepted = Promise.withResolvers<PeerLink>();
     pskTls.listen(KEY, accepted.resolve);
-    const incoming = new IncomingHandshakes(() => undefined, pskTls);
+    const incoming = new IncomingHandshakes(() => undefined, pskTls, scope);
     const written: number[] = [];
     const listener = await far.listen('far', 0, (link) => {
       const write = link.write.bind(link);
@@ -75,7 +77,7 @@ describe('Long writes', () => {
       };
       incoming.enter(link);
     });
-    const receiver = await new PskTls(network.transport('near')).connect(listener, KEY);
+    const receiver = await new PskTls(network.transport('near'), scope).connect(listener, KEY);
     const sender = await accepted.promise;
     const arrived: Buffer[] = [];
     for (const link of [sender, receiver]) {
@@ -132,7 +134,7 @@ describe('A sent content', () => {
 
   for (const mode of ['tcp', 'utp'] as const) {
     it(`arrives over ${mode} at a peer that has the key of its run`, async (t) => {
-      const options = () => ({ transport: openPeerTransport(mode), encryption: 'require' as const });
+      const options = () => ({ transport: openPeerTransport(mode, scope), encryption: 'require' as const });
       const { manager } = await seeder(t, content, options());
       manager.sentKeys.open(manager.contents.get(content.sha1)!, KEY);
       const received = await receive(t, manager.address!, content, options());
@@ -149,8 +151,8 @@ describe('A sent content', () => {
     await reached(await manager.add({ metainfo: other.metainfo, folder: join(folder, 'other') }), 'downloading');
     const address = manager.address!;
     const tcp = new TcpPeerTransport();
-    const mse = new EncryptingTransport(tcp, { mode: 'require', findInfoHash: () => undefined });
-    const withKey = (key: TlsKey) => new PskTls(tcp).connect(address, key);
+    const mse = new EncryptingTransport(tcp, { mode: 'require', findInfoHash: () => undefined }, scope);
+    const withKey = (key: TlsKey) => new PskTls(tcp, scope).connect(address, key);
     const otherKey = tlsKey(randomBytes(32), 'test');
     manager.sentKeys.open(manager.contents.get(content.sha1)!, KEY);
     manager.sentKeys.open(manager.contents.get(other.sha1)!, otherKey);

@@ -13,6 +13,8 @@ import {
 
 const DEADLINE_MS = 60_000;
 const BLOCK = 256 * 1024;
+/** Its length is a prime, so that misplaced blocks differ. */
+const PERIOD = Uint8Array.from({ length: 65_521 }, (_, i) => i * 7 + (i >> 8));
 
 async function until(what: string, condition: () => boolean): Promise<void> {
   const deadline = Date.now() + DEADLINE_MS;
@@ -54,9 +56,7 @@ class End {
 
 /** The tests run at the same time, so one that computes for long makes the peers of all others look silent. */
 function pattern(length: number): Buffer {
-  const bytes = Buffer.alloc(length);
-  for (let i = 0; i < length; i++) bytes[i] = (i * 7 + (i >> 8)) & 0xff;
-  return bytes;
+  return Buffer.alloc(length, PERIOD);
 }
 
 /**
@@ -307,7 +307,7 @@ export function peerTransportConformance(
       );
       for (const [i, end] of ends.entries()) end.link.write([Buffer.alloc(100_000, i)]);
       await until('all came back', () => ends.every((end) => end.heardBytes === 100_000));
-      for (const [i, end] of ends.entries()) assert.ok(end.heard.every((byte) => byte === i));
+      for (const [i, end] of ends.entries()) assert.ok(end.heard.equals(Buffer.alloc(100_000, i)));
       for (const end of ends) end.link.close();
       for (const link of echoes) link.close();
       await listener.close();

@@ -2,13 +2,17 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { freePorts } from '../../../../test/harness/free-ports.ts';
 import { hasBatchedCalls } from '../../../net/platform.ts';
-import { EitherPeerTransport } from './either-peer-transport.ts';
+import { Scope } from '../../../runtime/scope.ts';
+import { testScope } from '../../../runtime/testing/test-scope.ts';
+import { AVOID_MS, EitherPeerTransport } from './either-peer-transport.ts';
 import { openPeerTransport } from './open-peer-transport.ts';
 import { peerTransportConformance } from './peer-transport.conformance.ts';
 import { type PeerLink, type PeerTransport, PeerTransportError } from './peer-transport.ts';
 import { TcpPeerTransport } from './tcp-peer-transport.ts';
 import { MemoryPeerNetwork } from './testing/memory-peer-transport.ts';
 import { UtpPeerTransport } from './utp-peer-transport.ts';
+
+const scope = Scope.root();
 
 for (const host of ['127.0.0.1', '::1']) {
   peerTransportConformance(`Peers over TCP on ${host}`, () => ({
@@ -27,8 +31,8 @@ for (const host of ['127.0.0.1', '::1']) {
 }
 
 peerTransportConformance('Peers over TCP or uTP', () => ({
-  near: openPeerTransport('both'),
-  far: openPeerTransport('both'),
+  near: openPeerTransport('both', scope),
+  far: openPeerTransport('both', scope),
   host: '127.0.0.1',
 }));
 
@@ -74,7 +78,7 @@ describe('A peer over TCP', { skip: !hasBatchedCalls }, () => {
 describe('A peer that speaks both TCP and uTP', { concurrency: true }, () => {
   for (const only of ['tcp', 'utp'] as const) {
     it(`connects to a peer that speaks only ${only}, and remembers that`, async (t) => {
-      const far = openPeerTransport(only);
+      const far = openPeerTransport(only, scope);
       const links: PeerLink[] = [];
       // No other process may use the port of the same number with the other transport.
       const [port] = freePorts(1);
@@ -82,7 +86,7 @@ describe('A peer that speaks both TCP and uTP', { concurrency: true }, () => {
       t.after(() => listener.close());
       const tried: string[] = [];
       const recorded = (name: 'tcp' | 'utp'): PeerTransport => {
-        const inner = openPeerTransport(name);
+        const inner = openPeerTransport(name, scope);
         return {
           connect: (...args) => {
             tried.push(name);
@@ -91,7 +95,7 @@ describe('A peer that speaks both TCP and uTP', { concurrency: true }, () => {
           listen: (...args) => inner.listen(...args),
         };
       };
-      const near = new EitherPeerTransport({ tcp: recorded('tcp'), utp: recorded('utp') });
+      const near = new EitherPeerTransport({ tcp: recorded('tcp'), utp: recorded('utp') }, scope);
       for (const first of ['tcp', only]) {
         tried.length = 0;
         const link = await near.connect({ host: '127.0.0.1', port: listener.port });
@@ -107,7 +111,7 @@ describe('A peer that speaks both TCP and uTP', { concurrency: true }, () => {
     t.after(() => listener.close());
     const utp = new UtpPeerTransport();
     const triedUtp = t.mock.method(utp, 'connect');
-    const near = new EitherPeerTransport({ tcp: new TcpPeerTransport(), utp });
+    const near = new EitherPeerTransport({ tcp: new TcpPeerTransport(), utp }, scope);
     const endpoint = { host: '127.0.0.1', port: listener.port };
     near.admit(endpoint);
     // The timers are next after this phase of the event loop.
@@ -131,9 +135,24 @@ describe('A peer that speaks both TCP and uTP', { concurrency: true }, () => {
         }),
       listen: silent.listen,
     };
-    const startedMs = performance.now();
-    const link = await new EitherPeerTransport({ tcp: answering, utp: never }).connect({ host: 'far', port: 1 });
-    t.after(() => link.close());
-    assert.ok(performance.now() - startedMs >= 900);
+    const { scope, clock } = testScope(t);
+    const triedTcp = t.mock.method(answering, 'connect');
+    const connecting = new EitherPeerTransport({ tcp: answering, utp: never }, scope).connect({ host: 'far', port: 1 });
+    await clock.advance(999);
+    assert.equal(triedTcp.mock.callCount(), 0);
+    await clock.advance(1);
+    (await connecting).close();
+  });
+
+  it('avoids a transport that delivered nothing, but only for a while', async (t) => {
+    const { scope, clock } = testScope(t);
+    const stub = (transport: string) => ({ connect: async () => ({ transport }) }) as unknown as PeerTransport;
+    const near = new EitherPeerTransport({ tcp: stub('tcp'), utp: stub('utp') }, scope);
+    const endpoint = { host: '10.0.0.1', port: 1 };
+    near.avoid(endpoint, 'tcp');
+    assert.equal((await near.connect(endpoint)).transport, 'utp');
+    clock.tick(AVOID_MS);
+    assert.equal((await near.connect(endpoint)).transport, 'tcp');
+    assert.equal(clock.pendingTimers, 0);
   });
 });

@@ -11,6 +11,7 @@ import { ExtensionProtocolError } from '../../../bittorrent/extension-protocol.t
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { Queue } from '../../../runtime/queue.ts';
 import type { Scope } from '../../../runtime/scope.ts';
+import { untilAborted } from '../../../runtime/until-aborted.ts';
 import { type BlobServer, type HeldBlob, REJECT } from './blob-server.ts';
 
 /** Questions of one peer that wait for their answers. One transfer has a quarter of this in flight. */
@@ -122,7 +123,7 @@ export class BlobChannel {
       this.#queued--;
       this.#send({ ...answer, id });
     };
-    scope.spawn(() => this.#answering.run(reply));
+    scope.spawn((signal) => untilAborted(this.#answering.run(reply), signal));
   }
 
   async #answer(question: BlobQuestion): Promise<BlobAnswer> {

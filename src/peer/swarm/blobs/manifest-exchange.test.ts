@@ -13,7 +13,7 @@ import type { Download } from '../../swarm/download.ts';
 import { MAX_RAISES_OF_HOST } from '../versions/content-version.ts';
 import { OVERDUE_MS } from './blob-search.ts';
 import { DONE_MS, HOLD_MS, RUMOUR_MS } from './manifest-wait.ts';
-import { seeding, stopClock, type TestMachine, testNetwork } from './testing/test-machines.ts';
+import { seeding, type TestMachine, testNetwork } from './testing/test-machines.ts';
 
 const FILES = { 'a.txt': 'a'.repeat(100_000), 'b/c.txt': 'c', empty: { isFolder: true } } as const;
 const first = testManifest(FILES);
@@ -38,13 +38,14 @@ async function getSlowly(machine: TestMachine, tree: TestTree, manifest?: string
   const download = content.download!;
   await download.settled();
   const meet = (...others: TestMachine[]) => content.addPeers(others.map(({ address }) => address));
-  return { content, download, meet, advance: stopClock(download) };
+  return { content, download, meet, advance: machine.stopClock() };
 }
 
 /** Downloads by the sha1 and the hash of the manifest, which it awaits without a time limit. */
 async function getSigned(machine: TestMachine, tree: TestTree, from: TestMachine): Promise<Download> {
   const content = await machine.get(tree, [from], { version: versionOf(tree, hashOf(tree)) });
-  stopClock(await waitFor('the file list', () => content.download));
+  await waitFor('the file list', () => content.download);
+  machine.stopClock();
   return await seeding(content);
 }
 

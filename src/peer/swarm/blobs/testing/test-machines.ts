@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { waitFor } from '../../../../../test/harness/wait-for.ts';
 import type { PeerEndpoint } from '../../../../bittorrent/magnet.ts';
+import { type Clock, SYSTEM_CLOCK } from '../../../../runtime/clock.ts';
 import { temporaryFolder } from '../../../../runtime/testing/storage-faults.ts';
 import type { TestTree } from '../../../base/manifest/testing/test-manifest.ts';
 import type { PeerLink } from '../../../base/transport/peer-transport.ts';
@@ -11,6 +12,7 @@ import { DownloadManager } from '../../../content/download-manager.ts';
 import type { PeerContent, PeerContentOptions } from '../../../content/peer-content.ts';
 import { DiskFiles } from '../../../disk/disk-files.ts';
 import { listStates } from '../../../store/ownership/state-list.ts';
+import { inProcessScope } from '../../../store/testing/in-process-machine.ts';
 import { statesOf } from '../../../store/testing/test-content.ts';
 import type { Download } from '../../../swarm/download.ts';
 
@@ -25,12 +27,14 @@ export interface TestMachine {
   get(tree: TestTree, from: readonly TestMachine[], options?: Partial<PeerContentOptions>): Promise<PeerContent>;
   /** Leaves incoming connections unanswered until the returned function is called. */
   delayConnections(): () => void;
+  /** Stops its time, but not its timers, so that no wait ends by itself. Returns a function that advances it. */
+  stopClock(): (ms: number) => void;
   /** Returns what it has written to its links. */
   sent(): Buffer;
 }
 
 /** Returns a function that adds a machine to a new network. */
-export function testNetwork(t: TestContext): () => Promise<TestMachine> {
+export function testNetwork(t: TestContext, clock: Clock = SYSTEM_CLOCK): () => Promise<TestMachine> {
   const network = new MemoryPeerNetwork();
   let count = 0;
   return async () => {
@@ -47,7 +51,9 @@ export function testNetwork(t: TestContext): () => Promise<TestMachine> {
     let isAnswering = Promise.resolve();
     const plain = network.transport(address.host);
     const folder = temporaryFolder();
+    let stoppedMs: number | undefined;
     const manager = new DownloadManager({
+      scope: inProcessScope().child({ clock: { ...clock, now: () => stoppedMs ?? clock.now() } }),
       dataFolder: join(folder, 'data'),
       transport: {
         connect: async (endpoint, options) => watched(await plain.connect(endpoint, options)),
@@ -69,6 +75,12 @@ export function testNetwork(t: TestContext): () => Promise<TestMachine> {
         isAnswering = promise;
         return resolve;
       },
+      stopClock() {
+        stoppedMs ??= clock.now();
+        return (ms) => {
+          stoppedMs! += ms;
+        };
+      },
       sent: () => Buffer.concat(written),
     };
   };
@@ -77,15 +89,6 @@ export function testNetwork(t: TestContext): () => Promise<TestMachine> {
 export async function seeding(content: PeerContent): Promise<Download> {
   await waitFor('the end of the download', () => content.state === 'seeding');
   return content.download!;
-}
-
-/** Stops the clock of a download, so that none of its waits ends by itself. Returns a function that advances it. */
-export function stopClock(download: Download): (ms: number) => void {
-  let nowMs = download.now();
-  Object.assign(download, { now: () => nowMs });
-  return (ms) => {
-    nowMs += ms;
-  };
 }
 
 async function share(manager: DownloadManager, tree: TestTree, manifest: Uint8Array | undefined): Promise<Download> {

@@ -1,6 +1,7 @@
-import { rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { PRIVATE_FILE } from './private-files.ts';
+import { removeFile } from './remove-file.ts';
 import { renamePatiently, renamePatientlySync } from './rename-patiently.ts';
 
 export interface ReplaceOptions {
@@ -38,12 +39,12 @@ export async function replaceFile(
 /** `replaceFile` for callers that cannot wait. */
 export function replaceFileSync(path: string, content: string | Uint8Array, options: ReplaceOptions = {}): void {
   const { part, creation } = plan(path, options);
-  rmSync(part, { force: true });
+  removeFile(part);
   try {
     writeFileSync(part, content, creation);
     renamePatientlySync(part, path);
   } catch (error) {
-    rmSync(part, { force: true });
+    removeFile(part);
     throw error;
   }
 }

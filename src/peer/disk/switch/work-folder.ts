@@ -1,7 +1,8 @@
-import { mkdirSync, renameSync, rmSync } from 'node:fs';
+import { mkdirSync, renameSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { withEnding } from '../../../bittorrent/repaired-paths.ts';
 import { PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
+import { removeFile } from '../../../runtime/remove-file.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { syncFolder } from '../../../runtime/sync-to-disk.ts';
 import { codeOf } from '../system-errors.ts';
@@ -251,7 +252,7 @@ export class WorkFolder {
 
   #deleteJournal(): void {
     const phase = this.#phase();
-    if (phase !== undefined) rmSync(this.#journal(phase));
+    if (phase !== undefined) removeFile(this.#journal(phase));
     syncFolder(this.path);
   }
 

@@ -1,5 +1,6 @@
-import { appendFileSync, readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, readFileSync } from 'node:fs';
 import { withEnding } from '../../../bittorrent/repaired-paths.ts';
+import { removeFile } from '../../../runtime/remove-file.ts';
 import { look, type RealTree, whileUnlocked } from './entries.ts';
 import { moveEntry } from './move-entry.ts';
 import { parentOf } from './paths.ts';
@@ -64,6 +65,6 @@ export class KeptFiles {
 
   /** Call this once they were reported. */
   clear(): void {
-    rmSync(this.#list, { force: true });
+    removeFile(this.#list);
   }
 }

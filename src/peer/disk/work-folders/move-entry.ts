@@ -1,13 +1,5 @@
-import {
-  type BigIntStats,
-  constants,
-  copyFileSync,
-  mkdirSync,
-  readlinkSync,
-  rmdirSync,
-  rmSync,
-  symlinkSync,
-} from 'node:fs';
+import { type BigIntStats, constants, copyFileSync, mkdirSync, readlinkSync, rmdirSync, symlinkSync } from 'node:fs';
+import { removeFile } from '../../../runtime/remove-file.ts';
 import { renamePatientlySync } from '../../../runtime/rename-patiently.ts';
 import { codeOf } from '../system-errors.ts';
 import { attributesOf, look, setAttributes, syncEntries, unlock } from './entries.ts';
@@ -25,7 +17,7 @@ export function moveEntry(from: string | Buffer, to: string | Buffer): void {
   if (!stats.isDirectory()) {
     copyEntry(from, stats, to);
     syncEntries([to, raw(asBytes(to).replace(/[^/]*$/, ''))], {});
-    rmSync(from);
+    removeFile(from);
     return;
   }
   if (!merges) mkdirSync(to, { mode: 0o700 });
@@ -38,7 +30,7 @@ export function moveEntry(from: string | Buffer, to: string | Buffer): void {
 
 /** Copies a file or link with its mode and time, in place of an interrupted copy. */
 export function copyEntry(from: string | Buffer, stats: BigIntStats, to: string | Buffer): void {
-  rmSync(to, { force: true });
+  removeFile(to);
   if (stats.isSymbolicLink()) symlinkSync(readlinkSync(from, 'buffer'), to);
   else copyFileSync(from, to, constants.COPYFILE_FICLONE);
   const { mode, mtimeUs } = attributesOf(stats);

@@ -5,13 +5,13 @@ import {
   readFileSync,
   readlinkSync,
   renameSync,
-  rmSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
 import { withEnding } from '../../../bittorrent/repaired-paths.ts';
 import { PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
+import { removeFile } from '../../../runtime/remove-file.ts';
 import { replaceFileSync } from '../../../runtime/replace-file.ts';
 import { syncFolder } from '../../../runtime/sync-to-disk.ts';
 import { FileError } from '../file-layer.ts';
@@ -135,7 +135,7 @@ export class VersionFolders {
   /** Switches the link. */
   show(number: number, kept: KeptFiles): void {
     const [link, next] = [pathOfPlace(this.#place), join(this.#path, 'link')];
-    rmSync(next, { force: true });
+    removeFile(next);
     symlinkSync(this.targetOf(number), next);
     if (look(link) && this.shown === undefined)
       kept.keep(new RealTree(this.#place.folder), { path: this.#place.savedAs, why: 'added' });
@@ -162,19 +162,19 @@ export class VersionFolders {
     for (const number of this.#numbers().filter((each) => each !== shown)) {
       const rescue = ({ from, path, why, stats }: Stranger) => {
         // The shown version shares only files with the published bytes.
-        if (isSameEntry(stats, live.look(path))) return stays(number) ? undefined : rmSync(from);
+        if (isSameEntry(stats, live.look(path))) return stays(number) ? undefined : removeFile(from);
         const slash = path.indexOf('/');
         if (slash >= 0) kept.makeFolder(beside, yours, PRIVATE_FOLDER);
         kept.keep(beside, { from, path, why, near: slash < 0 ? path : yours + path.slice(slash) });
       };
       dissolveTree(this.folderOf(number), knownEntries(this.marksOf(number) ?? []), rescue, !stays(number));
-      if (!stays(number)) rmSync(this.#marksFile(number), { force: true });
+      if (!stays(number)) removeFile(this.#marksFile(number));
     }
   }
 
   /** Deletes the link and all versions. */
   remove(kept: KeptFiles): void {
-    if (this.shown !== undefined) rmSync(pathOfPlace(this.#place));
+    if (this.shown !== undefined) removeFile(pathOfPlace(this.#place));
     this.dropOthers(kept, () => false);
     deleteTree(this.#path);
   }

@@ -7,11 +7,11 @@ import {
   realpathSync,
   renameSync,
   rmdirSync,
-  rmSync,
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
+import { removeFile } from '../../../runtime/remove-file.ts';
 import { replaceFileSync } from '../../../runtime/replace-file.ts';
 import { leadsElsewhere } from '../disk-errors.ts';
 import { FileError } from '../file-layer.ts';
@@ -124,7 +124,7 @@ export class WorkDisks {
         make(born);
         renameSync(born, staged);
       } catch (error) {
-        rmSync(born, { force: true });
+        removeFile(born);
         throw error;
       }
     });
@@ -137,10 +137,10 @@ export class WorkDisks {
     const [, digits, folder] = (this.#creating === undefined && /^(\d+) (.*)$/s.exec(readFileSync(note, 'utf8'))) || [];
     if (folder !== undefined && this.#live.isFolder(folder)) {
       const [at, mode] = [this.#live.at(folder), Number(digits)];
-      rmSync(join(at, hiddenName(this.#place, 'new')), { force: true });
+      removeFile(join(at, hiddenName(this.#place, 'new')));
       if (folder !== '' && attributesOf(look(at)!).mode === (mode | OWNER_BITS)) setAttributes(at, { mode });
     }
-    rmSync(note);
+    removeFile(note);
     this.#creating = undefined;
   }
 
@@ -175,7 +175,7 @@ export class WorkDisks {
     const names = readdirSync(work);
     const isSpare = (name: string) => leftOver.includes(name) || (name === DISKS && this.all.length === 1);
     if (!names.every(isSpare)) return;
-    for (const name of names) rmSync(join(work, name), { force: true });
+    for (const name of names) removeFile(join(work, name));
     const isBeside = work === this.main && this.#home === '';
     if (!isBeside) whileWritable(dirname(work), () => rmdirSync(work));
     else if (isWritable(this.#place.folder)) rmdirSync(work);

@@ -1,9 +1,10 @@
 // Releases 0.2.0 and 0.3.0 kept their jobs in files beside `peer.db`.
 
-import { readdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs';
+import { readdirSync, readFileSync, rmdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { z } from 'zod';
 import { CodedError } from '../../../runtime/coded-error.ts';
+import { removeFile } from '../../../runtime/remove-file.ts';
 import type { PeerDatabase } from '../database.ts';
 import type { JobKind } from '../jobs.ts';
 
@@ -132,7 +133,7 @@ function importEach(database: PeerDatabase, folder: string, ending: string, pars
 
 function move(database: PeerDatabase, path: string, jobs: readonly Job[]): void {
   for (const [kind, id, state] of jobs) database.saveJob(kind, id, JSON.stringify(state));
-  rmSync(path, { force: true });
+  removeFile(path);
 }
 
 /** Another process may be moving the same files. */

@@ -130,7 +130,7 @@ test('a watcher that saves the same files again writes no record, and still rest
   const publish = async (name: string, length?: number) => {
     write(name, length);
     await pause(20);
-    const { metainfo } = await makeTorrent(path, { isWatched: true, pieceLength: PIECE / 8, memory });
+    const { metainfo } = await makeTorrent(path, { isWatched: true, pieceLength: PIECE / 8, memory, scope });
     return { metainfo, record: readFileSync(join(records, readdirSync(records)[0])) };
   };
   await publish('0-note', 10);

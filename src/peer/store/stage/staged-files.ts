@@ -1,8 +1,9 @@
 import { hash } from 'node:crypto';
-import { chmodSync, closeSync, ftruncateSync, openSync, readdirSync, renameSync, rmSync, truncateSync } from 'node:fs';
+import { chmodSync, closeSync, ftruncateSync, openSync, readdirSync, renameSync, truncateSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { fileSpans, pieceBytes, piecesOf } from '../../../bittorrent/content-layout.ts';
 import { PRIVATE_FILE } from '../../../runtime/private-files.ts';
+import { removeFile } from '../../../runtime/remove-file.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import type { PieceSpan } from '../../base/needed-bytes.ts';
 import { areKnownZeros } from '../../base/zeros.ts';
@@ -192,7 +193,7 @@ export class StagedFiles {
       });
     } catch (error) {
       // A full disk gets its space back.
-      rmSync(this.pathOf(index), { force: true });
+      removeFile(this.pathOf(index));
       throw error;
     }
     if (this.#isPart(index)) this.#inherited.add(index);
@@ -201,7 +202,7 @@ export class StagedFiles {
 
   /** Lets the caller create a staged file. */
   adopt(index: number, create: (path: string) => void): void {
-    rmSync(this.pathOf(index), { force: true });
+    removeFile(this.pathOf(index));
     create(this.pathOf(index));
     this.#sources[index] = 'staged';
   }
@@ -254,7 +255,7 @@ export class StagedFiles {
     for (const index of version.indexes.filter((each) => left.size > 0 && !this.#sources[each])) {
       take(index, alike.get(`${version.info.files[index].length} ${dirname(this.pathOf(index))}`)?.pop());
     }
-    for (const path of left) rmSync(path);
+    for (const path of left) removeFile(path);
   }
 
   /** Returns whether a file is borrowed from an unfinished download. */

@@ -8,13 +8,16 @@ import {
   POSIX_PATHS,
   TorrentPathError,
 } from '../../bittorrent/torrent-paths.ts';
+import { fileError } from './disk-errors.ts';
 import type { FilePath } from './file-layer.ts';
+import { codeOf } from './system-errors.ts';
 
 // Which names a disk can store depends on its file system and on how it is mounted, so the only way to know is to try.
 
 /** Returns whether a folder can hold files with exactly these names, side by side. */
 export type NameTest = (folder: string, names: readonly string[]) => boolean;
 
+const PASSING_FAULTS: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EMFILE', 'ENFILE', 'ENOMEM']);
 const IGNORING_CASE: PathRules = { caseSensitive: false, windowsNames: true };
 /** Names that some disks take for the same: they differ in case, or in Unicode composition. */
 const TWINS = ['a', 'A', '\u00e9', 'e\u0301'];
@@ -58,7 +61,9 @@ function tryNames(folder: string, names: readonly string[]): boolean {
     // Some disks accept a name and store another one, such as without its last dot.
     const stored = new Set(readdirSync(trial));
     return names.every((name) => stored.has(name));
-  } catch {
+  } catch (error) {
+    // The chosen names are stored, so a passing fault must not count as a rule of the disk.
+    if (PASSING_FAULTS.has(codeOf(error))) throw fileError(folder, error);
     return false;
   } finally {
     if (trial !== undefined) rmSync(trial, { recursive: true, force: true });

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
@@ -26,4 +27,22 @@ test('the lock of a folder and that of an earlier release exclude each other', (
   lock.release();
   earlier.exec('BEGIN EXCLUSIVE');
   assert.throws(() => lockFolder(folder), { code: 'IN_USE' });
+});
+
+test('a lock writes nothing, so it works on a full disk', () => {
+  const folder = temporaryFolder();
+  const lock = lockFolder(folder);
+  assert.deepEqual(readdirSync(folder), [LOCK_FILE]);
+  assert.equal(statSync(join(folder, LOCK_FILE)).size, 0);
+  lock.release();
+});
+
+test('a lock file that cannot be used is named, and no other process is blamed', () => {
+  const folder = temporaryFolder();
+  const path = join(folder, LOCK_FILE);
+  writeFileSync(path, 'notes '.repeat(100));
+  assert.throws(() => lockFolder(folder), { code: 'FOREIGN_FILE', path });
+  rmSync(path);
+  mkdirSync(path);
+  assert.throws(() => lockFolder(folder), { code: 'UNWRITABLE', path });
 });

@@ -4,6 +4,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { CodedError } from '../../runtime/coded-error.ts';
 import { makeFolder } from '../../runtime/make-folder.ts';
 import { createPrivateFile, makePrivate, PRIVATE_FOLDER } from '../../runtime/private-files.ts';
+import { closeQuietly, StorageError, storageError } from '../../runtime/sqlite-file.ts';
 
 export const LOCK_FILE = 'lock.db';
 
@@ -18,21 +19,34 @@ export class FolderInUseError extends CodedError<'IN_USE'> {
 
 /**
  * Locks the folder for this process. The system releases the lock when the process ends, even after a crash.
- * @throws {FolderInUseError} if another process has the lock; a system error if the folder cannot be created
+ * @throws {FolderInUseError} if another process has the lock
+ * @throws {StorageError} for any other error of SQLite; a system error if the folder or the file cannot be created
  */
 export function lockFolder(folder: string): { release(): void } {
   makeFolder(resolve(folder), PRIVATE_FOLDER);
   const path = join(folder, LOCK_FILE);
   if (!existsSync(path)) createPrivateFile(path);
   // Our own lock file is always empty, so leave any other file alone.
-  else if (statSync(path).size === 0) makePrivate(path);
-  const db = new DatabaseSync(path);
+  const isOurs = statSync(path).size === 0;
+  if (isOurs) makePrivate(path);
+  let db: DatabaseSync | undefined;
   try {
+    db = new DatabaseSync(path);
+    // Nothing is ever committed, and a journal on the disk would need free space.
+    if (isOurs) db.exec('PRAGMA journal_mode = MEMORY');
     // Not EXCLUSIVE, which takes a further step. Two processes that begin together could both fail.
     db.exec('BEGIN IMMEDIATE');
   } catch (cause) {
-    db.close();
-    throw new FolderInUseError(folder, cause);
+    closeQuietly(db);
+    throw lockError(folder, path, cause);
   }
-  return { release: () => db.close() };
+  return { release: () => closeQuietly(db) };
+}
+
+function lockError(folder: string, path: string, cause: unknown): Error {
+  const error = storageError(path, 'the lock', cause);
+  if (error.code === 'IN_USE') return new FolderInUseError(folder, cause);
+  if (error.code !== 'CORRUPT_FILE') return error;
+  const message = `${path} is damaged or belongs to another program; move it away`;
+  return new StorageError('FOREIGN_FILE', path, message, { cause });
 }

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
-import { copyFile, mkdir, open, readFile, rm, stat, truncate, utimes, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, open, readFile, rm, stat, statfs, truncate, utimes, writeFile } from 'node:fs/promises';
 import { after, before, describe, test } from 'node:test';
 import { partPath } from '../../src/peer/store/testing/part-path.ts';
 import { smallDisk } from '../../src/runtime/testing/storage-faults.ts';
 import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
 import type { SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
+import { waitFor } from '../harness/wait-for.ts';
 import { bytesOf, doneOf, SLOWLY, Stage } from './stage.ts';
 
 const MIB = 1024 * 1024;
@@ -29,14 +30,22 @@ describe('problems with files', { concurrency: 3 }, () => {
     const disk = smallDisk(t, '6m');
     if (!disk) return;
     const stage = await Stage.open(t, cluster);
-    for (let i = 0; i < 5; i++) await stage.write(`too-big/${i}`, 2 * MIB);
+    for (let i = 0; i < 40; i++) await stage.write(`too-big/${i}`, MIB / 4);
     const { shared } = await stage.share(stage.path('too-big'));
     const args = [shared[0].sha1, '-o', disk.folder, '--no-seed'];
-    await assertGaveUp(
-      stage.run('get', ...args),
-      'PAUSED',
-      /too-big is incomplete: .*ENOSPC.*free space on the disk.*run the same command again to resume/,
-    );
+    const message = /too-big is incomplete: .*ENOSPC.*free space on the disk.*run the same command again to resume/;
+    const usedBytes = async () => {
+      const { blocks, bfree, bsize } = await statfs(disk.folder);
+      return (blocks - bfree) * bsize;
+    };
+    await assertGaveUp(stage.run('get', ...args), 'PAUSED', message);
+    assert.equal(await usedBytes(), 0);
+    // Now it fits, but another program fills the disk meanwhile.
+    disk.grow('12m');
+    const slow = stage.run('get', ...args, ...SLOWLY);
+    await waitFor('the first files', async () => (await usedBytes()) > MIB);
+    await assert.rejects(writeFile(`${disk.folder}/other`, Buffer.alloc(12 * MIB)), { code: 'ENOSPC' });
+    await assertGaveUp(slow, 'PAUSED', message);
     disk.grow('32m');
     const done = doneOf(await stage.run('get', ...args).ended());
     assert.ok(done.fetched < 10 * MIB, `everything was downloaded again: ${done.fetched} bytes`);

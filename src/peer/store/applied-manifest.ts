@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { atOnce, type Steps } from '../../runtime/steps.ts';
-import type { Manifest } from '../base/manifest/manifest.ts';
+import type { Manifest, ManifestChunks } from '../base/manifest/manifest.ts';
 import { readManifest } from '../base/manifest/parse-manifest.ts';
 import { applyTree, removeTree, type TreeRoot, unlockFolders } from '../disk/tree/apply-tree.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
@@ -63,6 +63,11 @@ export class AppliedManifest {
   /** Parses the manifest in steps. Otherwise the first write that needs it does so in one long step. */
   *load(): Steps {
     if (!this.isLoaded) yield* this.#loading();
+  }
+
+  /** Returns undefined if there is no manifest. */
+  *chunks(): Steps<ManifestChunks | undefined> {
+    return this.#hash === undefined ? undefined : (yield* this.#loading()).manifest.chunks;
   }
 
   /** Takes another manifest. @param save stores it in place of the current one */

@@ -215,7 +215,7 @@ export class Storage {
     else await this.#writing.call('choose', sha1, unwanted.bytes.slice());
   }
 
-  /** Checks that none of the user's files are in the way. Call it before the download starts. */
+  /** Checks that none of the user's files are in the way. Call it before the download starts. If the wanted files do not fit on their disk, this or the next `put` fails with DISK_FULL. */
   async claim(sha1: string, choices: ClaimChoices = {}): Promise<ClaimedFiles> {
     const staged = this.staged(sha1);
     if (staged && (await staged.resume())) return await staged.claim();

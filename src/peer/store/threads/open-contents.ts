@@ -106,7 +106,7 @@ export class OpenContents {
       ? []
       : earlierVersions({ info: torrent, sha1, savedAs: name, wanted: firstChoice, folder, database });
     this.#places.set(fullPath, [...others, store]);
-    const parts = { sha1, store, info, files, applied, isAtomic, requireDisks, fullPath };
+    const parts = { sha1, store, info, files, applied, isAtomic, mounts, requireDisks, fullPath };
     this.#open.set(sha1, new WritableContent(this.#writer, parts));
     if (renamed.size > 0) scope.logger.info({ sha1 }, `${renamed.size} files of ${name} have other names on this disk`);
     const { have, doubtful } = store;

@@ -13,6 +13,7 @@ import { condensed, isWorthRetrying } from '../../disk/tree/not-copied.ts';
 import type { AppliedManifest } from '../applied-manifest.ts';
 import type { ChunkStore } from '../chunk-store.ts';
 import type { PeerDatabase } from '../database.ts';
+import { requireSpace } from '../require-space.ts';
 import type { ClaimChoices, FileNews, FinishedContent, VerifiedChunk, WritingCalls } from './storage-messages.ts';
 
 /** A group that does not fill up ends this long after its first chunk. */
@@ -38,6 +39,8 @@ export interface ContentParts {
   readonly applied: AppliedManifest | undefined;
   /** True for a version of `--atomic`, which only an update changes or deletes. */
   readonly isAtomic: boolean;
+  /** From `mountsOf`. Undefined if the files are the user's. */
+  readonly mounts: readonly string[] | undefined;
   /** @throws {FileError} UNMOUNTED */
   readonly requireDisks: () => void;
   /** The same for all contents in one place. */
@@ -53,6 +56,8 @@ export class WritableContent {
   #groupTimer: Timer | undefined;
   /** The error of a group that ended between calls. The next change reports it. */
   #failure: unknown;
+  /** True from a claim until the missing files are known to fit. */
+  #mustCheckSpace = false;
 
   constructor(writer: Writer, parts: ContentParts) {
     this.#writer = writer;
@@ -93,6 +98,7 @@ export class WritableContent {
     }
     // An idle content has freed its manifest.
     if (applied?.isLoaded === false) await this.#inTurns(applied.load());
+    if (this.#mustCheckSpace) await this.#inTurns(this.#checkSpace());
     return this.change(() => this.#put(chunks));
   }
 
@@ -155,8 +161,18 @@ export class WritableContent {
     requireDisks();
     const taken = leavesTaken ? store.taken() : undefined;
     if (taken) return { lost: [], restored: [], taken, news: store.takeNews() };
+    this.#mustCheckSpace = applied !== undefined && !store.have.isFull;
+    // Only the manifest shows all holes of a sparse file. Without one, the first write checks: it may have come by then.
+    if (this.#mustCheckSpace && (yield* applied!.chunks())) yield* this.#checkSpace();
     if (applied) yield* applied.prepare();
     return { lost: store.claim(overwrite, keepsEdits), restored: store.restored, news: store.takeNews() };
+  }
+
+  *#checkSpace(): Steps {
+    const { info, store, files, applied, mounts = [], requireDisks } = this.parts;
+    requireDisks();
+    yield* requireSpace({ info, store, mounts, folder: files.folder, chunks: yield* applied!.chunks() });
+    this.#mustCheckSpace = false;
   }
 
   #put(chunks: readonly VerifiedChunk[]): FileNews {

@@ -1,5 +1,6 @@
 import { availableParallelism } from 'node:os';
 import type { Transferable, WorkerOptions } from 'node:worker_threads';
+import { boundByAddressSpace } from './address-space.ts';
 import { type Clock, SYSTEM_CLOCK } from './clock.ts';
 import type { Scope } from './scope.ts';
 import { startThread } from './start-thread.ts';
@@ -22,11 +23,16 @@ export interface Machine {
    * real times, even if a test has stopped the clock of its scope.
    */
   readonly clock: Clock;
+  /** How many it may keep busy. */
   readonly processors: number;
   startThread(module: URL, options: WorkerOptions): StartedThread;
 }
 
-export const THIS_MACHINE: Machine = { clock: SYSTEM_CLOCK, processors: availableParallelism(), startThread };
+export const THIS_MACHINE: Machine = {
+  clock: SYSTEM_CLOCK,
+  processors: boundByAddressSpace(availableParallelism()),
+  startThread,
+};
 
 export function machineOf(scope: Scope): Machine {
   return scope.environment.machine ?? THIS_MACHINE;

@@ -1,4 +1,5 @@
 import { MessagePort } from 'node:worker_threads';
+import { namingAddressSpace } from './address-space.ts';
 import { type Machine, type StartedThread, THIS_MACHINE } from './machine.ts';
 import {
   type CallMessage,
@@ -143,7 +144,7 @@ export class ThreadCalls<Offered extends Functions<Offered>, Notice = never> {
       resourceLimits: isBusy ? {} : { maxYoungGenerationSizeMb: this.#options.isLean ? LEAN_YOUNG_MIB : YOUNG_MIB },
     });
     worker.on('message', (message: ThreadMessage<Notice>) => this.#receive(message));
-    worker.on('error', (error: ThrownError) => this.#stop(toError(error)));
+    worker.on('error', (error: ThrownError) => this.#stop(this.#toError(error)));
     worker.on('exit', () => {
       this.#stop(toError(undefined));
       this.#exited.resolve();
@@ -158,15 +159,19 @@ export class ThreadCalls<Offered extends Functions<Offered>, Notice = never> {
         this.#take(message.id)?.resolve(message.result);
         break;
       case 'error':
-        this.#take(message.id)?.reject(this.#options.toError(fromSent(message.error)));
+        this.#take(message.id)?.reject(this.#toError(fromSent(message.error)));
         break;
       case 'failed':
-        this.#stop(this.#options.toError(fromSent(message.error)));
+        this.#stop(this.#toError(fromSent(message.error)));
         break;
       case 'notice':
         this.#options.onNotice?.(message.notice);
         break;
     }
+  }
+
+  #toError(error: ThrownError): Error {
+    return this.#options.toError(namingAddressSpace(error));
   }
 
   #take(id: number): PromiseWithResolvers<unknown> | undefined {

@@ -1,0 +1,33 @@
+import { writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import os from 'node:os';
+import { isMainThread } from 'node:worker_threads';
+
+// A program for test/peer/address-space.test.ts. It runs as many threads at once as a peer on a large machine can.
+
+if (isMainThread) {
+  os.availableParallelism = () => 64;
+  syncBuiltinESMExports();
+  const { Scope } = await import('../../../runtime/scope.ts');
+  const { Storage } = await import('../storage.ts');
+  const { lease, OWN_THREAD, poolOf } = await import('../threads/thread-pool.ts');
+  const { chunkSizes, MAX_CHUNK_SCALE } = await import('../../base/manifest/manifest.ts');
+  const scope = Scope.root();
+  const { mostThreads } = poolOf(scope);
+  // The second store stands in for the reading thread.
+  for (const folder of ['one', 'other']) await new Storage(folder, scope).contents();
+  for (const kind of ['stage', 'earlier', ...new Array(mostThreads).fill('pieces')]) {
+    await lease(scope, kind, OWN_THREAD).thread.calls.call('load', kind);
+  }
+  const bytes = chunkSizes(MAX_CHUNK_SCALE).max;
+  writeFileSync('file', Buffer.alloc(bytes, 0xff));
+  const folder = { folder: '.', follows: undefined, pieceLength: bytes, chunkScale: MAX_CHUNK_SCALE };
+  const batch = { start: 0, bytes, paths: ['file'], lengths: [bytes], needsChunks: [true] };
+  for (let count = OWN_THREAD.threads(mostThreads); count > 0; count--) {
+    await lease(scope, 'torrents', OWN_THREAD).call('hash', folder, batch);
+  }
+  // Room for the pieces of downloads.
+  void new SharedArrayBuffer(2 ** 30);
+  await scope.close();
+  process.stdout.write('all threads have worked\n');
+}

@@ -20,7 +20,10 @@ function onSmallDisk(
 ) {
   it(name, async (t: TestContext) => {
     const disk = smallDisk(t, '1m');
-    if (disk) await check(new TestCopy(t, files, disk.folder), disk.grow);
+    if (!disk) return;
+    const copy = new TestCopy(t, files, disk.folder);
+    // The store must close before the disk is unmounted.
+    await check(copy, disk.grow).finally(() => copy.storage.close());
   });
 }
 

@@ -13,7 +13,7 @@ import {
   MAX_FILES_PAGE,
 } from './file-schemas.ts';
 import { refuse } from './peer-errors.ts';
-import { PeerContentSchema, PeersSchema, PiecesSchema } from './peer-schemas.ts';
+import { PeerContentSchema, PeersSchema, PiecesSchema, StallQuerySchema, StallReplySchema } from './peer-schemas.ts';
 
 /** Routes for the details of one content: its pieces, peers and files. */
 export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPluginAsyncZod {
@@ -45,6 +45,20 @@ export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPl
         response: { 200: PeersSchema, 404: ErrorSchema },
       },
       handler: async ({ params: { sha1 } }) => ({ peers: (await present(sha1)).peers }),
+    });
+
+    app.route({
+      method: 'GET',
+      url: '/api/v1/contents/:sha1/stall',
+      schema: {
+        operationId: 'getStall',
+        summary:
+          'Get the reason if there was no progress for a given time. The content itself has it after ten seconds',
+        params: Sha1ParamsSchema,
+        querystring: StallQuerySchema,
+        response: { 200: StallReplySchema, 400: ErrorSchema, 404: ErrorSchema },
+      },
+      handler: async ({ params: { sha1 }, query: { afterMs } }) => ({ stall: await peer.stallAfter(sha1, afterMs) }),
     });
 
     app.route({

@@ -300,3 +300,9 @@ export const ConnectedPeerSchema = z
 export type ConnectedPeerView = z.infer<typeof ConnectedPeerSchema>;
 
 export const PeersSchema = z.object({ peers: z.array(ConnectedPeerSchema) }).meta({ id: 'ConnectedPeers' });
+
+export const StallQuerySchema = z.object({
+  afterMs: z.coerce.number().nonnegative().meta({ description: 'How long there must have been no progress' }),
+});
+
+export const StallReplySchema = z.object({ stall: StallSchema.optional() });

@@ -28,4 +28,4 @@ export const StallSchema = z
     message: z.string(),
     since: z.number().meta({ description: 'The last progress, Unix time in milliseconds' }),
   })
-  .meta({ id: 'Stall', description: 'Why a transfer has made no progress for ten seconds. The peer keeps trying' });
+  .meta({ id: 'Stall', description: 'Why a transfer makes no progress. The peer keeps trying' });

@@ -19,7 +19,7 @@ const SHARED_OPTIONS: Readonly<Record<string, readonly string[]>> = {
     '--encryption',
     '--no-local-discovery',
   ],
-  'General options:': ['--data', '--json', '--config', '--help', '--help-all'],
+  'General options:': ['--data', '--json', '--log-level', '--config', '--help', '--help-all'],
 };
 const SHARED_FLAGS = Object.values(SHARED_OPTIONS).flat();
 

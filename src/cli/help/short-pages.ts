@@ -1,6 +1,9 @@
 import type { CommandName } from '../command-names.ts';
 
-/** What `--help` shows for a command with many options. It fits into 30 lines of 80 columns, and its lines are not wrapped. */
+/**
+ * What `--help` shows for a command with many options. It fits into 30 lines of 80 columns, and its lines are not
+ * wrapped.
+ */
 export interface ShortPage {
   readonly about: readonly string[];
   /** The most common use comes first. */
@@ -49,6 +52,7 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
       '--follow': 'Keep it at the newest version; your edits are kept',
       '--update': 'Bring an earlier download to the newest version, once',
       '--files': 'Download only these files and folders of it',
+      '--timeout': 'Fail after this long without progress, such as 5m',
       '--background': 'Let your peer get it, so you can close the terminal',
     },
   },
@@ -73,6 +77,7 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
       '--key-file': 'Use this key instead of your saved one',
       '--confirm': 'Without a key: send only after you confirm the code',
       '--exclude': 'Leave out what matches, such as "*.tmp"',
+      '--timeout': 'Fail after this long without progress, such as 5m',
       '--background': 'Let your peer send it, so you can close the terminal',
     },
   },

@@ -5,7 +5,14 @@ import type { OpenPeerOptions } from '../../peer/control/open-peer.ts';
 import { peerFolder } from '../../peer/control/peer-folder.ts';
 import { TRANSPORT_MODES } from '../../peer/control/transport-modes.ts';
 import { clusterChoice, trackerClientCommand } from '../instance/tracker-options.ts';
-import { port, positiveCount, type TrackerAddress, trackerAddress } from '../options/option-values.ts';
+import {
+  LOG_LEVELS,
+  logLevel,
+  port,
+  positiveCount,
+  type TrackerAddress,
+  trackerAddress,
+} from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';
 
 /** Port of the pages and the API of `peer`. */
@@ -16,6 +23,8 @@ const BYTES_OF_RATE = 1_024;
 
 /** Creates a command that runs a peer, with the options that all of them have. */
 export function peerRunningCommand(name: string) {
+  // The other commands print their own warnings.
+  const usualLevel = name === 'peer' ? 'warn' : 'silent';
   return trackerClientCommand(name)
     .option(
       '--host <address>',
@@ -40,6 +49,7 @@ export function peerRunningCommand(name: string) {
     )
     .option('--upload-rate <n>', 'Upload limit in KiB per second (default: none)', positiveCount)
     .option('--download-rate <n>', 'Download limit in KiB per second (default: none)', positiveCount)
+    .option('--log-level <level>', `One of ${LOG_LEVELS.join(', ')}; the log goes to stderr`, logLevel, usualLevel)
     .option('--json', 'Print one JSON object per line instead of text');
 }
 

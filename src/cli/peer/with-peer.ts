@@ -1,5 +1,6 @@
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
 import { openPeer } from '../../peer/control/open-peer.ts';
+import { openLog } from '../terminal/log.ts';
 import { returnFreedMemory } from './freed-memory.ts';
 import { type PeerCommandOptions, type PeerPurpose, peerOptionsOf } from './peer-options.ts';
 import { secretPaths } from './secret-paths.ts';
@@ -18,7 +19,12 @@ export async function withPeer(
   // A command that follows, watches or seeds may run for weeks.
   returnFreedMemory();
   try {
-    const peer = await openPeer(peerOptionsOf(options, { ...purpose, secretPaths: await secretPaths(options) }));
+    const logger = openLog(options.logLevel, 'peer');
+    if (logger.writes('info') && process.stderr.isTTY) view.stopDrawing();
+    const logging = logger.settings;
+    const peer = await openPeer(
+      peerOptionsOf(options, { ...purpose, logging, secretPaths: await secretPaths(options) }),
+    );
     view.follow(peer);
     let failure: unknown;
     try {

@@ -15,7 +15,10 @@ import { checkedName, type WantedContent } from './wanted-content.ts';
 
 /** Contents that are opened at the same time at a start, so that the threads exchange their messages in batches. */
 const RESTORED_TOGETHER = 64;
-/** Complete contents are announced after that, this many at a time, so that the user and other peers are served meanwhile. */
+/**
+ * Complete contents are announced after that, this many at a time, so that the user and other peers are served
+ * meanwhile.
+ */
 const ANNOUNCED_TOGETHER = 50;
 const BETWEEN_ANNOUNCES_MS = 100;
 
@@ -37,7 +40,10 @@ interface ContentJob {
   readonly link?: (Pick<PeerContentOptions, 'folder' | 'saveAs' | 'offered'> & { readonly magnet: string }) | undefined;
 }
 
-/** The contents as the user sees them: announced, with listeners, and the same after a restart. Methods throw `StoreError`. */
+/**
+ * The contents as the user sees them: announced, with listeners, and the same after a restart. Methods throw
+ * `StoreError`.
+ */
 export class ContentList {
   readonly #manager: DownloadManager;
   readonly #sources: PeerSources;
@@ -65,13 +71,17 @@ export class ContentList {
     return this.#manager.contents.get(sha1);
   }
 
-  /** Listens for contents that were added or removed, or have another status. @returns a function that removes the listener */
+  /**
+   * Listens for contents that were added or removed, or have another status.
+   * @returns a function that removes the listener
+   */
   on(listener: (sha1: string) => void): () => void {
     return this.#changes.on(listener);
   }
 
   /**
-   * Starts the contents of earlier runs, and saves from now on what the next run needs. If one fails, the others still start.
+   * Starts the contents of earlier runs, and saves from now on what the next run needs. If one fails, the others still
+   * start.
    * @param resume starts what belongs to a higher layer, before any complete content is announced
    */
   async restore(resume: (isPaused: (sha1: string) => boolean) => Promise<void>): Promise<void> {
@@ -112,7 +122,8 @@ export class ContentList {
   }
 
   /**
-   * Downloads a content, or returns the existing one. A download from an earlier run resumes without fetching its metadata again.
+   * Downloads a content, or returns the existing one. A download from an earlier run resumes without fetching its
+   * metadata again.
    * @throws {WantedError} BAD_NAME
    */
   async download(wanted: WantedContent, { start, folder, peers = [], ...options }: GetOptions): Promise<PeerContent> {
@@ -134,7 +145,9 @@ export class ContentList {
     return { version: known.current, versionDispute: known.dispute };
   }
 
-  /** Removes a content. Its files stay, unless `deletesFiles` is true and this peer created them (`Download.deletable`). */
+  /**
+   * Removes a content. Its files stay, unless `deletesFiles` is true and this peer created them (`Download.deletable`).
+   */
   async remove(sha1: string, deletesFiles = false): Promise<void> {
     await Promise.all([this.#manager.remove(sha1, deletesFiles), this.#save(sha1)]).finally(() => this.tell(sha1));
   }
@@ -199,6 +212,7 @@ export class ContentList {
     else if (content !== this.#reported.get(sha1)) {
       this.#reported.set(sha1, content);
       content.on(({ type }) => {
+        if (type === 'stall' && this.get(sha1) === content) this.tell(sha1);
         if ((type !== 'state' && type !== 'taken') || this.get(sha1) !== content) return;
         // A job that stays too long does no harm, and the next run deletes it.
         if (this.#stored?.saved.has(sha1)) this.#save(sha1).catch(() => {});
@@ -208,7 +222,10 @@ export class ContentList {
     if (!this.#scope.isClosed) this.#changes.emit(sha1);
   }
 
-  /** Resolves when the trackers know that this peer leaves, which takes a few seconds at most. It keeps uploading until then. */
+  /**
+   * Resolves when the trackers know that this peer leaves, which takes a few seconds at most. It keeps uploading until
+   * then.
+   */
   async close(): Promise<void> {
     await Promise.all([this.#scope.close(), ...this.all.map((content) => content.close())]);
   }

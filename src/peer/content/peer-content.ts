@@ -27,6 +27,7 @@ import { type ContentState, isStopped, problemOf, shownState } from './content-s
 import { stopOf } from './next-state.ts';
 import { type OfferedAs, requireAsOffered } from './offered-as.ts';
 import { fallbackPublicationOf, publicationOf } from './signing/publications.ts';
+import { type Stall, StallWatch } from './stall.ts';
 
 export type { AddOptions, ContentState, PeerContentOptions, PeerSources, StartMode };
 
@@ -38,6 +39,8 @@ export type ContentEvent =
   | { readonly type: 'refused'; readonly message: string }
   /** Its version has become known, or is another one now. */
   | { readonly type: 'version'; readonly version: Version }
+  /** `stall` has changed. A new state ends it without this event. */
+  | { readonly type: 'stall' }
   /** These events of its download are passed on. */
   | Extract<DownloadEvent, { readonly type: 'fault' | 'web seed' | 'manifest' | 'done' | 'taken' }>;
 
@@ -56,8 +59,8 @@ export interface ContentHost {
 }
 
 /**
- * One content that this peer shares or downloads. Its commands only change what is wanted. Its loop (`content-loop.ts`) changes the
- * state, and the announces, the connections and the events follow that.
+ * One content that this peer shares or downloads. Its commands only change what is wanted. Its loop (`content-loop.ts`)
+ * changes the state, and the announces, the connections and the events follow that.
  */
 export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedContent {
   readonly scope: Scope;
@@ -70,6 +73,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   /** Set by its `VersionedPath` if it replaces an earlier download. */
   update: UpdateStatus | undefined;
   readonly versions: VersionKeeper;
+  readonly stalls = new StallWatch(this, () => this.#events.emit({ type: 'stall' }));
   /** The search for its metadata, unless it is paused. It passes the metadata on for a while after it has found it. */
   search: MetadataFetch | undefined;
   #options: PeerContentOptions;
@@ -119,9 +123,17 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     return problemOf(this.#loop.state)?.message;
   }
 
-  /** The code of a problem with its open files. On FILE_EXISTS and FOLDER_EXISTS the user must decide, see `ContentList.resume`. */
+  /**
+   * The code of a problem with its open files. On FILE_EXISTS and FOLDER_EXISTS the user must decide, see
+   * `ContentList.resume`.
+   */
   get reasonCode(): string | undefined {
     return this.#download && problemOf(this.#loop.state)?.code;
+  }
+
+  /** Why it makes no progress, although it is neither paused nor complete. */
+  get stall(): Stall | undefined {
+    return this.stalls.current;
   }
 
   get isOpening(): boolean {
@@ -258,7 +270,10 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     return this.#metainfo?.info.isPrivate ?? this.#options.sent !== undefined;
   }
 
-  /** Defined if it was sent to chosen machines. It is then announced nowhere, and only links with a key of `SentKeys` may carry it. */
+  /**
+   * Defined if it was sent to chosen machines. It is then announced nowhere, and only links with a key of `SentKeys`
+   * may carry it.
+   */
   get sent(): Sent | undefined {
     return this.#metainfo?.info.sent ?? this.#options.sent;
   }
@@ -338,7 +353,10 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     await this.#rest();
   }
 
-  /** Looks for files of a complete content that changed or vanished, and hashes only their pieces again. A failure also stops it. */
+  /**
+   * Looks for files of a complete content that changed or vanished, and hashes only their pieces again. A failure also
+   * stops it.
+   */
   async verify(): Promise<void> {
     if (this.state !== 'seeding') return;
     this.#loop.desired.wantsVerifying = true;
@@ -346,8 +364,8 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   }
 
   /**
-   * Downloads again what the user has moved, deleted or edited since it was finished. An edit is in the way like any file of the
-   * user, unless `overwrite`.
+   * Downloads again what the user has moved, deleted or edited since it was finished. An edit is in the way like any
+   * file of the user, unless `overwrite`.
    */
   async restore(overwrite = false): Promise<void> {
     const download = this.#download;
@@ -428,9 +446,11 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
 
   /**
    * Must be called every second after `wake`.
-   * @returns false if it is idle: it is paused, or it seeds and knows of no peer. It then needs no more calls until it wakes
+   * @returns false if it is idle: it is paused, or it seeds and knows of no peer. It then needs no more calls until it
+   * wakes
    */
   tick(nowMs: number): boolean {
+    this.stalls.tick();
     this.#announces.tick(nowMs);
     const download = this.#download;
     if (!download) return this.state === 'metadata';
@@ -475,7 +495,8 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     if (this.#download?.manifest.expect(version.manifest)) this.#seekManifest();
     this.wake();
     for (const { extensions } of this.#download?.connections.sessions.values() ?? []) extensions.tellVersion();
-    // Other contents of the path may have come in between, and the cluster reads a publication only from a peer that is new to it.
+    // Other contents of the path may have come in between, and the cluster reads a publication only from a peer that is
+    // new to it.
     if (this.sharedPath && version.number !== (before?.number ?? 0) + 1) this.#announces.enterAnew();
     this.#events.emit({ type: 'version', version });
   }
@@ -525,6 +546,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     const isSame = state === before?.state && reason === before.reason && isOpen === before.isOpen;
     if (isSame || this.scope.isClosed) return;
     this.#followed = { state, reason, isOpen };
+    this.stalls.restart();
     if (state === 'paused') {
       this.search?.close();
       this.search = undefined;
@@ -549,7 +571,9 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     return this.#loop.reach(() => this.#loop.isResting);
   }
 
-  /** Looks for the manifest with new patience. A complete content downloads until it has that, and is then done again. */
+  /**
+   * Looks for the manifest with new patience. A complete content downloads until it has that, and is then done again.
+   */
   #seekManifest(): void {
     this.#download!.manifest.begin();
     this.candidates.retryAll();

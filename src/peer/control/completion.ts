@@ -16,6 +16,7 @@ import type {
   WaitOptions,
 } from './peer-control.ts';
 import { closedError, PausedError, PeerError } from './peer-error.ts';
+import { ProgressTimeout, type StallAfter } from './progress-timeout.ts';
 
 const PROGRESS_MS = 250;
 /** Between two searches for a publisher. */
@@ -31,6 +32,7 @@ export interface StartedDownload {
   readonly publisher?: string | undefined;
   /** Calls the listener with the events of this content, until the returned function is called. */
   readonly follow: (listener: (event: PeerEvent) => void) => () => void;
+  readonly stallAfter: StallAfter;
   /** True if it is followed. Its sha1 may then change, so `follow` must pass on the events of all contents. */
   readonly isFollowed?: boolean | undefined;
   /** Rejects if waiting has become pointless. The signal ends with the wait. */
@@ -144,13 +146,14 @@ export async function sharedContent(
 
 async function seeding(
   peer: PeerControl,
-  { sha1, follow, hope, isFollowed }: StartedDownload,
-  { signal, onProgress }: WaitOptions<ContentStatus>,
+  { sha1, follow, hope, isFollowed, stallAfter }: StartedDownload,
+  { signal, onProgress, timeoutMs }: WaitOptions<ContentStatus>,
   parent: Scope,
 ): Promise<ContentStatus> {
   const { promise, resolve, reject } = Promise.withResolvers<ContentStatus>();
   const removed = () => new PeerError('REMOVED', `the content ${sha1} was removed before it was complete`);
   const scope = parent.child();
+  const timeout = timeoutMs === undefined ? undefined : new ProgressTimeout(timeoutMs, stallAfter, scope.clock);
   const look = async () => {
     try {
       // An event may be older than a `resume` that the caller has just made, so only the present status counts.
@@ -165,12 +168,13 @@ async function seeding(
       } else if (content.state === 'seeding') resolve(content);
       else if (content.reasonCode === 'OTHER_PUBLISHER') reject(new PeerError(content.reasonCode, content.reason!));
       else if (hasFailed(content)) reject(new PausedError(content));
+      await timeout?.check(content);
     } catch (error) {
       reject(error instanceof PeerError && error.code === 'NOT_FOUND' ? removed() : error);
     }
   };
   const forget = follow(({ type }) => (type === 'closed' ? reject(closedError()) : void look()));
-  if (onProgress) scope.every(PROGRESS_MS, () => void look());
+  if (onProgress || timeout) scope.every(PROGRESS_MS, () => void look());
   void look();
   hope?.(scope.signal).catch(reject);
   try {

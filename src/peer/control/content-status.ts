@@ -5,7 +5,10 @@ import type { ContentStatus, FollowingStatus, TakenStatus } from './peer-control
 
 const MAX_TAKEN_LISTED = 100;
 
-/** What a content is doing now: checking its files, or else downloading them. Amounts in bytes, speeds in bytes per second. */
+/**
+ * What a content is doing now: checking its files, or else downloading them. Amounts in bytes, speeds in bytes per
+ * second.
+ */
 export interface Activity {
   readonly done: number;
   readonly total: number;
@@ -51,6 +54,7 @@ export function contentStatus(content: PeerContent, following: FollowingStatus |
     state,
     reason: reason ?? null,
     reasonCode: reasonCode ?? null,
+    ...(content.stall && { stall: content.stall }),
     isPrivate,
     ...(sharedPath !== undefined && { isShared: true }),
     ...(content.sent && { sentBy: content.sent.from }),

@@ -28,6 +28,7 @@ import type {
   SentContent,
   SharedContent,
   ShareOptions,
+  Stall,
 } from './peer-control.ts';
 import { closedError, PeerError, unknownContent } from './peer-error.ts';
 import { SentOffers } from './sent-offers.ts';
@@ -134,7 +135,11 @@ export class LocalPeer implements PeerControl {
       else warnings.push('the peer is already looking for this content; choose its files once they are known');
     }
     const follow = (listener: (event: PeerEvent) => void) => this.#events.on(listener, isFollowed ? undefined : sha1);
-    return contentHandle(this, { ...started, files: previous ? undefined : files, follow, isFollowed }, this.#scope);
+    return contentHandle(
+      this,
+      { ...started, files: previous ? undefined : files, follow, isFollowed, stallAfter: this.stallAfter },
+      this.#scope,
+    );
   }
 
   async list(): Promise<ContentStatus[]> {
@@ -234,6 +239,10 @@ export class LocalPeer implements PeerControl {
       end,
     };
   }
+
+  /** Like `ContentStatus.stall`, for any time without progress. @throws {PeerError} NOT_FOUND */
+  readonly stallAfter = async (sha1: string, ms: number): Promise<Stall | undefined> =>
+    (await this.#shown(sha1)).stalls.after(ms);
 
   has(sha1: string): boolean {
     return this.#peer.contents.get(sha1) !== undefined;

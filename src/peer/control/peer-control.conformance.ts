@@ -12,6 +12,7 @@ import { waitFor } from '../../../test/harness/wait-for.ts';
 import { parseMagnet } from '../../bittorrent/magnet.ts';
 import { makeEntries } from '../disk/tree/testing/disk-tree.ts';
 import { folderOfSender } from '../sending/sender-folder.ts';
+import { InProcessMachine } from '../store/testing/in-process-machine.ts';
 import type { LocalPeer } from './local-peer.ts';
 import { openPeer } from './open-peer.ts';
 import type { GetOptions, PeerControl, PeerEvent } from './peer-control.ts';
@@ -35,7 +36,12 @@ export function peerControlConformance(
     async function open(data: string): Promise<LocalPeer> {
       const cluster = { group, interfaces: ['127.0.0.1'] };
       const place = { data: path(data), downloads: path('downloads'), host: '127.0.0.1', localDiscovery: false };
-      const local = await openPeer({ ...place, keeps: 'everything', cluster });
+      const local = await openPeer({
+        ...place,
+        keeps: 'everything',
+        cluster,
+        environment: { machine: new InProcessMachine() },
+      });
       opened.push(local);
       return local;
     }
@@ -203,6 +209,17 @@ export function peerControlConformance(
       await peer.resume(sha1);
       await completed;
       await assertArrived('later');
+    });
+
+    test('ends a wait without progress with the reason, and leaves the download as it is', async () => {
+      const sha1 = await seeded('awaited');
+      const download = await peer.get(sha1);
+      const message = /made no progress for 0\.1 s: nobody seems to share it now$/;
+      await assert.rejects(download.completed({ timeoutMs: 100 }), { code: 'TIMED_OUT', message });
+      assert.equal((await peer.status(sha1)).state, 'metadata');
+      await peer.pause(sha1);
+      await assert.rejects(download.completed({ timeoutMs: 100 }), { code: 'TIMED_OUT', message: /it is paused$/ });
+      await peer.remove(sha1);
     });
 
     test('downloads only the chosen files', async () => {

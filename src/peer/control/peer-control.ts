@@ -478,7 +478,7 @@ export interface MachineStatus {
   readonly bytesPerSecond: number;
   /** Why it does not continue. */
   readonly reason: string | null;
-  /** Only if it is `downloading`, after ten seconds without progress. */
+  /** Only if it is `downloading`, `asked` or `silent`, after ten seconds without progress. */
   readonly stall?: Stall | undefined;
   /**
    * Only if it is `silent`, and waiting will not help: the keys differ, or the name is mistyped. `reason` says more.

@@ -1,7 +1,9 @@
-// Tells whether the peer of a data folder runs, and in which process. Unlike a note with a process id, its lock cannot be out of date.
+// Tells whether the peer of a data folder runs, and in which process. Unlike a note with a process id, its lock cannot
+// be out of date.
 
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { codeOf } from '../../runtime/coded-error.ts';
 import { FolderInUseError, LOCK_FILE, lockFolder } from '../disk/folder-lock.ts';
 import { lastingFolder } from './peer-folder.ts';
 
@@ -25,9 +27,10 @@ export function holdsPeerFolder(pid: number, data: string | undefined): boolean 
     return (
       lock !== undefined && readdirSync(`/proc/${pid}/fd`).some((fd) => identityOf(`/proc/${pid}/fd/${fd}`) === lock)
     );
-  } catch {
+  } catch (error) {
     // The process has ended, or belongs to another user.
-    return false;
+    if (['ENOENT', 'ESRCH', 'EACCES', 'EPERM'].includes(codeOf(error) ?? '')) return false;
+    throw error;
   }
 }
 

@@ -11,6 +11,7 @@ import { TcpPeerTransport } from '../base/transport/tcp-peer-transport.ts';
 import { DownloadManager } from '../content/download-manager.ts';
 import { sha1 } from '../store/local-metainfo.ts';
 import { Storage } from '../store/storage.ts';
+import { inProcessScope } from '../store/testing/in-process-machine.ts';
 import { MetadataPeer } from '../swarm/testing/test-metadata-peer.ts';
 import { Peer } from './peer.ts';
 
@@ -20,7 +21,12 @@ const MIB = 1 << 20;
 async function lonePeer(t: TestContext): Promise<{ peer: Peer; folder: string }> {
   const folder = temporaryFolder();
   const cluster = { group: testNetwork().group, interfaces: ['127.0.0.1'] };
-  const peer = await Peer.open({ dataFolder: join(folder, 'data'), cluster, host: '127.0.0.1' });
+  const peer = await Peer.open({
+    scope: inProcessScope(),
+    dataFolder: join(folder, 'data'),
+    cluster,
+    host: '127.0.0.1',
+  });
   t.after(() => peer.close());
   return { peer, folder };
 }
@@ -74,7 +80,13 @@ describe('A peer', () => {
     const drive = join(folder, 'drive');
     const cluster = { group: testNetwork().group, interfaces: ['127.0.0.1'] };
     const withPeer = async (act: (peer: Peer) => unknown) => {
-      const peer = await Peer.open({ dataFolder: join(folder, 'data'), cluster, host: '127.0.0.1', remembers: true });
+      const peer = await Peer.open({
+        scope: inProcessScope(),
+        dataFolder: join(folder, 'data'),
+        cluster,
+        host: '127.0.0.1',
+        remembers: true,
+      });
       try {
         await act(peer);
       } finally {

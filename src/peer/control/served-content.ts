@@ -95,7 +95,7 @@ function detailsOf(download: Download, info: ManifestInfo): ServedContent['detai
   const load = async (hash: string | undefined) => {
     const bytes = hash && (await download.manifest.blob(hash)?.load());
     if (!bytes) return undefined;
-    const { modes, mtimesUs, folders, links } = await inTurns(readManifest(bytes, info));
+    const { modes, mtimesUs, folders, links } = await inTurns(readManifest(bytes, info), download.scope.clock);
     return { modes, mtimesUs, folders, links };
   };
   return () => {

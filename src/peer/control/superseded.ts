@@ -84,8 +84,8 @@ export function pauseIfSuperseded(download: NamedDownload, contents: ContentList
     void scope.close();
     if (content.state === 'paused') return;
     const again = `\`swarmkeeper get ${found.name} --background\``;
-    if (content.download) content.download.pause(`${message}; run ${again} with --update`, code);
-    else content.failed(`${message}; remove this one, and run ${again}`);
+    const advice = content.download ? `run ${again} with --update` : `remove this one, and run ${again}`;
+    content.fail({ message: `${message}; ${advice}`, code });
   });
 }
 

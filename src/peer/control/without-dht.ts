@@ -5,8 +5,6 @@
 import type { PeerContent } from '../content/peer-content.ts';
 import { TrackerError } from '../discovery/trackers/tracker-error.ts';
 
-/** How long the cluster and the neighbours get to name a peer, before the user is warned. */
-const PATIENCE_MS = 10_000;
 const REMEDY = 'use a link or torrent with trackers, or give a peer with --peer';
 
 /**
@@ -25,9 +23,11 @@ export async function explainMissingDht(
     const message = `${cause}: ${REMEDY}. If it is shared in your network: ${error.message}`;
     throw new TrackerError('NO_TRACKER', message, { cause: error });
   });
-  await new Promise<void>((resolve) => content.scope.after(PATIENCE_MS, resolve).unref());
-  const { state, knownPeers, download } = content;
-  if ((state === 'metadata' || state === 'downloading') && knownPeers === 0 && !download?.bytesDone) {
+  const look = () => {
+    if (content.stall?.code !== 'NO_PEERS' || content.download?.bytesDone) return;
+    forget();
     warn?.(`${cause}; waiting until somebody in your network shares it. Otherwise, ${REMEDY}`);
-  }
+  };
+  const forget = content.on(look);
+  look();
 }

@@ -26,8 +26,10 @@ import type {
   ShareOptions,
 } from '../../../peer/control/peer-control.ts';
 import { closedError, PeerError, unknownContent } from '../../../peer/control/peer-error.ts';
+import type { StallAfter } from '../../../peer/control/progress-timeout.ts';
 import { isTorrentPath } from '../../../peer/control/torrent-path.ts';
 import { Backoff } from '../../../runtime/backoff.ts';
+import { codeOf } from '../../../runtime/coded-error.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { FilesSchema, type FilesView, MAX_FILES_PAGE } from '../file-schemas.ts';
 import { AwaitedNamesSchema, type AwaitedNameView, FollowersSchema } from '../following-schemas.ts';
@@ -44,6 +46,7 @@ import {
   PeerContentsSchema,
   ShareDetailsSchema,
   ShareSchema,
+  StallReplySchema,
 } from '../peer-schemas.ts';
 import { type Asking, type PeerConnection, parsed } from './peer-connection.ts';
 
@@ -168,8 +171,21 @@ export class ConnectedPeer implements PeerControl {
     const isFollowed = options.follow;
     const follow = (listener: (event: PeerEvent) => void) => this.#listen(listener, isFollowed ? undefined : sha1);
     const publisher = previous || isFollowed ? undefined : options.publisher;
-    return contentHandle(this, { sha1, warnings, files, publisher, follow, isFollowed }, this.#scope);
+    const stallAfter = this.#stallAfter;
+    return contentHandle(this, { sha1, warnings, files, publisher, follow, isFollowed, stallAfter }, this.#scope);
   }
+
+  readonly #stallAfter: StallAfter = async (sha1, ms) => {
+    try {
+      return (await this.#json('GET', `${at(sha1)}/stall?afterMs=${ms}`, StallReplySchema)).stall;
+    } catch (error) {
+      if (codeOf(error) !== 'NOT_FOUND') throw error;
+      // Release 0.4.0 lacks this route. If the content is gone instead, `status` says so.
+      const { state, downSpeed } = await this.status(sha1);
+      if (state === 'checking' || downSpeed > 0) return undefined;
+      return { code: 'NO_PROGRESS', message: 'your peer runs an earlier release, which gives no reason' };
+    }
+  };
 
   /** Lets the peer follow a name once somebody shares it. */
   async awaitName({ name, folder, peers, files, sequential, atomic, publisher }: Awaited): Promise<void> {

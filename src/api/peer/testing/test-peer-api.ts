@@ -6,11 +6,15 @@ import { listenTo, type ServerSentEvent } from '../../../../test/harness/server-
 import { LocalPeer } from '../../../peer/control/local-peer.ts';
 import { Peer, type PeerOptions } from '../../../peer/control/peer.ts';
 import type { ServiceOptions } from '../../../peer/control/service/peer-service.ts';
+import { inProcessScope } from '../../../peer/store/testing/in-process-machine.ts';
 import { Logger, SILENT } from '../../../runtime/logger.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { type PeerApi, type PeerApiOptions, startPeerApi } from '../peer-server.ts';
 
-/** A peer without a tracker, and its API. Both are closed after the test. Their folder stays longer, because other peers may use it. */
+/**
+ * A peer without a tracker, and its API. Both are closed after the test. Their folder stays longer, because other peers
+ * may use it.
+ */
 export class TestPeerApi {
   /** The insides of `control`. */
   readonly peer: Peer;
@@ -36,6 +40,7 @@ export class TestPeerApi {
     // Nothing answers at these addresses.
     const lan = { group: { host: '239.1.2.3', port: 9 }, interfaces: ['127.0.0.1'] };
     const peer = await Peer.open({
+      scope: inProcessScope(),
       dataFolder,
       host: '127.0.0.1',
       // Only a peer that was given an address connects. Otherwise chance would decide which side does.

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { pathOf } from '../../../peer/control/completion.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import type { ContentHandle, ContentStatus, FollowerStatus } from '../../../peer/control/peer-control.ts';
+import { timedOut } from '../../../peer/control/peer-error.ts';
 import { untilAborted } from '../../../runtime/until-aborted.ts';
 import { watchedTerminal } from '../../terminal/output.ts';
 import type { TransferView } from '../view/transfer-view.ts';
@@ -16,7 +17,9 @@ interface Shown {
   followers: readonly FollowerStatus[];
 }
 
-/** What `share --watch` and `get --follow` show while they run: the progress of each version, news, and the followers. */
+/**
+ * What `share --watch` and `get --follow` show while they run: the progress of each version, news, and the followers.
+ */
 export class FollowingView {
   readonly #peer: LocalPeer;
   readonly #view: TransferView;
@@ -38,8 +41,13 @@ export class FollowingView {
     view.addLines((rows) => this.#lines(rows));
   }
 
-  /** Starts to follow a path. If its disk is away, it says so and waits. */
-  async whenMounted(start: () => Promise<ContentHandle>, signal: AbortSignal): Promise<ContentHandle> {
+  /** Starts to follow a path. If its disk is away, it says so and waits. @throws {PeerError} TIMED_OUT */
+  async whenMounted(
+    start: () => Promise<ContentHandle>,
+    signal: AbortSignal,
+    timeoutMs = Number.POSITIVE_INFINITY,
+  ): Promise<ContentHandle> {
+    const endMs = performance.now() + timeoutMs;
     for (let told: string | undefined; ; ) {
       try {
         const download = await start();
@@ -50,6 +58,7 @@ export class FollowingView {
         if (code !== 'UNMOUNTED') throw error;
         if (message !== told) this.#news.tellProblem(path, { code, message });
         told = message;
+        if (performance.now() >= endMs) throw timedOut(path ?? 'the download', timeoutMs, message);
         await untilAborted(sleep(LOOK_FOR_DISK_MS), signal);
       }
     }

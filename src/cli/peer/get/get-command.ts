@@ -1,15 +1,17 @@
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import { PIPE } from '../pipe.ts';
+import { refuseTimeout } from '../timeout-option.ts';
 import { declareGet, type GetOptions } from './get-options.ts';
 
 export function getCommand() {
   return declareGet().action(async (contents, options, command) => {
     const wanted = [...new Set(contents)];
+    if (options.background) refuseTimeout(command, 'leave out --background');
     if (options.follow) checkFollow(options, command);
     if (options.output === PIPE) {
       checkPipe(wanted, options, command);
       const { getToPipe } = await import('./get-to-pipe.ts');
-      await getToPipe(wanted[0], options, { peers: options.peer, files: options.files });
+      await getToPipe(wanted[0], options, { peers: options.peer, files: options.files, timeoutMs: options.timeout });
       return;
     }
     const { getToFolder } = await import('./get-to-folder.ts');

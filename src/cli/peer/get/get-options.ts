@@ -1,6 +1,7 @@
 import { InvalidArgumentError, Option } from '@commander-js/extra-typings';
 import type { OptionsOf } from '../../options/options-of.ts';
 import { peerAddresses, peerRunningCommand } from '../peer-options.ts';
+import { timeoutOption } from '../timeout-option.ts';
 
 export function declareGet() {
   return peerRunningCommand('get')
@@ -54,6 +55,7 @@ export function declareGet() {
         'seed',
       ),
     )
+    .addOption(timeoutOption())
     .addHelpText(
       'after',
       '\nExample:\n  swarmkeeper get big.iso -o ./downloads --no-seed\n  swarmkeeper get lesson --follow\n  swarmkeeper get backup.tar -o - | tar x',

@@ -5,7 +5,7 @@ import type { ConnectedPeer } from '../../../api/peer/client/connected-peer.ts';
 import { hasFailed, isFromPublisher, isUnshared, RETRY_MS } from '../../../peer/control/completion.ts';
 import type { LocalGetOptions, LocalPeer } from '../../../peer/control/local-peer.ts';
 import type { CompleteContent, ContentHandle, ContentStatus } from '../../../peer/control/peer-control.ts';
-import { PausedError } from '../../../peer/control/peer-error.ts';
+import { PausedError, timedOut } from '../../../peer/control/peer-error.ts';
 import { realFolder } from '../../../peer/control/peer-folder.ts';
 import { SupersededError } from '../../../peer/control/superseded.ts';
 import { Scope } from '../../../runtime/scope.ts';
@@ -64,13 +64,20 @@ async function getAll(
   const { FollowingView } = options.follow ? await import('../following/following-view.ts') : {};
   const versions = FollowingView && new FollowingView(peer, view, { json: options.json === true, isAwaited: true });
   let failure: Error | undefined;
+  // The state does not tell: a content of which --files matches nothing lacks nothing either.
+  let hasCompleted = false;
+  let hasTimedOut = false;
   await forEach(wanted, options, view, (text) =>
     getOne(peer, text, options, view, stop.signal, versions)
+      .then(() => {
+        hasCompleted = true;
+      })
       .catch(async (error) => {
         if (error.code !== 'IN_BACKGROUND') throw error;
         await getInBackground(text, options, command, view, stop.signal);
       })
       .catch((error) => {
+        hasTimedOut ||= error.code === 'TIMED_OUT';
         if (error !== stop.signal.reason) throw error instanceof PausedError ? reportPause(error.content, view) : error;
         throw new CommandError('INTERRUPTED', `${text} is incomplete. Run the same command again to resume`);
       }),
@@ -78,7 +85,7 @@ async function getAll(
     failure = error;
   });
   const isSeeding = peer.contents.some(({ state, following }) => (versions ? following?.version : state === 'seeding'));
-  if (options.seed && isSeeding) await Promise.race([signalled, nothingIsShared(peer)]);
+  if (options.seed && hasCompleted && isSeeding && !hasTimedOut) await Promise.race([signalled, nothingIsShared(peer)]);
   if (failure) throw failure;
 }
 
@@ -123,12 +130,12 @@ async function getOne(
       patiently(() =>
         peer.get(request.text, { ...request, signal, givesUp: true, onWarning, onFound, onWaiting, isRepeated }),
       );
-    const download = await (versions ? versions.whenMounted(start, signal) : start());
+    const download = await (versions ? versions.whenMounted(start, signal, options.timeout) : start());
     for (const warning of download.warnings) view.warn(warning);
     if (versions) await versions.add(download.sha1);
     else view.show(peer.content(download.sha1));
     try {
-      content = await patiently(() => download.completed({ signal }));
+      content = await patiently(() => download.completed({ signal, timeoutMs: options.timeout }));
     } catch (error) {
       if (!(error instanceof SupersededError)) throw error;
       view.warn(`${error.message}; downloading that`);
@@ -157,13 +164,14 @@ async function getOne(
  */
 function waitsForPublisher(
   text: string,
-  { output }: GetOptions,
+  { output, timeout = Number.POSITIVE_INFINITY }: GetOptions,
   view: TransferView,
   signal: AbortSignal,
   onRetry: () => void,
 ) {
   let isTold = false;
   return async <Result>(act: () => Promise<Result>): Promise<Result> => {
+    const endMs = performance.now() + timeout;
     for (;;) {
       try {
         return await act();
@@ -172,6 +180,7 @@ function waitsForPublisher(
         if (!isTold) tellGuess(error as Error, view);
         if (!isTold) tellWaiting(`Nobody shares ${text} yet; waiting for its publisher`, text, output, view);
         isTold = true;
+        if (performance.now() >= endMs) throw timedOut(text, timeout, 'nobody shares it');
         await sleep(RETRY_MS, undefined, { signal }).catch(() => signal.throwIfAborted());
         onRetry();
       }
@@ -249,7 +258,8 @@ async function getInBackground(
     const startedMs = performance.now();
     const before = await peer.list();
     const { download } = await handOver(peer, text, options, view);
-    const content = await download.completed({ signal });
+    const onProgress = (status: ContentStatus) => view.stalls.update(status);
+    const content = await download.completed({ signal, onProgress, timeoutMs: options.timeout });
     // That peer also remembers what it did for earlier commands.
     const isOld = before.some(({ sha1, state }) => sha1 === content.sha1 && state === 'seeding');
     const news = isOld ? { ...content, downloaded: 0, reused: 0, update: undefined } : content;

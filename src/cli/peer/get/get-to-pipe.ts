@@ -17,11 +17,11 @@ import { withPeer } from '../with-peer.ts';
 /** After a failure, the error has this long to appear before a write that nobody reads is abandoned. */
 const LAST_WORDS_MS = 200;
 
-type Choices = Pick<GetOptions, 'peers' | 'files'>;
+type Choices = Pick<GetOptions, 'peers' | 'files'> & { readonly timeoutMs: number | undefined };
 
 /**
- * Writes one file to the standard output, in order, while it is downloaded to a temporary folder. Only verified bytes are written.
- * Resolves once the system has taken the last of them.
+ * Writes one file to the standard output, in order, while it is downloaded to a temporary folder. Only verified bytes
+ * are written. Resolves once the system has taken the last of them.
  * @throws {CommandError} NOT_ONE_FILE, OUTPUT_CLOSED, UNWRITABLE, INTERRUPTED, PAUSED; as `LocalPeer.get`
  */
 export async function getToPipe(text: string, options: PeerCommandOptions, choices: Choices): Promise<void> {
@@ -50,15 +50,18 @@ async function copy(peer: LocalPeer, text: string, choices: Choices, view: Trans
   for (const warning of download.warnings) view.warn(warning);
   const content = peer.content(download.sha1);
   view.show(content);
-  const completed = download.completed({ signal });
+  const completed = download.completed({ signal, timeoutMs: choices.timeoutMs });
+  const failed = new AbortController();
+  completed.catch((error) => failed.abort(error));
+  const reading = AbortSignal.any([signal, failed.signal]);
   await Promise.race([completed, hasBegun(peer, content)]);
   const file = content.file(await onlyFile(content, choices, completed));
   const output = standardOutput();
   try {
-    for await (const bytes of file.read(0, file.size, signal)) await untilAborted(write(output, bytes), signal);
+    for await (const bytes of file.read(0, file.size, reading)) await untilAborted(write(output, bytes), signal);
   } catch (error) {
     // The download knows why it has stopped.
-    if ((error as { code?: string }).code === 'STREAM_ENDED') await completed;
+    if ((error as { code?: string }).code === 'STREAM_ENDED' || failed.signal.aborted) await completed;
     throw error;
   }
 }

@@ -21,6 +21,7 @@ import { describePeer } from './peer-description.ts';
 
 /** The output of a peer that was started in the background, in its own folder. */
 const LOG_FILE = 'peer.log';
+const LOG_FLAG = '--log-level';
 const LOOK_MS = 100;
 /** How long another process may hold the peer's folder without answering: it may be starting, or stopping. */
 const IN_USE_MS = 30_000;
@@ -70,8 +71,10 @@ export async function backgroundPeer(
   const data = await dataOfPeer(options);
   const running: BackgroundPeer = (await findPeer(data)) ?? (await startPeer({ ...options, data }, wanted, view));
   const { settings, pid } = running.note;
-  // Ignoring such an option could share with a network or a cluster that the user has ruled out.
-  const others = Object.keys(wanted).filter((flag) => wanted[flag].join(' ') !== (settings[flag] ?? ''));
+  const differing = Object.keys(wanted).filter((flag) => wanted[flag].join(' ') !== (settings[flag] ?? ''));
+  if (differing.includes(LOG_FLAG)) view.warn(`the running peer keeps its ${LOG_FLAG} until \`${stopCall(data)}\``);
+  // Ignoring any other option could share with a network or a cluster that the user has ruled out.
+  const others = differing.filter((flag) => flag !== LOG_FLAG);
   if (others.length === 0) {
     // The peer has no terminal in which to say it.
     const notice = await running.peer.networkNotice();
@@ -134,7 +137,9 @@ interface Launching {
   readonly cwd: string;
   readonly data: string | undefined;
   readonly view: TransferView;
-  /** Whether this command named the port of the pages. Otherwise any port will do, because commands find the peer there. */
+  /**
+   * Whether this command named the port of the pages. Otherwise any port will do, because commands find the peer there.
+   */
   readonly needsItsPort: boolean;
 }
 

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { TestPeerApi } from '../../../api/peer/testing/test-peer-api.ts';
 import { lastingFolder } from '../../../peer/control/peer-folder.ts';
 import { lockFolder } from '../../../peer/disk/folder-lock.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
@@ -48,4 +49,18 @@ test('a peer that does not end is a failure', async (t) => {
   const data = temporaryFolder();
   await noted(t, data, `${locking(data)}; process.on('SIGTERM', () => {})`);
   await assert.rejects(endPeer((await peerToEnd(data))!, 100), { code: 'NOT_STOPPED' });
+});
+
+test('on Windows, the peer is asked through its API, and gets no signal even if it refuses', async (t) => {
+  const data = temporaryFolder();
+  // As on Windows, a signal would kill this process.
+  const child = await noted(t, data, `${locking(data)}; process.stdin.on('data', () => process.exit(0))`);
+  const exit = once(child, 'exit');
+  const note = { ...(await peerToEnd(data))!, token: 'secret' };
+  const refusing = await TestPeerApi.start(t);
+  const refused = endPeer({ ...note, port: refusing.api.port }, undefined, 'win32');
+  await assert.rejects(refused, { code: 'NOT_STOPPED', message: /taskkill/ });
+  const { api } = await TestPeerApi.start(t, { token: note.token, onStop: () => child.stdin.write('stop') });
+  await endPeer({ ...note, port: api.port }, undefined, 'win32');
+  assert.deepEqual(await exit, [0, null]);
 });

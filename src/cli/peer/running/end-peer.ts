@@ -4,6 +4,7 @@ import { findPeer } from '../../../api/peer/client/find-peer.ts';
 import { type PeerNote, readNote } from '../../../api/peer/client/peer-note.ts';
 import { lastingFolder } from '../../../peer/control/peer-folder.ts';
 import { holdsPeerFolder, isPeerFolderInUse } from '../../../peer/control/peer-holder.ts';
+import { codeOf } from '../../../runtime/coded-error.ts';
 import { CommandError } from '../../command-error.ts';
 
 /** How long a peer may take to start, or to end. */
@@ -11,7 +12,8 @@ const PATIENCE_MS = 30_000;
 const LOOK_MS = 50;
 
 /**
- * Returns the note of the peer that runs with a data folder, once it is certain that the note names its process; undefined if none runs.
+ * Returns the note of the peer that runs with a data folder, once it is certain that the note names its process;
+ * undefined if none runs.
  * @throws {CommandError} IN_USE if something else has the folder
  */
 export async function peerToEnd(data: string | undefined, patienceMs = PATIENCE_MS): Promise<PeerNote | undefined> {
@@ -28,14 +30,35 @@ export async function peerToEnd(data: string | undefined, patienceMs = PATIENCE_
 }
 
 /** Asks a peer to end, as Ctrl-C does, and waits until its process is gone. @throws {CommandError} NOT_STOPPED */
-export async function endPeer({ pid }: PeerNote, patienceMs = PATIENCE_MS): Promise<void> {
-  signal(pid, 'SIGTERM');
-  // After Ctrl-Z, a process handles no signal until it continues.
-  if (process.platform !== 'win32') signal(pid, 'SIGCONT');
+export async function endPeer(note: PeerNote, patienceMs = PATIENCE_MS, platform = process.platform): Promise<void> {
+  const { pid } = note;
+  const force = platform === 'win32' ? `taskkill /f /pid ${pid}` : `kill -9 ${pid}`;
+  if (platform === 'win32') await requestStop(note, force);
+  else {
+    signal(pid, 'SIGTERM');
+    // After Ctrl-Z, a process handles no signal until it continues.
+    signal(pid, 'SIGCONT');
+  }
   for (const endMs = performance.now() + patienceMs; isAlive(pid); await sleep(LOOK_MS)) {
     if (performance.now() < endMs) continue;
     const problem = `your peer (process ${pid}) has not ended after ${patienceMs / 1_000} seconds`;
-    throw new CommandError('NOT_STOPPED', `${problem}; it may be waiting for a disk. \`kill -9 ${pid}\` forces it`);
+    throw new CommandError('NOT_STOPPED', `${problem}; it may be waiting for a disk. \`${force}\` forces it`);
+  }
+}
+
+/** On Windows, every signal kills outright. */
+async function requestStop({ pid, port, token }: PeerNote, force: string): Promise<void> {
+  const { PeerConnection } = await import('../../../api/peer/client/peer-connection.ts');
+  const connection = new PeerConnection(port, token);
+  try {
+    await connection.bytes('POST', '/peer/stop');
+  } catch (cause) {
+    // It is ending already.
+    if (codeOf(cause) === 'CLOSED') return;
+    const problem = `your peer (process ${pid}) did not accept the request to end: ${(cause as Error).message}`;
+    throw new CommandError('NOT_STOPPED', `${problem}. \`${force}\` forces it`, { cause });
+  } finally {
+    connection.close();
   }
 }
 

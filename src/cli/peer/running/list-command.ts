@@ -11,6 +11,7 @@ import { canBeCopied } from '../../terminal/text-width.ts';
 import { busyLines, followingLines, followingState } from '../following/listed-following.ts';
 import { shortSha1 } from '../short-sha1.ts';
 import { keptNews } from '../view/kept-lines.ts';
+import { stallLine } from '../view/stall-news.ts';
 import { takenNews } from '../view/taken-lines.ts';
 import { stateWord } from '../view/transfer-lines.ts';
 import { stillPaused } from './chosen-contents.ts';
@@ -32,7 +33,8 @@ export function listCommand() {
       const commands = hasOthers ? [...new Set([data, which.data].map(peerFolder))].flatMap(runningCommands) : [];
       const peer = commands.length > 0 ? (await findPeer(data))?.peer : await connectPeer(data);
       try {
-        const [own, awaited] = [presentVersions((await peer?.list()) ?? []), (await peer?.awaitedNames()) ?? []];
+        const own = presentVersions((await peer?.list()) ?? []);
+        const awaited = (await peer?.awaitedNames()) ?? [];
         const others = commands.flatMap(({ contents, ...command }) =>
           presentVersions(contents).map((content) => ({ ...content, command })),
         );
@@ -77,6 +79,7 @@ function printContents(all: readonly Listed[], contents: readonly ContentStatus[
   const isStopped = (each: ContentStatus) => hasFailed(each) && (!each.following || endsTheWait(each.following));
   const problems = new Set([
     ...notes,
+    ...all.flatMap((content) => (content.stall ? stallLine(content, content.stall) : [])),
     ...contents.flatMap(({ update }) => update?.kept.map((file) => keptNews(file).line) ?? []),
     ...contents.flatMap((content) => (isGone(content) ? [] : (takenNews(content)?.line ?? []))),
     ...contents.filter(isStopped).map((content) => stillPaused(content).message),

@@ -2,10 +2,11 @@ import { existsSync } from 'node:fs';
 import { Command } from '@commander-js/extra-typings';
 import { peerFolder } from '../../../peer/control/peer-folder.ts';
 import { runningCommands } from '../../../peer/control/running-commands.ts';
+import { StorageError } from '../../../runtime/sqlite-file.ts';
 import { CommandError } from '../../command-error.ts';
 import { managerOf } from '../../service/manager-of.ts';
 import type { ServiceManager } from '../../service/service-manager.ts';
-import { printJson, printLine } from '../../terminal/output.ts';
+import { printError, printJson, printLine } from '../../terminal/output.ts';
 import { endPeer, peerToEnd } from './end-peer.ts';
 import { dataOfPeer } from './peer-data.ts';
 
@@ -19,7 +20,8 @@ export function stopCommand() {
       const data = await dataOfPeer(which);
       const note = await peerToEnd(data);
       if (note) await endPeer(note);
-      // A service may have another data folder, or start its peer again. A user who names a folder means only that peer.
+      // A service may have another data folder, or start its peer again. A user who names a folder means only that
+      // peer.
       const own = data === undefined ? activeService(false) : undefined;
       const system = data === undefined && !note && !own ? activeService(true) : undefined;
       const service = own ?? (process.getuid?.() === 0 ? system : undefined);
@@ -29,7 +31,7 @@ export function stopCommand() {
         const message = `something has started your peer again (process ${next.pid}); turn off the service or script that does it`;
         throw new CommandError('NOT_STOPPED', message);
       }
-      const commands = [...new Set([data, which.data].map(peerFolder))].flatMap(runningCommands);
+      const commands = [...new Set([data, which.data].map(peerFolder))].flatMap(otherCommands);
       if (json) {
         const others = commands.map(({ name, pid }) => ({ name, pid }));
         printJson({ event: 'stopped', wasRunning: Boolean(note ?? service), pid: note?.pid ?? null, commands: others });
@@ -50,6 +52,17 @@ export function stopCommand() {
         printLine(`  swarmkeeper ${name} (process ${pid})${names.length > 0 ? `: ${someOf(names)}` : ''}`);
       }
     });
+}
+
+/** The exit code is only about the peer, which can end on a full disk too. */
+function otherCommands(data: string): ReturnType<typeof runningCommands> {
+  try {
+    return runningCommands(data);
+  } catch (error) {
+    if (!(error instanceof StorageError)) throw error;
+    printError(`swarmkeeper: cannot tell whether other commands run: ${error.message}`);
+    return [];
+  }
 }
 
 /** Returns the manager of the service, if that runs or is about to start its peer again. */

@@ -53,3 +53,13 @@ test('--to takes names and addresses, but no ports', () => {
   assert.deepEqual(machineTargets('[2001:db8::1]', undefined), ['2001:db8::1']);
   for (const target of ['', 'a b', '192.0.2.1:7070', 'pc%1']) assert.throws(() => machineTargets(target, []), target);
 });
+
+test('a stalled download shows its reason, although another one of that machine continues', () => {
+  const content = { sha1: 'a', name: 'film', size: 10 };
+  const machine = { id: '1', name: 'pc', host: null, state: 'downloading', reason: null } as const;
+  const moving = { ...machine, content, bytesDone: 1, bytesPerSecond: 1 };
+  const stall = { code: 'DISK', message: 'why', since: 0 };
+  const rows = machineRows([moving, { ...moving, content: { ...content, name: 'notes' }, stall }]);
+  assert.match(machineLines(rows)[1], /notes: waiting: why$/);
+  assert.match(finalLines(rows)[0], /waiting: why$/);
+});

@@ -12,7 +12,9 @@ export interface MachineDownload extends MachineStatus {
   readonly content: SentContent;
 }
 
-/** A machine with all contents of a command. Its state and reason are those of the download that most needs attention. */
+/**
+ * A machine with all contents of a command. Its state and reason are those of the download that most needs attention.
+ */
 export interface MachineRow extends MachineDownload {
   /** The name, with the address if another machine has the same name. */
   readonly called: string;
@@ -24,6 +26,8 @@ export interface MachineRow extends MachineDownload {
   /** For each content that has replaced files there, a sentence that says where they are. */
   readonly kept: readonly string[];
 }
+
+export const NO_ANSWER_YET = 'no other machine has answered yet';
 
 /** Order in which machines are shown: those that need attention first, complete ones last. */
 const RANKS: Readonly<Record<MachineStatus['state'], number>> = {
@@ -47,7 +51,7 @@ export function machineRows(downloads: readonly MachineDownload[]): MachineRow[]
   const rows = [...Map.groupBy(downloads, ({ id }) => id).values()].map((own) => {
     const sum = (of: (each: MachineDownload) => number) => own.reduce((total, each) => total + of(each), 0);
     return {
-      ...own.reduce((worst, each) => (RANKS[each.state] < RANKS[worst.state] ? each : worst)),
+      ...own.reduce((worst, each) => (rankOf(each) < rankOf(worst) ? each : worst)),
       count: own.length,
       kept: own.flatMap(keptText),
       missing: sum(({ state }) => (state === 'done' ? 0 : 1)),
@@ -65,8 +69,8 @@ export function machineRows(downloads: readonly MachineDownload[]): MachineRow[]
 
 /** Formats the machines as a table that ends with a count. @param rows maximum number of lines */
 export function machineLines(machines: readonly MachineRow[], rows = Number.POSITIVE_INFINITY): string[] {
-  if (machines.length === 0) return ['no other machine has answered yet'];
-  const urgent = machines.toSorted((a, b) => RANKS[a.state] - RANKS[b.state]);
+  if (machines.length === 0) return [NO_ANSWER_YET];
+  const urgent = machines.toSorted((a, b) => rankOf(a) - rankOf(b));
   return [...shortTableLines(COLUMNS, machines, rows - 1, urgent), countLine(machines)];
 }
 
@@ -78,7 +82,7 @@ export function finalLines(machines: readonly MachineRow[]): string[] {
       return `${called} has ${count === 1 ? content.name : `all ${count}`}${reason === null ? '' : ` (${withoutCodes(reason)})`}`;
     }
     const others = missing > 1 ? ` and ${missing - 1} more` : '';
-    const why = state === 'downloading' ? `it has ${percent(row)}` : stateText(row, row.size);
+    const why = state === 'downloading' && !row.stall ? `it has ${percent(row)}` : stateText(row, row.size);
     return `${called} does not have ${content.name}${others}: ${why}`;
   });
   return [...lines, countLine(machines)];
@@ -106,8 +110,13 @@ export function stateText(machine: MachineStatus, size: number): string {
     case 'done':
       return reason === null ? 'complete' : `complete (${reason})`;
     case 'downloading':
+      if (machine.stall) return `waiting: ${withoutCodes(machine.stall.message)}`;
       return bytesPerSecond < 1 ? 'waiting' : `${formatSeconds((size - bytesDone) / bytesPerSecond)} left`;
   }
+}
+
+function rankOf({ state, stall }: MachineStatus): number {
+  return stall && state === 'downloading' ? RANKS.asked : RANKS[state];
 }
 
 function keptText({ content, replaced }: MachineDownload): string[] {
@@ -123,7 +132,7 @@ function countLine(machines: readonly MachineRow[]): string {
 }
 
 function rowText(row: MachineRow): string {
-  const isAboutOne = row.count > 1 && RANKS[row.state] <= RANKS.asked;
+  const isAboutOne = row.count > 1 && rankOf(row) <= RANKS.asked;
   return `${isAboutOne ? `${row.content.name}: ` : ''}${stateText(row, row.size)}`;
 }
 

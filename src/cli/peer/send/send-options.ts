@@ -4,6 +4,7 @@ import type { OptionsOf } from '../../options/options-of.ts';
 import { peerRunningCommand } from '../peer-options.ts';
 import { withoutKeyOption } from '../sending-key.ts';
 import { excludeOption, followLinksOption } from '../share/source-options.ts';
+import { timeoutOption } from '../timeout-option.ts';
 import { machineTargets } from './machine-targets.ts';
 
 export function declareSend() {
@@ -33,6 +34,7 @@ export function declareSend() {
     )
     .option('--background', 'Let your peer send it, start that peer if necessary, and return without waiting')
     .addOption(new Option('--wait', 'The default').conflicts('background').hideHelp())
+    .addOption(timeoutOption())
     .addHelpText(
       'after',
       '\nOnly the recipients learn the names and get the bytes. Without a key, both sides show a code, and the user of the\n' +

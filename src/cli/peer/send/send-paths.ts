@@ -11,6 +11,7 @@ import { allOrReport } from '../all-or-report.ts';
 import { nothingIsShared } from '../nothing-is-shared.ts';
 import { peerSettings } from '../peer-settings.ts';
 import { keyHints, sendingKey } from '../sending-key.ts';
+import { refuseTimeout } from '../timeout-option.ts';
 import { tellLeftOut } from '../view/left-out-lines.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { withPeer } from '../with-peer.ts';
@@ -39,6 +40,7 @@ export async function sendPaths(
   options: SendOptions,
   command: CommandUnknownOpts,
 ): Promise<void> {
+  if (options.background) refuseTimeout(command, 'leave out --background');
   // Codes are for machines without a key, so --confirm rules out the saved one.
   const key = options.confirm ? (readMemberKey(options.keyFile, process.env) ?? null) : await sendingKey(options);
   if (options.confirm && key) command.error('error: with a key there is no code to confirm; leave out --confirm');
@@ -83,7 +85,7 @@ async function deliver(
     if (signal.aborted) throw new CommandError('INTERRUPTED', 'interrupted before everything was sent');
     // The other paths are still delivered; the exit code reports the failure.
     const failures = () => [nothingIsShared(peer), ...(questions ? [questions.unanswerable] : [])];
-    if (isSending) await Promise.race([machines.everywhere(signalled), ...failures()]);
+    if (isSending) await Promise.race([machines.everywhere(signalled, options.timeout), ...failures()]);
     if (failure) throw failure;
   } finally {
     questions?.close();
@@ -91,7 +93,10 @@ async function deliver(
   }
 }
 
-/** Lets the user's peer send the paths, and resolves once it does. @throws {CommandError} INTERRUPTED; as `allOrReport` */
+/**
+ * Lets the user's peer send the paths, and resolves once it does.
+ * @throws {CommandError} INTERRUPTED; as `allOrReport`
+ */
 async function handOver(paths: readonly string[], sending: Sending): Promise<void> {
   let last: SentContent | undefined;
   const jobs = paths.map((path) => async () => {

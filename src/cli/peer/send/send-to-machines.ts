@@ -12,6 +12,7 @@ import {
   type MachineDownload,
   machineLines,
   machineRows,
+  NO_ANSWER_YET,
   type SentContent,
   stateText,
 } from './machine-lines.ts';
@@ -23,6 +24,8 @@ const LOOK_MS = 200;
 const EXPLAINED_MS = 1_000;
 /** A machine that has not answered after this time is named, although the wait continues. */
 const MISSED_MS = 5_000;
+/** From this time on, each machine that makes no progress is named with its reason. */
+const STALLED_MS = 10_000;
 
 /**
  * `wait`: the command ends with `everywhere`, whose final lines replace those for each machine and content.
@@ -50,6 +53,8 @@ export class SendToMachines {
   readonly #sent = new Map<string, Sent>();
   /** The machines that were named as missing, by `missOf`. */
   readonly #missed = new Set<string>();
+  /** The obstacles that were named, by machine and kind. */
+  readonly #explained = new Set<string>();
   /** The ids of the machines that were named because their key differs. */
   readonly #leftOut = new Set<string>();
   /** The sha1s of the contents that this peer no longer shares, because their files changed. */
@@ -92,11 +97,11 @@ export class SendToMachines {
 
   /**
    * Resolves when every machine has all contents.
-   * @throws {CommandError} NOT_EVERYWHERE if the others are complete and some machine declined, stopped or is silent; INTERRUPTED as
-   *   soon as `signalled` resolves
+   * @throws {CommandError} NOT_EVERYWHERE if the others are complete and some machine declined, stopped or is silent;
+   * TIMED_OUT; INTERRUPTED as soon as `signalled` resolves
    */
-  async everywhere(signalled: Promise<unknown> = new Promise(() => {})): Promise<void> {
-    const waited = everywhere(async () => this.#downloads(), { signal: this.#closing.signal });
+  async everywhere(signalled: Promise<unknown>, timeoutMs: number | undefined): Promise<void> {
+    const waited = everywhere(async () => this.#downloads(), { signal: this.#closing.signal, timeoutMs });
     try {
       await Promise.race([waited, signalled.then(() => Promise.reject(interrupted()))]);
       process.off('exit', failAtExit);
@@ -122,7 +127,10 @@ export class SendToMachines {
     this.#view.say([...lines, ...keptLines(rows)], { event: 'machines', machines: rows.length, complete });
   }
 
-  /** Returns every machine with every content. A machine that answers for one content is silent for those that it ignores. */
+  /**
+   * Returns every machine with every content. A machine that answers for one content is silent for those that it
+   * ignores.
+   */
   #downloads(): MachineDownload[] {
     const heard = [...this.#sent.values()].map(({ content }) => ({ content, machines: this.#machines(content) }));
     const answering = new Map(
@@ -153,8 +161,32 @@ export class SendToMachines {
         sent.told.set(machine.id, news);
         if (isLate || (waitedMs > EXPLAINED_MS && machine.reason !== null)) this.#tellIfMissed(machine);
       }
+      if (waitedMs > STALLED_MS && !this.#closing.signal.aborted) this.#explainWait(sent.content);
       if (isLate || this.#closing.signal.aborted) this.#tellLeftOut(sent.content);
     }
+  }
+
+  /** Says what the command is waiting for, unless a table or another line does. */
+  #explainWait(content: SentContent): void {
+    if (this.#hasTable) return;
+    const warnOnce = (key: string, line: string) => {
+      if (!this.#explained.has(key)) this.#view.warn(line);
+      this.#explained.add(key);
+    };
+    const machines = this.#machines(content);
+    if (machines.length === 0) warnOnce('nobody', NO_ANSWER_YET);
+    for (const machine of machines) {
+      const { id, name, state, stall } = machine;
+      const isStopped = state === 'paused' && this.#purpose === 'wait';
+      const isNamed = state === 'silent' && this.#missed.has(missOf(machine));
+      if (isNamed || (!stall && !isStopped)) continue;
+      const line = `${shownName(name)}: ${content.name}: ${stateText(machine, content.size)}`;
+      warnOnce(`${id} ${stall?.code ?? state}`, line);
+    }
+  }
+
+  get #hasTable(): boolean {
+    return this.#view.isDrawing && this.#purpose !== 'follow';
   }
 
   #tellLeftOut({ sha1 }: SentContent): void {
@@ -173,7 +205,7 @@ export class SendToMachines {
     const called = shownName(machine.name);
     const about = { event: 'machine', machine: machine.id, sha1, name: machine.name, host: host ?? undefined };
     const json = { ...about, state, bytes: bytesDone, size, bytesPerSecond, reason: reason ?? undefined, code };
-    if (this.#json) printJson({ ...json, mistake, replaced });
+    if (this.#json) printJson({ ...json, mistake, replaced, stall: machine.stall });
     else if (state === 'asked' && this.showsCodes) this.#view.hint(askedLine(machine.name, name, code));
     else if (this.#purpose === 'wait') return;
     else if (state === 'done') this.#view.hint(`${called} ${this.#purpose === 'follow' ? 'follows' : 'has'} ${name}`);
@@ -189,9 +221,8 @@ export class SendToMachines {
     const { state, reason, mistake } = machine;
     // The wait ends with this mistake, unless other machines keep it going.
     if (mistake && this.#purpose === 'wait' && this.#downloads().every((each) => each.mistake)) return;
-    const isInTable = watchedTerminal() && !this.#json && this.#purpose !== 'follow';
     const isUnexplained = reason === null && this.#purpose !== 'follow';
-    if (state !== 'silent' || isUnexplained || this.#missed.has(missOf(machine)) || isInTable) return;
+    if (state !== 'silent' || isUnexplained || this.#missed.has(missOf(machine)) || this.#hasTable) return;
     this.#missed.add(missOf(machine));
     this.#view.warn(silentLine(machine));
   }

@@ -16,15 +16,7 @@ import { ALLOW_HOST } from '../../instance/instance-options.ts';
 import type { PeerListening } from '../../instance/peer-process.ts';
 import { serviceReporter } from '../../instance/service-report.ts';
 import { isTyped } from '../../options/configuration.ts';
-import {
-  folderList,
-  hostNames,
-  LOG_LEVELS,
-  listeningAddresses,
-  logLevel,
-  machineNames,
-  port,
-} from '../../options/option-values.ts';
+import { folderList, hostNames, listeningAddresses, machineNames, port } from '../../options/option-values.ts';
 import type { OptionsOf } from '../../options/options-of.ts';
 import { stopSignal } from '../../stop-signal.ts';
 import { openLog } from '../../terminal/log.ts';
@@ -88,7 +80,6 @@ function declare() {
     .addOption(withoutKeyOption())
     .option('--link-port <n>', LINK_PORT, port)
     .option('--allow-host <name>', ALLOW_HOST, hostNames)
-    .option('--log-level <level>', `One of ${LOG_LEVELS.join(', ')}; the log goes to stderr`, logLevel, 'warn')
     .addHelpText('after', '\nExample:\n  swarmkeeper peer --downloads /srv/downloads --share-folder /srv/films');
 }
 
@@ -158,6 +149,7 @@ async function serve(peer: LocalPeer, options: DaemonOptions, serving: Serving):
   }
   peer.on((event) => {
     if (event.type === 'following') news.following.hear(event.content);
+    news.stalls.hear(event);
     if (event.type === 'taken') news.wasTaken(event.content);
     if (event.type !== 'done') return;
     warnOfRenamed(peer, event.content.sha1, logger, json);

@@ -8,15 +8,19 @@ import { offerLine, replacedFiles } from '../send/offer-lines.ts';
 import { keptNews } from '../view/kept-lines.ts';
 import { missingManifest } from '../view/missing-manifest.ts';
 import { notCopiedLines } from '../view/not-copied-lines.ts';
+import { StallNews } from '../view/stall-news.ts';
 import { takenNews } from '../view/taken-lines.ts';
+import type { TransferView } from '../view/transfer-view.ts';
 
 /** Prints what the user of `swarmkeeper peer` must know without opening its pages. Nothing appears before `begin`. */
 export class PeerNews {
-  readonly following = new FollowingNews({
+  readonly #output: Pick<TransferView, 'say' | 'hint' | 'warn'> = {
     say: (lines, json) => this.#later(() => (this.#json ? [printJson(json)] : lines.map((line) => printLine(line)))),
     hint: () => {},
     warn: (message) => this.#later(() => printError(`swarmkeeper: ${message}`)),
-  });
+  };
+  readonly following = new FollowingNews(this.#output);
+  readonly stalls = new StallNews(this.#output);
   readonly #json: boolean;
   readonly #url = Promise.withResolvers<string>();
 

@@ -1,6 +1,7 @@
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import { START_ENVIRONMENT } from '../../start-environment.ts';
 import { PIPE } from '../pipe.ts';
+import { refuseTimeout } from '../timeout-option.ts';
 import { declareShare, type ShareOptions } from './share-options.ts';
 
 export function shareCommand() {
@@ -14,6 +15,7 @@ export function shareCommand() {
       );
     }
     if (options.wait && !options.to) command.error('error: --wait needs --to: say which machines to wait for');
+    if (!options.wait) refuseTimeout(command, 'use it with --to and --wait');
     checkPipe(paths, options, command);
     if (options.watch) checkWatch(paths, options, command);
     const { sharePaths } = await import('./share-paths.ts');

@@ -6,6 +6,7 @@ import { LINK_PORT, peerRunningCommand, trackerUrls } from '../peer-options.ts';
 import { pipeName } from '../pipe.ts';
 import { machineTargets } from '../send/machine-targets.ts';
 import { withoutKeyOption } from '../sending-key.ts';
+import { timeoutOption } from '../timeout-option.ts';
 import { excludeOption, followLinksOption } from './source-options.ts';
 
 export function declareShare() {
@@ -51,6 +52,7 @@ export function declareShare() {
         'Let your peer share it, start that peer if necessary, and return once it is shared',
       ).conflicts('wait'),
     )
+    .addOption(timeoutOption())
     .addHelpText(
       'after',
       '\nOn other machines, `swarmkeeper get` downloads them by name, sha1, magnet link or torrent file.\n' +

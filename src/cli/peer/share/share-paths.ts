@@ -87,7 +87,8 @@ async function run(
     const links =
       Links &&
       new Links(peer, { host: options.host, port: options.linkPort, onWarning: (message) => view.warn(message) });
-    const [share, link] = [peer.share.bind(peer), links?.create.bind(links)];
+    const share = peer.share.bind(peer);
+    const link = links?.create.bind(links);
     const machines =
       options.to &&
       new SendToMachines(
@@ -159,12 +160,18 @@ async function shareAll(
     // Machines named by --to need no command.
     if (!options.private && !machines) tellHowToGet(first, sharing);
     if (machines) view.hint(PUBLIC_HINT);
-    await Promise.race([options.wait ? machines!.everywhere(signalled) : signalled, nothingIsShared(peer)]);
+    await Promise.race([
+      options.wait ? machines!.everywhere(signalled, options.timeout) : signalled,
+      nothingIsShared(peer),
+    ]);
   }
   if (failure) throw failure;
 }
 
-/** Lets the user's peer share the paths, and resolves once it does. @throws {CommandError} INTERRUPTED; as `allOrReport` */
+/**
+ * Lets the user's peer share the paths, and resolves once it does.
+ * @throws {CommandError} INTERRUPTED; as `allOrReport`
+ */
 async function handOver(paths: readonly string[], sharing: Sharing): Promise<void> {
   const { peer, view, options, signal } = sharing;
   let delivery: Delivery | undefined;
@@ -217,7 +224,10 @@ async function hash(path: string, { share, view, options, signal }: Sharing): Pr
   return content;
 }
 
-/** Writes the torrent file of a shared content, and tells the user how others get it. @throws {CommandError} UNWRITABLE */
+/**
+ * Writes the torrent file of a shared content, and tells the user how others get it.
+ * @throws {CommandError} UNWRITABLE
+ */
 async function publish(path: string, content: SharedContent, sharing: Sharing): Promise<void> {
   const { peer, port, view, options, piped } = sharing;
   const { sha1, name, size, magnet } = content;
@@ -241,7 +251,10 @@ async function publish(path: string, content: SharedContent, sharing: Sharing): 
   if (link) lines?.printLink(sha1, link, view);
 }
 
-/** As `publish`, but if the user's peer watches the path and has already replaced this version, it publishes the present one. */
+/**
+ * As `publish`, but if the user's peer watches the path and has already replaced this version, it publishes the present
+ * one.
+ */
 async function publishPresent(path: string, content: SharedContent, sharing: Sharing): Promise<void> {
   try {
     await publish(path, content, sharing);
@@ -258,7 +271,10 @@ function torrentPath(sha1: string, { torrents, data }: ShareOptions): string {
   return join(torrents === undefined ? join(peerFolder(data), 'torrents') : resolve(torrents), `${sha1}.torrent`);
 }
 
-/** Shows the versions of watched paths, and writes a torrent file for each. Only a folder that the user named keeps the old ones. */
+/**
+ * Shows the versions of watched paths, and writes a torrent file for each. Only a folder that the user named keeps the
+ * old ones.
+ */
 async function showVersions(peer: LocalPeer, view: TransferView, options: ShareOptions) {
   const { FollowingView } = await import('../following/following-view.ts');
   const isOurs = options.torrents === undefined;
@@ -271,7 +287,9 @@ async function showVersions(peer: LocalPeer, view: TransferView, options: ShareO
       trackers: options.announce ?? [],
       peers: [],
     };
-    const [magnet, torrent, former] = [formatMagnet(link), torrentPath(sha1, options), last.get(following!.id)];
+    const magnet = formatMagnet(link);
+    const torrent = torrentPath(sha1, options);
+    const former = last.get(following!.id);
     try {
       writeWhole(torrent, peer.content(sha1).torrent(), isOurs);
       if (isOurs && former !== undefined && former !== torrent) rmSync(former, { force: true });

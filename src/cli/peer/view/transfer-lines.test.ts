@@ -38,6 +38,7 @@ test('shows progress, size, speed, peers and time left, or what matters in the s
       { state: 'checking', done: 100 * MIB },
       'big.iso  [####################] 100.0%   100.0 MiB  checking     5.0 MiB/s  finishing',
     ],
+    [{ done: 1, total: 4, stall: { code: 'DISK', message: 'why', since: 0 } }, 'big.iso  waiting at 25.0%: why'],
     [{ state: 'seeding', upSpeed: 2 * MIB, sent: 7 * MIB }, 'big.iso  sharing     2.0 MiB/s  3 peers  7.0 MiB sent'],
     [{ state: 'hashing', done: 0, total: 0 }, 'big.iso  listing files'],
     [{ state: 'metadata' }, 'big.iso  looking for peers'],

@@ -1,4 +1,4 @@
-import type { ContentState } from '../../../peer/control/peer-control.ts';
+import type { ContentState, Stall } from '../../../peer/control/peer-control.ts';
 import { formatBytes } from '../../terminal/table.ts';
 import { textWidth, toWidth } from '../../terminal/text-width.ts';
 
@@ -9,7 +9,8 @@ const SHORTEST_NAME = 8;
 const MS = 1_000;
 
 /**
- * The current state of one content, or of a file or folder that is being hashed. Amounts in bytes, speeds in bytes per second.
+ * The current state of one content, or of a file or folder that is being hashed. Amounts in bytes, speeds in bytes per
+ * second.
  */
 export interface Transfer {
   readonly name: string;
@@ -17,6 +18,7 @@ export interface Transfer {
   readonly state: ContentState | 'hashing';
   /** Why it is paused, unless the user paused it. */
   readonly reason: string | undefined;
+  readonly stall?: Stall | undefined;
   /** Bytes hashed so far, or downloaded and verified. */
   readonly done: number;
   readonly total: number;
@@ -33,8 +35,8 @@ export interface Transfer {
 }
 
 /**
- * Returns one line per transfer, and a summary if there are several. If they do not fit, active transfers come first, and a line
- * says how many are not shown.
+ * Returns one line per transfer, and a summary if there are several. If they do not fit, active transfers come first,
+ * and a line says how many are not shown.
  * @param rows maximum number of lines
  */
 export function transferLines(transfers: readonly Transfer[], columns: number, rows: number): string[] {
@@ -65,6 +67,7 @@ function transferText(transfer: Transfer): string {
   const web = webSeeds === 0 ? '' : `, ${webSeeds} ${webSeeds === 1 ? 'web seed' : 'web seeds'}`;
   const peers = `${transfer.peers} ${transfer.peers === 1 ? 'peer' : 'peers'}${web}`;
   if (state === 'paused') return reason === undefined ? 'paused' : `paused: ${reason}`;
+  if (transfer.stall) return `waiting${total > 0 ? ` at ${percent(done / total)}` : ''}: ${transfer.stall.message}`;
   if (state === 'metadata') return 'looking for peers';
   if (state === 'seeding') return `${stateWord(transfer)}  ${rate(upSpeed)}  ${peers}  ${formatBytes(sent)} sent`;
   if (state === 'hashing' && total === 0) return 'listing files';
@@ -79,7 +82,10 @@ function transferText(transfer: Transfer): string {
 /** `12 in total: 3 downloading, 9 sharing  55.0 MiB/s down  1:10 left  1.0 MiB/s up`. */
 function summaryLine(transfers: readonly Transfer[]): string {
   const counts = new Map<string, number>();
-  let [down, reuse, up, left] = [0, 0, 0, 0];
+  let down = 0;
+  let reuse = 0;
+  let up = 0;
+  let left = 0;
   for (const transfer of transfers) {
     const { state, done, total, downSpeed, reuseSpeed = 0, upSpeed } = transfer;
     const word = stateWord(transfer);
@@ -116,8 +122,11 @@ export function stateWord({ state, isPrivate }: Pick<Transfer, 'state' | 'isPriv
 function bar(done: number, total: number): string {
   const share = total === 0 ? 1 : done / total;
   const full = Math.floor(share * BAR_CHARACTERS);
-  const percent = (Math.floor(share * 1_000) / 10).toFixed(1).padStart(5);
-  return `[${'#'.repeat(full)}${'.'.repeat(BAR_CHARACTERS - full)}] ${percent}%`;
+  return `[${'#'.repeat(full)}${'.'.repeat(BAR_CHARACTERS - full)}] ${percent(share).padStart(6)}`;
+}
+
+function percent(share: number): string {
+  return `${(Math.floor(share * 1_000) / 10).toFixed(1)}%`;
 }
 
 function rate(bytesPerSecond: number): string {
@@ -133,7 +142,8 @@ function leftText(bytes: number, bytesPerSecond: number): string {
 export function formatSeconds(seconds: number): string {
   const whole = Math.ceil(seconds);
   const two = (value: number) => String(value).padStart(2, '0');
-  const [hours, minutes] = [Math.floor(whole / 3_600), Math.floor(whole / 60) % 60];
+  const hours = Math.floor(whole / 3_600);
+  const minutes = Math.floor(whole / 60) % 60;
   return hours > 0 ? `${hours}:${two(minutes)}:${two(whole % 60)}` : `${minutes}:${two(whole % 60)}`;
 }
 

@@ -8,6 +8,7 @@ import { LiveView } from '../../terminal/live-view.ts';
 import { printError, printJson, printLine, shownPath, watchedTerminal } from '../../terminal/output.ts';
 import { DEFAULT_COLUMNS } from '../../terminal/table.ts';
 import { renamedLines, warningOf } from './peer-warning.ts';
+import { StallNews } from './stall-news.ts';
 import { takenNews } from './taken-lines.ts';
 import { averageRate, type Transfer, transferLines } from './transfer-lines.ts';
 
@@ -28,14 +29,15 @@ export interface HashingRow {
 }
 
 /**
- * Shows what a peer is doing: live progress lines on a terminal, one JSON line per second for programs, and only permanent lines
- * in a file or pipe.
+ * Shows what a peer is doing: live progress lines on a terminal, one JSON line per second for programs, and only
+ * permanent lines in a file or pipe.
  */
 export class TransferView {
+  readonly stalls = new StallNews(this);
   readonly #json: boolean;
   readonly #to: NodeJS.WriteStream;
   readonly #terminal: ReturnType<typeof watchedTerminal>;
-  readonly #live: LiveView | undefined;
+  #live: LiveView | undefined;
   readonly #rows = new Set<() => Transfer>();
   /** By sha1. */
   readonly #contents = new Map<string, LocalContent>();
@@ -48,7 +50,10 @@ export class TransferView {
   readonly #timer: NodeJS.Timeout | undefined;
   #hasNoTracker = false;
 
-  /** @param to `stderr` if the standard output carries data. No progress is drawn then: it would erase what the reader prints */
+  /**
+   * @param to `stderr` if the standard output carries data. No progress is drawn then: it would erase what the reader
+   * prints
+   */
   constructor(json: boolean, to: 'stdout' | 'stderr' = 'stdout') {
     this.#json = json;
     this.#to = process[to];
@@ -61,6 +66,7 @@ export class TransferView {
   /** Reports outages and warnings of trackers, and changes of the cluster and of the network. */
   follow(peer: LocalPeer): void {
     peer.on((event) => {
+      this.stalls.hear(event);
       if (event.type === 'state' && hasFailed(event.content)) this.#tellUnshared(event.content);
       const news = event.type === 'taken' && takenNews(event.content);
       if (news) this.say([news.line], news.event);
@@ -94,7 +100,8 @@ export class TransferView {
 
   hashing(name: string): HashingRow {
     const startedMs = performance.now();
-    let [done, total] = [0, 0];
+    let done = 0;
+    let total = 0;
     const row = () => {
       const downSpeed = averageRate(done, performance.now() - startedMs);
       return { ...NOTHING, name, state: 'hashing', done, total, downSpeed } as const;
@@ -217,6 +224,16 @@ export class TransferView {
     for (const line of more) printError(line);
   }
 
+  get isDrawing(): boolean {
+    return this.#live !== undefined;
+  }
+
+  /** Prints only permanent lines from now on. Drawing would erase a log in the same terminal. */
+  stopDrawing(): void {
+    if (this.#live) this.close();
+    this.#live = undefined;
+  }
+
   /** Removes the progress lines. */
   close(): void {
     clearInterval(this.#timer);
@@ -252,6 +269,7 @@ export class TransferView {
         bytes: done,
         size: total,
         bytesPerSecond: Math.round(downSpeed),
+        stall: transfer.stall,
         ...(state === 'downloading' ? { peers, ...kinds, ...(webSeeds ? { webSeeds } : {}) } : {}),
       });
     }
@@ -272,7 +290,17 @@ type PeerKinds = Pick<Activity, 'utpPeers' | 'encryptedPeers'>;
 const NOTHING = { reason: undefined, done: 0, total: 0, downSpeed: 0, upSpeed: 0, sent: 0, peers: 0 } as const;
 
 function transferOf({ status, activity }: LocalContent): Transfer & PeerKinds {
-  const { sha1, name, state, reason, uploaded: sent, peers, isPrivate } = status;
+  const { sha1, name, state, reason, uploaded: sent, peers, isPrivate, stall } = status;
   const webSeeds = status.webSeeds?.filter((each) => each.state === 'active').length ?? 0;
-  return { ...activity, name: name ?? sha1, state, reason: reason ?? undefined, sent, peers, webSeeds, isPrivate };
+  return {
+    ...activity,
+    name: name ?? sha1,
+    state,
+    reason: reason ?? undefined,
+    sent,
+    peers,
+    webSeeds,
+    isPrivate,
+    stall,
+  };
 }

@@ -5,6 +5,7 @@ import type { TestContext } from 'node:test';
 import { testNetwork } from '../../../../test/harness/test-network.ts';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
+import { InProcessMachine } from '../../store/testing/in-process-machine.ts';
 import type { LocalPeer } from '../local-peer.ts';
 import { type OpenPeerOptions, openPeer } from '../open-peer.ts';
 import type { ContentStatus, PeerControl } from '../peer-control.ts';
@@ -29,7 +30,8 @@ export class Room {
   async open(name: string, keeps: OpenPeerOptions['keeps'] = 'everything'): Promise<LocalPeer> {
     const cluster = { group: this.#group, interfaces: ['127.0.0.1'] };
     const folders = { data: this.path(`${name}-data`), downloads: this.path(name) };
-    const peer = await openPeer({ ...folders, keeps, cluster, host: '127.0.0.1' });
+    const environment = { machine: new InProcessMachine() };
+    const peer = await openPeer({ ...folders, keeps, cluster, host: '127.0.0.1', environment });
     this.#peers.push(peer);
     return peer;
   }

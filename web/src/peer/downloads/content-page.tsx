@@ -23,7 +23,6 @@ import { pause, recheck, resume } from '../peer-actions.ts';
 import { type ContentLive, useContentLive } from './content-live.ts';
 import {
   amountOf,
-  hasSources,
   isEndangered,
   isFinished,
   isUndecided,
@@ -46,7 +45,9 @@ import { WebSeedsCard } from './web-seeds-card.tsx';
 
 const BACK = { href: '/', label: 'Home' };
 
-/** One content: the machines that should have it, its files and peers, and its progress and pieces until it is finished. */
+/**
+ * One content: the machines that should have it, its files and peers, and its progress and pieces until it is finished.
+ */
 export function ContentPage({ sha1 }: { sha1: string }) {
   // Reading `contents` re-renders this page when the content is added or removed.
   const isHere = peer.contents.value.length > 0;
@@ -175,8 +176,15 @@ function Actions({ content }: { content: ReadonlySignal<PeerContentView> }) {
 
 /** Says why the download does not make progress, or why others may not find the content. */
 function Trouble({ content }: { content: ReadonlySignal<PeerContentView> }) {
-  const { sha1, state, reason, reasonCode, webSeeds, sentBy, trackerWarning, following } = content.value;
+  const { sha1, state, reason, reasonCode, stall, trackerWarning, following } = content.value;
   if (reasonCode === 'FILE_EXISTS' || reasonCode === 'FOLDER_EXISTS') return <InTheWay content={content.value} />;
+  if (stall) {
+    return (
+      <Banner tone="warning" title="The download is waiting">
+        Reason: {stall.message}. This peer keeps trying.{trackerWarning && ` The tracker warns: ${trackerWarning}`}
+      </Banner>
+    );
+  }
   if (following?.problem) return <FollowingProblem following={following} />;
   // An edit stops a watched content only until it is published.
   if (reason !== null && !following) {
@@ -215,16 +223,6 @@ function Trouble({ content }: { content: ReadonlySignal<PeerContentView> }) {
     return (
       <Banner tone="info" title="Getting the list of files from other peers">
         This takes a moment if a machine that has this content is running.
-      </Banner>
-    );
-  }
-  if (state === 'downloading' && !hasSources(content.value)) {
-    const problem = webSeeds?.find((each) => each.problem !== null)?.problem;
-    return (
-      <Banner tone="warning" title="No peer with this content is connected">
-        {problem ??
-          trackerProblem(content.value) ??
-          `The download continues automatically when ${sentBy === undefined ? 'someone shares it' : 'it is sent again'}.`}
       </Banner>
     );
   }

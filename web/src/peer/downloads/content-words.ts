@@ -7,6 +7,8 @@ import { formatDuration } from '../../formatting/durations.ts';
 import { formatPlural } from '../../formatting/numbers.ts';
 import { followingLook, versionText } from '../following/following-words.ts';
 
+export const STALLED_LOOK: Look = { label: 'Waiting', icon: 'clock', tone: 'warning' };
+
 /** Returns whether the files of a content are known and wait for the user's choice. */
 export function isUndecided({ state, reason, size, bytesDone, bytesLeft, following, taken }: PeerContentView): boolean {
   if (following?.version || taken) return false;
@@ -50,7 +52,7 @@ export function trackerProblem({ trackerError, isWithoutTracker }: PeerContentVi
 }
 
 /** Returns whether a peer is connected or a web seed is in use. */
-export function hasSources(content: PeerContentView): boolean {
+function hasSources(content: PeerContentView): boolean {
   return content.peers > 0 || usesWebSeed(content);
 }
 
@@ -60,6 +62,7 @@ function usesWebSeed({ webSeeds = [] }: PeerContentView): boolean {
 
 export function stateOf(content: PeerContentView): Look {
   const { state, reason, downSpeed, reuseSpeed = 0, following } = content;
+  if (content.stall) return STALLED_LOOK;
   const look = following && followingLook(following);
   if (look) return look;
   switch (state) {
@@ -95,8 +98,12 @@ export function progressOf(content: PeerContentView): number | undefined {
   return bytesDone / (bytesDone + bytesLeft);
 }
 
-/** Returns what is wrong with a content, for its row. The message about edits begins with a path that would fill the row. */
-export function troubleOf({ following, reason, taken }: PeerContentView): string | null {
+/**
+ * Returns what is wrong with a content, for its row. The message about edits begins with a path that would fill the
+ * row.
+ */
+export function troubleOf({ following, reason, taken, stall }: PeerContentView): string | null {
+  if (stall) return stall.message;
   if (!following) return reason;
   if (following.problem?.code !== 'EDITED' || !taken) return following.problem?.message ?? null;
   return `${versionText(following)} · ${formatPlural(taken.count, 'file')} changed here`;
@@ -110,7 +117,10 @@ export function timeLeft({ state, bytesLeft, downSpeed, reuseSpeed = 0 }: PeerCo
   return ms > MOST_MS ? 'more than a year' : formatDuration(Math.max(1_000, ms));
 }
 
-/** Returns how many other peers the trackers know; undefined before they reply. They count this peer too while it is active. */
+/**
+ * Returns how many other peers the trackers know; undefined before they reply. They count this peer too while it is
+ * active.
+ */
 export function otherPeers(content: PeerContentView): { seeders: number; leechers: number } | undefined {
   const { state, size, bytesDone, seeders, leechers } = content;
   if (seeders === null) return undefined;
@@ -123,8 +133,8 @@ export function otherPeers(content: PeerContentView): { seeders: number; leecher
 }
 
 /**
- * Returns whether pieces that no connected peer has may never arrive. If the trackers know a complete peer, it may be connected
- * already: a lone seeder announces each piece shortly before it sends it.
+ * Returns whether pieces that no connected peer has may never arrive. If the trackers know a complete peer, it may be
+ * connected already: a lone seeder announces each piece shortly before it sends it.
  */
 export function isEndangered(content: PeerContentView): boolean {
   return content.state === 'downloading' && otherPeers(content)?.seeders === 0 && !usesWebSeed(content);

@@ -4,6 +4,7 @@ import { Badge, type Look } from '../../components/badge.tsx';
 import { Name } from '../../components/text.tsx';
 import { formatRate } from '../../formatting/bytes.ts';
 import { formatPercent, formatPlural } from '../../formatting/numbers.ts';
+import { STALLED_LOOK } from '../downloads/content-words.ts';
 import { RECIPIENT_LOOKS, type Recipient } from './machine-words.ts';
 import { ShortCode } from './short-code.tsx';
 
@@ -27,8 +28,10 @@ export function MachineTile(props: { name: string; host: string | null; look: Lo
 /** Says how far a machine is with a content of this size, and which code its user must see before accepting it. */
 export function RecipientTile({ machine, size }: { machine: Recipient; size: number }) {
   const { name, host, state, bytesDone, bytesPerSecond, reason, code, replaced } = machine;
+  // The other states speak for themselves.
+  const stall = state === 'downloading' ? machine.stall : undefined;
   return (
-    <MachineTile name={name} host={host} look={RECIPIENT_LOOKS[state]}>
+    <MachineTile name={name} host={host} look={stall ? STALLED_LOOK : RECIPIENT_LOOKS[state]}>
       {state === 'asked' && code !== undefined && (
         <p>
           It must show <ShortCode code={code} />
@@ -39,6 +42,7 @@ export function RecipientTile({ machine, size }: { machine: Recipient; size: num
           {formatPercent(bytesDone / size)} · {formatRate(bytesPerSecond)}
         </p>
       )}
+      {stall && <p>{withoutCodes(stall.message)}</p>}
       {reason !== null && <p>{withoutCodes(reason)}</p>}
       {replaced && (
         <p>

@@ -1,0 +1,119 @@
+// The one place that decides why a download makes no progress. Commands, pages and reports only pass the result on.
+
+import { formatEndpoint } from '../../bittorrent/magnet.ts';
+import type { Sent } from '../../bittorrent/metainfo.ts';
+import type { Scope } from '../../runtime/scope.ts';
+import type { AnnouncingStatus } from '../discovery/announcement.ts';
+import type { Candidates } from '../swarm/candidates.ts';
+import type { Download } from '../swarm/download.ts';
+import type { DownloadState } from '../swarm/download-status.ts';
+import type { MetadataFetch } from '../swarm/metadata-fetch.ts';
+
+/** docs/reference/stalls.md explains each. */
+export type StallCode =
+  | 'NO_PEERS'
+  | 'UNREACHABLE'
+  | 'NO_METADATA'
+  | 'MISSING_PIECES'
+  | 'NOT_SENDING'
+  | 'WRONG_DATA'
+  | 'WEB_SEED'
+  | 'NO_MANIFEST'
+  | 'NO_PUBLISHER'
+  | 'DISK'
+  | 'PREPARING';
+
+export interface StallReason {
+  readonly code: StallCode;
+  /** A clause without the name of the content. It has no local path, because the sender of a content sees it too. */
+  readonly message: string;
+}
+
+/** The parts of a `PeerContent` that show its progress, and what prevents it. */
+export interface StalledContent {
+  readonly scope: Scope;
+  readonly sha1: string;
+  readonly state: 'metadata' | DownloadState;
+  readonly isOpening: boolean;
+  readonly isStaged: boolean;
+  readonly sent: Sent | undefined;
+  readonly tiers: readonly (readonly string[])[];
+  readonly announcing: AnnouncingStatus | undefined;
+  readonly candidates: Candidates;
+  readonly unprovenKey: string | undefined;
+  readonly search: MetadataFetch | undefined;
+  readonly download: Download | undefined;
+}
+
+/** @param content one that is neither paused nor complete */
+export function stallReason(content: StalledContent): StallReason {
+  return localReason(content) ?? connectedReason(content) ?? webSeedReason(content) ?? unconnectedReason(content);
+}
+
+/** While this machine is the obstacle, the peers are not to blame. */
+function localReason({ state, isOpening, isStaged, download, unprovenKey }: StalledContent): StallReason | undefined {
+  if ((isOpening && isStaged) || download?.filler.isPreparing) {
+    return { code: 'PREPARING', message: 'looking for data that is on the disk already' };
+  }
+  if (isOpening) return { code: 'DISK', message: 'waiting for the disk to open the files' };
+  if (state === 'checking') return { code: 'DISK', message: 'waiting for the disk while the files are checked' };
+  if (!download) return undefined;
+  const isFinishing = download.picker.isDone && !download.manifest.isAwaited && unprovenKey === undefined;
+  if (download.isWriting || isFinishing) return { code: 'DISK', message: 'waiting for the disk to write the data' };
+  return undefined;
+}
+
+function connectedReason(content: StalledContent): StallReason | undefined {
+  const { download, search, unprovenKey } = content;
+  if (!download) {
+    if (!search?.connectedPeers) return undefined;
+    return { code: 'NO_METADATA', message: `no connected peer sends the list of files${lostPeer(content)}` };
+  }
+  const { connections, judge, manifest, picker } = download;
+  const peers = [...connections.sessions.values()].filter(({ isEstablished }) => isEstablished);
+  if (peers.length === 0 && !picker.isDone) return undefined;
+  if (unprovenKey !== undefined) {
+    return { code: 'NO_PUBLISHER', message: 'no peer shows that it is from the named publisher; check the key' };
+  }
+  const holders = peers.filter(({ pieces, hidesPieces }) => pieces.isInteresting || hidesPieces);
+  if (manifest.isAwaited && (holders.length > 0 || picker.isDone)) {
+    return { code: 'NO_MANIFEST', message: 'no peer sends its manifest, which has links, modes and times' };
+  }
+  if (holders.length === 0) {
+    const message = `no connected peer has the missing pieces${lostPeer(content)}`;
+    return webSeedReason(content) ?? { code: 'MISSING_PIECES', message };
+  }
+  const trusted = holders.find((peer) => !judge.isBanned(peer));
+  const { endpoint, link } = trusted ?? holders[0];
+  const who = formatEndpoint(endpoint ?? link.remote);
+  if (!trusted) return { code: 'WRONG_DATA', message: `${who} sends wrong data; its copy may be damaged` };
+  const what = trusted.requests.isChoking ? 'accepts no requests' : 'does not send them';
+  const hint = trusted.health.isStalled ? '; the connection may be broken' : '';
+  return { code: 'NOT_SENDING', message: `${who} has needed pieces, but ${what}${hint}` };
+}
+
+function webSeedReason({ download }: StalledContent): StallReason | undefined {
+  const seeds = download?.connections.webSeeds?.statuses() ?? [];
+  const seed = seeds.find(({ problem }) => problem !== null) ?? seeds.find(({ state }) => state === 'active');
+  return seed && { code: 'WEB_SEED', message: seed.problem ?? `the web seed ${seed.url} sends nothing` };
+}
+
+function unconnectedReason(content: StalledContent): StallReason {
+  const { candidates, announcing, tiers, sent } = content;
+  if (candidates.size > 0 || sent) {
+    return { code: 'UNREACHABLE', message: `no known peer can be reached${lostPeer(content)}` };
+  }
+  const failure = announcing?.failure;
+  // Within one network, a content needs no tracker.
+  const isHarmless = !failure || (failure.code === 'NO_TRACKER' && tiers.length === 0);
+  const message = isHarmless
+    ? `nobody seems to share it now${lostPeer(content)}`
+    : `no peer is known: ${failure.message}`;
+  return { code: 'NO_PEERS', message };
+}
+
+/** The peer that failed last may be the one that has the data. */
+function lostPeer({ candidates: { lastFailure }, download }: StalledContent): string {
+  if (!lastFailure || download?.connections.isConnectedTo(lastFailure.endpoint)) return '';
+  return ` (${formatEndpoint(lastFailure.endpoint)}: ${lastFailure.reason})`;
+}

@@ -1,0 +1,97 @@
+import type { BlockSource } from '../swarm/block-source.ts';
+import type { Download } from '../swarm/download.ts';
+import { type StalledContent, type StallReason, stallReason } from './stall-reason.ts';
+
+/** After this long without progress, a transfer says why. */
+export const STALL_MS = 10_000;
+
+/** Why a transfer makes no progress. The library declares this type too. */
+export interface Stall extends StallReason {
+  /** The last progress, Unix time in milliseconds. */
+  readonly since: number;
+}
+
+interface Progress {
+  /** See `markOf`. */
+  readonly mark: string;
+  readonly atMs: number;
+  readonly unixMs: number;
+}
+
+/** Notices that a content makes no progress. It only compares counters, so it adds no work to the path of a block. */
+export class StallWatch {
+  readonly #content: StalledContent;
+  readonly #changed: () => void;
+  /** Undefined while the content is paused or complete. */
+  #progress: Progress | undefined;
+  /** The bytes that each source had sent at the last look. */
+  #received: WeakMap<BlockSource, number> | undefined;
+  #current: Stall | undefined;
+
+  /** @param changed is called when a tick has changed `current` */
+  constructor(content: StalledContent, changed: () => void) {
+    this.#content = content;
+    this.#changed = changed;
+  }
+
+  get current(): Stall | undefined {
+    return this.#current;
+  }
+
+  /** Call this at each change of state. */
+  restart(): void {
+    this.#current = undefined;
+    this.#progress = undefined;
+    this.#received = undefined;
+    this.#lastProgress();
+  }
+
+  /** Call this every second. */
+  tick(): void {
+    const before = this.#current;
+    const stall = this.after(STALL_MS);
+    this.#current = stall;
+    if (stall?.message === before?.message) return;
+    const { scope, sha1 } = this.#content;
+    scope.logger.debug(stall ? `${sha1} is stalled: ${stall.message}` : `${sha1} is no longer stalled`);
+    this.#changed();
+  }
+
+  /** Returns the reason if there has been no progress for this long. */
+  after(ms: number): Stall | undefined {
+    const progress = this.#lastProgress();
+    if (!progress || this.#content.scope.clock.now() - progress.atMs < ms) return undefined;
+    return { ...stallReason(this.#content), since: progress.unixMs };
+  }
+
+  #lastProgress(): Progress | undefined {
+    const { state, download, scope } = this.#content;
+    if (state === 'paused' || state === 'seeding') return undefined;
+    const mark = markOf(this.#content);
+    if ((download && this.#isReceiving(download)) || mark !== this.#progress?.mark) {
+      this.#progress = { mark, atMs: scope.clock.now(), unixMs: scope.clock.unixMs() };
+    }
+    return this.#progress;
+  }
+
+  /** On a slow link, one piece takes minutes. So unverified bytes count too, unless their sender is banned. */
+  #isReceiving({ connections, judge }: Download): boolean {
+    this.#received ??= new WeakMap();
+    // A low download limit reads nothing for a long time after each burst.
+    let isReceiving = connections.brake.isHolding;
+    for (const source of connections.sources.values()) {
+      const { total } = source.downMeter;
+      const hasSent = total > (this.#received.get(source) ?? 0);
+      this.#received.set(source, total);
+      if (hasSent && source.requests.amInterested && !judge.isBanned(source)) isReceiving = true;
+    }
+    return isReceiving;
+  }
+}
+
+/** Returns a text that changes with each step towards the complete content. */
+function markOf({ search, download }: StalledContent): string {
+  if (!download) return `${search?.receivedBytes ?? 0}`;
+  const { have, doubtful, manifest, filler } = download;
+  return `${have.count} ${doubtful.meter.total} ${manifest.receivedBytes} ${filler.isPreparing}`;
+}

@@ -2,8 +2,8 @@ import { parentPort } from 'node:worker_threads';
 import { type Answers, type CallMessage, END, movedWith, type ThreadMessage, toSent } from './thread-messages.ts';
 
 /**
- * Answers the calls of the thread that started this one (thread-calls.ts), in the order of their arrival. Set up everything that
- * they need before: if that fails, throw, and the caller gets the error.
+ * Answers the calls of the thread that started this one (thread-calls.ts), in the order of their arrival. Set up
+ * everything that they need before: if that fails, throw, and the caller gets the error.
  * @param end releases everything when the thread must end; calls still without an answer then fail
  */
 export function answerCalls<Offered>(answers: Answers<Offered>, end: () => Promise<void> | void = () => {}): void {
@@ -41,14 +41,16 @@ export async function answerCall(
   send(answer, answer.type === 'result' ? movedWith(answer.result) : []);
 }
 
-/** Sends something that is not an answer to the thread that started this one, without copying the buffers in `transfer`. */
+/**
+ * Sends something that is not an answer to the thread that started this one, without copying the buffers in `transfer`.
+ */
 export function notify<Notice>(notice: Notice, transfer: ArrayBuffer[] = []): void {
   post({ type: 'notice', notice }, transfer);
 }
 
 /**
- * Reports that this thread can do nothing more, which fails all calls. The thread keeps running until the caller ends it, so that
- * it can still release everything.
+ * Reports that this thread can do nothing more, which fails all calls. The thread keeps running until the caller ends
+ * it, so that it can still release everything.
  */
 export function reportFailure(error: unknown): void {
   post({ type: 'failed', error: toSent(error) });

@@ -14,8 +14,8 @@ export interface ReplaceOptions {
 }
 
 /**
- * Creates or replaces a file: writes it under a temporary name, then renames it. Readers see either the old file or the whole new one.
- * Calls for one path must not overlap within a process.
+ * Creates or replaces a file: writes it under a temporary name, then renames it. Readers see either the old file or the
+ * whole new one. Calls for one path must not overlap within a process.
  * @param content its bytes, or a function that creates it under the given name
  * @throws the system's error; the old file is then unchanged
  */

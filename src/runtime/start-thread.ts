@@ -10,9 +10,11 @@ const SMALL_CODE_RANGE_MIB = 32;
 /** Starts a thread with the module at this URL. */
 export function startThread(module: URL, wanted: WorkerOptions): Worker {
   const options = Number.isFinite(addressSpaceLimit) ? reservingLittle(wanted) : wanted;
-  // In a package, the module is not a file of its own, and packaging/bundle/loader.ts answers with a data URL that loads it.
+  // In a package, the module is not a file of its own, and packaging/bundle/loader.ts answers with a data URL that
+  // loads it.
   const entry = new URL(import.meta.resolve(module.href));
-  // Threads inherit this option from a program such as `node --eval` that uses the library, and then refuse to start from a file.
+  // Threads inherit this option from a program such as `node --eval` that uses the library, and then refuse to start
+  // from a file.
   const hasInputType = [...process.execArgv, process.env.NODE_OPTIONS].some((arg) => arg?.includes('--input-type'));
   if (hasInputType && !isSea()) return new Worker(`import(${JSON.stringify(entry.href)})`, { ...options, eval: true });
   if (!isSea()) return new Worker(entry, options);

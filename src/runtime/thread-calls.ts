@@ -15,7 +15,10 @@ import {
 import { systemName } from './thread-seconds.ts';
 
 export interface ThreadOptions<Notice> {
-  /** For a thread that lives as long as its instance, and whose load operators see (thread-seconds.ts). At most 12 characters. */
+  /**
+   * For a thread that lives as long as its instance, and whose load operators see (thread-seconds.ts). At most 12
+   * characters.
+   */
   readonly name?: string;
   /** By default the real one. */
   readonly machine?: Machine;
@@ -23,14 +26,15 @@ export interface ThreadOptions<Notice> {
   /** Ports in `workerData`. */
   readonly transfer?: readonly MessagePort[];
   /**
-   * Returns the error that callers get for one that the thread has thrown, or for a call to a thread that has ended (undefined).
+   * Returns the error that callers get for one that the thread has thrown, or for a call to a thread that has ended
+   * (undefined).
    */
   readonly toError: (error: ThrownError | undefined) => Error;
   /** Receives what the thread sends with `notify`. */
   readonly onNotice?: (notice: Notice) => void;
   /**
-   * The thread creates many objects, so V8 chooses how much memory the new ones may use. For other threads the limit is 4 MiB.
-   * Without it, tens of megabytes of short-lived messages would pile up.
+   * The thread creates many objects, so V8 chooses how much memory the new ones may use. For other threads the limit is
+   * 4 MiB. Without it, tens of megabytes of short-lived messages would pile up.
    */
   readonly isBusy?: boolean;
   /** The thread always runs, but creates only a few objects for each message. The limit is then 1 MiB. */
@@ -41,11 +45,12 @@ const YOUNG_MIB = 4;
 const LEAN_YOUNG_MIB = 1;
 
 /**
- * The caller's side of a thread that offers the functions of `Offered` (answer-calls.ts). The first call starts the thread. Calls
- * wait until it is ready, and reject with its error if it cannot start.
+ * The caller's side of a thread that offers the functions of `Offered` (answer-calls.ts). The first call starts the
+ * thread. Calls wait until it is ready, and reject with its error if it cannot start.
  *
  * @example
- *   const thread = new ThreadCalls<ListingCalls>(workerUrl('./listing-thread', import.meta.url), { workerData, toError });
+ *   const thread = new ThreadCalls<ListingCalls>(workerUrl('./listing-thread', import.meta.url), { workerData, toError
+ * });
  *   const page = await thread.call('query', query);
  */
 export class ThreadCalls<Offered extends Functions<Offered>, Notice = never> {

@@ -79,12 +79,15 @@ const PLAIN_FILE: NewFile = { mode: 0o666 };
 /** Shorter writes are left to the system, which combines them until the next sync. */
 const START_WRITING_FROM_BYTES = 32 * 1024;
 
-/** From this many files on, sync the whole file system in one call. This measured 20 times as fast for 1,000 files of 100 KiB. */
+/**
+ * From this many files on, sync the whole file system in one call. This measured 20 times as fast for 1,000 files of
+ * 100 KiB.
+ */
 export const SYNC_ALL_FROM = 16;
 
 /**
- * Files of a real folder. It follows no link below that folder, unless told to, and opens only regular files. Otherwise anyone who can place a
- * link there could make this peer read or overwrite other files.
+ * Files of a real folder. It follows no link below that folder, unless told to, and opens only regular files. Otherwise
+ * anyone who can place a link there could make this peer read or overwrite other files.
  */
 export class DiskFiles implements FileLayer {
   readonly #folder: string;
@@ -236,7 +239,8 @@ export class DiskFiles implements FileLayer {
   }
 
   rename(fromPath: FilePath, toPath: FilePath, replaces: boolean): boolean {
-    const [from, to] = [this.#locateToChange(fromPath), this.#locate(toPath)];
+    const from = this.#locateToChange(fromPath);
+    const to = this.#locate(toPath);
     return this.#guard(to.fullPath, () => {
       if (!this.#folders.has(from)) throw missing(from.fullPath);
       this.#forget(from.fullPath);

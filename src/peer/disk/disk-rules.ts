@@ -22,7 +22,9 @@ const IGNORING_CASE: PathRules = { caseSensitive: false, windowsNames: true };
 /** Names that some disks take for the same: they differ in case, or in Unicode composition. */
 const TWINS = ['a', 'A', '\u00e9', 'e\u0301'];
 
-/** Returns the rules that these paths must follow in a folder. Touches the disk only if some disks could not store them. */
+/**
+ * Returns the rules that these paths must follow in a folder. Touches the disk only if some disks could not store them.
+ */
 export function rulesOfDisk(folder: string, paths: readonly FilePath[], canHold: NameTest = tryNames): PathRules {
   const samples = new Set<string>();
   for (const path of paths) for (const name of path) if (!isStorable(name, PORTABLE_PATHS)) addSamples(name, samples);
@@ -46,7 +48,10 @@ export function followsRules(paths: readonly FilePath[], rules: PathRules): bool
   }
 }
 
-/** Adds a short name for each rule of Windows that a name breaks, so that a stranger cannot choose the names to try, or their number. */
+/**
+ * Adds a short name for each rule of Windows that a name breaks, so that a stranger cannot choose the names to try, or
+ * their number.
+ */
 function addSamples(name: string, samples: Set<string>): void {
   const found = name.match(/[<>:"|?*]|[. ]$/g);
   for (const character of found ?? []) samples.add(`n${character.charCodeAt(0)}${character}`);

@@ -4,8 +4,8 @@ import { nativeCall } from '../../net/linux/native-calls.ts';
 import { SYSTEM_CLOCK } from '../../runtime/clock.ts';
 import { areZeros, MIN_HOLE_BYTES, writeAll } from './holes.ts';
 
-// Writes that bypass the page cache (O_DIRECT). They take a fraction of the processor time, and do not push the user's other files out of
-// memory. They still need a sync. Load this with `loadNative`.
+// Writes that bypass the page cache (O_DIRECT). They take a fraction of the processor time, and do not push the user's
+// other files out of memory. They still need a sync. Load this with `loadNative`.
 
 const fcntl: (fd: number, command: number, value: number) => number = nativeCall(
   'int fcntl(int fd, int command, intptr_t value)',
@@ -24,7 +24,9 @@ const SECTOR_BYTES = 4096;
 /** Each write waits for the disk, which is not worth it for fewer bytes. */
 const LEAST_BYTES = 256 * 1024;
 
-/** A slower disk is the limit of a download. It does better with the page cache, which gives it many writes at a time. */
+/**
+ * A slower disk is the limit of a download. It does better with the page cache, which gives it many writes at a time.
+ */
 const LEAST_BYTES_PER_MS = 300_000;
 /** How far a disk may fall behind that speed. */
 export const MOST_LAG_MS = 500;
@@ -69,7 +71,10 @@ export class DirectWrites {
   }
 }
 
-/** Takes a quarter of the probes of `findHoles`. Each one misses the cache, because another processor has received the bytes. */
+/**
+ * Takes a quarter of the probes of `findHoles`. Each one misses the cache, because another processor has received the
+ * bytes.
+ */
 function mayHaveHoles(bytes: Uint8Array): boolean {
   for (let at = 0; at < bytes.length; at += MIN_HOLE_BYTES) {
     if (bytes[at] === 0 && areZeros(bytes.subarray(at, at + SECTOR_BYTES))) return true;

@@ -6,8 +6,9 @@ import { requireFolder } from './disk-errors.ts';
 import type { FilePath, FollowedLinks } from './file-layer.ts';
 
 /**
- * A path that was found to be a folder is not checked again for this long, which is about the time that a chunk of many small
- * files takes. An attacker fast enough to use this gap could also slip in between the check and the opening of a file.
+ * A path that was found to be a folder is not checked again for this long, which is about the time that a chunk of many
+ * small files takes. An attacker fast enough to use this gap could also slip in between the check and the opening of a
+ * file.
  */
 const LOOK_MS = 5;
 
@@ -18,8 +19,8 @@ interface FileInFolder {
 }
 
 /**
- * The folders below the download folder. Each must be a real folder, because a link could lead outside. All methods throw `FileError` or the
- * system's error.
+ * The folders below the download folder. Each must be a real folder, because a link could lead outside. All methods
+ * throw `FileError` or the system's error.
  */
 export class RealFolders {
   readonly #now: () => number;

@@ -25,8 +25,9 @@ interface Loaded {
 }
 
 /**
- * Applies the manifest of a download to its files, folders and links. The table APPLIED says how far that has come, so that it
- * continues after a crash, and is not repeated over what the user changes later. Methods throw `FileError` and `StorageError`.
+ * Applies the manifest of a download to its files, folders and links. The table APPLIED says how far that has come, so
+ * that it continues after a crash, and is not repeated over what the user changes later. Methods throw `FileError` and
+ * `StorageError`.
  */
 export class AppliedManifest {
   readonly #options: AppliedManifestOptions;
@@ -98,7 +99,10 @@ export class AppliedManifest {
     if (this.#hash !== undefined && this.isDone) this.#save(false);
   }
 
-  /** The last step of a download, after `ChunkStore.finish`. @returns the folders and links that differ from their sources */
+  /**
+   * The last step of a download, after `ChunkStore.finish`.
+   * @returns the folders and links that differ from their sources
+   */
   *finish(): Steps<NotCopied[]> {
     if (this.isDone) return [];
     const notCopied = this.#options.info.isFolder ? yield* applyTree(yield* this.#treeRoot(), this.#former) : [];
@@ -147,7 +151,8 @@ export class AppliedManifest {
 
   *#treeRoot(): Steps<TreeRoot> {
     const { database, store, info, folder } = this.#options;
-    const [sinceMs, { folderOwner }] = [database.added(this.#sha1), store];
+    const sinceMs = database.added(this.#sha1);
+    const { folderOwner } = store;
     return {
       top: join(folder, info.files[0].path[0]),
       tree: (yield* this.#loading()).manifest,

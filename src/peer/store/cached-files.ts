@@ -13,12 +13,14 @@ import { unlessFileError } from './unless-file-error.ts';
 let calls: typeof import('../disk/linux-cached-read.ts') | undefined;
 let loading: Promise<void> | undefined;
 
-/** The reading thread handles contents with more files than this, because opening and checking many files takes time. */
+/**
+ * The reading thread handles contents with more files than this, because opening and checking many files takes time.
+ */
 export const MAX_CACHED_FILES = 100;
 
 /**
- * Reads a content's files on the calling thread as far as they are in the page cache, which costs less than asking another
- * thread. Never waits for a disk. Linux only.
+ * Reads a content's files on the calling thread as far as they are in the page cache, which costs less than asking
+ * another thread. Never waits for a disk. Linux only.
  */
 export class CachedFiles {
   readonly #disk: DiskFiles;
@@ -58,7 +60,9 @@ export class CachedFiles {
     this.#files = files;
   }
 
-  /** @returns false if some of the bytes are not cached or cannot be read; a read from the disk then reports the reason */
+  /**
+   * @returns false if some of the bytes are not cached or cannot be read; a read from the disk then reports the reason
+   */
   read(offset: number, into: Uint8Array): boolean {
     if (!calls) return false;
     const isRead = unlessFileError(() => {

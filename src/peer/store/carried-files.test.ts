@@ -12,10 +12,14 @@ import { inProcessScope } from './testing/in-process-machine.ts';
 
 const PIECE = 16_384;
 
-/** Shares the files a, b and c of one piece each, and saves `a` anew. `meanwhile` is saved between the hashing and the opening. */
+/**
+ * Shares the files a, b and c of one piece each, and saves `a` anew. `meanwhile` is saved between the hashing and the
+ * opening.
+ */
 async function secondVersion(t: TestContext, meanwhile: string) {
   const scope = inProcessScope();
-  const [storage, top] = [new Storage(temporaryFolder(), scope), join(temporaryFolder(), 'top')];
+  const storage = new Storage(temporaryFolder(), scope);
+  const top = join(temporaryFolder(), 'top');
   t.after(() => storage.close());
   storage.listen({ has: () => true });
   const save = (name: string) => writeFileSync(join(top, name), randomBytes(PIECE));

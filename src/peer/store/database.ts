@@ -10,7 +10,10 @@ export const PEER_FILE = 'peer.db';
 
 /** How long to wait while another process writes to the database. */
 export const BUSY_MS = 5_000;
-/** The files that one row of FILE or MADE is for. Such a row fits into a page of SQLite. The migration has this number too. */
+/**
+ * The files that one row of FILE or MADE is for. Such a row fits into a page of SQLite. The migration has this number
+ * too.
+ */
 const FILES_PER_ROW = 64;
 
 type SqlValue = string | number | Uint8Array | null;
@@ -19,30 +22,43 @@ type FileTable = 'FILE' | 'MADE';
 /**
  * The peer's database, `peer.db`. Each write is on the disk when its method returns (synchronous = FULL).
  *
- * - CHUNK: the chunks of each content that are on disk, by the offset of their first byte. A column of type STRING(40) would have
- *   numeric affinity and turn a sha1 of digits into a number. The word TEXT in its type prevents that (sqlite.org/datatype3.html,
+ * - CHUNK: the chunks of each content that are on disk, by the offset of their first byte. A column of type STRING(40)
+ * would have
+ *   numeric affinity and turn a sha1 of digits into a number. The word TEXT in its type prevents that
+ * (sqlite.org/datatype3.html,
  *   section 3.1).
- * - TAIL: rows of CHUNK that must be hashed before they are trusted, namely the latest ones, until the peer stops cleanly.
- * - CONTENT: shared and downloaded contents with their folders. `clean` means that the last stop was clean, so that nothing was
- *   written after FILE. `added` is a Unix time in milliseconds, and NULL if an earlier release added the content. `unwanted` is a
- *   bit field of the files that the user does not want, by their index in the torrent; NULL if the user wants all. `renamed` is
- *   `RenamedPaths` as a JSON list of pairs; NULL if only earlier releases have opened the content. `lacks` is a JSON list of
+ * - TAIL: rows of CHUNK that must be hashed before they are trusted, namely the latest ones, until the peer stops
+ * cleanly.
+ * - CONTENT: shared and downloaded contents with their folders. `clean` means that the last stop was clean, so that
+ * nothing was
+ *   written after FILE. `added` is a Unix time in milliseconds, and NULL if an earlier release added the content.
+ * `unwanted` is a
+ *   bit field of the files that the user does not want, by their index in the torrent; NULL if the user wants all.
+ * `renamed` is
+ *   `RenamedPaths` as a JSON list of pairs; NULL if only earlier releases have opened the content. `lacks` is a JSON
+ * list of
  *   `NotCopiedGroup`; NULL if the copy lacks nothing. `version` is
- *   `ContentVersion.stored`; NULL if the content has no version. `mounts` is a JSON list of the mount points that a download depends on;
+ *   `ContentVersion.stored`; NULL if the content has no version. `mounts` is a JSON list of the mount points that a
+ * download depends on;
  *   NULL if they are not known.
  * - TORRENT: the torrent file of each content. In CONTENT, each change of another column would write it again.
- * - FILE and MADE have a text for each file, by its index in the torrent. Each version of a folder needs all of them, so a row has a
+ * - FILE and MADE have a text for each file, by its index in the torrent. Each version of a folder needs all of them,
+ * so a row has a
  *   JSON list of 64, from the index `first` on.
  * - FILE: the length and the time of each file when its rows of CHUNK became true. If the file has another state
- *   now, another program changed it. `edited ` before the time marks such a file until its chunks are hashed again, because its new
+ *   now, another program changed it. `edited ` before the time marks such a file until its chunks are hashed again,
+ * because its new
  *   state may be saved earlier.
- * - SAVED: the name of the content's file or folder, and whether the content was shared from the user's own files. Release 0.1.0
- *   recorded neither. `follows` is `FollowedLinks`, and NULL if the content is read through no link. A download has it with `--atomic`.
+ * - SAVED: the name of the content's file or folder, and whether the content was shared from the user's own files.
+ * Release 0.1.0
+ *   recorded neither. `follows` is `FollowedLinks`, and NULL if the content is read through no link. A download has it
+ * with `--atomic`.
  * - MADE: the identities of the files that this peer created. All others belong to the user. Words before an identity
  *   mark files that it may only complete (`MadeRecord`).
  * - APPLIED: how much of which manifest the files of a download have got (`Applied`).
  * - JOB: see `JobKind`.
- * - MANIFEST: the current manifest of a content, if it has one, and its `manifestHash`. It agrees with the content's torrent.
+ * - MANIFEST: the current manifest of a content, if it has one, and its `manifestHash`. It agrees with the content's
+ * torrent.
  */
 const PEER_FORMAT: SqliteFormat = {
   what: "the peer's database",
@@ -295,7 +311,10 @@ export class PeerDatabase {
     return this.#row(sha1).unwanted ?? undefined;
   }
 
-  /** Returns the download folder, and the paths that were chosen for its disk, if any were; undefined if the content is new. */
+  /**
+   * Returns the download folder, and the paths that were chosen for its disk, if any were; undefined if the content is
+   * new.
+   */
   renamed(sha1: string): { readonly folder: string; readonly paths: RenamedPaths | undefined } | undefined {
     const { folder, renamed } = this.#row(sha1);
     const pairs = this.#parsed<[number, string[]][]>(renamed);
@@ -414,7 +433,8 @@ export class PeerDatabase {
 
   /** Returns all entries of FILE and MADE. An update needs them, and lists cost a fraction of maps. */
   fileLists(sha1: string): FileLists {
-    const [stamps, made]: (string | undefined)[][] = [[], []];
+    const stamps: (string | undefined)[] = [];
+    const made: (string | undefined)[] = [];
     let madeFolder: string | undefined;
     this.#readEntries('FILE', sha1, (index, entry) => {
       stamps[index] = changedIn(entry);
@@ -455,8 +475,8 @@ export class PeerDatabase {
   }
 
   /**
-   * Records files that are about to be created. The record survives a crash of the process immediately, but a power cut only
-   * after the next `change`: a sync for each small file would take longer than its download.
+   * Records files that are about to be created. The record survives a crash of the process immediately, but a power cut
+   * only after the next `change`: a sync for each small file would take longer than its download.
    */
   expectFiles(sha1: string, indexes: Iterable<number>): void {
     this.withoutSyncs(() => this.change(sha1, { made: Iterator.from(indexes).map((index) => [index, '']) }));
@@ -536,7 +556,10 @@ export class PeerDatabase {
       visitRow(first, this.#parsed(entries)!);
   }
 
-  /** Holds one row at a time, so neighbours should come together. @param changes by file index. Undefined removes an entry */
+  /**
+   * Holds one row at a time, so neighbours should come together.
+   * @param changes by file index. Undefined removes an entry
+   */
   #writeEntries(table: FileTable, sha1: string, changes: Iterable<readonly [number, string | undefined]>): void {
     let row: { readonly first: number; readonly entries: (string | null)[] } | undefined;
     const save = () => row && this.#saveEntries(table, sha1, row.first, row.entries);

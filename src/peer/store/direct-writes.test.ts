@@ -18,7 +18,8 @@ const skip = !direct?.FILE_SYSTEMS.has(statfsSync(tmpdir()).type) && 'needs Linu
 test('a piece of a large content bypasses the page cache if nobody will read it soon', { skip }, async (t) => {
   const layout = planContent('content', [{ path: [], length: LARGE_CONTENT_BYTES }], { pieceLength: PIECE });
   const info = encodeInfo(layout, new Uint8Array(20 * layout.pieceCount), { isPrivate: false });
-  const [sha1, folder] = [hash('sha1', info), temporaryFolder()];
+  const sha1 = hash('sha1', info);
+  const folder = temporaryFolder();
   const storage = new Storage(temporaryFolder(), inProcessScope());
   await storage.open({ sha1, folder, metainfo: encodeMetainfo(info) }, layout.pieceCount);
   const bytes = randomFillSync(storage.allocatorOf(sha1)(PIECE)[0]);

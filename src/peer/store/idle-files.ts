@@ -4,7 +4,10 @@ import type { Scope } from '../../runtime/scope.ts';
 
 /** The files of a content are closed when it was not used for between one and two times this long. */
 export const IDLE_MS = 2_000;
-/** If this many contents are used within that time, those before them count as idle sooner. It exceeds the number of connections. */
+/**
+ * If this many contents are used within that time, those before them count as idle sooner. It exceeds the number of
+ * connections.
+ */
 export const MAX_RECENT = boundByDescriptors(320, 1 / 8);
 
 /** Finds the contents whose files are no longer used, so that they can be closed. Has no timer while all are closed. */

@@ -36,7 +36,10 @@ test('the log of a peer says how much of a content is there when it opens', asyn
   assert.match(lines[1], /: 1 of 3 pieces are there/);
 });
 
-/** Puts all pieces of a content in one turn, the second with a wrong byte. @returns the calls to threads, from its opening on */
+/**
+ * Puts all pieces of a content in one turn, the second with a wrong byte.
+ * @returns the calls to threads, from its opening on
+ */
 async function callsToPut(t: TestContext, length: number): Promise<string[]> {
   const pieceLength = 16 * PIECE;
   const { sha1, metainfo, info, piece } = testContent([{ path: [], length }], { pieceLength });

@@ -1,7 +1,6 @@
 import { type ContentLayout, fileAt } from '../../bittorrent/content-layout.ts';
 import { loadNative } from '../../net/platform.ts';
 import type { Clock } from '../../runtime/clock.ts';
-import { Logger, type LogSettings, SILENT } from '../../runtime/logger.ts';
 import { machineOf } from '../../runtime/machine.ts';
 import { Scope } from '../../runtime/scope.ts';
 import { inTurns, type Steps } from '../../runtime/steps.ts';
@@ -51,7 +50,9 @@ const CLOCK_TICK_MS = 10;
 /** The bytes of a manifest that are copied in one step. */
 const COPIED_BYTES = 1024 * 1024;
 
-/** A content up to this size is verified on the calling thread. Starting another one would take twenty times as long. */
+/**
+ * A content up to this size is verified on the calling thread. Starting another one would take twenty times as long.
+ */
 export const SMALL_CONTENT_BYTES = 2 * 1024 * 1024;
 /** A smaller content may as well stay in the page cache, where its user finds it. */
 export const LARGE_CONTENT_BYTES = 256 * 1024 * 1024;
@@ -74,9 +75,9 @@ type Found = Pick<OpenContent, 'have' | 'doubtful' | 'isSettled'>;
 export const CHANGES: ReadonlySet<string> = new Set(['CHANGED', 'MISSING', 'TOO_SHORT']);
 
 /**
- * The network thread's access to the chunks of all contents, on disk and in the database. One thread writes and syncs, others
- * hash, and one more does the reads that may wait for a disk. Data is passed in shared memory.
- * A content that replaces another one is *staged* until it is complete; see `stage`.
+ * The network thread's access to the chunks of all contents, on disk and in the database. One thread writes and syncs,
+ * others hash, and one more does the reads that may wait for a disk. Data is passed in shared memory. A content that
+ * replaces another one is *staged* until it is complete; see `stage`.
  *
  * Every method throws `StoreError` with the code of the original error.
  */
@@ -108,8 +109,7 @@ export class Storage {
    * @param dataFolder contains `peer.db`; both are created if they do not exist
    * @param owner closes the store once its own tasks and children have ended
    */
-  constructor(dataFolder: string, given: Scope | LogSettings = SILENT) {
-    const owner = given instanceof Scope ? given : Scope.root({ logger: new Logger(given) });
+  constructor(dataFolder: string, owner = Scope.root()) {
     const scope = Scope.root(owner.environment);
     const machine = machineOf(scope);
     this.#scope = scope;
@@ -208,14 +208,20 @@ export class Storage {
     return hash;
   }
 
-  /** Records which files the user does not want, by their indexes. Call `claim` before downloading more files than before. */
+  /**
+   * Records which files the user does not want, by their indexes. Call `claim` before downloading more files than
+   * before.
+   */
   async choose(sha1: string, unwanted: Bitfield): Promise<void> {
     const staged = this.staged(sha1);
     if (staged && (await staged.isStaged())) await staged.call('choose', unwanted.bytes);
     else await this.#writing.call('choose', sha1, unwanted.bytes.slice());
   }
 
-  /** Checks that none of the user's files are in the way. Call it before the download starts. If the wanted files do not fit on their disk, this or the next `put` fails with DISK_FULL. */
+  /**
+   * Checks that none of the user's files are in the way. Call it before the download starts. If the wanted files do not
+   * fit on their disk, this or the next `put` fails with DISK_FULL.
+   */
   async claim(sha1: string, choices: ClaimChoices = {}): Promise<ClaimedFiles> {
     const staged = this.staged(sha1);
     if (staged && (await staged.resume())) return await staged.claim();
@@ -233,7 +239,8 @@ export class Storage {
    * @returns whether the hash matches
    */
   async put(sha1: string, piece: number, bytes: Uint8Array, hash: Uint8Array, isReadSoon = true): Promise<boolean> {
-    const [staged, sent] = [this.staged(sha1), sentBytes(bytes)];
+    const staged = this.staged(sha1);
+    const sent = sentBytes(bytes);
     if (staged && (await staged.isStaged())) return await staged.call('put', piece, sent);
     const size = this.#layouts.get(sha1)?.size ?? 0;
     if (!(size <= SMALL_CONTENT_BYTES ? hasHash(bytes, hash) : await this.#hashing.verify(bytes, hash))) return false;
@@ -258,7 +265,10 @@ export class Storage {
     this.#wroteMs = this.#fileClock.now();
   }
 
-  /** Returns where a content is, which need not be open, with its torrent and its manifest; undefined if there is no such content. */
+  /**
+   * Returns where a content is, which need not be open, with its torrent and its manifest; undefined if there is no
+   * such content.
+   */
   async storedVersion(sha1: string): Promise<StoredVersion | undefined> {
     return await this.#writing.call('storedVersion', sha1);
   }
@@ -271,7 +281,9 @@ export class Storage {
     return await this.#writing.call('checked', sha1, piece, isRight);
   }
 
-  /** Marks all chunks as doubtful. The caller must stop sending them as soon as this resolves, and then check each one. */
+  /**
+   * Marks all chunks as doubtful. The caller must stop sending them as soon as this resolves, and then check each one.
+   */
   async doubtAll(sha1: string): Promise<void> {
     const staged = this.staged(sha1);
     if (staged && (await staged.resume())) await staged.call('doubtAll');
@@ -279,10 +291,11 @@ export class Storage {
   }
 
   /**
-   * Finishes a complete content: creates its empty files, gives all files their names, applies the manifest, and makes everything
-   * durable.
+   * Finishes a complete content: creates its empty files, gives all files their names, applies the manifest, and makes
+   * everything durable.
    * @param looksForChanges whether to look for files that another program changed since their chunks were verified
-   * @returns the chunks of such files, which are now doubtful and must not be sent; if there are none, the content is complete
+   * @returns the chunks of such files, which are now doubtful and must not be sent; if there are none, the content is
+   * complete
    */
   async finish(sha1: string, looksForChanges: boolean): Promise<readonly number[]> {
     const staged = this.staged(sha1);
@@ -295,7 +308,8 @@ export class Storage {
     this.#learn(sha1, news);
     if (notCopied) for (const listener of this.#listeners) listener.applied?.(sha1, notCopied);
     if (news.states.size > 0) this.#wroteMs = this.#fileClock.now();
-    // Programs may change a file as soon as it is reported complete. Wait, so that their change gets a later time than our write.
+    // Programs may change a file as soon as it is reported complete. Wait, so that their change gets a later time than
+    // our write.
     const waitMs = this.#wroteMs + CLOCK_TICK_MS - this.#fileClock.now();
     if (waitMs > 0) await new Promise<void>((resolve) => this.#fileClock.after(waitMs, resolve));
     return changed;
@@ -312,7 +326,8 @@ export class Storage {
   }
 
   /**
-   * Locates cached bytes of the content that can be sent directly from their file. The descriptor is valid until the next call.
+   * Locates cached bytes of the content that can be sent directly from their file. The descriptor is valid until the
+   * next call.
    * @returns undefined if that is not possible; call `readCached` then
    */
   cachedRange(sha1: string, offset: number, length: number): FileRange | undefined {
@@ -322,8 +337,8 @@ export class Storage {
   }
 
   /**
-   * Fills `into`, in shared memory, with the content's bytes from `offset`. If a sealed file has changed, it hashes the pieces
-   * first, and fails with CHANGED or MISSING only if they are wrong.
+   * Fills `into`, in shared memory, with the content's bytes from `offset`. If a sealed file has changed, it hashes the
+   * pieces first, and fails with CHANGED or MISSING only if they are wrong.
    */
   async read(sha1: string, offset: number, into: Uint8Array): Promise<void> {
     const staged = this.staged(sha1);
@@ -365,7 +380,10 @@ export class Storage {
     ]);
   }
 
-  /** Returns the indexes of the files that a piece may share with others. Nobody reads those in between before it is there. */
+  /**
+   * Returns the indexes of the files that a piece may share with others. Nobody reads those in between before it is
+   * there.
+   */
   #outerFiles(sha1: string, piece: number): number[] {
     const layout = this.#layouts.get(sha1);
     if (!layout) return [];
@@ -390,7 +408,10 @@ export class Storage {
     this.#reopenForHashing(sha1);
   }
 
-  /** Makes later checks open the files again, because they may have been replaced. Those checks report a thread that has failed. */
+  /**
+   * Makes later checks open the files again, because they may have been replaced. Those checks report a thread that has
+   * failed.
+   */
   #reopenForHashing(sha1: string): void {
     this.#hashing.forgetFiles(sha1).catch(() => {});
   }
@@ -492,8 +513,12 @@ export class Storage {
         for (const listener of this.#listeners) listener.applied?.(wanted.sha1, notCopied);
         return have;
       },
-      onReleased: () => this.#stages.delete(stage),
+      onReleased: () => {
+        this.#stages.delete(stage);
+        this.#scope.logger.debug(`unlocked ${place.savedAs} in ${place.folder}: its update has ended`);
+      },
     });
+    this.#scope.logger.debug(`locked ${place.savedAs} in ${place.folder} for an update`);
     this.#stages.add(stage);
     return stage;
   }

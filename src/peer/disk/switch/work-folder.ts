@@ -33,7 +33,10 @@ const GIVEN_UP = 'given-up.json';
 
 /** With these errors, an entry was not as it had just been seen. */
 const SURPRISES: ReadonlySet<string> = new Set(['ENOENT', 'EEXIST', 'ENOTDIR', 'EISDIR', 'ENOTEMPTY']);
-/** The user may have changed it. Or the kernel still finds it under another spelling, which it does for a second with FUSE. */
+/**
+ * The user may have changed it. Or the kernel still finds it under another spelling, which it does for a second with
+ * FUSE.
+ */
 const PAUSES_MS = [0, 1_100];
 
 /** A switch whose files are in place. */
@@ -47,8 +50,9 @@ export interface Switched {
 }
 
 /**
- * The work folder of one place, and the switch from one version to the next. ../../store/stage/README.md describes the steps. If a method throws,
- * or the process dies in it, `recover` finishes the switch. The caller must keep other processes out.
+ * The work folder of one place, and the switch from one version to the next. ../../store/stage/README.md describes the
+ * steps. If a method throws, or the process dies in it, `recover` finishes the switch. The caller must keep other
+ * processes out.
  */
 export class WorkFolder {
   readonly path: string;
@@ -84,9 +88,12 @@ export class WorkFolder {
     return look(path) && (await readPrevious(path));
   }
 
-  /** Deletes the files of the previous version, unless they are the user's now. What the user has written there returns. */
+  /**
+   * Deletes the files of the previous version, unless they are the user's now. What the user has written there returns.
+   */
   async makeRoom(): Promise<void> {
-    const [previous, marks] = [await this.previous(), await this.#previousMarks()];
+    const previous = await this.previous();
+    const marks = await this.#previousMarks();
     const isAtomic = this.versions.shown !== undefined;
     // The version folder that a journal names is not shown yet.
     const mustStay = isAtomic ? this.hasJournal : previous?.at !== undefined;
@@ -223,7 +230,8 @@ export class WorkFolder {
 
   /** The folder is private, because the files may have been in one that is. */
   #reveal(retired: string, path: string): void {
-    const [there, live] = [look(retired), this.#live()];
+    const there = look(retired);
+    const live = this.#live();
     if (!there) return;
     if (there.isDirectory()) this.#kept.makeFolder(live, path, PRIVATE_FOLDER);
     moveEntry(retired, live.at(path));

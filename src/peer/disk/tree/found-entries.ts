@@ -4,7 +4,9 @@ import { MODE_BITS } from '../../base/manifest/manifest.ts';
 import { stateOf } from '../file-identity.ts';
 import type { FoundFile, FoundFolder } from './source.ts';
 
-/** File systems record times in steps: of up to 10 ms, or of up to 2 s if no time has a finer part (FAT, exFAT, HFS+). */
+/**
+ * File systems record times in steps: of up to 10 ms, or of up to 2 s if no time has a finer part (FAT, exFAT, HFS+).
+ */
 const FINE_STEP_NS = 10_000_000n;
 const COARSE_STEP_NS = 2_000_000_000n;
 const IS_WINDOWS = process.platform === 'win32';

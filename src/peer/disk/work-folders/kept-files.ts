@@ -22,7 +22,10 @@ export interface Conflict extends Omit<KeptFile, 'keptAs'> {
   readonly reserved?: ReadonlySet<string>;
 }
 
-/** Renames the user's entries in conflicts, and lists them in a file, so that a run that finishes a switch reports them too. */
+/**
+ * Renames the user's entries in conflicts, and lists them in a file, so that a run that finishes a switch reports them
+ * too.
+ */
 export class KeptFiles {
   readonly #list: string;
 
@@ -57,7 +60,8 @@ export class KeptFiles {
     const text = look(this.#list) ? readFileSync(this.#list, 'utf8') : '';
     const byName = new Map<string, KeptFile>();
     for (const [, why, from, to] of text.matchAll(/^(edited|added) (\S+) (\S+) \.$/gm)) {
-      const [path, keptAs] = [decodeURIComponent(from), decodeURIComponent(to)];
+      const path = decodeURIComponent(from);
+      const keptAs = decodeURIComponent(to);
       if (tree.look(keptAs)) byName.set(keptAs, { path, keptAs, why: why as KeptFile['why'] });
     }
     return [...byName.values()];

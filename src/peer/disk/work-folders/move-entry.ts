@@ -6,9 +6,9 @@ import { attributesOf, look, setAttributes, syncEntries, unlock } from './entrie
 import { asBytes, namesIn, raw } from './raw-names.ts';
 
 /**
- * Renames an entry. A folder that exists already gets the entries of the other one. So does a new folder if the system refuses to
- * rename it, as overlayfs does for those of a container's image. Only a file that goes to another disk is copied.
- * After an interruption, the same call finishes the move.
+ * Renames an entry. A folder that exists already gets the entries of the other one. So does a new folder if the system
+ * refuses to rename it, as overlayfs does for those of a container's image. Only a file that goes to another disk is
+ * copied. After an interruption, the same call finishes the move.
  */
 export function moveEntry(from: string | Buffer, to: string | Buffer): void {
   const stats = look(from)!;
@@ -22,7 +22,8 @@ export function moveEntry(from: string | Buffer, to: string | Buffer): void {
   }
   if (!merges) mkdirSync(to, { mode: 0o700 });
   unlock(from, stats);
-  const [source, target] = [asBytes(from), asBytes(to)];
+  const source = asBytes(from);
+  const target = asBytes(to);
   for (const name of namesIn(source)) moveEntry(raw(`${source}/${name}`), raw(`${target}/${name}`));
   rmdirSync(from);
   if (!merges) setAttributes(to, attributesOf(stats));

@@ -42,8 +42,8 @@ export interface WholeVersion {
 }
 
 /**
- * The versions of a place with `--atomic`. Its path is a link such as `.swarmkeeper-versions-lesson/3/lesson`, and a version is never
- * changed once it is shown. Versions share their unchanged files through hard links.
+ * The versions of a place with `--atomic`. Its path is a link such as `.swarmkeeper-versions-lesson/3/lesson`, and a
+ * version is never changed once it is shown. Versions share their unchanged files through hard links.
  */
 export class VersionFolders {
   readonly #place: Place;
@@ -134,7 +134,8 @@ export class VersionFolders {
 
   /** Switches the link. */
   show(number: number, kept: KeptFiles): void {
-    const [link, next] = [pathOfPlace(this.#place), join(this.#path, 'link')];
+    const link = pathOfPlace(this.#place);
+    const next = join(this.#path, 'link');
     removeFile(next);
     symlinkSync(this.targetOf(number), next);
     if (look(link) && this.shown === undefined)
@@ -151,13 +152,14 @@ export class VersionFolders {
   }
 
   /**
-   * Deletes the versions that are not shown. What the user has put there despite their modes moves beside the link, into a folder
-   * that is private, because it may have been in one that is.
+   * Deletes the versions that are not shown. What the user has put there despite their modes moves beside the link,
+   * into a folder that is private, because it may have been in one that is.
    * @param stays tells which ones keep the publisher's entries
    */
   dropOthers(kept: KeptFiles, stays: (number: number) => boolean): void {
     const { shown } = this;
-    const [beside, live] = [new RealTree(this.#place.folder), new RealTree(this.folderOf(shown ?? 0))];
+    const beside = new RealTree(this.#place.folder);
+    const live = new RealTree(this.folderOf(shown ?? 0));
     const yours = withEnding(this.#place.savedAs, ' (yours)', false);
     for (const number of this.#numbers().filter((each) => each !== shown)) {
       const rescue = ({ from, path, why, stats }: Stranger) => {

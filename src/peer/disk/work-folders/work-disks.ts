@@ -26,7 +26,10 @@ const DISKS = 'disks.json';
 /** There too: the mode and the path of the folder in which `create` was at work last. */
 const CREATING = 'creating';
 
-/** Returns the main work folder of a place. It lies beside the live folder if files can be renamed from there, and else inside. */
+/**
+ * Returns the main work folder of a place. It lies beside the live folder if files can be renamed from there, and else
+ * inside.
+ */
 function mainWorkFolder(place: Place): string {
   const { beside, inside } = workFoldersOf(place);
   const top = pathOfPlace(place);
@@ -46,7 +49,10 @@ export function requireRenamable(place: Place): void {
   throw new FileError('UNWRITABLE', path, message);
 }
 
-/** Creates a hidden folder if it is missing. What it holds moves files, so nobody else may have written there. @throws {FileError} */
+/**
+ * Creates a hidden folder if it is missing. What it holds moves files, so nobody else may have written there.
+ * @throws {FileError}
+ */
 export function openOwnFolder(folder: string, mode: number): void {
   const there = look(folder);
   if (!there) return void mkdirSync(folder, { mode });
@@ -106,8 +112,8 @@ export class WorkDisks {
   }
 
   /**
-   * Creates a staged entry. It is born in the folder where it will be, or else in the nearest one, and moves away immediately. So it
-   * inherits the group and the access list that it would get in a first download.
+   * Creates a staged entry. It is born in the folder where it will be, or else in the nearest one, and moves away
+   * immediately. So it inherits the group and the access list that it would get in a first download.
    * @param make creates an empty file or a link
    */
   create(path: string, name: string, make: (at: string) => void): void {
@@ -136,7 +142,8 @@ export class WorkDisks {
     if (!look(note)) return;
     const [, digits, folder] = (this.#creating === undefined && /^(\d+) (.*)$/s.exec(readFileSync(note, 'utf8'))) || [];
     if (folder !== undefined && this.#live.isFolder(folder)) {
-      const [at, mode] = [this.#live.at(folder), Number(digits)];
+      const at = this.#live.at(folder);
+      const mode = Number(digits);
       removeFile(join(at, hiddenName(this.#place, 'new')));
       if (folder !== '' && attributesOf(look(at)!).mode === (mode | OWNER_BITS)) setAttributes(at, { mode });
     }

@@ -77,8 +77,8 @@ export class JsonJobsError extends CodedError<'CORRUPT_FILE'> {
 }
 
 /**
- * Moves the jobs in the files of a folder into its database. The files go only when the rows are durable. An earlier release refuses
- * this database, so it never runs without them.
+ * Moves the jobs in the files of a folder into its database. The files go only when the rows are durable. An earlier
+ * release refuses this database, so it never runs without them.
  * @throws {JsonJobsError}; the system's error
  */
 export function importJobs(database: PeerDatabase, folder: string): void {

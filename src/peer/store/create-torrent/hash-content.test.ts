@@ -22,6 +22,7 @@ import { type ChunkColumns, chunkSizes, ZEROS } from '../../base/manifest/manife
 import { parseManifest } from '../../base/manifest/parse-manifest.ts';
 import { chunksOf, noise, prose } from '../../base/manifest/testing/test-data.ts';
 import { readMetainfo } from '../local-metainfo.ts';
+import { inProcessScope } from '../testing/in-process-machine.ts';
 import { type MakeTorrentOptions, makeTorrent } from './make-torrent.ts';
 import { PieceHasher } from './piece-hasher.ts';
 import { readSpan } from './read-span.ts';
@@ -43,7 +44,7 @@ function piecesOf(bytes: Buffer, pieceLength: number): Buffer {
 }
 
 async function made(path: string, options: MakeTorrentOptions = {}) {
-  const { metainfo, manifest } = await makeTorrent(path, options);
+  const { metainfo, manifest } = await makeTorrent(path, { scope: inProcessScope({ processors: 4 }), ...options });
   const { info } = readMetainfo(metainfo);
   return { info, manifest: parseManifest(manifest, info) };
 }
@@ -110,7 +111,9 @@ test('the chunks of a file do not depend on where the batches of the threads end
 test('an image of 16 GiB with little data is not read, and has three chunks', async (t) => {
   if (!hasBatchedCalls) return t.skip('this system cannot find holes');
   const path = join(temporaryFolder(), 'disk.img');
-  const [length, offset, data] = [16 * 1024 * MIB, 5_000_000_123, Buffer.alloc(100, 1)];
+  const length = 16 * 1024 * MIB;
+  const offset = 5_000_000_123;
+  const data = Buffer.alloc(100, 1);
   const fd = openSync(path, 'w');
   ftruncateSync(fd, length);
   writeSync(fd, data, 0, data.length, offset);

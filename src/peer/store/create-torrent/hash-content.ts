@@ -1,8 +1,9 @@
 // Computes the piece hashes and the chunks of a content on several threads, in batches of pieces.
 //
-// A batch that starts inside a file cannot know where the chunk before it ends, so it cuts as if one ended at its start. After a few
-// chunks, its cuts meet the true ones. The batches are joined in order, and only the seam up to that point is cut again. So the chunks
-// of a file do not depend on its position in the torrent, or on the number of threads.
+// A batch that starts inside a file cannot know where the chunk before it ends, so it cuts as if one ended at its
+// start. After a few chunks, its cuts meet the true ones. The batches are joined in order, and only the seam up to that
+// point is cut again. So the chunks of a file do not depend on its position in the torrent, or on the number of
+// threads.
 
 import { fileAt } from '../../../bittorrent/content-layout.ts';
 import { PIECE_HASH_BYTES } from '../../../bittorrent/metainfo.ts';

@@ -18,9 +18,13 @@ import { planTorrent } from './torrent-plan.ts';
 const PIECE = 1 << 18;
 const OLD = new Date('2020-01-01');
 
-/** A folder with the files a, b and c, whose ends lie within pieces. The clock is a minute ahead, so they are not recent. */
+/**
+ * A folder with the files a, b and c, whose ends lie within pieces. The clock is a minute ahead, so they are not
+ * recent.
+ */
 function stage(t: TestContext) {
-  const [path, records] = [join(temporaryFolder(), 'shared'), join(temporaryFolder(), 'hashes')];
+  const path = join(temporaryFolder(), 'shared');
+  const records = join(temporaryFolder(), 'hashes');
   mkdirSync(path);
   const write = (name: string, length = 2.25 * PIECE) => {
     writeFileSync(join(path, name), randomBytes(length));
@@ -31,7 +35,10 @@ function stage(t: TestContext) {
   clock.epochMs += 60_000;
   const scope = inProcessScope({ clock });
   t.after(() => scope.close());
-  /** Creates the torrent as a new process would, and returns it with the pieces that were remembered and the files that were not. */
+  /**
+   * Creates the torrent as a new process would, and returns it with the pieces that were remembered and the files that
+   * were not.
+   */
   const share = async (options: MakeTorrentOptions = {}) => {
     const memory = new HashMemory(records, scope);
     let reads = false;

@@ -1,5 +1,6 @@
-// Remembers the last torrent of each shared path, so that sharing it again reads only what has changed or moved. As for a restarted
-// peer, a file counts as unchanged while its state is the one that was recorded before it was hashed (`FileState`).
+// Remembers the last torrent of each shared path, so that sharing it again reads only what has changed or moved. As for
+// a restarted peer, a file counts as unchanged while its state is the one that was recorded before it was hashed
+// (`FileState`).
 
 import { hash } from 'node:crypto';
 import { readdir, readFile, rm, stat, utimes } from 'node:fs/promises';
@@ -9,13 +10,12 @@ import { DefaultSerializer, deserialize } from 'node:v8';
 import { padFile } from '../../../bittorrent/metainfo-create.ts';
 import { indexesIn } from '../../../bittorrent/next-layout.ts';
 import type { Timer } from '../../../runtime/clock.ts';
-import type { Logger } from '../../../runtime/logger.ts';
 import { machineOf } from '../../../runtime/machine.ts';
 import { makeFolder } from '../../../runtime/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
 import { Queue } from '../../../runtime/queue.ts';
 import { replaceFile } from '../../../runtime/replace-file.ts';
-import { Scope } from '../../../runtime/scope.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { filesOf, type Hashed, isSmall, unpack } from './torrent-plan.ts';
 
 /** The folder in the folder of the user's peers. All of them use it. */
@@ -39,8 +39,9 @@ interface HashRecord extends Omit<Hashed, 'batches' | 'entries' | 'files'> {
 }
 
 /**
- * One record for each shared path, and a second one if it is watched: other shares of the path must not change the order of its versions.
- * A record that is missing, damaged or unwritable costs the time to hash again, and a watcher may publish the same files once more.
+ * One record for each shared path, and a second one if it is watched: other shares of the path must not change the
+ * order of its versions. A record that is missing, damaged or unwritable costs the time to hash again, and a watcher
+ * may publish the same files once more.
  */
 export class HashMemory {
   readonly #folder: string;
@@ -51,9 +52,9 @@ export class HashMemory {
   readonly #writes = new Queue();
   #hasForgottenUnused = false;
 
-  constructor(folder: string, scope: Scope | Logger) {
+  constructor(folder: string, scope: Scope) {
     this.#folder = folder;
-    this.#scope = scope instanceof Scope ? scope : Scope.root({ logger: scope });
+    this.#scope = scope;
     this.#scope.defer(() => this.#writes.drained());
   }
 
@@ -139,7 +140,10 @@ export class HashMemory {
   }
 }
 
-/** Returns the bytes of the files that have changed; Infinity unless the earlier record still leads to the same order of the files. */
+/**
+ * Returns the bytes of the files that have changed; Infinity unless the earlier record still leads to the same order of
+ * the files.
+ */
 function changedBytes({ entries, pieceLength }: Hashed, earlier: Hashed | undefined): number {
   if (earlier?.pieceLength !== pieceLength || earlier.entries.length !== entries.length) return Infinity;
   return entries.reduce((bytes, entry, index) => {

@@ -1,4 +1,5 @@
-// What a hashing thread does for a new torrent. Each call brings the few files that it needs, so a thread never holds the whole list.
+// What a hashing thread does for a new torrent. Each call brings the few files that it needs, so a thread never holds
+// the whole list.
 
 import { fstatSync } from 'node:fs';
 import { loadNative } from '../../../net/platform.ts';

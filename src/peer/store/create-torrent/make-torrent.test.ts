@@ -66,7 +66,8 @@ describe('A torrent created from files', () => {
     writeFileSync(join(path, 'b', '_____padding_file_0'), new Uint8Array(5));
     const { mock } = t.mock.method(KNOWN_LISTS, 'addPlanned');
     const { metainfo } = await makeTorrent(path);
-    const [planned, { files }] = [new Set(mock.calls[0].arguments[0]), readMetainfo(metainfo).info];
+    const planned = new Set(mock.calls[0].arguments[0]);
+    const { files } = readMetainfo(metainfo).info;
     assert.deepEqual(files, parseMetainfo(metainfo, sha1, POSIX_PATHS).info.files);
     assert.deepEqual(
       files.filter((file) => !planned.has(file)).map(({ kind }) => kind),
@@ -109,7 +110,9 @@ describe('A torrent created from files', () => {
     const path = folderOf();
     const deep = Array<string>(8).fill('d'.repeat(250)).join('/');
     const longest = `${deep}/`.padEnd(MAX_PATH_BYTES - 'shared/'.length, 'a');
-    const [file, folder, link] = [`${longest}a`, `${deep}/${'b'.repeat(100)}`, `${deep}/${'c'.repeat(100)}`];
+    const file = `${longest}a`;
+    const folder = `${deep}/${'b'.repeat(100)}`;
+    const link = `${deep}/${'c'.repeat(100)}`;
     // The target fits a link only until it has to climb out of its folder.
     const far = `${'e/'.repeat(60)}far`;
     const target = `${path}/`.padEnd(4_090, `${'x'.repeat(250)}/`);

@@ -52,7 +52,8 @@ export interface MadeTorrent extends Pick<Source, 'folder' | 'leftOut' | 'follow
 
 /**
  * Creates the torrent and the manifest of a file or folder, and hashes it on several threads.
- * @throws {SourceError} {@link TorrentPathError} {@link ContentLayoutError} {@link StoreError} if the torrent cannot be created
+ * @throws {SourceError} {@link TorrentPathError} {@link ContentLayoutError} {@link StoreError} if the torrent cannot be
+ * created
  *   or a file cannot be read; CHANGED if a file was resized, added or deleted meanwhile
  */
 export async function makeTorrent(path: string, options: MakeTorrentOptions = {}): Promise<MadeTorrent> {
@@ -100,7 +101,10 @@ async function make(path: string, options: MakeTorrentOptions, mayPad = true): P
   return { metainfo, manifest, manifestHash: manifestHash(manifest), folder, states, skipped, leftOut, follows };
 }
 
-/** The garbage of the hashing threads ends with them, and the next steps need the memory. glibc would keep it for new threads. */
+/**
+ * The garbage of the hashing threads ends with them, and the next steps need the memory. glibc would keep it for new
+ * threads.
+ */
 async function makeRoom(scope: Scope): Promise<void> {
   await poolOf(scope).endIdleThreads();
   (await loadNative(() => import('../../../net/linux/libc.ts')))?.releaseFreedMemory();

@@ -33,7 +33,8 @@ describe('The scan of a folder', () => {
     const source = await findSource(path);
     assert.deepEqual(namesOf(source), files);
     assert.deepEqual(pathsOf(source.folders), ['', 'a', 'a.b', 'a/b.c', 'empty', 'empty/inside']);
-    const [file, folder] = [[...filesIn(source.files)][4], source.folders[4]];
+    const file = [...filesIn(source.files)][4];
+    const folder = source.folders[4];
     assert.deepEqual([file.mode, file.executable, file.mtimeUs], [0o750, true, 1_000_250_000]);
     assert.deepEqual([folder.mode, folder.mtimeUs, source.follows], [0o700, 1_000_250_000, undefined]);
   });
@@ -268,7 +269,8 @@ describe('Patterns', () => {
 
   it('of the command line may be absolute paths that lead to the folder through links', async () => {
     const path = app('answers/x', 'sub/answers/x', '../../home -> data', '../latest -> app');
-    const [latest, home] = [join(path, '../latest'), join(path, '../../home')];
+    const latest = join(path, '../latest');
+    const home = join(path, '../../home');
     assert.deepEqual(await shared(path, { exclude: [`${home}/app/answers`] }), ['sub/answers/x']);
     assert.deepEqual(await shared(latest, { exclude: [`${path}/answers/`] }), ['sub/answers/x']);
     assert.deepEqual(await shared(path, { exclude: ['x', `!${latest}/sub/*/x`] }), ['sub/answers/x']);
@@ -290,7 +292,8 @@ describe('Patterns', () => {
 
   it('that were appended in another encoding are an error', async () => {
     const path = app('a', 'bb', 'c');
-    const [narrow, wide] = [Buffer.from('bb\r\n'), Buffer.from('\ufeffa\r\n', 'utf16le')];
+    const narrow = Buffer.from('bb\r\n');
+    const wide = Buffer.from('\ufeffa\r\n', 'utf16le');
     for (const parts of [
       [narrow, wide.subarray(2)],
       [wide, narrow],

@@ -79,8 +79,8 @@ export async function findSource(path: string, options: ScanOptions = {}, earlie
 export async function findAgain(
   source: Source,
   paths: ReadonlySet<string>,
-  signal?: AbortSignal,
-  scope = Scope.root(),
+  signal: AbortSignal | undefined,
+  scope: Scope,
 ): Promise<Source | undefined> {
   const textOf = ({ path }: Pick<FoundFile, 'path'>) => path.join('/');
   const folders = new Map(source.folders.map((folder) => [textOf(folder), folder]));
@@ -106,8 +106,8 @@ export async function findAgain(
 }
 
 /**
- * Returns whether a source still has the files that were found. If no folder has changed, it looks only at the empty files: the store
- * compares the states of the others before it shares them.
+ * Returns whether a source still has the files that were found. If no folder has changed, it looks only at the empty
+ * files: the store compares the states of the others before it shares them.
  * @throws {SourceError}
  */
 export async function isStillAsFound(
@@ -123,7 +123,10 @@ export async function isStillAsFound(
   return now.count === files.count && filesIn(now).every((file) => isLaidOutAlike(file, before.next().value!));
 }
 
-/** Compares the properties that are in the torrent. Other changes, such as of its time, need not affect the bytes of a file. */
+/**
+ * Compares the properties that are in the torrent. Other changes, such as of its time, need not affect the bytes of a
+ * file.
+ */
 function isLaidOutAlike(one: FoundFile, other: FoundFile): boolean {
   const isSamePath = one.path.length === other.path.length && one.path.every((name, at) => name === other.path[at]);
   return isSamePath && one.length === other.length && one.executable === other.executable;

@@ -6,13 +6,18 @@ import type { FileState } from '../../disk/file-layer.ts';
 import { StoreError } from '../threads/storage-messages.ts';
 import { changeError, type FileStates } from './sealed-files.ts';
 
-/** A wrong file may be a copy that is still being restored. Once it has not changed for this long, it is hashed again. */
+/**
+ * A wrong file may be a copy that is still being restored. Once it has not changed for this long, it is hashed again.
+ */
 export const REST_MS = 2_000;
 /** A wrong file that is still being written after this time is given up. */
 export const LONGEST_RESTORE_MS = 5 * 60 * 1_000;
 /** Number of changes without pauses between checks. Each further one doubles the pauses, relative to the checks. */
 export const FREE_CHANGES = 3;
-/** The longest pause, as a multiple of the check. So a program that constantly touches a file costs at most 1/32 of a thread. */
+/**
+ * The longest pause, as a multiple of the check. So a program that constantly touches a file costs at most 1/32 of a
+ * thread.
+ */
 export const LONGEST_PAUSE = 31;
 /** After this long without a change, checks need no pauses again. */
 export const QUIET_MS = 10 * 60 * 1_000;
@@ -37,8 +42,8 @@ export interface ChangedFilesOptions {
 
 /**
  * Files of a content that changed while they were shared. Often only their times changed, because of `touch`, a backup
- * program or a restored copy. So their pieces are hashed again before they are sent, first those that an upload is waiting for.
- * If a piece stays wrong, the files are given up.
+ * program or a restored copy. So their pieces are hashed again before they are sent, first those that an upload is
+ * waiting for. If a piece stays wrong, the files are given up.
  */
 export class ChangedFiles {
   readonly #options: ChangedFilesOptions;
@@ -72,7 +77,10 @@ export class ChangedFiles {
     return this.#unproven.count > 0 && this.#unprovenOf(offset, length).length > 0;
   }
 
-  /** Waits until these bytes may be sent, or until `close`. @throws {StoreError} CHANGED or MISSING if they are wrong */
+  /**
+   * Waits until these bytes may be sent, or until `close`.
+   * @throws {StoreError} CHANGED or MISSING if they are wrong
+   */
   async prove(offset: number, length: number): Promise<void> {
     try {
       for (;;) {
@@ -85,7 +93,10 @@ export class ChangedFiles {
     }
   }
 
-  /** Checks for changes after these bytes could not be read. @returns whether their files changed since the last check */
+  /**
+   * Checks for changes after these bytes could not be read.
+   * @returns whether their files changed since the last check
+   */
   look(offset: number, length: number): Promise<boolean> {
     return this.#lookQueue.run(() => this.#look(offset, length));
   }
@@ -107,6 +118,9 @@ export class ChangedFiles {
       this.#states.set(index, state);
       for (const piece of piecesOf(layout, index)) if (has(piece)) this.#unproven.add(piece);
     }
+    this.#scope.logger.debug(
+      `${changed.size} files of ${layout.name} have changed, and are hashed before they are sent`,
+    );
     this.#looks++;
     this.#failure = undefined;
     // A file that is being restored changes constantly until it is complete. Do not count that.
@@ -165,7 +179,8 @@ export class ChangedFiles {
   async #check(pieces: readonly number[]): Promise<number> {
     const { has, check } = this.#options;
     const { now } = this.#scope.clock;
-    const [looks, startedMs] = [this.#looks, now()];
+    const looks = this.#looks;
+    const startedMs = now();
     const areRight = await Promise.all(pieces.map((piece) => !has(piece) || check(piece)));
     const spentMs = now() - startedMs;
     // The files changed meanwhile, so the hashed bytes may be from before or after the change.
@@ -177,7 +192,10 @@ export class ChangedFiles {
     throw this.#failure;
   }
 
-  /** Waits until no program writes to the files of a wrong piece. @returns whether they changed, so that it may be correct now */
+  /**
+   * Waits until no program writes to the files of a wrong piece.
+   * @returns whether they changed, so that it may be correct now
+   */
   async #comesToRest(piece: number): Promise<boolean> {
     const { layout } = this.#options;
     const { now } = this.#scope.clock;

@@ -8,7 +8,10 @@ export const LOOK_MS = 100;
 /** States of some files of a content, by index; undefined if a file is missing. */
 export type FileStates = ReadonlyMap<number, FileState | undefined>;
 
-/** The state in which a file may be read, or `writing` while this peer writes to it. The writer then looks for changes itself. */
+/**
+ * The state in which a file may be read, or `writing` while this peer writes to it. The writer then looks for changes
+ * itself.
+ */
 export type Seal = FileState | undefined | 'writing';
 
 type Layer = Pick<FileLayer, 'stat' | 'open' | 'read' | 'readOnce' | 'close'>;
@@ -26,8 +29,9 @@ interface Sealed {
 }
 
 /**
- * The files of a content, read for uploads. Each is sealed in the state in which this peer last verified or wrote it. A file that
- * changes or disappears after that is no longer sent: it may contain the user's private data, and other peers would ban us.
+ * The files of a content, read for uploads. Each is sealed in the state in which this peer last verified or wrote it. A
+ * file that changes or disappears after that is no longer sent: it may contain the user's private data, and other peers
+ * would ban us.
  */
 export class SealedFiles {
   /** All files, in the torrent's order. */

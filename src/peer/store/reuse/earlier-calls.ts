@@ -15,7 +15,10 @@ interface Reader {
 export function earlierCalls(scope: Scope) {
   const readers = new Map<number, Reader>();
   return {
-    /** Searches a version, and keeps it for `read` if it has anything. @param version its index in the download's list */
+    /**
+     * Searches a version, and keeps it for `read` if it has anything.
+     * @param version its index in the download's list
+     */
     async search(download: number, version: number, stored: StoredVersion, sought: Sought): Promise<Findings> {
       const reader: Reader = readers.get(download) ?? { versions: new Map(), scope: scope.child() };
       readers.set(download, reader);

@@ -20,8 +20,8 @@ const STEP_BYTES = 4 * 1024 * 1024;
 type Visit = (hash: bigint, length: number, offset: number) => void;
 
 /**
- * The files of an earlier version. Only those that its torrent lists are read, and none is written. They may have been edited or
- * deleted, so the caller must verify all bytes.
+ * The files of an earlier version. Only those that its torrent lists are read, and none is written. They may have been
+ * edited or deleted, so the caller must verify all bytes.
  */
 export class EarlierFiles {
   readonly #info: TorrentInfo;
@@ -43,7 +43,8 @@ export class EarlierFiles {
 
   /** @param manifest of this version. Without one that fits, the files are chunked now */
   async search(sought: Sought, manifest: Uint8Array | undefined): Promise<Findings> {
-    // The peers of the new content learn which of its bytes we have. Chunks would let them test a guess for each small file.
+    // The peers of the new content learn which of its bytes we have. Chunks would let them test a guess for each small
+    // file.
     const own = audienceOf(this.#info);
     const givesChunks = own === 'public' || (own === sought.audience && sought.isSuccessor);
     const givesPieces = givesChunks || (own === 'private' && sought.audience === 'private');
@@ -100,7 +101,8 @@ export class EarlierFiles {
     const sizes = chunkSizes(chunkScale);
     const chunker = await import('../../base/manifest/chunker.ts');
     const window = new Uint8Array(STEP_BYTES + sizes.max + sizes.min);
-    let [bytes, nextStep] = [0, STEP_BYTES];
+    let bytes = 0;
+    let nextStep = STEP_BYTES;
     for (const file of this.#info.files) {
       if (file.kind !== 'file') continue;
       for (const read of this.#chunkFile(file, window, sizes, chunker, visit)) {

@@ -1,5 +1,5 @@
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
-import { Scope } from '../../../runtime/scope.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { inTurns } from '../../../runtime/steps.ts';
 import { moving } from '../../../runtime/thread-messages.ts';
 import { sharedPathOf } from '../../base/manifest/manifest.ts';
@@ -10,7 +10,10 @@ import { audienceOf, NOT_FOUND } from './earlier-messages.ts';
 import { type EarlierPart, type Recipes, STAGED } from './recipes.ts';
 import type { ChunkIndex } from './stored-index.ts';
 
-/** An older version than the newest is searched only while this much is still missing: a long list of files takes time to parse. */
+/**
+ * An older version than the newest is searched only while this much is still missing: a long list of files takes time
+ * to parse.
+ */
 const WORTH_SEARCHING_BYTES = 1024 * 1024;
 /** Without a manifest, at most this many times the size of the new content is chunked, or LEAST_CHUNKED_BYTES. */
 const MOST_CHUNKED_COPIES = 4;
@@ -18,7 +21,7 @@ const LEAST_CHUNKED_BYTES = 256 * 1024 * 1024;
 
 export interface EarlierVersionsOptions {
   /** Of the download. Closing it has the effect of `forget`, and later searches find nothing. */
-  readonly scope?: Scope;
+  readonly scope: Scope;
   /** Their sha1s, newest first. */
   readonly sha1s: readonly string[];
   /** See `Sought`. */
@@ -38,22 +41,20 @@ interface Reader {
 /** The earlier versions of one download, as the network thread sees them. Its methods throw `StoreError`. */
 export class EarlierVersions {
   readonly #options: EarlierVersionsOptions;
-  readonly #scope: Scope;
   /** Owns the searches and the reader since the last `forget`. */
   #searches: Scope | undefined;
   #reader: Reader | undefined;
 
   constructor(options: EarlierVersionsOptions) {
     this.#options = options;
-    this.#scope = options.scope ?? Scope.root();
     // It loads while we wait for the manifest.
-    expectWork(this.#scope, 'earlier');
+    expectWork(options.scope, 'earlier');
   }
 
   /** Tells `recipes` what the versions have of a content. @param index undefined if the content has no manifest */
   async search(info: TorrentInfo, index: ChunkIndex | undefined, recipes: Recipes): Promise<void> {
     const { sha1s, isSuccessor, load, staged } = this.#options;
-    this.#searches ??= this.#scope.child();
+    this.#searches ??= this.#options.scope.child();
     const scope = this.#searches;
     if (staged && (await staged.isStaged())) recipes.gaps = await staged.call('gaps');
     for (const [version, sha1] of sha1s.entries()) {
@@ -112,7 +113,9 @@ function newReader(scope: Scope): Reader {
   return reader;
 }
 
-/** Returns the indexes of the files whose chunks, if they have any, may not tell which of their pieces are unchanged. */
+/**
+ * Returns the indexes of the files whose chunks, if they have any, may not tell which of their pieces are unchanged.
+ */
 function filesToGuess({ files, pieceLength }: TorrentInfo, index: ChunkIndex | undefined): number[] {
   const first = index?.chunks.first;
   return [...files.keys()].filter((index) => {

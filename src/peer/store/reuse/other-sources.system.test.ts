@@ -7,6 +7,7 @@ import { EXTENDED_HANDSHAKE, encodeExtendedHandshake } from '../../../bittorrent
 import { SENT_SECRET_BYTES } from '../../../bittorrent/metainfo.ts';
 import { encodeMetainfo } from '../../../bittorrent/metainfo-create.ts';
 import { BLOCK_BYTES, type Block, encodeExtended } from '../../../bittorrent/peer-wire.ts';
+import { SYSTEM_CLOCK } from '../../../runtime/clock.ts';
 import { encodeManifest } from '../../base/manifest/encode-manifest.ts';
 import { chunkSizes, ZEROS } from '../../base/manifest/manifest.ts';
 import { parseManifest } from '../../base/manifest/parse-manifest.ts';
@@ -19,6 +20,7 @@ import { LONELY_MS } from '../../swarm/piece-filler.ts';
 import { hello } from '../../swarm/testing/test-download.ts';
 import { TestPeer } from '../../swarm/testing/test-peer.ts';
 import { sendRange, serve } from '../../swarm/web/testing/test-web-seed.ts';
+import { inProcessScope } from '../testing/in-process-machine.ts';
 import {
   assertCopy,
   assertCounts,
@@ -92,14 +94,15 @@ describe('A later version', () => {
   });
 
   it('needs no peer if the earlier one has all its files, but first gives peers time to bring its manifest', async (t) => {
-    const receiver = await peer(t);
+    const clock = { ...SYSTEM_CLOCK };
+    const receiver = await peer(t, { scope: inProcessScope({ clock }) });
     const { publisher, get } = await publish(t, undefined, first);
     await get(receiver);
     const version = await publish(t, publisher, { video });
-    const timers = t.mock.method(globalThis, 'setTimeout');
+    const timers = t.mock.method(clock, 'after');
     const download = await version.begin(receiver, { peers: [], manifest: undefined });
     await reached(download, 'downloading');
-    timers.mock.calls.findLast(({ arguments: [, ms] }) => ms === LONELY_MS)!.arguments[0]!();
+    timers.mock.calls.findLast(({ arguments: [ms] }) => ms === LONELY_MS)!.arguments[1]();
     await reached(download, 'seeding');
     assertCopy(receiver, download, version.files);
     assertCounts(download, 0);
@@ -168,7 +171,8 @@ describe('A stranger', () => {
 
   it('learns nothing about contents of other names, private versions, or files that the user added', async (t) => {
     const receiver = await peer(t);
-    const [secret, added] = [noise(100_000, 13), noise(100_000, 14)];
+    const secret = noise(100_000, 13);
+    const added = noise(100_000, 14);
     const { publisher, get } = await publish(t, undefined, { video }, { name: 'other' });
     await get(receiver);
     await (await publish(t, publisher, { secret }, { name: 'hidden', isPrivate: true })).get(receiver);

@@ -31,7 +31,10 @@ interface OpenedUpdate {
   readonly doubtful: Uint8Array;
 }
 
-/** A place that only this process updates, and the update that is under way there. It is the side of a `Stage` that waits for the disk. */
+/**
+ * A place that only this process updates, and the update that is under way there. It is the side of a `Stage` that
+ * waits for the disk.
+ */
 export class LockedPlace {
   readonly #place: Place;
   readonly #calls: UpdateCalls;
@@ -39,7 +42,9 @@ export class LockedPlace {
   readonly #work: WorkFolder;
   readonly #lock: { release(): void };
   #update: StagedUpdate | undefined;
-  /** True from the beginning of a switch until it is over or undone. The staged files may be in the live folder then. */
+  /**
+   * True from the beginning of a switch until it is over or undone. The staged files may be in the live folder then.
+   */
   #isSwitching = true;
 
   /** @throws {UpdateError} IN_USE, BAD_WORK_FOLDER */
@@ -80,7 +85,8 @@ export class LockedPlace {
 
   /** Verifies a piece, and takes it if it is right. */
   async put(piece: number, sent: SentBytes): Promise<boolean> {
-    const [update, bytes] = [this.#staged, receivedBytes(sent)];
+    const update = this.#staged;
+    const bytes = receivedBytes(sent);
     if (!hasHash(bytes, hashOfPiece(update.next.info, piece))) return false;
     await this.#withRoom(() => (update === this.#staged ? update.files.put(piece, bytes) : undefined));
     return true;

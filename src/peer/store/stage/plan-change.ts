@@ -20,7 +20,7 @@ import type { StagedTree } from './staged-links.ts';
  * - `partial`: there too, but it is unwanted, and keeps a temporary name.
  * - undefined: nowhere. If the user has edited it, the edit stays.
  */
-export type Whereabouts = 'live' | 'staged' | 'partial' | undefined;
+export type FileLocation = 'live' | 'staged' | 'partial' | undefined;
 
 export interface PlanOptions {
   readonly live: LiveFiles;
@@ -52,24 +52,24 @@ export class ChangePlan {
     ({ folders: this.#oldFolders, links: this.#oldLinks } = options.old.tree);
   }
 
-  /** @param whereabouts by file index @param left indexes of the files whose edits stay */
+  /** @param locations by file index @param left indexes of the files whose edits stay */
   change(
-    whereabouts: readonly Whereabouts[],
+    locations: readonly FileLocation[],
     { folders: wanted, links }: StagedTree,
     left: ReadonlySet<number>,
   ): Change {
     const { live, old, next } = this.#options;
-    this.#moving = this.#moves(whereabouts);
+    this.#moving = this.#moves(locations);
     const arriving: Arrival[] = [];
     const files: TouchedFile[] = [];
     /** The files and links of the next version. */
     const claimed = new Set(links.keys());
     for (const index of next.indexes) {
-      if (whereabouts[index] === undefined) continue;
-      const path = whereabouts[index] === 'partial' ? next.partPath(index) : next.paths[index];
+      if (locations[index] === undefined) continue;
+      const path = locations[index] === 'partial' ? next.partPath(index) : next.paths[index];
       claimed.add(path);
-      if (whereabouts[index] === 'live') files.push(...this.#retouched(index));
-      if (whereabouts[index] === 'live' && this.#options.files.originOf(index) === path) continue;
+      if (locations[index] === 'live') files.push(...this.#retouched(index));
+      if (locations[index] === 'live' && this.#options.files.originOf(index) === path) continue;
       arriving.push({ ...this.#displaced(path), staged: this.#options.files.nameOf(index) });
     }
     for (const [path, staged] of links) if (staged !== undefined) arriving.push({ ...this.#displaced(path), staged });
@@ -93,13 +93,13 @@ export class ChangePlan {
 
   /** Returns all entries of the next version, for a folder of its own. @param stagedPath see `WorkDisks` */
   whole(
-    whereabouts: readonly Whereabouts[],
+    locations: readonly FileLocation[],
     tree: StagedTree,
     stagedPath: (path: string, name: string) => string,
   ): WholeVersion {
     const { live, next, files } = this.#options;
     const whereIs = (index: number) =>
-      whereabouts[index] === 'live' ? live.at(files.originOf(index)) : files.pathOf(index);
+      locations[index] === 'live' ? live.at(files.originOf(index)) : files.pathOf(index);
     const entries = [
       ...next.indexes.map((index) => [next.paths[index], whereIs(index)] as const),
       ...[...tree.links].map(([path, name]) => [path, name ? stagedPath(path, name) : live.at(path)] as const),
@@ -108,11 +108,15 @@ export class ChangePlan {
     return { entries, folders: paths.map((path) => newFolder(path, tree.folders.get(path))) };
   }
 
-  /** Returns whether a file that has the right bytes must be replaced anyway: a new mode or time would reach its other names. */
+  /**
+   * Returns whether a file that has the right bytes must be replaced anyway: a new mode or time would reach its other
+   * names.
+   */
   needsCopy(index: number): boolean {
     const { live, old, next, files, isAtomic } = this.#options;
     const origin = files.originOf(index);
-    const [seen, oldIndex] = [live.seen(origin)!, old.indexOf(origin)];
+    const seen = live.seen(origin)!;
+    const oldIndex = old.indexOf(origin);
     // A part has neither its final mode nor a place in the previous version.
     if (oldIndex === undefined && origin !== next.paths[index]) return true;
     // Versions share only the publisher's files.
@@ -138,12 +142,12 @@ export class ChangePlan {
     return oldIndex !== undefined && old.hasMade(oldIndex);
   }
 
-  #moves(whereabouts: readonly Whereabouts[]): Map<string, Displaced> {
+  #moves(locations: readonly FileLocation[]): Map<string, Displaced> {
     const { live, next, files } = this.#options;
     const moves = new Map<string, Displaced>();
     for (const index of next.indexes) {
       const path = files.originOf(index);
-      if (whereabouts[index] !== 'live' || path === next.paths[index]) continue;
+      if (locations[index] !== 'live' || path === next.paths[index]) continue;
       moves.set(path, { path, mark: live.seen(path)!.mark, why: 'edited', becomes: files.nameOf(index) });
     }
     return moves;
@@ -151,7 +155,8 @@ export class ChangePlan {
 
   #displaced(path: string): Displaced {
     const { live, old, leavesEdits } = this.#options;
-    const [index, link] = [old.indexOf(path), this.#oldLinks.get(path)];
+    const index = old.indexOf(path);
+    const link = this.#oldLinks.get(path);
     if (link) return { path, mark: linkMark(link.target), why: 'edited' };
     // The last look may be seconds old, and a mark does not show an edit that keeps the length and the time.
     const seen = index === undefined || this.#moving.has(path) ? undefined : live.lookAgain(path);
@@ -189,16 +194,19 @@ export class ChangePlan {
   /** Only what the publisher has changed is set, so that a mode that the user has chosen stays. */
   #retouched(index: number): TouchedFile[] {
     const { live, old, next, files } = this.#options;
-    const [path, origin] = [next.paths[index], files.originOf(index)];
+    const path = next.paths[index];
+    const origin = files.originOf(index);
     if (old.isBrought(origin)) return [];
     const oldIndex = old.indexOf(origin)!;
-    const [before, after] = [old.record.isApplied ? old.manifest : undefined, next.manifest];
+    const before = old.record.isApplied ? old.manifest : undefined;
+    const after = next.manifest;
     const hasOtherMode = after
       ? before?.modes[oldIndex] !== after.modes[index]
       : old.info.files[oldIndex].executable !== next.info.files[index].executable;
     const hasOtherTime = after !== undefined && before?.mtimesUs[oldIndex] !== after.mtimesUs[index];
     if (!hasOtherMode && !hasOtherTime) return [];
-    const [seen, wanted] = [live.seen(origin)!, this.attributesOf(index)];
+    const seen = live.seen(origin)!;
+    const wanted = this.attributesOf(index);
     const mode = hasOtherMode && seen.mode !== wanted.mode ? wanted.mode : undefined;
     const mtimeUs = hasOtherTime && seen.mtimeUs !== wanted.mtimeUs ? wanted.mtimeUs : undefined;
     return mode === undefined && mtimeUs === undefined ? [] : [{ path, mark: seen.mark, mode, mtimeUs }];
@@ -215,7 +223,8 @@ export class ChangePlan {
 
   #folder(path: string, after: ManifestFolder | undefined, isOwnFolder: boolean): Touched {
     const { live, old } = this.#options;
-    const [seen, before] = [live.seen(path), this.#oldFolders.get(path)];
+    const seen = live.seen(path);
+    const before = this.#oldFolders.get(path);
     const allowed = (mode: number) => (mode & MODE_BITS & ~this.#umask) | OWNER_ENTERS;
     if (seen?.kind !== 'folder') return newFolder(path, after);
     if (!after || !isOwnFolder) return { path, mode: seen.mode };

@@ -12,7 +12,10 @@ import type { UpdateCalls } from './staged-update.ts';
 
 // What a thread of the pool does to stage new versions and switch them in.
 
-/** Turns a function into a call. Errors of the system get what they mean for the user; the others have their messages already. */
+/**
+ * Turns a function into a call. Errors of the system get what they mean for the user; the others have their messages
+ * already.
+ */
 function explained<Values extends unknown[], Result>(act: (place: Place, ...values: Values) => Result) {
   return async (place: Place, ...values: Values): Promise<Awaited<Result>> => {
     try {

@@ -34,7 +34,10 @@ export interface NextVersion extends UpdateStyle {
   readonly lacksManifest: () => boolean;
   /** Called when its files are in place, and it is an ordinary content. */
   readonly onSwitched: (handOver: HandOver) => void;
-  /** Called if the stage ends before that. It must close the download, which would take refused calls for a fault of the disk. */
+  /**
+   * Called if the stage ends before that. It must close the download, which would take refused calls for a fault of the
+   * disk.
+   */
   readonly onEnded: () => void;
 }
 
@@ -57,8 +60,9 @@ export interface StageOptions {
 type Switch = () => Promise<HandOver | { readonly lost: number[] }>;
 
 /**
- * A place whose work folder this process has locked, and the content that is staged there. The pieces of that content go to the work
- * folder, while `peer.db` knows only the version that it replaces. `finish` switches it in. Its download notices nothing of that.
+ * A place whose work folder this process has locked, and the content that is staged there. The pieces of that content
+ * go to the work folder, while `peer.db` knows only the version that it replaces. `finish` switches it in. Its download
+ * notices nothing of that.
  */
 export class Stage {
   /** The mount point around the place, if any. */
@@ -115,7 +119,10 @@ export class Stage {
     this.#isEnded = true;
   }
 
-  /** Unlocks the work folder, and deletes it if it is empty. @returns true if it has a switch for `recover`; nothing is dropped then */
+  /**
+   * Unlocks the work folder, and deletes it if it is empty.
+   * @returns true if it has a switch for `recover`; nothing is dropped then
+   */
   async release(drops: Dropped): Promise<boolean> {
     await this.end();
     const { thread, place, onReleased } = this.#options;
@@ -243,15 +250,21 @@ export class Stage {
 
   /** @returns the pieces that the store does not trust, because their files have changed in the last moment */
   async #handOver(handOver: HandOver): Promise<number[]> {
-    const [{ onSwitched }, wanted] = [this.#next!, this.#wanted!];
+    const { onSwitched } = this.#next!;
+    const wanted = this.#wanted!;
     const { pieceLength, pieceCount } = readMetainfo(wanted.metainfo).info;
     const have = await this.#install(handOver, () => this.#options.takeOver(wanted, pieceCount, handOver));
-    [this.#next, this.#wanted, this.manifest] = [undefined, undefined, undefined];
+    this.#next = undefined;
+    this.#wanted = undefined;
+    this.manifest = undefined;
     onSwitched(handOver);
     return handOver.record.chunks.map((offset) => offset / pieceLength).filter((piece) => !have!.has(piece));
   }
 
-  /** Replaces the rows, and closes the journal. @param open opens the new version for its download, which then stays in the list */
+  /**
+   * Replaces the rows, and closes the journal.
+   * @param open opens the new version for its download, which then stays in the list
+   */
   async #install({ from, record }: HandOver, open?: () => Promise<Bitfield>): Promise<Bitfield | undefined> {
     const { place, retire, writing, thread } = this.#options;
     if (from !== record.sha1) await retire(from, false);

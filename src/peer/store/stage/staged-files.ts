@@ -31,9 +31,10 @@ export interface StagedFilesOptions {
 }
 
 /**
- * The files of the next version while it is downloaded. A file of the live folder that has the right path and length is *borrowed*:
- * it is read where it is, and never written to. Only when a verified piece differs from it does the file get a *staged* copy. So
- * the torrent alone decides which files are unchanged, and these take no space twice. A renamed file is borrowed from its old path.
+ * The files of the next version while it is downloaded. A file of the live folder that has the right path and length is
+ * *borrowed*: it is read where it is, and never written to. Only when a verified piece differs from it does the file
+ * get a *staged* copy. So the torrent alone decides which files are unchanged, and these take no space twice. A renamed
+ * file is borrowed from its old path.
  *
  * Nothing is recorded. After an interruption, the staged files are hashed again.
  */
@@ -69,7 +70,10 @@ export class StagedFiles {
     return this.#origins.get(index) ?? this.#options.version.paths[index];
   }
 
-  /** Borrows a file from another path if that is allowed, and it has no staged copy. Whatever borrowed from there loses its pieces. */
+  /**
+   * Borrows a file from another path if that is allowed, and it has no staged copy. Whatever borrowed from there loses
+   * its pieces.
+   */
   borrowFrom(index: number, origin: string): void {
     const { version, mayBorrow } = this.#options;
     if (this.isStaged(index) || this.originOf(index) === origin || !mayBorrow(index, origin)) return;
@@ -95,7 +99,10 @@ export class StagedFiles {
     return source === 'staged' ? undefined : source;
   }
 
-  /** Returns whether a piece may be right already. One in a file that the user added is fetched, or peers could test guesses about it. */
+  /**
+   * Returns whether a piece may be right already. One in a file that the user added is fetched, or peers could test
+   * guesses about it.
+   */
   mayHave(piece: number): boolean {
     const { version, isAdded } = this.#options;
     const isUsable = (file: number) =>
@@ -145,7 +152,8 @@ export class StagedFiles {
   }
 
   /**
-   * If pieces have shifted since an overtaken version, what has arrived for that one covers only their beginnings and ends.
+   * If pieces have shifted since an overtaken version, what has arrived for that one covers only their beginnings and
+   * ends.
    * @returns what these pieces seem to lack
    */
   gaps(): Map<number, PieceSpan> {
@@ -232,7 +240,10 @@ export class StagedFiles {
     return lost;
   }
 
-  /** Keeps what earlier attempts have staged, also for another version: under the same path, or else with the same length. */
+  /**
+   * Keeps what earlier attempts have staged, also for another version: under the same path, or else with the same
+   * length.
+   */
   #takeOverStaged(): void {
     const { version, disks } = this.#options;
     const folders = disks.all.map((work) => join(work, 'staged')).filter((folder) => look(folder));

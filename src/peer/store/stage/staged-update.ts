@@ -30,12 +30,14 @@ import { LiveFiles } from './live-files.ts';
 import { LiveVersion } from './live-version.ts';
 import { LocalVersion } from './local-version.ts';
 import { spansOf } from './piece-check.ts';
-import { ChangePlan, isPublishers, type Whereabouts } from './plan-change.ts';
+import { ChangePlan, type FileLocation, isPublishers } from './plan-change.ts';
 import type { LiveRecord, VersionRecord } from './records.ts';
 import { StagedFiles } from './staged-files.ts';
 import { stageTree } from './staged-links.ts';
 
-/** For this long, the first look at the live folder serves the switch too. That judges again each file that it touches. */
+/**
+ * For this long, the first look at the live folder serves the switch too. That judges again each file that it touches.
+ */
 const FRESH_LOOK_MS = 3_000;
 
 export interface UpdateCalls extends SwitchCalls {
@@ -44,11 +46,17 @@ export interface UpdateCalls extends SwitchCalls {
 }
 
 export interface UpdateStyle {
-  /** Gives the version a read-only folder of its own, and makes the path a link to that. A path that is such a link stays one. */
+  /**
+   * Gives the version a read-only folder of its own, and makes the path a link to that. A path that is such a link
+   * stays one.
+   */
   readonly isAtomic?: boolean | undefined;
   /** Moves the files that it replaces or deletes to a visible folder, where they stay. */
   readonly keepsReplaced?: boolean | undefined;
-  /** Leaves the user's edits in the files that the publisher has not changed. A version of `isAtomic` is whole all the same. */
+  /**
+   * Leaves the user's edits in the files that the publisher has not changed. A version of `isAtomic` is whole all the
+   * same.
+   */
   readonly leavesEdits?: boolean | undefined;
 }
 
@@ -59,7 +67,9 @@ export interface StagedUpdateOptions {
   readonly clock: Clock;
   /** Undefined for the first version of `--atomic`. */
   readonly old: LiveRecord | undefined;
-  /** Without `renamed`, the paths are chosen for this disk. Without `unwanted`, the user's choice of files carries over. */
+  /**
+   * Without `renamed`, the paths are chosen for this disk. Without `unwanted`, the user's choice of files carries over.
+   */
   readonly next: Omit<VersionRecord, 'renamed'> & UpdateStyle & { readonly renamed?: RenamedPaths | undefined };
 }
 
@@ -92,7 +102,8 @@ export class StagedUpdate {
     this.#requireUpdatable();
     const isAdded = (path: string) => this.#old.isAdded(path);
     const mayBorrow = (index: number, origin: string) => this.#mayBorrow(index, origin);
-    const [{ disks }, { punchHole, isHole }] = [work, calls];
+    const { disks } = work;
+    const { punchHole, isHole } = calls;
     this.files = new StagedFiles({
       version: this.next,
       live: this.#live,
@@ -123,8 +134,9 @@ export class StagedUpdate {
   }
 
   /**
-   * Finds the files whose edits stay, which takes the new manifest. A piece of such a file is needed only if another file in it may
-   * have changed. It is then verified and staged as usual, and the switch leaves the staged part of the edited file behind.
+   * Finds the files whose edits stay, which takes the new manifest. A piece of such a file is needed only if another
+   * file in it may have changed. It is then verified and staged as usual, and the switch leaves the staged part of the
+   * edited file behind.
    */
   taken(): Taken {
     const { next, files } = this;
@@ -152,8 +164,9 @@ export class StagedUpdate {
     const { info, unwanted } = this.next;
     const { files } = this;
     this.#requireUpdatable();
-    const [plan, whereabouts] = [this.#plan(), () => info.files.map((_, index) => this.#whereaboutsOf(index))];
-    for (const [index, where] of whereabouts().entries()) {
+    const plan = this.#plan();
+    const locations = () => info.files.map((_, index) => this.#locationOf(index));
+    for (const [index, where] of locations().entries()) {
       if (where && (where !== 'live' || plan.needsCopy(index))) files.stage(index);
     }
     const isLookFresh = this.#options.clock.now() - this.#beganMs < FRESH_LOOK_MS;
@@ -162,7 +175,7 @@ export class StagedUpdate {
     for (const piece of wantedPieces(info, unwanted)) if (!files.have.has(piece) && !spared.has(piece)) lost.add(piece);
     if (lost.size > 0) return { lost: [...lost] };
     // An empty file has no piece that could be lost.
-    const all = whereabouts();
+    const all = locations();
     for (const [index, where] of all.entries()) if (where === 'staged') files.stage(index);
     return await this.#switch(plan, all, version, true);
   }
@@ -173,25 +186,29 @@ export class StagedUpdate {
    */
   async revert(previous: PreviousVersion): Promise<HandOver & { readonly lacking: string[] }> {
     const { info, paths, unwanted } = this.next;
-    const [retired, wasLacking, plan] = [new Map(previous.retired), new Set(previous.lacking), this.#plan()];
+    const retired = new Map(previous.retired);
+    const wasLacking = new Set(previous.lacking);
+    const plan = this.#plan();
     const moved = new Map(previous.moved);
     for (const [path, now] of moved) this.files.borrowFrom(this.next.indexOf(path)!, now);
     const stageRetired = (index: number, path: string) => this.#stageRetired(index, previous, path, retired.get(path)!);
-    const whereabouts = info.files.map(({ kind, length }, index): Whereabouts => {
-      const [path, part] = [paths[index], kind === 'file' && unwanted.has(index) ? this.next.partPath(index) : ''];
+    const locations = info.files.map(({ kind, length }, index): FileLocation => {
+      const path = paths[index];
+      const part = kind === 'file' && unwanted.has(index) ? this.next.partPath(index) : '';
       if (kind !== 'file' || wasLacking.has(path)) return undefined;
       if (retired.has(part)) return stageRetired(index, part) ? 'partial' : undefined;
       if (retired.has(path)) return stageRetired(index, path) ? 'staged' : undefined;
       const origin = this.files.originOf(index);
       if (moved.has(path) && origin === path) return undefined;
-      const [seen, oldIndex] = [this.#live.seen(origin), this.#old.indexOf(origin)];
+      const seen = this.#live.seen(origin);
+      const oldIndex = this.#old.indexOf(origin);
       if (seen?.kind !== 'file' || seen.bytes !== length) return undefined;
       if (oldIndex !== undefined && this.#old.ownerOf(oldIndex, seen) === 'edited') return undefined;
       if (!plan.needsCopy(index)) return 'live';
       this.files.adopt(index, (to) => copyEntry(this.#live.at(origin), look(this.#live.at(origin))!, to));
       return 'staged';
     });
-    const missing = [...this.next.indexes].filter((index) => whereabouts[index] === undefined);
+    const missing = [...this.next.indexes].filter((index) => locations[index] === undefined);
     this.files.have.addAll();
     for (const index of missing) for (const piece of piecesOf(info, index)) this.files.have.remove(piece);
     const lacking = missing.filter((index) => !unwanted.has(index)).map((index) => paths[index]);
@@ -199,12 +216,13 @@ export class StagedUpdate {
       const message = `the previous version of ${pathOfPlace(this.#options.place)} is not whole, because ${lacking[0]} was edited or deleted`;
       throw new UpdateError('NO_PREVIOUS', message);
     }
-    return { ...(await this.#switch(plan, whereabouts, bytesOf(previous.version), false)), lacking };
+    return { ...(await this.#switch(plan, locations, bytesOf(previous.version), false)), lacking };
   }
 
   /** What an unfinished download has fetched of a file counts for the next version. */
   #borrowParts(): void {
-    const [old, next] = [this.#old, this.next];
+    const old = this.#old;
+    const next = this.next;
     for (const index of old.isComplete ? [] : next.indexes) {
       const oldIndex = old.indexOf(next.paths[index]);
       const part = oldIndex === undefined || this.files.borrowed(index) ? undefined : old.partPath(oldIndex);
@@ -219,12 +237,16 @@ export class StagedUpdate {
   }
 
   #mayBorrow(index: number, origin: string): boolean {
-    const [old, live, path] = [this.#old, this.#live, this.next.paths[index]];
-    const [oldIndex, isWanted] = [old.indexOf(origin), !this.next.unwanted.has(index)];
+    const old = this.#old;
+    const live = this.#live;
+    const path = this.next.paths[index];
+    const oldIndex = old.indexOf(origin);
+    const isWanted = !this.next.unwanted.has(index);
     if (origin === path) return isWanted || (oldIndex !== undefined && old.hasMade(oldIndex));
     if (!isWanted || oldIndex === undefined) return isWanted;
     // Only the publisher's file is renamed, within its disk, and not over one of the user, which may be just as good.
-    const [seen, { disks }] = [live.seen(origin), this.#options.work];
+    const seen = live.seen(origin);
+    const { disks } = this.#options.work;
     if (!seen || (live.seen(path)?.kind === 'file' && old.isAdded(path))) return false;
     return disks.folderFor(origin) === disks.folderFor(path) && isPublishers(old.ownerOf(oldIndex, seen));
   }
@@ -247,25 +269,27 @@ export class StagedUpdate {
 
   async #switch(
     plan: ChangePlan,
-    whereabouts: Whereabouts[],
+    locations: FileLocation[],
     version: Uint8Array | undefined,
     isProven: boolean,
   ): Promise<HandOver> {
     const { place, work, calls } = this.#options;
     const { next, files } = this;
-    const [live, old, { disks, versions }] = [this.#live, this.#old, work];
+    const live = this.#live;
+    const old = this.#old;
+    const { disks, versions } = work;
     const { folderOwner } = old;
     const top = join(realpathSync.native(place.folder), relative(place.folder, live.at(place.savedAs)));
     const tree = stageTree(old, next, live, disks, top);
-    const planned = plan.change(whereabouts, tree, this.#left);
-    const indexesThat = (test: (where: Whereabouts) => boolean) =>
-      [...next.indexes].filter((at) => test(whereabouts[at]));
+    const planned = plan.change(locations, tree, this.#left);
+    const indexesThat = (test: (where: FileLocation) => boolean) =>
+      [...next.indexes].filter((at) => test(locations[at]));
     const staged = indexesThat((where) => where === 'staged' || where === 'partial');
     const refused: Record<AttributeName, string[]> = { mode: [], time: [] };
     for (const at of staged) {
       const { mode, mtimeUs } = plan.attributesOf(at);
       const wanted =
-        whereabouts[at] === 'partial' ? { mode: mode | 0o200 } : { mode, ...(mtimeUs !== undefined && { mtimeUs }) };
+        locations[at] === 'partial' ? { mode: mode | 0o200 } : { mode, ...(mtimeUs !== undefined && { mtimeUs }) };
       // A retired file returns as it was.
       const missing = withOpen(files.pathOf(at), (fd, stats) =>
         stats().nlink > 1 ? [] : applyAttributes(fd, files.pathOf(at), wanted),
@@ -274,20 +298,24 @@ export class StagedUpdate {
     }
     const arriving = planned.arriving.map(({ path, staged: name }) => disks.stagedPath(path, name));
     syncEntries([...arriving, ...new Set(arriving.map((path) => dirname(path)))], calls);
-    const marks = whereabouts.map((where, at) => {
+    const marks = locations.map((where, at) => {
       if (where === 'live') return live.seen(files.originOf(at))!.mark;
       return where ? markOf(files.pathOf(at), look(files.pathOf(at))!) : null;
     });
     const hasSameManifest = Buffer.compare(next.manifestBytes ?? NOTHING, old.manifestBytes ?? NOTHING) === 0;
     const isRepair = !this.#options.old || (next.sha1 === old.sha1 && hasSameManifest);
-    const [former, change] = [versions.shown, this.#isAtomic ? NO_CHANGE : planned];
-    const whole = () => plan.whole(whereabouts, tree, (path, name) => disks.stagedPath(path, name));
+    const former = versions.shown;
+    const change = this.#isAtomic ? NO_CHANGE : planned;
+    const whole = () => plan.whole(locations, tree, (path, name) => disks.stagedPath(path, name));
     const isNewFolder = this.#isAtomic && (!isRepair || changedPaths(planned).length > 0);
     const retired = former === undefined ? retiredBy(change) : (versions.marksOf(former) ?? []);
     const keptIn = this.#options.next.keepsReplaced && retiredBy(change).length > 0 ? work.visiblePath() : undefined;
     const foreign = indexesThat((where) => where === 'live').filter((at) => !plan.isMade(at));
     const journal = {
-      ...{ from: old.sha1, change, isRepair, keptIn },
+      from: old.sha1,
+      change,
+      isRepair,
+      keptIn,
       shown: isNewFolder ? versions.build(whole(), calls) : undefined,
       next: {
         ...storedOf(next, version, folderOwner),
@@ -318,7 +346,7 @@ export class StagedUpdate {
     return { ...handOver, notCopied: condensed([...tree.notCopied, ...unkept, ...handOver.notCopied]) };
   }
 
-  #whereaboutsOf(index: number): Whereabouts {
+  #locationOf(index: number): FileLocation {
     const { info, unwanted } = this.next;
     if (info.files[index].kind !== 'file' || this.#left.has(index)) return undefined;
     const isBorrowed = this.files.borrowed(index) !== undefined;
@@ -331,7 +359,8 @@ export class StagedUpdate {
   /** The retired file keeps its name until the switch is over. @returns false if it is missing or was changed */
   #stageRetired(index: number, previous: PreviousVersion, path: string, mark: string): boolean {
     const tree = this.#options.work.previousTree(previous, path);
-    const [from, there] = [tree.at(path), tree.look(path)];
+    const from = tree.at(path);
+    const there = tree.look(path);
     if (!there?.isFile() || markOf(from, there) !== mark) return false;
     // A file in a visible folder belongs to the user.
     const mayLink = this.#isAtomic || previous.at === undefined;
@@ -385,8 +414,15 @@ export class StagedUpdate {
 const NOTHING = new Uint8Array(0);
 /** A download that has not begun. */
 const NOTHING_THERE = {
-  ...{ manifest: undefined, manifestHash: undefined, version: undefined, renamed: new Map(), isApplied: false },
-  ...{ chunks: [], stamps: [], made: [], madeFolder: undefined },
+  manifest: undefined,
+  manifestHash: undefined,
+  version: undefined,
+  renamed: new Map(),
+  isApplied: false,
+  chunks: [],
+  stamps: [],
+  made: [],
+  madeFolder: undefined,
 };
 
 /** The torrent that was parsed last. The next update usually replaces that one. */

@@ -5,8 +5,8 @@ import type { WritingCalls } from './storage-messages.ts';
 type Answer = (...parameters: readonly unknown[]) => unknown;
 
 /**
- * A large manifest takes seconds to check and apply, and other contents are served meanwhile. This keeps the calls of each content in
- * the order of their arrival, and lets `stop` wait for all.
+ * A large manifest takes seconds to check and apply, and other contents are served meanwhile. This keeps the calls of
+ * each content in the order of their arrival, and lets `stop` wait for all.
  */
 export function inOrderOfContent(answers: Answers<WritingCalls>): Answers<WritingCalls> {
   const queues = new KeyedQueue<unknown>();

@@ -1,4 +1,5 @@
-// Each call to the reading thread brings the few files that it needs, so that thread never holds the whole list of a large folder.
+// Each call to the reading thread brings the few files that it needs, so that thread never holds the whole list of a
+// large folder.
 
 import type { ContentFile } from '../../../bittorrent/content-layout.ts';
 import type { FileLayer } from '../../disk/file-layer.ts';
@@ -19,7 +20,10 @@ type Row = readonly [
   seal: Exclude<Seal, undefined> | false | null,
 ];
 
-/** Returns some files of a content as JSON, which passes between threads faster than objects. @param sealOf null if there is none */
+/**
+ * Returns some files of a content as JSON, which passes between threads faster than objects.
+ * @param sealOf null if there is none
+ */
 export function packFiles(
   all: readonly ContentFile[],
   indexes: readonly number[],

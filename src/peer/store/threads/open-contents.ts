@@ -54,7 +54,8 @@ export class OpenContents {
     const torrent = knownInfo({ sha1, metainfo });
     const saved = database.saved(sha1);
     const isOfFirstRelease = !saved && database.hasContent(sha1);
-    // The folder of a shared content may be on a drive that is not mounted. Release 0.1.0 did not record which contents are shared.
+    // The folder of a shared content may be on a drive that is not mounted. Release 0.1.0 did not record which contents
+    // are shared.
     const isSource = isShared || (!isRequested && (saved?.isShared ?? isOfFirstRelease));
     let mounts = isSource || isRequested ? undefined : database.mounts(sha1, folder);
     const away = mounts && awayDisk(mounts, folder, () => knownInfo(storedVersion(database, sha1)!).files);

@@ -5,7 +5,9 @@ import type { PieceToVerify } from './piece-calls.ts';
 import { notOpen, type PlacedContent, toStoreError } from './storage-messages.ts';
 import { poolOf, type Spread, type Thread, withLease } from './thread-pool.ts';
 
-/** Another thread costs time and memory, so several batches must wait first. One processor stays free to receive them. */
+/**
+ * Another thread costs time and memory, so several batches must wait first. One processor stays free to receive them.
+ */
 const VERIFYING: Spread = { leases: 3, threads: (most) => Math.max(1, most - 1) };
 /** Pieces on the disk are all available from the start. */
 const CHECKING: Spread = { leases: 2, threads: (most) => most };
@@ -51,7 +53,8 @@ export class PieceHashing {
       this.#scope,
       'pieces',
       ({ thread, call }) => {
-        // Parse the torrent only on a thread that checks pieces: most never do, and many files take time. `check` reports errors.
+        // Parse the torrent only on a thread that checks pieces: most never do, and many files take time. `check`
+        // reports errors.
         if (!threads.has(thread)) call('openFiles', number, content).catch(() => threads.delete(thread));
         threads.add(thread);
         return call('check', number, sha1, piece);

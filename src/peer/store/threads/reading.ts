@@ -31,7 +31,9 @@ interface Readable {
   readonly content: PlacedContent;
   /** Reads from the page cache; undefined if the thread does all reads, and null before the first read. */
   cached: CachedFiles | undefined | null;
-  /** The states in which its files may be read: those from its opening, and by file index those that have replaced them. */
+  /**
+   * The states in which its files may be read: those from its opening, and by file index those that have replaced them.
+   */
   readonly found: StateList;
   readonly states: Map<number, FileState | undefined>;
   /** The number of unfinished writes to each file that has any. */
@@ -43,8 +45,8 @@ interface Readable {
 }
 
 /**
- * Reads contents for uploads: cached data on the calling thread, everything else on the reading thread, which is started by the
- * first read that needs it and ends after IDLE_MS without one. Buffers are in shared memory.
+ * Reads contents for uploads: cached data on the calling thread, everything else on the reading thread, which is
+ * started by the first read that needs it and ends after IDLE_MS without one. Buffers are in shared memory.
  */
 export class Reading {
   readonly #scope: Scope;

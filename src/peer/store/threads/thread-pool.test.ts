@@ -48,7 +48,8 @@ test('idle threads end, soon after a torrent unless more are expected, and lease
     return thread === (await threadFor(scope, kind));
   };
   assert.equal(await outlasts('torrents', IDLE_AFTER_TORRENT_MS), false);
-  const [letGo, held] = [keepTorrentThread(scope), lease(scope, 'stage')];
+  const letGo = keepTorrentThread(scope);
+  const held = lease(scope, 'stage');
   assert.deepEqual([await outlasts('torrents', IDLE_MS - 1), await outlasts('torrents', IDLE_MS)], [true, false]);
   assert.equal(await outlasts('stage', IDLE_MS), true);
   letGo();

@@ -1,14 +1,15 @@
 import type { Timer } from '../../../runtime/clock.ts';
 import { type Machine, machineOf } from '../../../runtime/machine.ts';
-import { Scope } from '../../../runtime/scope.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { ThreadCalls } from '../../../runtime/thread-calls.ts';
 import type { ParametersOf, ResultOf } from '../../../runtime/thread-messages.ts';
 import { workerUrl } from '../../../runtime/worker-url.ts';
 import type { CallsOf, PoolCalls, WorkKind } from './pool-calls.ts';
 import { toStoreError } from './storage-messages.ts';
 
-// The threads of a machine that hash, scan, reuse and stage. A thread has one kind of work at a time, so that no piece waits
-// behind a scan or a slow disk. An idle one takes any kind, does not keep the process alive, and ends after a while.
+// The threads of a machine that hash, scan, reuse and stage. A thread has one kind of work at a time, so that no piece
+// waits behind a scan or a slow disk. An idle one takes any kind, does not keep the process alive, and ends after a
+// while.
 
 /** More threads for one kind of work would only wait for the disk, or slow down the user's other programs. */
 const MOST_THREADS = 4;
@@ -103,7 +104,7 @@ export function expectWork(scope: Scope, kind: WorkKind): void {
  * Lets idle threads wait longer, for a caller that will make more torrents.
  * @returns a function that ends this before the scope closes; it may be called more than once
  */
-export function keepTorrentThread(scope: Scope = Scope.root()): () => void {
+export function keepTorrentThread(scope: Scope): () => void {
   const pool = poolOf(scope);
   pool.keepers++;
   return onceOrAtClose(scope, () => pool.keepers--);

@@ -162,7 +162,8 @@ export class WritableContent {
     const taken = leavesTaken ? store.taken() : undefined;
     if (taken) return { lost: [], restored: [], taken, news: store.takeNews() };
     this.#mustCheckSpace = applied !== undefined && !store.have.isFull;
-    // Only the manifest shows all holes of a sparse file. Without one, the first write checks: it may have come by then.
+    // Only the manifest shows all holes of a sparse file. Without one, the first write checks: it may have come by
+    // then.
     if (this.#mustCheckSpace && (yield* applied!.chunks())) yield* this.#checkSpace();
     if (applied) yield* applied.prepare();
     return { lost: store.claim(overwrite, keepsEdits), restored: store.restored, news: store.takeNews() };

@@ -12,7 +12,9 @@ import { type MakeTorrentOptions, makeTorrent } from '../../create-torrent/make-
 /** The bytes of each file, by its path with slashes. */
 export type Files = Readonly<Record<string, Uint8Array>>;
 
-/** Returns bytes without any pattern. The same seed gives the same ones, so chunks end at the same places in each run. */
+/**
+ * Returns bytes without any pattern. The same seed gives the same ones, so chunks end at the same places in each run.
+ */
 export function noise(length: number, seed: number): Buffer {
   const key = Buffer.alloc(16);
   key.writeUInt32BE(seed);
@@ -39,7 +41,10 @@ export interface Published {
   readonly metainfo: Uint8Array;
   readonly download: Download;
   readonly publisher: Peer;
-  /** Starts to download it. The receiver has the manifest beforehand: a download waits for it only briefly, even on a busy machine. */
+  /**
+   * Starts to download it. The receiver has the manifest beforehand: a download waits for it only briefly, even on a
+   * busy machine.
+   */
   begin(receiver: Peer, options?: Partial<AddOptions>): Promise<Download>;
   /** Downloads it, and compares all files. */
   get(receiver: Peer, options?: Partial<AddOptions>): Promise<Download>;

@@ -1,4 +1,3 @@
-import type { Logger } from '../../runtime/logger.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { ContentList } from '../content/content-list.ts';
 import type { DownloadManager } from '../content/download-manager.ts';
@@ -6,7 +5,6 @@ import type { PathKeys } from '../content/signing/path-keys.ts';
 import type { OwnData } from '../disk/tree/own-data.ts';
 import type { HashMemory } from '../store/create-torrent/hash-memory.ts';
 import type { Jobs } from '../store/jobs.ts';
-import type { SavedPolicy } from './following/policy.ts';
 import type { UpdateJob } from './update/update-job.ts';
 import type { Publisher } from './versions/publisher.ts';
 import type { VersionNetwork } from './versions/version-network.ts';
@@ -29,12 +27,5 @@ export interface PathParts {
   readonly hashes: HashMemory | undefined;
   /** What is never shared. */
   readonly own: OwnData | undefined;
-  readonly logger: Logger;
   readonly updates: Jobs<UpdateJob>;
-  /** Undefined if the peer forgets its contents when it closes. */
-  readonly policies: Jobs<SavedPolicy> | undefined;
-  /** Lets the same command continue without a search. Its sha1 may be one that nobody has any more, or its name a stranger's. */
-  readonly requests: Jobs<FollowedRequest>;
-  /** Raised when the peer closes. */
-  readonly closing: AbortSignal;
 }

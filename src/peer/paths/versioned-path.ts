@@ -1,6 +1,6 @@
-import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
+import { Queue } from '../../runtime/queue.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { WantedContent } from '../content/wanted-content.ts';
 import { unmountedError } from '../disk/mount-points.ts';
@@ -12,6 +12,7 @@ import type { PlacedRecord } from '../store/stage/records.ts';
 import type { NextVersion, Stage } from '../store/stage/stage.ts';
 import { statusAfter, type UpdateStatus } from '../store/stage/update-status.ts';
 import type { Policy } from './following/policy.ts';
+import { mayExist } from './may-exist.ts';
 import type { PathParts } from './path-parts.ts';
 import { toResume, type UpdateJob, type UpdateOptions } from './update/update-job.ts';
 
@@ -39,21 +40,24 @@ export class VersionedPath {
   readonly place: Place;
   /** Absolute. */
   readonly path: string;
-  /** Undefined unless the path is watched or followed. */
+  /** Undefined unless the path is watched or followed. Its `PathLoop` sets it. */
   policy: Policy | undefined;
-  /** The sha1 of the download that is there, once an update or a follower has looked. */
-  present: string | undefined;
   /** A switch of an earlier run that this one has finished, until a download has reported it. */
-  untold: UpdateStatus | undefined;
+  unreported: UpdateStatus | undefined;
   readonly #parts: PathParts;
   #state = IDLE;
-  /** Settles after the last task. */
-  #turn: Promise<unknown> | undefined;
+  #present: string | undefined;
+  readonly #tasks = new Queue();
 
   constructor(place: Place, parts: PathParts) {
     this.place = place;
     this.path = pathOfPlace(place);
     this.#parts = parts;
+  }
+
+  /** The sha1 of the download that is there, once an update or a follower has looked. */
+  get present(): string | undefined {
+    return this.#present;
   }
 
   /** The sha1 of the update under way. */
@@ -63,30 +67,36 @@ export class VersionedPath {
 
   /** While a task runs, the path may have no content in the list. */
   get isBusy(): boolean {
-    return this.#turn !== undefined;
+    return !this.#tasks.isIdle;
   }
 
   async settled(): Promise<void> {
-    while (this.#turn) await this.#turn;
+    while (this.isBusy) await this.#tasks.drained();
   }
 
-  /** Runs a task after all earlier ones. */
-  inTurn<Result>(task: () => Promise<Result>): Promise<Result> {
-    const result = Promise.resolve(this.#turn).then(task);
-    const turn: Promise<unknown> = Promise.allSettled([result]).then(() => {
-      if (this.#turn === turn) this.#turn = undefined;
-      this.policy?.wake?.();
-    });
-    this.#turn = turn;
-    return result;
+  /** Runs a task after all earlier ones. Nothing aborts it. */
+  enqueue<Result>(task: () => Promise<Result>): Promise<Result> {
+    return this.#tasks.run(task).finally(() => this.policy?.wake?.());
+  }
+
+  /** Takes note of a download that is at this path. */
+  adopt(sha1: string): void {
+    if (this.next !== sha1) this.#present = sha1;
+  }
+
+  /** Returns whether this is an unfinished download that an update replaces. The update would miss its new files. */
+  forbidsWriting(sha1: string): boolean {
+    const isReplaced = sha1 === this.#present && this.next !== undefined && this.next !== sha1;
+    return isReplaced && this.#listed(sha1)?.download?.picker.isDone === false;
   }
 
   /** Returns the content that is there, which may be one of an earlier run; undefined if there is none, or if its files are gone. */
   async record(): Promise<PlacedRecord | undefined> {
     const record = await this.#parts.manager.storage.recordAt(this.place);
+    if (!record) return undefined;
     // An unfinished file has another name, but its content is in the list then, or is simply downloaded again.
-    const isKnown = record && (record.away !== undefined || this.#listed(record.sha1));
-    return isKnown || (await exists(this.path)) ? record : undefined;
+    const isKnown = record.away !== undefined || this.#listed(record.sha1);
+    return isKnown || (await mayExist(this.path)) ? record : undefined;
   }
 
   /** Returns the content that the database has there. @throws UNMOUNTED */
@@ -118,15 +128,17 @@ export class VersionedPath {
    * @throws NO_EARLIER, SHARED, ELSEWHERE, IN_USE
    */
   update(wanted: WantedContent, options: UpdateOptions = {}): Promise<PeerContent> {
-    return this.inTurn(async () => {
-      const [sha1, state, { version }] = [formatInfoHash(wanted.infoHash), this.#state, options];
+    return this.enqueue(async () => {
+      const sha1 = formatInfoHash(wanted.infoHash);
+      const state = this.#state;
+      const { version } = options;
       // A later version of the staged sha1 has another manifest. That is too late for a switch under way, and takes another update.
       if (version && state.name === 'updating' && state.sha1 === sha1 && (await state.stage.isStaged()))
         this.#parts.contents.get(sha1)?.expectVersion(version);
       const isStaged = this.next !== sha1 && (await this.#begin(wanted, options, true));
       if (!isStaged) return await this.#download(wanted, options);
       try {
-        const staged = { ...options, replaces: this.present, beforeOpening: async () => {} };
+        const staged = { ...options, replaces: this.#present, beforeOpening: async () => {} };
         return this.#describe(await this.#download(wanted, staged));
       } catch (error) {
         await this.#cancel('nothing');
@@ -137,7 +149,7 @@ export class VersionedPath {
 
   /** Makes a download that is about to open its files an update of this path. @throws as `update` */
   takeOver(wanted: WantedContent, options: UpdateOptions): Promise<void> {
-    return this.inTurn(async () => {
+    return this.enqueue(async () => {
       if (!(await this.#begin(wanted, options, false))) return;
       const content = this.#parts.contents.get(this.next!);
       if (content) return void this.#describe(content);
@@ -148,7 +160,7 @@ export class VersionedPath {
 
   /** Ends the update under way, and by default deletes what it has fetched. The folder keeps its version. */
   cancel(drops: Dropped = 'staged'): Promise<void> {
-    return this.inTurn(() => this.#cancel(drops));
+    return this.enqueue(() => this.#cancel(drops));
   }
 
   /**
@@ -156,7 +168,7 @@ export class VersionedPath {
    * @throws NO_PREVIOUS, PARTLY_RESTORED; as `update`
    */
   revert(): Promise<PeerContent> {
-    return this.inTurn(async () => {
+    return this.enqueue(async () => {
       await this.#cancel('staged');
       await this.#earlier();
       if (!(await this.#hasHiddenFolder()))
@@ -165,7 +177,7 @@ export class VersionedPath {
         this.#requireNotElsewhere(await stage.previous());
         await this.#earlier();
         await this.#stopWriting();
-        return await stage.revert(this.present!);
+        return await stage.revert(this.#present!);
       });
       const { sha1, metainfo } = handOver.record;
       const content = await this.#download({ infoHash: parseInfoHash(sha1), metainfo, trackers: [], peers: [] });
@@ -184,7 +196,7 @@ export class VersionedPath {
 
   /** Deletes the previous version, and all versions of `--atomic`. */
   deleteVersions(): Promise<void> {
-    return this.inTurn(async () => {
+    return this.enqueue(async () => {
       if (!(await this.#hasHiddenFolder())) return;
       const stage = await this.#parts.manager.storage.stage(this.place, async () => {});
       await stage.release('all');
@@ -204,17 +216,17 @@ export class VersionedPath {
    * @returns false if the path has an unfinished download of that very content
    */
   async #begin(wanted: WantedContent, options: UpdateOptions, isNew: boolean): Promise<boolean> {
-    const { contents, closing } = this.#parts;
-    closing.throwIfAborted();
+    const { contents, scope } = this.#parts;
+    scope.signal.throwIfAborted();
     const sha1 = formatInfoHash(wanted.infoHash);
     await this.#earlier(options.isAtomic);
-    if (isNew) this.#requireNotElsewhere(sha1, this.present);
+    if (isNew) this.#requireNotElsewhere(sha1, this.#present);
     await this.#cancel('nothing', true);
     const stage = await this.#lock(toResume(wanted, options));
     try {
       // Another process may have updated the path before the lock.
       await this.#earlier(options.isAtomic);
-      const isSame = this.present === sha1;
+      const isSame = this.#present === sha1;
       if (isSame && !options.isAtomic && (await this.#isUnfinished(sha1))) {
         await this.#unlock(stage, 'staged');
         return false;
@@ -222,7 +234,7 @@ export class VersionedPath {
       const repaired = isSame && isNew ? contents.get(sha1) : undefined;
       if (repaired) await contents.retire(repaired, true);
       stage.begin(this.#nextVersion(sha1, stage, options));
-      this.#state = { name: 'updating', sha1, stage, repaired };
+      this.#enter({ name: 'updating', sha1, stage, repaired }, `${sha1} replaces ${this.#present ?? 'nothing'}`);
       return true;
     } catch (error) {
       await this.#unlock(stage, 'nothing');
@@ -232,9 +244,14 @@ export class VersionedPath {
 
   #nextVersion(sha1: string, stage: Stage, options: UpdateOptions): NextVersion {
     const { choices, version, publisher, isAtomic, keepsReplaced, leavesEdits } = options;
-    const [{ contents }, from] = [this.#parts, this.present];
+    const { contents } = this.#parts;
+    const from = this.#present;
     return {
-      ...{ sha1, from, isAtomic, keepsReplaced, leavesEdits },
+      sha1,
+      from,
+      isAtomic,
+      keepsReplaced,
+      leavesEdits,
       onOpen: () => this.#stopWriting(),
       requireReady: () => this.requireUpdatable(isAtomic),
       wants: choices?.wants,
@@ -246,11 +263,13 @@ export class VersionedPath {
         return isSigned && manifest?.isMissing === true && (from !== sha1 || manifest.hash !== undefined);
       },
       onSwitched: (handOver) => {
-        const [status, state] = [this.#switched(handOver), { name: 'switched', stage } as const];
+        const status = this.#switched(handOver);
+        const state = { name: 'switched', stage } as const;
         if (from !== undefined) contents.get(sha1)!.update = status;
-        this.#state = state;
+        this.#enter(state, `${sha1} is in place`);
         // A work folder that cannot be tidied up does no harm.
-        this.inTurn(async () => this.#state === state && (await this.#cancel('staged'))).catch(() => {});
+        const tidied = this.enqueue(async () => this.#state === state && (await this.#cancel('staged')));
+        tidied.catch((error) => this.#log(`cannot tidy up its work folder: ${error.message}`));
       },
       onEnded: () => contents.get(sha1)?.disconnect(),
     };
@@ -259,16 +278,17 @@ export class VersionedPath {
   /** Returns to the state `idle`. @param isSuperseded if so, the next update needs no content in the list */
   async #cancel(drops: Dropped, isSuperseded = false): Promise<void> {
     if (this.#state.name === 'idle') return;
-    const { contents, closing } = this.#parts;
+    const { contents, scope } = this.#parts;
     const { stage } = this.#state;
     await stage.end();
     // A switch may have ended meanwhile.
     const { sha1, repaired } = this.#state.name === 'updating' ? this.#state : ({} as Partial<Updating>);
     const content = sha1 === undefined ? undefined : contents.get(sha1);
     if (content) await contents.retire(content, !isSuperseded || repaired !== undefined);
-    this.#state = IDLE;
+    const fate = isSuperseded ? 'superseded' : 'cancelled';
+    this.#enter(IDLE, sha1 === undefined ? 'the switch is over' : `${sha1} was ${fate}`);
     await this.#unlock(stage, drops);
-    if (repaired && !isSuperseded && !closing.aborted) {
+    if (repaired && !isSuperseded && !scope.isClosed) {
       const { infoHash, metainfo } = repaired.wanted;
       await this.#download(
         { infoHash, metainfo: metainfo!, trackers: [], peers: [] },
@@ -276,6 +296,15 @@ export class VersionedPath {
       );
     }
     if (sha1 !== undefined) contents.tell(sha1);
+  }
+
+  #enter(state: State, reason: string): void {
+    this.#state = state;
+    this.#log(`${state.name}: ${reason}`);
+  }
+
+  #log(text: string): void {
+    this.#parts.scope.logger.debug(`path ${this.path}: ${text}`);
   }
 
   /** Keeps other processes out, and finishes a switch that was interrupted. The job is saved first, so that the next run finds the journal. */
@@ -290,7 +319,7 @@ export class VersionedPath {
     try {
       await updates.save(this.path, { ...this.place, ...job, mounts: stage.mounts });
       const recovered = await stage.recover();
-      if (recovered) this.untold = this.#switched(recovered);
+      if (recovered) this.unreported = this.#switched(recovered);
       return stage;
     } catch (error) {
       await stage.release('nothing');
@@ -308,10 +337,11 @@ export class VersionedPath {
     return await act(stage).finally(() => this.#unlock(stage, drops));
   }
 
-  /** Takes note of a switch. Returns what the user must hear of it, and of an earlier one that is untold. */
+  /** Takes note of a switch. Returns what the user must hear of it, and of an earlier one that is unreported. */
   #switched(handOver: HandOver): UpdateStatus {
-    const status = statusAfter(this.place.folder, handOver, this.untold);
-    [this.present, this.untold] = [handOver.record.sha1, undefined];
+    const status = statusAfter(this.place.folder, handOver, this.unreported);
+    this.#present = handOver.record.sha1;
+    this.unreported = undefined;
     return status;
   }
 
@@ -320,11 +350,11 @@ export class VersionedPath {
     const record = await this.requireUpdatable(isAtomic);
     if (!record && !isAtomic)
       throw new UpdateError('NO_EARLIER', `you have not downloaded ${this.path}; check the name and the folder`);
-    this.present = record?.sha1;
+    this.#present = record?.sha1;
   }
 
   async #stopWriting(): Promise<void> {
-    const download = this.#listed(this.present)?.download;
+    const download = this.#listed(this.#present)?.download;
     if (download && download.state !== 'seeding') download.pause('an update replaces it', 'UPDATING');
     await download?.written();
   }
@@ -346,7 +376,8 @@ export class VersionedPath {
 
   /** Returns a content of the list, unless it is elsewhere. */
   #listed(sha1: string | undefined): PeerContent | undefined {
-    const [content, { folder, savedAs }] = [this.#parts.contents.get(sha1 ?? ''), this.place];
+    const content = this.#parts.contents.get(sha1 ?? '');
+    const { folder, savedAs } = this.place;
     return content?.folder === folder && (content.savedAs ?? savedAs) === savedAs ? content : undefined;
   }
 
@@ -357,22 +388,15 @@ export class VersionedPath {
   }
 
   #describe(content: PeerContent): PeerContent {
-    if (this.next !== undefined && this.present !== undefined)
-      content.update ??= { from: this.present, state: 'updating', kept: [] };
+    if (this.next !== undefined && this.#present !== undefined)
+      content.update ??= { from: this.#present, state: 'updating', kept: [] };
     return content;
   }
 
   async #hasHiddenFolder(): Promise<boolean> {
     const versions = join(this.place.folder, hiddenName(this.place, 'versions'));
-    return (await Promise.all([...Object.values(workFoldersOf(this.place)), versions].map(exists))).includes(true);
+    return (await Promise.all([...Object.values(workFoldersOf(this.place)), versions].map(mayExist))).includes(true);
   }
-}
-
-function exists(path: string): Promise<boolean> {
-  return lstat(path).then(
-    () => true,
-    () => false,
-  );
 }
 
 function partlyRestored(path: string, lacking: readonly string[], { kept }: UpdateStatus): UpdateError {

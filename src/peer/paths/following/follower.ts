@@ -1,6 +1,9 @@
-import { lstat } from 'node:fs/promises';
 import { parseInfoHash } from '../../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { Backoff } from '../../../runtime/backoff.ts';
+import { Emitter } from '../../../runtime/emitter.ts';
+import type { Scope } from '../../../runtime/scope.ts';
+import { untilAborted } from '../../../runtime/until-aborted.ts';
 import { fileFilter } from '../../base/file-filter.ts';
 import type { Version } from '../../base/versions/version.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
@@ -10,10 +13,10 @@ import type { UpdateOptions } from '../update/update-job.ts';
 import type { VersionedPath } from '../versioned-path.ts';
 import type { Following } from '../versions/version-network.ts';
 import { problemOfContent, problemOfEdits } from './follower-problems.ts';
+import { keptList } from './kept-list.ts';
 import { Notifier } from './notifier.ts';
 import {
   type FollowingState,
-  MAX_LISTED,
   NEEDS_THE_USER,
   numbersOf,
   type Policy,
@@ -22,13 +25,12 @@ import {
   type SavedFollow,
 } from './policy.ts';
 
-/** After a failure. The time doubles with each further one. */
-const FIRST_RETRY_MS = 1_000;
-const LONGEST_RETRY_MS = 30_000;
+const RETRY = { firstMs: 1_000, longestMs: 30_000 };
 /** Looking for a disk costs next to nothing. */
 const LOOK_FOR_DISK_MS = 2_000;
 /** Nothing else tells an idle follower that the user has changed a file, or that its disk has gone. */
 const LOOK_MS = 5_000;
+const LONGEST_LOOK_MS = 30_000;
 /** In a large folder, the pause after a look is this many times as long as the look. */
 const PAUSE_PER_LOOK = 40;
 
@@ -41,7 +43,6 @@ export interface FollowerParts extends Pick<PathParts, 'scope' | 'contents' | 'v
   remove(sha1: string): Promise<void>;
   /** Makes this follower the policy of a path, in place of the one that it has. */
   attach(path: VersionedPath): void;
-  onChange(): void;
 }
 
 type Progress =
@@ -53,6 +54,7 @@ type Progress =
 
 /** The policy of `--follow`: keeps a download at the newest version of its publisher. */
 export class Follower implements Policy {
+  readonly changed = new Emitter();
   readonly #parts: FollowerParts;
   readonly #now: () => number;
   readonly #notifier = new Notifier();
@@ -63,13 +65,14 @@ export class Follower implements Policy {
   /** The membership in the swarm of the key. `hints` are the members that told of the newest version. */
   #swarm: { readonly following: Following; hints: readonly PeerEndpoint[]; conflict?: Problem | undefined } | undefined;
   /** `atMs` is on the monotonic clock, and undefined once the wait is over. `problem` stays until a step succeeds. */
-  #retry: { delayMs: number; atMs?: number | undefined; problem?: Problem | undefined } = { delayMs: FIRST_RETRY_MS };
+  #retry: { atMs?: number | undefined; problem?: Problem | undefined } = {};
+  readonly #retryDelay = new Backoff(RETRY);
   /** Set once `#requireFolder` has passed, with the reason for which the content was paused then. */
   #checked: { readonly reason: string | undefined } | undefined;
+  /** The content whose events wake the loop; undefined while the follower is stopped. */
   #heard: { readonly content: PeerContent; readonly forget: () => void } | undefined;
   /** When to look at the files again, on the monotonic clock. */
   #lookAtMs: number;
-  #run: { readonly stop: AbortController; readonly ended: Promise<void> } | undefined;
 
   constructor(saved: SavedFollow, path: VersionedPath | undefined, parts: FollowerParts) {
     this.#saved = saved;
@@ -89,123 +92,122 @@ export class Follower implements Policy {
   }
 
   get state(): FollowingState {
-    const { version, newest, isPaused, kept } = this.#saved;
-    const problem = isPaused ? undefined : this.#problem;
-    const state = isPaused ? 'paused' : problem ? 'waiting' : this.#isWhole ? 'current' : 'updating';
+    const { version, newest, kept } = this.#saved;
+    const problem = this.#problem;
+    const state = problem ? 'waiting' : this.#isWhole ? 'current' : 'updating';
     return {
       sha1: this.#next?.sha1 ?? this.#present,
       ...numbersOf(this.isReplaced ? undefined : version, newest),
       state,
-      problem: problem ?? this.#swarm?.conflict ?? this.#edits ?? null,
+      problem: problem ?? this.lastingProblem ?? null,
       kept,
       leftOut: [],
     };
   }
 
+  /** These problems prevent nothing. */
+  get lastingProblem(): Problem | undefined {
+    return this.#swarm?.conflict ?? (this.#isThere && this.#content ? problemOfEdits(this.#content) : undefined);
+  }
+
   /** Whether the user has brought back an earlier version, or has put another content there. */
   get isReplaced(): boolean {
-    const [there, ours] = [this.#parts.contents.get(this.#present), this.#saved.version];
+    const there = this.#parts.contents.get(this.#present);
+    const ours = this.#saved.version;
     if (!there?.download || !ours) return false;
     return there.version?.key !== ours.key || there.version.number < ours.number;
   }
 
   readonly wake = this.#notifier.notify;
 
-  async restore(): Promise<boolean> {
-    await this.#lookAtFiles();
+  async restore(signal: AbortSignal): Promise<boolean> {
+    await this.#lookAtFiles(signal);
     if (!this.#isStopped && !(this.#isThere && this.#content?.download?.taken.length)) return false;
     this.#progress = { name: 'repairing', leavesEdits: false };
     return true;
   }
 
   start(): void {
-    if (this.isReplaced) [this.#saved, this.#progress] = [{ ...this.#saved, version: undefined }, { name: 'fetching' }];
-    this.#saved = { ...this.#saved, isPaused: false };
-    this.#retry = { problem: this.#retry.problem, delayMs: FIRST_RETRY_MS };
+    if (this.isReplaced) {
+      this.#saved = { ...this.#saved, version: undefined };
+      this.#progress = { name: 'fetching' };
+    }
+    this.#retry.atMs = undefined;
+    this.#retryDelay.reset();
     this.wake();
-    if (this.#run) return;
-    const stop = new AbortController();
-    this.#run = { stop, ended: this.#loop(stop.signal) };
   }
 
-  async pause(): Promise<void> {
-    await this.#stop();
-    this.#saved = { ...this.#saved, isPaused: true };
-    this.#tell();
+  async step(scope: Scope): Promise<void> {
+    try {
+      const wakeAtMs = Math.min(this.#retry.atMs ?? this.#lookAtMs, this.#lookAtMs);
+      await this.#notifier.wait(scope, wakeAtMs - this.#now());
+      if (this.#now() >= this.#lookAtMs) await this.#lookAtFiles(scope.signal);
+      await this.#act(scope.signal);
+    } catch (error) {
+      if (scope.isClosed) return;
+      this.#retry.problem = problemOf(error);
+      this.#retryLater(this.#retry.problem.code === 'UNMOUNTED' ? LOOK_FOR_DISK_MS : undefined);
+    }
+    this.changed.emit();
   }
 
-  async close(): Promise<void> {
-    await this.#stop();
-    this.#leaveSwarm();
-  }
-
-  async #stop(): Promise<void> {
-    this.#run?.stop.abort();
-    await this.#run?.ended;
-    this.#run = undefined;
+  /** It stays in the swarm, so that the publisher sees a pause, and the user sees new versions. */
+  stop(): void {
     this.#heard?.forget();
     this.#heard = undefined;
   }
 
-  async #loop(stop: AbortSignal): Promise<void> {
-    while (!stop.aborted) {
-      try {
-        await this.#notifier.wait(
-          this.#parts.scope,
-          Math.min(this.#retry.atMs ?? this.#lookAtMs, this.#lookAtMs) - this.#now(),
-          stop,
-        );
-        if (this.#now() >= this.#lookAtMs) await this.#lookAtFiles();
-        await this.#step();
-      } catch (error) {
-        if (stop.aborted) break;
-        this.#retry.problem = problemOf(error);
-        if (this.#retry.problem.code === 'UNMOUNTED') this.#retry.delayMs = LOOK_FOR_DISK_MS;
-        this.#retryLater();
-      }
-      this.#tell();
-    }
+  close(): void {
+    this.stop();
+    this.#leaveSwarm();
+  }
+
+  report({ state, version, problem }: FollowingState): void {
+    const told = state === 'waiting' ? 'failed' : state === 'changing' ? 'updating' : state;
+    this.#swarm?.following.report({ number: version ?? 0, state: told, problem: problem?.code });
   }
 
   /** Finds edits, deletions and a disk that has gone. Never rejects. */
-  async #lookAtFiles(): Promise<void> {
+  async #lookAtFiles(signal: AbortSignal): Promise<void> {
     const beganMs = this.#now();
     const download = this.#isThere ? this.#content?.download : undefined;
     try {
       if ((await this.#path?.record())?.away !== undefined) this.#checked = undefined;
-      else await download?.verify();
+      else if (download) await untilAborted(download.verify(), signal);
     } catch (error) {
-      download?.filesFailed(error as StoreError);
+      if (error !== signal.reason) download?.filesFailed(error as StoreError);
     }
     const nowMs = this.#now();
-    this.#lookAtMs = nowMs + Math.min(LONGEST_RETRY_MS, Math.max(LOOK_MS, PAUSE_PER_LOOK * (nowMs - beganMs)));
+    this.#lookAtMs = nowMs + Math.min(LONGEST_LOOK_MS, Math.max(LOOK_MS, PAUSE_PER_LOOK * (nowMs - beganMs)));
   }
 
   /** Does what the present state asks for, whatever has led to it. */
-  async #step(): Promise<void> {
-    await this.#path?.settled();
+  async #act(signal: AbortSignal): Promise<void> {
+    if (this.#path) await untilAborted(this.#path.settled(), signal);
     if (!this.isReplaced) await this.#observe();
     const isRetry = this.#retry.atMs !== undefined;
     if (isRetry && this.#now() < this.#retry.atMs!) return;
     this.#retry.atMs = undefined;
     await this.#requireFolder();
+    signal.throwIfAborted();
     // The end of a task wakes the loop.
     if (this.#path?.isBusy || this.isReplaced) return;
-    const [content, { newest }] = [this.#content, this.#saved];
+    const content = this.#content;
+    const { newest } = this.#saved;
     const isBehind = content?.version?.key !== newest?.key || (content?.version?.number ?? 0) < (newest?.number ?? 0);
     if (newest && (isBehind || this.#progress.name === 'repairing')) {
-      await this.#fetch(newest);
+      await this.#fetch(newest, signal);
     } else if (content?.isPausedByHand) {
       // An earlier run has ended in the middle of a pause or a resume.
-      await this.#parts.contents.resume(content.sha1);
+      await untilAborted(this.#parts.contents.resume(content.sha1), signal);
     } else if (content?.reason !== undefined && !this.#isStopped && !NEEDS_THE_USER.has(content.reasonCode ?? '')) {
       if (!isRetry) return this.#retryLater();
-      await content.resume();
+      await untilAborted(content.resume(), signal);
       this.wake();
     } else if (newest && this.#hasDeletions) {
       // A program may be about to write the file again.
       if (!isRetry) return this.#retryLater();
-      await this.#fetch(newest);
+      await this.#fetch(newest, signal);
     } else if (content?.isManifestMissing) {
       if (!isRetry) return this.#retryLater();
       content.retryManifest();
@@ -218,7 +220,8 @@ export class Follower implements Policy {
    * that is back gets an update, which checks it.
    */
   async #requireFolder(): Promise<void> {
-    const [reason, { problem }] = [this.#content?.reason, this.#retry];
+    const reason = this.#content?.reason;
+    const { problem } = this.#retry;
     if (!this.#path || (this.#checked && this.#checked.reason === reason && !problem)) return;
     await this.#path.requireUpdatable(this.#saved.isAtomic);
     const wasAway = problem !== undefined || this.#content?.download === undefined;
@@ -237,7 +240,8 @@ export class Follower implements Policy {
     const isDisputed = content?.versionDispute !== undefined && this.#saved.version === undefined;
     if (isDisputed) this.#saved = { ...this.#saved, newest: undefined };
     if (isDisputed) this.#leaveSwarm();
-    const [version, { newest }] = [content?.version, this.#saved];
+    const version = content?.version;
+    const { newest } = this.#saved;
     const isOurs = version && !isDisputed && !version.isPrivate && version.key === (newest ?? version).key;
     if (isOurs && version.number > (newest?.number ?? 0)) this.#saved = { ...this.#saved, newest: version };
     if (content) this.#attach(content);
@@ -252,7 +256,7 @@ export class Follower implements Policy {
     if (!path || path === this.#path) return;
     const { policy: former } = path;
     if (former && !(former instanceof Follower && (former.isReplaced || this.#saved.newest))) return;
-    if (path.next !== content.sha1) path.present = content.sha1;
+    path.adopt(content.sha1);
     this.#parts.attach(path);
     this.#path = path;
     this.#saved = { ...this.#saved, version: undefined };
@@ -269,11 +273,11 @@ export class Follower implements Policy {
         this.#swarm = { following, hints };
         this.#retry.atMs = undefined;
         this.wake();
-        if (!this.#run) this.#tell();
+        if (!this.#heard) this.changed.emit();
       },
       onProblem: (message) => {
         this.#swarm!.conflict = { code: 'CONFLICT', message };
-        this.#tell();
+        this.changed.emit();
       },
     });
     this.#swarm = { following, hints: [] };
@@ -286,45 +290,42 @@ export class Follower implements Policy {
 
   async #arrive(content: PeerContent, version: Version): Promise<void> {
     if (this.#hasArrived(content) && version.number === this.#saved.version?.number) return;
-    const kept = await this.#keptWith(content);
+    const kept = await keptList(this.#saved.kept, content.update?.kept ?? []);
     this.#saved = { ...this.#saved, version, kept };
     this.#progress = { name: 'whole', content };
-    this.#retry = { delayMs: FIRST_RETRY_MS };
+    this.#retry = {};
+    this.#retryDelay.reset();
     this.#lookAtMs = this.#now() + LOOK_MS;
     // Tell of this version, even if the next one begins immediately.
-    this.#tell();
+    this.changed.emit();
   }
 
   #hasArrived(content: PeerContent): boolean {
     return this.#progress.name === 'whole' && this.#progress.content === content;
   }
 
-  /** Returns the kept files to list, with those that the switch to a content has added. */
-  async #keptWith({ update }: PeerContent): Promise<SavedFollow['kept']> {
-    const known = new Set(this.#saved.kept.map(({ keptAs }) => keptAs));
-    const added = (update?.kept ?? []).filter(({ keptAs }) => !known.has(keptAs));
-    const last = [...this.#saved.kept, ...added].slice(-MAX_LISTED);
-    // The user has dealt with those that are gone.
-    const found = await Promise.all(last.map(({ keptAs }) => lstat(keptAs).catch(() => undefined)));
-    return last.filter((_, at) => found[at]);
-  }
-
-  async #fetch(version: Version): Promise<void> {
+  /** Once the path is asked for the version, this runs to its end, so that nothing of a switch is lost. */
+  async #fetch(version: Version, signal: AbortSignal): Promise<void> {
     const { contents, updateIn, remove } = this.#parts;
-    const [path, { sha1, folder, savedAs, peers, files, isAtomic }] = [this.#path, this.saved];
-    const [first, overtaken] = [contents.get(sha1), this.#content];
-    const [name, trackers] = [first?.name ?? savedAs, first?.tiers.flat() ?? []];
+    const path = this.#path;
+    const { sha1, folder, savedAs, peers, files, isAtomic } = this.saved;
+    const first = contents.get(sha1);
+    const overtaken = this.#content;
+    const name = first?.name ?? savedAs;
+    const trackers = first?.tiers.flat() ?? [];
     const neighbours = this.#swarm?.hints ?? [];
     const wanted = { infoHash: parseInfoHash(version.sha1), name, trackers, peers: [], neighbours };
     const choices = { keepsEdits: true, ...(files && { wants: fileFilter(files) }) };
     const leavesEdits = this.#progress.name !== 'repairing' || this.#progress.leavesEdits;
     const options: UpdateOptions = { peers, version, choices, isAtomic, leavesEdits };
-    if (path && (isAtomic || (await path.record()))) {
+    const isUpdate = path && (isAtomic || (await path.record()));
+    signal.throwIfAborted();
+    if (isUpdate) {
       path.requireForeign(version.key);
       await path.update(wanted, options);
       // Its switch may have ended meanwhile. It will never count as arrived, but the user must hear what it has renamed.
       if (overtaken?.update?.kept.length && !this.#hasArrived(overtaken)) {
-        const kept = await this.#keptWith(overtaken);
+        const kept = await keptList(this.#saved.kept, overtaken.update.kept);
         this.#saved = { ...this.#saved, kept };
       }
     } else {
@@ -333,23 +334,15 @@ export class Follower implements Policy {
         await remove(sha1);
         const again = await updateIn(folder, { ...wanted, saveAs: savedAs ?? first?.saveAs }, options);
         this.#saved = { ...this.#saved, sha1: again.sha1 };
-        if (path) path.present = again.sha1;
+        path?.adopt(again.sha1);
       });
     }
     this.#progress = { name: 'fetching' };
     this.wake();
   }
 
-  #retryLater(): void {
-    this.#retry.atMs = this.#now() + this.#retry.delayMs;
-    this.#retry.delayMs = Math.min(LONGEST_RETRY_MS, 2 * this.#retry.delayMs);
-  }
-
-  #tell(): void {
-    const { state, version, problem } = this.state;
-    const told = state === 'waiting' ? 'failed' : state === 'changing' ? 'updating' : state;
-    this.#swarm?.following.report({ number: version ?? 0, state: told, ...(problem && { problem: problem.code }) });
-    this.#parts.onChange();
+  #retryLater(delayMs = this.#retryDelay.next()): void {
+    this.#retry.atMs = this.#now() + delayMs;
   }
 
   /** The first version of `--atomic` is an update that replaces nothing. */
@@ -359,7 +352,8 @@ export class Follower implements Policy {
 
   /** The update under way, unless the user has begun it for another publisher or an earlier version. */
   get #next(): PeerContent | undefined {
-    const [next, { newest, version }] = [this.#parts.contents.get(this.#path?.next ?? ''), this.#saved];
+    const next = this.#parts.contents.get(this.#path?.next ?? '');
+    const { newest, version } = this.#saved;
     const isOurs = !newest || (next?.version?.key === newest.key && next.version.number >= (version?.number ?? 0));
     return isOurs ? next : undefined;
   }
@@ -382,11 +376,6 @@ export class Follower implements Policy {
     return this.#content?.download?.taken.some(({ isMissing }) => isMissing) ?? false;
   }
 
-  /** Edits prevent nothing. */
-  get #edits(): Problem | undefined {
-    return this.#isThere && this.#content ? problemOfEdits(this.#content) : undefined;
-  }
-
   get #isWhole(): boolean {
     const { version, newest } = this.#saved;
     const isNewest = version !== undefined && version.number === newest?.number;
@@ -394,12 +383,13 @@ export class Follower implements Policy {
   }
 
   get #problem(): Problem | undefined {
-    const [content, path] = [this.#content, this.#path?.path];
+    const content = this.#content;
+    const path = this.#path?.path;
     if (this.isReplaced)
       return { code: 'REPLACED', message: `${path} has another version by your choice; resume it to follow again` };
     if (this.#retry.problem || !content) return this.#retry.problem;
     if (this.#isStopped && content.reasonCode !== 'OTHER_PUBLISHER') {
-      if (content.reason !== this.#checked?.reason && this.#run) return undefined;
+      if (content.reason !== this.#checked?.reason) return undefined;
       const message = `files of ${path} were changed here, so it is not passed on to others until its next version: ${content.reason}`;
       return { code: 'EDITED', message };
     }

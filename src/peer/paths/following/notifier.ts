@@ -16,8 +16,9 @@ export class Notifier {
     this.#isPending = false;
   }
 
-  /** Resolves after a notification or after the time. @throws the reason of the signal */
-  async wait(scope: Scope, atMostMs: number, signal = scope.signal): Promise<void> {
+  /** Resolves after a notification or after the time. @throws the reason of the scope's signal */
+  async wait(scope: Scope, atMostMs: number): Promise<void> {
+    const { signal } = scope;
     const timer = scope.after(atMostMs, this.notify);
     await this.#notified.until(() => this.#isPending, signal).finally(() => timer.cancel());
     this.clear();

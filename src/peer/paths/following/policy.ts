@@ -1,6 +1,9 @@
 // What watching and following have in common.
 
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { codeOf } from '../../../runtime/coded-error.ts';
+import type { Emitter } from '../../../runtime/emitter.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import type { Version } from '../../base/versions/version.ts';
 import type { LeftOut } from '../../disk/tree/source.ts';
 import type { KeptFile } from '../../disk/work-folders/kept-files.ts';
@@ -35,7 +38,6 @@ interface Saved {
   readonly sha1: string;
   /** The last one that was published, or that was whole in the folder. */
   readonly version?: Version | undefined;
-  readonly isPaused: boolean;
 }
 
 export interface SavedWatch extends Saved {
@@ -66,28 +68,36 @@ export interface SavedFollow extends Saved {
 
 export type SavedPolicy = SavedWatch | SavedFollow;
 
-/** Keeps a path and its newest version equal, in one direction. It tells its path when `state` or `saved` may differ. */
+/** Keeps a path and its newest version equal, in one direction. Only its `PathLoop` runs it. */
 export interface Policy {
   /** Its contents in the list of the peer: the present version, and an update under way. */
   readonly sha1s: readonly string[];
+  /** Never `paused`: only the loop knows of pauses. */
   readonly state: FollowingState;
+  /** The problem to show even during a pause. */
+  readonly lastingProblem?: Problem | undefined;
   /** What the next run needs. */
   readonly saved: SavedPolicy;
-  /** Begins or resumes the work. */
-  start(): void;
+  /** Emits when `state` or `saved` may differ. */
+  readonly changed: Emitter;
+  /** Called before the first step, and after each interruption. */
+  start(scope: Scope): void;
+  /** Waits until there is something to do, and does it. Ends soon after the scope closes. Never rejects. */
+  step(scope: Scope): Promise<void>;
+  /** Stops listening, until the next `start`. May be called at any time between steps. */
+  stop(): void;
+  /** Like `stop`, but for good. */
+  close(): void;
   /** Called after each task of the path. */
   wake?(): void;
-  /** Called before `start` if the user resumes. @returns true if it will restore the files, so that no content may resume */
-  restore?(): Promise<boolean>;
-  /** Resolves when no more work is under way. The contents stay as they are. */
-  pause(): Promise<void>;
-  /** The same, but not across restarts. May be called more than once. */
-  close(): Promise<void>;
+  /** Called if the user resumes. @returns true if it will restore the files, so that no content may resume */
+  restore?(signal: AbortSignal): Promise<boolean>;
+  /** Gets each status that the user sees. */
+  report?(status: FollowingState): void;
 }
 
 export function problemOf(error: unknown): Problem {
-  const { code, message } = error as Error & { code?: unknown };
-  return { code: typeof code === 'string' ? code : 'INTERNAL', message };
+  return { code: codeOf(error) ?? 'INTERNAL', message: (error as Error).message };
 }
 
 export function numbersOf(whole: Version | undefined, newest = whole) {

@@ -1,4 +1,6 @@
 import { join } from 'node:path';
+import { CodedError } from '../../../runtime/coded-error.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import type { PathParts } from '../path-parts.ts';
 import type { SharedPath, ShareOptions } from '../share-path.ts';
 import type { Policy, SavedWatch } from './policy.ts';
@@ -12,20 +14,19 @@ export interface WatchOptions
 
 export interface WatcherParts extends Pick<PathParts, 'scope' | 'contents' | 'versions' | 'own' | 'hashes' | 'keys'> {
   share(options: ShareOptions): Promise<SharedPath>;
-  onChange(): void;
 }
 
 export interface Watcher {
   readonly policy: Policy;
   /** Closes the policy if it fails. @throws as `WatchedSource.publishFirst` */
-  publishFirst(signal: AbortSignal): Promise<SharedPath>;
+  publishFirst(parent: Scope): Promise<SharedPath>;
 }
 
 /** The policy of `--watch`: shares each quiet state of a source. */
 export function watcherOf(saved: SavedWatch, options: WatchOptions, parts: WatcherParts): Watcher {
-  const { contents, versions, own, hashes, keys, share, onChange } = parts;
+  const { contents, versions, own, hashes, keys, share } = parts;
   const { path, exclude, followLinks, trackers = [] } = saved;
-  const { pace, watchFolder, onSecrets } = options;
+  const { pace, watchFolder, onSecrets, signal: cancelled } = options;
   /** Defined during `publishFirst`. */
   let first: { shared?: SharedPath } | undefined;
   const policy = new WatchedSource(saved, {
@@ -34,7 +35,6 @@ export function watcherOf(saved: SavedWatch, options: WatchOptions, parts: Watch
     hashes,
     pace,
     watchFolder,
-    onChange,
     content: (sha1) => contents.get(sha1),
     keepPublishing: (key) => versions.keepPublishing(key),
     hasVersions: async () => {
@@ -56,16 +56,20 @@ export function watcherOf(saved: SavedWatch, options: WatchOptions, parts: Watch
   });
   return {
     policy,
-    async publishFirst(signal) {
+    async publishFirst(parent) {
+      cancelled?.throwIfAborted();
+      const scope = parent.child();
+      cancelled?.addEventListener('abort', () => void scope.close(cancelled.reason), { signal: scope.signal });
       first = {};
       try {
-        await policy.publishFirst(signal);
+        await policy.publishFirst(scope);
         return first.shared!;
       } catch (error) {
-        await policy.close();
+        policy.close();
         throw error;
       } finally {
         first = undefined;
+        await scope.close();
       }
     },
   };
@@ -77,5 +81,5 @@ function requireFrom(path: string, { content: { download, sharedPath, folder, sh
   const other = join(folder, download.savedAs);
   const how = sharedPath ? `shares the same files from ${other}` : `has downloaded the same files to ${other}`;
   const message = `${path} cannot be published, because the peer ${how}; remove ${sha1} first`;
-  throw Object.assign(new Error(message), { code: 'ELSEWHERE' });
+  throw new CodedError('ELSEWHERE', message);
 }

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { appendFileSync } from 'node:fs';
-import { open, readdir } from 'node:fs/promises';
+import { appendFile, open, readdir } from 'node:fs/promises';
 import { after, before, describe, test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { waitFor } from '../../../../../test/harness/wait-for.ts';
+import { WatcherTime } from '../testing/watcher-time.ts';
 import { NEVER_MS, WatchingPeer } from '../testing/watching-peer.ts';
+import { WATCH_PACE } from './watch-pace.ts';
 
-const pace = { busyMs: 200, longestQuietMs: 500, openFileMs: NEVER_MS, patienceMs: NEVER_MS };
+const pace = { busyMs: 1_000, openFileMs: NEVER_MS, patienceMs: NEVER_MS };
 
 let at: WatchingPeer;
 before(async () => {
@@ -18,29 +18,42 @@ after(() => at[Symbol.asyncDispose]());
 async function watch(name: string, more = {}) {
   await at.write(`${name}/a`, 'a');
   await at.write(`${name}/log`, 'one');
-  const watched = await at.watch(name, { pace: { ...pace, ...more } });
+  const time = new WatcherTime();
+  const watched = await at.watch(name, { time, pace: { ...pace, ...more } });
   const names = (path: string) =>
-    waitFor(`the name ${path}`, () =>
-      watched.following.state.leftOut.some((each) => each.path === path && each.reason === 'busy'),
+    time.passUntil(`the name ${path}`, () =>
+      watched.following.status.leftOut.some((each) => each.path === path && each.reason === 'busy'),
     );
-  return { ...watched, names };
+  return { ...watched, time, names };
 }
 
 test('a log that is opened for each line keeps its last quiet state, and the version is whole', async () => {
-  const { following, publishes, names } = await watch('often', { quietMs: 200 });
-  const timer = setInterval(() => appendFileSync(at.path('often/log'), '.'), 5);
-  try {
-    await names('log');
-    await at.write('often/a', 'ab');
-    await publishes('a:2 log:3');
-    const content = at.peer.contents.get(following.state.sha1)!;
-    await content.recheck();
-    assert.equal(content.state, 'seeding');
-  } finally {
-    clearInterval(timer);
-  }
-  await waitFor('the whole log', () => following.state.leftOut.length === 0);
+  const { following, published, time } = await watch('often');
+  const logLines = async (count: number) => {
+    for (let line = 0; line < count; line++) {
+      await appendFile(at.path('often/log'), '.');
+      await time.pass(WATCH_PACE.quietMs / 2);
+    }
+  };
+  await logLines(12);
+  assert.deepEqual(following.status.leftOut, [{ path: 'log', reason: 'busy' }]);
+  await at.write('often/a', 'ab');
+  await logLines(4);
+  assert.equal(published.at(-1), 'a:2 log:3');
+  const content = at.peer.contents.get(following.status.sha1)!;
+  await content.recheck();
+  assert.equal(content.state, 'seeding');
+  await time.passUntil('the whole log', () => following.status.leftOut.length === 0);
   await waitFor('the end of the copy', async () => (await readdir(at.hashes.copiesOf(at.path('often')))).length === 0);
+});
+
+test('a folder that keeps getting new files says so', async () => {
+  const { following, time } = await watch('growing', { patienceMs: 500 });
+  for (let count = 0; count < 10; count++) {
+    await at.write(`growing/${count}`, 'new');
+    await time.pass(WATCH_PACE.quietMs / 2);
+  }
+  assert.match(following.status.problem!.message, /growing keeps changing/);
 });
 
 describe('a file that is open for writing', { skip: process.platform !== 'linux' }, () => {
@@ -52,8 +65,8 @@ describe('a file that is open for writing', { skip: process.platform !== 'linux'
     await log.truncate(1);
     await at.write('app/a', 'ab');
     await publishes('a:2 log:3');
-    await following.close();
-    const again = await at.watch('app', { pace });
+    await following.end();
+    const again = await at.watch('app', { pace, time: new WatcherTime() });
     assert.deepEqual(again.published, ['a:2 log:3']);
     await log.close();
     await again.publishes('a:2 log:1');
@@ -63,10 +76,25 @@ describe('a file that is open for writing', { skip: process.platform !== 'linux'
     await at.write('first/a', 'a');
     await using film = await open(at.path('first/film'), 'w');
     await film.write('half');
-    const { following, published, publishes } = await at.watch('first', { pace });
-    assert.deepEqual([published, following.state.leftOut], [['a:1'], [{ path: 'film', reason: 'busy' }]]);
+    const { following, published, publishes } = await at.watch('first', { pace, time: new WatcherTime() });
+    assert.deepEqual([published, following.status.leftOut], [['a:1'], [{ path: 'film', reason: 'busy' }]]);
     await film.close();
     await publishes('a:1 film:4');
+  });
+
+  test('is hashed only once if it is closed just before a scan', async () => {
+    const { following, published, names, time } = await watch('closed');
+    await using log = await open(at.path('closed/log'), 'a');
+    await log.write('two');
+    await names('log');
+    await time.pass(0);
+    const count = published.length;
+    await log.write('end');
+    await log.close();
+    await following.restart();
+    time.clock.tick(1);
+    await time.pass(3 * WATCH_PACE.longestQuietMs);
+    assert.deepEqual(published.slice(count), ['a:1 log:9']);
   });
 
   test('is not left out if nothing shows what the last version had', async () => {
@@ -76,7 +104,10 @@ describe('a file that is open for writing', { skip: process.platform !== 'linux'
     await using log = await open(at.path('earlier/log'), 'a');
     await log.write('two');
     const refusal = { code: 'CHANGED', message: /log is still being written/ };
-    await assert.rejects(at.watch('earlier', { pace: { ...pace, patienceMs: 1_000 } }), refusal);
+    await assert.rejects(
+      at.watch('earlier', { time: new WatcherTime(), pace: { ...pace, patienceMs: 1_000 } }),
+      refusal,
+    );
   });
 
   for (const [name, flags, text] of [
@@ -84,31 +115,29 @@ describe('a file that is open for writing', { skip: process.platform !== 'linux'
     ['db-wal', 'a', 'new'],
   ]) {
     test(`holds back the others and is named if that is the only safe way, as for ${name}`, async () => {
-      const { following, published, reports } = await watch(`held-${name}`);
+      const { following, published, reports, time } = await watch(`held-${name}`);
       await using file = await open(at.path(`held-${name}/${name}`), flags);
       await file.write(text);
-      const beganMs = performance.now();
-      await waitFor('a later save', () => performance.now() - beganMs > pace.busyMs);
+      await time.pass(pace.busyMs);
       await at.write(`held-${name}/a`, 'ab');
       assert.match((await reports('STILL_CHANGING')).message, new RegExp(`/${name} is still being written`));
       assert.equal(published.length, 1);
       await file.close();
-      await waitFor('the version', () => published.length === 2 && following.state.problem === null);
+      await time.passUntil('the version', () => published.length === 2 && following.status.problem === null);
     });
   }
 
   test('holds back the files before it in a long copy, even after a later save', async () => {
-    const { published, publishes, reports } = await watch('films', { patienceMs: 1_000, quietMs: 500 });
+    // The patience ends before the first scan.
+    const { published, publishes, reports, time } = await watch('films', { patienceMs: 300, quietMs: 500 });
     await at.write('films/1', 'whole');
     // The copy takes more than one step, and its pause is shorter than the quiet time.
-    await sleep(200);
+    await time.pass(200);
     await using second = await open(at.path('films/2'), 'w');
     await second.write(Buffer.alloc(2_000_000, 1));
-    // If the patience ends before the first scan, the first message names only the folder.
-    const isNamed = async () => /films\/2 is still being written/.test((await reports('STILL_CHANGING')).message);
-    await waitFor('the name of the file', isNamed);
+    assert.match((await reports('STILL_CHANGING')).message, /films\/2 is still being written/);
     await at.write('films/a', 'ab');
-    await sleep(1_000);
+    await time.pass(2 * WATCH_PACE.longestQuietMs);
     await second.close();
     await publishes('1:5 2:2000000 a:2 log:3');
     assert.equal(published.length, 2);

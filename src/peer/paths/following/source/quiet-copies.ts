@@ -4,6 +4,7 @@
 import { hash } from 'node:crypto';
 import { constants, type FileHandle, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { codeOf } from '../../../../runtime/coded-error.ts';
 import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../../runtime/private-files.ts';
 import { hashChunk } from '../../../base/manifest/chunker.ts';
 import { ZEROS } from '../../../base/manifest/manifest.ts';
@@ -12,6 +13,8 @@ import type { FoundFile } from '../../../disk/tree/source.ts';
 import type { HashMemory } from '../../../store/create-torrent/hash-memory.ts';
 
 const MAX_COPY_BYTES = 256 * 1024 * 1024;
+/** The file is gone, or its writer keeps others out. */
+const UNAVAILABLE = new Set<unknown>(['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM', 'EBUSY']);
 
 /** A file as it was last published, with the state and the absolute path of its copy. */
 export type QuietCopy = FoundFile & { readonly copy: string };
@@ -66,7 +69,9 @@ export class QuietCopies {
 async function copyChunks(file: string, copy: string, lengths: Float64Array, hashes: BigUint64Array): Promise<boolean> {
   const part = `${copy}.${process.pid}`;
   await mkdir(dirname(copy), { recursive: true, mode: PRIVATE_FOLDER });
-  const from = await open(file, constants.O_RDONLY | (constants.O_NONBLOCK ?? 0)).catch(() => undefined);
+  const from = await open(file, constants.O_RDONLY | (constants.O_NONBLOCK ?? 0)).catch((error) => {
+    if (!UNAVAILABLE.has(codeOf(error))) throw error;
+  });
   if (!from) return false;
   let to: FileHandle | undefined;
   try {

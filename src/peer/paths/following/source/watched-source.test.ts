@@ -3,6 +3,7 @@ import { watch } from 'node:fs';
 import { mkdir, open, rename, rm, symlink } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
 import { waitFor } from '../../../../../test/harness/wait-for.ts';
+import { WatcherTime } from '../testing/watcher-time.ts';
 import { NEVER_MS, WatchingPeer } from '../testing/watching-peer.ts';
 
 let at: WatchingPeer;
@@ -14,7 +15,7 @@ after(() => at[Symbol.asyncDispose]());
 test('publishes edits, new folders and deletions under rising numbers', async () => {
   await at.write('lesson/task', 'a');
   const { following, publishes } = await at.watch('lesson');
-  assert.equal(following.state.version, 1);
+  assert.equal(following.status.version, 1);
   await at.write('lesson/task', 'ab');
   await publishes('task:2');
   await at.write('lesson/new/deep/file', 'a');
@@ -23,7 +24,7 @@ test('publishes edits, new folders and deletions under rising numbers', async ()
   await publishes('new/deep/file:3 task:2');
   await rm(at.path('lesson/new'), { recursive: true });
   await publishes('task:2');
-  assert.ok(following.state.version! >= 5);
+  assert.ok(following.status.version! >= 5);
   assert.equal(at.peer.contents.all.filter(({ name }) => name === 'lesson').length, 1);
 });
 
@@ -78,8 +79,8 @@ test('excluded files neither cause a version nor delay one', async () => {
   await rm(at.path('work/run.log'));
   // This change makes it scan, and leaves nothing behind but another time of the folder.
   await symlink('/', at.path('work/outside'));
-  await waitFor('the scan', () => following.state.leftOut.length > 0);
-  assert.deepEqual(following.state.leftOut, [{ path: 'outside', reason: 'outside-link' }]);
+  await waitFor('the scan', () => following.status.leftOut.length > 0);
+  assert.deepEqual(following.status.leftOut, [{ path: 'outside', reason: 'outside-link' }]);
   assert.equal(published.length, count);
 });
 
@@ -91,12 +92,12 @@ test('waits for a program that has a file open for writing', { skip: process.pla
   await film.write('half');
   await using swap = await open(at.path('films/.old.swp'), 'w');
   await swap.write('s');
-  await waitFor('the change', () => following.state.state === 'changing');
+  await waitFor('the change', () => following.status.state === 'changing');
   // Another watcher of the folder gives up after its first wait, and so shows that there is one.
   const impatient = at.watch('films', { pace: { ...pace, patienceMs: 0 } });
   await assert.rejects(impatient, {
     code: 'CHANGED',
-    message: /films\/new is still being written|films keeps changing/,
+    message: /films\/new is still being written/,
   });
   await film.write('rest');
   await film.close();
@@ -147,7 +148,7 @@ test('finds changes by scanning if the system has no watches left, or sends no e
   assert.match((await full.reports('NO_EVENTS')).message, /max_user_watches/);
   await at.write('full/file', 'ab');
   await full.publishes('file:2');
-  await full.following.close();
+  await full.following.end();
 
   await at.write('server/file', 'a');
   const server = await at.watch('server', {
@@ -156,7 +157,7 @@ test('finds changes by scanning if the system has no watches left, or sends no e
   });
   await at.write('server/file', 'ab');
   await server.publishes('file:2');
-  await server.following.close();
+  await server.following.end();
 });
 
 test('starts again after a change during hashing', async () => {
@@ -174,13 +175,12 @@ test('starts again after a change during hashing', async () => {
 
 test('shares again after an edit has stopped the content, even if the edit was undone', async () => {
   await at.write('undone/file', 'a');
-  const { following } = await at.watch('undone');
-  const content = at.peer.contents.get(following.state.sha1)!;
-  await following.pause();
+  const time = new WatcherTime();
+  const { following } = await at.watch('undone', { time });
+  const content = at.peer.contents.get(following.status.sha1)!;
   await at.write('undone/file', 'b');
   await content.recheck();
   assert.notEqual(content.state, 'seeding');
   await at.write('undone/file', 'a');
-  following.start();
-  await waitFor('the content', () => content.state === 'seeding' && following.state.state === 'current');
+  await time.passUntil('the content', () => content.state === 'seeding' && following.status.state === 'current');
 });

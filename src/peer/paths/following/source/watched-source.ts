@@ -5,6 +5,7 @@
 
 import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';
+import { Emitter } from '../../../../runtime/emitter.ts';
 import type { Scope } from '../../../../runtime/scope.ts';
 import type { PeerContent } from '../../../content/peer-content.ts';
 import type { OwnData } from '../../../disk/tree/own-data.ts';
@@ -12,6 +13,7 @@ import { fileIn } from '../../../disk/tree/packed-files.ts';
 import { type LeftOut, type LeftOutReason, type Source, SourceError } from '../../../disk/tree/source.ts';
 import type { HashMemory } from '../../../store/create-torrent/hash-memory.ts';
 import { keepTorrentThread } from '../../../store/threads/thread-pool.ts';
+import { DAMAGED } from '../../../swarm/damage-check.ts';
 import { Notifier } from '../notifier.ts';
 import {
   type FollowingState,
@@ -45,7 +47,6 @@ export interface WatchParts {
   keepPublishing(key: string): () => void;
   /** Returns whether any peer of this user has ever published the path. */
   hasVersions(): Promise<boolean>;
-  onChange(): void;
   /** Has the last torrent of the path. Without it, a busy file holds back all others. */
   readonly hashes?: HashMemory | undefined;
   readonly own?: OwnData | undefined;
@@ -61,12 +62,8 @@ type Phase =
   | { readonly name: 'lost'; readonly problem: Problem }
   | { readonly name: 'failed'; readonly problem: Problem; readonly source: Source; readonly retryAtMs: number };
 
-type Run =
-  /** `waitMs`: until the first look. */
-  | { readonly name: 'stopped'; readonly waitMs: number }
-  | { readonly name: 'running'; readonly stop: AbortController; readonly ended: Promise<void> };
-
 export class WatchedSource implements Policy {
+  readonly changed = new Emitter();
   readonly #parts: WatchParts;
   readonly #pace: WatchPace;
   readonly #scanner: SourceScanner;
@@ -76,7 +73,8 @@ export class WatchedSource implements Policy {
   readonly #notifier = new Notifier();
   #saved: SavedWatch;
   #phase: Phase = { name: 'current' };
-  #run: Run = { name: 'stopped', waitMs: 0 };
+  /** Until the next look. */
+  #waitMs = 0;
   /** The last version of this run. Each run shares once, which costs little if nothing has changed. */
   #published: { readonly source: Source; readonly leftOut: LeftOut[] } | undefined;
   /** Raised by the next event: the scan at hand is then out of date. */
@@ -117,78 +115,52 @@ export class WatchedSource implements Policy {
   }
 
   get state(): FollowingState {
-    const { sha1, isPaused, version } = this.#saved;
-    const problem = this.#problem;
-    const state = isPaused ? 'paused' : problem ? 'waiting' : this.#phase.name === 'current' ? 'current' : 'changing';
-    const shown = isPaused ? null : (problem ?? this.#scanner.problem ?? null);
+    const { sha1, version } = this.#saved;
+    const problem = this.#problem ?? damageOf(this.#parts.content(sha1));
+    const state = problem ? 'waiting' : this.#phase.name === 'current' ? 'current' : 'changing';
+    const shown = problem ?? this.#scanner.problem ?? null;
     return { sha1, ...numbersOf(version), state, problem: shown, kept: [], leftOut: this.#published?.leftOut ?? [] };
   }
 
   /** Publishes the first version, as soon as the source is quiet. @throws as `Paths.share`; CHANGED if it does not become quiet */
-  async publishFirst(signal: AbortSignal): Promise<void> {
+  async publishFirst(scope: Scope): Promise<void> {
     const { path } = this.#saved;
     this.#saved = { ...this.#saved, isDirect: (await realpath(path).catch(() => path)) === path };
     // The second scan comes so late that it would need a new thread.
-    const releaseThread = keepTorrentThread(this.#parts.scope);
-    try {
-      let waitMs = await this.#look(signal);
-      while (this.#saved.sha1 === '') {
-        await this.#notifier.wait(this.#parts.scope, waitMs, signal);
-        waitMs = await this.#look(signal);
-      }
-      this.#run = { name: 'stopped', waitMs };
-    } catch (error) {
-      this.#scanner.close();
-      throw error;
-    } finally {
-      releaseThread();
-    }
+    scope.defer(keepTorrentThread(scope));
+    this.#notifier.notify();
+    while (this.#saved.sha1 === '') await this.#waitAndLook(scope);
   }
 
-  start(): void {
-    this.#saved = { ...this.#saved, isPaused: false };
+  start(scope: Scope): void {
     if (this.#phase.name === 'failed') this.#phase = { ...this.#phase, retryAtMs: 0 };
-    if (this.#run.name === 'running') {
-      this.#heard(undefined);
-      return;
-    }
+    scope.defer(keepTorrentThread(scope));
     this.#adopt();
-    const stop = new AbortController();
-    this.#run = {
-      name: 'running',
-      stop,
-      ended: this.#loop(stop.signal, this.#run.waitMs).finally(keepTorrentThread(this.#parts.scope)),
-    };
-    this.#parts.onChange();
   }
 
-  async pause(): Promise<void> {
-    await this.close();
-    this.#saved = { ...this.#saved, isPaused: true };
-    this.#parts.onChange();
-  }
-
-  async close(): Promise<void> {
-    if (this.#run.name === 'running') {
-      this.#run.stop.abort();
-      await this.#run.ended;
+  async step(scope: Scope): Promise<void> {
+    try {
+      await this.#waitAndLook(scope);
+    } catch (error) {
+      if (!scope.isClosed) this.#waitMs = this.#lose(await lossBehind(error, this.path, this.#saved.mounts));
     }
-    this.#run = { name: 'stopped', waitMs: 0 };
+  }
+
+  stop(): void {
+    this.#waitMs = 0;
     this.#scanner.close();
     this.#forgetContent?.();
     this.#stopPublishing?.();
     this.#stopPublishing = undefined;
   }
 
-  async #loop(stop: AbortSignal, firstWaitMs: number): Promise<void> {
-    for (let waitMs = firstWaitMs; !stop.aborted; ) {
-      try {
-        await this.#notifier.wait(this.#parts.scope, waitMs, stop);
-        waitMs = await this.#look(stop);
-      } catch (error) {
-        if (!stop.aborted) waitMs = this.#lose(await lossBehind(error, this.path, this.#saved.mounts));
-      }
-    }
+  close(): void {
+    this.stop();
+  }
+
+  async #waitAndLook(scope: Scope): Promise<void> {
+    await this.#notifier.wait(scope, this.#waitMs);
+    this.#waitMs = await this.#look(scope.signal);
   }
 
   /** Scans the source once it is quiet, and publishes it if that is right. Returns the time until the next look. */
@@ -197,7 +169,9 @@ export class WatchedSource implements Policy {
     const beganMs = this.#now();
     const { source, isConfirmed } = await this.#scan(stop);
     const content = this.#parts.content(this.#saved.sha1);
-    const isNews = (scan: Source) => !content || isBroken(content) || !isSame(scan, this.#published?.source);
+    // Damaged bytes must not replace the good copies of the followers.
+    const isUnusable = () => !content || (isBroken(content) && !damageOf(content));
+    const isNews = (scan: Source) => isUnusable() || !isSame(scan, this.#published?.source);
     const hasChanged = isNews(source);
     const last = { ...this.#saved, files: content?.download?.info.files ?? [] };
     const loss = hasChanged && this.#saved.sha1 !== '' && (await lossIn(source, last));
@@ -205,7 +179,9 @@ export class WatchedSource implements Policy {
 
     const busy = await this.#findBusy(hasChanged ? source : undefined);
     const { others } = this.#changes;
-    if (others && others.lastMs >= beganMs) return this.#waitFor(undefined, isConfirmed ? 0 : this.#scanner.waitMs());
+    // A file that was busy until now has not had its quiet time. Its state in this scan may not be the last one.
+    const isTooEarly = others && beganMs - others.lastMs < this.#pace.quietMs / 2;
+    if (isTooEarly) return this.#waitFor(undefined, isConfirmed ? 0 : this.#scanner.waitMs());
     this.#outdated = new AbortController();
     const published = this.#published?.source;
     const mayBePublished = async (path: string) =>
@@ -224,7 +200,7 @@ export class WatchedSource implements Policy {
     const phase = this.#phase;
     if (phase.name === 'failed' && this.#now() < phase.retryAtMs && isSame(version, phase.source))
       return this.#scanner.pollMs;
-    await this.#parts.scope.sleep(Math.max(0, this.#changes.quietInMs), stop);
+    await this.#parts.scope.sleep(this.#changes.quietInMs, stop);
     return await this.#publish(version, beganMs, stop);
   }
 
@@ -296,7 +272,7 @@ export class WatchedSource implements Policy {
       if (event.type === 'state' && isBroken(event)) this.#heard(undefined);
       if (event.type !== 'version') return;
       this.#saved = { ...this.#saved, version: event.version };
-      this.#parts.onChange();
+      this.changed.emit();
     });
   }
 
@@ -315,7 +291,9 @@ export class WatchedSource implements Policy {
   /** The source is not quiet yet. Returns `waitMs`. @throws {SourceError} CHANGED if the user has waited too long for the first version */
   #waitFor(obstacle: Obstacle | undefined, waitMs: number): number {
     const sinceMs = this.#phase.name === 'changing' ? this.#phase.sinceMs : this.#now();
-    const isLate = this.#now() - sinceMs > this.#pace.patienceMs;
+    // Waiting for quiet and scanning take time too, but they are not changes.
+    const untilMs = obstacle ? this.#now() : (this.#changes.others?.lastMs ?? sinceMs);
+    const isLate = untilMs - sinceMs > this.#pace.patienceMs;
     const isFirst = this.#saved.sha1 === '';
     const holdsOthers = obstacle?.isLasting && !isFirst && this.#changes.others !== undefined;
     let problem = this.#problem;
@@ -356,7 +334,7 @@ export class WatchedSource implements Policy {
     const before = this.#phase;
     this.#phase = phase;
     const isNews = phase.name !== 'changing' || before.name !== 'changing' || before.problem !== phase.problem;
-    if (isNews) this.#parts.onChange();
+    if (isNews) this.changed.emit();
   }
 
   /** It lasts until the next version, even if the source changes meanwhile. */
@@ -373,4 +351,8 @@ function isSame(one: Source, other: Source | undefined): boolean {
 /** A shared content is in these states when its files no longer match its torrent. */
 function isBroken({ state }: Pick<PeerContent, 'state'>): boolean {
   return state === 'paused' || state === 'downloading';
+}
+
+function damageOf(content: PeerContent | undefined): Problem | undefined {
+  return content?.reasonCode === DAMAGED ? { code: DAMAGED, message: content.reason! } : undefined;
 }

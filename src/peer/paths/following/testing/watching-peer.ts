@@ -8,13 +8,19 @@ import { Scope } from '../../../../runtime/scope.ts';
 import { PathKeys } from '../../../content/signing/path-keys.ts';
 import { Peer } from '../../../control/peer.ts';
 import { HashMemory } from '../../../store/create-torrent/hash-memory.ts';
+import { PathLoop } from '../../path-loop.ts';
+import { PolicyJobs } from '../../policy-jobs.ts';
 import type { ShareOptions } from '../../share-path.ts';
-import type { Policy } from '../policy.ts';
 import { type WatchOptions, watcherOf } from '../watcher.ts';
+import type { WatcherTime } from './watcher-time.ts';
 
 export const NEVER_MS = 3_600_000;
+/** Even after half of this quiet, files count as settled, so no scan is published twice. */
+const QUICK_PACE = { quietMs: 60, pollMs: 50 };
 
 export interface WatchSetting extends WatchOptions {
+  /** Replaces the system's clock. The watcher then has its usual pace. */
+  readonly time?: WatcherTime;
   /** Called between the scan and the hashing. */
   readonly beforeHashing?: () => Promise<void>;
   /** Called once, before the watcher learns that its first version is shared. */
@@ -26,7 +32,7 @@ export class WatchingPeer implements AsyncDisposable {
   readonly peer: Peer;
   readonly hashes: HashMemory;
   readonly #root: string;
-  readonly #opened: Policy[] = [];
+  readonly #opened: Scope[] = [];
 
   static async open(): Promise<WatchingPeer> {
     const root = await realpath(await mkdtemp(join(tmpdir(), 'swarmkeeper-watch-')));
@@ -60,11 +66,11 @@ export class WatchingPeer implements AsyncDisposable {
   }
 
   /** Watches a path. By default there are no regular scans, so only events can cause a version. */
-  async watch(name: string, { pace, beforeHashing, afterSharing, ...options }: WatchSetting = {}) {
-    const [{ paths, contents, versions, keys }, path] = [this.peer, this.path(name)];
+  async watch(name: string, { time, pace, beforeHashing, afterSharing, ...options }: WatchSetting = {}) {
+    const { manager, paths, contents, versions, keys } = this.peer;
+    const path = this.path(name);
     /** The files of each version, as `PATH:LENGTH` with spaces between them. */
     const published: string[] = [];
-    let lastNumber = 0;
     const share = async (how: ShareOptions) => {
       await beforeHashing?.();
       const shared = await paths.share(path, how);
@@ -72,9 +78,6 @@ export class WatchingPeer implements AsyncDisposable {
         .download!.info.files.filter(({ kind }) => kind === 'file')
         .map(({ path, length }) => `${path.slice(1).join('/')}:${length}`)
         .sort();
-      // A file that was closed just before its scan is hashed again later, which makes no new version.
-      if (shared.version!.number === lastNumber) return shared;
-      lastNumber = shared.version!.number;
       if (published.push(files.join(' ')) === 1) await afterSharing?.();
       return shared;
     };
@@ -86,31 +89,25 @@ export class WatchingPeer implements AsyncDisposable {
       path,
       mounts: [],
       isDirect: false,
-      isPaused: false,
     } as const;
-    // Even after half of this quiet, files count as settled, unless they were busy.
-    const first = { ...options, pace: { quietMs: 60, pollMs: 50, rescanMs: NEVER_MS, ...pace } };
-    const parts = {
-      scope: this.peer.scope,
-      contents,
-      versions,
-      keys,
-      share,
-      own: undefined,
-      hashes: this.hashes,
-      onChange: () => {},
-    };
-    const { policy: following, publishFirst } = watcherOf(saved, first, parts);
-    await publishFirst(new AbortController().signal);
-    this.#opened.push(following);
+    const scope = this.peer.scope.child(time && { clock: time.clock });
+    this.#opened.push(scope);
+    const first = { ...options, pace: { ...(!time && QUICK_PACE), rescanMs: NEVER_MS, ...pace } };
+    const parts = { scope, contents, versions, keys, share, own: undefined, hashes: this.hashes };
+    const { policy, publishFirst } = watcherOf(saved, first, parts);
+    const shared = publishFirst(scope);
+    await (time?.passWhile(shared) ?? shared);
+    const jobs = new PolicyJobs(undefined, manager.storage.jobs('request'), scope.logger);
+    const following = new PathLoop(policy, undefined, false, { scope, contents, jobs, onEnded: () => {} });
     following.start();
+    const until = time ? time.passUntil.bind(time) : waitFor;
     return {
       following,
       published,
       publishes: (files: string) =>
-        waitFor(`a version with ${files}`, () => published.at(-1) === files && following.state.state === 'current'),
+        until(`a version with ${files}`, () => published.at(-1) === files && following.status.state === 'current'),
       reports: (code: string) =>
-        waitFor(code, () => (following.state.problem?.code === code ? following.state.problem : null)),
+        until(code, () => (following.status.problem?.code === code ? following.status.problem : null)),
     };
   }
 

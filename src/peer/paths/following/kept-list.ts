@@ -1,0 +1,11 @@
+import type { KeptFile } from '../../disk/work-folders/kept-files.ts';
+import { mayExist } from '../may-exist.ts';
+import { MAX_LISTED } from './policy.ts';
+
+/** Returns the kept files to list, with those that a switch has added. The user has dealt with those that are gone. */
+export async function keptList(listed: readonly KeptFile[], added: readonly KeptFile[]): Promise<KeptFile[]> {
+  const known = new Set(listed.map(({ keptAs }) => keptAs));
+  const last = [...listed, ...added.filter(({ keptAs }) => !known.has(keptAs))].slice(-MAX_LISTED);
+  const areThere = await Promise.all(last.map(({ keptAs }) => mayExist(keptAs)));
+  return last.filter((_, at) => areThere[at]);
+}

@@ -17,7 +17,7 @@ type Transition =
   | { readonly name: 'resuming'; readonly options: ResumeOptions }
   | { readonly name: 'replacing'; readonly policy: Policy; readonly prepare: (step: Scope) => Promise<unknown> };
 
-type Command = Transition & { readonly outcome: PromiseWithResolvers<void> };
+type Command = Transition & { readonly outcome: PromiseWithResolvers<unknown> };
 
 /** `step` owns the work of a state. A path that `wasPaused` is shown so until the transition is over. */
 type State =
@@ -149,7 +149,7 @@ export class PathLoop {
 
   async #ask(transition: Transition): Promise<void> {
     this.#scope.signal.throwIfAborted();
-    const outcome = Promise.withResolvers<void>();
+    const outcome = Promise.withResolvers<unknown>();
     this.#commands.push({ ...transition, outcome });
     this.#interrupt();
     await outcome.promise;

@@ -10,6 +10,7 @@ import { readMetainfo } from '../store/local-metainfo.ts';
 import { visibleName } from '../store/ownership/saved-name.ts';
 import type { UpdateStatus } from '../store/stage/update-status.ts';
 import { toStoreError } from '../store/threads/storage-messages.ts';
+import { DAMAGED } from '../swarm/damage-check.ts';
 import { Follower } from './following/follower.ts';
 import type { FollowingState, Policy, SavedFollow, SavedPolicy, SavedWatch } from './following/policy.ts';
 import { type WatchOptions, watcherOf } from './following/watcher.ts';
@@ -42,6 +43,7 @@ export class Paths {
     this.#remembers = remembers;
     this.#jobs = new PolicyJobs(remembers ? storage.jobs('policy') : undefined, storage.jobs('request'), scope.logger);
     this.#shares = parts.scope.child();
+    parts.contents.on((sha1) => this.#forgetIfDamaged(sha1));
     scope.defer(() => Promise.all(this.#byPath.values().map((path) => path.close())));
   }
 
@@ -100,7 +102,10 @@ export class Paths {
     return this.#byPath.get(resolve(path))?.policy?.saved.role === 'watch';
   }
 
-  /** Shares a path, and then each change of it. A path that is watched already starts anew. @throws as `WatchedSource.publishFirst` */
+  /**
+   * Shares a path, and then each change of it. A path that is watched already starts anew.
+   * @throws as `WatchedSource.publishFirst`
+   */
   watch(typed: string, options: WatchOptions): Promise<SharedPath> {
     const path = this.#at(resolve(typed));
     // As a task of the path, so that no update and no other watcher begins meanwhile.
@@ -124,7 +129,10 @@ export class Paths {
     });
   }
 
-  /** Like `VersionedPath.update`, for a content whose name is not known yet. If it has no earlier download, it is simply downloaded. */
+  /**
+   * Like `VersionedPath.update`, for a content whose name is not known yet. If it has no earlier download, it is simply
+   * downloaded.
+   */
   async updateIn(folder: string, wanted: WantedContent, options: UpdateInOptions = {}): Promise<PeerContent> {
     const { contents, updates } = this.#parts;
     const sha1 = formatInfoHash(wanted.infoHash);
@@ -152,7 +160,11 @@ export class Paths {
   async follow(content: PeerContent, options: FollowOptions, publisher?: string, request?: string): Promise<void> {
     const { sha1, folder } = content;
     const ending = this.#loopOf(sha1);
-    if (ending?.isEnding) await ending.end();
+    if (ending?.isEnding) {
+      await ending.end();
+      // The end may have been part of a removal.
+      if (!this.#parts.contents.get(sha1)) return;
+    }
     let loop = this.#loopOf(sha1);
     if (loop && follows(loop.policy, sha1, publisher)) await loop.restart();
     else {
@@ -216,7 +228,10 @@ export class Paths {
     return staying;
   }
 
-  /** Removes a content, and ends the policy and the update that it is part of. @throws UNMOUNTED if files cannot be deleted now */
+  /**
+   * Removes a content, and ends the policy and the update that it is part of.
+   * @throws UNMOUNTED if files cannot be deleted now
+   */
   async remove(sha1: string, deletesFiles = false): Promise<void> {
     const content = deletesFiles ? await this.shown(sha1) : undefined;
     const replaced = content && (this.#updating(content.sha1)?.present ?? content.sha1);
@@ -257,6 +272,14 @@ export class Paths {
     const path = updating ?? (deletesFiles && savedAs !== undefined ? this.at({ folder, savedAs }) : undefined);
     if (deletesFiles && isLive) await path?.deleteVersions();
   };
+
+  /** The next share must read a damaged source again. A watcher must not, or it would publish the damage unasked. */
+  #forgetIfDamaged(sha1: string): void {
+    const { scope, contents, hashes } = this.#parts;
+    const content = contents.get(sha1);
+    const path = content?.reasonCode === DAMAGED ? content.sharedPath : undefined;
+    if (hashes && path !== undefined && !this.isWatched(path)) scope.spawn(() => hashes.forget(path));
+  }
 
   #newId(): string {
     return this.#parts.scope.random.bytes(ID_BYTES).toString('hex');

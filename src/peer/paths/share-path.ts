@@ -54,8 +54,10 @@ interface SharingPeer {
 const copiesOf = new WeakMap<PeerContent, FileCopies>();
 
 /**
- * The steps of `Paths.share`: hashes a path, numbers its version, adds the content, publishes the version, and removes the earlier ones.
- * @throws as `makeTorrent`; {@link StoreError}; ABORTED also if the content is removed while its files are opened or checked
+ * The steps of `Paths.share`: hashes a path, numbers its version, adds the content, publishes the version, and removes
+ * the earlier ones.
+ * @throws as `makeTorrent`; {@link StoreError}; ABORTED also if the content is removed while its files are opened or
+ * checked
  */
 export async function sharePath(path: string, options: ShareOptions, peer: SharingPeer): Promise<SharedPath> {
   const { scope, manager, publisher } = peer;
@@ -118,7 +120,10 @@ export async function sharePath(path: string, options: ShareOptions, peer: Shari
   return { content, metainfo, skipped, leftOut, replaced, version };
 }
 
-/** Returns whether a content has the same bytes in the same files as a torrent. A new name of a file need not change any piece. */
+/**
+ * Returns whether a content has the same bytes in the same files as a torrent. A new name of a file need not change any
+ * piece.
+ */
 async function hasSameFiles(
   content: PeerContent,
   { metainfo, manifest }: MadeTorrent,

@@ -33,8 +33,9 @@ const IDLE: State = { name: 'idle' };
 const EDITS: ReadonlySet<string> = new Set(['FILE_EXISTS', 'CHANGED', 'MISSING', 'TOO_SHORT', 'NOT_A_FILE']);
 
 /**
- * A file or folder through all its versions. It keeps its work folder, `peer.db` and the list of contents in agreement, and runs one
- * task at a time. A command or its policy decides which version comes next. Methods throw `UpdateError` and `StoreError`.
+ * A file or folder through all its versions. It keeps its work folder, `peer.db` and the list of contents in agreement,
+ * and runs one task at a time. A command or its policy decides which version comes next. Methods throw `UpdateError`
+ * and `StoreError`.
  */
 export class VersionedPath {
   readonly place: Place;
@@ -90,7 +91,10 @@ export class VersionedPath {
     return isReplaced && this.#listed(sha1)?.download?.picker.isDone === false;
   }
 
-  /** Returns the content that is there, which may be one of an earlier run; undefined if there is none, or if its files are gone. */
+  /**
+   * Returns the content that is there, which may be one of an earlier run; undefined if there is none, or if its files
+   * are gone.
+   */
   async record(): Promise<PlacedRecord | undefined> {
     const record = await this.#parts.manager.storage.recordAt(this.place);
     if (!record) return undefined;
@@ -116,15 +120,19 @@ export class VersionedPath {
     return record;
   }
 
-  /** Refuses the key with which any peer of this user signs the path. An update would put aside what the user has saved since. */
+  /**
+   * Refuses the key with which any peer of this user signs the path. An update would put aside what the user has saved
+   * since.
+   */
   requireForeign(key: string | undefined): void {
     const own = this.#parts.keys?.keyOf(this.path, 'public').publicKey;
     if (own && Buffer.from(own).toString('hex') === key) throw sharedError(this.path);
   }
 
   /**
-   * Downloads a content in place of the one that is there. It supersedes an update to another sha1, and takes over what that one has
-   * fetched. The same sha1 again gets its other manifest, and its edited or missing files. With `isAtomic`, the path may be free.
+   * Downloads a content in place of the one that is there. It supersedes an update to another sha1, and takes over what
+   * that one has fetched. The same sha1 again gets its other manifest, and its edited or missing files. With
+   * `isAtomic`, the path may be free.
    * @throws NO_EARLIER, SHARED, ELSEWHERE, IN_USE
    */
   update(wanted: WantedContent, options: UpdateOptions = {}): Promise<PeerContent> {
@@ -132,7 +140,8 @@ export class VersionedPath {
       const sha1 = formatInfoHash(wanted.infoHash);
       const state = this.#state;
       const { version } = options;
-      // A later version of the staged sha1 has another manifest. That is too late for a switch under way, and takes another update.
+      // A later version of the staged sha1 has another manifest. That is too late for a switch under way, and takes
+      // another update.
       if (version && state.name === 'updating' && state.sha1 === sha1 && (await state.stage.isStaged()))
         this.#parts.contents.get(sha1)?.expectVersion(version);
       const isStaged = this.next !== sha1 && (await this.#begin(wanted, options, true));
@@ -164,7 +173,8 @@ export class VersionedPath {
   }
 
   /**
-   * Brings back the version that the last update replaced, without the network. The replaced one becomes the previous version.
+   * Brings back the version that the last update replaced, without the network. The replaced one becomes the previous
+   * version.
    * @throws NO_PREVIOUS, PARTLY_RESTORED; as `update`
    */
   revert(): Promise<PeerContent> {
@@ -307,7 +317,10 @@ export class VersionedPath {
     this.#parts.scope.logger.debug(`path ${this.path}: ${text}`);
   }
 
-  /** Keeps other processes out, and finishes a switch that was interrupted. The job is saved first, so that the next run finds the journal. */
+  /**
+   * Keeps other processes out, and finishes a switch that was interrupted. The job is saved first, so that the next run
+   * finds the journal.
+   */
   async #lock(job: Omit<UpdateJob, 'folder'>): Promise<Stage> {
     const { manager, contents, updates } = this.#parts;
     await this.requireDisks();

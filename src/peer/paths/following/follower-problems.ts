@@ -3,7 +3,10 @@ import type { PeerContent } from '../../content/peer-content.ts';
 import { isCachePath } from '../../store/stage/program-caches.ts';
 import type { Problem } from './policy.ts';
 
-/** Returns why a followed download does not arrive, or cannot be followed. @param hasKey true once its publisher is known */
+/**
+ * Returns why a followed download does not arrive, or cannot be followed.
+ * @param hasKey true once its publisher is known
+ */
 export function problemOfContent(content: PeerContent, hasKey: boolean): Problem | undefined {
   const { name = content.sha1, reason, reasonCode: code = 'PAUSED', state, version, versionDispute } = content;
   if (reason !== undefined)

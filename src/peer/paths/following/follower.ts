@@ -216,8 +216,8 @@ export class Follower implements Policy {
   }
 
   /**
-   * Refuses a path that no update could change, at the start and after a pause. So a missing disk is not taken for an edit. A folder
-   * that is back gets an update, which checks it.
+   * Refuses a path that no update could change, at the start and after a pause. So a missing disk is not taken for an
+   * edit. A folder that is back gets an update, which checks it.
    */
   async #requireFolder(): Promise<void> {
     const reason = this.#content?.reason;
@@ -323,7 +323,8 @@ export class Follower implements Policy {
     if (isUpdate) {
       path.requireForeign(version.key);
       await path.update(wanted, options);
-      // Its switch may have ended meanwhile. It will never count as arrived, but the user must hear what it has renamed.
+      // Its switch may have ended meanwhile. It will never count as arrived, but the user must hear what it has
+      // renamed.
       if (overtaken?.update?.kept.length && !this.#hasArrived(overtaken)) {
         const kept = await keptList(this.#saved.kept, overtaken.update.kept);
         this.#saved = { ...this.#saved, kept };
@@ -367,7 +368,10 @@ export class Follower implements Policy {
     return this.#progress.name === 'whole' && !this.#next;
   }
 
-  /** Whether a problem with its files has paused the version in the folder. Only an update may replace these, because it keeps them. */
+  /**
+   * Whether a problem with its files has paused the version in the folder. Only an update may replace these, because it
+   * keeps them.
+   */
   get #isStopped(): boolean {
     return this.#isThere && this.#content?.reason !== undefined;
   }

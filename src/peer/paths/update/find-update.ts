@@ -36,7 +36,10 @@ export interface UpdateRequest {
 export interface FoundUpdate {
   readonly wanted: WantedContent;
   readonly folder: string;
-  /** Where the earlier download is, or the link of `--atomic`. `none`: there is none. `unknown`: only the torrent can tell, which is not here yet. */
+  /**
+   * Where the earlier download is, or the link of `--atomic`. `none`: there is none. `unknown`: only the torrent can
+   * tell, which is not here yet.
+   */
   readonly path: VersionedPath | 'none' | 'unknown';
   /** The version of `wanted`, if the publisher of the earlier download has signed it. */
   readonly version?: Version | undefined;
@@ -44,8 +47,8 @@ export interface FoundUpdate {
 }
 
 /**
- * Anybody can share something under a name, so a name leads only to a later version from the same publisher. A sha1, a link or a
- * torrent file names one content, whoever has published it.
+ * Anybody can share something under a name, so a name leads only to a later version from the same publisher. A sha1, a
+ * link or a torrent file names one content, whoever has published it.
  * @throws {UpdateError} OTHER_PUBLISHER; as `find`
  */
 export async function findUpdate(peer: Peer, request: UpdateRequest): Promise<FoundUpdate> {
@@ -59,7 +62,8 @@ export async function findUpdate(peer: Peer, request: UpdateRequest): Promise<Fo
   const path = savedAs === undefined ? undefined : peer.paths.at({ folder, savedAs });
   const earlier = await path?.record();
   if (path && earlier) {
-    // Another process of the user may share the folder. A `get` there has then found the files complete, and recorded them.
+    // Another process of the user may share the folder. A `get` there has then found the files complete, and recorded
+    // them.
     const { version } = await peer.contents.versionOf(earlier.sha1);
     const claimed = (found?.claimed ?? []).map(({ key }) => key);
     for (const key of [version?.key, found?.listedKey, ...claimed]) path.requireForeign(key);
@@ -75,8 +79,8 @@ export async function findUpdate(peer: Peer, request: UpdateRequest): Promise<Fo
 }
 
 /**
- * With `publisher`, it waits until a peer has proven the key. A wrong one must not leave a paused update, which would keep the place
- * from being shared and followed.
+ * With `publisher`, it waits until a peer has proven the key. A wrong one must not leave a paused update, which would
+ * keep the place from being shared and followed.
  * @throws {UpdateError} OTHER_PUBLISHER; as `VersionedPath.update`
  */
 export async function startUpdate(

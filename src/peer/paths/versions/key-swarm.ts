@@ -1,6 +1,7 @@
-// One member's part in the swarm of a key. Versions flood the swarm: a member tells its neighbours whatever is newer than what it knew.
-// Reports go the other way, along the shortest route to the publisher, which each member works out from those of its neighbours.
-// Along that route, each member also names the followers that it is in touch with, so the publisher soon knows who is away.
+// One member's part in the swarm of a key. Versions flood the swarm: a member tells its neighbours whatever is newer
+// than what it knew. Reports go the other way, along the shortest route to the publisher, which each member works out
+// from those of its neighbours. Along that route, each member also names the followers that it is in touch with, so the
+// publisher soon knows who is away.
 
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { Backoff } from '../../../runtime/backoff.ts';

@@ -15,7 +15,9 @@ export const ENOUGH_NEIGHBOURS = 2 * WANTED_NEIGHBOURS;
 const MAX_CONNECTING = 16;
 /** Many addresses belong to members that are off, or behind a firewall. */
 const CONNECT_MS = 4_000;
-/** A member whose neighbours all fell silent may have lost its own cable. It tries them again this often, for this long. */
+/**
+ * A member whose neighbours all fell silent may have lost its own cable. It tries them again this often, for this long.
+ */
 const CUT_OFF = { everyMs: 3_000, forMs: 60 * 60 * 1_000 };
 
 /** What the swarms of all keys of a peer have in common. */
@@ -124,7 +126,10 @@ export class Members implements MemberLinkOwner {
     this.add(this.#silent.filter(({ sinceMs }) => nowMs - sinceMs < CUT_OFF.forMs).map(({ peer }) => peer));
   }
 
-  /** After a sleep or a move, connections are dead without a sign of it. New ones find that out sooner than waiting does. */
+  /**
+   * After a sleep or a move, connections are dead without a sign of it. New ones find that out sooner than waiting
+   * does.
+   */
   moved(): void {
     this.#closeAll('this machine has moved or slept');
     this.#candidates.retryAll();
@@ -160,7 +165,10 @@ export class Members implements MemberLinkOwner {
     if (!this.#scope.isClosed) this.#events.closed(member);
   }
 
-  /** If both members have connected, the one with the smaller ID closes its connection. A copied ID at another address closes nothing. */
+  /**
+   * If both members have connected, the one with the smaller ID closes its connection. A copied ID at another address
+   * closes nothing.
+   */
   #closeTwin(member: MemberLink): void {
     const { id, link } = member;
     const twin = this.greeted.find(

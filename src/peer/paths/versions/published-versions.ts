@@ -11,8 +11,9 @@ export interface Published {
   /** Returns a later version that another process of the user has published at the same path. Never rejects. */
   readonly later?: ((version: Version) => Promise<Version | undefined>) | undefined;
   /**
-   * Is called with a genuine version of this key that is at least as high as this one, and differs. Missing for a content of an
-   * earlier run: if the whole machine was restored from a backup, its old files must not replace the followers' newer ones unasked.
+   * Is called with a genuine version of this key that is at least as high as this one, and differs. Missing for a
+   * content of an earlier run: if the whole machine was restored from a backup, its old files must not replace the
+   * followers' newer ones unasked.
    */
   readonly outdone?: ((by: Version) => void) | undefined;
 }

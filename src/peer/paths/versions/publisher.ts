@@ -79,7 +79,9 @@ export class Publisher {
 
   readonly #later = (version: Version) => this.#pathKeys.counter.later(version);
 
-  /** The counter was lost or restored from a backup, unless another peer of the user has simply shared the path since. */
+  /**
+   * The counter was lost or restored from a backup, unless another peer of the user has simply shared the path since.
+   */
   async #renumber(
     hashed: HashedPath,
     own: Version,

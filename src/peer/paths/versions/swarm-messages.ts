@@ -1,5 +1,6 @@
-// What the members of a key's swarm tell each other. After the BitTorrent handshake, each message is a length of 4 bytes and a bencoded
-// dictionary; a length of 0 only keeps the link alive. Unknown keys are ignored. The README of this folder says who sends what.
+// What the members of a key's swarm tell each other. After the BitTorrent handshake, each message is a length of 4
+// bytes and a bencoded dictionary; a length of 0 only keeps the link alive. Unknown keys are ignored. The README of
+// this folder says who sends what.
 
 import {
   BencodeDictionary,
@@ -48,7 +49,9 @@ export interface MemberState {
   readonly isPublisher: boolean;
   /** Promises a message every few seconds to neighbours that promise the same. Release 0.3.0 never does. */
   readonly beats?: boolean | undefined;
-  /** Only for the neighbour at which its route begins: the `run` of each follower that reports through it, and its own. */
+  /**
+   * Only for the neighbour at which its route begins: the `run` of each follower that reports through it, and its own.
+   */
   readonly below?: readonly string[] | undefined;
 }
 
@@ -70,7 +73,10 @@ export interface MachineReport {
   readonly problem?: string | undefined;
   /** How many members have passed it on. */
   readonly hops: number;
-  /** True if every member on its way names its `run` in `below`. Those of release 0.3.0 do not, and they drop this field. */
+  /**
+   * True if every member on its way names its `run` in `below`. Those of release 0.3.0 do not, and they drop this
+   * field.
+   */
   readonly isTracked?: boolean | undefined;
 }
 
@@ -108,7 +114,10 @@ export function encodeSwarmMessage({ state, reports }: SwarmMessage): Uint8Array
   });
 }
 
-/** Returns undefined for anything but a dictionary of this format. A state or report that is not well-formed is left out. */
+/**
+ * Returns undefined for anything but a dictionary of this format. A state or report that is not well-formed is left
+ * out.
+ */
 export function parseSwarmMessage(bytes: Uint8Array): SwarmMessage | undefined {
   let fields: BencodeDictionary;
   try {

@@ -23,7 +23,9 @@ import { ID_BYTES, type MachineState } from './swarm-messages.ts';
 
 export type { MachineVersion };
 
-/** How long `newest` waits for the publisher. Through a tracker, a plain share notices the question after three seconds. */
+/**
+ * How long `newest` waits for the publisher. Through a tracker, a plain share notices the question after three seconds.
+ */
 export const NEWEST_WITHIN_MS = 6_000;
 /** It waits this much longer, because the first one to answer may be an earlier `share` that is still running. */
 export const SETTLE_MS = 200;
@@ -32,7 +34,10 @@ export const ALONE_MS = 30_000;
 /** A former follower stays this long, in case it is needed again. */
 export const LINGER_MS = 5_000;
 const TICK_MS = 500;
-/** Connections that others have opened, for all keys together. Followers behind firewalls may reach nobody but the publisher. */
+/**
+ * Connections that others have opened, for all keys together. Followers behind firewalls may reach nobody but the
+ * publisher.
+ */
 const MAX_INCOMING = boundByDescriptors(500, 1 / 5);
 /** Swarms that strangers can make this peer join, and lists of machines that it keeps. */
 const MAX_JOINED_FOR_OTHERS = 200;
@@ -56,7 +61,10 @@ export interface VersionNews {
 export interface FollowOptions {
   /** Addresses to try besides those that are found. */
   readonly peers?: readonly KnownPeer[] | undefined;
-  /** Gets genuine versions of the same key, each with a higher number than all before. Never called before `follow` returns. */
+  /**
+   * Gets genuine versions of the same key, each with a higher number than all before. Never called before `follow`
+   * returns.
+   */
   readonly onVersion: (news: VersionNews) => void;
   /** Is told if there are two different versions with one number. */
   readonly onProblem?: ((message: string) => void) | undefined;
@@ -87,7 +95,9 @@ interface Joined {
   usedMs: number;
 }
 
-/** Carries the versions of public contents from their publishers to their followers, and reports back. See the README. */
+/**
+ * Carries the versions of public contents from their publishers to their followers, and reports back. See the README.
+ */
 export class VersionNetwork {
   readonly #options: VersionNetworkOptions;
   readonly #host: SwarmHost;
@@ -152,8 +162,8 @@ export class VersionNetwork {
   }
 
   /**
-   * Returns the newest version of the same key, which may be `have`: soon if the publisher can be reached, and otherwise the newest
-   * that others know after NEWEST_WITHIN_MS. Undefined if nobody answers.
+   * Returns the newest version of the same key, which may be `have`: soon if the publisher can be reached, and
+   * otherwise the newest that others know after NEWEST_WITHIN_MS. Undefined if nobody answers.
    * @throws the signal's reason; as `follow`
    */
   async newest(
@@ -209,7 +219,10 @@ export class VersionNetwork {
     this.#joined.get(id)?.swarm.setPublisher(false);
   }
 
-  /** Stays in the key's swarm even while nobody follows, so that a new follower finds the publisher immediately. @returns its end */
+  /**
+   * Stays in the key's swarm even while nobody follows, so that a new follower finds the publisher immediately.
+   * @returns its end
+   */
   keepPublishing(key: string): () => void {
     const id = versionSwarmOf(key);
     this.#kept.set(id, (this.#kept.get(id) ?? 0) + 1);

@@ -1,5 +1,5 @@
-// Decides whether a source can be published although some of its files are busy. Followers delete what a version lacks, so only a file that
-// was never published may be left out. Any other one needs a copy of its last quiet state.
+// Decides whether a source can be published although some of its files are busy. Followers delete what a version lacks,
+// so only a file that was never published may be left out. Any other one needs a copy of its last quiet state.
 
 import { fileIn, withFiles } from '../../../disk/tree/packed-files.ts';
 import type { FoundFile, Source } from '../../../disk/tree/source.ts';
@@ -44,7 +44,10 @@ export interface Obstacle {
   readonly isLasting: boolean;
 }
 
-/** Returns the source with the last quiet states of its busy files. @throws the system's error if a copy cannot be made */
+/**
+ * Returns the source with the last quiet states of its busy files.
+ * @throws the system's error if a copy cannot be made
+ */
 export async function aroundBusyFiles(
   source: Source,
   busy: readonly BusyFile[],

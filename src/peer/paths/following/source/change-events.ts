@@ -8,8 +8,8 @@ import { IGNORE_FILE, ignoreRules } from '../../../disk/tree/ignore-rules.ts';
 import type { Source } from '../../../disk/tree/source.ts';
 
 /**
- * These systems watch a whole tree with one call. Elsewhere, Node's `recursive` takes a watch for each file, excluded ones too, so we
- * watch each shared folder ourselves.
+ * These systems watch a whole tree with one call. Elsewhere, Node's `recursive` takes a watch for each file, excluded
+ * ones too, so we watch each shared folder ourselves.
  */
 const WATCHES_TREES = process.platform === 'darwin' || process.platform === 'win32';
 /** Folders that are looked at together, before other work may run. */
@@ -45,7 +45,10 @@ export class ChangeEvents {
   readonly #clock: Clock;
   readonly #onChange: ChangeListener;
   readonly #watchFolder: WatchFolder;
-  /** By the path of the folder. A watch follows its folder when that is moved, so each one remembers which folder it has. */
+  /**
+   * By the path of the folder. A watch follows its folder when that is moved, so each one remembers which folder it
+   * has.
+   */
   readonly #watches = new Map<string, { readonly identity: string; readonly watcher: FSWatcher }>();
   #isIgnored: (path: readonly string[], isFolder: boolean) => boolean = () => false;
   #eventsInBurst = 0;

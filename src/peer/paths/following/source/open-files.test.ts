@@ -3,14 +3,16 @@ import { mkdir, open, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../../../runtime/testing/storage-faults.ts';
-import { testScope } from '../../../../runtime/testing/test-scope.ts';
+import { TestClock } from '../../../../runtime/testing/test-clock.ts';
 import { findSource } from '../../../store/create-torrent/source-files.ts';
+import { inProcessScope } from '../../../store/testing/in-process-machine.ts';
 import { filesBeingWritten } from './open-files.ts';
 
 const HOUR_MS = 3_600_000;
 
-test('finds a file that is open for writing', { skip: process.platform !== 'linux' }, async (t) => {
-  const { scope, clock } = testScope(t);
+test('finds a file that is open for writing', { skip: process.platform !== 'linux' }, async () => {
+  const scope = inProcessScope();
+  const clock = new TestClock();
   const top = temporaryFolder();
   await mkdir(join(top, 'in/sub'), { recursive: true });
   for (const name of ['in/read', 'in/a.log', 'in/sub/written', 'inside']) await writeFile(join(top, name), 'a');

@@ -1,5 +1,5 @@
-// A program that writes slowly, such as a download, leaves pauses that look like the end of its work. Linux shows that it still has
-// the file open. Other systems do not, and nobody sees the programs of other users or machines.
+// A program that writes slowly, such as a download, leaves pauses that look like the end of its work. Linux shows that
+// it still has the file open. Other systems do not, and nobody sees the programs of other users or machines.
 
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { realpath, stat } from 'node:fs/promises';
@@ -16,9 +16,11 @@ const ACCESS_MODE = 0o3;
 const SWAP_FILE = /^\..*\.sw[a-p]$/;
 
 /**
- * Returns the files of a source that a program has open for writing: each path, and whether it is the output of this process.
- * @param withinMs files that have not changed for this long do not count: a database is always open. Our output always counts, because
- * each version adds a line to it
+ * Returns the files of a source that a program has open for writing: each path, and whether it is the output of this
+ * process.
+ * @param withinMs files that have not changed for this long do not count: a database is always open. Our output always
+ * counts, because each version adds a line to it
+ * @param clock the one that the times of the files come from
  */
 export async function filesBeingWritten(source: Source, withinMs: number, clock: Clock): Promise<Map<string, boolean>> {
   const found = new Map<string, boolean>();

@@ -1,5 +1,6 @@
-// A version must be whole at its publisher, so a busy file stays in it only if its last quiet bytes can be read. A file that has only
-// grown still begins with them, which the chunks of the last torrent prove. They are copied to the data folder, and shared from there.
+// A version must be whole at its publisher, so a busy file stays in it only if its last quiet bytes can be read. A file
+// that has only grown still begins with them, which the chunks of the last torrent prove. They are copied to the data
+// folder, and shared from there.
 
 import { hash } from 'node:crypto';
 import { constants, type FileHandle, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';

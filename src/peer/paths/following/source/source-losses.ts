@@ -1,4 +1,5 @@
-// Followers delete what a new version lacks. These checks tell files that cannot be seen now from files that the user deleted.
+// Followers delete what a new version lacks. These checks tell files that cannot be seen now from files that the user
+// deleted.
 
 import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';

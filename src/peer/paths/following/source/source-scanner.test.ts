@@ -7,13 +7,14 @@ import { type TestContext, test } from 'node:test';
 import { testScope } from '../../../../runtime/testing/test-scope.ts';
 import { fileIn } from '../../../disk/tree/packed-files.ts';
 import { findSource } from '../../../store/create-torrent/source-files.ts';
+import { InProcessMachine } from '../../../store/testing/in-process-machine.ts';
 import type { WatchFolder } from './change-events.ts';
 import { differences, SourceScanner } from './source-scanner.ts';
 import { WATCH_PACE } from './watch-pace.ts';
 
 /** A scanned folder that gets only the events that the test sends. */
 async function scanned(t: TestContext) {
-  const { scope } = testScope(t);
+  const scope = testScope(t).scope.child({ machine: new InProcessMachine() });
   const top = await mkdtemp(join(tmpdir(), 'swarmkeeper-scanner-'));
   const at = (path: string) => join(top, path);
   const write = async (path: string, text = 'changed') => {

@@ -1,5 +1,5 @@
-// Knows what a source contains. It looks only at the files that events name. Systems lose events without notice, so a slow full scan finds
-// the rest.
+// Knows what a source contains. It looks only at the files that events name. Systems lose events without notice, so a
+// slow full scan finds the rest.
 
 import type { Scope } from '../../../../runtime/scope.ts';
 import { differentFiles } from '../../../disk/tree/packed-files.ts';
@@ -119,7 +119,10 @@ export class SourceScanner {
   }
 }
 
-/** Returns the paths of the files that differ, and EVERYTHING for folders and links. Times of folders change with excluded files too. */
+/**
+ * Returns the paths of the files that differ, and EVERYTHING for folders and links. Times of folders change with
+ * excluded files too.
+ */
 export function differences(one: Source, other: Source): string[] {
   const treeOf = ({ folders, links }: Source) => JSON.stringify([folders.map(({ path, mode }) => [path, mode]), links]);
   return [...differentFiles(one.files, other.files), ...(treeOf(one) === treeOf(other) ? [] : [EVERYTHING])];

@@ -1,5 +1,8 @@
 export const WATCH_PACE = {
-  /** Silence after a single save. Half the time that changes have lasted is added, because a long copy has longer pauses. */
+  /**
+   * Silence after a single save. Half the time that changes have lasted is added, because a long copy has longer
+   * pauses.
+   */
   quietMs: 400,
   longestQuietMs: 3_000,
   /** Between looks while events cannot be trusted, a file is busy, or something is wrong. */

@@ -1,11 +1,12 @@
 // Publishes a file or folder again whenever it has changed and become quiet.
 //
-// A scan is published only if the source was quiet before it, except for its busy files. Events prove that, if every folder had a watch.
-// A change that a scan finds by itself counts like an event, so another scan must follow.
+// A scan is published only if the source was quiet before it, except for its busy files. Events prove that, if every
+// folder had a watch. A change that a scan finds by itself counts like an event, so another scan must follow.
 
 import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Emitter } from '../../../../runtime/emitter.ts';
+import { machineOf } from '../../../../runtime/machine.ts';
 import type { Scope } from '../../../../runtime/scope.ts';
 import type { PeerContent } from '../../../content/peer-content.ts';
 import type { OwnData } from '../../../disk/tree/own-data.ts';
@@ -122,7 +123,10 @@ export class WatchedSource implements Policy {
     return { sha1, ...numbersOf(version), state, problem: shown, kept: [], leftOut: this.#published?.leftOut ?? [] };
   }
 
-  /** Publishes the first version, as soon as the source is quiet. @throws as `Paths.share`; CHANGED if it does not become quiet */
+  /**
+   * Publishes the first version, as soon as the source is quiet.
+   * @throws as `Paths.share`; CHANGED if it does not become quiet
+   */
   async publishFirst(scope: Scope): Promise<void> {
     const { path } = this.#saved;
     this.#saved = { ...this.#saved, isDirect: (await realpath(path).catch(() => path)) === path };
@@ -223,7 +227,7 @@ export class WatchedSource implements Policy {
 
   /** Closing a file sends no event, so each look asks again. @param source undefined if it is as it was published */
   async #findBusy(source: Source | undefined): Promise<BusyFile[]> {
-    const open = source && (await filesBeingWritten(source, this.#pace.openFileMs, this.#parts.scope.clock));
+    const open = source && (await filesBeingWritten(source, this.#pace.openFileMs, machineOf(this.#parts.scope).clock));
     const paths = [...new Set([...(open?.keys() ?? []), ...this.#changes.restless])];
     // A source that is a single file has no others.
     this.#changes.busy = new Set(paths.filter((path) => path !== EVERYTHING));
@@ -288,7 +292,10 @@ export class WatchedSource implements Policy {
     this.#notifier.notify();
   }
 
-  /** The source is not quiet yet. Returns `waitMs`. @throws {SourceError} CHANGED if the user has waited too long for the first version */
+  /**
+   * The source is not quiet yet. Returns `waitMs`.
+   * @throws {SourceError} CHANGED if the user has waited too long for the first version
+   */
   #waitFor(obstacle: Obstacle | undefined, waitMs: number): number {
     const sinceMs = this.#phase.name === 'changing' ? this.#phase.sinceMs : this.#now();
     // Waiting for quiet and scanning take time too, but they are not changes.

@@ -4,10 +4,11 @@ import { dirname, join } from 'node:path';
 import { testNetwork } from '../../../../../test/harness/test-network.ts';
 import { waitFor } from '../../../../../test/harness/wait-for.ts';
 import { Logger, SILENT } from '../../../../runtime/logger.ts';
-import { Scope } from '../../../../runtime/scope.ts';
+import type { Scope } from '../../../../runtime/scope.ts';
 import { PathKeys } from '../../../content/signing/path-keys.ts';
 import { Peer } from '../../../control/peer.ts';
 import { HashMemory } from '../../../store/create-torrent/hash-memory.ts';
+import { inProcessScope } from '../../../store/testing/in-process-machine.ts';
 import { PathLoop } from '../../path-loop.ts';
 import { PolicyJobs } from '../../policy-jobs.ts';
 import type { ShareOptions } from '../../share-path.ts';
@@ -36,7 +37,7 @@ export class WatchingPeer implements AsyncDisposable {
 
   static async open(): Promise<WatchingPeer> {
     const root = await realpath(await mkdtemp(join(tmpdir(), 'swarmkeeper-watch-')));
-    const scope = Scope.root();
+    const scope = inProcessScope();
     const hashes = new HashMemory(join(root, 'hashes'), scope);
     const peer = await Peer.open({
       scope,

@@ -12,7 +12,10 @@ export function brief(text: string): string {
   return text.length > 100 ? hash('sha1', text) : text;
 }
 
-/** Returns a function that adds a machine to one network on loopback. Each has a folder `lesson`, to share or to download. */
+/**
+ * Returns a function that adds a machine to one network on loopback. Each has a folder `lesson`, to share or to
+ * download.
+ */
 export function testMachines(t: TestContext, localDiscovery = false) {
   const cluster = { group: testNetwork().group, interfaces: ['127.0.0.1'] };
   return async (keeps: OpenPeerOptions['keeps'] = 'everything') => {

@@ -16,7 +16,10 @@ const QUIET_ROUNDS = 3;
 
 export type TestMember = Awaited<ReturnType<TestSwarm['machine']>>;
 
-/** Machines in one network in memory, with a clock that the test moves. They know only the addresses that the test tells them. */
+/**
+ * Machines in one network in memory, with a clock that the test moves. They know only the addresses that the test tells
+ * them.
+ */
 export class TestSwarm {
   readonly network = new MemoryPeerNetwork();
   readonly scope: Scope;
@@ -85,7 +88,11 @@ export class TestSwarm {
       identity: 'test',
       machine: `pc-${number}`,
     });
-    const handshakes = new IncomingHandshakes((infoHash, link) => versions.accept(infoHash, link));
+    const handshakes = new IncomingHandshakes(
+      (infoHash, link) => versions.accept(infoHash, link),
+      undefined,
+      this.scope,
+    );
     const listener = isFirewalled
       ? undefined
       : await transport.listen(endpoint.host, PORT, (link) => handshakes.enter(metered(link)));

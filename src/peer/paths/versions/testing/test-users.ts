@@ -10,6 +10,7 @@ import type { GetOptions } from '../../../content/get-options.ts';
 import { PATH_KEYS_FILE, PathKeys } from '../../../content/signing/path-keys.ts';
 import { findWanted } from '../../../content/wanted-content.ts';
 import { Peer, type PeerOptions } from '../../../control/peer.ts';
+import { inProcessScope } from '../../../store/testing/in-process-machine.ts';
 
 /** A user with a data folder, and a folder named `lesson` to share. */
 export type TestUser = ReturnType<ReturnType<typeof testUsers>>;
@@ -26,7 +27,8 @@ export function testUsers(t: TestContext, shared: Partial<PeerOptions> = {}) {
     const open = async (options: Partial<PeerOptions> = {}) => {
       const pathKeys = new PathKeys(join(home, PATH_KEYS_FILE), new Logger(SILENT));
       const dataFolder = options.remembers ? join(home, 'peer') : temporaryFolder();
-      const peer = await Peer.open({ dataFolder, cluster, host: '127.0.0.1', pathKeys, ...shared, ...options });
+      const scope = inProcessScope();
+      const peer = await Peer.open({ scope, dataFolder, cluster, host: '127.0.0.1', pathKeys, ...shared, ...options });
       peers.push(peer);
       return peer;
     };

@@ -130,10 +130,7 @@ export class Peer {
     manager.sharePort(this.versions);
     const { contents, versions } = this;
     const publisher = keys && new Publisher(keys, versions, (warning) => this.#events.emit(warning));
-    this.paths = new Paths(
-      { manager, contents, versions, keys, publisher, hashes, own, scope, logger: scope.logger },
-      remembers,
-    );
+    this.paths = new Paths({ manager, contents, versions, keys, publisher, hashes, own, scope }, remembers);
   }
 
   /** The port that this peer listens on. */

@@ -138,7 +138,7 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
   if (isKnown && !update && start === 'run' && !peer.paths.statusOf(content.sha1) && asksForTaken(content, files))
     await content.restore(request.overwrite);
   const warnings = [...warningsOf(found), ...(update?.warnings ?? [])];
-  for (const { path, keptAs } of peer.paths.takeUntold()) {
+  for (const { path, keptAs } of peer.paths.takeUnreported()) {
     warnings.push(`an interrupted update is finished now, and has kept your ${path} as ${keptAs}`);
   }
   const needsCluster = found.trackers.length === 0 && found.peers.length === 0 && peers.length === 0;

@@ -5,6 +5,7 @@ import type { Scope } from '../../runtime/scope.ts';
 import type { ResumeOptions } from '../content/content-list.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { WantedContent } from '../content/wanted-content.ts';
+import { UpdateError } from '../disk/switch/update-error.ts';
 import { type Place, pathOfPlace } from '../disk/work-folders/place.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import { visibleName } from '../store/ownership/saved-name.ts';
@@ -36,7 +37,7 @@ export class Paths {
   /** Outlasts `close`, because a share that waits for its content ends only when the contents have closed. */
   readonly #shares: Scope;
 
-  constructor(parts: Omit<PathParts, 'updates'> & { readonly logger?: unknown }, remembers: boolean) {
+  constructor(parts: Omit<PathParts, 'updates'>, remembers: boolean) {
     const { storage } = parts.manager;
     const scope = parts.scope.child();
     this.#parts = { ...parts, scope, updates: storage.jobs('update') };
@@ -207,11 +208,15 @@ export class Paths {
     return this.#loopOf(sha1)?.pause() ?? this.#parts.contents.pause(sha1);
   }
 
-  /** The reverse of `pause`. @throws as `ContentList.resume` */
+  /** The reverse of `pause`. @throws IN_USE; as `ContentList.resume` */
   async resume(sha1: string, options: ResumeOptions): Promise<void> {
     const { contents } = this.#parts;
     const loop = this.#loopOf(sha1);
     if (loop) return await loop.resume(options);
+    const replaced = this.#byPath.values().find((path) => path.forbidsWriting(sha1));
+    if (replaced) {
+      throw new UpdateError('IN_USE', `an update replaces ${replaced.path}; wait for it, or remove ${replaced.next}`);
+    }
     // The end of a pause does not ask for the files that the user has modified.
     const isAsked = contents.get(sha1)?.isPausedByHand === false;
     await contents.resume(sha1, options);
@@ -241,7 +246,7 @@ export class Paths {
   }
 
   /** Returns, once, what switches of earlier runs have kept, unless an update under way will report it. */
-  takeUntold(): UpdateStatus['kept'] {
+  takeUnreported(): UpdateStatus['kept'] {
     const idle = [...this.#byPath.values()].filter(({ next }) => next === undefined);
     const kept = idle.flatMap(({ unreported }) => unreported?.kept ?? []);
     for (const path of idle) path.unreported = undefined;

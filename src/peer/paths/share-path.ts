@@ -70,9 +70,9 @@ export async function sharePath(path: string, options: ShareOptions, peer: Shari
   const { info } = readMetainfo(metainfo);
   const { infoHash } = info;
   // The user may have moved a download here. It could not supply the files.
-  const listed = manager.contents.get(formatInfoHash(infoHash))?.download;
-  if (listed && !listed.isShared) await listed.verify();
-  if (listed?.taken.length) await peer.remove(listed.sha1);
+  const listed = manager.contents.get(formatInfoHash(infoHash));
+  if (listed?.download?.isShared === false) await listed.verify();
+  if (listed?.download?.taken.length) await peer.remove(listed.sha1);
   const { areCopies } = options;
   const audience = sent ? 'sent' : info.isPrivate ? 'private' : 'public';
   const hashed = { path: join(folder, info.name), audience } as const;

@@ -367,9 +367,10 @@ export class VersionedPath {
   }
 
   async #stopWriting(): Promise<void> {
-    const download = this.#listed(this.#present)?.download;
-    if (download && download.state !== 'seeding') download.pause('an update replaces it', 'UPDATING');
-    await download?.written();
+    const content = this.#listed(this.#present);
+    if (!content?.download) return;
+    if (content.state !== 'seeding') content.fail({ code: 'UPDATING', message: 'an update replaces it' });
+    if (content.state === 'paused') await content.stopped();
   }
 
   /** A download that merely lacks pieces resumes. One with edits needs an update, which keeps them. */

@@ -7,7 +7,6 @@ import { untilAborted } from '../../../runtime/until-aborted.ts';
 import { fileFilter } from '../../base/file-filter.ts';
 import type { Version } from '../../base/versions/version.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
-import type { StoreError } from '../../store/threads/storage-messages.ts';
 import type { PathParts } from '../path-parts.ts';
 import type { UpdateOptions } from '../update/update-job.ts';
 import type { VersionedPath } from '../versioned-path.ts';
@@ -170,12 +169,12 @@ export class Follower implements Policy {
   /** Finds edits, deletions and a disk that has gone. Never rejects. */
   async #lookAtFiles(signal: AbortSignal): Promise<void> {
     const beganMs = this.#now();
-    const download = this.#isThere ? this.#content?.download : undefined;
     try {
       if ((await this.#path?.record())?.away !== undefined) this.#checked = undefined;
-      else if (download) await untilAborted(download.verify(), signal);
+      else if (this.#isThere && this.#content) await untilAborted(this.#content.verify(), signal);
     } catch (error) {
-      if (error !== signal.reason) download?.filesFailed(error as StoreError);
+      // A content that cannot be verified stops, and has the reason itself.
+      if (error !== signal.reason && !this.#isStopped) this.#retry.problem = problemOf(error);
     }
     const nowMs = this.#now();
     this.#lookAtMs = nowMs + Math.min(LONGEST_LOOK_MS, Math.max(LOOK_MS, PAUSE_PER_LOOK * (nowMs - beganMs)));
@@ -197,6 +196,8 @@ export class Follower implements Policy {
     const isBehind = content?.version?.key !== newest?.key || (content?.version?.number ?? 0) < (newest?.number ?? 0);
     if (newest && (isBehind || this.#progress.name === 'repairing')) {
       await this.#fetch(newest, signal);
+    } else if (content && this.#path?.forbidsWriting(content.sha1)) {
+      // The user has begun another update, whose end wakes the loop.
     } else if (content?.isPausedByHand) {
       // An earlier run has ended in the middle of a pause or a resume.
       await untilAborted(this.#parts.contents.resume(content.sha1), signal);

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { encodeVersion } from '../../base/versions/version.ts';
+import { PeerContent } from '../../content/peer-content.ts';
 import { Stage } from '../../store/stage/stage.ts';
 import { Storage } from '../../store/storage.ts';
-import { Download } from '../../swarm/download.ts';
 import { VersionedPath } from '../versioned-path.ts';
 import { testMachines } from './testing/test-machines.ts';
 
@@ -47,14 +47,15 @@ for (const [what, entries] of Object.entries(LATER)) {
       await student.get(sha1, teacher, { follow: true, atomic });
       const edited = atomic ? [] : [join(student.lesson, 'task')];
       for (const path of edited) writeFileSync(path, 'mine');
-      const [problems, overtaken] = [problemsOf(t), Promise.withResolvers()];
+      const problems = problemsOf(t);
+      const overtaken = Promise.withResolvers();
       const isHeld = hold(t, 'finish', overtaken.promise);
-      const { mock: starts } = t.mock.method(Download.prototype, 'start');
+      const { mock: starts } = t.mock.method(PeerContent.prototype, 'start');
       await teacher.publish({ task: 'two' });
       await isHeld;
       before(t, VersionedPath.prototype, 'update', (_, { version }) => {
         // Any peer may name it to the download first.
-        for (const call of starts.calls) call.this.version.hear(encodeVersion(version));
+        for (const call of starts.calls) call.this.versions.hear(encodeVersion(version));
         overtaken.resolve();
       });
 
@@ -72,7 +73,8 @@ for (const [what, entries] of Object.entries(LATER)) {
 test('an update leaves nothing of the pieces that the download before it was about to write', async (t) => {
   const machine = testMachines(t);
   const [teacher, student] = await Promise.all([machine(), machine()]);
-  const [arrived, paused] = [Promise.withResolvers(), nextCall(t, Download.prototype, 'pause')];
+  const arrived = Promise.withResolvers();
+  const paused = nextCall(t, PeerContent.prototype, 'fail');
   const { put } = Storage.prototype;
   t.mock.method(Storage.prototype, 'put', async function (...values) {
     arrived.resolve();
@@ -86,11 +88,45 @@ test('an update leaves nothing of the pieces that the download before it was abo
   assert.deepEqual(student.entries(), teacher.entries());
 });
 
+test('a pause during a switch lets it finish, and holds across a restart', async (t) => {
+  const machine = testMachines(t);
+  const [teacher, student] = await Promise.all([machine(), machine()]);
+  await student.get(await teacher.publish({ task: 'one' }), teacher, { follow: true });
+  const problems = problemsOf(t);
+  const isHeld = hold(t, 'finish', nextCall(t, PeerContent.prototype, 'pause'));
+  const sha1 = await teacher.publish({ task: 'two' });
+  await isHeld;
+  await student.peer.pause(sha1);
+  await student.restart();
+  assert.deepEqual(student.entries(), { task: 'two' });
+  assert.partialDeepStrictEqual(await student.peer.status(sha1), { state: 'paused', following: { state: 'paused' } });
+  await student.peer.resume(sha1);
+  await waitFor('the second version', async () => (await student.peer.status(sha1)).following.version === 2);
+  assert.deepEqual(problems, []);
+});
+
+for (const follow of [false, true]) {
+  test(`a resume never restarts the ${follow ? 'followed' : 'plain'} download that an update replaces`, async (t) => {
+    const machine = testMachines(t);
+    const [teacher, student] = await Promise.all([machine(), machine()]);
+    const torrentOf = async (task) => ({
+      bytes: await teacher.peer.torrent(await teacher.publish({ task })),
+      called: task,
+    });
+    const { sha1 } = await student.start(await torrentOf('one'), undefined, { follow });
+    await student.start(await torrentOf('two'), undefined, UPDATE);
+    await student.peer.pause(sha1);
+    if (follow) await student.peer.resume(sha1);
+    else await assert.rejects(student.peer.resume(sha1), { code: 'IN_USE' });
+    assert.equal(student.peer.contents.find((each) => each.sha1 === sha1).state, 'paused');
+  });
+}
+
 /** Collects the reasons for which downloads are paused. */
 function problemsOf(t) {
   const problems = [];
-  before(t, Download.prototype, 'pause', function (reason) {
-    if (reason !== undefined && !this.isClosed) problems.push(reason);
+  before(t, PeerContent.prototype, 'followState', function () {
+    if (this.reason !== undefined) problems.push(this.reason);
   });
   return problems;
 }
@@ -98,7 +134,8 @@ function problemsOf(t) {
 /** Holds a step of a stage at its first look at the disk, until a promise resolves. Resolves when the step waits. */
 function hold(t, step, until) {
   const held = Promise.withResolvers();
-  const [{ [step]: run }, { requireUpdatable }] = [Stage.prototype, VersionedPath.prototype];
+  const run = Stage.prototype[step];
+  const { requireUpdatable } = VersionedPath.prototype;
   // Others look at the disk too, and `until` may depend on them.
   let isInStep = false;
   t.mock.method(Stage.prototype, step, function () {

@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { testNetwork } from '../../../../../test/harness/test-network.ts';
 import { waitFor } from '../../../../../test/harness/wait-for.ts';
-import { Logger, SILENT } from '../../../../runtime/logger.ts';
 import type { Scope } from '../../../../runtime/scope.ts';
 import { PathKeys } from '../../../content/signing/path-keys.ts';
 import { Peer } from '../../../control/peer.ts';
@@ -43,7 +42,7 @@ export class WatchingPeer implements AsyncDisposable {
       scope,
       hashes,
       dataFolder: join(root, 'peer'),
-      pathKeys: new PathKeys(join(root, 'places.key'), new Logger(SILENT, 'peer')),
+      pathKeys: new PathKeys(join(root, 'places.key'), scope),
       cluster: { group: testNetwork().group, interfaces: ['127.0.0.1'] },
       host: '127.0.0.1',
       localDiscovery: false,

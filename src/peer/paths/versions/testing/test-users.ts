@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { testNetwork } from '../../../../../test/harness/test-network.ts';
 import { waitFor } from '../../../../../test/harness/wait-for.ts';
-import { Logger, SILENT } from '../../../../runtime/logger.ts';
 import { temporaryFolder } from '../../../../runtime/testing/storage-faults.ts';
 import type { Version } from '../../../base/versions/version.ts';
 import type { GetOptions } from '../../../content/get-options.ts';
@@ -25,9 +24,9 @@ export function testUsers(t: TestContext, shared: Partial<PeerOptions> = {}) {
     const lesson = join(home, 'lesson');
     mkdirSync(lesson);
     const open = async (options: Partial<PeerOptions> = {}) => {
-      const pathKeys = new PathKeys(join(home, PATH_KEYS_FILE), new Logger(SILENT));
-      const dataFolder = options.remembers ? join(home, 'peer') : temporaryFolder();
       const scope = inProcessScope();
+      const pathKeys = new PathKeys(join(home, PATH_KEYS_FILE), scope);
+      const dataFolder = options.remembers ? join(home, 'peer') : temporaryFolder();
       const peer = await Peer.open({ scope, dataFolder, cluster, host: '127.0.0.1', pathKeys, ...shared, ...options });
       peers.push(peer);
       return peer;
@@ -43,7 +42,7 @@ export function testUsers(t: TestContext, shared: Partial<PeerOptions> = {}) {
       { claimed, ...options }: Partial<GetOptions> & { claimed?: Version[] } = {},
     ) => {
       const content = await peer.contents.download(
-        { ...(await findWanted(what, peer.discovery.directory)), claimed },
+        { ...(await findWanted(what, peer.discovery.directory, undefined, undefined, peer.scope)), claimed },
         { folder: join(home, 'downloads'), ...options },
       );
       await waitFor('the end of the download', () => content.state === 'seeding');

@@ -1,7 +1,12 @@
-import { type IncomingMessage, request } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import type { z } from 'zod';
 import { ErrorSchema } from '../../api/schemas.ts';
 import { authority } from '../../net/address.ts';
+import { httpRequest } from '../../net/http/http-client.ts';
+import { readBody } from '../../net/http/reply-body.ts';
+import { withTimeLimits } from '../../net/http/time-limits.ts';
+import { codeOf } from '../../runtime/coded-error.ts';
+import { Scope } from '../../runtime/scope.ts';
 import { CommandError } from '../command-error.ts';
 import type { TrackerAddress } from '../options/option-values.ts';
 
@@ -23,7 +28,8 @@ export interface AskOptions {
 
 /**
  * Sends a request to an instance's API and returns the parsed reply.
- * @throws {CommandError} UNREACHABLE; NOT_A_TRACKER if the reply does not match the API; otherwise with the API's own code
+ * @throws {CommandError} UNREACHABLE; NOT_A_TRACKER if the reply does not match the API; otherwise with the API's own
+ *   code
  */
 export async function askApi<Schema extends z.ZodType>(
   address: TrackerAddress,
@@ -113,31 +119,18 @@ async function openStream(
   headers: Readonly<Record<string, string>>,
   timeoutMs = TIMEOUT_MS,
 ): Promise<IncomingMessage> {
-  const answered = Promise.withResolvers<IncomingMessage>();
-  const options = { agent: false, headers: { ...headers, host: 'localhost' } } as const;
-  const asked = request(`http://${at}${path}`, options, answered.resolve);
-  const late = setTimeout(() => asked.destroy(new DOMException('no reply', 'TimeoutError')), timeoutMs);
-  asked.on('error', (error) => answered.reject(unreachable(at, error, timeoutMs)));
-  asked.end();
-  try {
-    return await answered.promise;
-  } finally {
-    clearTimeout(late);
-  }
+  const url = new URL(`http://${at}${path}`);
+  const { response } = await within(at, timeoutMs, (signal) =>
+    httpRequest({ url }, { signal, headers: { ...headers, host: 'localhost' } }),
+  );
+  return response;
 }
 
 async function ask(address: TrackerAddress, path: string, options: AskOptions): Promise<Answer> {
   const at = authority(address.host, address.port);
-  const { timeoutMs = TIMEOUT_MS } = options;
-  try {
-    const url = `http://${at}${path}`;
-    const answer = await send(url, { ...options, timeoutMs });
-    // An instance refuses host names that it does not know, to protect browsers. This is not a browser, so any name is fine.
-    if (!isUnknownHost(answer)) return answer;
-    return await send(url, { ...options, timeoutMs, hostHeader: 'localhost' });
-  } catch (error) {
-    throw error instanceof CommandError ? error : unreachable(at, error as NodeJS.ErrnoException, timeoutMs);
-  }
+  const answer = await send(at, path, options);
+  // An instance refuses host names that it does not know, to protect browsers. This is no browser, so any name is fine.
+  return isUnknownHost(answer) ? await send(at, path, options, 'localhost') : answer;
 }
 
 interface Answer {
@@ -149,37 +142,34 @@ function isUnknownHost({ status, body }: Answer): boolean {
   return status === 403 && ErrorSchema.safeParse(parseJson(body)).data?.error.code === 'UNKNOWN_HOST';
 }
 
-interface SendOptions extends AskOptions {
-  readonly timeoutMs: number;
-  /** The host of the URL by default. */
-  readonly hostHeader?: string;
+/** @param host for the header; by default that of the address */
+function send(at: string, path: string, options: AskOptions, host?: string): Promise<Answer> {
+  const { method, adminToken, timeoutMs = TIMEOUT_MS } = options;
+  const body = options.body && Buffer.from(JSON.stringify(options.body));
+  const headers = {
+    ...(adminToken !== undefined && { authorization: `Bearer ${adminToken}` }),
+    ...(host !== undefined && { host }),
+    ...(body !== undefined && { 'content-type': 'application/json' }),
+  };
+  return within(at, timeoutMs, async (signal) => {
+    const url = new URL(`http://${at}${path}`);
+    const { status, response } = await httpRequest({ url }, { signal, method, headers, body });
+    return { status, body: (await readBody(response, MAX_ANSWER_BYTES)).toString() };
+  });
 }
 
-function send(url: string, { method, body, adminToken, timeoutMs, hostHeader }: SendOptions): Promise<Answer> {
-  const json = body && Buffer.from(JSON.stringify(body));
-  return new Promise((resolve, reject) => {
-    const signal = AbortSignal.timeout(timeoutMs);
-    const headers = {
-      ...(adminToken !== undefined && { authorization: `Bearer ${adminToken}` }),
-      ...(hostHeader !== undefined && { host: hostHeader }),
-      // Node adds no length to a DELETE.
-      ...(json !== undefined && { 'content-type': 'application/json', 'content-length': json.length }),
-    };
-    // Not `fetch`, which refuses some port numbers.
-    const asked = request(url, { method: method ?? 'GET', headers, agent: false, signal }, (response) => {
-      const chunks: Buffer[] = [];
-      let length = 0;
-      response.on('data', (chunk: Buffer) => {
-        length += chunk.length;
-        if (length > MAX_ANSWER_BYTES) response.destroy(notATracker(new URL(url).host));
-        chunks.push(chunk);
-      });
-      response.on('error', reject);
-      response.on('end', () => resolve({ status: response.statusCode ?? 0, body: Buffer.concat(chunks).toString() }));
-    });
-    asked.on('error', reject);
-    asked.end(json);
-  });
+/** Runs a request under a time limit. @throws {CommandError} UNREACHABLE, NOT_A_TRACKER */
+async function within<Result>(
+  at: string,
+  timeoutMs: number,
+  work: (signal: AbortSignal) => Promise<Result>,
+): Promise<Result> {
+  try {
+    return await withTimeLimits(Scope.root(), { timeoutMs }, work);
+  } catch (error) {
+    if (codeOf(error) === 'TOO_LARGE' || codeOf(error) === 'NO_REPLY') throw notATracker(at);
+    throw unreachable(at, ((error as Error).cause ?? error) as Error, timeoutMs);
+  }
 }
 
 /** Returns the error that an instance sent; undefined if the reply is something else. */
@@ -192,7 +182,7 @@ function unreachable(at: string, error: NodeJS.ErrnoException, timeoutMs: number
   const why =
     error.code === 'ECONNREFUSED'
       ? 'nothing is listening there'
-      : error.name === 'AbortError' || error.name === 'TimeoutError'
+      : error.code === 'TIMED_OUT'
         ? `no reply within ${timeoutMs / 1_000} seconds`
         : error.code === 'ENOTFOUND'
           ? 'no machine has this name'

@@ -14,7 +14,9 @@ export type HttpErrorCode =
   /** The body cannot be decompressed, or is too large then. */
   | 'BAD_ENCODING';
 
-/** A request failed. The message lacks its subject, so that the caller can name the server: `sends more than 9 bytes`. */
+/**
+ * A request failed. The message lacks its subject, so that the caller can name the server: `sends more than 9 bytes`.
+ */
 export class HttpError extends CodedError<HttpErrorCode> {
   override readonly name = 'HttpError';
   /** With UNREACHABLE: the host that cannot be reached, if a redirect has named it. */

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
-import { DeliveryWait, LATECOMERS_MS, PATIENCE_MS } from './delivery.ts';
+import { type TestContext, test } from 'node:test';
+import { testScope } from '../../runtime/testing/test-scope.ts';
+import { DeliveryWait, everywhere, LATECOMERS_MS, PATIENCE_MS } from './delivery.ts';
 import type { MachineStatus } from './peer-control.ts';
 
 const inStates = (...states: MachineStatus['state'][]): MachineStatus[] =>
@@ -47,4 +48,29 @@ test('a mistake is not waited for, but the other machines are', () => {
     [isOver('downloading', 0), isOver('downloading', LATECOMERS_MS), isOver('done', LATECOMERS_MS)],
     [false, false, true],
   );
+});
+
+/** Waits for one machine. Returns when and how the wait has ended, or undefined after half a minute. */
+async function outcome(t: TestContext, timeoutMs: number, machineAt: (ms: number) => Partial<MachineStatus>) {
+  const { scope, clock } = testScope(t);
+  const machines = async () => [{ ...inStates('downloading')[0], name: 'pc', ...machineAt(clock.now()) }];
+  const ended = everywhere(machines, { timeoutMs }, scope).then(
+    () => 'done',
+    ({ code, message }) => `${clock.now()} ${code} ${message}`,
+  );
+  return await Promise.race([ended, clock.advance(30_000)]);
+}
+
+test('a time limit counts from the last progress, and names the machine with its reason', async (t) => {
+  const stall = { code: 'DISK', message: 'waiting for the disk', since: 0 };
+  const stopping = (ms: number) => ({ bytesDone: Math.min(ms, 5_000), ...(ms >= 15_000 && { stall }) });
+  assert.match((await outcome(t, 12_000, stopping))!, /^17000 TIMED_OUT .*pc \(waiting for the disk\)/);
+  assert.match((await outcome(t, 2_000, () => ({ state: 'asked' })))!, /^2000 TIMED_OUT .*has not accepted/);
+});
+
+test('a time limit spares slow and busy machines, and the wait for latecomers', async (t) => {
+  assert.equal(await outcome(t, 1_000, () => ({ bytesPerSecond: 5 })), undefined);
+  assert.equal(await outcome(t, 10_000, () => ({})), undefined);
+  assert.equal(await outcome(t, 1_000, () => ({ stall: { code: 'PREPARING', message: '', since: 0 } })), undefined);
+  assert.equal(await outcome(t, 1_000, () => ({ state: 'done' })), 'done');
 });

@@ -1,14 +1,17 @@
 // What "done" means for contents that were offered to other machines.
 
-import { setTimeout as sleep } from 'node:timers/promises';
+import type { Scope } from '../../runtime/scope.ts';
+import { STALL_MS } from '../content/stall.ts';
 import type { Delivery, MachineStatus, WaitOptions } from './peer-control.ts';
-import { PeerError } from './peer-error.ts';
+import { PeerError, timedOut } from './peer-error.ts';
 
 const LOOK_MS = 200;
 /** How long to wait for a machine from the moment that it counts as silent. */
 export const PATIENCE_MS = 30_000;
 /** Nobody knows how many machines have a label. No new one may have answered for this long before the wait ends. */
 export const LATECOMERS_MS = 3_000;
+
+const NOBODY = 'no other machine answered; is `swarmkeeper peer` running there, or is a firewall in the way?';
 
 /** Some machines do not have what was offered to them. */
 export class NotEverywhereError<Machine extends MachineStatus = MachineStatus> extends PeerError {
@@ -19,44 +22,100 @@ export class NotEverywhereError<Machine extends MachineStatus = MachineStatus> e
     const names = missing.map(({ name, state, reason }) => `${name} (${reason ?? state})`).join(', ');
     super(
       'NOT_EVERYWHERE',
-      total === 0
-        ? 'no other machine answered; is `swarmkeeper peer` running there, or is a firewall in the way?'
-        : `${missing.length} of ${total} downloads are not complete: ${names}`,
+      total === 0 ? NOBODY : `${missing.length} of ${total} downloads are not complete: ${names}`,
     );
     this.missing = missing;
     this.total = total;
   }
 }
 
-/** Returns true for a machine that is listed only because it was seen in an earlier run. Once it answers, it gets another id. */
+/**
+ * Returns true for a machine that is listed only because it was seen in an earlier run. Once it answers, it gets
+ * another id.
+ */
 export function isRemembered({ id }: MachineStatus): boolean {
   return id.includes('@');
 }
 
-export function delivery(machines: () => Promise<MachineStatus[]>): Delivery {
-  return { machines, completed: (options) => everywhere(machines, options) };
+export function delivery(machines: () => Promise<MachineStatus[]>, scope: Scope): Delivery {
+  return { machines, completed: (options) => everywhere(machines, options ?? {}, scope) };
 }
 
 /**
  * Resolves when every machine is done.
  * @param machines returns one entry for each machine and content
  * @throws {NotEverywhereError} if the others are complete and some machine declined, stopped or is silent
+ * @throws {PeerError} TIMED_OUT if no machine has made progress for `timeoutMs`
  */
 export async function everywhere<Machine extends MachineStatus>(
   machines: () => Promise<Machine[]>,
-  { signal, onProgress }: WaitOptions<Machine[]> = {},
+  { signal, onProgress, timeoutMs = Number.POSITIVE_INFINITY }: WaitOptions<Machine[]>,
+  scope: Scope,
 ): Promise<Machine[]> {
-  const wait = new DeliveryWait(performance.now());
+  const wait = new DeliveryWait(scope.clock.now());
+  const timeout = new DeliveryTimeout(timeoutMs, scope.clock.now());
   for (;;) {
     signal?.throwIfAborted();
     const all = await machines();
     onProgress?.(all);
-    if (wait.isOver(all, performance.now())) {
+    if (wait.isOver(all, scope.clock.now())) {
       const missing = all.filter(({ state }) => state !== 'done');
       if (missing.length === 0 && all.length > 0) return all;
       throw new NotEverywhereError(missing, all.length);
     }
-    await sleep(LOOK_MS);
+    if (timeout.hasPassed(all, scope.clock.now())) throw timedOut('sending', timeoutMs, obstacles(all));
+    await scope.sleep(LOOK_MS, signal);
+  }
+}
+
+/** For a machine that has no reason yet, because the time limit is shorter than STALL_MS. */
+const PLAIN_REASONS = {
+  silent: 'no answer',
+  asked: 'its user has not accepted yet',
+  declined: 'its user declined',
+  downloading: 'it receives nothing',
+  paused: 'paused by its user',
+};
+
+function obstacles(all: readonly MachineStatus[]): string {
+  const named = all.flatMap(({ name, state, stall, reason }) =>
+    state === 'done' ? [] : `${name} (${stall?.message ?? reason ?? PLAIN_REASONS[state]})`,
+  );
+  return all.length === 0 ? NOBODY : [...new Set(named)].join(', ');
+}
+
+/** Decides when all machines together have made no progress for too long. */
+class DeliveryTimeout {
+  readonly #timeoutMs: number;
+  #progressedAtMs: number;
+  #bytesDone = 0;
+  /** The most downloads that were accepted at once. A machine that only comes and goes makes no progress. */
+  #accepted = 0;
+
+  constructor(timeoutMs: number, nowMs: number) {
+    this.#timeoutMs = timeoutMs;
+    this.#progressedAtMs = nowMs;
+  }
+
+  /** Must be called with every look at the machines. */
+  hasPassed(all: readonly MachineStatus[], nowMs: number): boolean {
+    const bytesDone = all.reduce((sum, each) => sum + each.bytesDone, 0);
+    const accepted = all.filter(({ state }) => state === 'downloading' || state === 'done').length;
+    const downloading = all.filter(({ state }) => state === 'downloading');
+    const isBusy = downloading.some(({ stall, bytesPerSecond }) =>
+      stall ? stall.code === 'PREPARING' : bytesPerSecond > 0,
+    );
+    if (isBusy || bytesDone !== this.#bytesDone || accepted > this.#accepted) this.#progressedAtMs = nowMs;
+    this.#bytesDone = bytesDone;
+    this.#accepted = Math.max(this.#accepted, accepted);
+    // A machine without a stall has advanced within STALL_MS, perhaps with work that no byte count shows.
+    if (this.#timeoutMs >= STALL_MS && downloading.some(({ stall }) => !stall)) {
+      this.#progressedAtMs = Math.max(this.#progressedAtMs, nowMs - STALL_MS);
+      return false;
+    }
+    // Otherwise only the short wait for latecomers is left.
+    const isAwaited = all.length === 0 || all.some(({ state }) => ['silent', 'asked', 'downloading'].includes(state));
+    return isAwaited && nowMs - this.#progressedAtMs >= this.#timeoutMs;
   }
 }
 

@@ -321,7 +321,7 @@ export class LocalPeer implements PeerControl {
     return delivery(async () => {
       this.#known(sha1);
       return this.sentOffers.status(sha1).machines;
-    });
+    }, this.#scope);
   }
 
   readonly #statusOf = (content: PeerContent): ContentStatus =>

@@ -17,7 +17,10 @@ export interface SentOffersOptions extends Pick<ContentOffersOptions, 'key'> {
   readonly userFolder?: string | undefined;
 }
 
-/** The contents that this peer offers to other machines. The sockets open with the first offer, which most peers never make. */
+/**
+ * The contents that this peer offers to other machines. The sockets open with the first offer, which most peers never
+ * make.
+ */
 export class SentOffers {
   readonly #peer: Peer;
   readonly #scope: Scope;
@@ -36,7 +39,8 @@ export class SentOffers {
 
   /**
    * Offers a content. If it is offered already, that is a new offer: the machines check it again, and ask again.
-   * A sent content is offered privately, and the machines of its earlier offer get nothing more unless this one includes them.
+   * A sent content is offered privately, and the machines of its earlier offer get nothing more unless this one
+   * includes them.
    * @throws {PeerError} NOT_COMPLETE, PRIVATE, CLOSED; NOT_FOUND if it is removed meanwhile
    */
   async offer(
@@ -92,10 +96,14 @@ export class SentOffers {
       host: host ?? null,
       reason: reason ?? null,
     }));
-    return { to: [...to], machines };
+    // A watched path recovers by itself, with its next version.
+    const source = this.#idOf(sha1) === sha1 ? this.#peer.contents.get(sha1) : undefined;
+    return { to: [...to], machines: source?.state === 'paused' ? withoutSource(machines, source.reason) : machines };
   }
 
-  /** Returns the machines that `all`, a label or a name includes, but that ignore the offer because their key differs. */
+  /**
+   * Returns the machines that `all`, a label or a name includes, but that ignore the offer because their key differs.
+   */
   leftOut(sha1: string): { id: string; name: string; host: string }[] {
     return (this.#sent.get(this.#idOf(sha1))?.recipients.leftOut ?? []).map(({ id, name, host }) => ({
       id,
@@ -165,6 +173,22 @@ export class SentOffers {
     const content = this.#watched.get(sha1) ?? this.#peer.contents.get(sha1);
     if (content?.download?.connections.isConnectedTo(machine) === false) content.addPeers([machine]);
   }
+}
+
+/**
+ * Adds that this peer does not supply the content, which the machines cannot know.
+ * @param problem undefined if the user has paused it
+ */
+function withoutSource(machines: readonly MachineStatus[], problem: string | undefined): MachineStatus[] {
+  const reason = problem === undefined ? 'the sender has paused it' : `the sender cannot supply it: ${problem}`;
+  const hasOtherSource = machines.some(({ state }) => state === 'done');
+  return machines.map((machine) => {
+    const { stall, ...rest } = machine;
+    if (['done', 'declined', 'paused'].includes(machine.state)) return machine;
+    if (problem !== undefined && !hasOtherSource) return { ...rest, state: 'paused', bytesPerSecond: 0, reason };
+    if (!stall || machine.state !== 'downloading') return machine;
+    return { ...rest, reason, stall: { ...stall, code: 'SENDER_STOPPED', message: reason } };
+  });
 }
 
 /**

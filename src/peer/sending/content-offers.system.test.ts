@@ -42,7 +42,7 @@ test('a machine that receives nothing is noticed, also with the Map of Node 24',
   Reflect.deleteProperty(Map.prototype, 'getOrInsert');
   t.after(() => newer && Object.defineProperty(Map.prototype, 'getOrInsert', newer));
   const scope = Scope.root();
-  const network = new Network({ group: testNetwork().group, interfaces: [HOST] });
+  const network = new Network({ scope, group: testNetwork().group, interfaces: [HOST] });
   t.after(() => network.close());
   const common = { scope, discovery: { network, meetings: [] }, key: generateMemberKey() };
   const received = await ReceivedOffers.open({
@@ -66,7 +66,7 @@ test('a machine that receives nothing is noticed, also with the Map of Node 24',
 
 test('the list waits longer for a first machine, and a stall does not use up its time', async (t) => {
   const { scope, clock } = testScope(t);
-  const network = new Network({ group: testNetwork().group, interfaces: [HOST] });
+  const network = new Network({ scope, group: testNetwork().group, interfaces: [HOST] });
   t.after(() => network.close());
   const common = { scope, discovery: { network, meetings: [] }, key: null };
   const offers = await ContentOffers.open({ ...common, port: 1 });

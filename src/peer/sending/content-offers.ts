@@ -12,9 +12,15 @@ import { SeenMachines } from './seen-machines.ts';
 import type { KnownMachine } from './silent-targets.ts';
 import { isAddress, sentAs } from './targets.ts';
 
-/** How often an offer is repeated. Each repetition asks the machines for a report, and reaches those that were just started. */
+/**
+ * How often an offer is repeated. Each repetition asks the machines for a report, and reaches those that were just
+ * started.
+ */
 const REPEAT_MS = 1_000;
-/** How long a new search for machines takes in one network, and how long it continues after the last request for the list. */
+/**
+ * How long a new search for machines takes in one network, and how long it continues after the last request for the
+ * list.
+ */
 const LIST_MS = 1_500;
 const LISTING_MS = 30_000;
 const LOOK_MS = 50;
@@ -55,10 +61,9 @@ interface Offered {
  * Offers contents to other machines where a peer runs, for as long as it is open, and collects their reports.
  *
  * ```ts
- * const offers = await ContentOffers.open({ scope: peer.scope, discovery: peer.discovery, key: null, port: peer.port });
- * const recipients = offers.offer(content, ['lab-a']);
- * recipients.at(peer.scope.clock.now()); // [{ name: 'lab-a-01', state: 'downloading', ... }, ...]
- * ```
+ * const offers = await ContentOffers.open({ scope: peer.scope, discovery: peer.discovery, key: null, port: peer.port
+ * }); const recipients = offers.offer(content, ['lab-a']); recipients.at(peer.scope.clock.now()); // [{ name:
+ * 'lab-a-01', state: 'downloading', ... }, ...] ```
  */
 export class ContentOffers {
   readonly #options: ContentOffersOptions;
@@ -122,7 +127,8 @@ export class ContentOffers {
     logger.debug(`offering ${sha1} to ${to.join(', ')}`);
     const offeredAtMs = clock.now();
     const searchedMs = (nowMs: number) => nowMs - offeredAtMs - this.#search.slownessMs;
-    const recipients = new Recipients(to, { ids: this.#roster.ids, known, searchedMs, logger });
+    const offeredAt = { ms: offeredAtMs, unixMs: clock.unixMs() };
+    const recipients = new Recipients(to, { ids: this.#roster.ids, known, searchedMs, offeredAt, logger });
     const run = random.bytes(TOKEN_BYTES);
     const targets = [...new Set(to.map(sentAs))];
     const offered = { content, to: targets, run, recipients, carrier, stalledAtMs: new Map() };
@@ -148,11 +154,15 @@ export class ContentOffers {
     void carrier?.close();
   }
 
-  /** Returns the machines that answer. It waits for them if nobody has asked lately. Rejects if this is closed meanwhile. */
+  /**
+   * Returns the machines that answer. It waits for them if nobody has asked lately. Rejects if this is closed
+   * meanwhile.
+   */
   async machines(): Promise<ListedMachine[]> {
     this.#listedAtMs = this.#scope.clock.now();
     const sinceMs = this.#searchesSinceMs ?? this.#seek();
-    // A machine whose firewall drops multicast DNS may need a second to make itself known, so an empty list gets twice the time.
+    // A machine whose firewall drops multicast DNS may need a second to make itself known, so an empty list gets twice
+    // the time.
     const listMs = () => LIST_MS + Math.max(this.#search.slownessMs, this.#search.present.length === 0 ? LIST_MS : 0);
     // Counted, because the answers of a time in which this process stood still are not read yet.
     for (let waitedMs = this.#scope.clock.now() - sinceMs; waitedMs < listMs(); waitedMs += LOOK_MS) {

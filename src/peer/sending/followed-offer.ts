@@ -41,8 +41,8 @@ export function followedBy({ contents, paths }: SendingPeer, key: string): PeerC
 }
 
 /**
- * Waits for a follower of the offered name to take the content. An ordinary offer does not name its publisher, and may be the next
- * version: a download of its own would put that beside the followed folder, which could then never get it.
+ * Waits for a follower of the offered name to take the content. An ordinary offer does not name its publisher, and may
+ * be the next version: a download of its own would put that beside the followed folder, which could then never get it.
  * @throws the reason of the scope's signal
  */
 export async function yieldToFollower(
@@ -75,7 +75,8 @@ export function followerProgress({ paths }: SendingPeer, content: PeerContent): 
 }
 
 /**
- * Follows the key of an offer. It takes over only a download of that key in that folder, and never other files of the same name.
+ * Follows the key of an offer. It takes over only a download of that key in that folder, and never other files of the
+ * same name.
  * @throws {OfferError} NOT_AS_OFFERED, ELSEWHERE; as `ContentList.download`
  */
 export async function follow(

@@ -35,7 +35,9 @@ export interface MachineRosterOptions {
 
 /** Who is there, and who was there before and is missing now. */
 export class MachineRoster {
-  /** Only machines that accept this peer's offers get their ids here. With a key, a stranger thus cannot confuse them. */
+  /**
+   * Only machines that accept this peer's offers get their ids here. With a key, a stranger thus cannot confuse them.
+   */
   readonly ids = new MachineIds();
   readonly #otherIds = new MachineIds();
   readonly #options: MachineRosterOptions;
@@ -63,13 +65,19 @@ export class MachineRoster {
     return [...byId.values()].sort((a, b) => compareNames(a.name, b.name) || compareNames(a.host, b.host));
   }
 
-  /** The machines that answer, and those that should. It changes at most once between two ticks, unless a machine is new. */
+  /**
+   * The machines that answer, and those that should. It changes at most once between two ticks, unless a machine is
+   * new.
+   */
   get known(): readonly KnownMachine[] {
     this.#known ??= this.#collect();
     return this.#known;
   }
 
-  /** Call this when the user sends. Machines that have left since the last time are then missed, unless the user has forgotten them. */
+  /**
+   * Call this when the user sends. Machines that have left since the last time are then missed, unless the user has
+   * forgotten them.
+   */
   begin(): void {
     this.save();
     this.#remembered = this.#options.seen?.read() ?? [];

@@ -15,8 +15,8 @@ import { answersTo, isAddress, isSameAddress } from './targets.ts';
 const EAGER_TICKS = 4;
 const EVERY_TICKS = 5;
 /**
- * The very first question is repeated at these times, because an access point loses multicast. Even at 300 ms each way, the answer to the
- * last one is in time for the list of machines.
+ * The very first question is repeated at these times, because an access point loses multicast. Even at 300 ms each way,
+ * the answer to the last one is in time for the list of machines.
  */
 const ASK_AGAIN_AT_MS = [110, 220, 330, 440, 550, 660, 770, 880];
 /** A machine that has not answered for this long is not listed. It is still called until it is forgotten. */

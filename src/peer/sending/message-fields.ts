@@ -1,4 +1,5 @@
-// Datagrams and channels both carry bencoded dictionaries. One table of fields gives a message its type, its writer and its reader.
+// Datagrams and channels both carry bencoded dictionaries. One table of fields gives a message its type, its writer and
+// its reader.
 
 import { type BencodeDictionary, BencodeError, type BencodeInput, decodeDictionary } from '../../bittorrent/bencode.ts';
 
@@ -33,7 +34,10 @@ export function writeFields(fields: Fields, message: Record<string, unknown>): R
   return Object.fromEntries(given.map(([name, { key = name, write }]) => [key, write(message[name])]));
 }
 
-/** Returns undefined if a required field is missing or invalid. Unknown keys are ignored, so later releases can add fields. */
+/**
+ * Returns undefined if a required field is missing or invalid. Unknown keys are ignored, so later releases can add
+ * fields.
+ */
 export function readFields(fields: Fields, dictionary: BencodeDictionary): object | undefined {
   const values: Record<string, unknown> = {};
   for (const [name, { key = name, isOptional, read }] of Object.entries(fields)) {

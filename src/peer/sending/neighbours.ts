@@ -4,8 +4,9 @@ const CLOSE = 3;
 const FACTOR = 3;
 
 /**
- * Returns the recipients of a private content that one of them connects to. Each connection costs both ends a TLS handshake, and a
- * message for most pieces. A few neighbours fill a link as well, and the growing distances take a piece to everybody in a few steps.
+ * Returns the recipients of a private content that one of them connects to. Each connection costs both ends a TLS
+ * handshake, and a message for most pieces. A few neighbours fill a link as well, and the growing distances take a
+ * piece to everybody in a few steps.
  *
  * The relation is mutual, as two firewalls need it, and a newcomer does not change it for the others.
  *

@@ -14,7 +14,9 @@ import { type Call, type Hello, type Offer, type Report, TOKEN_BYTES } from './o
 import type { Progress } from './received-content.ts';
 import type { Named } from './targets.ts';
 
-/** Calls and introductions that are answered per second. Their sources can be forged, and a hello is longer than a call. */
+/**
+ * Calls and introductions that are answered per second. Their sources can be forged, and a hello is longer than a call.
+ */
 const ANSWERS = { total: 200, periodMs: 1_000 };
 /** Seekers and their hosts that are remembered. */
 const MAX_SEEKERS = 1_000;
@@ -39,7 +41,10 @@ export interface OfferListenerOptions {
   readonly onOffer: (offer: Offer, from: PeerEndpoint, isDirect: boolean) => void;
 }
 
-/** The side of a machine that waits for offers. It lets seekers find it, answers their calls, and passes their offers on. */
+/**
+ * The side of a machine that waits for offers. It lets seekers find it, answers their calls, and passes their offers
+ * on.
+ */
 export class OfferListener {
   /** See `Report`. */
   readonly #identity: Pick<Hello, 'machine' | 'instance' | 'name'>;
@@ -136,8 +141,8 @@ export class OfferListener {
   }
 
   /**
-   * Returns true for messages of this machine, which has the content already. A peer that uses only the loopback interface is there for
-   * others on the same machine, so it ignores only its own messages.
+   * Returns true for messages of this machine, which has the content already. A peer that uses only the loopback
+   * interface is there for others on the same machine, so it ignores only its own messages.
    */
   #isFromHere(port: number, host: string): boolean {
     return this.#network.isOwnAddress(host) && (!this.#network.isForThisMachine || port === this.#options.port);

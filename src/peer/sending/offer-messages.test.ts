@@ -75,7 +75,8 @@ test('only a holder of the key can seal an offer that others with the key open',
 });
 
 test('the longest hello and the longest report fit into a sealed datagram', () => {
-  const [token, long] = [new Uint8Array(8), 'é'.repeat(500)];
+  const token = new Uint8Array(8);
+  const long = 'é'.repeat(500);
   const many = Array.from({ length: 99 }, (_, i) => `label-${i}`);
   const from = { run: token, machine: token, instance: token, name: long };
   const progress = { state: 'paused', bytesDone: 2 ** 52, bytesPerSecond: 2 ** 52, reason: long } as const;
@@ -83,7 +84,7 @@ test('the longest hello and the longest report fit into a sealed datagram', () =
   const key = generateMemberKey();
   for (const message of [
     { kind: 'hello', ...from, labels: many, addresses: many, version: long, hasKey: true },
-    { kind: 'report', ...from, ...about, ...progress, alsoCalled: many },
+    { kind: 'report', ...from, ...about, ...progress, alsoCalled: many, stallCode: long },
   ] as const) {
     assert.equal(new OfferSeal(key).open(new OfferSeal(key).seal(message))?.kind, message.kind);
   }

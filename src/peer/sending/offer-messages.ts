@@ -12,6 +12,7 @@ export const MAX_TARGETS_BYTES = 400;
 /** Messages of another version are ignored. */
 const VERSION = 1;
 const MAX_VERSION_BYTES = 32;
+const MAX_CODE_BYTES = 32;
 const MAX_ADDRESSES_BYTES = 250;
 
 /**
@@ -28,7 +29,10 @@ const STATE: field.Field<ReportState> = {
 
 /** The port for other peers of the machine that sends the message. By it, a peer also recognizes its own messages. */
 const port = field.integer('p', 0, 65_535);
-/** New each time that the user sends. Machines then check the content again, and their answers repeat it against replays. */
+/**
+ * New each time that the user sends. Machines then check the content again, and their answers repeat it against
+ * replays.
+ */
 const run = field.bytes(TOKEN_BYTES, 'r');
 /** Identifies the peer on a machine, also after a restart. Cloned machines have the same. */
 const machine = field.bytes(TOKEN_BYTES, 'm');
@@ -49,14 +53,19 @@ const MESSAGES = {
     from: field.text('f'),
     /** Machines and labels that should download it, or ALL_MACHINES. */
     to: field.list(field.text('t')),
-    /** Repeats the `challenge` of a report, which proves that this offer is not a replay. Missing in offers to the group. */
+    /**
+     * Repeats the `challenge` of a report, which proves that this offer is not a replay. Missing in offers to the
+     * group.
+     */
     echo: field.optional(field.bytes(TOKEN_BYTES, 'e')),
     /** Only for a private folder: the files that it replaces or deletes in an earlier delivery are not kept. */
     isMirror: field.flag('m'),
     /** The latest signed version, if the machines should follow its key. `infoHash` then only identifies the offer. */
     follow: field.optional(field.bytes(VERSION_BYTES, 'w')),
   },
-  /** A machine tells the sender of an offer how far it is. Release 0.2.0 sends none of the optional fields but `reason`. */
+  /**
+   * A machine tells the sender of an offer how far it is. Release 0.2.0 sends none of the optional fields but `reason`.
+   */
   report: {
     infoHash,
     run,
@@ -74,7 +83,16 @@ const MESSAGES = {
     bytesPerSecond: field.integer('b'),
     /** Why it does not continue. */
     reason: field.optional(field.text('w')),
-    /** After a private folder has updated an earlier delivery: the name of the folder beside it that has the replaced files. */
+    /**
+     * A machine that is `downloading` sends one of these two, if it can tell: the code of its stall, which `reason`
+     * explains, or that it has none. Releases up to 0.4.0 neither send nor read them.
+     */
+    stallCode: field.optional(field.text('x', MAX_CODE_BYTES)),
+    isProgressing: field.flag('g'),
+    /**
+     * After a private folder has updated an earlier delivery: the name of the folder beside it that has the replaced
+     * files.
+     */
     replacedIn: field.optional(field.text('k')),
     replacedFiles: field.optional(field.integer('f')),
   },
@@ -97,7 +115,10 @@ const MESSAGES = {
 };
 
 export interface Offer extends field.MessageOf<typeof MESSAGES, 'offer'> {
-  /** It only asks the machines to connect, for a private content. `infoHash` is random then, and there is no name or size. */
+  /**
+   * It only asks the machines to connect, for a private content. `infoHash` is random then, and there is no name or
+   * size.
+   */
   readonly isInvitation?: true | undefined;
 }
 export type Report = field.MessageOf<typeof MESSAGES, 'report'>;

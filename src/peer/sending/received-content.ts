@@ -8,7 +8,10 @@ import { Queue } from '../../runtime/queue.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { Report } from './offer-messages.ts';
 
-export type Progress = Pick<Report, 'state' | 'bytesDone' | 'bytesPerSecond' | 'reason'>;
+export type Progress = Pick<
+  Report,
+  'state' | 'bytesDone' | 'bytesPerSecond' | 'reason' | 'stallCode' | 'isProgressing'
+>;
 
 export const NOTHING = { bytesDone: 0, bytesPerSecond: 0 } as const;
 const FILES_AT_ONCE = 64;
@@ -30,7 +33,14 @@ export function progressOf(content: PeerContent): Progress {
   }
   // The average speed falls for some seconds more, which nobody needs to hear.
   if (content.state === 'seeding') return { state: 'done', bytesDone, bytesPerSecond: 0, reason };
-  return { state: content.state === 'paused' ? 'paused' : 'downloading', bytesDone, bytesPerSecond, reason };
+  if (content.state === 'paused') return { state: 'paused', bytesDone, bytesPerSecond, reason };
+  return { state: 'downloading', bytesDone, bytesPerSecond, ...stallOf(content) };
+}
+
+function stallOf({ download, sent, stall }: PeerContent): Partial<Progress> {
+  // A peer that hides a private content pretends to wait for the torrent, and must not differ from one that does.
+  if (!download && !sent) return {};
+  return stall ? { stallCode: stall.code, reason: stall.message } : { isProgressing: true };
 }
 
 export function replacedBy(content: PeerContent | undefined): Pick<Report, 'replacedIn' | 'replacedFiles'> {
@@ -45,8 +55,8 @@ export type Checked = 'checked' | 'needs consent' | { readonly failure: string }
 const checks = new WeakMap<PeerContent, Queue>();
 
 /**
- * Makes the state of a content true again: hashes files that changed, fetches deleted ones, and tries again after a problem such as
- * a full disk. An edit is kept, and pauses the content with a reason. Unchanged files are not read.
+ * Makes the state of a content true again: hashes files that changed, fetches deleted ones, and tries again after a
+ * problem such as a full disk. An edit is kept, and pauses the content with a reason. Unchanged files are not read.
  * @param mayDownload false if the sender is a stranger and the user has not accepted
  * @throws {StoreError}; an error that names a file that cannot be examined
  */
@@ -67,7 +77,7 @@ async function check(content: PeerContent, mayDownload: boolean): Promise<Checke
   }
   const isStopped = content.state === 'paused';
   if (!mayDownload && (isStopped || (missing !== undefined && content.state === 'seeding'))) return 'needs consent';
-  await (isStopped ? content.resume() : download?.verify());
+  await (isStopped ? content.resume() : content.verify());
   if (mayDownload) await content.restore();
   if (mayDownload) content.retryManifest();
   // Hashes say nothing about bytes that were appended.

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { testNetwork } from '../../../test/harness/test-network.ts';
@@ -11,8 +11,10 @@ import { generateMemberKey, type MemberKey } from '../../cluster/transport/membe
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { findWanted } from '../content/wanted-content.ts';
 import { Peer } from '../control/peer.ts';
+import { inProcessScope } from '../store/testing/in-process-machine.ts';
 import { OfferSeal, offerGroup } from './offer-datagrams.ts';
 import type { Offer } from './offer-messages.ts';
+import { checkAgain } from './received-content.ts';
 import { MAX_OFFERS, makeRoom, ReceivedOffers } from './received-offers.ts';
 
 const HOST = '127.0.0.1';
@@ -23,7 +25,7 @@ async function offerFile(t: TestContext, key: MemberKey | null) {
   const lan = { group: testNetwork().group, interfaces: [HOST] };
   const folder = temporaryFolder();
   const openPeer = async (name: string) => {
-    const peer = await Peer.open({ dataFolder: join(folder, name), cluster: lan, host: HOST });
+    const peer = await Peer.open({ dataFolder: join(folder, name), cluster: lan, host: HOST, scope: inProcessScope() });
     t.after(() => peer.close());
     return peer;
   };
@@ -57,7 +59,16 @@ async function offerFile(t: TestContext, key: MemberKey | null) {
   socket.setMulticastInterface(HOST);
   const { host, port } = offerGroup(lan.group);
   const peers = [{ host: HOST, port: sender.port }];
-  return { receiver, downloads, sha1, peers, states, send: () => socket.send(seal.seal(offer), port, host) };
+  return {
+    offers,
+    sender,
+    receiver,
+    downloads,
+    sha1,
+    peers,
+    states,
+    send: () => socket.send(seal.seal(offer), port, host),
+  };
 }
 
 test('a machine reports that it has the content without being asked again', async (t) => {
@@ -69,7 +80,7 @@ test('a machine reports that it has the content without being asked again', asyn
 
 test('a user who looks at the files of an offer has not decided yet', async (t) => {
   const { receiver, downloads, sha1, peers, states, send } = await offerFile(t, null);
-  const wanted = await findWanted(sha1, receiver.discovery.directory);
+  const wanted = await findWanted(sha1, receiver.discovery.directory, undefined, undefined, receiver.scope);
   const content = await receiver.contents.download(wanted, { folder: downloads, peers, start: 'preview' });
   await waitFor('the list of files', () => content.state === 'paused');
   await waitFor('a report', () => {
@@ -80,6 +91,32 @@ test('a user who looks at the files of an offer has not decided yet', async (t) 
   await waitFor('the report that it is complete', () => states.includes('done'));
   assert.equal(states[0], 'asked');
   assert.ok(!states.includes('paused'), states.join());
+});
+
+test('a refusal holds although a check of the content ends after it', async (t) => {
+  const { offers, receiver, downloads, sha1, peers, states, send } = await offerFile(t, null);
+  const wanted = await findWanted(sha1, receiver.discovery.directory, undefined, undefined, receiver.scope);
+  const content = await receiver.contents.download(wanted, { folder: downloads, peers });
+  await waitFor('the download', () => content.state === 'seeding');
+  const verified = Promise.withResolvers<void>();
+  t.mock.method(content, 'verify', () => verified.promise);
+  send();
+  await waitFor('the check', () => states.includes('downloading'));
+  offers.decline(sha1);
+  verified.resolve();
+  await waitFor('two more reports', () => {
+    send();
+    return states.length >= 3;
+  });
+  assert.deepEqual(states.slice(1, 3), ['declined', 'declined']);
+});
+
+test('a file that cannot be examined is not called missing', { skip: process.platform === 'win32' }, async (t) => {
+  const { sender, sha1 } = await offerFile(t, null);
+  const content = sender.contents.get(sha1)!;
+  rmSync(content.sharedPath!);
+  symlinkSync('big.iso', content.sharedPath!);
+  await assert.rejects(checkAgain(content, true), { message: 'big.iso cannot be read there (ELOOP)' });
 });
 
 test('a peer still takes new offers after it has decided about many', () => {

@@ -21,7 +21,10 @@ import {
 import { folderAmong, SenderAddresses } from './sender-folder.ts';
 import { answersTo, isAddress } from './targets.ts';
 
-/** Offers without a key may come from anybody. This many wait for the user: enough for a room in which everybody sends a file. */
+/**
+ * Offers without a key may come from anybody. This many wait for the user: enough for a room in which everybody sends a
+ * file.
+ */
 const MAX_UNDECIDED = 100;
 /** Maximum number of offers to remember. */
 export const MAX_OFFERS = 1_000;
@@ -92,7 +95,8 @@ export class ReceivedOffers {
    * Downloads an offered content.
    * @param folder where to save it, an absolute path; the default folder for downloads if omitted
    * @param id of the offer that the user has seen
-   * @param inBulk true if the user has not looked at this offer by itself. It is then saved in a folder of its sender, inside `folder`
+   * @param inBulk true if the user has not looked at this offer by itself. It is then saved in a folder of its sender,
+   *   inside `folder`
    * @returns undefined if there is no such offer
    * @throws {OfferError}; as `ContentList.download`
    */
@@ -181,7 +185,10 @@ export class ReceivedOffers {
     return received;
   }
 
-  /** Returns the offers that a decision is meant for: the one that the user has seen, and those that look the same. @throws {OfferError} */
+  /**
+   * Returns the offers that a decision is meant for: the one that the user has seen, and those that look the same.
+   * @throws {OfferError}
+   */
   #meant(sha1: string, id: string | undefined): ReceivedOffer[] {
     const all = [...this.#offers.values()].filter((each) => each.sha1 === sha1);
     const waiting = all.filter((each) => each.waitsForUser);
@@ -196,7 +203,8 @@ export class ReceivedOffers {
 }
 
 /**
- * Forgets an offer that nobody repeats any more if there are too many. A peer that runs for months would otherwise ignore new ones.
+ * Forgets an offer that nobody repeats any more if there are too many. A peer that runs for months would otherwise
+ * ignore new ones.
  * @returns false if there is no room for another offer
  */
 export function makeRoom<Entry extends Pick<ReceivedOffer, 'decision' | 'heardAtMs'>>(

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { STALL_MS } from '../content/stall.ts';
 import type { Report } from './offer-messages.ts';
+import { decodeMessage, encodeMessage } from './offer-messages.ts';
 import { MAX_RECIPIENTS, Recipients, SILENT_MS } from './recipients.ts';
 import { ANSWERED_MS, GROUP_ANSWERED_MS, type KnownMachine } from './silent-targets.ts';
 
@@ -119,4 +121,44 @@ test('an unknown target gets the nearest name, and firewalls are blamed only if 
   assert.match(said('room-8'), /^waits: .*did you mean "room-7"\?$/, 'its machines may be starting');
   for (const to of ['printer', '192.0.2.8']) assert.match(said(to), /^waits: (?!.*(firewall|did you mean))/);
   assert.match(said('teacher', []), /^waits: .*firewall/);
+});
+
+/** Returns the stall of a machine that has reported each second until `lastMs`. */
+function stallAfter(lastMs: number, fieldsAt: (ms: number) => Partial<Report>, nowMs = lastMs) {
+  const recipients = new Recipients(['pc-1'], { offeredAt: { ms: 0, unixMs: 1e12 } });
+  for (let ms = 0; ms <= lastMs; ms += 1_000) {
+    const sent = report('pc-1', { calledAs: 'pc-1', bytesPerSecond: 0, ...fieldsAt(ms) });
+    recipients.heard(decodeMessage(encodeMessage(sent)) as Report, '192.0.2.1', ms);
+  }
+  return recipients.at(nowMs)[0].stall;
+}
+
+test('a machine without progress has a reason after ten seconds, whatever its release', () => {
+  const cases: [string, (ms: number) => Partial<Report>][] = [
+    ['NOT_ACCEPTED', () => ({ state: 'asked' })],
+    ['NO_PROGRESS', () => ({})],
+    ['NO_PROGRESS', (ms) => ({ bytesDone: 7, bytesPerSecond: 20_000 - ms })],
+    ['NEW_CODE', (ms) => (ms < STALL_MS ? { isProgressing: true } : { stallCode: 'NEW_CODE', reason: 'why' })],
+  ];
+  for (const [code, fieldsAt] of cases) {
+    assert.equal(stallAfter(STALL_MS - 1, fieldsAt), undefined);
+    assert.partialDeepStrictEqual(stallAfter(STALL_MS, fieldsAt), { code, since: 1e12 });
+  }
+  assert.equal(stallAfter(0, () => ({ stallCode: 'DISK', reason: 'why' }))?.message, 'why');
+  assert.match(stallAfter(0, () => ({}), STALL_MS)!.message, /stopped answering/);
+  assert.equal(new Recipients(['pc-1']).at(STALL_MS)[0].stall?.code, 'SILENT');
+});
+
+test('a slow, busy or finished machine has no stall', () => {
+  const cases: Partial<Report>[] = [
+    { bytesPerSecond: 5 },
+    { isProgressing: true },
+    { state: 'done' },
+    { state: 'paused' },
+  ];
+  for (const fields of cases)
+    assert.equal(
+      stallAfter(3 * STALL_MS, () => fields),
+      undefined,
+    );
 });

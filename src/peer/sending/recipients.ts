@@ -1,7 +1,9 @@
 import type { Logger } from '../../runtime/logger.ts';
 import { compareNames } from '../../runtime/name-order.ts';
+import { STALL_MS } from '../content/stall.ts';
 import { MachineIds } from '../discovery/machine-ids.ts';
 import type { Report, ReportState } from './offer-messages.ts';
+import { progressedAtMs, type RecipientStall, reportedStall, silentStall } from './recipient-stall.ts';
 import {
   ANSWERED_MS,
   includes,
@@ -27,6 +29,8 @@ export interface Recipient extends Pick<Silence, 'mistake'> {
   readonly bytesPerSecond: number;
   /** Why it does not continue. For a complete one, why that is not certain. */
   readonly reason: string | undefined;
+  /** Set after STALL_MS without progress, unless it is complete, paused or has declined. */
+  readonly stall?: RecipientStall;
   /** For both users to compare, if the content is private and there is no key. */
   readonly code?: string;
   readonly replaced?: { readonly folder: string; readonly files: number };
@@ -38,6 +42,8 @@ export interface RecipientsOptions {
   readonly known?: () => readonly KnownMachine[];
   /** Returns how long even the slowest way has carried the offer. */
   readonly searchedMs?: (nowMs: number) => number;
+  /** When the content was offered: on the clock of `nowMs`, and as Unix time. */
+  readonly offeredAt?: { readonly ms: number; readonly unixMs: number };
   readonly logger?: Logger;
 }
 
@@ -51,12 +57,15 @@ const SILENT = { host: undefined, state: 'silent', bytesDone: 0, bytesPerSecond:
 
 interface Answered {
   readonly recipient: Recipient;
+  readonly report: Report;
   readonly atMs: number;
+  readonly progressedAtMs: number;
 }
 
 /** The machines that should download one content, and how far they are. */
 export class Recipients {
   readonly #logger: Logger | undefined;
+  readonly #offeredAt: NonNullable<RecipientsOptions['offeredAt']>;
   readonly #to: readonly string[];
   readonly #ids: MachineIds;
   /** Release 0.2.0 does not name its process. Its challenge serves instead, which differs for each content. */
@@ -70,9 +79,10 @@ export class Recipients {
   /** @param to names of machines, labels, addresses, or ALL_MACHINES */
   constructor(
     to: readonly string[],
-    { ids = new MachineIds(), known = () => [], searchedMs = () => 0, logger }: RecipientsOptions = {},
+    { ids = new MachineIds(), known = () => [], searchedMs = () => 0, offeredAt, logger }: RecipientsOptions = {},
   ) {
     this.#logger = logger;
+    this.#offeredAt = offeredAt ?? { ms: 0, unixMs: 0 };
     this.#to = to;
     this.#ids = ids;
     this.#known = known;
@@ -92,20 +102,43 @@ export class Recipients {
     const sent = { ...(code && { code }), ...(folder && files ? { replaced: { folder, files } } : {}) };
     const recipient = { id, name, host, state, bytesDone, bytesPerSecond, reason, ...sent };
     if (state !== before?.state) this.#logger?.debug({ machine: name, host, reason }, `a recipient is ${state}`);
-    this.#answered.set(id, { recipient, atMs: nowMs });
+    const progressMs = progressedAtMs(report, nowMs, this.#answered.get(id));
+    this.#answered.set(id, { recipient, report, atMs: nowMs, progressedAtMs: progressMs });
     for (const target of this.#unanswered) {
       if (sentAs(target) === calledAs || alsoCalled.includes(sentAs(target))) this.#unanswered.delete(target);
     }
     return id;
   }
 
-  /** Returns the machines by name. Known ones that do not report are silent, and so is each target that nobody answers to. */
+  /**
+   * Returns the machines by name. Known ones that do not report are silent, and so is each target that nobody answers
+   * to.
+   */
   at(nowMs: number): readonly Recipient[] {
-    const rows: Recipient[] = [...this.#answered.values()].map(({ recipient, atMs }) => {
-      // A machine that has the content may be switched off.
-      const isSilent = recipient.state !== 'done' && nowMs - atMs > SILENT_MS;
-      return isSilent ? { ...recipient, state: 'silent', bytesPerSecond: 0, reason: undefined } : recipient;
-    });
+    const answered = [...this.#answered.values()].map((each) => this.#rowOf(each, nowMs));
+    const isStalled = nowMs - this.#offeredAt.ms >= STALL_MS;
+    const since = this.#offeredAt.unixMs;
+    const unheard = this.#unheard(nowMs).map((row) =>
+      isStalled ? { ...row, stall: { ...silentStall(false, row.reason), since } } : row,
+    );
+    return [...answered, ...unheard].sort((a, b) => compareNames(a.name, b.name));
+  }
+
+  #rowOf({ recipient, report, atMs, progressedAtMs }: Answered, nowMs: number): Recipient {
+    // A machine that has the content may be switched off.
+    const isSilent = recipient.state !== 'done' && nowMs - atMs > SILENT_MS;
+    const row: Recipient = isSilent
+      ? { ...recipient, state: 'silent', bytesPerSecond: 0, reason: undefined }
+      : recipient;
+    if (progressedAtMs > nowMs - STALL_MS) return row;
+    const stall = isSilent ? silentStall(true) : reportedStall(report);
+    const since = Math.round(this.#offeredAt.unixMs + progressedAtMs - this.#offeredAt.ms);
+    return stall ? { ...row, stall: { ...stall, since } } : row;
+  }
+
+  /** Returns the rows of the machines and targets that have never reported. */
+  #unheard(nowMs: number): Recipient[] {
+    const rows: Recipient[] = [];
     const known = this.#known();
     const searchedMs = this.#searchedMs(nowMs);
     const others = known.filter(({ id }) => !this.#answered.has(id));
@@ -118,7 +151,8 @@ export class Recipients {
     const isLate = searchedMs >= ANSWERED_MS;
     const isAnswered = this.#answered.size > 0 || known.some(({ version }) => version !== undefined);
     // `all` needs a row only to say that every machine has another key.
-    const all = isLate && rows.length === 0 && others.length > 0 ? this.#to.filter(isAll).slice(0, 1) : [];
+    const isEmpty = rows.length === 0 && this.#answered.size === 0;
+    const all = isLate && isEmpty && others.length > 0 ? this.#to.filter(isAll).slice(0, 1) : [];
     for (const target of [...this.#unanswered, ...all]) {
       if (absent.some((machine) => answersTo(machine, sentAs(target)))) continue;
       const meant = others.filter((machine) => includes(target, machine));
@@ -127,10 +161,13 @@ export class Recipients {
         meant.length > 0 ? silenceOf(target, meant, searchedMs) : isUnknown && unknownTarget(target, known, isAnswered);
       rows.push({ id: target, name: target, ...SILENT, reason: undefined, ...silence });
     }
-    return rows.sort((a, b) => compareNames(a.name, b.name));
+    return rows;
   }
 
-  /** The machines that a target would include if they had the sender's key. `at` explains a target that nobody answers to. */
+  /**
+   * The machines that a target would include if they had the sender's key. `at` explains a target that nobody answers
+   * to.
+   */
   get leftOut(): readonly KnownMachine[] {
     const answered = this.#answered.size === 0 ? [] : this.#to.filter((target) => !this.#unanswered.has(target));
     return this.#known().filter(

@@ -99,8 +99,8 @@ export class SeenMachines {
 }
 
 /**
- * Returns the remembered machines that none of the present ones stands for. Each present machine stands for one at most, so a missing
- * clone is noticed. A new address or a new data folder does not make another machine.
+ * Returns the remembered machines that none of the present ones stands for. Each present machine stands for one at
+ * most, so a missing clone is noticed. A new address or a new data folder does not make another machine.
  */
 export function absentOf<Seen extends SeenMachine>(
   remembered: readonly Seen[],
@@ -121,7 +121,10 @@ export function absentOf<Seen extends SeenMachine>(
   return absent;
 }
 
-/** Returns what a machine of release 0.2.0 tells about its labels: a target that it answered to, and that is not its name. */
+/**
+ * Returns what a machine of release 0.2.0 tells about its labels: a target that it answered to, and that is not its
+ * name.
+ */
 export function labelsFrom(name: string, calledAs: string): string[] {
   return answersTo({ name, labels: [] }, calledAs) ? [] : [calledAs];
 }

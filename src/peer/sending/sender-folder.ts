@@ -12,8 +12,8 @@ export interface Sender {
 }
 
 /**
- * Gives each sender one address. The same offer arrives over IPv4 and IPv6, and either can be first. A machine that sends several
- * files would thus look like two namesakes.
+ * Gives each sender one address. The same offer arrives over IPv4 and IPv6, and either can be first. A machine that
+ * sends several files would thus look like two namesakes.
  */
 export class SenderAddresses {
   /** By the run of an offer, in hex. */

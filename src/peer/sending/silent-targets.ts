@@ -20,7 +20,9 @@ export interface KnownMachine extends Named {
   readonly reason: string | undefined;
   /** True if it ignores the offer, because only one side has a key, or the keys differ. */
   readonly refuses?: boolean;
-  /** Whether it must get the content if `all` or a label includes it. Otherwise it only explains why a target is silent. */
+  /**
+   * Whether it must get the content if `all` or a label includes it. Otherwise it only explains why a target is silent.
+   */
   readonly isExpected: boolean;
 }
 
@@ -35,7 +37,10 @@ export function includes(target: string, machine: KnownMachine): boolean {
   return isAddress(target) ? isSameAddress(machine.host, target) : answersTo(machine, sentAs(target));
 }
 
-/** Explains why the machines that a target includes do not report. @param searchedMs how long they have had to answer */
+/**
+ * Explains why the machines that a target includes do not report.
+ * @param searchedMs how long they have had to answer
+ */
 export function silenceOf(target: string, meant: readonly KnownMachine[], searchedMs: number): Silence {
   const [first] = meant;
   const isOne = isAddress(target) || (!isAll(target) && includes(target, { ...first, labels: [] }));

@@ -286,7 +286,7 @@ export class ConnectedPeer implements PeerControl {
       // The offer has ended, perhaps because the content was removed.
       if (offered.to.length === 0) await this.status(sha1);
       return offered.machines;
-    });
+    }, this.#scope);
   }
 
   async remove(sha1: string, { deleteFiles = false }: RemoveOptions = {}): Promise<void> {

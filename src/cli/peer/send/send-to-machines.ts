@@ -2,6 +2,7 @@ import { hasFailed } from '../../../peer/control/completion.ts';
 import { everywhere, isRemembered, NotEverywhereError } from '../../../peer/control/delivery.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import type { MachineStatus } from '../../../peer/control/peer-control.ts';
+import { Scope } from '../../../runtime/scope.ts';
 import { shownName } from '../../../runtime/visible-text.ts';
 import { CommandError, EXIT_FAILED } from '../../command-error.ts';
 import { printJson, watchedTerminal } from '../../terminal/output.ts';
@@ -101,7 +102,7 @@ export class SendToMachines {
    * TIMED_OUT; INTERRUPTED as soon as `signalled` resolves
    */
   async everywhere(signalled: Promise<unknown>, timeoutMs: number | undefined): Promise<void> {
-    const waited = everywhere(async () => this.#downloads(), { signal: this.#closing.signal, timeoutMs });
+    const waited = everywhere(async () => this.#downloads(), { signal: this.#closing.signal, timeoutMs }, Scope.root());
     try {
       await Promise.race([waited, signalled.then(() => Promise.reject(interrupted()))]);
       process.off('exit', failAtExit);

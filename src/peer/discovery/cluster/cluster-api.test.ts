@@ -3,10 +3,13 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
+import { Scope } from '../../../runtime/scope.ts';
+import { httpGet } from '../trackers/http-get.ts';
 import { listNamed } from './cluster-api.ts';
 
 test('finds a name in the pages of a release that lists all contents, and refuses pages that never end', async () => {
-  const [first, second] = ['1'.repeat(40), '2'.repeat(40)];
+  const first = '1'.repeat(40);
+  const second = '2'.repeat(40);
   const counts = { size: 1, seeders: 1, leechers: 0, completed: 0 };
   let last: string | null = null;
   await using server = createServer(({ url }, response) => {
@@ -15,7 +18,13 @@ test('finds a name in the pages of a release that lists all contents, and refuse
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const instance = { host: '127.0.0.1', port: (server.address() as AddressInfo).port };
-  const finder = { signal: new AbortController().signal, locate: async () => instance, forget() {} };
+  const finder = {
+    scope: Scope.root(),
+    httpGet,
+    signal: new AbortController().signal,
+    locate: async () => instance,
+    forget() {},
+  };
   const found = (await listNamed(finder, 'fi')).map(({ sha1, name }) => `${sha1} ${name}`);
   assert.deepEqual(found, [`${first} film`, `${second} film`]);
   last = first;

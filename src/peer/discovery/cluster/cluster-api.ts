@@ -4,7 +4,7 @@ import { MAX_CONTENT_NAME_BYTES } from '../../../bittorrent/content-query.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { authority } from '../../../net/address.ts';
 import type { Scope } from '../../../runtime/scope.ts';
-import { type HttpReply, httpGet } from '../trackers/http-get.ts';
+import type { HttpReply, httpGet } from '../trackers/http-get.ts';
 import { TrackerError } from '../trackers/tracker-error.ts';
 import { refuseRedirect } from './cluster-identity.ts';
 
@@ -18,9 +18,8 @@ export const MAX_FAILURES = 5;
 
 /** Finds instances to ask. */
 export interface InstanceFinder {
-  readonly scope?: Scope;
-  /** By default, requests go to the real network. */
-  readonly httpGet?: typeof httpGet;
+  readonly scope: Scope;
+  readonly httpGet: typeof httpGet;
   /** Ends all requests. */
   readonly signal: AbortSignal;
   /** @throws {TrackerError} NO_TRACKER, STOPPED */
@@ -50,9 +49,9 @@ export interface ListedContent {
 }
 
 /**
- * Returns at least the contents with this name or, if there are none, those whose names start with it. Releases 0.1.0 and 0.2.0 list
- * all contents. Their `search` is no substitute, because it may be too old to know the newest version of a content. If an instance dies
- * between pages, another one continues.
+ * Returns at least the contents with this name or, if there are none, those whose names start with it. Releases 0.1.0
+ * and 0.2.0 list all contents. Their `search` is no substitute, because it may be too old to know the newest version of
+ * a content. If an instance dies between pages, another one continues.
  * @throws {TrackerError} like `findContents`; AMBIGUOUS_NAME if very many names start with it
  */
 export async function listNamed(finder: InstanceFinder, typed: string): Promise<ListedContent[]> {
@@ -123,7 +122,7 @@ async function ask<Answer>(finder: InstanceFinder, path: string, schema: z.ZodTy
     let reply: HttpReply;
     try {
       const limits = { maxBytes: MAX_ANSWER_BYTES, timeoutMs: API_TIMEOUT_MS, follow: refuseRedirect };
-      reply = await (finder.httpGet ?? httpGet)(`http://${at}${path}`, {
+      reply = await finder.httpGet(`http://${at}${path}`, {
         ...limits,
         scope: finder.scope,
         signal: finder.signal,

@@ -3,14 +3,14 @@ import { type HttpTarget, httpRequest } from '../../../net/http/http-client.ts';
 import { HttpError, type HttpErrorCode } from '../../../net/http/http-error.ts';
 import { decompress, readBody } from '../../../net/http/reply-body.ts';
 import { withTimeLimits } from '../../../net/http/time-limits.ts';
-import { Scope } from '../../../runtime/scope.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { stopped, TrackerError, type TrackerErrorCode } from './tracker-error.ts';
 
 export const HTTP_TIMEOUT_MS = 30_000;
 export const MAX_REDIRECTS = 5;
 
 export interface GetOptions {
-  readonly scope?: Scope | undefined;
+  readonly scope: Scope;
   readonly signal: AbortSignal;
   /** Longest accepted body, in bytes, both before and after decompression. */
   readonly maxBytes: number;
@@ -43,7 +43,7 @@ export interface HttpReply {
  * @throws {TrackerError} UNREACHABLE, NO_ANSWER, MALFORMED_REPLY, STOPPED
  */
 export async function httpGet(url: string, options: GetOptions): Promise<HttpReply> {
-  const { scope = Scope.root(), timeoutMs = HTTP_TIMEOUT_MS, maxBytes, ca } = options;
+  const { scope, timeoutMs = HTTP_TIMEOUT_MS, maxBytes, ca } = options;
   const first = new URL(url);
   // These change with each redirect.
   let { host } = first;

@@ -15,14 +15,20 @@ const MAX_FOLLOWED = boundByDescriptors(1_000, 1 / 4);
 /** The sender repeats its offer every second. After a silence, its next invitation opens a new channel. */
 const SILENCE_MS = 10_000;
 
-/** Follows the invitations that name this machine: opens a channel to each sender, and passes on the offers that arrive there. */
+/**
+ * Follows the invitations that name this machine: opens a channel to each sender, and passes on the offers that arrive
+ * there.
+ */
 export class PrivateReceiver {
   readonly #options: VisitOptions;
   readonly #followed = new SilentConnections<Scope>(
     { total: MAX_FOLLOWED, perSource: MAX_FOLLOWED },
     (scope) => void scope.close(),
   );
-  /** An invitation may come from several addresses. Each is tried, by invitation and address, and the first that answers stays. */
+  /**
+   * An invitation may come from several addresses. Each is tried, by invitation and address, and the first that answers
+   * stays.
+   */
   readonly #tried = new Set<string>();
   readonly #answered = new Set<string>();
   readonly #pairings: Allowance;

@@ -67,8 +67,8 @@ interface Guest {
 }
 
 /**
- * One run of `send`: carries the offer of a sent content to the machines that follow its invitation, and their reports back. Those
- * that are admitted get the run's pass and each other's addresses.
+ * One run of `send`: carries the offer of a sent content to the machines that follow its invitation, and their reports
+ * back. Those that are admitted get the run's pass and each other's addresses.
  */
 export class PrivateSender {
   /** Stands for the content in invitations. */
@@ -154,8 +154,8 @@ export class PrivateSender {
   }
 
   /**
-   * Release 0.3.0 updates a folder for whoever names a later version, and deletes what that replaces. Unless the user wants this, it
-   * learns the version only when it has chosen another place.
+   * Release 0.3.0 updates a folder for whoever names a later version, and deletes what that replaces. Unless the user
+   * wants this, it learns the version only when it has chosen another place.
    */
   #mayUpdate({ takesPass }: Guest): boolean {
     return takesPass || this.#isMirror;
@@ -202,7 +202,7 @@ export class PrivateSender {
     const { size = 0, download, version } = this.#options.content;
     if (verdict === 'no') return { state: 'declined', reason: REFUSED };
     if (state === 'done' && verdict !== 'yes')
-      return verdict === 'asking' ? { state: 'asked' } : { reason: UNCONFIRMED };
+      return verdict === 'asking' ? { state: 'asked', reason: AWAITS_YOU } : { reason: UNCONFIRMED };
     if (state === 'downloading' && verdict === 'unasked' && !takesPass && bytesDone < size) {
       return { state: 'paused', reason: NO_CODE };
     }

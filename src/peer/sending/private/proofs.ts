@@ -1,4 +1,5 @@
-// The keys that lead to a sent content, and what the ends of a channel prove to each other. No proof is valid on another channel.
+// The keys that lead to a sent content, and what the ends of a channel prove to each other. No proof is valid on
+// another channel.
 
 import { timingSafeEqual } from 'node:crypto';
 import { isSignedBy, type SigningKey } from '../../../runtime/ed25519.ts';
@@ -7,7 +8,10 @@ import type { Channel } from './channel.ts';
 
 type Role = 'sender' | 'recipient';
 
-/** The key of one run of `send`. A sender chooses the pass, so the info-hash keeps it from taking the key of another content. */
+/**
+ * The key of one run of `send`. A sender chooses the pass, so the info-hash keeps it from taking the key of another
+ * content.
+ */
 export function keyOfPass(pass: Uint8Array, infoHash: Uint8Array): TlsKey {
   return tlsKey(pass, 'sent pass', infoHash);
 }

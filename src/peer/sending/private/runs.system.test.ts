@@ -23,7 +23,8 @@ async function begunRun(t: TestContext) {
   const [pupil, teacher, stranger] = await Promise.all(
     ['pupil', 'teacher', 'stranger'].map((each) => machines.open(each)),
   );
-  const [path, bytes] = [machines.path('answer.bin'), randomBytes(SIZE)];
+  const path = machines.path('answer.bin');
+  const bytes = randomBytes(SIZE);
   writeFileSync(path, bytes);
   pupil.peer.manager.setRates({ upload: 500_000 });
   const { sha1 } = await pupil.control.send(path, ['teacher', 'stranger']);
@@ -80,7 +81,8 @@ describe('A machine of an earlier run gets nothing more, and the others resume',
   test('if the user refuses its code', async (t) => {
     const { machines, path, teacher, stranger, assertOnlyTeacher, ...first } = await begunRun(t);
     await first.pupil.control.close();
-    const [pupil, user] = [await machines.open('pupil'), confirmer()];
+    const pupil = await machines.open('pupil');
+    const user = confirmer();
     const again = await pupil.control.send(path, ['teacher', 'stranger'], { confirm: user.confirm });
     const { code, answer } = await user.about('teacher');
     await waitFor('the code at the teacher', () => teacher.service.offers[0]?.code === code);

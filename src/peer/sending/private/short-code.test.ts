@@ -51,14 +51,16 @@ describe('The short code', () => {
   });
 
   it('differs if a machine in the middle pairs with each side', async (t) => {
-    const [[sender, left], [right, recipient]] = [await channels(t), await channels(t)];
+    const [sender, left] = await channels(t);
+    const [right, recipient] = await channels(t);
     const pairings = [pairAsSender(sender), pairAsRecipient(recipient), pairAsRecipient(left), pairAsSender(right)];
     const [senders, recipients] = await Promise.all(pairings);
     assert.notEqual(senders, recipients);
   });
 
   it('is refused if a machine in the middle passes the messages on', async (t) => {
-    const [[sender, left], [right, recipient]] = [await channels(t), await channels(t)];
+    const [sender, left] = await channels(t);
+    const [right, recipient] = await channels(t);
     relay(left, right);
     relay(right, left);
     await Promise.all([pairAsSender(sender), assert.rejects(pairAsRecipient(recipient), { code: 'BAD_CHANNEL' })]);

@@ -1,9 +1,9 @@
 // Lets two users see that no machine sits between theirs, as in the numeric comparison of Bluetooth.
 //
-// A machine in the middle has a TLS connection to each side, and the code depends on the connection. If the code depended on nothing
-// else, that machine could try keys until both codes are equal. So the code also depends on a random nonce from each side. The sender
-// commits to its nonce before it sees the recipient's, and reveals it afterwards. Nobody can steer the code, and each try needs a new
-// connection, which `PAIRINGS` limits.
+// A machine in the middle has a TLS connection to each side, and the code depends on the connection. If the code
+// depended on nothing else, that machine could try keys until both codes are equal. So the code also depends on a
+// random nonce from each side. The sender commits to its nonce before it sees the recipient's, and reveals it
+// afterwards. Nobody can steer the code, and each try needs a new connection, which `PAIRINGS` limits.
 
 import { timingSafeEqual } from 'node:crypto';
 import type { Channel } from './channel.ts';

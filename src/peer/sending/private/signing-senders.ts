@@ -6,8 +6,8 @@ import { PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
 const FOLDER = 'senders';
 
 /**
- * The keys of the sent folders whose sender has signed a channel, as empty files in the data folder. Release 0.3.0 signs none, so
- * without this list anybody could pass a version on by posing as that release.
+ * The keys of the sent folders whose sender has signed a channel, as empty files in the data folder. Release 0.3.0
+ * signs none, so without this list anybody could pass a version on by posing as that release.
  */
 export class SigningSenders {
   readonly #folder: string;

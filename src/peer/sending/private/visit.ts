@@ -20,7 +20,10 @@ import { ChannelError, type Terms } from './channel-messages.ts';
 import { hasSignedChannel, keyOfPass, keyOfSecret, proofOfKey, provesKey } from './proofs.ts';
 import type { SigningSenders } from './signing-senders.ts';
 
-/** A newcomer has this long to connect to us. If both ends connected at the same time, one TLS handshake would be for nothing. */
+/**
+ * A newcomer has this long to connect to us. If both ends connected at the same time, one TLS handshake would be for
+ * nothing.
+ */
 const NEWCOMER_MS = 2_000;
 
 /** The places of the updates that were begun as a mirror. No update of a sent content outlives the process. */
@@ -39,7 +42,9 @@ export interface VisitOptions {
   readonly hear: (offer: Offer, host: string, visit: Visit) => void;
 }
 
-/** The recipient's end of one channel. It is about one content. With a key, the sender has proven that it has the key. */
+/**
+ * The recipient's end of one channel. It is about one content. With a key, the sender has proven that it has the key.
+ */
 export class Visit {
   /** For both users to compare, if there is no key. */
   readonly code: string | undefined;
@@ -81,7 +86,10 @@ export class Visit {
     return this.#content !== undefined;
   }
 
-  /** True if it is known, and this is its original sender or a run that has admitted the peer before. Its user need not be asked. */
+  /**
+   * True if it is known, and this is its original sender or a run that has admitted the peer before. Its user need not
+   * be asked.
+   */
   get isTrusted(): boolean {
     const content = this.#content;
     return content !== undefined && (this.#hasSigned(content.version) || this.#sharedKey(content) !== undefined);
@@ -118,7 +126,10 @@ export class Visit {
     if (report.state !== 'declined') this.#join();
   }
 
-  /** Starts the download, or lets a known content use this sender. @throws {OfferError} if it has refused or is gone; as `ContentList.download` */
+  /**
+   * Starts the download, or lets a known content use this sender.
+   * @throws {OfferError} if it has refused or is gone; as `ContentList.download`
+   */
   async get(offer: Offer, folder: string | undefined): Promise<PeerContent> {
     const { infoHash, name, size, from } = offer;
     const { peer, downloads } = this.#options;
@@ -224,7 +235,9 @@ export class Visit {
     this.#options.hear(offer, this.#channel.host, this);
   }
 
-  /** An interrupted mirror must not delete files in a run that promises to keep them. The update starts anew instead. */
+  /**
+   * An interrupted mirror must not delete files in a run that promises to keep them. The update starts anew instead.
+   */
   async #cancelMirror(from: string): Promise<void> {
     const content = this.#content;
     const place = content?.update?.state === 'updating' && this.#mayUpdate(content, from) && mirrors.get(content);
@@ -248,7 +261,8 @@ export class Visit {
   #enter(content: PeerContent): boolean {
     if (this.#access?.content === content) return true;
     const isComplete = content.state === 'seeding' || content.sharedPath !== undefined;
-    // Whoever chooses the key can download from here. Knowing the secret is not enough for that: a former recipient knows it too.
+    // Whoever chooses the key can download from here. Knowing the secret is not enough for that: a former recipient
+    // knows it too.
     const mayChoose = this.#hasSigned(content.version) || (this.#isAccepted && !isComplete);
     const isShared = this.#sharedKey(content) !== undefined;
     // The sender's user is not asked about a machine that needs nothing.
@@ -269,7 +283,8 @@ export class Visit {
     this.#hasJoined = true;
     if (content.download) this.#joined(content);
     else {
-      // Recipients that knew each other earlier would keep asking each other for the torrent, with a TLS handshake each time.
+      // Recipients that knew each other earlier would keep asking each other for the torrent, with a TLS handshake each
+      // time.
       this.#channel.scope.defer(content.on(({ type }) => type === 'metainfo' && this.#joined(content)));
     }
   }

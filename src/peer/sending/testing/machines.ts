@@ -3,7 +3,7 @@ import type { TestContext } from 'node:test';
 import { testNetwork } from '../../../../test/harness/test-network.ts';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
-import { Logger, SILENT } from '../../../runtime/logger.ts';
+import { Scope } from '../../../runtime/scope.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { PATH_KEYS_FILE, PathKeys } from '../../content/signing/path-keys.ts';
 import { LocalPeer } from '../../control/local-peer.ts';
@@ -38,9 +38,9 @@ export class Machines {
   async open(name: string, key: MemberKey | null = null): Promise<TestMachine> {
     const dataFolder = this.path(`${name}-data`);
     const downloads = this.path(name);
-    const logger = new Logger(SILENT, 'peer');
-    const pathKeys = new PathKeys(join(dataFolder, PATH_KEYS_FILE), logger);
-    const peer = await Peer.open({ dataFolder, pathKeys, remembers: true, cluster: this.lan, host: HOST });
+    const scope = Scope.root();
+    const pathKeys = new PathKeys(join(dataFolder, PATH_KEYS_FILE), scope);
+    const peer = await Peer.open({ scope, dataFolder, pathKeys, remembers: true, cluster: this.lan, host: HOST });
     const control = new LocalPeer(peer, { key, dataFolder, downloads });
     this.#t.after(() => control.close());
     const service = await control.serve({ uploadFolder: join(dataFolder, 'up'), machine: { name, labels: [] } });

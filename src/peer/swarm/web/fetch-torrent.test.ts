@@ -3,13 +3,15 @@ import { once } from 'node:events';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { MAX_METAINFO_BYTES } from '../../../bittorrent/metainfo.ts';
+import { Scope } from '../../../runtime/scope.ts';
 import { findWanted } from '../../content/wanted-content.ts';
 import { testContent } from '../../store/testing/test-content.ts';
 import { serve } from './testing/test-web-seed.ts';
 
 const content = testContent([{ path: [], length: 1_000 }], { pieceLength: 16_384 });
 /** A URL needs no cluster. */
-const find = (url: string, signal?: AbortSignal) => findWanted(url, undefined as never, signal);
+const find = (url: string, signal?: AbortSignal) =>
+  findWanted(url, undefined as never, signal, undefined, Scope.root());
 
 test('fetches a torrent with any query, through redirects, compressed or not', async (t) => {
   const { url } = await serve(t, (request, response) => {

@@ -2,7 +2,7 @@ import { MAX_METAINFO_BYTES } from '../../../bittorrent/metainfo.ts';
 import { HttpError } from '../../../net/http/http-error.ts';
 import { decompress, readBody } from '../../../net/http/reply-body.ts';
 import { withTimeLimits } from '../../../net/http/time-limits.ts';
-import { Scope } from '../../../runtime/scope.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { WebClient } from './web-client.ts';
 import { asWebError, statusError, WebError } from './web-error.ts';
 
@@ -16,7 +16,7 @@ const ACCEPT = 'application/x-bittorrent, */*;q=0.1';
  * Downloads a torrent file from a URL that the user typed.
  * @throws {WebError} or the reason of `cancel`
  */
-export async function fetchTorrent(url: URL, cancel?: AbortSignal, scope: Scope = Scope.root()): Promise<Uint8Array> {
+export async function fetchTorrent(url: URL, cancel: AbortSignal | undefined, scope: Scope): Promise<Uint8Array> {
   const client = new WebClient();
   const limits = { timeoutMs: LONGEST_FETCH_MS, silenceMs: SILENCE_MS, signal: cancel };
   try {

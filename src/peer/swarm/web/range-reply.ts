@@ -8,8 +8,8 @@ export interface ReplyRange {
 }
 
 /**
- * Reads the head of the reply to a range request (RFC 9110, section 14). A server may ignore the range and send the whole file, or send
- * less than was requested.
+ * Reads the head of the reply to a range request (RFC 9110, section 14). A server may ignore the range and send the
+ * whole file, or send less than was requested.
  * @param offset the first byte that was requested; the result contains it
  * @param size the length of the file according to the torrent
  * @param unixMs the time now, because `Retry-After` may be a date

@@ -12,7 +12,10 @@ export interface ReaderOwner {
   readonly client: WebClient;
   sizeOf(file: number): number;
   urlOf(file: number): URL;
-  /** A reply arrived. @param hasRanges whether the server honoured the range; undefined if the reply does not show that */
+  /**
+   * A reply arrived.
+   * @param hasRanges whether the server honoured the range; undefined if the reply does not show that
+   */
   answered(hasRanges: boolean | undefined): void;
   /** Bytes arrived from the network. @param skipped how many of them precede the requested ones */
   received(bytes: number, skipped: number): void;
@@ -30,8 +33,8 @@ interface Body {
 }
 
 /**
- * Reads parts of files from a web seed, one request at a time. If the server ignores ranges, the reply stays open between reads, so that
- * reading a file in order transfers it only once.
+ * Reads parts of files from a web seed, one request at a time. If the server ignores ranges, the reply stays open
+ * between reads, so that reading a file in order transfers it only once.
  */
 export class WebReader {
   readonly #owner: ReaderOwner;
@@ -47,7 +50,8 @@ export class WebReader {
   }
 
   /**
-   * Returns the next bytes of a file, from `offset` up to `end` at most. Returns none while it skips what comes before them.
+   * Returns the next bytes of a file, from `offset` up to `end` at most. Returns none while it skips what comes before
+   * them.
    * @throws {WebError}
    */
   async read(file: number, offset: number, end: number): Promise<Uint8Array> {

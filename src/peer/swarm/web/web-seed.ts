@@ -112,7 +112,10 @@ export class WebSeed {
     return isHopeless ? this.#lackFile(nowMs, suspects[0]) : this.#lack(nowMs, [piece]);
   }
 
-  /** Forgets which pieces it lacks once that is due, because the server may have been repaired. @returns true if it did */
+  /**
+   * Forgets which pieces it lacks once that is due, because the server may have been repaired.
+   * @returns true if it did
+   */
   forgetIfDue(nowMs: number): boolean {
     if (nowMs < this.#forgetAtMs) return false;
     this.#forgetting.next();

@@ -49,8 +49,8 @@ interface Entry {
 }
 
 /**
- * Decides which web seeds of a download are in use (BEP 19). It has no timers: `tick` drives all waiting. A web seed that was never used
- * costs only its URL.
+ * Decides which web seeds of a download are in use (BEP 19). It has no timers: `tick` drives all waiting. A web seed
+ * that was never used costs only its URL.
  */
 export class WebSeeds {
   readonly #owner: WebSessionOwner;

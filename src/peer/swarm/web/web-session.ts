@@ -18,7 +18,10 @@ import type { WebSeed } from './web-seed.ts';
 
 /** Requests in flight to one web seed. */
 export const MAX_CONNECTIONS = 4;
-/** A web seed owes us as many bytes as it sends in this time, within these bounds. One request has at least half of that. */
+/**
+ * A web seed owes us as many bytes as it sends in this time, within these bounds. One request has at least half of
+ * that.
+ */
 const PIPELINE_SECONDS = 4;
 export const LEAST_PIPELINE_BYTES = 1024 * 1024;
 const MAX_PIPELINE_BYTES = 8 * 1024 * 1024;
@@ -26,7 +29,10 @@ const MAX_PIPELINE_BYTES = 8 * 1024 * 1024;
 const MAX_FILES_IN_ROW = 8;
 /** A request fails after this much silence. */
 export const SILENCE_MS = 30_000;
-/** Once a server without ranges has wasted a whole copy, it steps aside for this long whenever other sources are sending. */
+/**
+ * Once a server without ranges has wasted a whole copy, it steps aside for this long whenever other sources are
+ * sending.
+ */
 const STEP_ASIDE_MS = 30_000;
 /** Shorter blocks cost more, and with longer ones a broken connection loses more. */
 const BLOCK_BYTES = 128 * 1024;
@@ -83,7 +89,9 @@ export class WebSession implements BlockSource, ReaderOwner {
   readonly #download: DownloadStatus;
   readonly #seed: WebSeed;
   readonly #closed: () => void;
-  /** Requested blocks that no connection has taken yet, by their offset in the torrent, in the order of their requests. */
+  /**
+   * Requested blocks that no connection has taken yet, by their offset in the torrent, in the order of their requests.
+   */
   readonly #queue = new Map<number, Block>();
   readonly #fetches = new Set<Fetch>();
   /** The one that was used last comes last. It may have a reply that the next blocks continue. */

@@ -1,0 +1,80 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { waitFor } from '../../../test/harness/wait-for.ts';
+import { generateMemberKey } from '../../cluster/transport/member-key.ts';
+import { openPeer } from '../control/open-peer.ts';
+import { HASHES_FOLDER, HashMemory } from '../store/create-torrent/hash-memory.ts';
+import { makeTorrent } from '../store/create-torrent/make-torrent.ts';
+import { scopeWithSettledFiles } from '../store/testing/in-process-machine.ts';
+import { HOST, Machines } from './testing/machines.ts';
+
+/** The hashes of a small file are not stored. */
+const BYTES = 2 * 1024 * 1024;
+
+/** No program can change a file and keep its times. So this changes a stored hash, which looks the same. */
+async function damagedSource(t: TestContext) {
+  const machines = new Machines(t);
+  const key = generateMemberKey();
+  const path = machines.path('image.bin');
+  const data = machines.path('sender-data');
+  const bytes = randomBytes(BYTES);
+  writeFileSync(path, bytes);
+  const scope = scopeWithSettledFiles();
+  const memory = new HashMemory(join(data, HASHES_FOLDER), scope);
+  await makeTorrent(path, { scope, memory });
+  const hashed = (await memory.recall(path, false))!;
+  hashed.hashes[0] ^= 1;
+  await memory.remember(path, false, hashed, undefined);
+
+  const { control: receiver } = await machines.open('pc', key);
+  const openSender = async () => {
+    const { environment } = scope;
+    const folders = { data, downloads: machines.path('sender') };
+    const sender = await openPeer({
+      ...folders,
+      keeps: 'everything',
+      cluster: machines.lan,
+      host: HOST,
+      key,
+      environment,
+    });
+    t.after(() => sender.close());
+    return sender;
+  };
+  const hasArrived = async (sha1: string) => {
+    const { folder, savedAs } = await receiver.status(sha1);
+    return readFileSync(join(folder, savedAs!)).equals(bytes);
+  };
+  return { machines, path, receiver, openSender, hasArrived };
+}
+
+test('sending a damaged file fails with its name, and the next attempt hashes it anew', async (t) => {
+  const { path, openSender, hasArrived } = await damagedSource(t);
+  const sender = await openSender();
+  const first = await sender.send(path, ['pc']);
+  await assert.rejects(first.completed(), { code: 'NOT_EVERYWHERE', message: /image\.bin is damaged/ });
+  const second = await sender.send(path, ['pc']);
+  await second.completed();
+  assert.ok(await hasArrived(second.sha1));
+});
+
+test('a shared file that proves damaged is named, and a restart trusts neither its rows nor its hashes', async (t) => {
+  const { machines, path, receiver, openSender, hasArrived } = await damagedSource(t);
+  const sender = await openSender();
+  const { sha1 } = await sender.share(path);
+  await receiver.get(sha1, { peers: [{ host: HOST, port: sender.port }] });
+  const reason = await waitFor('a reason', async () => (await sender.status(sha1)).reason ?? undefined);
+  assert.match(reason, /^image\.bin is damaged/);
+  await sender.close();
+
+  const restarted = await openSender();
+  await waitFor('the check', async () => (await restarted.status(sha1)).state !== 'checking');
+  assert.notEqual((await restarted.status(sha1)).state, 'seeding');
+  const again = await restarted.share(path);
+  const peers = [{ host: HOST, port: restarted.port }];
+  await (await receiver.get(again.sha1, { peers, folder: machines.path('again') })).completed();
+  assert.ok(await hasArrived(again.sha1));
+});

@@ -129,6 +129,8 @@ function damaged(info: TorrentInfo, piece: number, isShared: boolean): StoreErro
   const named = suspects.slice(0, MAX_NAMED).map(({ path }) => path.join('/'));
   if (suspects.length > MAX_NAMED) named.push(`one of the ${suspects.length - MAX_NAMED} files after these`);
   const problem = 'is damaged: its bytes have changed since they were hashed, although its size and times have not';
-  const remedy = isShared ? 'restore it from a backup' : 'resume the download to repair it';
-  return new StoreError({ code: DAMAGED, message: `${named.join(' or ')} ${problem}; check the disk, and ${remedy}` });
+  const remedy = isShared
+    ? 'check the disk, and restore it from a backup'
+    : 'check the disk (resuming repairs the file)';
+  return new StoreError({ code: DAMAGED, message: `${named.join(' or ')} ${problem}; ${remedy}` });
 }

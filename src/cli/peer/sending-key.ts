@@ -1,13 +1,15 @@
 // The key for sending. All commands find a copy in the data folder, once the user has saved it with `key FILE` or with
-// `peer --background --key-file FILE`. Nothing else may save it: users and scripts leave out the key in order to be asked.
+// `peer --background --key-file FILE`. Nothing else may save it: users and scripts leave out the key in order to be
+// asked.
 
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { Option } from '@commander-js/extra-typings';
 import { deriveKey, formatMemberKey, type MemberKey, readMemberKey } from '../../cluster/transport/member-key.ts';
 import { lastingFolder } from '../../peer/control/peer-folder.ts';
 import { makeFolder } from '../../runtime/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../runtime/private-files.ts';
+import { removeFile } from '../../runtime/remove-file.ts';
 import { replaceFileSync } from '../../runtime/replace-file.ts';
 import { CommandError } from '../command-error.ts';
 import { isTyped } from '../options/configuration.ts';
@@ -29,7 +31,10 @@ export function withoutKeyOption() {
   return new Option('--without-key', 'Do not use your saved key this time').conflicts('keyFile');
 }
 
-/** Returns the key of `--key-file`, or else that of SWARMKEEPER_KEY, or else the saved one. @throws BAD_KEY, BAD_CONFIG */
+/**
+ * Returns the key of `--key-file`, or else that of SWARMKEEPER_KEY, or else the saved one.
+ * @throws BAD_KEY, BAD_CONFIG
+ */
 export async function sendingKey(options: KeyOptions): Promise<MemberKey | null> {
   if (options.withoutKey) return null;
   return readMemberKey(options.keyFile, process.env) ?? savedKey(await dataOfPeer(options));
@@ -41,7 +46,10 @@ export function keyHints(): string[] {
   return isUseful ? ['After `swarmkeeper key FILE`, your commands no longer need --key-file.'] : [];
 }
 
-/** @param data as `--data` @throws {CommandError} BAD_KEY, because going without it would send to machines that the user does not trust */
+/**
+ * @param data as `--data`
+ * @throws {CommandError} BAD_KEY, because going without it would send to machines that the user does not trust
+ */
 export function savedKey(data: string | undefined): MemberKey | null {
   const file = savedKeyFile(data);
   try {
@@ -55,14 +63,17 @@ export function savedKey(data: string | undefined): MemberKey | null {
 /** @param key null forgets the saved one @throws the system's error */
 export function saveKey(data: string | undefined, key: MemberKey | null): void {
   if (key === null) {
-    rmSync(savedKeyFile(data), { force: true });
+    removeFile(savedKeyFile(data));
     return;
   }
   makeFolder(lastingFolder(data), PRIVATE_FOLDER);
   replaceFileSync(savedKeyFile(data), HEADING + formatMemberKey(key), { hasOtherWriters: true });
 }
 
-/** `--data` may name a folder with files of the user, or with downloads. None of those may pass for the key, or be replaced by it. */
+/**
+ * `--data` may name a folder with files of the user, or with downloads. None of those may pass for the key, or be
+ * replaced by it.
+ */
 export function savedKeyFile(data: string | undefined): string {
   return join(lastingFolder(data), 'sending.key');
 }

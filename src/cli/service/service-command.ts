@@ -1,8 +1,9 @@
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Argument, Command, InvalidArgumentError } from '@commander-js/extra-typings';
 import { makeFolder } from '../../runtime/make-folder.ts';
+import { removeFile } from '../../runtime/remove-file.ts';
 import { replaceFileSync } from '../../runtime/replace-file.ts';
 import { CommandError, EXIT_FAILED } from '../command-error.ts';
 import { folderList, machineNames } from '../options/option-values.ts';
@@ -100,7 +101,7 @@ function uninstall(manager: ServiceManager, isSystem: boolean, json: boolean): v
   if (wasInstalled) {
     refuseForeignFile(manager);
     requireRights(isSystem);
-    manager.remove(() => rmSync(file));
+    manager.remove(() => removeFile(file));
   } else {
     const other = manager.state();
     if (other.running || other.enabled) {

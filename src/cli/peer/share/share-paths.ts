@@ -1,4 +1,3 @@
-import { rmSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import type { LinkView } from '../../../api/peer/links/link-schemas.ts';
@@ -17,6 +16,7 @@ import { withWebSeed } from '../../../peer/control/served-content.ts';
 import { systemReason } from '../../../runtime/file-problem.ts';
 import { makeFolder } from '../../../runtime/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
+import { removeFile } from '../../../runtime/remove-file.ts';
 import { replaceFileSync } from '../../../runtime/replace-file.ts';
 import { CommandError } from '../../command-error.ts';
 import { formatCommand } from '../../instance/child-command.ts';
@@ -292,7 +292,7 @@ async function showVersions(peer: LocalPeer, view: TransferView, options: ShareO
     const former = last.get(following!.id);
     try {
       writeWhole(torrent, peer.content(sha1).torrent(), isOurs);
-      if (isOurs && former !== undefined && former !== torrent) rmSync(former, { force: true });
+      if (isOurs && former !== undefined && former !== torrent) removeFile(former);
       last.set(following!.id, torrent);
       return { magnet, torrent };
     } catch (error) {

@@ -11,11 +11,14 @@ const MIB = 1024 * KIB;
 /** 20 Mbit/s */
 const SLOW_BYTES_PER_MS = 2_500;
 
-const pattern = (length: number) => Buffer.from(Uint8Array.from({ length }, (_, i) => (i * 7 + (i >> 8)) & 0xff));
+/** Its length is a prime, so that misplaced packets differ. */
+const PERIOD = Uint8Array.from({ length: 65_521 }, (_, i) => i * 7 + (i >> 8));
+const pattern = (length: number) => Buffer.alloc(length, PERIOD);
 
 function pair(rules: PathRules, options?: Partial<ConnectionOptions>, seed = 1) {
   const clock = new TestClock(seed);
-  const [there, back] = [new TestPath(clock, rules), new TestPath(clock, rules)];
+  const there = new TestPath(clock, rules);
+  const back = new TestPath(clock, rules);
   const ends = connectEnds(clock, there, back, options);
   return { clock, there, back, ...ends };
 }

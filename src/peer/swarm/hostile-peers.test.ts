@@ -16,6 +16,7 @@ import {
   writeBlockMessage,
 } from '../../bittorrent/peer-wire.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { TestClock } from '../../runtime/testing/test-clock.ts';
 import type { PeerLink } from '../base/transport/peer-transport.ts';
 import { DownloadManager } from '../content/download-manager.ts';
 import { inProcessScope } from '../store/testing/in-process-machine.ts';
@@ -275,30 +276,20 @@ describe('A download among hostile peers', { concurrency: 4 }, () => {
   });
 });
 
-/** Keeps the time limits of handshakes from expiring. @returns a function that lets all of them expire */
-function holdHandshakeTimers(t: TestContext): () => void {
-  const { setTimeout } = globalThis;
-  const held: (() => void)[] = [];
-  t.mock.method(globalThis, 'setTimeout', (ring: () => void, ms: number) => {
-    if (ms !== HANDSHAKE_MS) return setTimeout(ring, ms);
-    held.push(ring);
-    return setTimeout(() => {}, ms);
-  });
-  return () => {
-    for (const ring of held.splice(0)) ring();
-  };
+/** A scene in which no time limit expires until the test moves the clock. */
+async function stoppedScene(t: TestContext) {
+  const clock = new TestClock();
+  return { ...(await scene(t, undefined, { scope: inProcessScope().child({ clock }) })), clock };
 }
 
-// One at a time, because they control the timers of the whole process.
 describe('A download that strangers connect to', () => {
   it('closes connections to itself and for contents that it does not have', async (t) => {
-    const { manager, download, network } = await scene(t);
+    const { manager, download, network, clock } = await stoppedScene(t);
     manager.contents.get(download.sha1)!.addPeers([manager.address!]);
     await until(
       'its own address is forgotten',
       () => download.connections.candidates.size === 0 && download.connections.sessions.size === 0,
     );
-    const expire = holdHandshakeTimers(t);
     const stranger = async (first: Uint8Array) => {
       const link = await network.transport('stranger').connect({ host: 'us', port: 6881 });
       const state = { closed: false };
@@ -311,13 +302,12 @@ describe('A download that strangers connect to', () => {
     const browser = await stranger(new TextEncoder().encode('GET / HTTP/1.1\r\n\r\n'));
     const unknown = await stranger(encodeHandshake(hello(new Uint8Array(20))));
     await until('the connection for another content is closed', () => unknown.closed);
-    expire();
+    clock.tick(HANDSHAKE_MS);
     await until('the other connection is closed', () => browser.closed);
   });
 
   it('serves new peers however many silent connections one or many addresses hold', async (t) => {
-    const { network, visit } = await scene(t);
-    holdHandshakeTimers(t);
+    const { network, visit } = await stoppedScene(t);
     const silent = async (host: string) => {
       const link = await network.transport(host).connect({ host: 'us', port: 6881 });
       const state = { closed: false };

@@ -30,8 +30,12 @@ export class TestClock {
   }
 
   at(atMs: number, act: () => void): void {
-    let index = this.#plans.length;
-    while (index > 0 && this.#plans[index - 1].atMs <= atMs) index--;
+    let index = 0;
+    for (let end = this.#plans.length; index < end; ) {
+      const middle = (index + end) >>> 1;
+      if (this.#plans[middle].atMs > atMs) index = middle + 1;
+      else end = middle;
+    }
     this.#plans.splice(index, 0, { atMs, act });
   }
 
@@ -163,7 +167,7 @@ export class TestEnd implements PacketOutput, ConnectionEvents {
   flush(): void {
     let at = 0;
     for (const length of this.#lengths.splice(0)) {
-      this.lastSent = this.bytes.slice(at, at + length);
+      this.lastSent = Buffer.from(this.bytes.subarray(at, at + length));
       this.#path.carry(this.lastSent, (datagram) => this.other?.arrive(datagram));
       at += length;
     }
@@ -175,7 +179,7 @@ export class TestEnd implements PacketOutput, ConnectionEvents {
   }
 
   data(bytes: Uint8Array, from: number, to: number): void {
-    this.received.push(Buffer.from(bytes.slice(from, to)));
+    this.received.push(Buffer.from(bytes.subarray(from, to)));
     this.receivedBytes += to - from;
   }
 
@@ -195,7 +199,8 @@ export function connectEnds(
   back: TestPath,
   { isNearby = false, deviceLimit = 1_472 }: Partial<ConnectionOptions> = {},
 ): { near: TestEnd; far: TestEnd } {
-  const [nearSeq, farSeq] = [65_500, 65_530];
+  const nearSeq = 65_500;
+  const farSeq = 65_530;
   const options = { isNearby, deviceLimit, room: { usedBytes: 0 } };
   const near = new TestEnd(clock, there, (end) =>
     Connection.connect({ ...options, receiveId: 7, sendId: 8, output: end, events: end }, nearSeq, clock.nowMs),

@@ -71,7 +71,7 @@ describe('A manifest', () => {
     download.on(({ type }) => {
       if (type !== 'manifest') return;
       bytesBefore = shared.connections.upMeter.total;
-      shared.pause();
+      shared.content.pause();
     });
     meet(publisher);
     await waitFor('the manifest', () => bytesBefore !== undefined);
@@ -235,14 +235,14 @@ describe('A manifest', () => {
       await seeding(content);
       assert.deepEqual([download.manifest.hash, download.connections.downMeter.total], [hashOf(second), before]);
       await waitFor('the end of the connection', () => download.connections.sessions.size === 0);
-      shared.pause();
+      shared.content.pause();
     }
   });
 
   it('of a share is never replaced', async (t) => {
     const publisher = await testNetwork(t)();
     const shared = await publisher.share(first);
-    shared.expectManifest(hashOf(second));
+    assert.equal(shared.manifest.expect(hashOf(second)), false);
     assert.deepEqual([shared.state, shared.manifest.status.manifest], ['seeding', hashOf(first)]);
   });
 });

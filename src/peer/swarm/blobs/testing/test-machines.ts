@@ -91,7 +91,12 @@ export async function seeding(content: PeerContent): Promise<Download> {
   return content.download!;
 }
 
-async function share(manager: DownloadManager, tree: TestTree, manifest: Uint8Array | undefined): Promise<Download> {
+/** Writes the files, and shares them. */
+export async function share(
+  manager: DownloadManager,
+  tree: Pick<TestTree, 'info' | 'metainfo'> & { readonly data: Uint8Array },
+  manifest: Uint8Array | undefined,
+): Promise<Download> {
   const { info, data, metainfo } = tree;
   const folder = temporaryFolder();
   for (const { path, offset, length } of info.files) {

@@ -201,7 +201,7 @@ export class Connections implements SessionOwner {
   open(link: PeerLink): PeerSession | undefined {
     const refusal = this.#refusalOf(link);
     if (refusal !== undefined) {
-      this.scope.logger.debug(`${describeLink(link)} refused: ${refusal}`);
+      this.scope.logger.debug(`${this.download.info.name}: ${describeLink(link)} refused: ${refusal}`);
       return undefined;
     }
     const session = new PeerSession(this.#nextNumber++, link, this);

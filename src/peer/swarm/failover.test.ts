@@ -6,6 +6,7 @@ import { waitFor } from '../../../test/harness/wait-for.ts';
 import { BLOCK_BYTES } from '../../bittorrent/peer-wire.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { testScope } from '../../runtime/testing/test-scope.ts';
+import { EncryptingTransport } from '../base/encryption/encrypting-transport.ts';
 import { tlsKey } from '../base/encryption/psk-tls.ts';
 import { testManifest } from '../base/manifest/testing/test-manifest.ts';
 import { FaultyNetworks, type Flow, hostOf } from '../base/transport/testing/faulty-networks.ts';
@@ -81,7 +82,7 @@ async function pair(t: TestContext, content = PUBLIC) {
   await made.pass(0.625);
   const leecher = await made.machine(LEECHER);
   const wanted = await get(leecher, content);
-  if (content === SENT) {
+  if (content.info.sent) {
     seeder.sentKeys.open(shared, KEY);
     leecher.sentKeys.open(wanted, KEY);
   }
@@ -231,7 +232,7 @@ describe('A connection stays, although there is another way,', () => {
   }
 
   it('if all networks fail for a minute', async (t) => {
-    const { networks, wanted, pass, connect, assertContinues } = await pair(t);
+    const { networks, wanted, pass, connect, within } = await pair(t);
     await connect();
     const [session] = sessionsOf(wanted);
     networks.speed = () => 0;
@@ -241,8 +242,18 @@ describe('A connection stays, although there is another way,', () => {
     networks.speed = () => SPEED;
     await pass(10);
     assert.deepEqual([session.isClosed, session.health.isStalled], [false, false]);
-    await assertContinues();
+    // The requests were given up meanwhile, so the blocks that were on their way come twice.
+    await within((2 * PUBLIC.bytes.length) / SPEED, 'all data', () => bytesAt(wanted) >= PUBLIC.bytes.length);
+    assert.ok(!session.health.isStalled && session.downMeter.total >= PUBLIC.bytes.length);
   });
+});
+
+it('A sent content arrives although each record of TLS takes a minute', async (t) => {
+  const small = testContent([{ path: [], length: 2 * BLOCK_BYTES }], { pieceLength: 2 * BLOCK_BYTES, sent });
+  const { networks, wanted, within } = await pair(t, small);
+  networks.speed = () => BLOCK_BYTES / 60;
+  wanted.addPeers([address(SEEDER, 0)]);
+  await within(LONG_SECONDS, 'all data', () => bytesAt(wanted) >= small.bytes.length);
 });
 
 describe('Another client, which sends no heartbeats,', () => {
@@ -251,7 +262,9 @@ describe('Another client, which sends no heartbeats,', () => {
     const made = world(t);
     const handshake = hello(PUBLIC.info.infoHash);
     const peers: TestPeer[] = [];
-    await made.networks.transport(SEEDER).listen('', PORT, (link) => {
+    const encryption = { mode: 'allow', findInfoHash: () => PUBLIC.info.infoHash } as const;
+    const transport = new EncryptingTransport(made.networks.transport(SEEDER), encryption, made.scope);
+    await transport.listen('', PORT, (link) => {
       if (refusesTwins && peers.some(({ closed }) => !closed)) return link.close();
       let requests = 0;
       const peer = new TestPeer(link, handshake, (_, block) => {

@@ -6,6 +6,7 @@ import {
   parseExtendedHandshake,
   UT_METADATA,
 } from '../../bittorrent/extension-protocol.ts';
+import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import {
   encodeMetadataMessage,
   MAX_METADATA_BYTES,
@@ -98,7 +99,7 @@ export class MetadataConversation implements PeerWireReceiver {
     this.link = link;
     this.#owner = owner;
     this.scope = owner.scope.child();
-    this.scope.logger.debug(`${describeLink(link)} opened for the metadata`);
+    this.scope.logger.debug(`${describeLink(link)} opened for the metadata of ${formatInfoHash(owner.infoHash)}`);
     this.scope.signal.addEventListener('abort', () => this.#closed());
     this.scope.every(TICK_MS, () => this.#tick());
     const features = { extended: true, fast: true, dht: false };

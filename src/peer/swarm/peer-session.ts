@@ -449,6 +449,10 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   #checkHealth(nowMs: number): void {
     const { link, health } = this;
     const change = health.tick(nowMs, link.arrivedBytes ?? this.#heardBytes, this.#owner.brake.has(link));
+    // On a slow link, TLS holds back the rest of a block for longer than its request may stay unanswered.
+    const block = link.arrivedBytes === undefined ? undefined : this.#parser.arriving?.block;
+    const { pipeline } = this.requests;
+    if (block && pipeline.has(block)) pipeline.heard(health.heardMs);
     if (change === 'gone') this.close('the peer is silent', 'silence');
     else if (change === 'recovered') this.#log('delivers again');
     else if (change === 'stalled') {
@@ -458,7 +462,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   }
 
   #log(what: string): void {
-    this.#scope.logger.debug(`${describeLink(this.link)} ${what}`);
+    this.#scope.logger.debug(`${this.#download.info.name}: ${describeLink(this.link)} ${what}`);
   }
 
   /** @param take processes the next `bytes` bytes */

@@ -20,6 +20,11 @@ export class SessionHealth {
     this.#keptAliveMs = nowMs;
   }
 
+  /** The last tick that found new bytes, or the link paused. */
+  get heardMs(): number {
+    return this.#heardMs;
+  }
+
   /** True if one end has waited in vain for the other. A second connection to the peer is accepted then. */
   get isSilent(): boolean {
     return this.liveness.isSilent || !this.#session.extensions.hearsUs;

@@ -6,13 +6,14 @@ import { testNetwork } from '../../../../test/harness/test-network.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { Peer } from '../../control/peer.ts';
 import { Storage } from '../../store/storage.ts';
+import { inProcessScope } from '../../store/testing/in-process-machine.ts';
 import { parseManifest } from './parse-manifest.ts';
 
 async function stage(t: TestContext) {
   const [dataFolder, path] = [temporaryFolder(), join(temporaryFolder(), 'lesson')];
   mkdirSync(join(path, 'empty'), { recursive: true });
   writeFileSync(join(path, 'task'), 'text');
-  const storage = new Storage(dataFolder);
+  const storage = new Storage(dataFolder, inProcessScope());
   const cluster = { group: testNetwork().group, interfaces: ['127.0.0.1'] };
   const peer = await Peer.open({ dataFolder, storage, cluster, host: '127.0.0.1', localDiscovery: false });
   t.after(() => peer.close());

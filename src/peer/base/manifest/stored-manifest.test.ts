@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { Storage } from '../../store/storage.ts';
+import { inProcessScope } from '../../store/testing/in-process-machine.ts';
 import { manifestHash } from './manifest-hash.ts';
 import { testManifest } from './testing/test-manifest.ts';
 
@@ -12,7 +13,7 @@ test('a manifest is checked, replaced, kept across restarts, and removed with it
   const later = testManifest({ a: { bytes: 'one', mode: 0o600 } }).manifest.bytes;
   const sha1 = formatInfoHash(info.infoHash);
   const content = { sha1, folder, metainfo };
-  let storage = new Storage(dataFolder);
+  let storage = new Storage(dataFolder, inProcessScope());
   t.after(() => storage.close());
   const heard: string[][] = [];
   storage.listen({ manifestSaved: (...news) => heard.push(news) });
@@ -27,7 +28,7 @@ test('a manifest is checked, replaced, kept across restarts, and removed with it
   assert.deepEqual(heard, [[sha1, manifestHash(later)]]);
 
   await storage.close();
-  storage = new Storage(dataFolder);
+  storage = new Storage(dataFolder, inProcessScope());
   assert.deepEqual(await storage.manifestBytes(sha1), later);
   assert.equal((await storage.open(content, info.pieceCount)).manifestHash, manifestHash(later));
   await storage.remove(sha1, false);

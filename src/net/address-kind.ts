@@ -88,7 +88,9 @@ function networks(ipv4: readonly string[], ipv6: readonly string[]): BlockList {
   return list;
 }
 
-/** Returns the IPv4 address embedded in an IPv6 one: IPv4-compatible (::/96), NAT64 (64:ff9b::/96) or 6to4 (2002::/16). */
+/**
+ * Returns the IPv4 address embedded in an IPv6 one: IPv4-compatible (::/96), NAT64 (64:ff9b::/96) or 6to4 (2002::/16).
+ */
 function embeddedIpv4(bytes: Uint8Array): Uint8Array | undefined {
   const startsWith = (...prefix: readonly number[]) => prefix.every((byte, i) => bytes[i] === byte);
   const ZEROS = [0, 0, 0, 0, 0, 0, 0, 0];

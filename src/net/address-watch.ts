@@ -13,8 +13,8 @@ export function reachableAddresses(interfaces = networkInterfaces()): string[] {
 }
 
 /**
- * Reports when this machine gets new addresses, after a change of network or a new lease, and when it wakes up. After a long sleep,
- * its connections are broken and trackers have forgotten it, even if its addresses are the same.
+ * Reports when this machine gets new addresses, after a change of network or a new lease, and when it wakes up. After a
+ * long sleep, its connections are broken and trackers have forgotten it, even if its addresses are the same.
  * @param scope ends the watch, which does not keep the process alive
  * @param changed gets the addresses that the machine did not have at the last look; none if it only woke up
  */

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { type NetworkInterfaceInfo, networkInterfaces } from 'node:os';
 import { formatIpv4, parseIp } from '../address.ts';
 
-// A docked laptop is in one network twice, by Wi-Fi and by cable. All its unicast leaves from the card that the routes prefer. If it also
-// spoke from the other card, neighbours would open their firewalls for an address that never sends.
+// A docked laptop is in one network twice, by Wi-Fi and by cable. All its unicast leaves from the card that the routes
+// prefer. If it also spoke from the other card, neighbours would open their firewalls for an address that never sends.
 
 /** Any port will do: connecting a UDP socket only looks up the route, and sends nothing. */
 const DISCARD_PORT = 9;

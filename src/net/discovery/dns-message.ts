@@ -2,7 +2,10 @@ import dns, { type DecodedPacket } from 'dns-packet';
 
 export const MDNS_GROUP = { host: '224.0.0.251', port: 5353 };
 export const MDNS_IPV6_GROUP = 'ff02::fb';
-/** Some receivers ignore any other (RFC 6762, section 11). The groups are link-local, so routers do not forward them anyway. */
+/**
+ * Some receivers ignore any other (RFC 6762, section 11). The groups are link-local, so routers do not forward them
+ * anyway.
+ */
 export const MDNS_IP_TTL = 255;
 
 /** Questions and records of one message. The decoder allocates as many as the header claims. */

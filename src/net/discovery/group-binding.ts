@@ -6,11 +6,12 @@ import { withoutZone } from '../address.ts';
 
 // How a socket listens to a multicast group or to broadcasts.
 //
-// On Linux it binds to that address, and so receives nothing else. Windows refuses such a bind, and macOS refuses to send from such a
-// socket. There it binds to the wildcard address, which has three consequences:
+// On Linux it binds to that address, and so receives nothing else. Windows refuses such a bind, and macOS refuses to
+// send from such a socket. There it binds to the wildcard address, which has three consequences:
 //
 // - It also receives broadcasts to its port, so these need no socket of their own.
-// - Anybody who can reach this machine can reach it, even if the user chose loopback. `senderFilter` drops those datagrams.
+// - Anybody who can reach this machine can reach it, even if the user chose loopback. `senderFilter` drops those
+//   datagrams.
 // - It overlaps with sockets that use the same port on one address, as instances do by default. See `mustSharePorts`.
 
 /** Returns whether sockets bind to the address of their group, and not to the wildcard address. */
@@ -25,8 +26,8 @@ export function listeningAddress(group: string): string {
 }
 
 /**
- * Returns a function that tells whether a group's socket must accept a sender. On the wildcard address, it accepts only the networks
- * of its interface. Our datagrams to groups never pass a router.
+ * Returns a function that tells whether a group's socket must accept a sender. On the wildcard address, it accepts only
+ * the networks of its interface. Our datagrams to groups never pass a router.
  * @param host an address of the interface
  */
 export function senderFilter(host: string): (sender: string) => boolean {
@@ -43,13 +44,14 @@ export function senderFilter(host: string): (sender: string) => boolean {
 }
 
 /**
- * Returns whether a socket on one address needs `reuseAddr`, so that sockets of groups can use the same port. Windows does not require
- * that, and there the option would let other users take over the port.
+ * Returns whether a socket on one address needs `reuseAddr`, so that sockets of groups can use the same port. Windows
+ * does not require that, and there the option would let other users take over the port.
  * @param port 0 is never shared, because the system could then choose a port that is in use
  */
 export async function mustSharePorts(port: number): Promise<boolean> {
   if (bindsToGroups() || port === 0) return false;
-  const [ofGroup, own] = [createSocket({ type: 'udp4', reuseAddr: true }), createSocket('udp4')];
+  const ofGroup = createSocket({ type: 'udp4', reuseAddr: true });
+  const own = createSocket('udp4');
   try {
     await bind(ofGroup, '0.0.0.0', 0);
     return await bind(own, '127.0.0.1', ofGroup.address().port).then(
@@ -70,7 +72,10 @@ async function bind(socket: Socket, address: string, port: number): Promise<void
   await once(socket, 'listening');
 }
 
-/** Returns the networks of the interface with this address; undefined if it is unplugged, or the system does not tell now. */
+/**
+ * Returns the networks of the interface with this address; undefined if it is unplugged, or the system does not tell
+ * now.
+ */
 function networksBeside(host: string): BlockList | undefined {
   let interfaces: ReturnType<typeof networkInterfaces>;
   try {

@@ -4,12 +4,15 @@ import type { Scope } from '../../runtime/scope.ts';
 export const REJOIN_MS = 2_000;
 
 /**
- * Keeps a socket in its multicast group. If an interface is removed, its sockets silently lose their groups, even if it returns with
- * the same name and address, for example after its driver was restarted. Joining again has no effect on a socket that is still a member.
+ * Keeps a socket in its multicast group. If an interface is removed, its sockets silently lose their groups, even if it
+ * returns with the same name and address, for example after its driver was restarted. Joining again has no effect on a
+ * socket that is still a member.
  *
- * Linux keeps counting the lost memberships until the socket is closed, and allows a socket 20 (`igmp_max_memberships`).
+ * Linux keeps counting the lost memberships until the socket is closed, and allows a socket 20
+ * (`igmp_max_memberships`).
  * @param join joins the group. It may throw: the socket may still be a member, or the interface may not be back yet
- * @param replace replaces the socket by a new member of the group. Called when the socket has used up its memberships; may throw, too
+ * @param replace replaces the socket by a new member of the group. Called when the socket has used up its memberships;
+ *   may throw, too
  * @param scope owns the timer, if the socket's user has one
  * @returns a function that ends this. Call it before closing the socket
  */

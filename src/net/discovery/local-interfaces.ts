@@ -24,8 +24,8 @@ export interface LocalInterface {
 }
 
 /**
- * Returns the interfaces on which other machines can connect to the peer. The loopback interface is left out, unless it was chosen
- * or there is no other.
+ * Returns the interfaces on which other machines can connect to the peer. The loopback interface is left out, unless it
+ * was chosen or there is no other.
  */
 export function localInterfaces(
   { host: given = '::', interfaces }: InterfaceChoice,

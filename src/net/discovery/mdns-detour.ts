@@ -4,13 +4,14 @@ import dns from 'dns-packet';
 import type { Scope } from '../../runtime/scope.ts';
 import { MDNS_GROUP, MDNS_IP_TTL } from './dns-message.ts';
 
-// Multicast DNS for a deaf machine: one whose firewall admits only replies, as the default zone of firewalld does. It can send to the
-// group. But it hears only those to whom it has sent, and it does not know who is there. So:
+// Multicast DNS for a deaf machine: one whose firewall admits only replies, as the default zone of firewalld does. It
+// can send to the group. But it hears only those to whom it has sent, and it does not know who is there. So:
 //
 // 1. The deaf machine sends a beacon to the group every second, from a port of its own.
 // 2. Each neighbour that hears it sends copies of its own multicast DNS to that port.
 // 3. The firewall refuses the first copies, but they leave the neighbour's address in the ARP table.
-// 4. The deaf machine sends an empty query to each address in that table. From then on, its firewall takes the copies for replies.
+// 4. The deaf machine sends an empty query to each address in that table. From then on, its firewall takes the copies
+//    for replies.
 //
 // Two deaf machines never find each other.
 
@@ -99,7 +100,8 @@ export function openDetour({ host, reaches, onDatagram }: DetourOptions, scope: 
   let openedAtMs = new Map<string, number>();
   const beacon = () => socket.send(BEACON, MDNS_GROUP.port, MDNS_GROUP.host);
   const admitNeighbours = () => {
-    const [known, nowMs] = [openedAtMs, scope.clock.now()];
+    const known = openedAtMs;
+    const nowMs = scope.clock.now();
     openedAtMs = new Map();
     for (const neighbour of arpTable().filter(reaches).slice(0, MAX_NEIGHBOURS)) {
       const lastMs = known.get(neighbour);

@@ -5,7 +5,9 @@ import { TestClock } from '../../runtime/testing/test-clock.ts';
 import { MdnsMember } from './mdns-member.ts';
 import type { MulticastSocketOptions } from './multicast-socket.ts';
 
-const [OWN, NEIGHBOUR, STRANGER] = ['127.0.0.1', '127.0.0.2', '192.0.2.1'];
+const OWN = '127.0.0.1';
+const NEIGHBOUR = '127.0.0.2';
+const STRANGER = '192.0.2.1';
 
 /** A member whose socket the test plays. */
 async function open() {

@@ -6,14 +6,17 @@ import { DEAF, type MdnsTrouble, troubleOf } from './mdns-trouble.ts';
 import type { MulticastNetwork } from './multicast-network.ts';
 import { MAX_UNSENT_DATAGRAMS, type MulticastSocket, type MulticastSocketOptions } from './multicast-socket.ts';
 
-/** Linux passes a socket its own multicast immediately, through the firewall for incoming packets. This allows for a busy kernel. */
+/**
+ * Linux passes a socket its own multicast immediately, through the firewall for incoming packets. This allows for a
+ * busy kernel.
+ */
 const ECHO_MS = 200;
 
 export interface MdnsMemberOptions extends Pick<MulticastSocketOptions, 'onDatagram'> {
   readonly on: Pick<LocalInterface, 'address' | 'reaches'>;
   /**
-   * With this, the member reports when it cannot send or hear, and undefined when it can. If it cannot hear, it also takes the detour of
-   * `mdns-detour.ts`.
+   * With this, the member reports when it cannot send or hear, and undefined when it can. If it cannot hear, it also
+   * takes the detour of `mdns-detour.ts`.
    */
   readonly onTrouble?: ((trouble: MdnsTrouble | undefined) => void) | undefined;
   readonly network: Pick<MulticastNetwork, 'openMulticastSocket' | 'openDetour'>;
@@ -32,7 +35,10 @@ export class MdnsMember {
   /** Lasts from the time that the echo of a datagram is awaited until anything arrives. It owns the detour. */
   #doubt: Scope | undefined;
   #isDeaf = false;
-  /** Set if a neighbour has disproved deafness, until the next echo. Some firewalls drop only what has the machine's own address. */
+  /**
+   * Set if a neighbour has disproved deafness, until the next echo. Some firewalls drop only what has the machine's own
+   * address.
+   */
   #lacksEcho = false;
 
   /** @throws {SocketError} as `openMulticastSocket` */

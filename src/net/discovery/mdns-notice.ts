@@ -1,7 +1,8 @@
 import dns, { type Answer, type DecodedPacket } from 'dns-packet';
 
-// Questions and answers of our own as multicast DNS messages. Both have one TXT record named `TOPIC.DOMAIN`: a question as an additional
-// record, an answer as its answer. The record's first string identifies the message, and the others are its data.
+// Questions and answers of our own as multicast DNS messages. Both have one TXT record named `TOPIC.DOMAIN`: a question
+// as an additional record, an answer as its answer. The record's first string identifies the message, and the others
+// are its data.
 
 /** With all headers, this fits into the 1,280 bytes that every path carries. */
 export const MAX_NOTICE_BYTES = 1_000;
@@ -9,7 +10,10 @@ export const MAX_NOTICE_BYTES = 1_000;
 export const SENDER_BYTES = 8;
 export const NOTICE_ID_BYTES = 12;
 const LONGEST_TEXT = 255;
-/** Nobody asks a cache for these records, so they should leave it soon. 0 would withdraw a record (RFC 6762, section 10.1). */
+/**
+ * Nobody asks a cache for these records, so they should leave it soon. 0 would withdraw a record (RFC 6762, section
+ * 10.1).
+ */
 const TTL_SECONDS = 1;
 
 export interface Notice {
@@ -20,8 +24,8 @@ export interface Notice {
   readonly id: Uint8Array;
   readonly data: Uint8Array;
   /**
-   * The sender's IPv4 address, which exposes a copy that a router has reflected from another network. Release 0.3.0 sends none. Or its IPv6
-   * address, if it listens on only one: the datagram itself comes from its link-local address.
+   * The sender's IPv4 address, which exposes a copy that a router has reflected from another network. Release 0.3.0
+   * sends none. Or its IPv6 address, if it listens on only one: the datagram itself comes from its link-local address.
    */
   readonly address?: string | undefined;
 }
@@ -49,7 +53,8 @@ export function parseNotice(
   const [text] = type === 'query' ? additionals : answers;
   if (text?.type !== 'TXT' || !text.name.endsWith(`.${domain}`)) return undefined;
   const [id, ...parts] = text.data as Buffer[];
-  const [topic, data] = [text.name.slice(0, -domain.length - 1), Buffer.concat(parts)];
+  const topic = text.name.slice(0, -domain.length - 1);
+  const data = Buffer.concat(parts);
   if (id?.length !== NOTICE_ID_BYTES || data.length > MAX_NOTICE_BYTES || topic.includes('.')) return undefined;
   const [address] = additionals.flatMap((each) =>
     (each.type === 'A' || each.type === 'AAAA') && each.name === domain ? each.data : [],

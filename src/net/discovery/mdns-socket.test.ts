@@ -21,7 +21,9 @@ const next = (mdns: MdnsSocket, topic: string) => new Promise<Heard>((resolve) =
 
 test('a question reaches the other sockets of its domain and topic, and their answer comes back', async (t) => {
   const domain = newDomain();
-  const [asker, other, stranger] = [await open(t, domain), await open(t, domain), await open(t, `x.${domain}`)];
+  const asker = await open(t, domain);
+  const other = await open(t, domain);
+  const stranger = await open(t, `x.${domain}`);
   const data = randomBytes(MAX_NOTICE_BYTES);
   other.on('echo', (heard) => heard.answer(heard.data));
   const answered = next(asker, 'echo');

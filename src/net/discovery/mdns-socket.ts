@@ -24,7 +24,10 @@ const MAX_SEEN = 1_000;
 const RESOLVE_AT_MS = [0, 250, 1_000];
 const RESOLVE_MS = 2_000;
 
-/** A question or an answer of another socket, on this machine or another one. Anybody in the network can forge all of it. */
+/**
+ * A question or an answer of another socket, on this machine or another one. Anybody in the network can forge all of
+ * it.
+ */
 export interface Heard {
   readonly kind: 'question' | 'answer';
   readonly data: Uint8Array;
@@ -63,8 +66,9 @@ interface Link {
 }
 
 /**
- * Asks and answers in the local network by multicast DNS (RFC 6762), over IPv4 and IPv6. Most firewalls admit it. Everything goes
- * to the whole group, because only one of a machine's programs would receive a datagram to its port 5353. So keep it rare.
+ * Asks and answers in the local network by multicast DNS (RFC 6762), over IPv4 and IPv6. Most firewalls admit it.
+ * Everything goes to the whole group, because only one of a machine's programs would receive a datagram to its port
+ * 5353. So keep it rare.
  *
  * ```ts
  * mdns.on('time', (heard) => heard.kind === 'question' && heard.answer(now()));
@@ -127,7 +131,10 @@ export class MdnsSocket {
     return emitter.on(listener);
   }
 
-  /** Sends a question on all links, or on those of one card. It may be lost. @throws {RangeError} if the data exceeds MAX_NOTICE_BYTES */
+  /**
+   * Sends a question on all links, or on those of one card. It may be lost.
+   * @throws {RangeError} if the data exceeds MAX_NOTICE_BYTES
+   */
   ask(topic: string, data: Uint8Array, card?: string): void {
     this.#sendEach(this.#notice('question', topic, data), card);
   }
@@ -152,7 +159,10 @@ export class MdnsSocket {
     return familyOf(host) !== undefined && this.#links.some(({ on }) => on.reaches(host));
   }
 
-  /** Returns the addresses of a name such as `pc-3.local` in the first answer that has any on its link; none after two seconds. */
+  /**
+   * Returns the addresses of a name such as `pc-3.local` in the first answer that has any on its link; none after two
+   * seconds.
+   */
   async resolve(name: string, signal?: AbortSignal): Promise<string[]> {
     const questions = (['A', 'AAAA'] as const).map((type) => ({ type, name }));
     const query = dns.encode({ type: 'query', questions });

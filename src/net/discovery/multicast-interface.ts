@@ -4,10 +4,12 @@ import { formatIpv6, parseIp, withoutZone } from '../address.ts';
 import { SocketError } from '../udp/udp-socket.ts';
 
 /**
- * Returns the IPv4 address of the interface that has the address `host`, for joining a group and sending to it. So an instance on
- * an IPv6 address can use IPv4 groups. Groups are given as IPv4, because the loopback interface supports no others.
- * @throws {SocketError} EINVAL if `group` is not an IPv4 multicast address, `host` is a wildcard, or its interface has no IPv4
- *   address; ENODEV if no interface has the IPv6 address `host` (for an IPv4 address, joining the group fails instead)
+ * Returns the IPv4 address of the interface that has the address `host`, for joining a group and sending to it. So an
+ * instance on an IPv6 address can use IPv4 groups. Groups are given as IPv4, because the loopback interface supports no
+ * others.
+ * @throws {SocketError} EINVAL if `group` is not an IPv4 multicast address, `host` is a wildcard, or its interface has
+ *   no IPv4 address; ENODEV if no interface has the IPv6 address `host` (for an IPv4 address, joining the group fails
+ *   instead)
  */
 export function multicastInterface(host: string, group: string): string {
   if (!isMulticast(group)) {
@@ -28,7 +30,8 @@ export function multicastInterface(host: string, group: string): string {
 }
 
 /**
- * Returns the interface that has the IPv6 address `host`, as Node expects it for joining an IPv6 group and sending to it.
+ * Returns the interface that has the IPv6 address `host`, as Node expects it for joining an IPv6 group and sending to
+ * it.
  * @throws {SocketError} ENODEV if there is none
  */
 export function multicastScope(host: string, group: string): string {
@@ -42,8 +45,8 @@ export function multicastScope(host: string, group: string): string {
 }
 
 /**
- * Returns the group to use on the interface of `host`. If that has only IPv6, an IPv4 group is replaced by the IPv6 group that ends with
- * its address, as in BEP 14: 239.255.77.69 becomes ff15::efff:4d45.
+ * Returns the group to use on the interface of `host`. If that has only IPv6, an IPv4 group is replaced by the IPv6
+ * group that ends with its address, as in BEP 14: 239.255.77.69 becomes ff15::efff:4d45.
  */
 export function groupOn(host: string, group: string): string {
   if (isIPv4(host) || !isMulticast(group)) return group;

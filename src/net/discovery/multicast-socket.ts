@@ -8,8 +8,8 @@ import { keepJoined } from './keep-joined.ts';
 import { groupOn, multicastInterface, multicastScope } from './multicast-interface.ts';
 
 /**
- * A socket that joins a multicast group, for a few datagrams a second. Any number of sockets on one machine can share a group and
- * port. Each of them receives every datagram, including those it sent.
+ * A socket that joins a multicast group, for a few datagrams a second. Any number of sockets on one machine can share a
+ * group and port. Each of them receives every datagram, including those it sent.
  */
 export interface MulticastSocket {
   readonly group: string;
@@ -17,8 +17,8 @@ export interface MulticastSocket {
   /** Number of datagrams that could not be sent. */
   readonly unsent: number;
   /**
-   * Sends to the whole group, or only to one address. Do not change the bytes afterwards. Never waits: drops and counts what cannot
-   * be sent now.
+   * Sends to the whole group, or only to one address. Do not change the bytes afterwards. Never waits: drops and counts
+   * what cannot be sent now.
    */
   send(datagram: Uint8Array, to?: { readonly host: string; readonly port: number }): void;
   /** Leaves the group; can be called twice. */
@@ -26,12 +26,14 @@ export interface MulticastSocket {
 }
 
 export interface MulticastSocketOptions {
-  /** An IPv4 or IPv6 group. On an interface that has only IPv6, an IPv4 group stands for its counterpart: see `groupOn`. */
+  /**
+   * An IPv4 or IPv6 group. On an interface that has only IPv6, an IPv4 group stands for its counterpart: see `groupOn`.
+   */
   readonly group: string;
   readonly port: number;
   /**
-   * An address of the interface to use for the group. For an IPv6 group, it must be an IPv6 address. A function is asked again every
-   * few seconds, and the socket moves to the address that it returns.
+   * An address of the interface to use for the group. For an IPv6 group, it must be an IPv6 address. A function is
+   * asked again every few seconds, and the socket moves to the address that it returns.
    */
   readonly host: string | (() => string);
   /** @param host the address of the sender according to the datagram; it can be forged. The port is never 0 */
@@ -46,13 +48,18 @@ export interface MulticastSocketOptions {
   readonly scope?: Scope;
 }
 
-/** Datagrams that may wait for the kernel. Beyond that the newest is dropped, because waiting ones cannot be taken back. */
+/**
+ * Datagrams that may wait for the kernel. Beyond that the newest is dropped, because waiting ones cannot be taken back.
+ */
 export const MAX_UNSENT_DATAGRAMS = 16;
 
 /** Keeps datagrams on the local link: no router forwards them. */
 const TTL = 1;
 
-/** @throws {SocketError} if the group cannot be joined on that interface, or another socket uses the port without sharing it */
+/**
+ * @throws {SocketError} if the group cannot be joined on that interface, or another socket uses the port without
+ * sharing it
+ */
 export async function openMulticastSocket(options: MulticastSocketOptions): Promise<MulticastSocket> {
   const { host } = options;
   const hostNow = typeof host === 'string' ? () => host : host;

@@ -6,8 +6,9 @@ import { MdnsMember } from './mdns-member.ts';
 import { type MdnsTrouble, troubleOf } from './mdns-trouble.ts';
 import { SYSTEM_MULTICAST } from './multicast-network.ts';
 
-// Announces and finds services in the local network by multicast DNS (RFC 6762, RFC 6763). Its group is link-local, so even switches
-// that drop other multicast forward it. A query from port 5353 is answered to the group, any other to its sender (section 6.7).
+// Announces and finds services in the local network by multicast DNS (RFC 6762, RFC 6763). Its group is link-local, so
+// even switches that drop other multicast forward it. A query from port 5353 is answered to the group, any other to its
+// sender (section 6.7).
 
 /** Seconds for which others may cache an answer (section 10), and one that was sent by unicast (section 6.7). */
 const TTL_SECONDS = 120;
@@ -26,7 +27,10 @@ export interface Service {
 }
 
 export interface FoundService extends Service {
-  /** The address in its records. The reply may come from another: a link-local IPv6 address, or a router that reflects multicast DNS. */
+  /**
+   * The address in its records. The reply may come from another: a link-local IPv6 address, or a router that reflects
+   * multicast DNS.
+   */
   readonly address?: string;
 }
 
@@ -57,7 +61,8 @@ export function servicesIn(records: readonly Answer[], type: string): FoundServi
 }
 
 /**
- * Announces a service on the interfaces with these addresses, and answers queries for it. Interfaces without multicast are left out.
+ * Announces a service on the interfaces with these addresses, and answers queries for it. Interfaces without multicast
+ * are left out.
  * @param onTrouble is told if the port cannot be used
  */
 export async function advertise(

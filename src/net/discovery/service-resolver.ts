@@ -13,8 +13,8 @@ const MAX_QUESTIONS = 8;
 type WholeService = Required<FoundService>;
 
 /**
- * Puts services together from the records of several replies, and asks for those that are missing. A service's own reply has all of them.
- * But Avahi, as a reflector, answers from its cache with only the record that was asked for.
+ * Puts services together from the records of several replies, and asks for those that are missing. A service's own
+ * reply has all of them. But Avahi, as a reflector, answers from its cache with only the record that was asked for.
  */
 export class ServiceResolver {
   readonly #type: string;
@@ -81,7 +81,8 @@ function missingIn(records: readonly Answer[]): Question[] {
       return (['SRV', 'TXT'] as const).flatMap((type) => (has(record.data, type) ? [] : { name: record.data, type }));
     }
     if (record.type !== 'SRV') return [];
-    const [name, types] = [record.data.target, ['A', 'AAAA'] as const];
+    const name = record.data.target;
+    const types = ['A', 'AAAA'] as const;
     return types.some((type) => has(name, type)) ? [] : types.map((type) => ({ name, type }));
   });
 }

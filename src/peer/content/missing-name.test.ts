@@ -13,7 +13,8 @@ const NO_TRACKER_MS = 5_000;
 /** @param nearby what another machine shares; undefined if there is none @param listed the same for the cluster */
 async function answerTo(t: TestContext, typed: string, nearby?: string[], listed?: string[]) {
   const network = new TestNetwork(t);
-  const [other, asker] = [nearby && network.machine(), network.machine()];
+  const other = nearby && network.machine();
+  const asker = network.machine();
   for (const name of nearby ?? []) other!.add(name);
   await network.pass(ALONE_MS);
   const having = (part: string) =>
@@ -60,7 +61,9 @@ test('a name that exists is found, although a similar one does too', async (t) =
 
 test('nobody is asked for a list while a search that has an answer waits for a slow peer', async (t) => {
   const network = new TestNetwork(t);
-  const [copy, slow, asker] = [network.machine(), network.machine(), network.machine()];
+  const copy = network.machine();
+  const slow = network.machine();
+  const asker = network.machine();
   copy.add('lesson', { sharedAt: undefined });
   await network.pass(ALONE_MS);
   network.holds = (from) => (from === slow.host ? 1_200 : 0);

@@ -36,7 +36,8 @@ interface Survey {
 const searches = new WeakMap<Sources['directory'], number>();
 
 /**
- * Finds a name as `Directory.find` does. If nobody has it but somebody has nearly the same, it fails early and names that.
+ * Finds a name as `Directory.find` does. If nobody has it but somebody has nearly the same, it fails early and names
+ * that.
  * @param onWaiting is told if nobody seems to have the name, while the search continues
  */
 export function withGuesses(

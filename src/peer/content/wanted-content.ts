@@ -56,7 +56,8 @@ export class WantedError extends CodedError<WantedErrorCode> {
 }
 
 /**
- * Finds a content by its sha1, its magnet link, the path or URL of its torrent file, or its name in the list of contents.
+ * Finds a content by its sha1, its magnet link, the path or URL of its torrent file, or its name in the list of
+ * contents.
  * @param signal cancels the download of a torrent file
  * @throws {WantedError} {@link AmbiguousNameError} {@link TrackerError} as `Directory.find`
  */

@@ -27,9 +27,9 @@ const NOBODY_TO_ASK: AnnouncingStatus = {
 };
 
 /**
- * Announces a content to the cluster, to the trackers that came with it, and in the local network; a private one only to its
- * trackers (BEP 27). A magnet link's content may turn out to be private when its metadata arrives. `changed` then leaves everywhere,
- * and starts again with one of its trackers at a time.
+ * Announces a content to the cluster, to the trackers that came with it, and in the local network; a private one only
+ * to its trackers (BEP 27). A magnet link's content may turn out to be private when its metadata arrives. `changed`
+ * then leaves everywhere, and starts again with one of its trackers at a time.
  */
 export class AnnouncingEverywhere implements Announcing {
   readonly #content: AnnouncedContent;

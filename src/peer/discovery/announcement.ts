@@ -10,13 +10,18 @@ export interface AnnouncedContent {
   readonly peerId: Uint8Array;
   /** The port on which other peers reach this one. */
   readonly port: number;
-  /** Shown in the list of contents. Sent only to a cluster and the local network, never to trackers of a torrent or magnet link. */
+  /**
+   * Shown in the list of contents. Sent only to a cluster and the local network, never to trackers of a torrent or
+   * magnet link.
+   */
   readonly name?: string | undefined;
   /** Size in bytes. Sent like `name`. */
   readonly size?: number | undefined;
   /** Says from when on this peer shares it in place of earlier versions (publication.ts). Sent only to a cluster. */
   readonly publication?: Uint8Array | undefined;
-  /** Is sent afterwards. It counts only if the cluster has ignored `publication`, because its time lies too far ahead. */
+  /**
+   * Is sent afterwards. It counts only if the cluster has ignored `publication`, because its time lies too far ahead.
+   */
   readonly fallbackPublication?: Uint8Array | undefined;
   /** Its signed version, encoded. Told only to the local network. */
   readonly encodedVersion?: Uint8Array | undefined;
@@ -49,8 +54,8 @@ export interface AnnounceEvents {
   /** Called for each reply, even one without peers. The peers may include this one. */
   peers(peers: readonly PeerEndpoint[], source: PeerSource): void;
   /**
-   * A private content changes to another tracker, or a content has turned out to be private. All peers known so far must be dropped
-   * (BEP 27). Those of the new tracker follow.
+   * A private content changes to another tracker, or a content has turned out to be private. All peers known so far
+   * must be dropped (BEP 27). Those of the new tracker follow.
    */
   switched?(): void;
   /** The numbers of seeders or leechers have changed between two announces. */
@@ -61,21 +66,25 @@ export interface AnnounceEvents {
   warned?(warning: string): void;
 }
 
-/** A content that is being announced in one way. Every way of finding peers has these methods; only trackers have the optional ones. */
+/**
+ * A content that is being announced in one way. Every way of finding peers has these methods; only trackers have the
+ * optional ones.
+ */
 export interface Announcing {
   /** Call this if trackers must know of a change immediately, such as a completed download. */
   changed(): void;
   /** Asks for more peers as soon as trackers allow it. */
   morePeers(): void;
   /**
-   * Asks for peers as soon as trackers allow it, if the swarm has more leechers than this. For a seeder: leechers may be unable to
-   * reach it. Call this every second. Requests that find nobody new become less and less frequent.
+   * Asks for peers as soon as trackers allow it, if the swarm has more leechers than this. For a seeder: leechers may
+   * be unable to reach it. Call this every second. Requests that find nobody new become less and less frequent.
    * @returns whether the swarm has more. If not, no call is needed until the next reply or `counted`
    */
   meetLeechers?(connected: number): boolean;
   readonly status?: AnnouncingStatus;
   /**
-   * Sends `stopped` to all trackers that know of this peer. Finishes within this time, whatever they do. Can be called twice.
+   * Sends `stopped` to all trackers that know of this peer. Finishes within this time, whatever they do. Can be called
+   * twice.
    * @returns true if all of them acknowledged it
    */
   stop(withinMs?: number): Promise<boolean>;

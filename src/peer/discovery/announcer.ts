@@ -12,7 +12,10 @@ import {
 } from './announcement.ts';
 import { TrackerError } from './trackers/tracker-error.ts';
 
-/** Announces are delayed by up to this share of the interval, so that those of many peers spread out. They are never early. */
+/**
+ * Announces are delayed by up to this share of the interval, so that those of many peers spread out. They are never
+ * early.
+ */
 export const JITTER = 0.1;
 /** Wait after a failure if the tracker names no time. It doubles with each further failure. */
 export const FIRST_RETRY_MS = 15_000;
@@ -37,8 +40,8 @@ export interface AnnouncerOptions {
   /** Minimum time between a reply and an announce requested by `morePeers`, if the tracker names none. */
   readonly gapMs: number;
   /**
-   * While the content is incomplete and no peer is known, the next announce follows after this time. The wait doubles each time,
-   * up to `longestLonelyMs`. By default, the usual interval applies.
+   * While the content is incomplete and no peer is known, the next announce follows after this time. The wait doubles
+   * each time, up to `longestLonelyMs`. By default, the usual interval applies.
    */
   readonly lonelyMs?: number;
   readonly longestLonelyMs?: number;
@@ -64,7 +67,9 @@ export class Announcer implements Announcing {
   #failure: TrackerError | undefined;
   #failures = 0;
   #lonely = 0;
-  /** The replies since `counted` reported another number of leechers. Undefined if nobody has asked to meet them since. */
+  /**
+   * The replies since `counted` reported another number of leechers. Undefined if nobody has asked to meet them since.
+   */
   #meeting: { lastReply: number; answers: number } | undefined;
   /** True if something changed during a round that the round may not have included. */
   #again = false;

@@ -18,7 +18,9 @@ const listed = (name: string, seed = name, seeders = 1): ListedContent => {
 /** @param list of the cluster; undefined if there is none */
 async function open(t: TestContext, list?: readonly ListedContent[]) {
   const network = new TestNetwork(t);
-  const [one, two, asker] = [network.machine(), network.machine(), network.machine()];
+  const one = network.machine();
+  const two = network.machine();
+  const asker = network.machine();
   await network.pass(ALONE_MS);
   const silence = () =>
     new Promise((_, reject) =>
@@ -70,7 +72,8 @@ test('of two contents with one name, neither wins, even if the first question to
 
 test('of two versions with one name, the higher number wins, whenever they were shared', async (t) => {
   const { network, one, two, find, warnings } = await open(t);
-  const [older, newer] = [testVersion(1), testVersion(2)];
+  const older = testVersion(1);
+  const newer = testVersion(2);
   one.add('lesson', { seed: 'version 1', sharedAt: 9_000, encodedVersion: encodeVersion(older) });
   two.add('lesson', { seed: 'version 2', sharedAt: 1_000, encodedVersion: encodeVersion(newer) });
   for (const typed of ['lesson', 'les']) {

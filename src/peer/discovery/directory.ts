@@ -67,7 +67,10 @@ interface KeptList {
   unlisted?: Promise<readonly NearbyContent[]>;
 }
 
-/** Knows which contents exist, from the cluster's list and from the peers of this network together. It waits for neither if one has the answer. */
+/**
+ * Knows which contents exist, from the cluster's list and from the peers of this network together. It waits for neither
+ * if one has the answer.
+ */
 export class Directory {
   readonly #cluster: PeerInfoRequester;
   readonly #neighbours: Neighbourhood | undefined;
@@ -93,8 +96,10 @@ export class Directory {
 
   /**
    * Returns the content of that name or, if there is none, the only one whose name starts with it.
-   * @param onAnswer is called as soon as a peer of this network has such a name. The search may then still wait for others
-   * @throws {AmbiguousNameError} {@link TrackerError} NO_SUCH_CONTENT; NO_TRACKER if no cluster answers and no peer has the name
+   * @param onAnswer is called as soon as a peer of this network has such a name. The search may then still wait for
+   *   others
+   * @throws {AmbiguousNameError} {@link TrackerError} NO_SUCH_CONTENT; NO_TRACKER if no cluster answers and no peer has
+   *   the name
    */
   async find(name: string, match: NameMatch = 'start', onAnswer?: () => void): Promise<NamedFind> {
     const neighbours = this.#neighbours;
@@ -136,7 +141,8 @@ export class Directory {
           await search.hearAll(() => search.found.size > 0, signal);
         if (search.found.size > 0) await pause(clock, COLLECT_MS, signal);
       }
-      // Without a prompt answer of the publisher, the network is slow or the publisher is away. Any peer may have a later version then.
+      // Without a prompt answer of the publisher, the network is slow or the publisher is away. Any peer may have a
+      // later version then.
       if (!isProven && search.found.size > 0) await search.hearAll(() => isListed, signal);
       // If several contents match, the cluster's list may tell which of them is current.
       const alone = await choose(name, match, [], search).catch(ignoreTrackerError);

@@ -14,7 +14,8 @@ interface Known {
  * Tells machines apart. Clones of one disk claim the same identity, so their processes and addresses decide:
  *
  * - the same process is the same machine, at any address;
- * - a new process at a known address is that machine after a restart, unless the earlier one speaks again, as behind a NAT;
+ * - a new process at a known address is that machine after a restart, unless the earlier one speaks again, as behind a
+ *   NAT;
  * - any other process is another machine. If it is not, its former self stays silent, and that fails on the safe side.
  */
 export class MachineIds {

@@ -3,17 +3,22 @@ import type { NearbyContent } from './local/nearby-contents.ts';
 
 /** As in the cluster's search. */
 const MIN_SHA1_PREFIX = 4;
-/** Where a merged page ends: the number of local contents so far, and the cluster's own cursor. The cluster's cursors have no `~`. */
+/**
+ * Where a merged page ends: the number of local contents so far, and the cluster's own cursor. The cluster's cursors
+ * have no `~`.
+ */
 const CURSOR = /^(\d{1,9})~(.*)$/s;
 
 /**
- * Combines the cluster's list with what the peers of this network have. Pass each listed content through `annotated`; `rest` then returns
- * the others. It leaves out a content that exists only as downloaded copies if the cluster lists its name: that is an older version.
+ * Combines the cluster's list with what the peers of this network have. Pass each listed content through `annotated`;
+ * `rest` then returns the others. It leaves out a content that exists only as downloaded copies if the cluster lists
+ * its name: that is an older version.
  */
 export function besideCluster(nearby: readonly NearbyContent[]) {
   const bySha1 = Map.groupBy(nearby, ({ sha1 }) => sha1);
   const names = new Set(nearby.map(({ name }) => name));
-  const [listed, listedNames] = [new Set<NearbyContent>(), new Set<string | null>()];
+  const listed = new Set<NearbyContent>();
+  const listedNames = new Set<string | null>();
   return {
     annotated<Content extends ListedContent>(
       content: Content,
@@ -64,9 +69,11 @@ export async function mergedPage(
   const added = new Set(local.map(({ sha1 }) => sha1));
   const { annotated } = besideCluster(nearby);
   const contents: ListedContent[] = [];
-  let [ofCluster, ofLocal] = [0, Number(count)];
+  let ofCluster = 0;
+  let ofLocal = Number(count);
   while (contents.length < limit) {
-    const [listed, near] = [page.contents.at(ofCluster), local.at(ofLocal)];
+    const listed = page.contents.at(ofCluster);
+    const near = local.at(ofLocal);
     if (!listed && (!near || page.next !== null)) break;
     if (near && (!listed || compare(near, listed) < 0)) contents.push(local[ofLocal++]);
     else if (!added.has(page.contents[ofCluster++].sha1)) contents.push(annotated(listed!));
@@ -86,7 +93,8 @@ const END = '~';
 
 function matcherOf({ name, search = '' }: ContentsQuery): (content: ListedContent) => boolean {
   if (name !== undefined) return (content) => (content.name ?? '').normalize().startsWith(name.normalize());
-  const [part, prefix] = [folded(search), search.trim().toLowerCase()];
+  const part = folded(search);
+  const prefix = search.trim().toLowerCase();
   return ({ name, sha1 }) =>
     folded(name ?? '').includes(part) || (prefix.length >= MIN_SHA1_PREFIX && sha1.startsWith(prefix));
 }
@@ -99,7 +107,8 @@ function orderOf({ sort = 'sha1', order }: ContentsQuery): (a: ListedContent, b:
     return typeof value === 'string' ? folded(value) : value;
   };
   return (a, b) => {
-    const [x, y] = [keyOf(a), keyOf(b)];
+    const x = keyOf(a);
+    const y = keyOf(b);
     if (x === y) return Number(a.sha1 > b.sha1) - Number(a.sha1 < b.sha1);
     if (x === null || y === null) return x === null ? 1 : -1;
     return x < y ? -direction : direction;

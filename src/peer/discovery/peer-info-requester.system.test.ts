@@ -256,7 +256,8 @@ describe('a requester over time', () => {
   test('announces at the interval that the tracker sets, never earlier', async () => {
     await using tracker = await startSwarmkeeper({ args: ['--interval', '1'] });
     const content = new TestContent(3001, { current: COMPLETE });
-    // The first announce waits for the disk. If that takes a second, it counts as an outage, after which everything is announced again.
+    // The first announce waits for the disk. If that takes a second, it counts as an outage, after which everything is
+    // announced again.
     await using first = await open(tracker);
     first.requester.announce(content, content);
     await waitFor('the tracker to know the content', () => content.answers.length > 0);

@@ -18,13 +18,21 @@ import { TrackerAccount } from './trackers/tracker-account.ts';
 import { ignoreTrackerError, TrackerError } from './trackers/tracker-error.ts';
 import { pause, withTimeout } from './trackers/with-timeout.ts';
 
-/** How long to look for a cluster while the user waits. An election takes a fraction of a second, a start a few seconds. */
+/**
+ * How long to look for a cluster while the user waits. An election takes a fraction of a second, a start a few seconds.
+ */
 export const PATIENCE_MS = 5_000;
-/** A tracker of this network has answered the group or multicast DNS by then. A user who says where to look expects one, and gives it longer. */
+/**
+ * A tracker of this network has answered the group or multicast DNS by then. A user who says where to look expects one,
+ * and gives it longer.
+ */
 export const EXPECTED_MS = { nearby: 250, named: 1_000 };
 /** Minimum time between a reply and the announce that `morePeers` requests. */
 export const LEAST_GAP_MS = 5_000;
-/** First delay before asking again if no peer is known. It grows each time. On a LAN, the seeder may appear a moment later. */
+/**
+ * First delay before asking again if no peer is known. It grows each time. On a LAN, the seeder may appear a moment
+ * later.
+ */
 export const LONELY_MS = 1_000;
 export const LONGEST_LONELY_MS = 30_000;
 /** How often to refresh the list of instances if the cluster was given by address. */
@@ -32,13 +40,17 @@ const LEARN_EVERY_MS = 60_000;
 const LOOK_MS = 20;
 
 export interface RequesterOptions extends ClusterLookup {
-  /** Called when trackers stop answering for more than a few seconds, when one answers again, and with news about other clusters. */
+  /**
+   * Called when trackers stop answering for more than a few seconds, when one answers again, and with news about other
+   * clusters.
+   */
   readonly onEvent?: (event: LinkEvent) => void;
 }
 
 /**
- * The Peer Info Requester: asks the cluster which contents exist and which peers have them. It finds the master by multicast and
- * keeps using it. If the master stops answering, it finds the next one, and callers notice only a short delay.
+ * The Peer Info Requester: asks the cluster which contents exist and which peers have them. It finds the master by
+ * multicast and keeps using it. If the master stops answering, it finds the next one, and callers notice only a short
+ * delay.
  */
 export class PeerInfoRequester {
   /** Is called every few seconds. The swarms that it returns are counted together with the announced contents. */
@@ -71,7 +83,8 @@ export class PeerInfoRequester {
   }
 
   /**
-   * Opens the sockets for requests to the cluster. The cluster need not be running yet. Call `close` even if this fails.
+   * Opens the sockets for requests to the cluster. The cluster need not be running yet. Call `close` even if this
+   * fails.
    * @throws {TrackerError} BAD_INTERFACE or UNREACHABLE if no network interface can be used
    */
   open(): Promise<void> {
@@ -83,7 +96,9 @@ export class PeerInfoRequester {
     return this.#link.master;
   }
 
-  /** Tells the user that this peer uses another cluster than its own, or why it ignores one; undefined if neither is so. */
+  /**
+   * Tells the user that this peer uses another cluster than its own, or why it ignores one; undefined if neither is so.
+   */
   get notice(): string | undefined {
     return this.#link.notice;
   }
@@ -94,8 +109,8 @@ export class PeerInfoRequester {
   }
 
   /**
-   * How much longer a peer that leaves should wait for a first tracker, so that its download is counted. Nothing else is at stake,
-   * because no announce is sent before a tracker answers. Undefined once one has answered.
+   * How much longer a peer that leaves should wait for a first tracker, so that its download is counted. Nothing else
+   * is at stake, because no announce is sent before a tracker answers. Undefined once one has answered.
    */
   get expectedForMs(): number | undefined {
     if (!this.#isAlone) return undefined;
@@ -105,8 +120,8 @@ export class PeerInfoRequester {
   }
 
   /**
-   * Returns whether there is a cluster, for callers that can do without. Beyond `patienceMs`, it waits only for a tracker that has
-   * answered already and is being checked.
+   * Returns whether there is a cluster, for callers that can do without. Beyond `patienceMs`, it waits only for a
+   * tracker that has answered already and is being checked.
    */
   async answersNow(patienceMs = 0): Promise<boolean> {
     await this.locate(Math.max(0, patienceMs)).catch(ignoreTrackerError);
@@ -167,12 +182,18 @@ export class PeerInfoRequester {
     return (await this.#link.scrape([infoHash], signal))[0];
   }
 
-  /** Returns one page of the contents that match a search, in the requested order. @throws {TrackerError} as `findContents` */
+  /**
+   * Returns one page of the contents that match a search, in the requested order.
+   * @throws {TrackerError} as `findContents`
+   */
   async search(query: ContentsQuery): Promise<ContentsPage> {
     return await (await clusterApi()).findContents(this.#finder, query);
   }
 
-  /** Returns the contents of that name or, if there are none, those whose names start with it. @throws {TrackerError} as `listNamed` */
+  /**
+   * Returns the contents of that name or, if there are none, those whose names start with it.
+   * @throws {TrackerError} as `listNamed`
+   */
   async named(name: string): Promise<ListedContent[]> {
     // Without a cluster, the rest is never loaded.
     await this.locate();

@@ -5,8 +5,9 @@ import { replaceFileSync } from '../../../runtime/replace-file.ts';
 import type { LastCluster } from './cluster-sockets.ts';
 
 /**
- * Remembers in a file which cluster is the peer's own, because a peer that resumes its contents must not announce them to whichever
- * cluster answers at its start. The name counts only in the same group. Without the file or with a damaged one, none is remembered.
+ * Remembers in a file which cluster is the peer's own, because a peer that resumes its contents must not announce them
+ * to whichever cluster answers at its start. The name counts only in the same group. Without the file or with a damaged
+ * one, none is remembered.
  */
 export class ClusterFile implements LastCluster {
   readonly #path: string;

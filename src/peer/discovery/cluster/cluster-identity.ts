@@ -7,8 +7,8 @@ import { stopped, TrackerError } from '../trackers/tracker-error.ts';
 /** Time limit of one request. If it passes, that says nothing about the cluster: either machine may be busy. */
 export const IDENTITY_TIMEOUT_MS = 2_000;
 /**
- * After this many timeouts in a row, a tracker counts as one that does not say its identity; a firewall may admit only UDP. This is
- * a count and not a time, so that one long stall of the peer cannot use it up.
+ * After this many timeouts in a row, a tracker counts as one that does not say its identity; a firewall may admit only
+ * UDP. This is a count and not a time, so that one long stall of the peer cannot use it up.
  */
 export const IDENTITY_TRIES = 5;
 const MAX_IDENTITY_BYTES = 64 * 1024;

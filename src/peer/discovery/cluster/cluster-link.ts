@@ -53,8 +53,9 @@ type Write = (ids: { readonly connectionId: bigint; readonly transactionId: numb
 const REPEATS = { waitMs: REPEAT_MS, copies: SILENCE_MS / REPEAT_MS };
 
 /**
- * The connection to the cluster. Finds the master by multicast, keeps using it, and searches for the new master if it falls
- * silent. Requests wait while there is no master. They go only to a tracker that `OwnCluster` has accepted, never to the group.
+ * The connection to the cluster. Finds the master by multicast, keeps using it, and searches for the new master if it
+ * falls silent. Requests wait while there is no master. They go only to a tracker that `OwnCluster` has accepted, never
+ * to the group.
  */
 export class ClusterLink {
   readonly #sockets: ClusterSockets;
@@ -68,7 +69,9 @@ export class ClusterLink {
   #hasFoundAny = false;
   #searching: Promise<void> | undefined;
   #renewing: Promise<void> | undefined;
-  /** Owns the search for a better cluster, which runs while the peer uses another one than its own, or one on loopback. */
+  /**
+   * Owns the search for a better cluster, which runs while the peer uses another one than its own, or one on loopback.
+   */
   #returning: Scope | undefined;
   /** Why the current search has not taken a tracker that answered. */
   #objection: string | undefined;
@@ -99,7 +102,9 @@ export class ClusterLink {
     return this.#sockets.refresh(this.#scope.signal);
   }
 
-  /** Tells the user that this peer uses another cluster than its own, or why it ignores one; undefined if neither is so. */
+  /**
+   * Tells the user that this peer uses another cluster than its own, or why it ignores one; undefined if neither is so.
+   */
   get notice(): string | undefined {
     return this.#master ? this.#own.adoption : this.#objection;
   }
@@ -223,7 +228,10 @@ export class ClusterLink {
     throw new TrackerError('NO_ANSWER', 'the tracker does not answer such requests');
   }
 
-  /** Gets a new connection ID from the master. If it does not reply, or another cluster has taken its address, it is considered gone. */
+  /**
+   * Gets a new connection ID from the master. If it does not reply, or another cluster has taken its address, it is
+   * considered gone.
+   */
   #renew(master: Candidate): Promise<void> {
     this.#renewing ??= this.#scope
       .run((signal) => this.#connect(master, signal))
@@ -322,7 +330,10 @@ export class ClusterLink {
     if (!scope.isClosed) this.#use(found);
   }
 
-  /** Searches for a cluster that other machines reach too. It becomes the peer's own, as it would for a peer that starts now. */
+  /**
+   * Searches for a cluster that other machines reach too. It becomes the peer's own, as it would for a peer that starts
+   * now.
+   */
   async #leaveLoopback({ endpoint: except }: Candidate, scope: Scope): Promise<void> {
     const accepts = (each: Candidate, isPending: boolean) =>
       !isPending && !isLoopback(each.endpoint.host) && this.#own.mayMoveTo(each);

@@ -16,14 +16,23 @@ import { askIdentity, type ClusterIdentity, IDENTITY_TRIES } from './cluster-ide
 import { type ClusterSockets, staysHere } from './cluster-sockets.ts';
 import type { OwnCluster, Responder } from './own-cluster.ts';
 
-/** First retry interval of a search. It doubles each time. It starts low because an election takes a fraction of a second. */
+/**
+ * First retry interval of a search. It doubles each time. It starts low because an election takes a fraction of a
+ * second.
+ */
 export const FIRST_SEARCH_MS = 100;
 export const LONGEST_SEARCH_MS = 2_000;
-/** After this much silence of the group, a search also uses broadcast and remembered instances, and repeats its query of multicast DNS. */
+/**
+ * After this much silence of the group, a search also uses broadcast and remembered instances, and repeats its query of
+ * multicast DNS.
+ */
 export const GROUP_ALONE_MS = 1_000;
 /** Then it does so less and less often, because broadcast disturbs every machine in the network. */
 export const LONGEST_WIDE_MS = 30_000;
-/** A network that has had no tracker for this long probably never has one. It is asked more rarely, as a new tracker announces itself. */
+/**
+ * A network that has had no tracker for this long probably never has one. It is asked more rarely, as a new tracker
+ * announces itself.
+ */
 export const RARELY_AFTER_MS = 60_000;
 export const RARE_SEARCH_MS = 15_000;
 export const RARE_WIDE_MS = 120_000;
@@ -148,8 +157,8 @@ export class ClusterSearch {
   }
 
   /**
-   * Only the instances of one cluster accept its connection IDs. This test works with every release and needs no HTTP, so a new
-   * master is not flooded with connections. The scrape names no real content.
+   * Only the instances of one cluster accept its connection IDs. This test works with every release and needs no HTTP,
+   * so a new master is not flooded with connections. The scrape names no real content.
    */
   async #acceptsOwnId({ socket, endpoint }: Connection, signal: AbortSignal): Promise<boolean> {
     const known = this.ownConnection;
@@ -187,7 +196,8 @@ export class ClusterSearch {
   }
 
   #askOn(socket: RequestSocket, { group: inGroup, elsewhere }: Ways, isWide: boolean): void {
-    const [{ group }, broadcast] = [this.#sockets, socket.toGroup?.broadcast];
+    const { group } = this.#sockets;
+    const broadcast = socket.toGroup?.broadcast;
     const request = encodeConnectRequest(elsewhere.id);
     if (socket.toGroup) inGroup.sendToGroup(socket, encodeConnectRequest(inGroup.id), group);
     else for (const to of this.#sockets.targetsOf(socket)) elsewhere.send(socket, request, to);
@@ -200,11 +210,12 @@ export class ClusterSearch {
   }
 
   /**
-   * The peer's own cluster comes first. Then a network, because other machines can reach this one only at a network address. Then
-   * the older cluster, so that all peers choose the same.
+   * The peer's own cluster comes first. Then a network, because other machines can reach this one only at a network
+   * address. Then the older cluster, so that all peers choose the same.
    */
   #compare(a: Candidate, b: Candidate): number {
-    const [aId, bId] = [a.identity.id ?? '', b.identity.id ?? ''];
+    const aId = a.identity.id ?? '';
+    const bId = b.identity.id ?? '';
     return (
       Number(this.#own.isOwn(b.identity)) - Number(this.#own.isOwn(a.identity)) ||
       Number(staysHere(a.socket)) - Number(staysHere(b.socket)) ||
@@ -213,7 +224,10 @@ export class ClusterSearch {
   }
 }
 
-/** Returns how many requests to this tracker have now timed out in a row. Keeps the counts of at most MAX_CHECKS trackers. */
+/**
+ * Returns how many requests to this tracker have now timed out in a row. Keeps the counts of at most MAX_CHECKS
+ * trackers.
+ */
 function countTimeout(timeouts: Map<string, number>, key: string): number {
   const count = (timeouts.get(key) ?? 0) + 1;
   timeouts.set(key, count);

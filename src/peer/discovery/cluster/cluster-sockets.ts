@@ -29,10 +29,16 @@ export interface ClusterLookup {
   readonly memory?: TrackerMemory | undefined;
   /** The name of the only cluster to use. */
   readonly name?: string | undefined;
-  /** True if the user chose the group or the interfaces. Like `name` and `instances`, this rules out a move to a cluster of another name. */
+  /**
+   * True if the user chose the group or the interfaces. Like `name` and `instances`, this rules out a move to a cluster
+   * of another name.
+   */
   readonly isChosen?: boolean | undefined;
   readonly lastCluster?: LastCluster | undefined;
-  /** Leaves a cluster that only this machine can reach as soon as the network has one, unless the user chose the cluster. */
+  /**
+   * Leaves a cluster that only this machine can reach as soon as the network has one, unless the user chose the
+   * cluster.
+   */
   readonly prefersNetwork?: boolean | undefined;
 }
 
@@ -72,7 +78,10 @@ export class ClusterSockets {
   /** What multicast DNS has said during this search. */
   #services: ServiceResolver | undefined;
   #news = Promise.withResolvers<true>();
-  /** Whether the search has become wide. Until then, a machine with IPv4 ignores IPv6 instances, which know only IPv6 peers. */
+  /**
+   * Whether the search has become wide. Until then, a machine with IPv4 ignores IPv6 instances, which know only IPv6
+   * peers.
+   */
   #isWide = false;
 
   constructor(network: Network, lookup: ClusterLookup, onReply: OnDatagram) {
@@ -144,8 +153,8 @@ export class ClusterSockets {
   }
 
   /**
-   * Looks for instances in other ways, after the group was silent: those that answered in earlier runs, unless the user chose the
-   * interfaces, and those that multicast DNS finds. Opens sockets to them.
+   * Looks for instances in other ways, after the group was silent: those that answered in earlier runs, unless the user
+   * chose the interfaces, and those that multicast DNS finds. Opens sockets to them.
    * @throws {TrackerError} STOPPED
    */
   async widen(signal: AbortSignal): Promise<void> {
@@ -160,8 +169,8 @@ export class ClusterSockets {
   }
 
   /**
-   * Asks for instances by multicast DNS, and listens for them until `endSearch`. A firewall admits these replies, but not those to the
-   * group, which come from another address than the one that was asked.
+   * Asks for instances by multicast DNS, and listens for them until `endSearch`. A firewall admits these replies, but
+   * not those to the group, which come from another address than the one that was asked.
    */
   askByMdns(): void {
     if (this.#scope.isClosed) return;
@@ -176,7 +185,10 @@ export class ClusterSockets {
     this.#isWide = false;
   }
 
-  /** The records say where an instance is (RFC 6763, section 5). Their sender may be a router that reflects them from another network. */
+  /**
+   * The records say where an instance is (RFC 6763, section 5). Their sender may be a router that reflects them from
+   * another network.
+   */
   #hearService(datagram: Uint8Array, from: string): void {
     const ignoresIpv6 = !this.#isWide && this.#toGroup?.values().some((each) => !staysHere(each));
     const group = groupText(this.#lookup.group);

@@ -33,8 +33,9 @@ export interface FoundContent extends ListedContent {
 }
 
 /**
- * Finds the content with this name. If there is none, finds the only content whose name starts with it. If several have the name but
- * only one has seeders, that one is meant. The list leaves out older versions of a content, so the others come from other people.
+ * Finds the content with this name. If there is none, finds the only content whose name starts with it. If several have
+ * the name but only one has seeders, that one is meant. The list leaves out older versions of a content, so the others
+ * come from other people.
  * @throws {AmbiguousNameError} {@link TrackerError} NO_SUCH_CONTENT
  */
 export function findContent(

@@ -3,9 +3,15 @@ import type { Clock } from '../../../runtime/clock.ts';
 import type { ClusterIdentity } from './cluster-identity.ts';
 import type { ClusterLookup } from './cluster-sockets.ts';
 
-/** After this much silence, a peer takes another cluster of the same name. A cluster that was restored from a backup is one. */
+/**
+ * After this much silence, a peer takes another cluster of the same name. A cluster that was restored from a backup is
+ * one.
+ */
 export const NAMESAKE_AFTER_MS = 5_000;
-/** After this much silence, a peer whose user chose no cluster takes one of another name. A restart of its own takes less. */
+/**
+ * After this much silence, a peer whose user chose no cluster takes one of another name. A restart of its own takes
+ * less.
+ */
 export const STRANGER_AFTER_MS = 20_000;
 /** After this long with another cluster of the same name, that one has replaced the peer's own. */
 export const REPLACED_AFTER_MS = 60 * 60_000;
@@ -20,7 +26,10 @@ export interface Responder {
 
 /** News about which cluster the peer uses. */
 export interface ClusterEvent {
-  /** `adopted`: it uses another cluster than its own. `returned`: it uses its own again. `ignored`: it does not use one that answers. */
+  /**
+   * `adopted`: it uses another cluster than its own. `returned`: it uses its own again. `ignored`: it does not use one
+   * that answers.
+   */
   readonly type: 'cluster adopted' | 'cluster returned' | 'cluster ignored';
   readonly tracker: PeerEndpoint;
   /** The name of that tracker's cluster; null if it does not say it. */
@@ -29,7 +38,10 @@ export interface ClusterEvent {
   readonly message: string;
 }
 
-/** Knows which cluster is the peer's own: the one that the user named, or else the first that it used. Decides about all others. */
+/**
+ * Knows which cluster is the peer's own: the one that the user named, or else the first that it used. Decides about all
+ * others.
+ */
 export class OwnCluster {
   readonly #lookup: ClusterLookup;
   readonly #clock: Clock;
@@ -50,7 +62,8 @@ export class OwnCluster {
 
   /** Tells the user that the peer uses another cluster than its own; undefined if it does not. */
   get adoption(): string | undefined {
-    const [own, adopted] = [this.#own, this.#adopted];
+    const own = this.#own;
+    const adopted = this.#adopted;
     const isOld = adopted !== undefined && this.#clock.now() - adopted.sinceMs >= REPLACED_AFTER_MS;
     if (own && isOld && kinship(own, adopted.identity) === 'namesake') this.#settle(adopted.identity);
     return this.#adopted?.message;
@@ -113,10 +126,15 @@ export class OwnCluster {
     return `${tracker} belongs to ${called(identity)}, not to ${called(own)}; to use it, ${advice}`;
   }
 
-  /** Records that the peer uses this tracker from now on. Returns the news, if its cluster is not the one that it used last. */
+  /**
+   * Records that the peer uses this tracker from now on. Returns the news, if its cluster is not the one that it used
+   * last.
+   */
   use({ endpoint: tracker, identity }: Responder): ClusterEvent | undefined {
     const before = this.#adopted;
-    const [own, cluster, at] = [this.#own, identity.name ?? null, formatEndpoint(tracker)];
+    const own = this.#own;
+    const cluster = identity.name ?? null;
+    const at = formatEndpoint(tracker);
     if (own === undefined || this.isOwn(identity)) {
       this.#settle(identity);
       const message = `${called(identity)} answers again at ${at}, so this peer has returned to it`;
@@ -148,7 +166,9 @@ export class OwnCluster {
   }
 }
 
-/** Two clusters count as the same unless something shows that they differ, because trackers of older releases say less. */
+/**
+ * Two clusters count as the same unless something shows that they differ, because trackers of older releases say less.
+ */
 function kinship(known: ClusterIdentity, found: ClusterIdentity): 'same' | 'namesake' | 'stranger' {
   // The known cluster may have been upgraded.
   if (known.name === undefined && found.name !== undefined) return 'namesake';

@@ -6,7 +6,9 @@ import type { ClusterLink } from './cluster-link.ts';
 
 /** A seeder learns of new leechers after this time. One small datagram asks for 74 contents. */
 export const WATCH_MS = 3_000;
-/** Contents that are asked for each time. A peer with more takes them in turns, so that its idle cost stays the same. */
+/**
+ * Contents that are asked for each time. A peer with more takes them in turns, so that its idle cost stays the same.
+ */
 export const MAX_WATCHED = 8 * MAX_SCRAPE_HASHES;
 /** Wait if the tracker does not answer scrapes. */
 const UNSUPPORTED_MS = 5 * 60_000;
@@ -25,9 +27,10 @@ export interface ObservedSwarm {
 }
 
 /**
- * Asks the cluster every few seconds how many peers the announced contents have, until the scope closes. Thus a seeder notices
- * leechers that cannot reach it, and every peer notices an outage between its announces. After an outage, everything is announced
- * again: the tracker that answers then may belong to another cluster, or may have lost its data.
+ * Asks the cluster every few seconds how many peers the announced contents have, until the scope closes. Thus a seeder
+ * notices leechers that cannot reach it, and every peer notices an outage between its announces. After an outage,
+ * everything is announced again: the tracker that answers then may belong to another cluster, or may have lost its
+ * data.
  * @param observed returns further swarms to ask for this time
  */
 export async function watchSwarms(

@@ -33,10 +33,8 @@ export function blockageOf(
 ): Blockage | undefined {
   const peer = formatEndpoint(endpoint);
   const other = there ? `${there.machine} (${endpoint.host})` : endpoint.host;
-  const [openHere, openThere] = [
-    `port ${here.port} on this machine`,
-    `port ${endpoint.port} on ${there?.machine ?? 'that machine'}`,
-  ];
+  const openHere = `port ${here.port} on this machine`;
+  const openThere = `port ${endpoint.port} on ${there?.machine ?? 'that machine'}`;
   const verdict = (by: Blockage['by'], cause: string, ports: string): Blockage => {
     const message = `cannot connect to ${other}: ${cause}. Open TCP and UDP ${ports}; --port keeps a port the same at each start`;
     return { type: 'blocked', sha1, peer, by, message };

@@ -26,8 +26,8 @@ interface Claimed {
 }
 
 /**
- * The versions that peers name for the contents of one name. Anybody can sign any sha1 with a key of their own, and then a "newer
- * version". So a content counts as replaced only if that is true for everybody who has it.
+ * The versions that peers name for the contents of one name. Anybody can sign any sha1 with a key of their own, and
+ * then a "newer version". So a content counts as replaced only if that is true for everybody who has it.
  */
 export class ClaimedVersions {
   readonly #bySha1 = new Map<string, Claimed>();
@@ -63,7 +63,8 @@ export class ClaimedVersions {
 
   /** Returns whether each of the content's keys has a later version of the same name that somebody seeds. */
   isReplaced({ sha1, name }: { readonly sha1: string; readonly name: string | null }): boolean {
-    const [claimed, versions] = [this.#bySha1.get(sha1), this.of(sha1)];
+    const claimed = this.#bySha1.get(sha1);
+    const versions = this.of(sha1);
     if (!claimed || claimed.isUnsigned || versions.length === 0) return false;
     // Copies do not replace what the publisher still shares: it may have lost its counter.
     const seeded = [...this.#bySha1.values()].filter(

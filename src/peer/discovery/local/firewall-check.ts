@@ -15,7 +15,9 @@ import type { OwnContent, OwnContents } from './own-contents.ts';
 const TOPIC = 'check';
 /** A check begins this long after an attempt to connect that has not succeeded. */
 export const CHECK_AFTER_MS = 4_000;
-/** The first datagram in each direction may only open a firewall, so the verdict comes from the last of several rounds. */
+/**
+ * The first datagram in each direction may only open a firewall, so the verdict comes from the last of several rounds.
+ */
 export const ROUNDS = 4;
 export const ROUND_MS = 500;
 /** Peers that are watched, or remembered for any other purpose. */
@@ -47,8 +49,8 @@ interface Watch {
 }
 
 /**
- * A transport that finds out why a peer in this network cannot be reached, if a download gets nothing meanwhile. Both peers send each
- * other datagrams, say by multicast DNS which have arrived, and tell their users.
+ * A transport that finds out why a peer in this network cannot be reached, if a download gets nothing meanwhile. Both
+ * peers send each other datagrams, say by multicast DNS which have arrived, and tell their users.
  */
 export class FirewallCheck implements PeerTransport {
   readonly #options: FirewallCheckOptions;
@@ -98,7 +100,8 @@ export class FirewallCheck implements PeerTransport {
   }
 
   #watch(endpoint: PeerEndpoint, own: OwnContent): void {
-    const [key, { host }] = [formatEndpoint(endpoint), endpoint];
+    const key = formatEndpoint(endpoint);
+    const { host } = endpoint;
     if (this.#watched.has(key) || this.#reported.has(key) || this.#watched.size >= MAX_REMEMBERED) return;
     if (!this.#options.mdns.reaches(host) || isLoopback(host) || this.#options.isOwnAddress(host)) return;
     const { downloaded } = own.content.progress();

@@ -18,9 +18,9 @@ import {
 import type { OwnContents } from './own-contents.ts';
 import { ASK_AT_MS, type Roll } from './roll.ts';
 
-// The list of all contents in the network. Each peer that has any answers once by multicast, with its first page. Multicast is slow in
-// wireless networks and disturbs everybody, so further pages are fetched by unicast. The question and the answer each name a port for
-// that, and both sides send to the other's port, which opens their firewalls.
+// The list of all contents in the network. Each peer that has any answers once by multicast, with its first page.
+// Multicast is slow in wireless networks and disturbs everybody, so further pages are fetched by unicast. The question
+// and the answer each name a port for that, and both sides send to the other's port, which opens their firewalls.
 
 const TOPIC = 'list';
 /** The list takes at least this long, for peers that the roll does not have. */
@@ -47,7 +47,8 @@ export function serveList(network: Network, own: OwnContents, machine: string): 
   const { clock } = scope;
   // Only the local network hears it, so nobody elsewhere can have pages sent to a forged address.
   const token = scope.random.bytes(8).toString('hex');
-  const [answers, pages] = [new Allowance(LIST_ANSWERS, clock), new Allowance(PAGES, clock)];
+  const answers = new Allowance(LIST_ANSWERS, clock);
+  const pages = new Allowance(PAGES, clock);
   const sockets = network.unicast((socket, datagram, from) => {
     const { token: given, after } = parseNeighbourMessage(datagram) ?? {};
     if (given !== token || after === undefined || !mdns.reaches(from.host) || !pages.take()) return;
@@ -151,7 +152,8 @@ export async function listNearby(
 
 /** Returns the socket for the family of an address; undefined if the peer cannot use that family. */
 async function towards(address: string, sockets: Sockets<RequestSocket>, { settings, scope }: Network) {
-  const [family, given] = [familyOf(address)!, settings.host ?? ANY_HOST[6]];
+  const family = familyOf(address)!;
+  const given = settings.host ?? ANY_HOST[6];
   const host = isWildcard(given) ? ANY_HOST[family] : given;
   if (familyOf(host) !== family) return undefined;
   return await sockets.add(host).catch((error: Error) => void scope.logger.debug(error.message));

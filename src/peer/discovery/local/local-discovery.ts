@@ -22,7 +22,10 @@ export const IPV6_GROUP: PeerEndpoint = { host: 'ff15::efc0:988f', port: 6771 };
 export const EVERY_MS = 5 * 60_000;
 /** The second announce follows sooner, because the first may have been lost. */
 export const SECOND_MS = 60_000;
-/** BEP 14 allows one datagram a minute on average. After a pause, several may follow each other, so that new contents need not wait. */
+/**
+ * BEP 14 allows one datagram a minute on average. After a pause, several may follow each other, so that new contents
+ * need not wait.
+ */
 export const DATAGRAMS = { burst: 5, perSecond: 1 / 60 };
 /** Addresses accepted for one content within `EVERY_MS`. Anyone in the network can announce any number. */
 export const MAX_PEERS = 100;
@@ -39,8 +42,9 @@ interface Local {
 }
 
 /**
- * Local Service Discovery (BEP 14): finds peers in the same network without a tracker. It announces contents to a multicast group,
- * and passes on the peers that announce the same ones. All BitTorrent clients that support it find each other.
+ * Local Service Discovery (BEP 14): finds peers in the same network without a tracker. It announces contents to a
+ * multicast group, and passes on the peers that announce the same ones. All BitTorrent clients that support it find
+ * each other.
  */
 export class LocalDiscovery {
   readonly #network: Network;

@@ -9,9 +9,13 @@ import type { OwnContent, OwnContents } from './own-contents.ts';
 const TOPIC = 'sha1';
 /** Contents that are added within this time share a question. The first one does not wait. */
 export const GATHER_MS = 50;
-/** A new download that nobody has answered for asks again after each of these times, because multicast is easily lost. */
+/**
+ * A new download that nobody has answered for asks again after each of these times, because multicast is easily lost.
+ */
 export const REPEAT_AFTER_MS = [250, 250, 250, 250, 500, 500, 1_000];
-/** Questions for which no user waits: for complete contents, and for downloads that have been without peers for a while. */
+/**
+ * Questions for which no user waits: for complete contents, and for downloads that have been without peers for a while.
+ */
 export const SLOW_QUESTIONS = { burst: 10, perSecond: 0.2 };
 export const ANSWERS = { burst: 60, perSecond: 5 };
 /** Peers that are accepted for one content until they are forgotten, and the part of them that one address may name. */
@@ -25,13 +29,17 @@ const MAX_LINKED_HOSTS = 1_000;
 /** A peer that was heard for a content. */
 interface Met extends PeerEndpoint {
   isAnswered: boolean;
-  /** How many ports of its address have given way to later ones, up to this one. Never more than the connections with that address. */
+  /**
+   * How many ports of its address have given way to later ones, up to this one. Never more than the connections with
+   * that address.
+   */
   readonly replaced: number;
 }
 
 /**
- * Lets the peers of a content in one network find each other. A peer names its port and the sha1s that it has or wants. Those that have
- * something to exchange with it answer the same way. Both then open their firewalls for each other, and both try to connect.
+ * Lets the peers of a content in one network find each other. A peer names its port and the sha1s that it has or wants.
+ * Those that have something to exchange with it answer the same way. Both then open their firewalls for each other, and
+ * both try to connect.
  */
 export class Meetings {
   /** Is told each sha1 that a peer wants and this one does not answer for. It may add it, which is then answered. */
@@ -172,11 +180,13 @@ export class Meetings {
   }
 
   /**
-   * Returns undefined if the content has met too many. A peer may have a new port after each restart, so every connection with an address
-   * lets one new port replace its oldest. Questions alone, whose source can be forged, gain nothing.
+   * Returns undefined if the content has met too many. A peer may have a new port after each restart, so every
+   * connection with an address lets one new port replace its oldest. Questions alone, whose source can be forged, gain
+   * nothing.
    */
   #meet(own: OwnContent, { host, port }: PeerEndpoint): Met | undefined {
-    const [all, key] = [this.#met.get(own) ?? new Map<string, Met>(), formatEndpoint({ host, port })];
+    const all = this.#met.get(own) ?? new Map<string, Met>();
+    const key = formatEndpoint({ host, port });
     if (all.has(key)) return all.get(key);
     const ofHost = [...all.values().filter((each) => each.host === host)];
     let replaced = ofHost.at(-1)?.replaced ?? 0;

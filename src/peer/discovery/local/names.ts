@@ -26,7 +26,10 @@ export interface NameSearch {
   readonly hasMore: boolean;
   /** Resolves when the first question is sent. */
   readonly asked: Promise<void>;
-  /** Whether a peer's user shares something of exactly this name. A publisher proves what is newest; a copy may be of any version. */
+  /**
+   * Whether a peer's user shares something of exactly this name. A publisher proves what is newest; a copy may be of
+   * any version.
+   */
   readonly hasPublisher: boolean;
   /**
    * Waits until every peer of the network has said what it has of this name, or until `isDecided` returns true.
@@ -38,7 +41,10 @@ export interface NameSearch {
   end(): void;
 }
 
-/** Asks the peers of this network for a name, and answers their questions. A peer without such a content answers only if it is called. */
+/**
+ * Asks the peers of this network for a name, and answers their questions. A peer without such a content answers only if
+ * it is called.
+ */
 export class Names {
   readonly #mdns: MdnsSocket;
   readonly #own: OwnContents;
@@ -69,7 +75,9 @@ export class Names {
     const found = new NearbyContents();
     found.add({ machine: this.#machine, host: undefined }, [...this.#own.named(name)].filter(counts));
     // A peer that had nothing is not among the holders, so it answers again once it has.
-    const [answered, holders, quota] = [new Set<string>(), new Set<string>(), new Quota(ANSWERING, this.#scope.clock)];
+    const answered = new Set<string>();
+    const holders = new Set<string>();
+    const quota = new Quota(ANSWERING, this.#scope.clock);
     const stopListening = this.#mdns.on(TOPIC, ({ kind, data, host, sender }) => {
       const answer = kind === 'answer' && !holders.has(sender) ? parseNeighbourMessage(data) : undefined;
       if (answer?.name !== name || (!answered.has(sender) && !quota.take(host))) return;
@@ -84,7 +92,8 @@ export class Names {
     const shared = () => found.all.filter(({ sharedAt }) => sharedAt !== null);
     const ask = (called: readonly string[]) =>
       this.#mdns.ask(TOPIC, encodeNeighbourMessage({ name, ...addressed(called, holders) }));
-    let [isHearingAll, askedAtMs] = [false, 0];
+    let isHearingAll = false;
+    let askedAtMs = 0;
     const askAgain = () => ask(isHearingAll || !search.hasPublisher ? this.#roll.toCall(answered) : []);
     const asking = this.#scope.child();
     const quiet = () => void asking.close();
@@ -99,7 +108,8 @@ export class Names {
     };
     const hearAll = (isDecided: () => boolean, signal: AbortSignal) => {
       isHearingAll = true;
-      const [ageMs, needsOnlyMembers] = [this.#scope.clock.now() - askedAtMs, () => shared().length > 0];
+      const ageMs = this.#scope.clock.now() - askedAtMs;
+      const needsOnlyMembers = () => shared().length > 0;
       return this.#roll.waitFor({ answered, ageMs, isForAll: false, needsOnlyMembers, isDecided }, signal);
     };
     const search = {

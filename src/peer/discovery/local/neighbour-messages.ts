@@ -10,8 +10,8 @@ import { within } from '../../../bittorrent/extension-protocol.ts';
 import { formatInfoHash, INFO_HASH_BYTES, parseInfoHash } from '../../../bittorrent/info-hash.ts';
 import { MAX_NOTICE_BYTES, SENDER_BYTES } from '../../../net/discovery/mdns-notice.ts';
 
-// What peers in one network tell each other about contents. All messages are bencoded dictionaries with keys from one set, and unknown
-// keys are ignored. The README of this folder says who sends which.
+// What peers in one network tell each other about contents. All messages are bencoded dictionaries with keys from one
+// set, and unknown keys are ignored. The README of this folder says who sends which.
 
 /** Info-hashes, and senders that are known, which fit into one message with everything else. */
 export const MAX_HASHES = 44;
@@ -164,7 +164,8 @@ function rowOf({ sha1, name, size, isComplete, sharedAt, version }: NamedContent
 function contentOf(row: BencodeValue): NamedContent | undefined {
   if (!Array.isArray(row)) return undefined;
   const [hash, text, bytes, complete, time, signed] = row;
-  const [name, size] = [textOf(text, MAX_CONTENT_NAME_BYTES), within(bytes, 0, Number.MAX_SAFE_INTEGER)];
+  const name = textOf(text, MAX_CONTENT_NAME_BYTES);
+  const size = within(bytes, 0, Number.MAX_SAFE_INTEGER);
   if (!(hash instanceof Uint8Array) || hash.length !== INFO_HASH_BYTES || !name || size === undefined) return undefined;
   const sharedAt = within(time, 0, LATEST_MS) ?? null;
   const version = signed instanceof Uint8Array && signed.length <= MAX_VERSION_BYTES && new Uint8Array(signed);

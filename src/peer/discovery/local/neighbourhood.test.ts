@@ -14,9 +14,11 @@ test('two peers of a content learn of each other and open their firewalls, which
   const network = new TestNetwork(t);
   const [sharer, getter, other] = times(3, () => network.machine());
   other.add('something else');
-  const [shared, early] = [sharer.add('first'), getter.add('second', WANTED)];
+  const shared = sharer.add('first');
+  const early = getter.add('second', WANTED);
   await network.pass(10_000);
-  const [late, sharedLate] = [getter.add('first', WANTED), sharer.add('second')];
+  const late = getter.add('first', WANTED);
+  const sharedLate = sharer.add('second');
   await network.pass(0);
   for (const { peers } of [late, early]) assert.deepEqual([...peers], [sharer.endpoint]);
   for (const { peers } of [shared, sharedLate]) assert.deepEqual([...peers], [getter.endpoint]);
@@ -55,7 +57,9 @@ test('a download without a useful peer learns of its neighbour again each time t
 
 test('nothing is said of private or removed contents, nor the name of a link, and nothing to other networks', async (t) => {
   const network = new TestNetwork(t);
-  const [sharer, asker, far] = [network.machine(), network.machine(), network.machine('198.51.100.1')];
+  const sharer = network.machine();
+  const asker = network.machine();
+  const far = network.machine('198.51.100.1');
   sharer.add('a private', { isPrivate: true });
   sharer.add('a link', WANTED);
   await sharer.add('a removed').announcing.stop();
@@ -149,7 +153,8 @@ test('a long list arrives through firewalls despite losses, and a peer that fall
 test('thirty peers with a thousand contents each do not flood the network', async (t) => {
   const network = new TestNetwork(t);
   const packetsOf = async (what: string, work: () => Promise<unknown>) => {
-    const [multicasts, unicasts] = [network.multicasts, network.unicasts];
+    const multicasts = network.multicasts;
+    const unicasts = network.unicasts;
     await work();
     t.diagnostic(`${what}: ${network.multicasts - multicasts} multicast, ${network.unicasts - unicasts} unicast`);
     return network.multicasts - multicasts;
@@ -204,7 +209,8 @@ test('a check says which machine blocks, and which port to open', () => {
     );
     return found && [found.by, /Open TCP and UDP (.*);/.exec(found.message)?.[1]];
   };
-  const [deaf, either] = [{ hasHeard: false }, 'port 2000 on this machine, or port 1000 on pc-1'];
+  const deaf = { hasHeard: false };
+  const either = 'port 2000 on this machine, or port 1000 on pc-1';
   assert.equal(verdict({}, {}), undefined);
   assert.deepEqual(verdict({}, deaf), ['the other machine', 'port 1000 on pc-1']);
   assert.deepEqual(verdict(deaf, {}), ['this machine', 'port 2000 on this machine']);

@@ -84,8 +84,9 @@ export class Neighbourhood {
   }
 
   /**
-   * Lets the peer that listens at this endpoint connect over uTP for the next 30 s, through a firewall on this machine that admits only
-   * replies. If both peers do this, either can connect. Addresses outside this machine's own networks are ignored.
+   * Lets the peer that listens at this endpoint connect over uTP for the next 30 s, through a firewall on this machine
+   * that admits only replies. If both peers do this, either can connect. Addresses outside this machine's own networks
+   * are ignored.
    */
   admit(endpoint: PeerEndpoint): void {
     if (this.#options.network.mdns.reaches(endpoint.host)) this.#options.transport.admit?.(endpoint);

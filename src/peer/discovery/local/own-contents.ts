@@ -7,7 +7,10 @@ export interface OwnContent {
   readonly sha1: string;
   readonly content: AnnouncedContent;
   readonly events: AnnounceEvents;
-  /** As others learn it. Undefined until the torrent is known: the name in a link may be wrong, and the torrent may be private. */
+  /**
+   * As others learn it. Undefined until the torrent is known: the name in a link may be wrong, and the torrent may be
+   * private.
+   */
   name: string | undefined;
 }
 
@@ -54,7 +57,8 @@ export class OwnContents {
   *after(sha1: string): Generator<NamedContent> {
     this.#sorted ??= [...this.#bySha1.values()].sort((a, b) => (a.sha1 < b.sha1 ? -1 : 1));
     const sorted = this.#sorted;
-    let [low, high] = [0, sorted.length];
+    let low = 0;
+    let high = sorted.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (sorted[middle].sha1 <= sha1) low = middle + 1;

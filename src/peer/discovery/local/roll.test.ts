@@ -38,7 +38,8 @@ function open(t: TestContext, wireless: readonly string[] = []) {
   };
   /** Runs a new peer for one question, as a command does. */
   const ask = async <Result>(question: (directory: Directory) => Promise<Result>) => {
-    const [asker, startedMs] = [network.machine(ASKER), network.clock.now()];
+    const asker = network.machine(ASKER);
+    const startedMs = network.clock.now();
     const directory = new Directory(
       NO_CLUSTER as unknown as PeerInfoRequester,
       asker.neighbours,
@@ -91,7 +92,9 @@ test('a quick peer on the same machine does not hide those behind the access poi
 
 test('on cables nothing waits longer, even without the publisher, and a crash delays one search', async (t) => {
   const { start, stop, find, list } = open(t);
-  const [publisher, copy, idle] = [await start(PUBLISHER), await start(OLD_COPY), await start(NEW_COPY)];
+  const publisher = await start(PUBLISHER);
+  const copy = await start(OLD_COPY);
+  const idle = await start(NEW_COPY);
   const times = async () => [(await find()).ms, (await list()).ms];
   give(publisher, 1, 1);
   give(copy, 1);
@@ -152,7 +155,9 @@ test('a peer that does not know the roll is waited for too, although it started 
 
 test('a peer that was taken for gone objects, and the roll has a bound', async (t) => {
   const { network, start } = open(t);
-  const [one, two, stranger] = [await start(PUBLISHER), await start(OLD_COPY), await start(NEW_COPY)];
+  const one = await start(PUBLISHER);
+  const two = await start(OLD_COPY);
+  const stranger = await start(NEW_COPY);
   stranger.mdns.tell('roll', encodeNeighbourMessage({ gone: [one.mdns.sender] }));
   await network.pass(500);
   assert.equal(two.neighbours.roll.size, 2);

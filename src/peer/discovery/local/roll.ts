@@ -1,6 +1,6 @@
-// No listening time suits every network. A cable answers in a millisecond, but an access point holds multicast for up to 300 ms each way
-// and loses some (RFC 9119), and a quick answer says nothing about slower peers. So peers tell each other who is there. A search then
-// waits for exactly these peers, and asks them again until they have answered.
+// No listening time suits every network. A cable answers in a millisecond, but an access point holds multicast for up
+// to 300 ms each way and loses some (RFC 9119), and a quick answer says nothing about slower peers. So peers tell each
+// other who is there. A search then waits for exactly these peers, and asks them again until they have answered.
 
 import type { Heard, MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
 import type { Timer } from '../../../runtime/clock.ts';
@@ -12,7 +12,10 @@ import { encodeNeighbourMessage, MAX_KNOWN, parseNeighbourMessage } from './neig
 const TOPIC = 'roll';
 /** When a search sends its question, in milliseconds from its start. Peers that have answered ignore the repeats. */
 export const ASK_AT_MS = [0, 100, 300, 500, 700, 900, 1_100, 1_300, 1_500];
-/** A peer that has not answered by then is gone. The last question has had time for its way through an access point and back. */
+/**
+ * A peer that has not answered by then is gone. The last question has had time for its way through an access point and
+ * back.
+ */
 export const GONE_MS = 2_200;
 /** When a new peer calls the roll. If nobody has answered by ALONE_MS, it is the first. */
 const CALL_AT_MS = ASK_AT_MS.slice(0, 6);
@@ -33,12 +36,18 @@ export const MAX_ROLL = 110;
 const MAX_GONE = 1_000;
 const LOOK_MS = 50;
 
-/** `older`: a peer of release 0.3.0. It neither calls the roll nor says when it leaves, and is silent unless it has what is asked for. */
+/**
+ * `older`: a peer of release 0.3.0. It neither calls the roll nor says when it leaves, and is silent unless it has what
+ * is asked for.
+ */
 type Kind = 'member' | 'older';
 
 interface Entry {
   readonly kind: Kind;
-  /** Where it was last heard of. It is named only there, because the peers of another network would wait for it until they time out. */
+  /**
+   * Where it was last heard of. It is named only there, because the peers of another network would wait for it until
+   * they time out.
+   */
   readonly card: string;
 }
 
@@ -72,7 +81,10 @@ export class Roll {
   readonly #owed = new Set<string>();
   #answering: Timer | undefined;
   #answeredAtMs = Number.NEGATIVE_INFINITY;
-  /** True once the roll is whole. Only then does this peer answer, so that two newcomers do not take each other for everybody. */
+  /**
+   * True once the roll is whole. Only then does this peer answer, so that two newcomers do not take each other for
+   * everybody.
+   */
   #isWhole = false;
 
   /** @param isMember false for a program that only asks, and answers no search */

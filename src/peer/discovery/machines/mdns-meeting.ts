@@ -8,12 +8,16 @@ import type { Meeting } from './meeting.ts';
 const TOPIC = 'machines';
 /** A later first answer has passed an access point. */
 const PROMPT_MS = 250;
-/** An access point also holds and loses the ARP requests that come before a call, and they are repeated only once a second. */
+/**
+ * An access point also holds and loses the ARP requests that come before a call, and they are repeated only once a
+ * second.
+ */
 const WIRELESS_MS = 1_500;
 
 /**
- * A meeting by multicast DNS, which default firewalls admit. The question and the answer each hold the port of a mailbox in two bytes.
- * Each side then sends to the other's mailbox, so that both firewalls take the other's datagrams for replies.
+ * A meeting by multicast DNS, which default firewalls admit. The question and the answer each hold the port of a
+ * mailbox in two bytes. Each side then sends to the other's mailbox, so that both firewalls take the other's datagrams
+ * for replies.
  */
 export function mdnsMeeting(mdns: Pick<MdnsSocket, 'on' | 'ask'>, clock: Clock): Meeting {
   return {
@@ -21,7 +25,8 @@ export function mdnsMeeting(mdns: Pick<MdnsSocket, 'on' | 'ask'>, clock: Clock):
       let stopListening: (() => void) | undefined;
       let slownessMs = 0;
       const listen = () => {
-        const [sinceMs, prompt] = [clock.now(), new RecentMap<string, true>(MAX_MACHINES)];
+        const sinceMs = clock.now();
+        const prompt = new RecentMap<string, true>(MAX_MACHINES);
         slownessMs = 0;
         return mdns.on(TOPIC, ({ kind, data, host, sender }) => {
           if (kind !== 'answer' || portOf(data) === 0) return;

@@ -9,7 +9,10 @@ import type { PeerInfoRequester } from '../peer-info-requester.ts';
 import { ignoreTrackerError } from '../trackers/tracker-error.ts';
 import type { Meeting } from './meeting.ts';
 
-/** How often a machine asks the tracker whether anybody seeks machines. That is one small datagram, and changes nothing there. */
+/**
+ * How often a machine asks the tracker whether anybody seeks machines. That is one small datagram, and changes nothing
+ * there.
+ */
 const LOOK_MS = 2_000;
 /** As many as a tracker gives. */
 const WANTED = 200;
@@ -17,8 +20,9 @@ const WANTED = 200;
 type Requester = Pick<PeerInfoRequester, 'tracker' | 'locate' | 'announce' | 'count'>;
 
 /**
- * A meeting in a swarm of the cluster, for networks without multicast and for other networks. Seekers are its leechers. Machines join
- * as seeders while it has a leecher, so an idle network leaves nothing in the tracker. A tracker on loopback knows no other machine.
+ * A meeting in a swarm of the cluster, for networks without multicast and for other networks. Seekers are its leechers.
+ * Machines join as seeders while it has a leecher, so an idle network leaves nothing in the tracker. A tracker on
+ * loopback knows no other machine.
  */
 export function trackerMeeting(requester: Requester, scope: Scope): Meeting {
   const infoHash = parseInfoHash(MACHINES_SWARM);
@@ -44,7 +48,8 @@ export function trackerMeeting(requester: Requester, scope: Scope): Meeting {
   return {
     seek(port, onMachine) {
       const { ask, leave } = member(port, 1, onMachine);
-      let [isWanted, isLocating] = [false, false];
+      let isWanted = false;
+      let isLocating = false;
       const rest = () => {
         isWanted = false;
         leave();

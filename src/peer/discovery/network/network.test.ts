@@ -41,7 +41,8 @@ test('members of a group follow their interfaces by themselves, and name those t
 
 test('users that ask at the same time share a socket, and closing the network frees every port', async (t) => {
   const { network, group } = open(t);
-  const [unicast, askers] = [network.unicast(ignore), network.askGroup(group.host, ignore)];
+  const unicast = network.unicast(ignore);
+  const askers = network.askGroup(group.host, ignore);
   const [one, other] = await Promise.all([unicast.add(LOOPBACK), unicast.add(LOOPBACK), askers.refresh()]);
   assert.equal(one, other);
   const all = [one, await network.openMailbox(0, ignore), ...askers.values()];

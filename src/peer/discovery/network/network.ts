@@ -21,7 +21,10 @@ import { SYSTEM_NETWORK } from './machine-network.ts';
 import { ANY_HOST, type OnDatagram, type RequestSocket } from './request-socket.ts';
 
 const DOMAIN = '_swarmkeeper-peer._udp.local';
-/** New addresses are noticed sooner. After this time, so are those that are gone, and sockets that failed are tried again. */
+/**
+ * New addresses are noticed sooner. After this time, so are those that are gone, and sockets that failed are tried
+ * again.
+ */
 const REFRESH_MS = 10_000;
 /** A sender calls thousands of machines in one turn. */
 const MAX_UNSENT_OF_MAILBOX = 5_000;
@@ -42,11 +45,17 @@ export interface MdnsBlocked extends MdnsTrouble {
 }
 
 export interface NetworkSettings extends InterfaceChoice {
-  /** The trackers that the user has named. Such a peer does not depend on multicast DNS, so it neither warns nor takes a detour. */
+  /**
+   * The trackers that the user has named. Such a peer does not depend on multicast DNS, so it neither warns nor takes a
+   * detour.
+   */
   readonly instances?: readonly PeerEndpoint[] | undefined;
   /** Is called when `Network.blocked` has a new cause. */
   readonly onBlocked?: (blocked: MdnsBlocked) => void;
-  /** The cluster's multicast group. Peers with different groups do not hear each other, as they do not find each other's clusters. */
+  /**
+   * The cluster's multicast group. Peers with different groups do not hear each other, as they do not find each other's
+   * clusters.
+   */
   readonly group: PeerEndpoint;
   /** Default: the real one. */
   readonly machine?: MachineNetwork | undefined;
@@ -72,7 +81,8 @@ export class Sockets<Socket extends Closable> extends SocketSet<Socket> {
 
   /** Follows the interfaces now; `Network` also does so by itself. @returns why an address has no socket */
   async refresh(): Promise<ReadonlyMap<string, Error>> {
-    const [hosts, failures] = [this.#hosts?.(), new Map<string, Error>()];
+    const hosts = this.#hosts?.();
+    const failures = new Map<string, Error>();
     if (!hosts || !this.#all.has(this)) return failures;
     this.keep(new Set(hosts));
     await Promise.all(hosts.map((host) => this.add(host).catch((error: Error) => failures.set(host, error))));
@@ -85,7 +95,10 @@ export class Sockets<Socket extends Closable> extends SocketSet<Socket> {
   }
 }
 
-/** Knows this machine's interfaces, and owns the sockets with which a peer finds the cluster, its neighbours and machines. */
+/**
+ * Knows this machine's interfaces, and owns the sockets with which a peer finds the cluster, its neighbours and
+ * machines.
+ */
 export class Network {
   readonly settings: NetworkSettings;
   readonly machine: MachineNetwork;

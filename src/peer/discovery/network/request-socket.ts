@@ -35,7 +35,10 @@ export interface RequestSocketOptions {
   readonly port?: number;
   /** Lets an IPv6 socket carry IPv4 too. */
   readonly isDualStack?: boolean;
-  /** Datagrams to this group leave through the interface of `host`. The socket can also send to the broadcast address there. */
+  /**
+   * Datagrams to this group leave through the interface of `host`. The socket can also send to the broadcast address
+   * there.
+   */
   readonly group?: string;
   readonly maxUnsent?: number;
   readonly onDatagram: OnDatagram;
@@ -61,7 +64,8 @@ export async function openRequestSocket(options: RequestSocketOptions): Promise<
     const code = (cause as NodeJS.ErrnoException).code ?? 'UNKNOWN';
     throw new SocketError(code, `cannot send UDP requests from ${host}: ${code}`, { cause });
   }
-  let [unsent, isClosed] = [0, false];
+  let unsent = 0;
+  let isClosed = false;
   const opened: RequestSocket = {
     family,
     host,
@@ -76,7 +80,8 @@ export async function openRequestSocket(options: RequestSocketOptions): Promise<
         unsent--;
         if (!error) return;
         try {
-          // The interface may have been replaced. Then the socket must select it again, even if it has the same name and address.
+          // The interface may have been replaced. Then the socket must select it again, even if it has the same name
+          // and address.
           if (group !== undefined && !isClosed) socket.setMulticastInterface(host);
         } catch {
           // It is not back yet.

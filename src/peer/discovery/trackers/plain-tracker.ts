@@ -25,9 +25,9 @@ interface Contact {
 }
 
 /**
- * Announces one content to one tracker, at one address per family. The tracker thus learns both addresses of this peer and
- * returns peers of both families (BEP 7). The first reply decides the result; peers from the other one are passed on when it
- * arrives.
+ * Announces one content to one tracker, at one address per family. The tracker thus learns both addresses of this peer
+ * and returns peers of both families (BEP 7). The first reply decides the result; peers from the other one are passed
+ * on when it arrives.
  */
 export class PlainTracker {
   readonly url: TrackerUrl;

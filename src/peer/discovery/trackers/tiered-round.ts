@@ -31,8 +31,8 @@ interface Failing {
 }
 
 /**
- * Asks the trackers of one content in the order of BEP 12 until one replies. After a few seconds of silence, it asks two more for
- * each silent one, so that many dead trackers cost only seconds. Skips trackers that failed recently.
+ * Asks the trackers of one content in the order of BEP 12 until one replies. After a few seconds of silence, it asks
+ * two more for each silent one, so that many dead trackers cost only seconds. Skips trackers that failed recently.
  *
  * A private content uses one tracker at a time, and stays with it until it fails (BEP 27).
  */
@@ -48,7 +48,10 @@ export class TieredRound implements AnnounceRound {
     this.#options = options;
   }
 
-  /** Returns whether to use a tracker's peers. One that a private content has left may still answer, from its other address. */
+  /**
+   * Returns whether to use a tracker's peers. One that a private content has left may still answer, from its other
+   * address.
+   */
   accepts(tracker: PlainTracker): boolean {
     return !this.#options.isPrivate || tracker === this.#current;
   }

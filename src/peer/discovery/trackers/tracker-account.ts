@@ -3,8 +3,8 @@ import type { ContentReport } from '../content-report.ts';
 import { TrackerError } from './tracker-error.ts';
 
 /**
- * Tracks which events of one content a tracker has acknowledged. Each event is repeated until then: `started` first, `completed`
- * once, and `stopped` at the end if the tracker may know of us.
+ * Tracks which events of one content a tracker has acknowledged. Each event is repeated until then: `started` first,
+ * `completed` once, and `stopped` at the end if the tracker may know of us.
  */
 export class TrackerAccount {
   readonly #report: ContentReport;
@@ -28,8 +28,9 @@ export class TrackerAccount {
   }
 
   /**
-   * Sends `stopped` if the tracker may know of us, after a `completed` that it has not acknowledged. If that one fails or takes too
-   * long, `stopped` is sent anyway: a download that is not counted does less harm than a peer that stays listed.
+   * Sends `stopped` if the tracker may know of us, after a `completed` that it has not acknowledged. If that one fails
+   * or takes too long, `stopped` is sent anyway: a download that is not counted does less harm than a peer that stays
+   * listed.
    * @throws {TrackerError}
    */
   async stop(patience: Patience, { signal, lastCall }: Leave): Promise<void> {

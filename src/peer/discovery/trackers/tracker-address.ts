@@ -21,7 +21,8 @@ export interface TrackerUrl {
 export function parseTrackerUrl(text: string): TrackerUrl {
   const [, scheme, authority, rest = ''] = TRACKER_URL.exec(text) ?? [];
   const protocol = scheme?.toLowerCase() as TrackerUrl['protocol'] | undefined;
-  // Parse it as an HTTP URL, because the URL parser applies its rules for names, addresses and ports only to such schemes.
+  // Parse it as an HTTP URL, because the URL parser applies its rules for names, addresses and ports only to such
+  // schemes.
   const url = authority === undefined ? null : URL.parse(`${protocol === 'https' ? 'https' : 'http'}://${authority}/`);
   const digits = /:(\d+)$/.exec(authority ?? '')?.[1];
   const port = Number(digits ?? DEFAULT_PORTS[protocol ?? 'udp']);
@@ -73,8 +74,8 @@ export async function addressesOf(
 /** UDP trackers have no default port. */
 const DEFAULT_PORTS = { udp: 0, http: 80, https: 443 };
 /**
- * Each character can match only one part, so matching takes linear time. Web URLs read a backslash as a slash, so the host
- * must not contain one.
+ * Each character can match only one part, so matching takes linear time. Web URLs read a backslash as a slash, so the
+ * host must not contain one.
  */
 const TRACKER_URL = /^(udp|https?):\/\/([^\s/?#\\]+)((?:[/?][^\s#]*)?)(?:#\S*)?$/i;
 const MAX_SHOWN = 200;

@@ -41,7 +41,8 @@ export interface TrackerClientOptions {
 
 export interface AnnounceOptions {
   /**
-   * Asks one tracker of each tier instead of only one. For magnet links, whose trackers have no order and know different peers.
+   * Asks one tracker of each tier instead of only one. For magnet links, whose trackers have no order and know
+   * different peers.
    */
   readonly everyTier?: boolean;
   /** True if the user typed the URLs, which may then point to any address. */
@@ -171,7 +172,10 @@ export class TrackerClient {
     return (fields, _patience, signal) => this.#http.run(signal, () => tracker.announce(fields, signal));
   }
 
-  /** Resolves the target of a redirect in the same address family. @throws {TrackerError} NOT_ALLOWED, UNREACHABLE, STOPPED */
+  /**
+   * Resolves the target of a redirect in the same address family.
+   * @throws {TrackerError} NOT_ALLOWED, UNREACHABLE, STOPPED
+   */
   async #follow(to: URL, from: HostAddress, signal: AbortSignal): Promise<HostAddress> {
     const host = to.hostname.replace(/^\[|\]$/g, '');
     const address = (await this.#addressesOf(host, signal)).get(from.family);

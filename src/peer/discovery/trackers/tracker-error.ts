@@ -11,7 +11,9 @@ export type TrackerErrorCode =
   | 'MALFORMED_REPLY'
   /** The address is not a valid or supported tracker URL. */
   | 'INVALID_URL'
-  /** An untrusted source named an address on this machine or in a private network (`../../base/named-by-strangers.ts`). */
+  /**
+   * An untrusted source named an address on this machine or in a private network (`../../base/named-by-strangers.ts`).
+   */
   | 'NOT_ALLOWED'
   /** No tracker of the content replied. */
   | 'NO_TRACKER'
@@ -37,7 +39,10 @@ export class TrackerError extends CodedError<TrackerErrorCode> {
   }
 }
 
-/** Returns the error that concerns the user: a tracker refused the content, or must not be asked. Others may pass by themselves. */
+/**
+ * Returns the error that concerns the user: a tracker refused the content, or must not be asked. Others may pass by
+ * themselves.
+ */
 export function refusalOf(error: TrackerError): TrackerError | undefined {
   const { code, cause } = error;
   if (code === 'REFUSED' || code === 'NOT_ALLOWED') return error;

@@ -13,8 +13,8 @@ export const MAX_REMEMBERED = 8;
 const MAX_GROUPS = 20;
 
 /**
- * Remembers in a file which trackers answered, most recent first, for the next start in a network without multicast. Clusters in
- * different multicast groups are kept apart. Without the file or with a damaged one, nothing is remembered.
+ * Remembers in a file which trackers answered, most recent first, for the next start in a network without multicast.
+ * Clusters in different multicast groups are kept apart. Without the file or with a damaged one, nothing is remembered.
  */
 export class TrackerFile implements TrackerMemory {
   readonly #path: string;

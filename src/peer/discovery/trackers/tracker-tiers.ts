@@ -1,6 +1,6 @@
 /**
- * The order in which to ask the trackers of a content (BEP 12): tier by tier. Each tier is shuffled once, and a tracker that
- * replies moves to the front of its tier.
+ * The order in which to ask the trackers of a content (BEP 12): tier by tier. Each tier is shuffled once, and a tracker
+ * that replies moves to the front of its tier.
  */
 export class TrackerTiers<Tracker> {
   readonly #tiers: Tracker[][];

@@ -10,7 +10,10 @@ import type { AnnounceAnswer, AnnounceFields } from '../announcement.ts';
 
 const EVENTS = { started: EVENT_STARTED, completed: EVENT_COMPLETED, stopped: EVENT_STOPPED };
 
-/** Returns the fields of a UDP announce (BEP 15) that do not depend on the connection. @param urlData see BEP 41; '' sends none */
+/**
+ * Returns the fields of a UDP announce (BEP 15) that do not depend on the connection.
+ * @param urlData see BEP 41; '' sends none
+ */
 export function udpFields(
   fields: AnnounceFields,
   urlData: string,

@@ -184,7 +184,8 @@ test('accepts a reply only from the tracker that was asked, and only to that req
       writeAnnounceReplyHeader(new DataView(bytes.buffer), 0, transactionId, intervalSeconds, 0, 0);
       return bytes;
     };
-    // The right transaction from the wrong address; then a wrong transaction, a wrong action and garbage from the right one.
+    // The right transaction from the wrong address; then a wrong transaction, a wrong action and garbage from the right
+    // one.
     stranger.send(reply(request.transactionId, 1), request.from);
     tracker.send(reply(request.transactionId ^ 1, 2), request.from);
     tracker.send(Buffer.concat([new Uint8Array(4), reply(request.transactionId, 3).subarray(4)]), request.from);

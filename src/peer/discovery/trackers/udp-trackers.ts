@@ -90,7 +90,8 @@ export class UdpTrackers {
     let doublings = 0;
     let renewed = false;
     for (let attempt = 0; attempt < attempts; ) {
-      const [waitedMs, waitMs] = [timeoutMs(Math.min(doublings, MAX_DOUBLINGS) - 1), timeoutMs(doublings)];
+      const waitedMs = timeoutMs(Math.min(doublings, MAX_DOUBLINGS) - 1);
+      const waitMs = timeoutMs(doublings);
       const known = freshId(tracker, this.#scope.clock.now());
       const connectionId = known ?? (await this.#connect(socket, tracker, waitedMs, waitMs, signal));
       if (connectionId === undefined) {
@@ -122,7 +123,8 @@ export class UdpTrackers {
   }
 
   /**
-   * Gets a connection ID. All announces to one tracker share one connect request; each resends it after its own timeout.
+   * Gets a connection ID. All announces to one tracker share one connect request; each resends it after its own
+   * timeout.
    * @param waitedMs sends nothing if another announce sent the request within this time
    */
   async #connect(

@@ -60,7 +60,11 @@ export class UdpTransaction<A extends Action> {
     return this.#first.promise;
   }
 
-  /** Repeats the request until there is a reply. @returns undefined if none came @throws {TrackerError} STOPPED, UNREACHABLE */
+  /**
+   * Repeats the request until there is a reply.
+   * @returns undefined if none came
+   * @throws {TrackerError} STOPPED, UNREACHABLE
+   */
   async ask(datagram: Uint8Array, asking: Asking): Promise<UdpAnswer<A> | undefined> {
     const { socket, endpoint, signal, waitMs, copies = 1, mustBeSent = false } = asking;
     const fail = (code: string) =>

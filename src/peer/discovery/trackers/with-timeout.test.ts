@@ -9,7 +9,10 @@ import { pause, withTimeout } from './with-timeout.ts';
 setFlagsFromString('--expose-gc');
 const collectGarbage: (options: object) => Promise<void> = runInNewContext('gc');
 
-/** Returns whether the signal of a wait is freed once the wait is over. An aborted signal holds an error, and so its whole stack. */
+/**
+ * Returns whether the signal of a wait is freed once the wait is over. An aborted signal holds an error, and so its
+ * whole stack.
+ */
 async function isFreedAfter(wait: (stop: AbortController) => Promise<unknown>): Promise<boolean> {
   const signal = await (async (stop) => {
     await wait(stop).catch(() => {});

@@ -1,11 +1,15 @@
 import type { Clock } from '../../../runtime/clock.ts';
 import { stopped } from './tracker-error.ts';
 
-/** A promise keeps its callbacks until it settles, which a search may never do. So each gets one callback, and waiters come and go. */
+/**
+ * A promise keeps its callbacks until it settles, which a search may never do. So each gets one callback, and waiters
+ * come and go.
+ */
 const waitersByPromise = new WeakMap<Promise<unknown>, Set<(settled: Promise<unknown>) => void>>();
 
 /**
- * Waits for the first of the promises. Returns its value, or undefined after the timeout. A wait that is over keeps nothing in memory.
+ * Waits for the first of the promises. Returns its value, or undefined after the timeout. A wait that is over keeps
+ * nothing in memory.
  * @throws {TrackerError} STOPPED if the signal aborts first; also any error of that promise
  */
 export function withTimeout<Promises extends Promise<unknown>[]>(

@@ -24,15 +24,18 @@ export function sha1Of(text: string): string {
 }
 
 /**
- * One switch in memory, with a clock that the test moves. Each machine has a firewall that admits multicast, and unicast only from
- * endpoints that it has sent to.
+ * One switch in memory, with a clock that the test moves. Each machine has a firewall that admits multicast, and
+ * unicast only from endpoints that it has sent to.
  */
 export class TestNetwork {
   multicasts = 0;
   unicasts = 0;
   /** Returns true for datagrams that get lost. */
   loses = (_from: string, _kind: 'multicast' | 'unicast') => false;
-  /** Returns how long multicast takes from one address to another, in milliseconds; undefined if it does not arrive there. */
+  /**
+   * Returns how long multicast takes from one address to another, in milliseconds; undefined if it does not arrive
+   * there.
+   */
   holds = (_from: string, _to: string): number | undefined => 0;
   readonly scope: Scope;
   readonly clock: TestClock;

@@ -13,7 +13,8 @@ export function broadcastOf(host: string, interfaces = networkInterfaces()): str
     const own = addresses?.find(({ address, family }) => address === host && family === 'IPv4');
     const bits = Number(own?.cidr?.split('/')[1] ?? Number.NaN);
     if (own === undefined || !(bits <= LONGEST_PREFIX)) continue;
-    const [ip, mask] = [own.address, own.netmask].map((text) => parseIp(text) as Uint8Array);
+    const ip = parseIp(own.address)!;
+    const mask = parseIp(own.netmask)!;
     return formatIpv4(ip.map((byte, i) => byte | (~mask[i] & 0xff)));
   }
   return undefined;

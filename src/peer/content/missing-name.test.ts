@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { DEFAULT_GROUP } from '../../bittorrent/tracker-service.ts';
 import { Directory } from '../discovery/directory.ts';
-import { ALONE_MS } from '../discovery/local/roll.ts';
+import { ALONE_MS } from '../discovery/local/roster.ts';
 import { sha1Of, TestNetwork } from '../discovery/local/testing/test-network.ts';
 import type { PeerInfoRequester } from '../discovery/peer-info-requester.ts';
 import { TrackerError } from '../discovery/trackers/tracker-error.ts';
@@ -20,7 +19,9 @@ async function answerTo(t: TestContext, typed: string, nearby?: string[], listed
   const having = (part: string) =>
     listed!.filter((name) => name.includes(part)).map((name) => ({ name, sha1: sha1Of(name), seeders: 1 }));
   const silence = () =>
-    new Promise((_, reject) => setTimeout(reject, NO_TRACKER_MS, new TrackerError('NO_TRACKER', 'no tracker')));
+    new Promise((_, reject) =>
+      network.scope.after(NO_TRACKER_MS, () => reject(new TrackerError('NO_TRACKER', 'no tracker'))),
+    );
   const cluster = {
     tracker: listed && { host: '192.0.2.99', port: 6_969 },
     answersNow: async () => listed !== undefined,
@@ -28,11 +29,11 @@ async function answerTo(t: TestContext, typed: string, nearby?: string[], listed
     search: async ({ name = '', search = name }) => ({ contents: having(search), next: null, total: null }),
     countAll: async () => [],
   } as unknown as PeerInfoRequester;
-  const directory = new Directory(cluster, asker.neighbours, () => {});
+  const directory = new Directory(cluster, asker.neighbours, () => {}, network.scope);
   t.after(() => directory.close());
   const said: { text: string; ms: number }[] = [];
-  const say = (text: string) => void said.push({ text, ms: Date.now() - ALONE_MS });
-  const found = withGuesses({ directory, cluster, network: { settings: { group: DEFAULT_GROUP } } }, say).find(typed);
+  const say = (text: string) => void said.push({ text, ms: network.clock.now() - ALONE_MS });
+  const found = withGuesses({ directory, cluster, network: asker.network }, say).find(typed);
   await network.until(
     found.then(
       ({ name }) => say(`found ${name}`),
@@ -71,10 +72,10 @@ test('nobody is asked for a list while a search that has an answer waits for a s
   const lists: string[] = [];
   copy.mdns.on('list', ({ host }) => void lists.push(host));
   const cluster = { answersNow: async () => false, named: () => new Promise(() => {}) } as unknown as PeerInfoRequester;
-  const directory = new Directory(cluster, asker.neighbours, () => {});
+  const directory = new Directory(cluster, asker.neighbours, () => {}, network.scope);
   t.after(() => directory.close());
   await network.until(withGuesses({ directory, cluster, network: asker.network }).find('lesson'));
-  assert.ok(Date.now() - 2 * ALONE_MS > 1_200);
+  assert.ok(network.clock.now() - 2 * ALONE_MS > 1_200);
   assert.ok(!lists.includes(asker.host));
 });
 

@@ -4,7 +4,7 @@ import { formatEndpoint } from '../../bittorrent/magnet.ts';
 import { DEFAULT_GROUP } from '../../bittorrent/tracker-service.ts';
 import { areSiblings } from '../../runtime/did-you-mean.ts';
 import { nearestName } from '../../runtime/nearest-name.ts';
-import { Scope } from '../../runtime/scope.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import type { NameMatch } from '../discovery/cluster/find-content.ts';
 import type { Directory } from '../discovery/directory.ts';
 import type { Network } from '../discovery/network/network.ts';
@@ -23,7 +23,7 @@ const MAX_SIMILAR = 200;
 export interface Sources {
   readonly directory: Pick<Directory, 'find' | 'search' | 'nearbyNames'>;
   readonly cluster: Pick<PeerInfoRequester, 'tracker' | 'notice'>;
-  readonly network: { readonly settings: Pick<Network['settings'], 'group'> };
+  readonly network: Pick<Network, 'settings' | 'scope'>;
 }
 
 interface Survey {
@@ -40,23 +40,13 @@ const searches = new WeakMap<Sources['directory'], number>();
  * that.
  * @param onWaiting is told if nobody seems to have the name, while the search continues
  */
-export function withGuesses(
-  sources: Sources,
-  onWaiting?: (message: string) => void,
-  scope = Scope.root(),
-): Pick<Directory, 'find'> {
+export function withGuesses(sources: Sources, onWaiting?: (message: string) => void): Pick<Directory, 'find'> {
   return {
     async find(name, match = 'start') {
       const answered = Promise.withResolvers<void>();
       const finding = sources.directory.find(name, match, answered.resolve);
-      const nearest = await earlyGuess(
-        scope,
-        sources,
-        name,
-        match,
-        Promise.race([finding, answered.promise]),
-        onWaiting,
-      );
+      const decided = Promise.race([finding, answered.promise]);
+      const nearest = await earlyGuess(sources, name, match, decided, onWaiting);
       if (nearest !== undefined) throw mistyped(sources, name, nearest);
       return await finding.catch(async (error: TrackerError) => {
         if (error.code !== 'NO_SUCH_CONTENT' && error.code !== 'NO_TRACKER') throw error;
@@ -72,7 +62,6 @@ export function withGuesses(
  * @param finding settles when there is nothing more to guess
  */
 async function earlyGuess(
-  scope: Scope,
   sources: Sources,
   name: string,
   match: NameMatch,
@@ -81,6 +70,7 @@ async function earlyGuess(
 ): Promise<string | undefined> {
   const ended = Promise.allSettled([finding]).then(() => undefined);
   const { directory } = sources;
+  const { scope } = sources.network;
   const count = (change: number) => searches.set(directory, (searches.get(directory) ?? 0) + change);
   count(1);
   void ended.then(() => count(-1));

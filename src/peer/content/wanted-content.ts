@@ -12,6 +12,7 @@ import { Scope } from '../../runtime/scope.ts';
 import type { Version } from '../base/versions/version.ts';
 import type { NameMatch } from '../discovery/cluster/find-content.ts';
 import type { Directory } from '../discovery/directory.ts';
+import type { Network } from '../discovery/network/network.ts';
 import { peersOfLink } from '../discovery/peers-of-link.ts';
 import { LOCAL_PATHS } from '../disk/local-paths.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
@@ -59,6 +60,7 @@ export class WantedError extends CodedError<WantedErrorCode> {
  * Finds a content by its sha1, its magnet link, the path or URL of its torrent file, or its name in the list of
  * contents.
  * @param signal cancels the download of a torrent file
+ * @param network of the peer. Default: the system's resolver and clock
  * @throws {WantedError} {@link AmbiguousNameError} {@link TrackerError} as `Directory.find`
  */
 export async function findWanted(
@@ -66,14 +68,14 @@ export async function findWanted(
   directory: Pick<Directory, 'find'>,
   signal?: AbortSignal,
   match?: NameMatch,
-  scope = Scope.root(),
+  network?: Network,
 ): Promise<WantedContent> {
   const nothing = { trackers: [], peers: [] };
   if (text.length === INFO_HASH_DIGITS && /^[0-9a-f]+$/i.test(text)) {
     return { infoHash: parseInfoHash(text), ...nothing };
   }
-  if (/^magnet:/i.test(text)) return await fromMagnet(text);
-  if (/^https?:\/\//i.test(text)) return await fromUrl(scope, text, signal);
+  if (/^magnet:/i.test(text)) return await fromMagnet(text, network);
+  if (/^https?:\/\//i.test(text)) return await fromUrl(network?.scope ?? Scope.root(), text, signal);
   // Accept only names that end in .torrent: a partly downloaded file has the name of its content.
   const isTorrent = text.toLowerCase().endsWith('.torrent');
   if (text.includes('/') || text.includes(sep) || (isTorrent && existsSync(text))) return await fromFile(text);
@@ -110,9 +112,9 @@ export function checkedName(name: string): string {
   }
 }
 
-async function fromMagnet(link: string): Promise<WantedContent> {
+async function fromMagnet(link: string, network: Network | undefined): Promise<WantedContent> {
   const magnet = readMagnet(link);
-  const { peers, refused } = await peersOfLink(magnet.peers);
+  const { peers, refused } = await peersOfLink(magnet.peers, network?.machine.lookUp, network?.scope);
   return { ...magnet, peers, refusedPeers: refused };
 }
 

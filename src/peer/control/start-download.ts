@@ -101,7 +101,7 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
   const match = isUpdate ? 'whole' : 'start';
   const lookUpIn = async (directory: Pick<Directory, 'find'>) =>
     typeof what === 'string'
-      ? await untilAborted(findWanted(what, directory, signal, match, request.scope), signal)
+      ? await untilAborted(findWanted(what, directory, signal, match, peer.discovery.network), signal)
       : wantedTorrent(what.bytes, what.called);
   const lookUp = () => lookUpIn(peer.discovery.directory);
   const guessing = withGuesses(peer.discovery, isUpdate ? undefined : request.onWaiting);

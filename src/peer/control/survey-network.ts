@@ -1,7 +1,7 @@
 import type { ClusterLookup } from '../discovery/cluster/cluster-sockets.ts';
 import { servesNetwork } from '../discovery/directory.ts';
 import { listNearby } from '../discovery/local/lists.ts';
-import { Roll } from '../discovery/local/roll.ts';
+import { Roster } from '../discovery/local/roster.ts';
 import { besideCluster } from '../discovery/merged-list.ts';
 import { Network } from '../discovery/network/network.ts';
 import { PeerInfoRequester } from '../discovery/peer-info-requester.ts';
@@ -10,19 +10,19 @@ import { PeerInfoRequester } from '../discovery/peer-info-requester.ts';
 const WIDE_SEARCH_MS = 2_000;
 
 /**
- * Lists the contents of the peers in this network, and looks for the cluster meanwhile, without opening a peer. The result combines them
- * with the cluster's list as `besideCluster` does.
+ * Lists the contents of the peers in this network, and looks for the cluster meanwhile, without opening a peer. The
+ * result combines them with the cluster's list as `besideCluster` does.
  * @throws {TrackerError} BAD_INTERFACE if no interface can be used
  */
 export async function surveyNetwork(lookup: ClusterLookup) {
   const network = new Network(lookup);
   const requester = new PeerInfoRequester(network, lookup);
-  const roll = new Roll(network.mdns, false);
+  const roster = new Roster(network.mdns, false);
   try {
     await requester.open();
     const wide = requester.answersNow(WIDE_SEARCH_MS).catch(() => false);
     const { signal } = new AbortController();
-    const { found, incomplete } = await listNearby(network, roll, signal, () => servesNetwork(requester));
+    const { found, incomplete } = await listNearby(network, roster, signal, () => servesNetwork(requester));
     const contents = found.all.sort((a, b) => (a.sha1 < b.sha1 ? -1 : 1));
     const mayBeElsewhere = contents.length === 0 || (lookup.memory?.trackers.length ?? 0) > 0;
     await (mayBeElsewhere ? wide : requester.answersNow());
@@ -35,7 +35,7 @@ export async function surveyNetwork(lookup: ClusterLookup) {
     if (network.blocked) warnings.push(network.blocked.message);
     return { tracker, warnings, contents, ...besideCluster(contents) };
   } finally {
-    roll.close();
+    roster.close();
     await requester.close();
     network.close();
   }

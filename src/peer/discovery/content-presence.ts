@@ -1,7 +1,7 @@
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import { backoffMs } from '../../runtime/backoff.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
-import { Scope } from '../../runtime/scope.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import { AnnouncingEverywhere, type Askable } from './announce-everywhere.ts';
 import type { AnnouncedContent, AnnounceEvents } from './announcement.ts';
 import { withTimeout } from './trackers/with-timeout.ts';
@@ -67,7 +67,7 @@ export class ContentPresence {
   #hungryAtMs = 0;
 
   /** @param scope the content's. Once it is closed, no announces begin, but `setAbsent` still tells the trackers */
-  constructor(content: PresentContent, targets: AnnounceTargets, scope: Scope = Scope.root()) {
+  constructor(content: PresentContent, targets: AnnounceTargets, scope: Scope) {
     this.#content = content;
     this.#targets = targets;
     this.#scope = scope;
@@ -102,22 +102,6 @@ export class ContentPresence {
   setAbsent(): void {
     this.#desired = undefined;
     this.#step();
-  }
-
-  /** @deprecated use `setPresent` */
-  ready(turn: Promise<void> | undefined): Promise<unknown> {
-    return turn?.then(() => this.farewell) ?? this.farewell;
-  }
-
-  /** @deprecated use `setPresent` */
-  enter(options: PresenceOptions, events: PresenceEvents): void {
-    this.#desired = { options, events, isDue: true };
-    this.#step();
-  }
-
-  /** @deprecated use `setAbsent` */
-  leave(): void {
-    this.setAbsent();
   }
 
   /** Asks for more peers, at growing intervals. @param isHungry true if no connected peer has anything we need */

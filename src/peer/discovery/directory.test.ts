@@ -5,7 +5,7 @@ import { testVersion } from '../base/versions/testing/test-versions.ts';
 import { encodeVersion } from '../base/versions/version.ts';
 import type { ContentsQuery, ListedContent } from './cluster/cluster-api.ts';
 import { COLLECT_MS, Directory } from './directory.ts';
-import { ALONE_MS } from './local/roll.ts';
+import { ALONE_MS } from './local/roster.ts';
 import { sha1Of, TestNetwork } from './local/testing/test-network.ts';
 import { mergedPage } from './merged-list.ts';
 import type { PeerInfoRequester } from './peer-info-requester.ts';
@@ -35,7 +35,7 @@ async function open(t: TestContext, list?: readonly ListedContent[]) {
     cluster as PeerInfoRequester,
     asker.neighbours,
     ({ message }) => warnings.push(message),
-    asker.network,
+    network.scope,
   );
   t.after(() => directory.close());
   return { network, one, two, warnings, find: (name: string) => network.until(directory.find(name)) };

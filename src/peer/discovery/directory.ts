@@ -1,5 +1,4 @@
 import { parseInfoHash } from '../../bittorrent/info-hash.ts';
-import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { isLoopback } from '../../net/address.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { Version } from '../base/versions/version.ts';
@@ -16,9 +15,7 @@ import type { NameSearch } from './local/names.ts';
 import type { NearbyContent } from './local/nearby-contents.ts';
 import type { Neighbourhood } from './local/neighbourhood.ts';
 import { besideCluster, mergedPage } from './merged-list.ts';
-import type { Network } from './network/network.ts';
 import type { PeerInfoRequester } from './peer-info-requester.ts';
-import { type PeersOfLink, peersOfLink } from './peers-of-link.ts';
 import { ConcurrencyLimit } from './trackers/concurrency-limit.ts';
 import { ignoreTrackerError, TrackerError } from './trackers/tracker-error.ts';
 import { pause, withTimeout } from './trackers/with-timeout.ts';
@@ -76,7 +73,6 @@ export class Directory {
   readonly #neighbours: Neighbourhood | undefined;
   readonly #warn: (news: LateNamesake) => void;
   readonly #searches = new ConcurrencyLimit(MAX_SEARCHES);
-  readonly #network: Network;
   readonly #scope: Scope;
   #list: KeptList | undefined;
 
@@ -85,10 +81,9 @@ export class Directory {
     cluster: PeerInfoRequester,
     neighbours: Neighbourhood | undefined,
     warn: (news: LateNamesake) => void,
-    network: Network,
+    scope: Scope,
   ) {
-    this.#network = network;
-    this.#scope = network.scope.child();
+    this.#scope = scope.child();
     this.#cluster = cluster;
     this.#neighbours = neighbours;
     this.#warn = warn;
@@ -175,11 +170,6 @@ export class Directory {
     if (!this.#neighbours) return undefined;
     const { found, isAnswered } = await (await this.#listOf(this.#neighbours)).nearby;
     return { names: [...new Set(found.all.flatMap(({ name }) => name ?? []))], isAnswered };
-  }
-
-  /** Looks up the peers that a magnet link names. */
-  peersOfLink(named: readonly PeerEndpoint[]): Promise<PeersOfLink> {
-    return peersOfLink(named, this.#network.machine.lookUp, this.#scope);
   }
 
   close(): void {

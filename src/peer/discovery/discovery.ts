@@ -55,7 +55,12 @@ export class Discovery {
     this.transport = this.neighbours?.transport ?? transport;
     this.cluster = new PeerInfoRequester(network, { ...cluster, prefersNetwork, onEvent });
     // With --tracker, the user has said whose list counts.
-    this.directory = new Directory(this.cluster, cluster.instances ? undefined : this.neighbours, onEvent, network);
+    this.directory = new Directory(
+      this.cluster,
+      cluster.instances ? undefined : this.neighbours,
+      onEvent,
+      network.scope,
+    );
     const nearby = localDiscovery ? [mdnsMeeting(network.mdns, scope.clock)] : [];
     this.meetings = [...nearby, trackerMeeting(this.cluster, network.scope)];
   }
@@ -67,7 +72,7 @@ export class Discovery {
     try {
       await Promise.all([this.trackers.close(), this.cluster.close()]);
     } finally {
-      this.neighbours?.roll.close();
+      this.neighbours?.roster.close();
       // Its last datagrams must leave before the sockets close.
       await new Promise<void>((resolve) => this.network.scope.clock.soon(resolve));
       this.network.close();

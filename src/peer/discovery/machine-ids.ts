@@ -25,7 +25,8 @@ export class MachineIds {
 
   /** Returns the claimed identity in hex, with `-2` and so on for clones; undefined if there are too many machines. */
   of(machine: Uint8Array, instance: Uint8Array, host: string): string | undefined {
-    const [claimed, process] = [machine, instance].map((bytes) => Buffer.from(bytes).toString('hex'));
+    const claimed = Buffer.from(machine).toString('hex');
+    const process = Buffer.from(instance).toString('hex');
     const clones = this.#known.get(claimed) ?? [];
     let known =
       clones.find((each) => each.process === process) ??

@@ -1,5 +1,4 @@
 import type { Clock } from '../../../runtime/clock.ts';
-import { SYSTEM_CLOCK } from '../../../runtime/clock.ts';
 
 /** Limits how often something is sent: `burst` times in a row after a pause, and then `perSecond` times a second. */
 export class Allowance {
@@ -9,10 +8,7 @@ export class Allowance {
   #left: number;
   #countedAtMs: number;
 
-  constructor(
-    { burst, perSecond }: { readonly burst: number; readonly perSecond: number },
-    clock: Clock = SYSTEM_CLOCK,
-  ) {
+  constructor({ burst, perSecond }: { readonly burst: number; readonly perSecond: number }, clock: Clock) {
     this.#clock = clock;
     this.#countedAtMs = clock.now();
     this.#burst = burst;

@@ -16,14 +16,14 @@ import {
   parseNeighbourMessage,
 } from './neighbour-messages.ts';
 import type { OwnContents } from './own-contents.ts';
-import { ASK_AT_MS, type Roll } from './roll.ts';
+import { ASK_AT_MS, type Roster } from './roster.ts';
 
 // The list of all contents in the network. Each peer that has any answers once by multicast, with its first page.
 // Multicast is slow in wireless networks and disturbs everybody, so further pages are fetched by unicast. The question
 // and the answer each name a port for that, and both sides send to the other's port, which opens their firewalls.
 
 const TOPIC = 'list';
-/** The list takes at least this long, for peers that the roll does not have. */
+/** The list takes at least this long, for peers that the roster does not have. */
 export const LISTEN_MS = 500;
 /** How long to wait for a page after each request. */
 const PAGE_MS = [100, 200, 400, 800, 1_500];
@@ -74,7 +74,7 @@ export function serveList(network: Network, own: OwnContents, machine: string): 
  */
 export async function listNearby(
   network: Network,
-  roll: Roll,
+  roster: Roster,
   signal: AbortSignal,
   hasTracker = () => false,
 ): Promise<NearbyList> {
@@ -129,7 +129,7 @@ export async function listNearby(
   });
   const ports = { port: ipv4?.port, port6: ipv6?.port };
   const ask = () =>
-    mdns.ask(TOPIC, encodeNeighbourMessage({ ...ports, ...addressed(roll.toCall(lists), lists.keys()) }));
+    mdns.ask(TOPIC, encodeNeighbourMessage({ ...ports, ...addressed(roster.toCall(lists), lists.keys()) }));
   const asking = scope.child();
   for (const ms of ASK_AT_MS.slice(1)) asking.after(ms, ask);
   const stop = () => {
@@ -139,7 +139,7 @@ export async function listNearby(
   try {
     ask();
     await pause(clock, LISTEN_MS, signal);
-    await roll.waitFor({ answered: lists, ageMs: LISTEN_MS, isForAll: true, needsOnlyMembers: hasTracker }, signal);
+    await roster.waitFor({ answered: lists, ageMs: LISTEN_MS, isForAll: true, needsOnlyMembers: hasTracker }, signal);
     stop();
     await Promise.all(lists.values());
     if (signal.aborted) throw stopped(signal);

@@ -7,7 +7,7 @@ import { Allowance } from './allowance.ts';
 import { NearbyContents } from './nearby-contents.ts';
 import { addressed, encodeNeighbourMessage, firstThatFit, parseNeighbourMessage } from './neighbour-messages.ts';
 import { comparable, type OwnContents } from './own-contents.ts';
-import { ANSWER_GAP_MS, ASK_AT_MS, type Roll } from './roll.ts';
+import { ANSWER_GAP_MS, ASK_AT_MS, type Roster } from './roster.ts';
 
 const TOPIC = 'name';
 /** These further questions find a `share` that starts after the search. */
@@ -49,18 +49,18 @@ export class Names {
   readonly #mdns: MdnsSocket;
   readonly #own: OwnContents;
   readonly #machine: string;
-  readonly #roll: Roll;
+  readonly #roster: Roster;
   readonly #scope: Scope;
   readonly #allowance: Allowance;
   readonly #denials: Allowance;
   /** By name. */
   readonly #deniedAtMs = new RecentMap<string, number>(DENIALS.burst);
 
-  constructor(mdns: MdnsSocket, own: OwnContents, machine: string, roll: Roll, scope: Scope) {
+  constructor(mdns: MdnsSocket, own: OwnContents, machine: string, roster: Roster, scope: Scope) {
     this.#scope = scope;
     this.#allowance = new Allowance(NAME_ANSWERS, scope.clock);
     this.#denials = new Allowance(DENIALS, scope.clock);
-    this.#roll = roll;
+    this.#roster = roster;
     this.#mdns = mdns;
     this.#own = own;
     this.#machine = machine;
@@ -94,7 +94,7 @@ export class Names {
       this.#mdns.ask(TOPIC, encodeNeighbourMessage({ name, ...addressed(called, holders) }));
     let isHearingAll = false;
     let askedAtMs = 0;
-    const askAgain = () => ask(isHearingAll || !search.hasPublisher ? this.#roll.toCall(answered) : []);
+    const askAgain = () => ask(isHearingAll || !search.hasPublisher ? this.#roster.toCall(answered) : []);
     const asking = this.#scope.child();
     const quiet = () => void asking.close();
     const asked = this.#mdns.ready.then(() => {
@@ -110,7 +110,7 @@ export class Names {
       isHearingAll = true;
       const ageMs = this.#scope.clock.now() - askedAtMs;
       const needsOnlyMembers = () => shared().length > 0;
-      return this.#roll.waitFor({ answered, ageMs, isForAll: false, needsOnlyMembers, isDecided }, signal);
+      return this.#roster.waitFor({ answered, ageMs, isForAll: false, needsOnlyMembers, isDecided }, signal);
     };
     const search = {
       found,

@@ -46,11 +46,11 @@ export interface NeighbourMessage {
   readonly port6?: number | undefined;
   /** The name that is looked for. */
   readonly name?: string | undefined;
-  /** Senders that need not answer, because they have. In the roll: its members. */
+  /** Senders that need not answer, because they have. In the roster: its members. */
   readonly known?: readonly string[] | undefined;
   /** Senders that must answer even if they have nothing. */
   readonly called?: readonly string[] | undefined;
-  /** In the roll: the peers that do not know it, and those that have left. */
+  /** In the roster: the peers that do not know it, and those that have left. */
   readonly older?: readonly string[] | undefined;
   readonly gone?: readonly string[] | undefined;
   readonly contents?: readonly NamedContent[] | undefined;
@@ -128,7 +128,11 @@ export function parseNeighbourMessage(bytes: Uint8Array): NeighbourMessage | und
     token: textOf(fields.get('t'), 32),
     at: textOf(fields.get('i'), 100),
     to: within(fields.get('o'), 1, 65_535),
-    ...Object.fromEntries(Object.entries(FLAGS).map(([flag, key]) => [flag, fields.get(key) === 1])),
+    isRepeat: fields.get(FLAGS.isRepeat) === 1,
+    hasMore: fields.get(FLAGS.hasMore) === 1,
+    isLast: fields.get(FLAGS.isLast) === 1,
+    hasUtp: fields.get(FLAGS.hasUtp) === 1,
+    hasHeard: fields.get(FLAGS.hasHeard) === 1,
   };
 }
 

@@ -11,7 +11,7 @@ import { LocalDiscovery } from './local-discovery.ts';
 import { Meetings } from './meetings.ts';
 import { Names } from './names.ts';
 import { learnName, type OwnContent, OwnContents } from './own-contents.ts';
-import { Roll } from './roll.ts';
+import { Roster } from './roster.ts';
 
 export interface NeighbourhoodOptions {
   readonly network: Network;
@@ -25,7 +25,7 @@ export interface NeighbourhoodOptions {
 export class Neighbourhood {
   readonly names: Names;
   /** Close it last: a peer that has left it must not answer any more. */
-  readonly roll: Roll;
+  readonly roster: Roster;
   readonly #options: NeighbourhoodOptions;
   readonly #scope: Scope;
   readonly #machine: string;
@@ -43,9 +43,9 @@ export class Neighbourhood {
     this.#scope = scope;
     this.#machine = machine;
     this.#options = options;
-    this.roll = new Roll(mdns);
-    network.onMoved(() => this.roll.begin());
-    this.names = new Names(mdns, own, machine, this.roll, scope);
+    this.roster = new Roster(mdns);
+    network.onMoved(() => this.roster.begin());
+    this.names = new Names(mdns, own, machine, this.roster, scope);
     this.#meetings = new Meetings(mdns, own, (endpoint) => this.admit(endpoint), scope);
     serveList(network, own, machine);
     const linked = (host: string) => this.#meetings.linked(host);
@@ -78,7 +78,7 @@ export class Neighbourhood {
 
   /** Lists the contents of all peers in this network, including this one. @throws {TrackerError} STOPPED */
   async list(signal: AbortSignal, hasTracker?: () => boolean): Promise<NearbyList> {
-    const list = await listNearby(this.#options.network, this.roll, signal, hasTracker);
+    const list = await listNearby(this.#options.network, this.roster, signal, hasTracker);
     list.found.add({ machine: this.#machine, host: undefined }, this.#own.after(''));
     return list;
   }

@@ -1,7 +1,7 @@
 import type { MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
 import type { Clock } from '../../../runtime/clock.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
-import { ANSWER_GAP_MS } from '../local/roll.ts';
+import { ANSWER_GAP_MS } from '../local/roster.ts';
 import { MAX_MACHINES } from '../machine-ids.ts';
 import type { Meeting } from './meeting.ts';
 

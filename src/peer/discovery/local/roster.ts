@@ -17,10 +17,10 @@ export const ASK_AT_MS = [0, 100, 300, 500, 700, 900, 1_100, 1_300, 1_500];
  * back.
  */
 export const GONE_MS = 2_200;
-/** When a new peer calls the roll. If nobody has answered by ALONE_MS, it is the first. */
+/** When a new peer asks for the roster. If nobody has answered by ALONE_MS, it is the first. */
 const CALL_AT_MS = ASK_AT_MS.slice(0, 6);
 export const ALONE_MS = 1_500;
-/** The first peer then asks for the list at these times, to hear of peers that do not know the roll. */
+/** The first peer then asks for the list at these times, to hear of peers that do not know the roster. */
 const FIND_OLDER_AT_MS = [1_500, 1_800, 2_100];
 /**
  * Members answer one after the other at this interval, so that one answer can stand for all (RFC 6762, section 7.4).
@@ -32,13 +32,13 @@ export const ANSWER_GAP_MS = 100;
 /** Nobody confirms that a peer is gone, so that is said this many times. */
 const GONE_COPIES = 3;
 /** As many as fit into a message. Searches hear further peers, but do not wait for them. */
-export const MAX_ROLL = 110;
+export const MAX_ROSTER = 110;
 const MAX_GONE = 1_000;
 const LOOK_MS = 50;
 
 /**
- * `older`: a peer of release 0.3.0. It neither calls the roll nor says when it leaves, and is silent unless it has what
- * is asked for.
+ * `older`: a peer of release 0.3.0. It neither asks for the roster nor says when it leaves, and is silent unless it has
+ * what is asked for.
  */
 type Kind = 'member' | 'older';
 
@@ -66,7 +66,7 @@ export interface Search {
 }
 
 /** Who is in this network. Anybody can add to it and take from it, which delays a search by GONE_MS at most. */
-export class Roll {
+export class Roster {
   readonly #mdns: MdnsSocket;
   readonly #isMember: boolean;
   /** By sender, without this peer. */
@@ -82,7 +82,7 @@ export class Roll {
   #answering: Timer | undefined;
   #answeredAtMs = Number.NEGATIVE_INFINITY;
   /**
-   * True once the roll is whole. Only then does this peer answer, so that two newcomers do not take each other for
+   * True once the roster is whole. Only then does this peer answer, so that two newcomers do not take each other for
    * everybody.
    */
   #isWhole = false;
@@ -177,13 +177,14 @@ export class Roll {
       return;
     }
     this.#isWhole = true;
+    if (!this.#owed.has(card)) return;
     const named = new Set([...known, ...older]);
     const here = [this.#mdns.sender, ...this.#all('member', card), ...this.#all('older', card)];
-    if (here.every((each) => named.has(each)) || named.size > MAX_ROLL) this.#owed.delete(card);
+    if (here.every((each) => named.has(each)) || named.size > MAX_ROSTER) this.#owed.delete(card);
     if (this.#owed.size === 0) this.#cancelAnswer();
   }
 
-  /** A peer that has a content is there, whether it calls the roll or not. */
+  /** A peer that has a content is there, whether it asks for the roster or not. */
   #overhear({ data, sender, card }: Heard): void {
     if (this.#peers.has(sender)) return;
     const { has, contents } = parseNeighbourMessage(data) ?? {};
@@ -194,7 +195,7 @@ export class Roll {
 
   #add(sender: string, entry: Entry): void {
     if (sender === this.#mdns.sender || this.#gone.has(sender)) return;
-    const counts = this.#peers.has(sender) ? entry.kind === 'member' : this.#peers.size < MAX_ROLL;
+    const counts = this.#peers.has(sender) ? entry.kind === 'member' : this.#peers.size < MAX_ROSTER;
     if (counts) this.#peers.set(sender, entry);
   }
 

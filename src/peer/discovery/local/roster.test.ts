@@ -7,7 +7,7 @@ import type { PeerInfoRequester } from '../peer-info-requester.ts';
 import { TrackerError } from '../trackers/tracker-error.ts';
 import { LISTEN_MS } from './lists.ts';
 import { encodeNeighbourMessage } from './neighbour-messages.ts';
-import { ALONE_MS, GONE_MS, MAX_ROLL } from './roll.ts';
+import { ALONE_MS, GONE_MS, MAX_ROSTER } from './roster.ts';
 import { sha1Of, TestNetwork } from './testing/test-network.ts';
 
 type Machine = ReturnType<TestNetwork['machine']>;
@@ -32,7 +32,7 @@ function open(t: TestContext, wireless: readonly string[] = []) {
     return machine;
   };
   const stop = async ({ neighbours, mdns }: Machine) => {
-    neighbours.roll.close();
+    neighbours.roster.close();
     await network.pass(0);
     mdns.close();
   };
@@ -44,7 +44,7 @@ function open(t: TestContext, wireless: readonly string[] = []) {
       NO_CLUSTER as unknown as PeerInfoRequester,
       asker.neighbours,
       () => {},
-      asker.network,
+      network.scope,
     );
     const result = await network.until(question(directory));
     const ms = network.clock.now() - startedMs;
@@ -113,7 +113,7 @@ test('a machine in two networks makes nobody wait for the peers of the other', a
   const both = await start(NEW_COPY, '198.51.100.2');
   for (let run = 0; run < 3; run++) {
     assert.deepEqual([(await find()).ms, (await list()).ms], [COLLECT_MS, LISTEN_MS]);
-    assert.equal(both.neighbours.roll.size, 2, 'it still waits for both networks itself');
+    assert.equal(both.neighbours.roster.size, 2, 'it still waits for both networks itself');
     await stop(await start('198.51.100.3'));
     await network.pass(500);
   }
@@ -127,9 +127,9 @@ test('most peers of a large wireless network leave it to others to answer a newc
   await network.pass(3_000);
   network.holds = () => 300;
   const before = network.multicasts;
-  const { roll } = network.machine(ASKER).neighbours;
+  const { roster } = network.machine(ASKER).neighbours;
   await network.pass(2 * 300 + 1);
-  assert.equal(roll.size, PEERS);
+  assert.equal(roster.size, PEERS);
   await network.pass(3_000);
   assert.ok(network.multicasts - before < 1.5 * PEERS, `${network.multicasts - before} datagrams`);
 });
@@ -141,10 +141,10 @@ test('an idle peer counts as an answer', async (t) => {
   assert.deepEqual(await list(), { names: [], isAnswered: true, ms: LISTEN_MS });
 });
 
-test('a peer that does not know the roll is waited for too, although it started first', async (t) => {
+test('a peer that does not know the roster is waited for too, although it started first', async (t) => {
   const { network, start, find, list } = open(t, [PUBLISHER]);
   const older = network.machine(PUBLISHER);
-  older.neighbours.roll.close();
+  older.neighbours.roster.close();
   older.add('far');
   give(older, 2, 1);
   await network.pass(3_000);
@@ -153,20 +153,20 @@ test('a peer that does not know the roll is waited for too, although it started 
   assert.deepEqual((await list()).names?.sort(), ['far', 'lesson']);
 });
 
-test('a peer that was taken for gone objects, and the roll has a bound', async (t) => {
+test('a peer that was taken for gone objects, and the roster has a bound', async (t) => {
   const { network, start } = open(t);
   const one = await start(PUBLISHER);
   const two = await start(OLD_COPY);
   const stranger = await start(NEW_COPY);
   stranger.mdns.tell('roll', encodeNeighbourMessage({ gone: [one.mdns.sender] }));
   await network.pass(500);
-  assert.equal(two.neighbours.roll.size, 2);
+  assert.equal(two.neighbours.roster.size, 2);
   for (const round of 'ab') {
-    const known = Array.from({ length: MAX_ROLL }, (_, i) => sha1Of(round + i).slice(0, 16));
+    const known = Array.from({ length: MAX_ROSTER }, (_, i) => sha1Of(round + i).slice(0, 16));
     stranger.mdns.ask('roll', encodeNeighbourMessage({ known }));
   }
   await network.pass(500);
-  assert.equal(two.neighbours.roll.size, MAX_ROLL);
+  assert.equal(two.neighbours.roster.size, MAX_ROSTER);
   await network.until(two.neighbours.list(new AbortController().signal));
-  assert.equal(two.neighbours.roll.size, 2);
+  assert.equal(two.neighbours.roster.size, 2);
 });

@@ -94,7 +94,7 @@ export async function sharePath(path: string, options: ShareOptions, peer: Shari
     copies,
     areCopies,
     areTrackersTyped: true,
-    sharedMs: Date.now(),
+    sharedMs: scope.clock.unixMs(),
   };
   const content = await peer.add(made);
   if (isNew && copies) copiesOf.set(content, copies);

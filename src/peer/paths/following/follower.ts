@@ -7,6 +7,7 @@ import { untilAborted } from '../../../runtime/until-aborted.ts';
 import { fileFilter } from '../../base/file-filter.ts';
 import type { Version } from '../../base/versions/version.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
+import { DAMAGED } from '../../swarm/damage-check.ts';
 import type { PathParts } from '../path-parts.ts';
 import type { UpdateOptions } from '../update/update-job.ts';
 import type { VersionedPath } from '../versioned-path.ts';
@@ -374,7 +375,8 @@ export class Follower implements Policy {
    * keeps them.
    */
   get #isStopped(): boolean {
-    return this.#isThere && this.#content?.reason !== undefined;
+    // Damage is nobody's edit, so a resume may repair it.
+    return this.#isThere && this.#content?.reason !== undefined && this.#content.reasonCode !== DAMAGED;
   }
 
   get #hasDeletions(): boolean {

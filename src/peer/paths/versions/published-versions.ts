@@ -15,7 +15,7 @@ export interface Published {
    * content of an earlier run: if the whole machine was restored from a backup, its old files must not replace the
    * followers' newer ones unasked.
    */
-  readonly outdone?: ((by: Version) => void) | undefined;
+  readonly outdone?: ((by: Version) => void | Promise<void>) | undefined;
 }
 
 /** All that a path costs while nobody follows it: two entries in maps. */

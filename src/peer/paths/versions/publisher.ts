@@ -64,9 +64,10 @@ export class Publisher {
     // The peer may have the same data already, as a download or from another path.
     if (content.sharedPath === hashed.path) content.expectVersion(version);
     let isOutdone = false;
-    const outdone = (by: Version) => {
-      if (!isOutdone) void this.#renumber(hashed, version, content, by, renumberings);
+    const outdone = async (by: Version) => {
+      if (isOutdone) return;
       isOutdone = true;
+      await this.#renumber(hashed, version, content, by, renumberings);
     };
     this.#network.publish({ version, content, outdone, later: this.#later });
   }

@@ -134,9 +134,11 @@ export function parseSwarmMessage(bytes: Uint8Array): SwarmMessage | undefined {
 
 function stateOf(fields: BencodeValue | undefined): MemberState | undefined {
   if (!(fields instanceof BencodeDictionary)) return undefined;
-  const [port, version] = [within(fields.get('p'), 0, 65_535), bytesOf(fields.get('v'), VERSION_BYTES)];
+  const port = within(fields.get('p'), 0, 65_535);
+  const version = bytesOf(fields.get('v'), VERSION_BYTES);
   if (port === undefined || !version) return undefined;
-  const [publisher, hops] = [idOf(fields.get('r')), within(fields.get('h'), 0, MAX_HOPS)];
+  const publisher = idOf(fields.get('r'));
+  const hops = within(fields.get('h'), 0, MAX_HOPS);
   return {
     port,
     version,
@@ -150,8 +152,11 @@ function stateOf(fields: BencodeValue | undefined): MemberState | undefined {
 
 function reportOf(fields: BencodeValue): MachineReport | undefined {
   if (!(fields instanceof BencodeDictionary)) return undefined;
-  const [machine, run, name] = [idOf(fields.get('m')), idOf(fields.get('r')), textOf(fields.get('n'), MAX_NAME_BYTES)];
-  const [number, hops] = [within(fields.get('v'), 0, MAX_VERSION_NUMBER), within(fields.get('h'), 0, MAX_HOPS)];
+  const machine = idOf(fields.get('m'));
+  const run = idOf(fields.get('r'));
+  const name = textOf(fields.get('n'), MAX_NAME_BYTES);
+  const number = within(fields.get('v'), 0, MAX_VERSION_NUMBER);
+  const hops = within(fields.get('h'), 0, MAX_HOPS);
   const state = STATES.at(within(fields.get('s'), 0, STATES.length) ?? STATES.length);
   if (!machine || !run || name === undefined || number === undefined || hops === undefined || !state) return undefined;
   const serial = within(fields.get('i'), 0, Number.MAX_SAFE_INTEGER) ?? 0;

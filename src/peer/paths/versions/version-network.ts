@@ -334,7 +334,7 @@ export class VersionNetwork {
     const other =
       published && [swarm.newest, swarm.rival].find((each) => each && succession(published.version, each) !== 'same');
     swarm.setPublisher(published?.version.number === swarm.newest.number);
-    if (other) published.outdone?.(other);
+    if (other) this.#scope.spawn(async () => published.outdone?.(other));
     followers.emit();
   }
 

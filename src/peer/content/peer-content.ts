@@ -547,7 +547,8 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     if (isSame || this.scope.isClosed) return;
     this.#followed = { state, reason, isOpen };
     this.stalls.restart();
-    if (state === 'paused') {
+    // A preview pauses as soon as it has the metadata, which other peers may be waiting for.
+    if (state === 'paused' && !(this.isPreview && this.hasTorrent)) {
       this.search?.close();
       this.search = undefined;
     }

@@ -2,11 +2,13 @@
  * Sends bytes between two peers for a while: `receive TRANSPORT HOST PORT SECONDS`, and `send TRANSPORT HOST PORT` on another host. The receiver
  * prints `{"event":"listening"}`, and `{"event":"received","bytes":N}` after SECONDS from the first byte.
  */
+
 import { openPeerTransport } from '../../src/peer/base/transport/open-peer-transport.ts';
 import { WANTED_UNSENT_BYTES } from '../../src/peer/base/transport/peer-transport.ts';
+import { Scope } from '../../src/runtime/scope.ts';
 
 const [role, name, host, port, seconds] = process.argv.slice(2);
-const transport = openPeerTransport(name as 'tcp' | 'utp');
+const transport = openPeerTransport(name as 'tcp' | 'utp', Scope.root());
 const say = (line: object) => process.stdout.write(`${JSON.stringify(line)}\n`);
 
 if (role === 'receive') {

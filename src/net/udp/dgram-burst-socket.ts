@@ -1,5 +1,6 @@
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
+import { type Clock, SYSTEM_CLOCK } from '../../runtime/clock.ts';
 import { type AddressFamily, authority, familyOf } from '../address.ts';
 import { endpointPort } from '../linux/socket-address.ts';
 import { type BurstEvents, type BurstSocket, HEADERS_BYTES, MAX_BURST_BYTES } from './burst-socket.ts';
@@ -8,13 +9,19 @@ import { enlargeBuffers } from './socket-buffers.ts';
 import { SocketError, type UdpSocketOptions } from './udp-socket.ts';
 import { writeZonedEndpoint, zonedHost } from './zoned-endpoint.ts';
 
-/** Every path carries packets of this length (RFC 8200). Node cannot forbid splitting longer ones, so nobody would notice that. */
+/**
+ * Every path carries packets of this length (RFC 8200). Node cannot forbid splitting longer ones, so nobody would
+ * notice that.
+ */
 const LEAST_PATH_BYTES = 1_280;
 /** An ICMP error arrives within a round trip. */
 const PROBE_MS = 1_000;
 
 /** Bursts with node:dgram, for systems other than Linux: the same behaviour, one system call for each datagram. */
-export async function openDgramBurstSocket({ host, port }: UdpSocketOptions): Promise<BurstSocket> {
+export async function openDgramBurstSocket(
+  { host, port }: UdpSocketOptions,
+  clock: Clock = SYSTEM_CLOCK,
+): Promise<BurstSocket> {
   const family = familyOf(host);
   if (family === undefined) throw new SocketError('EINVAL', `cannot bind ${host}: not an IP address`);
   const socket = createSocket({ type: `udp${family}`, ...(family === 6 && { ipv6Only: true }) });
@@ -26,7 +33,7 @@ export async function openDgramBurstSocket({ host, port }: UdpSocketOptions): Pr
     const code = (cause as NodeJS.ErrnoException).code ?? 'UNKNOWN';
     throw new SocketError(code, `cannot bind ${authority(host, port)}: ${code}`, { cause });
   }
-  return new DgramBurstSocket(socket, family, host);
+  return new DgramBurstSocket(socket, family, host, clock);
 }
 
 class DgramBurstSocket implements BurstSocket {
@@ -36,12 +43,14 @@ class DgramBurstSocket implements BurstSocket {
   readonly receiveBufferBytes: number;
   readonly outgoing = new Uint8Array(MAX_BURST_BYTES);
   readonly #socket: Socket;
+  readonly #clock: Clock;
   readonly #endpoint = new Uint8Array(ENDPOINT_BYTES);
   #isClosed = false;
   #isReading = false;
   #events: BurstEvents | undefined;
 
-  constructor(socket: Socket, family: AddressFamily, host: string) {
+  constructor(socket: Socket, family: AddressFamily, host: string, clock: Clock) {
+    this.#clock = clock;
     this.#socket = socket;
     this.family = family;
     this.host = host;
@@ -61,7 +70,7 @@ class DgramBurstSocket implements BurstSocket {
       if (this.#isReading) return;
       // Several messages arrive in one turn of the event loop.
       this.#isReading = true;
-      setImmediate(() => {
+      this.#clock.soon(() => {
         this.#isReading = false;
         if (!this.#isClosed) events.read();
       });
@@ -86,10 +95,10 @@ class DgramBurstSocket implements BurstSocket {
   /** Only a connected socket learns of ICMP errors. It sends an empty datagram, which no protocol minds. */
   probe(endpoint: Uint8Array): void {
     const probe = createSocket(`udp${this.family}`);
-    const timer = setTimeout(() => probe.close(), PROBE_MS).unref();
+    const timer = this.#clock.after(PROBE_MS, () => probe.close()).unref();
     probe.unref();
     probe.on('error', () => {
-      clearTimeout(timer);
+      timer.cancel();
       probe.close();
       if (!this.#isClosed) this.#events?.unreachable(endpoint, 0);
     });

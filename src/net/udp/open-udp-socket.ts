@@ -1,3 +1,4 @@
+import { type Clock, SYSTEM_CLOCK } from '../../runtime/clock.ts';
 import { hasNativeSockets } from '../platform.ts';
 import type { BurstSocket } from './burst-socket.ts';
 import type { UdpSocket, UdpSocketOptions } from './udp-socket.ts';
@@ -12,12 +13,15 @@ export async function openUdpSocket(options: UdpSocketOptions): Promise<UdpSocke
   return openDgramUdpSocket(options);
 }
 
-/** Opens the fastest kind of socket for streams of data that this system supports. @throws {SocketError} if it cannot be bound */
-export async function openBurstSocket(options: UdpSocketOptions): Promise<BurstSocket> {
+/**
+ * Opens the fastest kind of socket for streams of data that this system supports.
+ * @throws {SocketError} if it cannot be bound
+ */
+export async function openBurstSocket(options: UdpSocketOptions, clock: Clock = SYSTEM_CLOCK): Promise<BurstSocket> {
   if (await hasNativeSockets()) {
     const { openLinuxBurstSocket } = await import('./linux-burst-socket.ts');
     return openLinuxBurstSocket(options);
   }
   const { openDgramBurstSocket } = await import('./dgram-burst-socket.ts');
-  return openDgramBurstSocket(options);
+  return openDgramBurstSocket(options, clock);
 }

@@ -1,4 +1,5 @@
-import { createHmac, randomBytes } from 'node:crypto';
+import { createHmac } from 'node:crypto';
+import type { RandomSource } from '../../runtime/random-source.ts';
 import { FIN, type Packet, STATE } from './packet.ts';
 
 /** The first packets of a connection may overtake each other. */
@@ -6,12 +7,17 @@ const MAX_EARLY_PACKETS = 64;
 const WRAP = 0x10000;
 
 /**
- * Answers requests to connect without keeping anything, so that a flood of them from forged addresses costs no memory (like SYN cookies of
- * TCP). Our first sequence number is that of the request plus a secret, which depends on the peer's address and connection ID. The next
- * packet acknowledges it, and so proves that the peer received our answer, and repeats the number of its request.
+ * Answers requests to connect without keeping anything, so that a flood of them from forged addresses costs no memory
+ * (like SYN cookies of TCP). Our first sequence number is that of the request plus a secret, which depends on the
+ * peer's address and connection ID. The next packet acknowledges it, and so proves that the peer received our answer,
+ * and repeats the number of its request.
  */
 export class RequestCookies {
-  readonly #key = randomBytes(32);
+  readonly #key: Buffer;
+
+  constructor(random: RandomSource) {
+    this.#key = random.bytes(32);
+  }
 
   /** @param peer the peer's endpoint @returns the sequence number for the answer */
   answer(peer: string, { connectionId, seq }: Packet): number {

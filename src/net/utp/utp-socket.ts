@@ -1,4 +1,5 @@
-import { randomInt } from 'node:crypto';
+import { type Clock, SYSTEM_CLOCK, type Timer } from '../../runtime/clock.ts';
+import { type RandomSource, SYSTEM_RANDOM } from '../../runtime/random-source.ts';
 import type { AddressFamily } from '../address.ts';
 import { addressKind } from '../address-kind.ts';
 import { endpointPort } from '../linux/socket-address.ts';
@@ -16,14 +17,22 @@ import { type StreamOwner, UtpStream } from './utp-stream.ts';
 /** Connections of one socket, including those that are closing. */
 export const MAX_STREAMS = 1_000;
 /**
- * Closed connections that wait up to ten seconds for their peer's last packets. Strangers could otherwise fill all places by opening 100
- * connections a second. One more gives up the oldest of the address that has the most.
+ * Closed connections that wait up to ten seconds for their peer's last packets. Strangers could otherwise fill all
+ * places by opening 100 connections a second. One more gives up the oldest of the address that has the most.
  */
 const MAX_CLOSING = MAX_STREAMS / 2;
 /** Resets for unknown packets. More would only help those who forge packets. */
 const MAX_RESETS_PER_SECOND = 200;
 const KNOCK_BYTES = 1;
 const WRAP = 0x10000;
+
+/** Not a scope, because closed connections outlive their owner to deliver their last bytes. */
+export interface UtpEnvironment {
+  readonly clock: Clock;
+  readonly random: RandomSource;
+}
+
+export const SYSTEM_UTP: UtpEnvironment = { clock: SYSTEM_CLOCK, random: SYSTEM_RANDOM };
 
 /**
  * All uTP connections of one UDP port.
@@ -48,14 +57,16 @@ export class UtpSocket implements StreamOwner {
     stream.connection.abandon();
     this.#remove(stream);
   });
-  readonly #cookies = new RequestCookies();
+  readonly #clock: Clock;
+  readonly #random: RandomSource;
+  readonly #cookies: RequestCookies;
   readonly #packet = new Packet();
   readonly #room = { usedBytes: 0 };
   #accept: ((stream: UtpStream) => void) | undefined;
   #isFlushPlanned = false;
   /** The stream of the last packet. The next packet usually belongs to it too. */
   #last: { readonly peer: string; readonly id: number; readonly stream: UtpStream } | undefined;
-  #timer: NodeJS.Timeout | undefined;
+  #timer: Timer | undefined;
   /** When the timer is due, and the earliest deadline. */
   #timerMs = Number.POSITIVE_INFINITY;
   #timerWantedMs = Number.POSITIVE_INFINITY;
@@ -68,11 +79,14 @@ export class UtpSocket implements StreamOwner {
   #isClosed = false;
 
   /** @throws {SocketError} if the port cannot be bound */
-  static async open(host: string, port: number): Promise<UtpSocket> {
-    return new UtpSocket(await openBurstSocket({ host, port }));
+  static async open(host: string, port: number, environment = SYSTEM_UTP): Promise<UtpSocket> {
+    return new UtpSocket(await openBurstSocket({ host, port }, environment.clock), environment);
   }
 
-  private constructor(socket: BurstSocket) {
+  private constructor(socket: BurstSocket, { clock, random }: UtpEnvironment) {
+    this.#clock = clock;
+    this.#random = random;
+    this.#cookies = new RequestCookies(random);
     this.#socket = socket;
     socket.start({
       arrived: (bytes, from, to, datagramBytes, endpoints, endpointAt) => {
@@ -125,22 +139,28 @@ export class UtpSocket implements StreamOwner {
     this.#settle();
   }
 
-  /** Connects to a peer. The stream must be closed, even if connecting fails. @param host an IP address of the socket's family */
+  /**
+   * Connects to a peer. The stream must be closed, even if connecting fails.
+   * @param host an IP address of the socket's family
+   */
   connect(host: string, port: number): UtpStream {
     const endpoint = new Uint8Array(ENDPOINT_BYTES);
     writeZonedEndpoint(endpoint, 0, this.family, host, port);
     const peer = this.#nameOf(endpoint, 0);
     const stream = new UtpStream(this, zonedHost(endpoint, 0, this.family), port, false);
-    let id = randomInt(WRAP);
-    while (this.#streams.has(keyOf(peer, id))) id = randomInt(WRAP);
+    let id = this.#secretNumber();
+    while (this.#streams.has(keyOf(peer, id))) id = this.#secretNumber();
     const options = this.#optionsFor(stream, endpoint, id, (id + 1) % WRAP);
-    stream.attach(Connection.connect(options, randomInt(WRAP), this.now()));
+    stream.attach(Connection.connect(options, this.#secretNumber(), this.now()));
     this.#add(keyOf(peer, id), stream);
     this.#socket.probe?.(endpoint);
     return stream;
   }
 
-  /** Sends a datagram that is too short for a packet, so that nobody answers it. @param host an IP address of the socket's family */
+  /**
+   * Sends a datagram that is too short for a packet, so that nobody answers it.
+   * @param host an IP address of the socket's family
+   */
   knock(host: string, port: number): void {
     const endpoint = new Uint8Array(ENDPOINT_BYTES);
     writeZonedEndpoint(endpoint, 0, this.family, host, port);
@@ -155,7 +175,7 @@ export class UtpSocket implements StreamOwner {
   }
 
   now(): number {
-    return performance.now();
+    return this.#clock.now();
   }
 
   flushSoon(stream: UtpStream): void {
@@ -170,6 +190,11 @@ export class UtpSocket implements StreamOwner {
     });
   }
 
+  /** Returns a connection ID or a sequence number that a forger cannot guess. */
+  #secretNumber(): number {
+    return this.#random.bytes(2).readUInt16BE();
+  }
+
   #add(key: string, stream: UtpStream): void {
     this.#streams.set(key, stream);
     stream.key = key;
@@ -178,8 +203,9 @@ export class UtpSocket implements StreamOwner {
   }
 
   /**
-   * The limit for datagrams is that of Ethernet, even if the device allows more. Other clients, such as libtorrent, read into buffers of
-   * about that size. They would take the beginning of a longer datagram for all of it, and the stream would lack the rest.
+   * The limit for datagrams is that of Ethernet, even if the device allows more. Other clients, such as libtorrent,
+   * read into buffers of about that size. They would take the beginning of a longer datagram for all of it, and the
+   * stream would lack the rest.
    */
   #optionsFor(stream: UtpStream, endpoint: Uint8Array, receiveId: number, sendId: number) {
     return {
@@ -278,7 +304,7 @@ export class UtpSocket implements StreamOwner {
     }
     if (++this.#resets > MAX_RESETS_PER_SECOND) return;
     const { connectionId, seq } = this.#packet;
-    writeHeader(this.#socket.outgoing, 0, RESET, connectionId, 0, 0, 0, randomInt(WRAP), seq);
+    writeHeader(this.#socket.outgoing, 0, RESET, connectionId, 0, 0, 0, this.#secretNumber(), seq);
     this.#sendHeader(endpoints, endpointAt);
   }
 
@@ -316,9 +342,9 @@ export class UtpSocket implements StreamOwner {
   /** Sets the timer for the earliest deadline. It is never moved to a later time, because most deadlines are. */
   #plan(): void {
     if (this.#timerWantedMs >= this.#timerMs || this.#isClosed) return;
-    clearTimeout(this.#timer);
+    this.#timer?.cancel();
     this.#timerMs = this.#timerWantedMs;
-    this.#timer = setTimeout(() => this.#wake(), Math.max(0, Math.ceil(this.#timerMs - this.now()))).unref();
+    this.#timer = this.#clock.after(Math.max(0, Math.ceil(this.#timerMs - this.now())), () => this.#wake()).unref();
   }
 
   #wake(): void {
@@ -333,12 +359,15 @@ export class UtpSocket implements StreamOwner {
     this.#plan();
   }
 
-  /** Closes the socket once nobody needs it. Until then, it keeps the process alive, unless only closed connections are left. */
+  /**
+   * Closes the socket once nobody needs it. Until then, it keeps the process alive, unless only closed connections are
+   * left.
+   */
   #settle(): void {
     if (this.#isClosed) return;
     this.#isClosed = this.#accept === undefined && this.#streams.size === 0;
     if (this.#isClosed) {
-      clearTimeout(this.#timer);
+      this.#timer?.cancel();
       this.#socket.close();
       return;
     }

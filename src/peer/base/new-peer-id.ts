@@ -1,8 +1,10 @@
 import { programVersion } from '../../runtime/program-version.ts';
-import { type RandomSource, SYSTEM_RANDOM } from '../../runtime/random-source.ts';
+import type { RandomSource } from '../../runtime/random-source.ts';
 
-/** Returns a random peer ID of 20 bytes that names this client and its version, such as `-Sk0200-` for 0.2.0 (BEP 20). */
-export function newPeerId(random: RandomSource = SYSTEM_RANDOM): Uint8Array {
+/**
+ * Returns a random peer ID of 20 bytes that names this client and its version, such as `-Sk0200-` for 0.2.0 (BEP 20).
+ */
+export function newPeerId(random: RandomSource): Uint8Array {
   const numbers = programVersion().split(/\D/, 3).map(Number);
   // One character for each number; those above 9 are letters.
   const version = numbers.map((number) => Math.min(number, 35).toString(36).toUpperCase()).join('');

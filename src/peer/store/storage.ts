@@ -109,7 +109,7 @@ export class Storage {
    * @param dataFolder contains `peer.db`; both are created if they do not exist
    * @param owner closes the store once its own tasks and children have ended
    */
-  constructor(dataFolder: string, owner = Scope.root()) {
+  constructor(dataFolder: string, owner: Scope) {
     const scope = Scope.root(owner.environment);
     const machine = machineOf(scope);
     this.#scope = scope;

@@ -4,6 +4,7 @@ import {
   AFTER_USE_MS,
   Candidates,
   LONGEST_RETRY_MS,
+  MAX_ALTERNATIVES,
   MAX_CANDIDATES,
   MAX_FAILURES,
   MAX_HEARSAY,
@@ -85,4 +86,19 @@ describe('Candidates', () => {
     for (let i = 0; i < MAX_CANDIDATES + 10; i++) candidates.add(at(`h${i}`));
     assert.equal(candidates.size, MAX_CANDIDATES);
   });
+});
+
+it('A failing connection makes only a few likely addresses due', () => {
+  const candidates = new Candidates();
+  for (let i = 1; i <= 100; i++) {
+    for (const host of [`192.0.2.${i}`, `10.0.0.${i}`]) {
+      candidates.add({ host, port: 6881 });
+      candidates.failed(0, candidates.next(0)!, new Error('gone'));
+    }
+  }
+  candidates.retryAlternatives({ host: '10.0.0.100', port: 6881 });
+  const due: string[] = [];
+  for (let next = candidates.next(0); next; next = candidates.next(0)) due.push(next.host);
+  assert.equal(due.length, MAX_ALTERNATIVES);
+  assert.ok(due.includes('10.0.0.100') && due.every((host) => host.startsWith('10.')));
 });

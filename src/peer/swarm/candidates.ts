@@ -13,8 +13,8 @@ export const MAX_HEARSAY = MAX_CANDIDATES / 2;
 /** An address is forgotten after this many failures in a row, unless the user named it. */
 export const MAX_FAILURES = 7;
 /**
- * Wait after the first failure; it doubles with each further one. The first waits are short because some peers refuse connections
- * only for a moment: until they notice that the last one has ended, or while they check their files.
+ * Wait after the first failure; it doubles with each further one. The first waits are short because some peers refuse
+ * connections only for a moment: until they notice that the last one has ended, or while they check their files.
  */
 export const RETRY_MS = 1_000;
 /** Longest wait before trying a peer again that the user named. */
@@ -34,7 +34,9 @@ export interface PeerFailure {
 }
 
 export interface KnownPeer extends PeerEndpoint {
-  /** True if the user named it. It may be the only source, and may be switched on at any time, so it is retried forever. */
+  /**
+   * True if the user named it. It may be the only source, and may be switched on at any time, so it is retried forever.
+   */
   readonly isNamed?: boolean;
   /** True if only another peer told us of it (BEP 11). It may be wrong, and one peer can tell of thousands. */
   readonly isHearsay?: boolean;
@@ -56,8 +58,8 @@ interface Candidate {
 }
 
 /**
- * Keeps the known peer addresses of one content and chooses which to try next. It takes turns between those that peers told us of and
- * all others, so that a hostile peer cannot keep us from trying the others for long.
+ * Keeps the known peer addresses of one content and chooses which to try next. It takes turns between those that peers
+ * told us of and all others, so that a hostile peer cannot keep us from trying the others for long.
  */
 export class Candidates {
   /** Why the latest attempt failed, or the latest connection was lost. The address may be forgotten since. */

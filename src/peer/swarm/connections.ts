@@ -76,8 +76,8 @@ export interface ConnectedParts {
 }
 
 /**
- * The connections of one content: decides which peers to accept, which to disconnect if there is no room, and which addresses to
- * try again. Sessions report here what several parts must know.
+ * The connections of one content: decides which peers to accept, which to disconnect if there is no room, and which
+ * addresses to try again. Sessions report here what several parts must know.
  */
 export class Connections implements SessionOwner {
   /** Each session has a scope below this one. */
@@ -171,7 +171,9 @@ export class Connections implements SessionOwner {
     return !this.scope.isClosed && (state === 'downloading' || state === 'seeding');
   }
 
-  /** True if we open connections. Seeders do too, because leechers may not know their address or be able to reach it. */
+  /**
+   * True if we open connections. Seeders do too, because leechers may not know their address or be able to reach it.
+   */
   get seeksPeers(): boolean {
     const { state, have, manifest } = this.download;
     // A download that lacks nothing is about to seed. Until then, it would not forget the other seeders that it meets.

@@ -149,6 +149,14 @@ describe('A connection that delivers nothing gives way', () => {
     await assertContinues();
   });
 
+  it('if it breaks with an error that the other end does not get', async (t) => {
+    const { networks, connect, assertContinues } = await pair(t);
+    await connect();
+    networks.speed = ({ network }) => (network === 0 ? 0 : 8 * SPEED);
+    networks.breakLinksOf(LEECHER);
+    await assertContinues();
+  });
+
   it('if only the seeder knows another address', async (t) => {
     const { networks, shared, connect, assertContinues } = await pair(t);
     await connect(shared);
@@ -246,6 +254,17 @@ describe('A connection stays, although there is another way,', () => {
     await within((2 * PUBLIC.bytes.length) / SPEED, 'all data', () => bytesAt(wanted) >= PUBLIC.bytes.length);
     assert.ok(!session.health.isStalled && session.downMeter.total >= PUBLIC.bytes.length);
   });
+});
+
+it('The log names each connection, its transport and why it ended', async (t) => {
+  const { scope, wanted, connect } = await pair(t);
+  const debug = t.mock.method(scope.logger, 'debug');
+  await connect();
+  await wanted.scope.close();
+  const log = debug.mock.calls.map((call) => call.arguments[0]).join('\n');
+  assert.match(log, /connection to 10.0.0.1:6881 over tcp opened/);
+  assert.match(log, /connection from 10.0.1.2:\d+ over tcp closed: the peer is already connected/);
+  assert.match(log, /connection to 10.0.0.1:6881 over tcp closed: the content was closed/);
 });
 
 it('A sent content arrives although each record of TLS takes a minute', async (t) => {

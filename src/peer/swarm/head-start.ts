@@ -1,6 +1,9 @@
-import { Scope } from '../../runtime/scope.ts';
+import type { Scope } from '../../runtime/scope.ts';
 
-/** The neighbours have this long to answer, and to send everything. Time in which this peer works on its own files does not count. */
+/**
+ * The neighbours have this long to answer, and to send everything. Time in which this peer works on its own files does
+ * not count.
+ */
 export const ANSWER_MS = 500;
 export const HEAD_START_MS = 2_000;
 /** More than this comes sooner from the whole swarm. */
@@ -25,8 +28,8 @@ export interface HeadStartOwner {
 /**
  * Lets a new version come from the neighbours that have named it, before it is announced.
  *
- * All followers learn of a version in the same moment. If each announced it, each would connect to all others, several times, for a
- * change that is usually a few kilobytes. Instead, a small change takes the way that its news has taken.
+ * All followers learn of a version in the same moment. If each announced it, each would connect to all others, several
+ * times, for a change that is usually a few kilobytes. Instead, a small change takes the way that its news has taken.
  */
 export class HeadStart {
   readonly #owner: HeadStartOwner;
@@ -36,7 +39,7 @@ export class HeadStart {
   #isAnswered = false;
   #endedMs = Number.POSITIVE_INFINITY;
 
-  constructor(owner: HeadStartOwner, scope: Scope = Scope.root()) {
+  constructor(owner: HeadStartOwner, scope: Scope) {
     this.#owner = owner;
     this.#scope = scope.child();
     this.#scope.every(STEP_MS, () => this.#step());

@@ -96,7 +96,8 @@ describe('A download among hostile peers', { concurrency: 4 }, () => {
   });
 
   it('finds a peer that occasionally sends a corrupt block', async (t) => {
-    // This is more than the first requests to the honest peers cover, so the download also needs blocks from the hostile one.
+    // This is more than the first requests to the honest peers cover, so the download also needs blocks from the
+    // hostile one.
     const large = testContent([{ path: [], length: 4 * FIRST_PIPELINE_BYTES }], { pieceLength: 64 * KIB });
     const { enter, honest, finished, events } = await scene(t, large);
     let sent = 0;

@@ -2,14 +2,17 @@ import { HANDSHAKE_BYTES, mayBeHandshake, readHandshake } from '../../bittorrent
 import { boundByDescriptors } from '../../net/descriptor-limit.ts';
 import { SilentConnections } from '../../net/tcp/silent-connections.ts';
 import type { Timer } from '../../runtime/clock.ts';
-import { Scope } from '../../runtime/scope.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import { type PskTls, TLS_START } from '../base/encryption/psk-tls.ts';
 import { describeLink, type PeerLink, type PeerLinkEvents } from '../base/transport/peer-transport.ts';
 import { HANDSHAKE_MS } from './peer-session.ts';
 
 /** Links that may wait for their handshake. One more closes the oldest link of the address that has the most. */
 export const MAX_INCOMING_HANDSHAKES = boundByDescriptors(100, 1 / 10);
-/** The limit per IPv4 address or IPv6 /64. It is high because many peers may connect at the same time from behind one router. */
+/**
+ * The limit per IPv4 address or IPv6 /64. It is high because many peers may connect at the same time from behind one
+ * router.
+ */
 export const MAX_INCOMING_HANDSHAKES_PER_SOURCE = Math.ceil(MAX_INCOMING_HANDSHAKES / 2);
 
 /** Returns what takes over the link. Otherwise the link is closed: a string says why, for the log. */
@@ -26,7 +29,7 @@ export class IncomingHandshakes {
     (link) => this.#refuse(link, 'too many connections wait for their handshake'),
   );
 
-  constructor(find: FindSession, pskTls?: PskTls, scope: Scope = Scope.root()) {
+  constructor(find: FindSession, pskTls: PskTls | undefined, scope: Scope) {
     this.#find = find;
     this.#pskTls = pskTls;
     this.#scope = scope.child();

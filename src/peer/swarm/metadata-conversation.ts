@@ -39,8 +39,8 @@ const MAX_REQUESTED = 4;
 const OUR_METADATA = 1;
 const OUR_BLOBS = 2;
 /**
- * The peer IDs of releases 0.1.0 and 0.2.0. They need no list of pieces. For an empty content, they take "have none" for "have all",
- * and close the connection as one between two seeders.
+ * The peer IDs of releases 0.1.0 and 0.2.0. They need no list of pieces. For an empty content, they take "have none"
+ * for "have all", and close the connection as one between two seeders.
  */
 const WANTS_NO_LIST = /^-Sk0[12]00-/;
 const NOT_OFFERED = 'the peer does not offer the file list';

@@ -3,7 +3,7 @@ import type { BlobStatus } from '../../bittorrent/blob-messages.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { MAX_METADATA_BYTES } from '../../bittorrent/metadata-exchange.ts';
-import { Scope } from '../../runtime/scope.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import { failureReason } from '../base/transport/failure-reason.ts';
 import {
   describeLink,
@@ -22,7 +22,10 @@ import type { Handshakes } from './handshakes.ts';
 import { MetadataConversation } from './metadata-conversation.ts';
 import { MAX_TWINS } from './twin-connections.ts';
 
-/** Peers asked at the same time. Each of the other clients is asked for all of the metadata; the first correct copy wins. */
+/**
+ * Peers asked at the same time. Each of the other clients is asked for all of the metadata; the first correct copy
+ * wins.
+ */
 export const MAX_ASKED = 5;
 /** Many known peers are gone, and some never answer. After this time, others are asked too. */
 const PATIENCE_MS = 2_000;
@@ -34,7 +37,10 @@ export const MAX_INCOMING_OF_HOST = 3;
 export const MAX_SEEKERS = 12;
 /** Wait before looking for candidates again after all were tried. */
 const LOOK_AGAIN_MS = 500;
-/** Longer metadata of which we have an earlier version is not fetched whole immediately: a peer may come that sends the difference. */
+/**
+ * Longer metadata of which we have an earlier version is not fetched whole immediately: a peer may come that sends the
+ * difference.
+ */
 const WHOLE_BYTES = 64 * 1024;
 const BEFORE_WHOLE_MS = 1_000;
 /** How long seekers can still connect after the metadata has arrived, while the download opens its files. */
@@ -42,7 +48,7 @@ const PASS_ON_MS = 10_000;
 const ARRIVED = 'the metadata has arrived';
 
 export interface MetadataFetchOptions {
-  readonly scope?: Scope;
+  readonly scope: Scope;
   /** 20 bytes. */
   readonly infoHash: Uint8Array;
   readonly peerId: Uint8Array;
@@ -63,8 +69,8 @@ interface Attempt {
 }
 
 /**
- * Fetches an info dictionary from peers until one matches the info-hash: from Swarmkeeper peers as a difference, from other clients
- * by BEP 9. A peer that sends anything else is asked again later, like one that did not reply.
+ * Fetches an info dictionary from peers until one matches the info-hash: from Swarmkeeper peers as a difference, from
+ * other clients by BEP 9. A peer that sends anything else is asked again later, like one that did not reply.
  */
 export class MetadataFetch implements BlobHolder {
   readonly server: BlobServer;
@@ -92,7 +98,7 @@ export class MetadataFetch implements BlobHolder {
     this.server = options.server;
     this.#options = options;
     this.#sha1 = formatInfoHash(options.infoHash);
-    this.#scope = options.scope?.child() ?? Scope.root();
+    this.#scope = options.scope.child();
     this.#scope.signal.addEventListener('abort', () => {
       this.#found = undefined;
       this.#sender = undefined;
@@ -143,7 +149,10 @@ export class MetadataFetch implements BlobHolder {
     void this.#scope.close();
   }
 
-  /** Takes over a link that a peer has opened. A peer behind a firewall can only do that. @returns undefined if it is not wanted */
+  /**
+   * Takes over a link that a peer has opened. A peer behind a firewall can only do that.
+   * @returns undefined if it is not wanted
+   */
   accept(link: PeerLink): PeerLinkEvents | undefined {
     const incoming = [...this.#conversations].filter((each) => each.link.incoming && !each.isSeeker);
     const ofHost = incoming.filter((each) => each.link.remote.host === link.remote.host);

@@ -101,8 +101,8 @@ export interface SessionOwner extends ExtensionsOwner, ArrivalOwner {
 }
 
 /**
- * The session with one peer for one content. It keeps the connection alive, checks the peer's messages and passes them on:
- * `requests` has what we request from the peer, `uploads` what it requests from us.
+ * The session with one peer for one content. It keeps the connection alive, checks the peer's messages and passes them
+ * on: `requests` has what we request from the peer, `uploads` what it requests from us.
  */
 export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvents {
   readonly number: PeerNumber;
@@ -244,7 +244,9 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     return this.requests.counted(nowMs, this.downMeter.bytesPerSecond(nowMs));
   }
 
-  /** Starts a session on an outgoing link. On an incoming link, the peer's handshake starts it, passed in as a chunk. */
+  /**
+   * Starts a session on an outgoing link. On an incoming link, the peer's handshake starts it, passed in as a chunk.
+   */
   start(): void {
     this.#sayHello();
     this.link.start(this);
@@ -261,9 +263,9 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   }
 
   /**
-   * Most peers that have a piece need not hear that we have it too, and such messages would be most of the traffic in a nearly complete
-   * swarm. But a seeder that sent us the piece may wait for that before it sends more (BEP 16). So does one that offered
-   * us a piece that we then filled ourselves.
+   * Most peers that have a piece need not hear that we have it too, and such messages would be most of the traffic in a
+   * nearly complete swarm. But a seeder that sent us the piece may wait for that before it sends more (BEP 16). So does
+   * one that offered us a piece that we then filled ourselves.
    */
   needsHave(piece: number): boolean {
     const { bits } = this.pieces;
@@ -342,8 +344,8 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
       this.close(refusal);
       return;
     }
-    // Send our handshake only after accepting the peer. A rejected peer must not learn our ID, or it might drop its other
-    // connection to us in favour of this one.
+    // Send our handshake only after accepting the peer. A rejected peer must not learn our ID, or it might drop its
+    // other connection to us in favour of this one.
     if (this.link.incoming) this.#sayHello();
     const { firstCopy } = this.#owner;
     const isHiding = firstCopy.isUnderWay;
@@ -438,7 +440,8 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
 
   haveNone(): void {
     const { pieceCount } = this.#download.info;
-    // An empty content has no pieces, so this would make the peer a seeder, and end its connection before it has the metadata.
+    // An empty content has no pieces, so this would make the peer a seeder, and end its connection before it has the
+    // metadata.
     if (!this.#toldPieces && pieceCount > 0) this.#setPieces(new Bitfield(pieceCount));
   }
 

@@ -33,13 +33,25 @@ const MAX_METADATA_SERVED = 4096;
 const MAX_VERSIONS_HEARD = 20;
 /** Our own extension: swarmkeeper peers may send each other longer requests. It has a name but no messages. */
 const LARGE_REQUESTS = 'sk_large_requests';
-/** The same for requests of up to MAX_BLOCK_BYTES, which release 0.3.0 refuses. A peer that is short of memory rejects them. */
+/**
+ * The same for requests of up to MAX_BLOCK_BYTES, which release 0.3.0 refuses. A peer that is short of memory rejects
+ * them.
+ */
 const HUGE_REQUESTS = 'sk_huge_requests';
-/** Our own extension, also without messages: a seeder that hides its pieces tells swarmkeeper peers that it has all of them. */
+/**
+ * Our own extension, also without messages: a seeder that hides its pieces tells swarmkeeper peers that it has all of
+ * them.
+ */
 const COMPLETE = 'sk_complete';
-/** Our own extension, see `TurnTaking`. The publisher names it. Its one message has one byte: 1 if the receiver takes turns, or 0. */
+/**
+ * Our own extension, see `TurnTaking`. The publisher names it. Its one message has one byte: 1 if the receiver takes
+ * turns, or 0.
+ */
 const TURNS = 'sk_turns';
-/** Our own extension, see `SupplyReports`. Its one message has one byte: 1 if other peers supply the sender, as at first, or 0. */
+/**
+ * Our own extension, see `SupplyReports`. Its one message has one byte: 1 if other peers supply the sender, as at
+ * first, or 0.
+ */
 const SUPPLIED = 'sk_supplied';
 /** Our own extension, see `Liveness`. Its one message has one byte: 1 if the sender hears the receiver, or 0. */
 const HEARTBEAT = 'sk_heartbeat';
@@ -90,7 +102,10 @@ export interface ExtensionsEvents {
   statusTold(): void;
 }
 
-/** Handles the extended messages of one session (BEP 10): metadata requests (BEP 9), PEX (BEP 11) and lost pieces (BEP 54). */
+/**
+ * Handles the extended messages of one session (BEP 10): metadata requests (BEP 9), PEX (BEP 11) and lost pieces (BEP
+ * 54).
+ */
 export class SessionExtensions {
   /** The peer's client and version, for display. */
   client = '';
@@ -176,7 +191,10 @@ export class SessionExtensions {
     this.#events.send(EXTENDED_HANDSHAKE, encodeExtendedHandshake(handshake));
   }
 
-  /** Tells a Swarmkeeper peer the content's version if it has changed. A further handshake changes only the fields in it (BEP 10). */
+  /**
+   * Tells a Swarmkeeper peer the content's version if it has changed. A further handshake changes only the fields in it
+   * (BEP 10).
+   */
   tellVersion(): void {
     const version = this.#numbers.has(SK_BLOBS) && this.#owner.download.version?.encoded;
     if (!version || (this.#saidVersion && Buffer.compare(version, this.#saidVersion) === 0)) return;

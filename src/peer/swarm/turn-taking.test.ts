@@ -15,7 +15,8 @@ const { info } = testContent([{ path: [], length: 3 * BLOCK_BYTES }], { pieceLen
 
 /** A receiver of an update that has just met the publisher, with a clock that the test sets. */
 function receiver(hasOtherPeer: boolean, headStart?: HeadStart, pendingBytes = 0) {
-  let [nowMs, speed] = [0, 0];
+  let nowMs = 0;
+  let speed = 0;
   const have = new Bitfield(3);
   const picker = new PiecePicker({ layout: info, have, random: () => 0, maxActive: 3, sequential: true });
   const download = { info, have, picker, state: 'downloading', now: () => nowMs } as unknown as DownloadStatus;

@@ -11,9 +11,9 @@ const REPLACED = 'it delivered nothing, and another connection to the peer works
 export const MAX_TWINS = 4;
 
 /**
- * Decides which connection to keep if we and a peer have both opened one. Both ends must choose the same one, or both connections
- * close. Like most clients, we keep the one opened by the side with the larger peer ID. aria2 keeps the one on which it first
- * received the other side's handshake.
+ * Decides which connection to keep if we and a peer have both opened one. Both ends must choose the same one, or both
+ * connections close. Like most clients, we keep the one opened by the side with the larger peer ID. aria2 keeps the one
+ * on which it first received the other side's handshake.
  *
  * A silent connection keeps no other one out. Both stay until one of them delivers.
  */
@@ -65,7 +65,8 @@ export class TwinConnections {
     if (session.link.incoming === other.link.incoming) return session;
     const ours = session.link.incoming ? other : session;
     const theirs = session.link.incoming ? session : other;
-    // The peer uses our connection and cannot know of the duplicate yet, because we have not sent a handshake on its own.
+    // The peer uses our connection and cannot know of the duplicate yet, because we have not sent a handshake on its
+    // own.
     if (session === theirs && ours.isTalking) return theirs;
     if (Buffer.compare(this.#peerId, theirs.peerId as Uint8Array) > 0) return theirs;
     // The side with the larger ID chooses, and some clients still keep our connection.

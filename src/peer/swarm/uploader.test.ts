@@ -17,7 +17,9 @@ const bytesOf = ({ begin, length }: Block) => content.subarray(begin, begin + le
 
 interface Setting {
   readonly limiter?: RateLimiter;
-  /** Bytes of a block that the link sends immediately from its file. Undefined if it sends nothing, not even the header. */
+  /**
+   * Bytes of a block that the link sends immediately from its file. Undefined if it sends nothing, not even the header.
+   */
   readonly leaves?: number | undefined;
   readonly isCached?: (block: Block) => boolean;
 }
@@ -168,7 +170,8 @@ describe('A requested block', () => {
   it('is forgotten if its peer leaves while it waits for the upload rate', () => {
     const limiter = new RateLimiter(0, 0);
     const { visit, uploader } = setting({ limiter });
-    const [gone, present] = [visit(true, short), visit(true, short)];
+    const gone = visit(true, short);
+    const present = visit(true, short);
     gone.leave();
     limiter.setRate(Number.POSITIVE_INFINITY, 0);
     uploader.waiting.retryAll();

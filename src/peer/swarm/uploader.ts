@@ -19,14 +19,19 @@ const LEAST_UNSENT_BYTES = 32 * 1024;
 /** Memory for data that was read but not sent yet, for all peers together. */
 export const UPLOAD_MEMORY_BYTES = 16 * 1024 * 1024;
 
-/** Blocks of at least this length are sent straight from the file. Shorter blocks are cheaper to copy and send together. */
+/**
+ * Blocks of at least this length are sent straight from the file. Shorter blocks are cheaper to copy and send together.
+ */
 const LEAST_FILE_BYTES = 64 * 1024;
 
 /** The content that is uploaded. */
 export interface UploadedContent {
   /** Returns the file range to send a block from; undefined if the block must be read. */
   cachedRange(block: Block): FileRange | undefined;
-  /** Fills the buffer with bytes of the content if they are in the page cache. @returns false if they must be read from disk */
+  /**
+   * Fills the buffer with bytes of the content if they are in the page cache.
+   * @returns false if they must be read from disk
+   */
   readCached(block: Block, into: Uint8Array): boolean;
   /** Fills the buffer with bytes of the content. */
   read(block: Block, into: Uint8Array): Promise<void>;
@@ -56,12 +61,13 @@ interface BufferInUse {
 const FREE_BUFFERS: Uint8Array[] = [];
 
 /**
- * Answers block requests. Adjacent blocks take one read, and their headers and data one write, without a copy. Each peer has at
- * most one read in flight and as many unsent bytes as its link wants. Beyond that, a session waits for its link to drain, or for
- * the rate limit. Cached data is sent immediately, one run of blocks per peer and turn; long blocks go straight from the file.
+ * Answers block requests. Adjacent blocks take one read, and their headers and data one write, without a copy. Each
+ * peer has at most one read in flight and as many unsent bytes as its link wants. Beyond that, a session waits for its
+ * link to drain, or for the rate limit. Cached data is sent immediately, one run of blocks per peer and turn; long
+ * blocks go straight from the file.
  *
- * Peers that request blocks but do not read them can hold all buffers for as long as they like. Every other peer then still gets one
- * block at a time, of up to LARGE_REQUEST_BYTES.
+ * Peers that request blocks but do not read them can hold all buffers for as long as they like. Every other peer then
+ * still gets one block at a time, of up to LARGE_REQUEST_BYTES.
  */
 export class Uploader {
   /** Sessions that wait for the upload rate. */
@@ -153,7 +159,8 @@ export class Uploader {
     const rest = { ...block, begin: block.begin + sent, length: block.length - sent };
     const bytes = inUse.bytes.subarray(at, at + rest.length);
     if (this.#options.content.readCached(rest, bytes)) return this.#write(session, [bytes], inUse) ? 0 : bytes.length;
-    // Its header is already sent, so nothing but the block may follow. If the peer asks again, the read reports the error.
+    // Its header is already sent, so nothing but the block may follow. If the peer asks again, the read reports the
+    // error.
     session.close('a block could not be read while it was sent');
     return 0;
   }
@@ -174,7 +181,8 @@ export class Uploader {
   }
 
   /**
-   * Sends blocks even to a peer that was choked meanwhile, as they were promised. If the peer is gone, the link drops them.
+   * Sends blocks even to a peer that was choked meanwhile, as they were promised. If the peer is gone, the link drops
+   * them.
    * @returns true if everything was sent during the call
    */
   #send(session: PeerSession, run: readonly Block[], bytes: Uint8Array, inUse: BufferInUse): boolean {

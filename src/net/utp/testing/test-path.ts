@@ -39,7 +39,10 @@ export class TestClock {
     this.#plans.splice(index, 0, { atMs, act });
   }
 
-  /** Lets time pass until the condition holds. @returns false if that takes longer than `limitMs` or nothing is left to do */
+  /**
+   * Lets time pass until the condition holds.
+   * @returns false if that takes longer than `limitMs` or nothing is left to do
+   */
   runUntil(condition: () => boolean, limitMs = 600_000): boolean {
     const endMs = this.nowMs + limitMs;
     while (!condition()) {

@@ -2,7 +2,7 @@ import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts
 import { sourceNetwork } from '../../../net/source-network.ts';
 import { Quota } from '../../../runtime/quota.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
-import { Scope } from '../../../runtime/scope.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import type {
   ConnectOptions,
   PeerLink,
@@ -14,8 +14,8 @@ import { initiate, respond } from './mse-handshake.ts';
 import { NegotiatedLink, type Opening } from './negotiated-link.ts';
 
 /**
- * `allow`: our connections begin without encryption, and with it if the peer refuses that. `require`: everything is encrypted, and
- * peers that do not encrypt are refused.
+ * `allow`: our connections begin without encryption, and with it if the peer refuses that. `require`: everything is
+ * encrypted, and peers that do not encrypt are refused.
  */
 export type EncryptionMode = 'allow' | 'require';
 
@@ -24,8 +24,9 @@ type Beginning = 'plain' | 'encrypted';
 /** Peers for which we remember how connections must begin. */
 const MAX_REMEMBERED = 1_000;
 /**
- * Key exchanges with peers that connect to us. Each takes about half a millisecond of the main thread, and strangers need not do the same
- * work. A peer that is refused tries again. A source is an IPv4 address or IPv6 /64, and many peers may be behind one router.
+ * Key exchanges with peers that connect to us. Each takes about half a millisecond of the main thread, and strangers
+ * need not do the same work. A peer that is refused tries again. A source is an IPv4 address or IPv6 /64, and many
+ * peers may be behind one router.
  */
 const EXCHANGES = { total: 500, perSource: 125, periodMs: 5_000 };
 
@@ -44,7 +45,7 @@ export class EncryptingTransport implements PeerTransport {
   /** By endpoint. */
   readonly #beginnings = new RecentMap<string, Beginning>(MAX_REMEMBERED);
 
-  constructor(inner: PeerTransport, options: EncryptingTransportOptions, scope: Scope = Scope.root()) {
+  constructor(inner: PeerTransport, options: EncryptingTransportOptions, scope: Scope) {
     this.#scope = scope;
     this.#exchanges = new Quota(EXCHANGES, scope.clock);
     this.#inner = inner;

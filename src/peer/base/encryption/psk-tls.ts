@@ -2,7 +2,7 @@ import { constants, hkdfSync } from 'node:crypto';
 import type { SecureContext, TLSSocket } from 'node:tls';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { codeOf } from '../../../runtime/coded-error.ts';
-import { Scope } from '../../../runtime/scope.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import {
   CONNECT_TIMEOUT_MS,
   type ConnectOptions,
@@ -36,8 +36,8 @@ export function tlsKey(secret: Uint8Array, purpose: string, salt: Uint8Array = n
 }
 
 /**
- * There are no certificates, so none are trusted, and no session can be resumed: a pre-shared key is the only way through the
- * handshake. Such a key allows only suites with SHA-256 (RFC 8446 §4.2.11).
+ * There are no certificates, so none are trusted, and no session can be resumed: a pre-shared key is the only way
+ * through the handshake. Such a key allows only suites with SHA-256 (RFC 8446 §4.2.11).
  */
 const SETTINGS = {
   ca: [] as string[],
@@ -54,9 +54,9 @@ interface Listener {
 }
 
 /**
- * TLS 1.3 with pre-shared keys over any transport, on the port that a peer has anyway. Each key that the peer accepts has a listener, and
- * the links that prove it go only to that listener. Every connection also has an ephemeral key exchange (psk_dhe_ke), so
- * even a holder of the key cannot read the connections of others.
+ * TLS 1.3 with pre-shared keys over any transport, on the port that a peer has anyway. Each key that the peer accepts
+ * has a listener, and the links that prove it go only to that listener. Every connection also has an ephemeral key
+ * exchange (psk_dhe_ke), so even a holder of the key cannot read the connections of others.
  */
 export class PskTls {
   readonly #transport: PeerTransport;
@@ -65,7 +65,7 @@ export class PskTls {
   readonly #listeners = new Map<string, Listener>();
   #context: SecureContext | undefined;
 
-  constructor(transport: PeerTransport, scope: Scope = Scope.root()) {
+  constructor(transport: PeerTransport, scope: Scope) {
     this.#scope = scope;
     this.#transport = transport;
   }
@@ -79,7 +79,10 @@ export class PskTls {
     };
   }
 
-  /** Opens a link on which both ends have proven the key. @throws {PeerTransportError} as `PeerTransport.connect`, or BROKEN */
+  /**
+   * Opens a link on which both ends have proven the key.
+   * @throws {PeerTransportError} as `PeerTransport.connect`, or BROKEN
+   */
   async connect(endpoint: PeerEndpoint, key: TlsKey, options: ConnectOptions = {}): Promise<TlsLink> {
     const { timeoutMs = CONNECT_TIMEOUT_MS, signal } = options;
     const stream = new LinkStream(await this.#transport.connect(endpoint, options));

@@ -10,15 +10,18 @@ import {
   WANTED_UNSENT_BYTES,
 } from '../transport/peer-transport.ts';
 
-/** Collects the packets of one burst, so that TLS is called once for all. Each link empties it before the next one fills it. */
+/**
+ * Collects the packets of one burst, so that TLS is called once for all. Each link empties it before the next one fills
+ * it.
+ */
 let received: Uint8Array | undefined;
 const RECEIVED_BYTES = 256 * 1024;
 /** Holds one TLS record at a time, for all links. Node would allocate memory for each record. */
 const decrypted = new Uint8Array(16 * 1024);
 
 /**
- * TLS gets at most this much at a time: a large block with its header. Node makes three copies of it, and longer ones would neither
- * stay in the processor's cache nor reuse the same memory.
+ * TLS gets at most this much at a time: a large block with its header. Node makes three copies of it, and longer ones
+ * would neither stay in the processor's cache nor reuse the same memory.
  */
 export const SLICE_BYTES = 257 * 1024;
 
@@ -60,7 +63,8 @@ export class LinkStream extends Duplex {
     this.writesBegun++;
     const parts = chunks.map(({ chunk }) => chunk);
     this.link.write(parts, () => {
-      // Node's TLS has allocated them for us. A fast transfer would otherwise cause a full collection several times a second.
+      // Node's TLS has allocated them for us. A fast transfer would otherwise cause a full collection several times a
+      // second.
       for (const part of parts) freeBuffer(part);
       this.writesSent++;
       this.onSent?.();

@@ -10,7 +10,8 @@ import { inProcessScope } from '../../store/testing/in-process-machine.ts';
 import { parseManifest } from './parse-manifest.ts';
 
 async function stage(t: TestContext) {
-  const [dataFolder, path] = [temporaryFolder(), join(temporaryFolder(), 'lesson')];
+  const dataFolder = temporaryFolder();
+  const path = join(temporaryFolder(), 'lesson');
   mkdirSync(join(path, 'empty'), { recursive: true });
   writeFileSync(join(path, 'task'), 'text');
   const storage = new Storage(dataFolder, inProcessScope());

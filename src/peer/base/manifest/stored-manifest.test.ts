@@ -8,7 +8,8 @@ import { manifestHash } from './manifest-hash.ts';
 import { testManifest } from './testing/test-manifest.ts';
 
 test('a manifest is checked, replaced, kept across restarts, and removed with its content', async (t) => {
-  const [dataFolder, folder] = [temporaryFolder(), temporaryFolder()];
+  const dataFolder = temporaryFolder();
+  const folder = temporaryFolder();
   const { metainfo, info, manifest } = testManifest({ a: 'one' });
   const later = testManifest({ a: { bytes: 'one', mode: 0o600 } }).manifest.bytes;
   const sha1 = formatInfoHash(info.infoHash);

@@ -1,20 +1,21 @@
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
-import { SYSTEM_CLOCK } from '../../../runtime/clock.ts';
+import type { Clock } from '../../../runtime/clock.ts';
 import { codeOf } from '../../../runtime/coded-error.ts';
 import { CONNECT_TIMEOUT_MS, type ConnectOptions, type PeerLink, PeerTransportError } from './peer-transport.ts';
 
 /**
- * Limits an attempt to connect a real socket, and names its failure. Real sockets need the system's clock.
+ * Limits an attempt to connect a socket, and names its failure.
  * @param connect must reject when its signal aborts
  * @throws {PeerTransportError} as `PeerTransport.connect`
  */
 export async function connectInTime(
+  clock: Clock,
   endpoint: PeerEndpoint,
   { timeoutMs = CONNECT_TIMEOUT_MS, signal }: ConnectOptions,
   connect: (signal: AbortSignal) => Promise<PeerLink>,
 ): Promise<PeerLink> {
   const timeout = new AbortController();
-  const timer = SYSTEM_CLOCK.after(timeoutMs, () => timeout.abort()).unref();
+  const timer = clock.after(timeoutMs, () => timeout.abort()).unref();
   try {
     return await connect(signal ? AbortSignal.any([signal, timeout.signal]) : timeout.signal);
   } catch (cause) {

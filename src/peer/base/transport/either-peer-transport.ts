@@ -1,6 +1,6 @@
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
-import { Scope } from '../../../runtime/scope.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { afterInput } from '../after-input.ts';
 import { isNearby } from './nearby.ts';
 import {
@@ -25,8 +25,8 @@ const OTHER = { tcp: 'utp', utp: 'tcp' } as const;
 const PORT_TRIES = 10;
 
 /**
- * Connects over TCP or uTP, whichever the peer accepts, and listens on both. Between peers on the same LAN, TCP is faster. On the internet, uTP
- * leaves more room for other traffic.
+ * Connects over TCP or uTP, whichever the peer accepts, and listens on both. Between peers on the same LAN, TCP is
+ * faster. On the internet, uTP leaves more room for other traffic.
  */
 export class EitherPeerTransport implements PeerTransport {
   readonly #transports: Readonly<Record<TransportName, PeerTransport>>;
@@ -35,7 +35,7 @@ export class EitherPeerTransport implements PeerTransport {
   readonly #avoided = new RecentMap<string, { transport: TransportName; untilMs: number }>(MAX_REMEMBERED);
   readonly #scope: Scope;
 
-  constructor(transports: Readonly<Record<TransportName, PeerTransport>>, scope: Scope = Scope.root()) {
+  constructor(transports: Readonly<Record<TransportName, PeerTransport>>, scope: Scope) {
     this.#transports = transports;
     this.#scope = scope;
   }

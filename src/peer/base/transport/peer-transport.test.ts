@@ -46,7 +46,8 @@ describe('A peer over TCP', { skip: !hasBatchedCalls }, () => {
     const transport = new TcpPeerTransport();
     const block = Buffer.alloc(8 * 1024 * 1024, 'bytes');
     const heard = Buffer.alloc(block.length);
-    let [at, filled] = [0, 0];
+    let at = 0;
+    let filled = 0;
     const listener = await transport.listen('127.0.0.1', 0, (link) => {
       t.after(() => link.close());
       link.start({

@@ -12,15 +12,15 @@ export interface PeerTransport {
    */
   connect(endpoint: PeerEndpoint, options?: ConnectOptions): Promise<PeerLink>;
   /**
-   * Accepts links from peers until the listener is closed. `onLink` must call `start` on the link before it returns or soon
-   * after. Nothing is read until then, and nothing is lost.
+   * Accepts links from peers until the listener is closed. `onLink` must call `start` on the link before it returns or
+   * soon after. Nothing is read until then, and nothing is lost.
    * @param port 0 chooses a free port
    * @throws {PeerTransportError} ADDRESS_IN_USE, CANNOT_LISTEN
    */
   listen(host: string, port: number, onLink: (link: PeerLink) => void): Promise<PeerListener>;
   /**
-   * Sends one datagram from the port that listens to the port on which a peer listens. A firewall on this machine then takes that
-   * peer's uTP packets for replies, and admits them for at least 30 s. Missing if the transport has no UDP.
+   * Sends one datagram from the port that listens to the port on which a peer listens. A firewall on this machine then
+   * takes that peer's uTP packets for replies, and admits them for at least 30 s. Missing if the transport has no UDP.
    * @param endpoint its host is an IP address
    */
   admit?(endpoint: PeerEndpoint): void;
@@ -39,7 +39,9 @@ export interface ConnectOptions {
   /** Default: CONNECT_TIMEOUT_MS. */
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal;
-  /** Is called if the machine says that nothing listens on the TCP port, even while another way is still being tried. */
+  /**
+   * Is called if the machine says that nothing listens on the TCP port, even while another way is still being tried.
+   */
   readonly onRefused?: () => void;
 }
 
@@ -59,8 +61,8 @@ export interface PeerLinkEvents {
   /** Receives the next bytes, in order. The receiver may change them. The link reuses the memory after the call. */
   chunk(bytes: Uint8Array): void;
   /**
-   * Returns where the next bytes belong, if that is known and worth it. A link that supports this writes them there and reports
-   * their number with `filled`. Other links pass them to `chunk`.
+   * Returns where the next bytes belong, if that is known and worth it. A link that supports this writes them there and
+   * reports their number with `filled`. Other links pass them to `chunk`.
    */
   target?(): Uint8Array | undefined;
   /** The next `count` bytes were written to the last result of `target`. */
@@ -95,15 +97,16 @@ export interface PeerLink {
   /** Starts reading. Call it once. */
   start(events: PeerLinkEvents): void;
   /**
-   * Sends bytes in order, without copying them: they must not change until `done`. The link calls `done` once, during the call or
-   * later, even if it closes before the bytes are sent. A closed link sends nothing. There is no limit, but writing more than
-   * WANTED_UNSENT_BYTES ahead wastes memory.
+   * Sends bytes in order, without copying them: they must not change until `done`. The link calls `done` once, during
+   * the call or later, even if it closes before the bytes are sent. A closed link sends nothing. There is no limit, but
+   * writing more than WANTED_UNSENT_BYTES ahead wastes memory.
    */
   write(parts: readonly Uint8Array[], done?: () => void): void;
   /**
-   * Sends `head`, then as many bytes of the file as the system accepts immediately, without reading them into this process. Not
-   * all links support this.
-   * @returns the number of file bytes sent; send the rest with `write`. Undefined if nothing was sent, not even the head.
+   * Sends `head`, then as many bytes of the file as the system accepts immediately, without reading them into this
+   * process. Not all links support this.
+   * @returns the number of file bytes sent; send the rest with `write`. Undefined if nothing was sent, not even the
+   * head.
    */
   readonly sendFile?: ((head: Uint8Array, range: FileRange) => number | undefined) | undefined;
   /** Stops reading until `resume`, which slows the peer down. A chunk that was already read may still arrive. */

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { unmapped } from '../../../net/address.ts';
+import { type Clock, SYSTEM_CLOCK } from '../../../runtime/clock.ts';
 import { codeOf } from '../../../runtime/coded-error.ts';
 import { connectInTime } from './connect-in-time.ts';
 import {
@@ -19,8 +20,14 @@ const BACKLOG = 128;
 
 /** Connects peers over TCP. */
 export class TcpPeerTransport implements PeerTransport {
+  readonly #clock: Clock;
+
+  constructor(clock = SYSTEM_CLOCK) {
+    this.#clock = clock;
+  }
+
   async connect(endpoint: PeerEndpoint, options: ConnectOptions = {}): Promise<PeerLink> {
-    return await connectInTime(endpoint, options, async (signal) => {
+    return await connectInTime(this.#clock, endpoint, options, async (signal) => {
       const link = new TcpPeerLink(endpoint, undefined);
       try {
         link.socket.connect({ host: endpoint.host, port: endpoint.port });

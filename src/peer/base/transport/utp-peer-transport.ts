@@ -2,7 +2,7 @@ import { lookup } from 'node:dns/promises';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { type AddressFamily, familyOf, isLoopback } from '../../../net/address.ts';
 import type { SocketError } from '../../../net/udp/udp-socket.ts';
-import { UtpSocket } from '../../../net/utp/utp-socket.ts';
+import { SYSTEM_UTP, type UtpEnvironment, UtpSocket } from '../../../net/utp/utp-socket.ts';
 import type { UtpStream } from '../../../net/utp/utp-stream.ts';
 import { untilAborted } from '../../../runtime/until-aborted.ts';
 import { connectInTime } from './connect-in-time.ts';
@@ -20,15 +20,21 @@ const ANY_HOST = { 4: '0.0.0.0', 6: '::' } as const;
 const PORT_TRIES = 10;
 
 /**
- * Connects peers over uTP. All connections of one address family share one port: the one that the peer listens on, if there is one.
+ * Connects peers over uTP. All connections of one address family share one port: the one that the peer listens on, if
+ * there is one.
  */
 export class UtpPeerTransport implements PeerTransport {
+  readonly #environment: UtpEnvironment;
   readonly #sockets = new Set<UtpSocket>();
   readonly #opening = new Map<AddressFamily, Promise<UtpSocket>>();
   #onAdmitted: ((by: PeerEndpoint) => void) | undefined;
 
+  constructor(environment = SYSTEM_UTP) {
+    this.#environment = environment;
+  }
+
   async connect(endpoint: PeerEndpoint, options: ConnectOptions = {}): Promise<PeerLink> {
-    return await connectInTime(endpoint, options, async (signal) => {
+    return await connectInTime(this.#environment.clock, endpoint, options, async (signal) => {
       const stream = await this.#request(endpoint, signal);
       try {
         const outcome = await untilAborted(stream.ready, signal);
@@ -77,7 +83,9 @@ export class UtpPeerTransport implements PeerTransport {
     return socket.connect(address, port);
   }
 
-  /** Returns the socket that listens, if packets from there reach the address. Otherwise opens one that others share. */
+  /**
+   * Returns the socket that listens, if packets from there reach the address. Otherwise opens one that others share.
+   */
   async #socketTowards(address: string): Promise<UtpSocket> {
     const family = familyOf(address)!;
     for (const socket of this.#sockets) {
@@ -91,7 +99,7 @@ export class UtpPeerTransport implements PeerTransport {
     }
     let opening = this.#opening.get(family);
     if (!opening) {
-      opening = UtpSocket.open(ANY_HOST[family], 0);
+      opening = UtpSocket.open(ANY_HOST[family], 0, this.#environment);
       this.#opening.set(family, opening);
       opening
         .then(
@@ -124,7 +132,7 @@ export class UtpPeerTransport implements PeerTransport {
         return socket;
     }
     try {
-      return await UtpSocket.open(host, port);
+      return await UtpSocket.open(host, port, this.#environment);
     } catch (cause) {
       const { code } = cause as SocketError;
       throw new PeerTransportError(

@@ -13,7 +13,10 @@ export const OVERDUE_MS = 2_000;
 /** So does one without an answer for this long, whatever it has earned. Its connection may be dead. */
 export const UNANSWERED_MS = 5_000;
 const MAX_TRANSFERS = 2;
-/** After a referral, the longest wait while connections are being opened, and while a connected peer waits for the blob too. */
+/**
+ * After a referral, the longest wait while connections are being opened, and while a connected peer waits for the blob
+ * too.
+ */
 export const REFERRED_MEETING_MS = 1_000;
 export const REFERRED_WAITING_MS = 3_000;
 const REVIEW_MS = 100;
@@ -54,7 +57,9 @@ interface Transfer {
   receivedBytes: number;
 }
 
-/** Decides which peer to ask for a blob, and when to ask another one. No peer can hold it up by stalling or by lying. */
+/**
+ * Decides which peer to ask for a blob, and when to ask another one. No peer can hold it up by stalling or by lying.
+ */
 export class BlobSearch {
   /** Bytes of all answers so far, as they travelled. */
   receivedBytes = 0;

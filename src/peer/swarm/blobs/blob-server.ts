@@ -2,7 +2,7 @@ import { type BlobAnswer, type BlobQuestion, PART_BYTES } from '../../../bittorr
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { Timer } from '../../../runtime/clock.ts';
 import { Queue } from '../../../runtime/queue.ts';
-import { Scope } from '../../../runtime/scope.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { afterInput } from '../../base/after-input.ts';
 import type { RateLimiter } from '../exchange/rate-limiter.ts';
 import { type BlockTree, buildTree, TOP_BYTES } from './block-tree.ts';
@@ -49,7 +49,7 @@ export class BlobServer {
   readonly #pacing = new Queue();
   readonly #scope: Scope;
 
-  constructor(uploadLimiter: RateLimiter, scope: Scope = Scope.root()) {
+  constructor(uploadLimiter: RateLimiter, scope: Scope) {
     this.#scope = scope.child();
     this.#limiter = uploadLimiter;
   }

@@ -1,9 +1,10 @@
-// A block tree lets a receiver find out which parts of a blob it has in any other blob, while the sender knows nothing of that one.
+// A block tree lets a receiver find out which parts of a blob it has in any other blob, while the sender knows nothing
+// of that one.
 //
-// Level 0 is the blob. It is cut into small blocks where its bytes say so, and level 1 lists the length and a hash of each block.
-// Level 1 is cut and listed in the same way, and so on until a level is short. The receiver fetches that level, copies the blocks
-// that it has in the tree of its own blob, fetches the others, and so has the level below. One changed place costs a block or two
-// of each level.
+// Level 0 is the blob. It is cut into small blocks where its bytes say so, and level 1 lists the length and a hash of
+// each block. Level 1 is cut and listed in the same way, and so on until a level is short. The receiver fetches that
+// level, copies the blocks that it has in the tree of its own blob, fetches the others, and so has the level below. One
+// changed place costs a block or two of each level.
 
 import { hash } from 'node:crypto';
 import type { ByteRange } from '../../../bittorrent/blob-messages.ts';
@@ -16,7 +17,9 @@ import { cutPoint } from '../../base/manifest/cut-point.ts';
 const BLOCK_SIZES = { min: 256, mean: 1024, max: 4096 };
 /** A level of at most this many bytes is the highest. */
 export const TOP_BYTES = 2048;
-/** An entry is the length of a block and the beginning of its SHA-256. The hash of the whole blob reveals a collision. */
+/**
+ * An entry is the length of a block and the beginning of its SHA-256. The hash of the whole blob reveals a collision.
+ */
 const LENGTH_BYTES = 2;
 const ENTRY_BYTES = LENGTH_BYTES + 8;
 /** After this many blocks, about a millisecond, the thread does its other work. */

@@ -28,7 +28,8 @@ describe('A blob', () => {
   });
 
   it('costs a few blocks if one of 100,000 files has another length', async () => {
-    const [older, newer] = [fileList(() => 4096), fileList((file) => (file === 40_000 ? 10_000 : 4096))];
+    const older = fileList(() => 4096);
+    const newer = fileList((file) => (file === 40_000 ? 10_000 : 4096));
     const { bytes, cost } = await transfer(newer, older);
     assert.ok(bytes.equals(newer));
     assert.ok(cost < 8 * KIB, `${cost} bytes`);
@@ -55,7 +56,8 @@ describe('A blob', () => {
   });
 
   it('is fetched whole if a known block has the entry of another one', async () => {
-    const [blob, base] = [noise('blob', 20 * KIB), noise('base', 20 * KIB)];
+    const blob = noise('blob', 20 * KIB);
+    const base = noise('base', 20 * KIB);
     const [, list] = await buildTree(base, SYSTEM_CLOCK);
     const { bytes } = await transfer(blob, base, (answer, question) =>
       question.type === 'open' && question.wantsTree

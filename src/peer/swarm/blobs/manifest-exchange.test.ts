@@ -288,7 +288,8 @@ it('a download looks for peers until it has all pieces and the manifest, and aga
 });
 
 describe('The file list and the manifest of a new version', () => {
-  const [older, newer] = [manyFiles(), manyFiles({ '8': 'a new file in the middle' })];
+  const older = manyFiles();
+  const newer = manyFiles({ '8': 'a new file in the middle' });
 
   it('travel as differences against an earlier download of the same name, even if only the sha1 is known', async (t) => {
     const machine = testNetwork(t);

@@ -48,7 +48,10 @@ export interface ManifestEvents {
   released(): void;
 }
 
-/** Fetches the manifest of one download, says how long the download waits for it, and passes it on. Hashes have 64 digits. */
+/**
+ * Fetches the manifest of one download, says how long the download waits for it, and passes it on. Hashes have 64
+ * digits.
+ */
 export class ManifestExchange implements BlobHolder {
   readonly #owner: ManifestOwner;
   readonly #setting: ManifestSetting;

@@ -26,7 +26,9 @@ export function hostOf(machine: number, network: number): string {
   return `10.0.${network}.${machine}`;
 }
 
-/** Two networks in memory, each with TCP and uTP. Every machine is in both. Bytes move in steps of the scope's clock. */
+/**
+ * Two networks in memory, each with TCP and uTP. Every machine is in both. Bytes move in steps of the scope's clock.
+ */
 export class FaultyNetworks {
   /** Returns the bytes per second of a flow. At 0 nothing passes, not even the end of the connection. */
   speed: (flow: Flow) => number = () => Number.POSITIVE_INFINITY;
@@ -39,6 +41,13 @@ export class FaultyNetworks {
     scope.every(STEP_MS, () => {
       for (const link of this.#links) link.send(Math.ceil((this.speed(link.flow) * STEP_MS) / 1_000));
     });
+  }
+
+  /** Ends the links of a machine with an error, as when it loses its address. */
+  breakLinksOf(machine: number): void {
+    for (const link of this.#links) {
+      if (link.flow.from === machine) link.close(new PeerTransportError('BROKEN', 'the network is gone'));
+    }
   }
 
   transport(machine: number): PeerTransport {
@@ -125,9 +134,9 @@ class ShapedLink implements PeerLink {
     this.#inner.resume();
   }
 
-  close(): void {
+  close(error?: PeerTransportError): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    queueMicrotask(() => this.#events?.closed(undefined));
+    queueMicrotask(() => this.#events?.closed(error));
   }
 }

@@ -81,9 +81,12 @@ test('--timeout ends `send` and `share --wait` if nobody accepts', async (t) => 
   const stage = await Stage.open(t);
   await stage.write('exam', 1_000);
   await eventOf(stage.run('peer', '--api-port', '0', '--data', stage.path('other')), 'listening');
-  const args = [stage.path('exam'), '--to', 'all', '--timeout', '5s'];
-  await assertTimesOut(stage.run('send', ...args), /accepted/);
-  await assertTimesOut(stage.run('share', ...args, '--wait'), /accepted/);
+  const args = [stage.path('exam'), '--to', 'all', '--timeout', '13s'];
+  for (const sender of [stage.run('send', ...args), stage.run('share', ...args, '--wait')]) {
+    await assertTimesOut(sender, /accepted/);
+    assert.match(sender.stderr, /exam: its user has not accepted yet/);
+    assert.match(sender.stdout, /"stall":\{"code":"NOT_ACCEPTED"/);
+  }
 });
 
 test('a command that does not wait refuses --timeout', async (t) => {

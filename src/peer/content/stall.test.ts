@@ -143,6 +143,13 @@ test('waiting for our own download limit is no stall', async (t) => {
   assert.equal(content.stall, undefined);
 });
 
+test('our own download limit does not hide that the peers have nothing', async (t) => {
+  const { download, connect, assertStalls } = await downloading(t);
+  await connect(honest, []);
+  t.mock.getter(download.connections.brake, 'isHolding', () => true);
+  await assertStalls('MISSING_PIECES', /no connected peer has/);
+});
+
 test('says what else a content is waiting for', () => {
   const alone = { state: 'downloading', tiers: [], candidates: { size: 0 } };
   const sessions = new Map();

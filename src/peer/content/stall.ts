@@ -77,11 +77,11 @@ export class StallWatch {
   /** On a slow link, one piece takes minutes. So unverified bytes count too, unless their sender is banned. */
   #isReceiving({ connections, judge }: Download): boolean {
     this.#received ??= new WeakMap();
-    // A low download limit reads nothing for a long time after each burst.
-    let isReceiving = connections.brake.isHolding;
+    let isReceiving = false;
     for (const source of connections.sources.values()) {
       const { total } = source.downMeter;
-      const hasSent = total > (this.#received.get(source) ?? 0);
+      // A low download limit reads nothing for a long time after each burst.
+      const hasSent = total > (this.#received.get(source) ?? 0) || connections.brake.isHolding;
       this.#received.set(source, total);
       if (hasSent && source.requests.amInterested && !judge.isBanned(source)) isReceiving = true;
     }

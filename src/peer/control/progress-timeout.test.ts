@@ -33,7 +33,7 @@ test('work that completes no piece may take any time, and a pause then gets the 
   }
 });
 
-test('a follower that retries in vain ends with its problem', async () => {
+test('a follower whose attempts keep failing ends with its problem', async () => {
   const lookAfter = await waiting(undefined);
   const full = { state: 'paused', reason: 'the disk is full' } as const;
   await lookAfter(1, full);

@@ -1,4 +1,3 @@
-import { hasFailed } from '../../../peer/control/completion.ts';
 import { everywhere, isRemembered, NotEverywhereError } from '../../../peer/control/delivery.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import type { MachineStatus } from '../../../peer/control/peer-control.ts';
@@ -58,10 +57,7 @@ export class SendToMachines {
   readonly #explained = new Set<string>();
   /** The ids of the machines that were named because their key differs. */
   readonly #leftOut = new Set<string>();
-  /** The sha1s of the contents that this peer no longer shares, because their files changed. */
-  readonly #unshared = new Set<string>();
-  readonly #timer: NodeJS.Timeout;
-  readonly #closing = new AbortController();
+  readonly #scope = Scope.root();
   /** True if a mistake has ended the wait before anything was sent. Its error needs no further lines. */
   #isMistake = false;
 
@@ -74,14 +70,11 @@ export class SendToMachines {
     this.#view = view;
     this.#json = json;
     this.#purpose = purpose;
-    this.#timer = setInterval(() => this.#report(), LOOK_MS);
+    this.#scope.every(LOOK_MS, () => this.#report());
     if (purpose === 'wait') process.on('exit', failAtExit);
-    peer.on((event) => {
-      if (event.type === 'state' && hasFailed(event.content)) this.#unshared.add(event.content.sha1);
-    });
     if (purpose === 'follow') return;
     view.addLines((rows) =>
-      this.#sent.size === 0 || this.#closing.signal.aborted ? [] : machineLines(machineRows(this.#downloads()), rows),
+      this.#sent.size === 0 || this.#scope.isClosed ? [] : machineLines(machineRows(this.#downloads()), rows),
     );
   }
 
@@ -93,7 +86,7 @@ export class SendToMachines {
 
   /** Shows the machines of a content that is offered already, and lets `everywhere` wait for them. */
   follow(content: SentContent): void {
-    this.#sent.set(content.sha1, { content, sinceMs: performance.now(), told: new Map() });
+    this.#sent.set(content.sha1, { content, sinceMs: this.#scope.clock.now(), told: new Map() });
   }
 
   /**
@@ -102,7 +95,7 @@ export class SendToMachines {
    * TIMED_OUT; INTERRUPTED as soon as `signalled` resolves
    */
   async everywhere(signalled: Promise<unknown>, timeoutMs: number | undefined): Promise<void> {
-    const waited = everywhere(async () => this.#downloads(), { signal: this.#closing.signal, timeoutMs }, Scope.root());
+    const waited = everywhere(async () => this.#downloads(), { timeoutMs }, this.#scope);
     try {
       await Promise.race([waited, signalled.then(() => Promise.reject(interrupted()))]);
       process.off('exit', failAtExit);
@@ -117,9 +110,8 @@ export class SendToMachines {
 
   /** Prints the final table. Can be called twice. */
   close(): void {
-    if (this.#closing.signal.aborted) return;
-    clearInterval(this.#timer);
-    this.#closing.abort();
+    if (this.#scope.isClosed) return;
+    void this.#scope.close();
     this.#report();
     const rows = machineRows(this.#downloads());
     if (rows.length === 0 || this.#purpose === 'follow' || (this.#isMistake && !this.#json)) return;
@@ -141,8 +133,7 @@ export class SendToMachines {
       const ids = new Set(machines.map(({ id }) => id));
       const unheard = [...answering.values()].filter(({ id }) => !ids.has(id));
       const all = [...machines, ...unheard.map(({ id, name, host }) => ({ id, name, host, ...UNHEARD }))];
-      const isLost = this.#unshared.has(content.sha1) && !all.some(({ state }) => state === 'done');
-      return all.map((machine) => ({ ...machine, ...(isLost && LOST), content }));
+      return all.map((machine) => ({ ...machine, content }));
     });
   }
 
@@ -153,17 +144,17 @@ export class SendToMachines {
   /** Reports each change of state. Programs also get the progress. */
   #report(): void {
     for (const sent of this.#sent.values()) {
-      const waitedMs = performance.now() - sent.sinceMs;
+      const waitedMs = this.#scope.clock.now() - sent.sinceMs;
       const isLate = waitedMs > MISSED_MS;
       for (const machine of this.#machines(sent.content)) {
-        if (isRemembered(machine) && !isLate && !this.#closing.signal.aborted) continue;
+        if (isRemembered(machine) && !isLate && !this.#scope.isClosed) continue;
         const news = this.#json ? JSON.stringify(machine) : `${machine.state} ${machine.reason} ${machine.code}`;
         if (sent.told.get(machine.id) !== news) this.#tell(sent.content, machine);
         sent.told.set(machine.id, news);
         if (isLate || (waitedMs > EXPLAINED_MS && machine.reason !== null)) this.#tellIfMissed(machine);
       }
-      if (waitedMs > STALLED_MS && !this.#closing.signal.aborted) this.#explainWait(sent.content);
-      if (isLate || this.#closing.signal.aborted) this.#tellLeftOut(sent.content);
+      if (waitedMs > STALLED_MS && !this.#scope.isClosed) this.#explainWait(sent.content);
+      if (isLate || this.#scope.isClosed) this.#tellLeftOut(sent.content);
     }
   }
 
@@ -235,7 +226,6 @@ function failAtExit(): void {
 }
 
 const UNHEARD = { state: 'silent', bytesDone: 0, bytesPerSecond: 0, reason: null } as const;
-const LOST = { state: 'paused', reason: 'it was changed on the sending machine' } as const;
 
 /** The error of a command that a signal ends while it should wait for machines. */
 export function interrupted(): CommandError {

@@ -63,7 +63,11 @@ async function outcome(t: TestContext, timeoutMs: number, machineAt: (ms: number
 
 test('a time limit counts from the last progress, and names the machine with its reason', async (t) => {
   const stall = { code: 'DISK', message: 'waiting for the disk', since: 0 };
-  const stopping = (ms: number) => ({ bytesDone: Math.min(ms, 5_000), ...(ms >= 15_000 && { stall }) });
+  const stopping = (ms: number) => ({
+    bytesDone: Math.min(ms, 5_000),
+    bytesPerSecond: Math.max(0, 11_000 - ms),
+    ...(ms >= 15_000 && { stall }),
+  });
   assert.match((await outcome(t, 12_000, stopping))!, /^17000 TIMED_OUT .*pc \(waiting for the disk\)/);
   assert.match((await outcome(t, 2_000, () => ({ state: 'asked' })))!, /^2000 TIMED_OUT .*has not accepted/);
 });

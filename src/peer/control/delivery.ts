@@ -1,6 +1,7 @@
 // What "done" means for contents that were offered to other machines.
 
 import type { Scope } from '../../runtime/scope.ts';
+import { shownName, withoutCodes } from '../../runtime/visible-text.ts';
 import { STALL_MS } from '../content/stall.ts';
 import type { Delivery, MachineStatus, WaitOptions } from './peer-control.ts';
 import { PeerError, timedOut } from './peer-error.ts';
@@ -79,7 +80,7 @@ const PLAIN_REASONS = {
 
 function obstacles(all: readonly MachineStatus[]): string {
   const named = all.flatMap(({ name, state, stall, reason }) =>
-    state === 'done' ? [] : `${name} (${stall?.message ?? reason ?? PLAIN_REASONS[state]})`,
+    state === 'done' ? [] : `${shownName(name)} (${withoutCodes(stall?.message ?? reason ?? PLAIN_REASONS[state])})`,
   );
   return all.length === 0 ? NOBODY : [...new Set(named)].join(', ');
 }
@@ -102,14 +103,16 @@ class DeliveryTimeout {
     const bytesDone = all.reduce((sum, each) => sum + each.bytesDone, 0);
     const accepted = all.filter(({ state }) => state === 'downloading' || state === 'done').length;
     const downloading = all.filter(({ state }) => state === 'downloading');
+    // A speed is an average that outlasts the data, so only a limit that cannot wait for a stall relies on it.
+    const isShort = this.#timeoutMs < STALL_MS;
     const isBusy = downloading.some(({ stall, bytesPerSecond }) =>
-      stall ? stall.code === 'PREPARING' : bytesPerSecond > 0,
+      stall ? stall.code === 'PREPARING' : isShort && bytesPerSecond > 0,
     );
     if (isBusy || bytesDone !== this.#bytesDone || accepted > this.#accepted) this.#progressedAtMs = nowMs;
     this.#bytesDone = bytesDone;
     this.#accepted = Math.max(this.#accepted, accepted);
     // A machine without a stall has advanced within STALL_MS, perhaps with work that no byte count shows.
-    if (this.#timeoutMs >= STALL_MS && downloading.some(({ stall }) => !stall)) {
+    if (!isShort && downloading.some(({ stall }) => !stall)) {
       this.#progressedAtMs = Math.max(this.#progressedAtMs, nowMs - STALL_MS);
       return false;
     }

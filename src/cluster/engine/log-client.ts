@@ -1,4 +1,5 @@
 import type { MessagePort } from 'node:worker_threads';
+import { Emitter } from '../../runtime/emitter.ts';
 import type { SharedLatencies } from '../../runtime/latency.ts';
 import type { ClusterEvent } from '../cluster-event.ts';
 import { type ClusterStatus, LogFailedError, type MemberId, type ReplicatedLog } from '../replicated-log.ts';
@@ -35,7 +36,7 @@ export class LogClient implements ReplicatedLog {
   readonly #port: MessagePort;
   readonly #shared: SharedLogNumbers;
   readonly #resolveFailed: (error: Error) => void;
-  readonly #listeners = { role: new Set<StatusListener>(), members: new Set<StatusListener>() };
+  readonly #changes = { role: new Emitter<ClusterStatus>(), members: new Emitter<ClusterStatus>() };
   readonly #flows: { readonly out: MessageFlow; readonly in: MessageFlow };
   readonly #wanted: WantedMessages;
   readonly #messageListeners = new Set<MessageListener>();
@@ -117,9 +118,7 @@ export class LogClient implements ReplicatedLog {
 
   on(event: 'role' | 'members', listener: StatusListener): () => void {
     // Wrap the listener, so that one added twice is called twice and removed one at a time.
-    const call: StatusListener = (status) => listener(status);
-    this.#listeners[event].add(call);
-    return () => this.#listeners[event].delete(call);
+    return this.#changes[event].on((status) => listener(status));
   }
 
   mayAnswer(): boolean {
@@ -394,9 +393,9 @@ export class LogClient implements ReplicatedLog {
     const old = this.#status;
     this.#status = status;
     if (old.role !== status.role || old.term !== status.term || old.master !== status.master) {
-      for (const listener of this.#listeners.role) listener(this.status);
+      this.#changes.role.emit(this.status);
     }
-    for (const listener of this.#listeners.members) listener(this.status);
+    this.#changes.members.emit(this.status);
     this.#reportServing();
   }
 

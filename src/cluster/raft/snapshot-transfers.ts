@@ -1,4 +1,5 @@
 import type { Logger } from '../../runtime/logger.ts';
+import { Queue } from '../../runtime/queue.ts';
 import type { Core } from '../consensus/core.ts';
 import type { Effect } from '../consensus/effects.ts';
 import type { Event } from '../consensus/events.ts';
@@ -28,7 +29,7 @@ export class SnapshotTransfers {
   #making: Promise<SnapshotMeta | null> | undefined;
   /** Describes the snapshot that can be read. */
   #meta: SnapshotMeta | null = null;
-  #staging: Promise<void> = Promise.resolve();
+  readonly #staging = new Queue();
   /** When the current transfer to each member began. */
   readonly #since = new Map<MemberId, number>();
   /** The next failure to make a snapshot is not reported before this time. */
@@ -45,7 +46,7 @@ export class SnapshotTransfers {
 
   stage({ meta, offset, data, last }: Extract<Effect, { type: 'stage-chunk' }>): void {
     const { files, step, fail } = this.#options;
-    this.#staging = this.#staging.then(async () => {
+    void this.#staging.run(async () => {
       try {
         const outcome = await files.stage(meta.index, offset, data, last);
         step({ type: 'chunk-staged', index: meta.index, next: offset + data.length, outcome });

@@ -1,3 +1,4 @@
+import { Backoff } from '../../runtime/backoff.ts';
 import { REFUSALS, type TransportCounters } from './member-transport.ts';
 
 /** The shortest interval between two summaries. It doubles with each summary while refusals continue. */
@@ -15,7 +16,7 @@ export class RefusalLog {
   readonly #warn: (message: string) => void;
   #reported: TransportCounters;
   #reportAt = 0;
-  #pauseMs = WARN_MS;
+  readonly #pause = new Backoff({ firstMs: WARN_MS, longestMs: MAX_WARN_MS });
 
   constructor(counters: TransportCounters, warn: (message: string) => void) {
     this.#counters = counters;
@@ -31,13 +32,12 @@ export class RefusalLog {
     }));
     const refused = news.filter(({ count }) => count > 0).map(({ count, what }) => `${count} ${what}`);
     if (refused.length === 0) {
-      this.#pauseMs = WARN_MS;
+      this.#pause.reset();
       return;
     }
     if (news.reduce((sum, { count }) => sum + count, 0) < WORTH_A_WARNING) return;
     this.#warn(`refused from the members' network: ${refused.join(', ')}`);
     this.#reported = { ...this.#counters };
-    this.#reportAt = now + this.#pauseMs;
-    this.#pauseMs = Math.min(this.#pauseMs * 2, MAX_WARN_MS);
+    this.#reportAt = now + this.#pause.next();
   }
 }

@@ -1,4 +1,5 @@
 import { CodedError } from '../../runtime/coded-error.ts';
+import { Queue } from '../../runtime/queue.ts';
 import { ThreadCalls } from '../../runtime/thread-calls.ts';
 import { workerUrl } from '../../runtime/worker-url.ts';
 import type { DumpFormat } from './dump-formats.ts';
@@ -22,7 +23,7 @@ export class DumpCache {
   /** Dumps that have not been begun. They will include every change up to now. */
   readonly #waiting = new Map<DumpFormat, Promise<Gzipped>>();
   readonly #expiries = new Map<DumpFormat, NodeJS.Timeout>();
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #queue = new Queue();
 
   constructor(make: (format: DumpFormat) => Promise<Gzipped>) {
     this.#make = make;
@@ -33,7 +34,7 @@ export class DumpCache {
     const known = (isFresh ? this.#waiting : this.#latest).get(format);
     if (known !== undefined) return known;
     clearTimeout(this.#expiries.get(format));
-    const dump: Promise<Gzipped> = this.#queue.then(async () => {
+    const dump: Promise<Gzipped> = this.#queue.run(async () => {
       this.#waiting.delete(format);
       const beganAt = performance.now();
       try {
@@ -44,7 +45,6 @@ export class DumpCache {
         if (this.#latest.get(format) === dump) this.#keep(format, keptMs);
       }
     });
-    this.#queue = dump.then(ignore, ignore);
     this.#waiting.set(format, dump);
     this.#latest.set(format, dump);
     return dump;
@@ -96,5 +96,3 @@ function dumpError(error: { readonly message: string } | undefined): DumpError {
     ? new DumpError('CLOSED', 'this instance is stopping')
     : new DumpError('DUMP_FAILED', `cannot read the contents: ${error.message}`);
 }
-
-function ignore(): void {}

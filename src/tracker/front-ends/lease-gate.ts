@@ -1,4 +1,5 @@
 import type { ReplicatedLog } from '../../cluster/replicated-log.ts';
+import { Emitter } from '../../runtime/emitter.ts';
 import { type LogGroups, MAX_BATCH_BYTES } from '../answering/log-group.ts';
 import type { TrackerState } from '../state/tracker-state.ts';
 
@@ -16,7 +17,7 @@ export class LeaseGate {
   readonly #groups: LogGroups;
   readonly #state: TrackerState;
   readonly #answerHeld: () => void;
-  readonly #handBacks = new Set<(group: number) => void>();
+  readonly #handBacks = new Emitter<number>();
   #isClosed = false;
   /** Runs while this instance is the master and the gate is closed, because no event reports the return of the lease. */
   #polling: NodeJS.Timeout | undefined;
@@ -46,8 +47,7 @@ export class LeaseGate {
 
   /** Adds a front end's function that hands back the announces that wait for a group. Returns a function that removes it. */
   onClose(handBack: (group: number) => void): () => void {
-    this.#handBacks.add(handBack);
-    return () => this.#handBacks.delete(handBack);
+    return this.#handBacks.on(handBack);
   }
 
   close(): void {
@@ -55,7 +55,7 @@ export class LeaseGate {
     this.#isClosed = true;
     const { writer, proposed } = this.#groups;
     this.#crowd = writer.bytes > CROWDED_BYTES ? { proposed, polls: CROWDED_MS / POLL_MS } : undefined;
-    for (const group of this.#groups.unsettled) for (const handBack of this.#handBacks) handBack(group);
+    for (const group of this.#groups.unsettled) this.#handBacks.emit(group);
     this.#poll();
   }
 

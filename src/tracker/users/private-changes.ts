@@ -1,5 +1,6 @@
 import { parseInfoHash } from '../../bittorrent/info-hash.ts';
 import { NotMasterError, type ReplicatedLog } from '../../cluster/replicated-log.ts';
+import { Queue } from '../../runtime/queue.ts';
 import type { LogGroups } from '../answering/log-group.ts';
 import { LEVELS } from '../feature-levels.ts';
 import { AdmissionError } from '../state/admission-change.ts';
@@ -28,7 +29,7 @@ export class PrivateChanges {
   readonly #log: ReplicatedLog;
   readonly #state: TrackerState;
   readonly #departures: Departures;
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #queue = new Queue();
   #waiting = 0;
 
   constructor(log: ReplicatedLog, state: TrackerState, groups: LogGroups) {
@@ -46,9 +47,7 @@ export class PrivateChanges {
       throw new PrivateChangeError('OVERLOADED', 'too many changes are waiting; send fewer at a time');
     }
     this.#waiting++;
-    const made = this.#last.then(() => this.#make(change)).finally(() => this.#waiting--);
-    this.#last = made.catch(() => {});
-    return made;
+    return this.#queue.run(() => this.#make(change)).finally(() => this.#waiting--);
   }
 
   async #make(change: PrivateChange): Promise<bigint> {

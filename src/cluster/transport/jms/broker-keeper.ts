@@ -1,3 +1,4 @@
+import { Backoff } from '../../../runtime/backoff.ts';
 import { MAX_RECONNECT_MS, MAX_REPORT_MS, RECONNECT_MS, REPORT_MS, STABLE_MS } from './bounds.ts';
 import type { BrokerAccess, BrokerAddress } from './broker-address.ts';
 import { BrokerConnection, BrokerError } from './broker-connection.ts';
@@ -26,7 +27,7 @@ export class BrokerKeeper {
   readonly #flawed = new Set<string>();
   #reported = '';
   #reportAt = 0;
-  #reportPauseMs = REPORT_MS;
+  readonly #reportPause = new Backoff({ firstMs: REPORT_MS, longestMs: MAX_REPORT_MS });
   /** Set while the connection ends because of `moveOn`. */
   #moving = false;
   #blameless = false;
@@ -115,9 +116,9 @@ export class BrokerKeeper {
     const text = [...this.#reasons].map(([url, reason]) => `the broker ${url} ${reason}`).join('; ');
     const now = performance.now();
     if (now < this.#reportAt) return;
-    this.#reportPauseMs = text === this.#reported ? Math.min(this.#reportPauseMs * 2, MAX_REPORT_MS) : REPORT_MS;
+    if (text !== this.#reported) this.#reportPause.reset();
     this.#reported = text;
-    this.#reportAt = now + this.#reportPauseMs;
+    this.#reportAt = now + this.#reportPause.next();
     this.#options.warn(`${text}. Without a broker this instance cannot reach the others; it keeps trying`);
   }
 

@@ -1,3 +1,4 @@
+import { Backoff } from '../../../runtime/backoff.ts';
 import { MAX_MESSAGE_BYTES } from '../member-transport.ts';
 import {
   ACK_BYTES,
@@ -32,7 +33,7 @@ export class MemberLink {
   readonly #publisher: Pick<Publisher, 'ready' | 'publish' | 'close'>;
   #greetings = 0;
   #greetAt = 0;
-  #greetPauseMs = GREET_MS;
+  readonly #greetPause = new Backoff({ firstMs: GREET_MS, longestMs: MAX_GREET_MS });
   #outgoing = new OutgoingFrames();
   #incoming = new IncomingFrames(MAX_MESSAGE_BYTES);
   /** Chunks of this round in each direction. */
@@ -65,14 +66,14 @@ export class MemberLink {
   /** @param pauseMs until `mayGreet` allows the next one; by default it grows with every greeting without a reply */
   greet(content: Uint8Array, now: number, pauseMs?: number): void {
     this.#publisher.publish(this.seal.seal({ greeting: true, round: this.round, counter: ++this.#greetings }, content));
-    this.#greetAt = now + (pauseMs ?? this.#greetPauseMs);
-    this.#greetPauseMs = Math.min(this.#greetPauseMs * 2, MAX_GREET_MS);
+    const grownMs = this.#greetPause.next();
+    this.#greetAt = now + (pauseMs ?? grownMs);
   }
 
   /** Allows a greeting immediately. */
   greetSoon(): void {
     this.#greetAt = 0;
-    this.#greetPauseMs = GREET_MS;
+    this.#greetPause.reset();
   }
 
   /** Allows no greeting for MAX_GREET_MS. */

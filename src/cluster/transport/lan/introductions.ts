@@ -1,4 +1,5 @@
 import { authority } from '../../../net/address.ts';
+import { Backoff } from '../../../runtime/backoff.ts';
 import { type Card, incarnationKey } from '../card.ts';
 import type { Peer } from '../member-transport.ts';
 import { GREET_MS, MAX_GREET_MS, MAX_KNOWN_ADDRESSES, MAX_WARN_MS, REMEMBER_MS, WARN_MS } from './bounds.ts';
@@ -45,7 +46,7 @@ interface Contact {
   greetAt: number;
   /** When a member was last linked here. */
   presentAt: number;
-  pauseMs: number;
+  readonly pause: Backoff;
   greeting: boolean;
 }
 
@@ -61,7 +62,7 @@ export class Introductions {
   /** The time of the last tick. */
   #now = 0;
   #warnAt = Number.POSITIVE_INFINITY;
-  #warnPauseMs = WARN_MS;
+  readonly #warnPause = new Backoff({ firstMs: WARN_MS, longestMs: MAX_WARN_MS });
   #closed = false;
 
   constructor(host: IntroductionsHost, given: readonly MemberAddress[], resolve?: Resolve) {
@@ -83,7 +84,7 @@ export class Introductions {
     let missing = this.#host.peers().length === 0;
     for (const [key, contact] of this.#contacts) {
       if (this.#isPresent(contact)) {
-        contact.pauseMs = GREET_MS;
+        contact.pause.reset();
         contact.presentAt = now;
         continue;
       }
@@ -126,15 +127,15 @@ export class Introductions {
   /** Reports that no member was reached for a while, at growing intervals. */
   #complain(): void {
     if (!this.isSearching) this.#warnAt = Number.POSITIVE_INFINITY;
-    else if (this.#warnAt === Number.POSITIVE_INFINITY) this.#warnAt = this.#now + this.#warnPauseMs;
+    else if (this.#warnAt === Number.POSITIVE_INFINITY) this.#warnAt = this.#now + this.#warnPause.delayMs;
     else if (this.#now >= this.#warnAt) {
       const toJoin = this.#given.filter(({ isToJoin }) => isToJoin);
       const all = (toJoin.length > 0 ? toJoin : this.#given).map(({ host, port }) => authority(host, port)).join(', ');
       this.#host.warn(
         `no instance of this cluster answers at ${all}; check that it runs, that its port is open, and that it has the same --cluster name and key. Trying again`,
       );
-      this.#warnPauseMs = Math.min(this.#warnPauseMs * 2, MAX_WARN_MS);
-      this.#warnAt = this.#now + this.#warnPauseMs;
+      this.#warnPause.next();
+      this.#warnAt = this.#now + this.#warnPause.delayMs;
     }
   }
 
@@ -161,8 +162,7 @@ export class Introductions {
     if (this.#closed) return;
     contact.greeting = false;
     contact.who = card && incarnationKey(card.incarnation);
-    contact.greetAt = this.#now + contact.pauseMs;
-    contact.pauseMs = Math.min(contact.pauseMs * 2, MAX_GREET_MS);
+    contact.greetAt = this.#now + contact.pause.next();
     if (card !== undefined && contact.who !== this.#self) this.#host.greeted(card);
   }
 
@@ -198,7 +198,7 @@ export class Introductions {
       who: undefined,
       greetAt: 0,
       presentAt: this.#now,
-      pauseMs: GREET_MS,
+      pause: new Backoff({ firstMs: GREET_MS, longestMs: MAX_GREET_MS }),
       greeting: false,
     });
     if (this.#contacts.size <= MAX_KNOWN_ADDRESSES) return;

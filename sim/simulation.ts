@@ -125,7 +125,7 @@ class Simulation implements World {
     this.traceHash = mix(mix(mix(this.traceHash, member.slot), core.term), core.commitIndex);
     this.traceHash = mix(this.traceHash, Math.floor(this.timeline.now * 1000));
     if (this.options.trace !== undefined && event.type !== 'tick') this.traceStep(member, event);
-    this.checker.answering(this.answering());
+    this.checker.answering(this.runningMasters());
   }
 
   send(from: Member, message: Message): void {
@@ -143,8 +143,12 @@ class Simulation implements World {
     this.chaos.remindedOfMore(member);
   }
 
-  private *answering(): Iterable<Member> {
-    for (const { process } of this.machines.slots) if (process !== null && !process.paused) yield process;
+  private runningMasters(): Member[] {
+    const masters: Member[] = [];
+    for (const { process } of this.machines.slots) {
+      if (process?.core.role === 'master' && !process.paused) masters.push(process);
+    }
+    return masters;
   }
 
   private processes(): Member[] {

@@ -14,11 +14,12 @@ const FORBIDDEN = [
   /\b(Promise|async|await)\b/,
   /\bprocess\./,
   /from 'node:/,
-  /from '\.\.\//,
+  /from '\.\.\/(?!\.\.\/runtime\/coded-error\.ts')/,
 ];
 
 describe('the consensus core', () => {
-  for (const name of readdirSync(FOLDER).filter((file) => file.endsWith('.ts') && !file.endsWith('.test.ts'))) {
+  const own = readdirSync(FOLDER).filter((file) => file.endsWith('.ts') && !file.endsWith('.test.ts'));
+  for (const name of [...own, '../../runtime/coded-error.ts']) {
     it(`${name} has no clock, no randomness, no promises and no I/O`, () => {
       const code = readFileSync(new URL(name, FOLDER), 'utf8').replaceAll(/\/\*[\s\S]*?\*\/|\/\/.*/g, '');
       for (const pattern of FORBIDDEN) assert.doesNotMatch(code, pattern);

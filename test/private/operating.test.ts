@@ -122,7 +122,6 @@ test('seeding time continues while the whole cluster is down', async () => {
   await Promise.all(members.map((member) => member.kill()));
   await pause(DOWN_MS);
   await Promise.all(members.map((member) => member.start()));
-  await stage.master();
   const last = await timedAnnounce();
   // The tracker rounds its clocks to seconds.
   const [least, most] = [last[0] - first[1] - 1, last[1] - first[0] + 1];

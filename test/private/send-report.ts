@@ -12,6 +12,7 @@ import {
   encodeConnectRequest,
   parseReply,
 } from '../../src/bittorrent/bep15.ts';
+import { KEEP_MS } from '../../src/tracker/forwarding/unanswered-datagrams.ts';
 import { announceQuery } from '../harness/http-tracker.ts';
 
 export interface ClientReport {
@@ -33,6 +34,14 @@ export interface Way {
   /** Selects one of the three forms of the URL. */
   readonly shape: number;
 }
+
+/**
+ * A running instance has served or dropped an announce after this time. Until then it may keep one for the next master.
+ * So a client that repeats an announce earlier leaves a copy behind, which can arrive after its later announces.
+ */
+export const ANNOUNCE_LIFETIME_MS = 2 * KEEP_MS;
+/** A late copy of a connect request changes nothing, so no client waits long for an instance that is down. */
+const CONNECT_TIMEOUT_MS = 1_000;
 
 /**
  * Announces once.
@@ -67,7 +76,7 @@ const EVENTS = { started: EVENT_STARTED, completed: EVENT_COMPLETED, stopped: EV
 async function byUdp(report: ClientReport, { host, port }: Way, url: string, signal: AbortSignal): Promise<boolean> {
   const family = isIPv6(host) ? 6 : 4;
   const socket = createSocket(`udp${family}`).on('error', () => {});
-  const ask = async (request: Uint8Array, action: string) => {
+  const ask = async (request: Uint8Array, action: string, signal: AbortSignal) => {
     socket.send(request, port, host);
     for (;;) {
       const reply = parseReply((await once(socket, 'message', { signal }))[0], family);
@@ -79,7 +88,12 @@ async function byUdp(report: ClientReport, { host, port }: Way, url: string, sig
   };
   const transactionId = ++transactions;
   try {
-    const { connectionId } = (await ask(encodeConnectRequest(transactionId), 'connect')) as { connectionId: bigint };
+    const connected = await ask(
+      encodeConnectRequest(transactionId),
+      'connect',
+      AbortSignal.timeout(CONNECT_TIMEOUT_MS),
+    );
+    const { connectionId } = connected as { connectionId: bigint };
     const request = encodeAnnounceRequest({
       ...report,
       connectionId,
@@ -90,7 +104,7 @@ async function byUdp(report: ClientReport, { host, port }: Way, url: string, sig
       left: BigInt(report.left),
       urlData: url.slice(0, -1),
     });
-    await ask(request, 'announce');
+    await ask(request, 'announce', signal);
     return true;
   } finally {
     socket.close();

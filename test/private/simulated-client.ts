@@ -2,7 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { Random } from '../../sim/random.ts';
 import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
 import { waitFor } from '../harness/wait-for.ts';
-import { type ClientReport, sendReport } from './send-report.ts';
+import { ANNOUNCE_LIFETIME_MS, type ClientReport, sendReport } from './send-report.ts';
 
 export interface TrueTotals {
   uploaded: number;
@@ -31,7 +31,9 @@ export interface World {
   readonly history: string[];
   /** Returns true if the site's copy has a client. @param peerId hexadecimal */
   isListed(peerId: string): boolean;
-  /** The clients finish their runs when this is set. */
+  /** Until then, an unanswered announce may still take effect. In milliseconds of `performance.now`. */
+  copiesExpireAt: number;
+  /** When this is set, the clients finish their runs, and no longer abandon announces early. */
   isOver: boolean;
   /** Makes them give up an announce. */
   readonly signal: AbortSignal;
@@ -228,7 +230,9 @@ export class SimulatedClient {
       const { hosts, port } = random.pick(instances);
       const protocol = random.pick(['http', 'udp'] as const);
       const way = { protocol, host: hosts[family ?? random.integer(0, 1)], port, shape: random.integer(0, 2) };
-      if (await sendReport(report, way, TIMEOUT_MS)) break;
+      const sentAt = performance.now();
+      if (await sendReport(report, way, this.#world.isOver ? ANNOUNCE_LIFETIME_MS : TIMEOUT_MS)) break;
+      this.#world.copiesExpireAt = Math.max(this.#world.copiesExpireAt, sentAt + ANNOUNCE_LIFETIME_MS);
       counts.add('unanswered');
       await pause(50, undefined, { signal: this.#world.signal });
     }

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
-import { isDeepStrictEqual } from 'node:util';
 import type { Random } from '../../sim/random.ts';
 import type { Client } from '../../src/api/private-schemas.ts';
 import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
@@ -63,22 +62,27 @@ export class SiteChecks {
     }
   }
 
-  /** Waits until the copy has exactly those of these clients that have not stopped. Then compares the copy with all lists at all instances. */
+  /** Waits until only these clients are in the copy. Then compares the copy with all lists at all instances. */
   async expect(staying: readonly SimulatedClient[]): Promise<void> {
-    let [truth, copy]: { peerId: string }[][] = [[], []];
+    let truth: { peerId: string }[] = [];
+    let copy: typeof truth = [];
     await waitFor('the departure of all other clients', async () => {
+      const beganAt = performance.now();
       truth = sorted((await Promise.all(staying.map((client) => client.stay()))).flat());
       await this.#site.followClients(this.#anyInstance);
       copy = sorted(this.#copy).map(({ client: _, firstAnnounceAt: __, lastAnnounceAt: ___, ...rest }) => rest);
-      return isDeepStrictEqual(copy, truth);
+      // The last announce decides where a client is, even if it is a late copy with a former port or peer ID.
+      if (beganAt < this.#world.copiesExpireAt) return false;
+      return copy.map(({ peerId }) => peerId).join() === truth.map(({ peerId }) => peerId).join();
     }).catch((error) => {
       // The difference explains more than the timeout.
       assert.deepEqual(copy, truth);
       throw error;
     });
+    assert.deepEqual(copy, truth);
     this.#world.counts.add('present at the end', truth.length);
     // On a slow machine, the clients depart before all lists are read. Those that are left are still compared.
-    await waitFor('all lists', () => this.#compare(this.#instances, this.#owners).then(() => true));
+    await this.#compare(this.#instances, this.#owners);
   }
 
   /** Reads lists between two readings of the feed. They must equal the copy in all pairs that the second one does not name. */

@@ -1,11 +1,12 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import { waitFor } from '../harness/wait-for.ts';
-import { type ClientReport, sendReport } from './send-report.ts';
+import { ANNOUNCE_LIFETIME_MS, type ClientReport, sendReport } from './send-report.ts';
 import type { Instance } from './site.ts';
 
-const TIMEOUT_MS = 1_000;
-
-/** A client with one run, whose counters only grow. Every release must credit exactly these counters, as long as `key` stays. */
+/**
+ * A client with one run, whose counters only grow. Every release must credit exactly these counters, as long as `key`
+ * stays. It leaves no late copies behind, so its totals are final when `announce` returns.
+ */
 export class SteadyClient {
   /** What it sends next, apart from the growth. */
   report: ClientReport;
@@ -25,7 +26,7 @@ export class SteadyClient {
   }
 
   /**
-   * Announces by UDP or HTTP at any of the instances, until one acknowledges it. Only the first announce has no new bytes.
+   * Announces by UDP or HTTP at any of the instances, until one acknowledges it. All but the first have new bytes.
    * @throws AssertionError if it is refused
    */
   async announce(instances: readonly Instance[]): Promise<void> {
@@ -36,7 +37,11 @@ export class SteadyClient {
     const report = { ...this.report, uploaded: uploaded + bytes, downloaded: downloaded + loaded, left: left - loaded };
     await waitFor('an acknowledged announce', () => {
       const { host = '127.0.0.1', clientPort: port } = instances[randomInt(instances.length)];
-      return sendReport(report, { protocol: randomInt(2) ? 'http' : 'udp', host, port, shape: 0 }, TIMEOUT_MS);
+      return sendReport(
+        report,
+        { protocol: randomInt(2) ? 'http' : 'udp', host, port, shape: 0 },
+        ANNOUNCE_LIFETIME_MS,
+      );
     });
     this.report = { ...report, event: undefined };
   }

@@ -129,6 +129,7 @@ export async function underFaults(
     counts: new Counts(),
     history: [],
     isListed: (peerId) => [...site.clients.values()].flat().some((client) => client.peerId === peerId),
+    copiesExpireAt: 0,
     isOver: false,
     signal: ending.signal,
   };

@@ -8,6 +8,7 @@ import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
 import { askFile } from '../../src/cli/admin/api-client.ts';
 import { repeated } from '../../src/cli/admin/repeated.ts';
 import { MINIMUM_TAIL_ENTRIES, TRIM_SLICE_ENTRIES } from '../../src/cluster/engine/log-messages.ts';
+import { NEWEST_LEVEL } from '../../src/tracker/feature-levels.ts';
 import { newPasskey } from '../../src/tracker/users/passkeys.ts';
 import { Stage, type StageMember } from '../faults/stage.ts';
 import {
@@ -89,12 +90,8 @@ class Community {
     }
     for (const instance of instances) {
       const fresh = new Site();
-      // A late copy of an announce may still add a second of seeding.
-      await waitFor('both feeds to end at the same cursor', async () => {
-        await fresh.follow(instance);
-        await site.follow(instances[0]);
-        return fresh.cursor === site.cursor;
-      });
+      await repeated(() => fresh.follow(instance));
+      assert.equal(fresh.cursor, site.cursor);
       assert.deepEqual(ofLevel3(fresh.totals.values()), ofLevel3(site.totals.values()));
     }
   }
@@ -170,7 +167,7 @@ test('a private cluster of 0.3.0 is upgraded one instance at a time, and no byte
   const [keeping, changing] = [0, 1].map((half) => clients.filter((_, at) => at % 2 === half));
   const upgrade = async () => {
     await restart(old, SWARMKEEPER);
-    await reachLevel4(site, old);
+    await reachNewestLevel(all);
   };
   await community.during(all, upgrade, keeping);
   for (const client of changing) client.changeKey();
@@ -236,7 +233,7 @@ async function opensWhole(release: Release): Promise<void> {
   assert.equal(code, 0, stderr);
   await using restored = await startSwarmkeeper({ dataDir });
   for (const instance of [member, restored]) assert.deepEqual(await recordsAt(instance), records);
-  await reachLevel4(site, member);
+  await reachNewestLevel([member]);
   for (const client of clients) client.changeKey();
   for (const instance of [member, restored]) {
     await community.announce([instance]);
@@ -245,9 +242,13 @@ async function opensWhole(release: Release): Promise<void> {
   }
 }
 
-/** Once the master has accepted a change of the new level, it logs reports of that level too. */
-async function reachLevel4(site: Site, instance: Instance): Promise<void> {
-  await waitFor('feature level 4', () => site.changeOnce(instance, ...NEW_CHANGES[0]).then(() => true));
+async function reachNewestLevel(members: readonly StageMember[]): Promise<void> {
+  await waitFor('the newest feature level everywhere', async () => {
+    const seen = await Promise.all(members.map(({ api }) => api.cluster()));
+    return seen.every(({ featureLevel }) => featureLevel === NEWEST_LEVEL);
+  });
+  // The thread that logs reports gets the level by a message of its own. Reading a feed waits for that thread.
+  await repeated(() => new Site().followClients(members[0]));
 }
 
 /** Makes the master drop all entries that its log has now. */

@@ -1,4 +1,5 @@
 import type { DatabaseSync, SQLInputValue, StatementSync } from 'node:sqlite';
+import { prepareNumbered } from './numbered-parameters.ts';
 
 /** A statement that returns integers as bigints. */
 export interface Statement extends Omit<StatementSync, 'run'> {
@@ -10,7 +11,7 @@ export interface Statement extends Omit<StatementSync, 'run'> {
  * connection, and the ID of an IPv6 peer does not fit into a number.
  */
 export function prepareWithBigInts(db: DatabaseSync, sql: string): Statement {
-  const statement = db.prepare(sql);
+  const statement = prepareNumbered(db, sql);
   statement.setReadBigInts(true);
   return statement as unknown as Statement;
 }

@@ -1,5 +1,6 @@
 import type { DatabaseSync } from 'node:sqlite';
 import { DIGEST_SEED, mix, StateHash } from '../swarms/state-hash.ts';
+import { prepareNumbered } from '../tables/numbered-parameters.ts';
 import { isRunning, unpackBaselines } from './counting/baseline.ts';
 import { LimitedClients } from './level-3/limited-clients.ts';
 import { loadClients } from './present/load-clients.ts';
@@ -121,7 +122,7 @@ export class PrivateState {
   }
 
   *#loadRows(db: DatabaseSync, now: number): Generator<void, void> {
-    const totals = db.prepare(`SELECT sha1, baselines FROM ${TOTALS_WITH_SHA1} WHERE ${OF_USER}`);
+    const totals = prepareNumbered(db, `SELECT sha1, baselines FROM ${TOTALS_WITH_SHA1} WHERE ${OF_USER}`);
     const ids = new Map<number, string>();
     for (const row of db.prepare('SELECT * FROM USERS').iterate()) {
       const user = userOf(row);

@@ -1,5 +1,6 @@
 import type { DatabaseSync } from 'node:sqlite';
 import { closeQuietly } from '../../../runtime/sqlite-file.ts';
+import { prepareNumbered } from '../../tables/numbered-parameters.ts';
 import type { ContentTotals, Presence, PresentClient, Site, SiteContent, UserSummary } from '../records.ts';
 import { cursorAt, positionOf } from './feed-cursor.ts';
 import { type PairRow, presenceOf } from './presence-rows.ts';
@@ -194,7 +195,8 @@ export class PrivateReader {
 
   #summaries(rows: readonly Record<string, unknown>[]): UserSummary[] {
     if (rows.length === 0) return [];
-    const sums = this.#db.prepare(
+    const sums = prepareNumbered(
+      this.#db,
       `SELECT ${SUMS}, ${this.#fieldsOfLevel4(IMPLAUSIBLE, sumOf)} FROM TOTALS WHERE ${OF_USER}`,
     );
     return rows.map((row) => {
@@ -205,8 +207,7 @@ export class PrivateReader {
 
   #all<Row>(sql: string, ...values: (string | number)[]): Row[] {
     if (!hasPrivateTables(this.#db)) return [];
-    return this.#db
-      .prepare(sql)
+    return prepareNumbered(this.#db, sql)
       .all(...values)
       .map((row) => ({ ...row }) as Row);
   }

@@ -19,10 +19,13 @@ export interface Installation {
   readonly env?: NodeJS.ProcessEnv;
   /** A folder that the program can reach under the same path as the test. */
   readonly folder: string;
+  /** The messages that an instance must log. By default there are none. */
+  readonly warnings?: readonly string[];
 }
 
 /** Runs every command of an installed program, and lets it copy a snapshot between instances. Starts as few processes as it can. */
-export async function runEveryCommand({ program, env = process.env, folder }: Installation): Promise<void> {
+export async function runEveryCommand(installation: Installation): Promise<void> {
+  const { program, env = process.env, folder, warnings = [] } = installation;
   const work = mkdtempSync(join(folder, 'work-'));
   chmodSync(work, 0o777);
   const path = (name: string) => join(work, name);
@@ -72,7 +75,9 @@ export async function runEveryCommand({ program, env = process.env, folder }: In
   await announceContents(up.clientPort, contents);
   await ask('backup', path('backup'));
   const ended = await up.stop();
-  assert.deepEqual([ended.code, ended.stderr], [0, '']);
+  assert.equal(ended.code, 0, ended.stderr);
+  const logged = (ended.stderr.match(/.+/g) ?? []).map((line) => (line.startsWith('{') ? JSON.parse(line).msg : line));
+  assert.deepEqual(logged, warnings);
 
   // The log of a restored instance lacks the entries of the backup, so every instance that joins needs a snapshot.
   await run('restore', path('backup'), '--data', path('a'));

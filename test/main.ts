@@ -2,7 +2,7 @@
 
 import { availableParallelism } from 'node:os';
 import { useBuiltProgram } from './harness/build-program.ts';
-import { runFiles } from './run-files.ts';
+import { fillCompileCache, runFiles, runInGroups } from './run-files.ts';
 import { type Tier, testFiles } from './tiers.ts';
 
 const USAGE = `npm test -- [TEXT...]
@@ -25,9 +25,11 @@ if (runs.length === 0) {
   process.exit(2);
 }
 if (command === 'system') await useBuiltProgram();
+if (texts.length === 0) fillCompileCache(runs.flatMap(({ files }) => files));
 const failed: Tier[] = [];
 for (const { tier, files } of runs) {
-  if (!(await runFiles(files, tier === 'timing' ? 1 : FILES_AT_A_TIME))) failed.push(tier);
+  const run = tier === 'quick' ? runInGroups : runFiles;
+  if (!(await run(files, tier === 'timing' ? 1 : FILES_AT_A_TIME))) failed.push(tier);
 }
 for (const tier of failed) console.error(`Some ${tier} tests failed; see above.`);
 if (failed.length > 0) process.exitCode = 1;

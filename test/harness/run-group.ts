@@ -1,0 +1,20 @@
+import { resolve } from 'node:path';
+import { describe } from 'node:test';
+import { pathToFileURL } from 'node:url';
+// Its hook removes the temporary folders of all files, so it must not belong to the first file that imports it.
+import '../../src/runtime/testing/storage-faults.ts';
+
+/** Runs test files in this process. Each is a suite with its own hooks, and loads after the previous one has ended. */
+export async function runGroup(files: readonly string[]): Promise<void> {
+  // A file that ends the process must not hide the later ones.
+  const fail = () => {
+    process.exitCode = 1;
+  };
+  process.on('exit', fail);
+  // Otherwise a test that waits only for an unreferenced handle would cancel all the rest.
+  using _keepAlive = setInterval(() => {}, 60_000);
+  for (const file of files) {
+    await describe(file, () => import(pathToFileURL(resolve(file)).href));
+  }
+  process.off('exit', fail);
+}

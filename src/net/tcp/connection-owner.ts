@@ -2,6 +2,7 @@ import { fstatSync, readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { endianness } from 'node:os';
+import { Queue } from '../../runtime/queue.ts';
 import { IPV4_BYTES, parseIp } from '../address.ts';
 import type { Address, End } from '../linux/linux-socket-lookup.ts';
 import { hasNativeSockets } from '../platform.ts';
@@ -104,17 +105,15 @@ function formatWords(bytes: Uint8Array): string {
 
 /** Reads the tables, starting no earlier than this call. However many callers there are, one read runs and one waits. */
 function readTables(): Promise<string> {
-  waiting ??= reading.then(() => {
+  waiting ??= reads.run(async () => {
     waiting = undefined;
-    const texts = Promise.all(TABLES.map((path) => readFile(path, 'latin1').catch(() => '')));
-    // Keep no text after the callers have searched it. A busy tracker's tables have megabytes, also of connections closed a minute ago.
-    reading = texts.then(() => {});
-    return texts.then((all) => all.join(''));
+    const texts = await Promise.all(TABLES.map((path) => readFile(path, 'latin1').catch(() => '')));
+    return texts.join('');
   });
   return waiting;
 }
 
-let reading: Promise<void> = Promise.resolve();
+const reads = new Queue();
 /** The next read. A read in progress may already be past the row of a new connection, so new callers wait for this one. */
 let waiting: Promise<string> | undefined;
 
